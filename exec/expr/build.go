@@ -8,9 +8,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// NewCall returns a call of the scalar function called name (in any case, or an alias) with args. It adds casts where the function needs other
-// types. The error is a *diag.Error at at, of kind Unknown if there is no such function, and Type if it does not accept the arguments. if(c, a, b)
-// becomes a Case.
+// NewCall returns a call of the scalar function called name (in any case, or an alias) with args. It adds casts where the function needs other types.
+// The error is a *diag.Error located at the span at, with code Unknown if there is no such function, and Type if it does not accept the arguments. if(c,
+// a, b) becomes a Case.
 func NewCall(name string, args []Expr, at diag.Span) (Expr, error) {
 	if len(args) == 1 {
 		switch name {
@@ -50,7 +50,7 @@ func scalarNames() []string {
 	return names
 }
 
-// Args describes the expressions to the Bind method of a function.
+// Args returns the descriptions of args that the Bind method of a function expects.
 func Args(args []Expr) []funcs.Arg {
 	out := make([]funcs.Arg, len(args))
 	for i, a := range args {
@@ -62,8 +62,8 @@ func Args(args []Expr) []funcs.Arg {
 	return out
 }
 
-// CastArgs returns args cast to the types of casts, where these are not nil and differ: the Casts of
-// funcs' Bound, AggBound, WindowBound and TableBound.
+// CastArgs casts each argument to the corresponding type in casts, unless that type is nil or the argument already has it. casts is the Casts field of a
+// funcs.Bound, AggBound, WindowBound or TableBound.
 func CastArgs(args []Expr, casts []arrow.DataType, at diag.Span) ([]Expr, error) {
 	if casts == nil {
 		return args, nil
@@ -86,7 +86,7 @@ func CastArgs(args []Expr, casts []arrow.DataType, at diag.Span) ([]Expr, error)
 	return out, nil
 }
 
-// NewCast returns e as type t: e itself if it has that type, else a call of the cast. The error is a *diag.Error of kind Type if there is no such
+// NewCast returns e as type t: e itself if it has that type, else a call of the cast. The error is a *diag.Error with code Type if there is no such
 // cast.
 func NewCast(e Expr, t arrow.DataType, at diag.Span) (Expr, error) {
 	if datatype.Equal(e.Type(), t) {
@@ -126,8 +126,8 @@ func foldSigns(args []Expr) []Expr {
 	return out
 }
 
-// NewCase returns CASE WHEN whens ELSE els END, with the branches made of one type and a NULL for a
-// missing els. Its error is a *diag.Error of kind Type.
+// NewCase returns CASE WHEN whens ELSE els END, with all branches cast to a common type. A nil els becomes NULL. The error is a *diag.Error with code
+// Type.
 func NewCase(whens []When, els Expr, at diag.Span) (Expr, error) {
 	values := make([]Expr, 0, len(whens)+1)
 	for _, w := range whens {

@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Builder builds expressions that are not in the statement. It keeps the first error and does nothing after it.
+// Builder builds expressions that do not appear in the statement. It records the first error, after which its methods do nothing.
 type Builder struct {
 	At  diag.Span
 	Err error

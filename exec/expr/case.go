@@ -67,7 +67,7 @@ func computeCase(c *funcs.Ctx, e *Case, in *input) (funcs.Vec, error) {
 	}
 }
 
-// branch computes e for the rows yes of s.in.
+// branch evaluates e for the rows of s.in that are set in yes.
 func (s *cursor) branch(c *funcs.Ctx, e Expr, yes truth) (p piece, err error) {
 	_, constant := e.(*Literal)
 	dense := s.top.parent == nil && isLeaf(e) || yes.count()*sparse >= s.top.n && s.top.harmless(e)
@@ -123,7 +123,7 @@ func mergeFixed[T arrow.FixedWidthType](mem memory.Allocator, t arrow.DataType, 
 	return array.MakeFromData(d)
 }
 
-// mergeValues returns the stored values of merge. Those of rows that are NULL are arbitrary.
+// mergeValues returns the value buffer of merge's result. The values of NULL rows are arbitrary.
 func mergeValues[T arrow.FixedWidthType](mem memory.Allocator, pieces []piece, n int) *memory.Buffer {
 	pieces = slices.DeleteFunc(slices.Clone(pieces), func(p piece) bool { return p.allNull() }) // an array of NULLs may lack values
 	if len(pieces) == 1 && pieces[0].whole() && !pieces[0].v.Const && pieces[0].v.Data().Offset() == 0 {
@@ -134,7 +134,7 @@ func mergeValues[T arrow.FixedWidthType](mem memory.Allocator, pieces []piece, n
 	data := memory.NewResizableBuffer(mem)
 	data.Resize(n * int(unsafe.Sizeof(*new(T))))
 	out := arrow.GetData[T](data.Bytes())[:n]
-	// The piece with the most rows fills all rows at once, and the others overwrite theirs.
+	// The piece with the most rows fills the whole result first, and the other pieces then overwrite their own rows.
 	slices.SortFunc(pieces, func(a, b piece) int { return b.where.count() - a.where.count() })
 	if len(pieces) == 0 || !pieces[0].whole() {
 		clear(out)

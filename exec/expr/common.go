@@ -7,20 +7,20 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// Common evaluates several expressions over a batch, and keeps the values of their common parts until Done or the next batch. The
-// expressions are from one call of Prepare or AllFromProto. The zero value is ready. Only one goroutine at a time may use it.
+// Common evaluates several expressions over a batch, and keeps the values of their common parts until Done or the next batch. The expressions are from
+// one call of Prepare or AllFromProto. The zero value is ready to use. Only one goroutine at a time may use it.
 type Common struct {
 	batch arrow.Record
 	in    *input
 }
 
-// Eval is the function Eval.
+// Eval is like the package-level Eval, but reuses the common subexpressions already computed for b.
 func (c *Common) Eval(ctx *funcs.Ctx, e Expr, b arrow.Record) (v funcs.Vec, err error) {
 	if b != c.batch {
 		c.Done()
 		c.batch, c.in = b, wholeBatch(b)
 	}
-	err = ctx.Quota.Within(1, func() error { // the values of all portions are there at once
+	err = ctx.Quota.Within(1, func() error { // the values of all portions are in memory together
 		v, err = evalPortions(ctx, e, b, c.in)
 		return err
 	})
@@ -30,7 +30,7 @@ func (c *Common) Eval(ctx *funcs.Ctx, e Expr, b arrow.Record) (v funcs.Vec, err 
 	return v, err
 }
 
-// EvalAll is the function EvalAll.
+// EvalAll is like the package-level EvalAll, but reuses the common subexpressions already computed for b.
 func (c *Common) EvalAll(ctx *funcs.Ctx, es []Expr, b arrow.Record) ([]arrow.Array, error) {
 	out := make([]arrow.Array, 0, len(es)+4) // callers append columns
 	for _, e := range es {

@@ -64,10 +64,10 @@ func Contains(list []Expr, e Expr) bool {
 	return slices.ContainsFunc(list, func(x Expr) bool { return Equal(x, e) })
 }
 
-// All returns the AND of conds, which are boolean and at least one.
+// All returns the AND of conds. There must be at least one condition, and all must be boolean.
 func All(conds []Expr) Expr { return logic("and", conds) }
 
-// Any returns the OR of conds, which are boolean and at least one.
+// Any returns the OR of conds. There must be at least one condition, and all must be boolean.
 func Any(conds []Expr) Expr { return logic("or", conds) }
 
 func logic(op string, conds []Expr) Expr {

@@ -10,11 +10,11 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 )
 
-// Costs are rough nanoseconds for a row. They only choose between ways to the same result.
+// Costs are rough estimates in nanoseconds per row. They are only used to choose between strategies that give the same result.
 const (
 	cheapCost   = 2   // arithmetic, a comparison
 	textCost    = 20  // one pass over a short text
-	parseCost   = 60  // taking a text apart, or putting one together
+	parseCost   = 60  // parsing or formatting a string
 	patternCost = 200 // a regular expression, a lambda
 	maxCost     = 1 << 20
 )
@@ -55,10 +55,10 @@ func lookupCost(t arrow.DataType) int {
 	return 0
 }
 
-// worthDistinct reports whether the expression of n costs clearly more than looking up its source.
+// worthDistinct reports whether evaluating the expression that n describes costs clearly more than looking up its source among the distinct values.
 func worthDistinct(n *notes) bool {
 	lookup := lookupCost(n.source.Type())
-	if datatype.IsNested(n.of.Type()) { // copying an array costs about as much as splitting a text
+	if datatype.IsNested(n.of.Type()) { // copying an array costs about as much as splitting a string
 		lookup *= 3
 	}
 	return lookup > 0 && n.cost >= 2*lookup

@@ -12,13 +12,13 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// dictionary has the distinct values of a source in an input.
+// dictionary holds the distinct values of a source expression (see notes) in one input.
 type dictionary struct {
 	firsts *input  // the first row with each value; distinctRows keeps their order, so that the first error is the same
 	codes  []int32 // for each row, the row of firsts with its value
 }
 
-// repeats is what is known about a source from batch to batch.
+// repeats records, across batches, what is known about how much the values of a source repeat.
 type repeats struct {
 	cost  int          // of the most expensive expression of it
 	pause atomic.Int64 // rows until distinct values are searched again
@@ -26,7 +26,7 @@ type repeats struct {
 
 const (
 	minDistinctRows = 64   // fewer rows are not worth a search
-	pauseFactor     = 8    // after a search in vain, this many times as many rows are not searched
+	pauseFactor     = 8    // after a fruitless search, this many times as many rows are not searched
 	sampleRows      = 1024 // a search ends after so many rows if hardly any value has repeated
 )
 
@@ -85,11 +85,11 @@ func (in *input) dictionary(c *funcs.Ctx, n *notes) (*dictionary, error) {
 	return d, nil
 }
 
-// distinctRows returns the first row of a with each value, and for each row the index among them of its value. NULL is a value. Both are nil if there
-// are more than most values, or if the first rows suggest that.
+// distinctRows dictionary-encodes a. firsts holds the first row with each distinct value, and codes holds each row's index into firsts. NULL counts as a
+// value. Both are nil if the number of distinct values exceeds most, or if the first rows suggest that it will.
 func distinctRows(a arrow.Array, most int) (firsts, codes []int32) {
 	values, hasNulls := storedOf(a), a.NullN() > 0
-	// A slot has the upper half of a hash and 1 + the code. The table starts small, so that few values stay in the cache.
+	// A slot holds the upper half of a hash and the code plus 1. The table starts small so that it fits in the CPU cache when there are few values.
 	table := make([]uint64, 2*sampleRows)
 	codes = make([]int32, a.Len())
 	null := int32(-1)
@@ -138,7 +138,7 @@ func rehashed(old []uint64, size int) []uint64 {
 	return table
 }
 
-// stored is a view of the bytes of texts, or of values of a fixed width.
+// stored is a view of the bytes of string or fixed-width values.
 type stored struct {
 	data    []byte
 	offsets []int32 // nil if the width is fixed

@@ -18,14 +18,14 @@ func Eval(c *funcs.Ctx, e Expr, b arrow.Record) (funcs.Vec, error) {
 	return common.Eval(c, e, b)
 }
 
-// EvalAll is EvalArray for each of es. What they have in common is computed once, if they are from one call of AllFromProto.
+// EvalAll calls EvalArray for each of es. Common subexpressions are computed once if es comes from a single call of AllFromProto.
 func EvalAll(c *funcs.Ctx, es []Expr, b arrow.Record) ([]arrow.Array, error) {
 	var common Common
 	defer common.Done()
 	return common.EvalAll(c, es, b)
 }
 
-// evalPortions computes e for the rows of b, which are whole.
+// evalPortions evaluates e for all rows of b, in smaller portions if memory requires it. whole is the input that covers all of b.
 func evalPortions(c *funcs.Ctx, e Expr, b arrow.Record, whole *input) (funcs.Vec, error) {
 	var parts []funcs.Vec
 	defer func() {
@@ -60,8 +60,8 @@ func evalPortions(c *funcs.Ctx, e Expr, b arrow.Record, whole *input) (funcs.Vec
 	return funcs.Vec{Array: vec.Concat(c.Mem, arrays)}, nil
 }
 
-// inPortions calls f with rows of b and the number of rows before them. It passes all rows at once if the results of f fit in memory, else fewer at
-// a time.
+// inPortions calls f with consecutive slices of b and the row offset of each. It passes the whole batch if the results of f fit in memory, and smaller
+// slices otherwise.
 func inPortions(c *funcs.Ctx, b arrow.Record, f func(some arrow.Record, at int) error) error {
 	n := b.NumRows()
 	for at, step := int64(0), n; ; {
@@ -101,8 +101,8 @@ func Expand(c *funcs.Ctx, v funcs.Vec, n int) (arrow.Array, error) {
 	return vec.Take(c.Mem, v.Array, make([]int32, n)), nil
 }
 
-// EvalConst computes an expression without columns, such as a folded LIMIT or VALUES cell: one value,
-// to be released by the caller.
+// EvalConst evaluates an expression that reads no columns, such as a folded LIMIT or a VALUES cell. It returns an array of one value, which the caller
+// releases.
 func EvalConst(c *funcs.Ctx, e Expr) (arrow.Array, error) {
 	var v funcs.Vec
 	err := c.Quota.Within(1, func() (err error) {
@@ -114,8 +114,8 @@ func EvalConst(c *funcs.Ctx, e Expr) (arrow.Array, error) {
 	return v.Array, err
 }
 
-// EvalBool returns the rows of b for which e, a boolean, is true: neither false nor NULL. The parts of an
-// AND are evaluated one after the other, each only for the rows that the earlier ones left.
+// EvalBool returns the rows of b for which e, a boolean, is true: neither false nor NULL. The parts of an AND are evaluated one after the other, each
+// only for the rows that the earlier parts accepted.
 func EvalBool(c *funcs.Ctx, e Expr, b arrow.Record) ([]int32, error) {
 	var rows []int32
 	conds := Conjuncts(e)
@@ -213,7 +213,7 @@ func computeCall(c *funcs.Ctx, e *Call, in *input) (funcs.Vec, error) {
 	return funcs.Vec{Array: a, Const: constant}, nil
 }
 
-// located returns err at the span at, if it is a *diag.Error without one.
+// located attaches the span at to err if err is a *diag.Error that has no span yet.
 func located(err error, at diag.Span) error {
 	if d, ok := err.(*diag.Error); ok && d.Span == (diag.Span{}) {
 		placed := *d

@@ -1,4 +1,4 @@
-// Package expr has bound expressions, in which all names are columns, all types are known, and all casts are calls. The planner builds and rewrites
+// Package expr defines bound expressions, in which all names are columns, all types are known, and all casts are calls. The planner builds and rewrites
 // them, plans contain them in their wire form, and Eval computes them for a batch.
 //
 // Read Expr first.
@@ -32,8 +32,8 @@ type Column struct {
 type Literal struct {
 	Value arrow.Array
 	At    diag.Span
-	// OnCast, if set, is called while an expression is built, with the type to which the literal is cast. It shows the type that a parameter
-	// without a value should have. It is not part of the value.
+	// OnCast, if set, is called while an expression is built, with the type to which the literal is cast. This is how the type of a parameter without a
+	// value is inferred. It is not part of the value.
 	OnCast func(arrow.DataType)
 	// Param marks the value of a parameter, which the binder may convert where it would not convert a literal. It is not part of the value.
 	Param bool
@@ -47,8 +47,7 @@ type Call struct {
 	Kernel   funcs.Kernel
 	Volatile bool
 	At       diag.Span
-	// Lambdas are the last arguments of a function with lambdas. Captured is the number of Args, at their end, that are values of the row for the
-	// lambdas.
+	// Lambdas are the last arguments of a higher-order function. Captured is the number of trailing Args that are row values captured by the lambdas.
 	Lambdas  []Lambda
 	Captured int
 
@@ -76,8 +75,8 @@ const CastName = "cast"
 // When is one branch of a Case.
 type When struct{ Cond, Then Expr }
 
-// Case is CASE WHEN …: the Then of the first Cond that is true, else Else. All Then and Else have type
-// T. Else is never nil: a missing ELSE is a NULL literal. A branch is evaluated only for the rows that reach it.
+// Case is a CASE WHEN expression. Its value is the Then of the first Cond that is true, or Else if none is. Every Then and Else has type T. Else is
+// never nil: a missing ELSE is a NULL literal. A branch is evaluated only for the rows that reach it.
 type Case struct {
 	Whens []When
 	Else  Expr
@@ -99,16 +98,16 @@ func (e *Call) Type() arrow.DataType { return e.T }
 // Type returns the type of the expression's values.
 func (e *Case) Type() arrow.DataType { return e.T }
 
-// Span returns the place in the statement.
+// Span returns the position of the expression in the statement.
 func (e *Column) Span() diag.Span { return e.At }
 
-// Span returns the place in the statement.
+// Span returns the position of the expression in the statement.
 func (e *Literal) Span() diag.Span { return e.At }
 
-// Span returns the place in the statement.
+// Span returns the position of the expression in the statement.
 func (e *Call) Span() diag.Span { return e.At }
 
-// Span returns the place in the statement.
+// Span returns the position of the expression in the statement.
 func (e *Case) Span() diag.Span { return e.At }
 
 func (*Column) sealed()  {}

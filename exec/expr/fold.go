@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// Fold replaces calls of literals by their values, and cases whose conditions are literals by the branch
-// that they choose. Volatile calls stay, and so does a call that fails: its error belongs to the rows that reach it.
+// Fold performs constant folding: it replaces calls on literals with their values, and CASE expressions with literal conditions with the chosen branch.
+// Volatile calls are not folded. Neither are calls that fail, because the error must only be raised if a row reaches the call.
 func Fold(e Expr, s *funcs.Session) Expr {
 	c := sessionCtx(s)
 	return Rewrite(e, func(x Expr) Expr {
@@ -25,8 +25,7 @@ func Fold(e Expr, s *funcs.Session) Expr {
 	})
 }
 
-// mostFolded is how many bytes a constant may take while it is folded. Larger ones are left to the tasks, which have the memory of
-// their query.
+// mostFolded is the maximum number of bytes that folding a constant may use. Larger constants are left to the tasks, which can use their query's memory.
 const mostFolded = 1 << 20
 
 func sessionCtx(s *funcs.Session) *funcs.Ctx {
@@ -34,7 +33,7 @@ func sessionCtx(s *funcs.Session) *funcs.Ctx {
 	return &funcs.Ctx{Context: context.Background(), Mem: quota, Quota: quota, Session: s, Warn: func(string) {}}
 }
 
-// timeless returns a context for calls that no session changes.
+// timeless returns a context for calls whose result does not depend on the session.
 func timeless() *funcs.Ctx { return sessionCtx(&funcs.Session{Zone: time.UTC}) }
 
 func foldCall(x *Call, c *funcs.Ctx) Expr {

@@ -8,9 +8,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// input has the rows for which an expression is evaluated: a batch, or some rows of it. Columns are copied for the selected rows only when they are
-// needed, so a branch costs only the columns that it reads. The values of shared expressions stay with the input for which they were computed, and
-// serve the inputs that are parts of it too. So nothing is computed for a row that does not reach it.
+// input is the set of rows for which an expression is evaluated: a batch, or a selection of its rows. Columns are copied for the selected rows only on
+// demand, so a branch pays only for the columns that it reads. The values of shared expressions are cached in the input for which they were computed,
+// and its sub-inputs reuse them. Nothing is therefore computed for a row that does not reach it.
 type input struct {
 	batch  columns
 	n      int
@@ -30,16 +30,16 @@ type columns interface {
 	Column(i int) arrow.Array
 }
 
-// columnList is columns without a schema.
+// columnList implements columns without a schema.
 type columnList []arrow.Array
 
 func (l columnList) NumCols() int64           { return int64(len(l)) }
 func (l columnList) Column(i int) arrow.Array { return l[i] }
 
-// wholeBatch returns all rows of b. The caller releases them.
+// wholeBatch returns an input that covers all rows of b. The caller releases it.
 func wholeBatch(b arrow.Record) *input { return &input{batch: b, n: int(b.NumRows())} }
 
-// sub returns the rows sel of in. The caller releases it.
+// sub returns an input that covers the rows of in selected by sel. The caller releases it.
 func (in *input) sub(sel []int32) *input {
 	rows := sel
 	if in.rows != nil {
@@ -55,7 +55,7 @@ func (in *input) releaseColumns() {
 	in.taken = nil
 }
 
-// release frees all that was copied and computed. in can be used again.
+// release frees the copied columns and computed values. in can be used again.
 func (in *input) release() {
 	in.releaseColumns()
 	for _, v := range in.values {
@@ -122,7 +122,7 @@ func (in *input) known(c *funcs.Ctx, e Expr) (funcs.Vec, bool) {
 	return v, true
 }
 
-// keep makes v the value of e, and takes it over.
+// keep caches v as the value of e and takes ownership of v.
 func (in *input) keep(e Expr, v funcs.Vec) {
 	if in.values == nil {
 		in.values = map[Expr]funcs.Vec{}

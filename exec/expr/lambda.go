@@ -65,7 +65,7 @@ func lambdaFunctions() []string {
 	return names
 }
 
-// openLambda is a lambda whose body names its parameters by ID.
+// openLambda is a lambda whose body still refers to its parameters by ID.
 type openLambda struct {
 	Lambda
 	params []*Column
@@ -104,8 +104,8 @@ func openWith(types []arrow.DataType, name string, src LambdaSource) (openLambda
 	return l, err
 }
 
-// capture returns body with its parameters numbered and the columns that it reads moved to captures; with ahead, also all that
-// does not depend on the parameters.
+// capture returns body with its parameters numbered and the columns that it reads moved to captures. If ahead is set, subexpressions that do not depend
+// on the parameters are moved there too.
 func capture(body Expr, params []*Column, ahead bool, captures *[]Expr) Expr {
 	isParam := func(e Expr) bool {
 		c, ok := e.(*Column)
@@ -176,7 +176,7 @@ func lambdaArg(l Lambda) funcs.Arg {
 	return funcs.Arg{Type: l.Body.Type(), Lambda: &funcs.Lambda{Params: types, Body: bodyKernel(l.Body)}}
 }
 
-// bodyKernel computes body over columns that are the arguments of the kernel.
+// bodyKernel returns a kernel that evaluates body, using the kernel's arguments as the columns.
 func bodyKernel(body Expr) funcs.Kernel {
 	return func(c *funcs.Ctx, args []funcs.Vec, n int) (arrow.Array, error) {
 		cols := make(columnList, len(args))
@@ -203,7 +203,7 @@ func equalLambdas(a, b Lambda) bool {
 	return len(a.Params) == len(b.Params) && proto.Equal(ToProto(a.Body), ToProto(b.Body))
 }
 
-// writeLambda appends l, whose call captured captures.
+// writeLambda appends l to b as SQL. captures are the values that the enclosing call captured.
 func writeLambda(b *strings.Builder, l Lambda, captures []Expr) {
 	names := make([]string, len(l.Params))
 	for i, p := range l.Params {

@@ -32,10 +32,9 @@ func Double(v float64) *Literal { return literal(datatype.Double, v) }
 // String returns a string literal.
 func String(v string) *Literal { return literal(datatype.String, v) }
 
-// NewLiteral returns a constant of type t at at. v is nil for NULL, an arrow.Array of one value of type t
-// (which is retained), or the Go value that stores one value of a primitive type t: bool, int8 … int64, float32,
-// float64, string, []byte, arrow.Date32, arrow.MonthInterval, and decimal128.Num for decimal, timestamp and
-// day-time interval. Another v is an error of kind Internal.
+// NewLiteral returns a constant of type t with the span at. v is nil for NULL, an arrow.Array of one value of type t (which is retained), or the Go
+// value that stores one value of a primitive type t: bool, int8 … int64, float32, float64, string, []byte, arrow.Date32, arrow.MonthInterval, and
+// decimal128.Num for decimal, timestamp and day-time interval. Any other v is an error with code Internal.
 func NewLiteral(v any, t arrow.DataType, at diag.Span) (*Literal, error) {
 	if a, ok := v.(arrow.Array); ok {
 		if a.Len() != 1 || !datatype.Equal(a.DataType(), t) {
@@ -109,7 +108,7 @@ func IsNull(e Expr) bool {
 	return ok && (l.Value.DataType().ID() == arrow.NULL || l.Value.IsNull(0)) // a void array has no bitmap
 }
 
-// IntOf returns the value of an integer literal; false if e is none, or NULL.
+// IntOf returns the value of an integer literal. It returns false if e is NULL or not an integer literal.
 func IntOf(e Expr) (int64, bool) {
 	l, ok := e.(*Literal)
 	if !ok || l.Value.IsNull(0) {

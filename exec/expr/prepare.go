@@ -10,14 +10,15 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 )
 
-// notes tell eval how to save work on a Call or Case. An expression without notes is computed plainly: each part for each row that reaches it.
+// notes are annotations that let eval save work on a Call or Case. An expression without notes is evaluated naively: every subexpression for every row
+// that reaches it.
 type notes struct {
 	of         Expr // a changed copy of this expression has the same pointer to the notes, but they are not valid for it
 	shared     bool // the value is needed more than once
 	volatile   bool // as IsVolatile
 	connective bool // AND or OR, whose operands need not all be computed to know whether it is true
-	// source is the only part through which the value depends on the row: a column, a piece of one, or a function of several. It is the
-	// expression itself if there is no smaller one, and nil for a constant. cost is the cost of computing the value from it.
+	// source is the only subexpression through which the value depends on the row: a column, a part of a column, or a function of several columns. It is
+	// the expression itself if no smaller one qualifies, and nil for a constant. cost is the cost of computing the value from source.
 	source  Expr
 	cost    int
 	repeats *repeats   // set if the value is worth computing once for each distinct value of source
@@ -45,8 +46,8 @@ func prepared(e Expr) Expr {
 	return list[0]
 }
 
-// Prepare replaces the expressions of lists by copies that take less work to evaluate, and in which equal parts are one.
-// Columns are equal if their index and type are.
+// Prepare replaces the expressions in lists with copies that are cheaper to evaluate and that share equal subexpressions. Two columns are equal if they
+// have the same index and type.
 func Prepare(lists ...[]Expr) {
 	p := preparer{first: map[string]Expr{}, number: map[Expr]int{}, repeats: map[Expr]*repeats{}, paths: map[Expr][]*Call{}}
 	used := map[Expr]bool{}
@@ -63,7 +64,7 @@ func Prepare(lists ...[]Expr) {
 	}
 }
 
-// markShared counts a use of e. used has the expressions that had one before.
+// markShared records a use of e. used holds the expressions that have been used before.
 func markShared(e Expr, used map[Expr]bool) {
 	Walk(e, func(x Expr) bool {
 		n := notesOf(x)
@@ -72,11 +73,11 @@ func markShared(e Expr, used map[Expr]bool) {
 		}
 		again := used[x]
 		used[x], n.shared = true, n.shared || again
-		return !again || n.connective // as a condition, it is not kept but put together again from its operands
+		return !again || n.connective // as a condition, it is not cached but recomputed from its operands
 	})
 }
 
-// preparer finds equal expressions whose parts are unified already, and writes their notes.
+// preparer finds equal expressions, given that their subexpressions are already unified, and fills in their notes.
 type preparer struct {
 	first   map[string]Expr // by description
 	number  map[Expr]int
@@ -111,7 +112,7 @@ func (p *preparer) unify(e Expr) Expr {
 	return e
 }
 
-// describe returns a text that is the same for equal expressions and different for all others. It is empty if e is equal only to itself.
+// describe returns a key that is the same for equal expressions and different for all others. It is empty if e is equal only to itself.
 func (p *preparer) describe(e Expr) string {
 	var id []byte
 	var encoded []Expr
@@ -140,7 +141,7 @@ func (p *preparer) describe(e Expr) string {
 	return string(id)
 }
 
-// annotate completes n, which describes the expression without its parts.
+// annotate completes n, which so far describes the expression without its subexpressions.
 func (p *preparer) annotate(n *notes) {
 	own := n.volatile
 	counted := map[Expr]bool{}
@@ -179,13 +180,13 @@ func (p *preparer) annotate(n *notes) {
 	}
 }
 
-// guards reports whether only the first part of e is sure to be computed for all rows.
+// guards reports whether e short-circuits: only its first operand is certain to be evaluated for all rows.
 func guards(e Expr) bool {
 	call, ok := e.(*Call)
 	return !ok || call.Name == "and" || call.Name == "or"
 }
 
-// extracts reports whether e is a piece of source, such as a field. A piece may repeat where the whole does not.
+// extracts reports whether e extracts a part of source, such as a field. A part may have repeated values even if the whole does not.
 func extracts(e, source Expr) bool {
 	call, ok := e.(*Call)
 	if !ok || source == nil {
@@ -200,7 +201,8 @@ type jsonPaths struct {
 	reader *funcs.JSONReader
 }
 
-// readTogether makes calls take one pass over their text. They cannot fail, so it does no harm that some are computed for rows that do not need them.
+// readTogether makes the calls share a single pass over their JSON text. They cannot fail, so it is harmless that some are computed for rows that do not
+// need them.
 func readTogether(calls []*Call) {
 	if len(calls) < 2 || calls[0].notes.source == nil {
 		return

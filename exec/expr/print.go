@@ -23,7 +23,7 @@ func Print(e Expr) string {
 	return b.String()
 }
 
-// write appends e. inner: e is part of an expression, so an operator needs parentheses.
+// write appends e to b. inner means that e is part of a larger expression, so an operator needs parentheses.
 func write(b *strings.Builder, e Expr, inner bool) {
 	switch e := e.(type) {
 	case *Column:

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// selected returns the array that a column selects from, and the rows of it that in has. They are nil if the column has been copied.
+// selected returns the array that a column selects from, and the rows of that array that belong to in. Both are nil if the column has been copied.
 func (in *input) selected(column int) (source arrow.Array, rows []int32) {
 	rec, ok := in.batch.(*vec.Selection)
 	if !ok || column < 0 || int64(column) >= rec.NumCols() || in.taken[column] != nil {
@@ -21,8 +21,8 @@ func (in *input) selected(column int) (source arrow.Array, rows []int32) {
 	return source, rows
 }
 
-// selectedDictionary returns a dictionary for the source of n if that is a column which selects the same rows many times, as one does after a
-// join, or from the dictionary of a file. That needs no hashes and saves copying the column, so it pays even for a comparison of strings.
+// selectedDictionary returns a dictionary for the source of n if the source is a column that selects the same rows many times, as happens after a join
+// or with a dictionary-encoded file. This needs no hashing and avoids copying the column, so it pays off even for a string comparison.
 func (in *input) selectedDictionary(n *notes) *dictionary {
 	col, ok := n.source.(*Column)
 	if !ok || n.cost < textCost && !datatype.IsText(col.T) {
@@ -46,9 +46,9 @@ func (in *input) selectedDictionary(n *notes) *dictionary {
 	return in.dictionaries[col]
 }
 
-// repeatedRows gives rows of an array of n values their distance from the least one as a code, and returns the first position of each code. A code
-// that does not occur gets position 0, so that no value is computed which no row has. Both are nil unless there are at most half as many
-// codes as rows.
+// repeatedRows encodes rows, which are indexes into an array of n values. The code of a row is its distance from the smallest row, and firsts holds the
+// first position of each code. A code that does not occur gets position 0, so that only values that occur in some row are computed. Both results are nil
+// unless there are at most half as many codes as rows.
 func repeatedRows(rows []int32, n int) (firsts, codes []int32) {
 	least, most, limit := int32(0), int32(n-1), int32(len(rows)/2)
 	if n > len(rows)/16 {

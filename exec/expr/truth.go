@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// truth has a bit for each of n rows: it is set if a condition is true, and not if it is false or NULL. The bits after the last row are 0.
+// truth is a bitmap over n rows. A bit is set if a condition is true, and clear if it is false or NULL. The bits after the last row are 0.
 type truth struct {
 	words []uint64
 	n     int
@@ -31,7 +31,7 @@ func allTrue(n int) truth {
 	return t
 }
 
-// truthOf reads v, a condition over n rows.
+// truthOf converts v, the value of a condition over n rows, to a bitmap.
 func truthOf(v funcs.Vec, n int, at diag.Span) (truth, error) {
 	if v.DataType().ID() == arrow.NULL {
 		return allFalse(n), nil
@@ -60,7 +60,7 @@ func (t truth) andBitmap(b []byte, offset int) {
 	}
 }
 
-// bitsFrom returns 64 bits of a bitmap from bit from on. Bits after its end are 0.
+// bitsFrom returns 64 bits of the bitmap b, starting at index from. Bits past the end of b are 0.
 func bitsFrom(b []byte, from int) uint64 {
 	at, shift := from>>3, from&7
 	if at+9 <= len(b) {

@@ -80,7 +80,7 @@ func Columns(e Expr) []uint32 {
 	return slices.Compact(ids)
 }
 
-// IsVolatile reports whether e can have another value at each evaluation, because it contains rand(), uuid() or similar functions.
+// IsVolatile reports whether e can have a different value on each evaluation, because it contains rand(), uuid() or similar functions.
 func IsVolatile(e Expr) bool {
 	found := false
 	Walk(e, func(x Expr) bool {

@@ -5,7 +5,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// cursor evaluates conditions one after the other, each for the rows that the earlier ones have left open.
+// cursor evaluates conditions in sequence, each for the rows that the earlier conditions left undecided (the open rows).
 type cursor struct {
 	top  *input
 	in   *input  // top, or a part of it that has all open rows
@@ -13,7 +13,7 @@ type cursor struct {
 	open truth   // of the rows of in
 }
 
-// newCursor returns a cursor over the rows open of in. The caller releases it.
+// newCursor returns a cursor over the rows of in that are set in open. The caller releases it.
 func newCursor(in *input, open truth) *cursor { return &cursor{top: in, in: in, open: open} }
 
 func (s *cursor) release() {
@@ -22,10 +22,12 @@ func (s *cursor) release() {
 	}
 }
 
-// sparse: if fewer than one in this many rows are open, copying them costs less than computing even a comparison for all rows.
+// sparse is the threshold for copying rows: if fewer than one in this many rows are open, copying them is cheaper than computing even a comparison for
+// all rows.
 const sparse = 8
 
-// test returns the open rows of s.in for which e is true. It first narrows s.in to the open rows, unless e can as well be computed for the others too.
+// test returns the open rows of s.in for which e is true. It first narrows s.in to the open rows, unless e can harmlessly be computed for the other rows
+// too.
 func (s *cursor) test(c *funcs.Ctx, e Expr) (truth, error) {
 	if count := s.open.count(); count < s.in.n && (count*sparse < s.in.n || !s.in.harmless(e)) {
 		sel := s.open.rows()
@@ -37,7 +39,7 @@ func (s *cursor) test(c *funcs.Ctx, e Expr) (truth, error) {
 	return where(c, e, s.in, s.open)
 }
 
-// inTop returns the numbers in s.top of rows of s.in.
+// inTop converts row numbers of s.in to row numbers of s.top.
 func (s *cursor) inTop(rows []int32) []int32 {
 	if s.rows == nil {
 		return rows
@@ -45,7 +47,7 @@ func (s *cursor) inTop(rows []int32) []int32 {
 	return vec.Pick(s.rows, rows)
 }
 
-// widen returns t, which is about the rows of s.in, for the rows of s.top.
+// widen converts t from a bitmap over the rows of s.in to a bitmap over the rows of s.top.
 func (s *cursor) widen(t truth) truth {
 	if s.rows == nil {
 		return t
@@ -57,7 +59,7 @@ func (s *cursor) widen(t truth) truth {
 	return out
 }
 
-// where returns those of the rows open of in for which e is true. It may compute e for the other rows too.
+// where returns the rows of in that are set in open and for which e is true. It may evaluate e for the other rows too.
 func where(c *funcs.Ctx, e Expr, in *input, open truth) (truth, error) {
 	if n := notesOf(e); n != nil && n.connective {
 		return whereConnected(c, e.(*Call), n, in, open)
@@ -74,7 +76,7 @@ func where(c *funcs.Ctx, e Expr, in *input, open truth) (truth, error) {
 	return t, err
 }
 
-// whereConnected is where for AND and OR.
+// whereConnected implements the function where for AND and OR.
 func whereConnected(c *funcs.Ctx, e *Call, n *notes, in *input, open truth) (truth, error) {
 	d, err := in.dictionary(c, n)
 	switch {
@@ -94,7 +96,7 @@ func whereConnected(c *funcs.Ctx, e *Call, n *notes, in *input, open truth) (tru
 	return whereAny(c, e.Args, in, open)
 }
 
-// whereAll is where for the AND of conds.
+// whereAll implements the function where for the AND of conds.
 func whereAll(c *funcs.Ctx, conds []Expr, in *input, open truth) (truth, error) {
 	s := newCursor(in, open)
 	defer s.release()
@@ -110,7 +112,7 @@ func whereAll(c *funcs.Ctx, conds []Expr, in *input, open truth) (truth, error) 
 	return s.widen(s.open), nil
 }
 
-// whereAny is where for the OR of conds.
+// whereAny implements the function where for the OR of conds.
 func whereAny(c *funcs.Ctx, conds []Expr, in *input, open truth) (truth, error) {
 	s := newCursor(in, open)
 	defer s.release()

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// maxNesting is how deep an expression of a message may nest.
+// maxNesting is the maximum nesting depth of an expression in a message.
 const maxNesting = 2000
 
 // ToProto returns the form of e that is sent to workers. Columns are represented by Index, without IDs and spans.
@@ -42,8 +42,8 @@ func ToProto(e Expr) *winnowpb.Expr {
 	return out
 }
 
-// FromProto returns the expression of a message, its kernels bound anew by the types of the arguments. A
-// message that no ToProto of the same version writes is a *diag.Error of kind Protocol.
+// FromProto decodes an expression from a message and rebinds its kernels from the argument types. It returns a *diag.Error with code Protocol for a
+// message that ToProto of the same version could not have written.
 func FromProto(p *winnowpb.Expr) (Expr, error) {
 	e, err := fromProto(p, 0)
 	if err != nil {

@@ -24,7 +24,7 @@ type nullView struct {
 	off, mask int
 }
 
-// nullsOf returns the view of v, which may be constant or of type void.
+// nullsOf returns a nullView of v, which may be constant or of type void.
 func nullsOf(v Vec) nullView {
 	w := nullView{mask: -1}
 	if v.Const {
@@ -105,7 +105,7 @@ func eachPresent[T arrow.FixedWidthType](groups []uint32, v Vec, f func(groups [
 	}
 }
 
-// copyPresent copies the groups and values of the rows that have a bit in valid, from bit first on. It returns how many there are.
+// copyPresent copies the groups and values of the rows whose bit is set in valid, starting at bit first. It returns the number of rows copied.
 func copyPresent[T arrow.FixedWidthType](toGroups []uint32, to []T, groups []uint32, values []T, valid []byte, first int) (n int) {
 	const step = 56 // so many bits are within a word, wherever they begin
 	for from := 0; from < len(groups); from += step {
@@ -243,7 +243,8 @@ func offsetsOf(a arrow.Array) []int32 {
 	return arrow.GetOffsets[int32](a.Data(), 1)
 }
 
-// spread returns the group of each value in a list array, given the groups of the lists. The values begin with the first one that a list refers to.
+// spread returns the group of each element of a list array, given the group of each list, and the elements themselves, starting at the first one that a
+// list refers to.
 func spread(groups []uint32, lists arrow.Array) ([]uint32, Vec) {
 	values, offset := listOf(lists)
 	if lists.Len() == 0 {
@@ -276,12 +277,12 @@ func wantArgs(name string, args []Arg, least, most int) error {
 	return diag.Errorf(diag.Type, "%s takes %d to %d arguments, not %d", name, least, most, len(args))
 }
 
-// badArg returns the error for argument i (from 0) of the function name, which has type t and should be what.
+// badArg returns the error that argument i (zero-based) of the function name has the wrong type t. what describes the expected type.
 func badArg(name string, i int, what string, t arrow.DataType) error {
 	return diag.Errorf(diag.Type, "%s takes %s as argument %d, not %s", name, what, i+1, datatype.Name(t))
 }
 
-// doubleArg checks that argument i is a number, text that is read as one, or NULL; it is to be cast to double.
+// doubleArg checks that argument i can be cast to double: it must be a number, a string or NULL.
 func doubleArg(name string, args []Arg, i int) error {
 	t := args[i].Type
 	if datatype.IsNumeric(t) || datatype.IsText(t) || t.ID() == arrow.NULL {

@@ -6,7 +6,7 @@ import (
 	"sort"
 )
 
-// histogram is the streaming histogram of Ben-Haim and Tom-Tov (JMLR 2010, pp. 849-872). It has a limited number of bins (x, y). A new value makes
+// histogram is the streaming histogram of Ben-Haim and Tom-Tov (JMLR 2010, pp. 849-872). It has a limited number of bins (x, y). A new value creates
 // a new bin. If there are too many bins, the two nearest are joined. The histogram is exact while there are no more different values than bins.
 // Ties among the nearest bins are broken by the same random numbers as in Hive, so the results are Hive's.
 //
@@ -63,7 +63,7 @@ func (h *histogram) split(c int) {
 	h.measure(c + 1)
 }
 
-// measureFrom measures the gaps that a change of bin i of chunk c concerns.
+// measureFrom remeasures the gaps affected by a change to bin i of chunk c.
 func (h *histogram) measureFrom(c, i int) {
 	h.measure(c)
 	if i == 0 && c > 0 {
@@ -174,7 +174,7 @@ func (h *histogram) merge(x, y []float64, bins int) {
 	h.trim(bins)
 }
 
-// push appends a bin that is not below any.
+// push appends a bin whose x is not less than that of any existing bin.
 func (h *histogram) push(x, y float64) {
 	if n := len(h.chunks); n > 0 {
 		last := &h.chunks[n-1]
@@ -199,8 +199,8 @@ func (h *histogram) flat(x, y []float64) ([]float64, []float64) {
 	return x, y
 }
 
-// quantiles returns a function that computes the value below which a share q of all values lies. It interpolates between the centres x of bins with
-// heights y. It is nil if there are no bins.
+// quantiles returns a function that computes the q-quantile. It interpolates between the centres x of bins with heights y. The function is nil if there
+// are no bins.
 func quantiles(x, y []float64) func(q float64) float64 {
 	if len(x) == 0 {
 		return nil

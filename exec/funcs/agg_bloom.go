@@ -14,9 +14,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// blooms is the aggregate that makes Bloom filters, and bloomTests the function that tests values with them. A filter has the bytes in which Hive
-// stores its BloomKFilter, so both programs can read it: a byte with the number of hashes, the number of words in four bytes, then the words, all
-// big-endian. A value has all its bits in one block of eight words.
+// blooms is the aggregate that builds Bloom filters, and bloomTests is the function that tests values against them. A filter uses the serialized form of
+// Hive's BloomKFilter, so both engines can read it: one byte for the number of hashes, four bytes for the number of words, then the words, all
+// big-endian. All bits of a value fall in one block of eight words.
 var (
 	blooms = []Aggregate{{
 		Name: "bloom_filter", IgnoresDistinct: true,
@@ -36,7 +36,7 @@ const (
 	bloomBlock      = 8 // words in a block
 )
 
-// newBloom returns an empty filter for n values. Its size is the same as in Hive: 5 % of the other values pass.
+// newBloom returns an empty filter for n values. Its size is the same as in Hive, for a false positive rate of 5 %.
 func newBloom(n int64) []byte {
 	size := math.Floor(float64(n) * -math.Log(float64(float32(0.05))) / (math.Ln2 * math.Ln2))
 	words := int(math.Ceil(size / 64))
@@ -65,7 +65,7 @@ func bloomBits(filter []byte, hash uint64, f func(at int, mask byte) bool) {
 // positive returns h, or its complement if h is negative.
 func positive(h int32) int32 { return h ^ h>>31 }
 
-// bloomWhole reports whether the bytes are a filter.
+// bloomWhole reports whether f is a well-formed Bloom filter.
 func bloomWhole(f []byte) bool {
 	if len(f) <= bloomHeader || (len(f)-bloomHeader)%(8*bloomBlock) != 0 {
 		return false
@@ -73,7 +73,7 @@ func bloomWhole(f []byte) bool {
 	return f[0] > 0 && f[0] < 128 && uint64(binary.BigEndian.Uint32(f[1:])) == uint64(len(f)-bloomHeader)/8
 }
 
-// bloomType returns the type as which values of type t are hashed; nil if they cannot be hashed.
+// bloomType returns the type to which values of type t are cast for hashing, or nil if they cannot be hashed.
 func bloomType(t arrow.DataType) arrow.DataType {
 	switch {
 	case datatype.IsInteger(t) || t.ID() == arrow.BOOL:
@@ -86,8 +86,8 @@ func bloomType(t arrow.DataType) arrow.DataType {
 	return nil
 }
 
-// bloomHashes returns the hash of row i of v, whose type is one of bloomType: Hive hashes numbers, days and milliseconds as eight
-// bytes, decimals as text.
+// bloomHashes returns a function that hashes row i of v, whose type must be a result of bloomType. Hive hashes numbers, days and milliseconds as eight
+// bytes, and decimals as strings.
 func bloomHashes(v Vec) func(i int) uint64 {
 	var buf [64]byte
 	word := func(n uint64) uint64 { return murmur64(binary.BigEndian.AppendUint64(buf[:0], n)) }
@@ -162,7 +162,7 @@ func bindBloom(args []Arg) (AggBound, error) {
 	return AggBound{Casts: casts, Type: datatype.Binary, Partial: datatype.Binary, New: func(*Ctx) State { return &bloomState{n: n} }}, nil
 }
 
-// bloomState is a filter for each group, nil while it has no value.
+// bloomState holds a filter for each group. A group's filter is nil until its first value.
 type bloomState struct {
 	n       int64
 	filters [][]byte

@@ -56,7 +56,7 @@ func (h *bulkHistogram) merge(x, y []float64, bins int, s *bulkScratch) {
 	h.take(out, i, bins, s)
 }
 
-// flush moves the values that wait to the bins.
+// flush moves the buffered values into the bins.
 func (h *bulkHistogram) flush(bins int, s *bulkScratch) {
 	if len(h.waiting) == 0 {
 		return
@@ -75,7 +75,7 @@ func (h *bulkHistogram) flush(bins int, s *bulkScratch) {
 	h.take(out, i, bins, s)
 }
 
-// take replaces the bins of h by merged ones: those in out, then those of h from index i on.
+// take replaces the bins of h with the merged bins in out, followed by the bins of h from index i onwards.
 func (h *bulkHistogram) take(out merger, i, bins int, s *bulkScratch) {
 	for ; i < len(h.x); i++ {
 		out.push(h.x[i], h.y[i])
@@ -136,7 +136,7 @@ func (s *bulkScratch) shrink(x, y []float64, bins int) ([]float64, []float64) {
 	return x, y
 }
 
-// narrow returns about the n-th narrowest gap between neighbours of x.
+// narrow returns an estimate of the n-th narrowest gap between neighbouring values of x.
 func (s *bulkScratch) narrow(x []float64, n int) float64 {
 	if n >= len(x) {
 		return math.Inf(1)
@@ -153,7 +153,7 @@ func (s *bulkScratch) narrow(x []float64, n int) float64 {
 // size returns the size in bytes.
 func (h *bulkHistogram) size() int64 { return sizeOf(h.x) + sizeOf(h.y) + sizeOf(h.waiting) }
 
-// radixFrom is the number of bins from which on distributing them by digits beats comparing them.
+// radixFrom is the minimum number of bins for which a radix sort is faster than a comparison sort.
 const radixFrom = 256
 
 // sortBins sorts b by x. No x is NaN. It uses scratch, and returns it, grown to the length of b.
@@ -216,7 +216,7 @@ func distributeBins(b, scratch []bin, shift uint) {
 	copy(b, from)
 }
 
-// orderedBits returns an integer for v with the same order as the values.
+// orderedBits maps v to an integer, preserving the sort order.
 func orderedBits(v float64) uint64 {
 	u := math.Float64bits(v)
 	return u ^ (uint64(int64(u)>>63) | 1<<63)

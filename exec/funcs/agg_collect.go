@@ -14,8 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// collections are the aggregates that make an array, map or text of the values of a group. The order
-// within it is the order in which the rows came.
+// collections are the aggregates that build an array, map or string from the values of a group. Values appear in the order in which the rows arrived.
 var collections = []Aggregate{
 	{
 		Name: "collect_list", Doc: "collect_list(x): an array of all x that are not NULL; [] if there are none",
@@ -64,7 +63,7 @@ func bindCollect(name string, args []Arg, s collectState) (AggBound, error) {
 	}}, nil
 }
 
-// collectState is collect_list, collect_set and array_agg.
+// collectState is the state of collect_list, collect_set and array_agg.
 type collectState struct {
 	valuesByGroup
 	empty    bool // no values are [], not NULL
@@ -215,7 +214,7 @@ func joinAggregate(name string, aliases []string, doc, separator string) Aggrega
 	}}
 }
 
-// joinState joins collected text.
+// joinState is the state of an aggregate that joins the collected strings.
 type joinState struct {
 	collectState
 	sep []byte

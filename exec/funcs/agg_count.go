@@ -54,7 +54,7 @@ func wantBool(name string, args []Arg) error {
 	return nil
 }
 
-// countState counts rows without NULL among the arguments.
+// countState counts the rows in which no argument is NULL.
 type countState struct{ n []int64 }
 
 func (s *countState) Grow(n int) { s.n = grow(s.n, n) }
@@ -164,7 +164,7 @@ func (s *boolState) Update(groups []uint32, args []Vec) error {
 		if nulls.at(i) {
 			continue
 		}
-		// The first value, and then the one that decides.
+		// Store the first value of a group, and after that only a value that decides the result.
 		if v := vals.Value(args[0].At(i)); !s.seen[g] || v != s.all {
 			s.val[g], s.seen[g] = v, true
 		}

@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// exactSum sums and counts bigints or decimals. It adds in 64 bits, and moves what does not fit them to a sum of 192 bits. So no order of rows
-// overflows on the way to a result that fits.
+// exactSum sums and counts bigints or decimals. It adds in 64 bits and moves any overflow to a 192-bit sum. As a result, a total that fits never
+// overflows on the way, whatever the order of the rows.
 type exactSum struct {
 	groups []narrowSum
 	rest   []int192 // by group; it ends after the last group that needs it
@@ -102,7 +102,7 @@ func (s *exactSum) Update(groups []uint32, args []Vec) error {
 func (s *exactSum) addIntegers(groups []uint32, values []int64) {
 	all := s.groups
 	if len(values) > 0 && len(values) < 1<<31 && (len(all) == 1 || oneGroup(groups)) {
-		// The upper halves cannot overflow, and tell how often the whole sum has.
+		// The upper halves cannot overflow, and they show how often the whole sum has overflowed.
 		var wrapped, upper int64
 		for _, v := range values {
 			wrapped, upper = wrapped+v, upper+v>>32
@@ -184,7 +184,7 @@ func (s *exactSum) Merge(groups []uint32, partial arrow.Array) error {
 	return nil
 }
 
-// isNarrow reports whether the narrow sum of group g is all of its sum.
+// isNarrow reports whether the narrow sum of group g is the group's entire sum.
 func (s *exactSum) isNarrow(g int) bool { return g >= len(s.rest) || s.rest[g] == int192{} }
 
 func (s *exactSum) Partial(mem memory.Allocator) (arrow.Array, error) {
@@ -230,7 +230,7 @@ func (s *exactSum) total(g int) int192 {
 	return t
 }
 
-// bigintSum reads the sum. One that does not fit bigint is an error.
+// bigintSum returns the sums as bigints. A sum that does not fit is an error.
 func bigintSum(s *exactSum, mem memory.Allocator) (arrow.Array, error) {
 	out, valid := make([]int64, len(s.groups)), make([]bool, len(s.groups))
 	for g, v := range s.groups {
@@ -245,7 +245,7 @@ func bigintSum(s *exactSum, mem memory.Allocator) (arrow.Array, error) {
 	return fixedArray(mem, datatype.BigInt, out, valid), nil
 }
 
-// decimalResults returns a column of type t with the value of each group that has rows. It is NULL if it has too many digits, as in Hive.
+// decimalResults returns a column of type t with the value of each group that has rows. A value with too many digits is NULL, as in Hive.
 func decimalResults(s *exactSum, mem memory.Allocator, t arrow.DataType, value func(g int) (decimal128.Num, bool)) arrow.Array {
 	limit := decimal128.GetScaleMultiplier(int(t.(*arrow.Decimal128Type).Precision))
 	below := limit.Negate()
@@ -265,7 +265,7 @@ func decimalResults(s *exactSum, mem memory.Allocator, t arrow.DataType, value f
 	})
 }
 
-// sumOf reads the sum as a decimal of type t.
+// sumOf returns a function that reads the sums as decimals of type t.
 func sumOf(t arrow.DataType) readSums {
 	return func(s *exactSum, mem memory.Allocator) (arrow.Array, error) {
 		return decimalResults(s, mem, t, func(g int) (decimal128.Num, bool) {
@@ -278,7 +278,7 @@ func sumOf(t arrow.DataType) readSums {
 	}
 }
 
-// meanOf divides the exact sum by the count and rounds half up. digits is the number of decimal places that t has more than the arguments.
+// meanOf divides the exact sum by the count and rounds half up. digits is the scale of t minus the scale of the arguments.
 func meanOf(t arrow.DataType, digits int) readSums {
 	shift := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(digits)), nil)
 	return func(s *exactSum, mem memory.Allocator) (arrow.Array, error) {
@@ -297,7 +297,7 @@ func meanOf(t arrow.DataType, digits int) readSums {
 	}
 }
 
-// divHalfUp returns a / b (b > 0), a half rounded away from zero.
+// divHalfUp returns a / b (b > 0), rounded half away from zero.
 func divHalfUp(a, b *big.Int) *big.Int {
 	q, r := new(big.Int).QuoRem(a, b, new(big.Int))
 	if r.Lsh(r.Abs(r), 1).Cmp(b) >= 0 {

@@ -44,8 +44,8 @@ var histograms = []Aggregate{
 // defaultBins is Hive's default number of bins of percentile_approx.
 const defaultBins = 10_000
 
-// manyBins is the number of bins from which percentile_approx processes its values in bulk. With fewer bins it joins them in Hive's order, one
-// value at a time, whose cost grows with the bins.
+// manyBins is the minimum number of bins for which percentile_approx processes its values in bulk. With fewer bins, it joins them one value at a time in
+// Hive's order, at a cost that grows with the number of bins.
 const manyBins = 1000
 
 func bindPercentileApprox(args []Arg) (AggBound, error) {
@@ -60,7 +60,7 @@ func bindPercentileApprox(args []Arg) (AggBound, error) {
 	if err != nil {
 		return AggBound{}, err
 	}
-	// Trino's third argument is an accuracy below 1; the default number of bins is better than any in use.
+	// Trino's third argument is an accuracy below 1; the default number of bins is more accurate than any value used in practice.
 	bins := defaultBins
 	if len(args) == 3 && datatype.IsInteger(args[2].Type) {
 		if bins, err = binsArg(name, args, 2); err != nil {
@@ -109,11 +109,11 @@ func binsArg(name string, args []Arg, i int) (int, error) {
 	return int(n), nil
 }
 
-// binsType is how bins travel, and the result of histogram_numeric: centres and heights.
+// binsType is the type of a partial state and of the result of histogram_numeric: an array of bin centres and heights.
 var binsType = datatype.Array(datatype.Struct(
 	arrow.Field{Name: "x", Type: datatype.Double}, arrow.Field{Name: "y", Type: datatype.Double}))
 
-// histogramState is histogram_numeric.
+// histogramState is the state of histogram_numeric.
 type histogramState struct {
 	bins int
 	h    []histogram
@@ -199,7 +199,7 @@ type percentileApprox struct {
 	percentiles
 }
 
-// percentiles are the percentiles of a call. many: the result is an array.
+// percentiles holds the percentiles that a call requests. many means that the result is an array.
 type percentiles struct {
 	ps   []float64
 	many bool

@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sketch estimates the number of distinct hashes by HyperLogLog. While there are few it has a set of codes instead of registers, and is
+// sketch estimates the number of distinct hashes by HyperLogLog. While there are few hashes, it stores a set of codes instead of registers, and is
 // nearly exact. Its form depends only on the set of hashes, so the estimate does not depend on their order or on how they were merged.
 type sketch struct {
 	// codes is a hash set with open addressing. A code is the first codeBits of a hash and, below them, the rank of the bits after the
@@ -30,7 +30,7 @@ const (
 	rankBits  = 6
 	codeBits  = 32 - rankBits
 	maxRank   = 64 - indexBits + 1
-	// maxCodes is the most codes of a sketch. Their slots are as large as the registers then.
+	// maxCodes is the maximum number of codes in a sketch. At that point, their slots use as much memory as the registers would.
 	maxCodes = registers / 4 * 3 / 4
 )
 
@@ -77,7 +77,7 @@ func (s *sketch) useRegisters() (grown int) {
 	return s.moveTo(sketch{registers: new([registers]uint8)})
 }
 
-// moveTo replaces s by an empty sketch with its codes added, and returns by how many bytes it has grown.
+// moveTo adds the codes of s to the empty sketch to, replaces s with it, and returns the growth in bytes.
 func (s *sketch) moveTo(to sketch) (grown int) {
 	for _, code := range s.codes {
 		if code != 0 {
@@ -115,7 +115,7 @@ func (s *sketch) estimate() int64 {
 	return int64(math.Round(registers * registers / (2 * math.Ln2) / sum))
 }
 
-// distinctState is the state of approx_distinct. A partial state has the registers, or fewer bytes with the codes.
+// distinctState is the state of approx_distinct. A partial state contains either the registers or, in fewer bytes, the codes.
 type distinctState struct {
 	s     []sketch
 	bytes int // of codes and registers

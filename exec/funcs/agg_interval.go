@@ -24,7 +24,7 @@ func bindIntervalTotal(t arrow.DataType, read func(arrow.DataType) readSums) Agg
 	return b
 }
 
-// monthsState gives year-month intervals to a state for bigints.
+// monthsState adapts a state for bigints so that it accepts year-month intervals.
 type monthsState struct {
 	State
 	c *Ctx

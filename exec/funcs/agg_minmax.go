@@ -82,7 +82,7 @@ func hasMap(t arrow.DataType) bool {
 	return false
 }
 
-// ordered are the fixed-width values that < orders.
+// ordered is the constraint for fixed-width types that can be compared with <.
 type ordered interface {
 	cmp.Ordered
 	arrow.FixedWidthType
@@ -170,7 +170,7 @@ func (s *extremeDecimal) Final(mem memory.Allocator) (arrow.Array, error) {
 
 func (s *extremeDecimal) Size() int64 { return sizeOf(s.val) + sizeOf(s.seen) }
 
-// extremeBytes is min or max of text or binary by its bytes.
+// extremeBytes is the state of min or max over strings or binary values, compared bytewise.
 type extremeBytes struct {
 	t        arrow.DataType
 	greatest bool
@@ -212,7 +212,7 @@ func (s *extremeBytes) Final(mem memory.Allocator) (arrow.Array, error) {
 
 func (s *extremeBytes) Size() int64 { return sizeOf(s.val) + sizeOf(s.seen) + s.held }
 
-// byteView is a view of a text or binary argument.
+// byteView is a view of a string or binary argument.
 type byteView struct {
 	offsets []int32
 	data    []byte
@@ -274,7 +274,7 @@ func bytesArray(mem memory.Allocator, t arrow.DataType, vals [][]byte, valid []b
 	return datatype.Relabel(a, t), nil
 }
 
-// voidState is any aggregate of NULLs: NULL.
+// voidState is the state of an aggregate whose argument has type void. The result is always NULL.
 type voidState struct {
 	t arrow.DataType
 	n int

@@ -74,7 +74,7 @@ var moments = []Aggregate{
 	},
 }
 
-// Moment has the count, means and sums of squared (co)deviations of pairs. For single values it uses only the x part.
+// Moment holds the count, means and sums of squared (co)deviations of pairs. For single values it uses only the x part.
 type Moment struct {
 	count         int64
 	mx, my        float64
@@ -226,7 +226,7 @@ func (s *momentState) Final(mem memory.Allocator) (arrow.Array, error) {
 
 func (s *momentState) Size() int64 { return sizeOf(s.m) }
 
-// bindPairAvg binds avg of argument which over the rows in which no argument is NULL.
+// bindPairAvg binds the average of args[which] over the rows in which neither argument is NULL.
 func bindPairAvg(name string, args []Arg, which int) (AggBound, error) {
 	if err := wantArgs(name, args, 2, 2); err != nil {
 		return AggBound{}, err
@@ -251,7 +251,7 @@ func bindPairAvg(name string, args []Arg, which int) (AggBound, error) {
 	return b, nil
 }
 
-// pairAvg passes on one of two arguments, for the rows in which the other is not NULL.
+// pairAvg forwards one of two arguments to the state of avg, for the rows in which the other argument is not NULL.
 type pairAvg struct {
 	State
 	which int

@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ngrams are the aggregates over runs of words.
+// ngrams are the aggregates over n-grams (sequences of words).
 var ngrams = []Aggregate{
 	{
 		Name: "ngrams",
@@ -40,7 +40,7 @@ var ngrams = []Aggregate{
 	},
 }
 
-// ngramsType is the result: runs of words and how often they were seen.
+// ngramsType is the result type: an array of n-grams with their frequencies.
 var ngramsType = datatype.Array(datatype.Struct(
 	arrow.Field{Name: "ngram", Type: datatype.Array(datatype.String)}, arrow.Field{Name: "estfrequency", Type: datatype.Double}))
 
@@ -56,7 +56,7 @@ func constIntArg(name string, args []Arg, i int, least, most int64) (int, error)
 	return int(n), err
 }
 
-// contextArg returns the words of argument 1 and which of them are open (NULL); one at least must be.
+// contextArg returns the words of argument 1 and which of them are placeholders (NULL). At least one must be a placeholder.
 func contextArg(args []Arg) (words []string, open []bool, err error) {
 	if err := wantArgs("context_ngrams", args, 3, 4); err != nil {
 		return nil, nil, err
@@ -109,7 +109,7 @@ func bindNgrams(name string, args []Arg, context []string, open []bool) (AggBoun
 	}}, nil
 }
 
-// ngramState counts runs of words. As in Hive, a group forgets the rarest runs once it has seen more than twice keep different ones.
+// ngramState counts n-grams. As in Hive, a group drops its rarest n-grams once it has more than 2*keep distinct ones.
 type ngramState struct {
 	context []string
 	open    []bool // which words of context are looked for; nil: all
@@ -148,7 +148,7 @@ func (s *ngramState) Update(groups []uint32, args []Vec) error {
 	return nil
 }
 
-// sentence counts the runs among words from to to-1.
+// sentence counts the n-grams in words[from:to] for group g.
 func (s *ngramState) sentence(g uint32, words *array.String, from, to int) {
 	n := len(s.context)
 	for at := from; at+n <= to; at++ {
@@ -191,7 +191,7 @@ func (s *ngramState) add(g uint32, key []byte, n float64) {
 	m[string(key)] += n
 }
 
-// ranked returns the runs, the most frequent first and equally frequent ones by their bytes.
+// ranked returns the n-grams in m, most frequent first. Ties are ordered bytewise.
 func ranked(m map[string]float64) []string {
 	keys := slices.Collect(maps.Keys(m))
 	slices.SortFunc(keys, func(a, b string) int { return cmp.Or(cmp.Compare(m[b], m[a]), cmp.Compare(a, b)) })
@@ -225,7 +225,7 @@ func (s *ngramState) Partial(mem memory.Allocator) (arrow.Array, error) {
 }
 func (s *ngramState) Final(mem memory.Allocator) (arrow.Array, error) { return s.array(mem, s.k) }
 
-// array returns the k most frequent runs of each group, NULL where there are none.
+// array returns the k most frequent n-grams of each group, NULL where there are none.
 func (s *ngramState) array(mem memory.Allocator, k int) (arrow.Array, error) {
 	var words [][]byte
 	var runEnds []int32

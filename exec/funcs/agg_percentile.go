@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// exactPercentiles are the exact percentiles. They count every different value.
+// exactPercentiles are the exact percentile aggregates. They count every distinct value.
 var exactPercentiles = []Aggregate{
 	{
 		Name: "percentile",
@@ -129,17 +129,17 @@ func least(p float64, n int64, at func(i int64) float64) float64 {
 	return at(int64(math.Ceil(p * float64(n-1))))
 }
 
-// tallyType is a list of the words of distinct values with their counts.
+// tallyType is the type of a tally's partial state: a list of distinct values, encoded as words, with their counts.
 var tallyType = datatype.Array(datatype.Struct(arrow.Field{Name: "v", Type: datatype.BigInt}, arrow.Field{Name: "n", Type: datatype.BigInt}))
 
-// compactAt is the number of rows of a tally after which it first searches for equal ones.
+// compactAt is the number of rows at which a tally is first compacted.
 const compactAt = 1 << 17
 
-// counted says how often a value occurs in a group. A value that occurs more often than fits has several of these.
+// counted records how often a value occurs in a group. A count too large for n is split over several entries.
 type counted struct{ group, n uint32 }
 
-// tally counts the distinct values of each group, as words with the order of the values. It stores rows in order of arrival. Whenever their number
-// has tripled, it sorts them and joins equal ones, so that its memory depends on the distinct values.
+// tally counts the distinct values of each group, encoded as 64-bit words that sort like the values. It stores rows in order of arrival. Whenever their
+// number has tripled, it sorts them and joins equal ones, so that its memory depends on the distinct values.
 type tally struct {
 	doubles bool // else the values are integers
 	rows    []vec.Keyed[counted]
@@ -164,7 +164,7 @@ func (t *tally) Update(groups []uint32, args []Vec) error {
 	return nil
 }
 
-// word returns the word of the value with the given bits. NaN comes after all numbers.
+// word encodes the value with the given bits as an order-preserving word. NaN sorts after all numbers.
 func (t *tally) word(bits uint64) uint64 {
 	switch {
 	case !t.doubles:

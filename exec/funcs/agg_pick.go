@@ -65,7 +65,7 @@ func bestAggregate(name string, aliases []string, doc string, greatest bool) Agg
 	}}
 }
 
-// bestBound binds the choice of an x of type t by the greatest or least y.
+// bestBound binds an aggregate that returns the x, of type t, of the row with the greatest or least y.
 func bestBound(t arrow.DataType, greatest bool) AggBound {
 	partial := datatype.Struct(arrow.Field{Name: "key", Type: datatype.Binary}, arrow.Field{Name: "x", Type: t})
 	return AggBound{Type: t, Partial: partial, New: func(*Ctx) State {
@@ -98,7 +98,7 @@ func (s *bestState) Update(groups []uint32, args []Vec) error {
 			cols = append(cols, f.Array)
 		}
 	}
-	// A NULL field never wins: it is the least for the greatest, and the greatest for the least, as in Hive.
+	// A NULL field never wins: as in Hive, it sorts lowest when looking for the greatest y, and highest when looking for the least.
 	orders := slices.Repeat([]vec.Order{{NullsFirst: s.greatest}}, len(cols))
 	vec.AppendSortKeys(cols, orders, y.Len(), &s.buf)
 	for i, g := range groups {

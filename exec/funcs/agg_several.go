@@ -37,8 +37,8 @@ func severalAggregate(name string, greatest bool) Aggregate {
 	}}
 }
 
-// severalState collects candidates, and cuts each group back to its best whenever their number has doubled. After a cut, most rows of a group cost
-// one comparison with the last row that it kept.
+// severalState collects candidate rows and trims each group to its best ones whenever the number of candidates has doubled. After that, most rows cost a
+// single comparison with the worst row retained for their group.
 type severalState struct {
 	valuesByGroup               // the x of the candidates
 	ys            chunkedValues // and their y
@@ -53,7 +53,7 @@ type severalState struct {
 	idx      []int32
 }
 
-// fewCandidates are not worth a cut.
+// fewCandidates is the number of candidates below which trimming is not worthwhile.
 const fewCandidates = 256
 
 func (s *severalState) Grow(n int) {
@@ -129,5 +129,5 @@ func (s *severalState) Final(mem memory.Allocator) (arrow.Array, error) {
 	return listArray(mem, datatype.Array(s.t), ends, filled(ends), s.take(mem, idx)), nil
 }
 
-// Size counts the y twice, for their sort keys.
+// Size counts the y values twice to allow for their sort keys.
 func (s *severalState) Size() int64 { return s.valuesByGroup.Size() + 2*s.ys.bytes + sizeOf(s.worst) }

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// shapes tell how far a distribution is from a normal one.
+// shapes are the aggregates that measure how far a distribution is from a normal distribution.
 var shapes = []Aggregate{
 	shapeAggregate("skewness", "skewness(x): how far x leans to one side, 0 if it does not; NULL for fewer than three rows", func(s shape) (float64, bool) {
 		return math.Sqrt(s.n) * s.m3 / math.Pow(s.m2, 1.5), s.n > 2

@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sketches are the aggregates over hashes or counts of different values.
+// sketches are the aggregates over hashes or counts of distinct values.
 var sketches = []Aggregate{
 	{
 		Name: "approx_distinct", Aliases: []string{"approx_count_distinct", "ndv"}, IgnoresDistinct: true,
@@ -55,7 +55,7 @@ var sketches = []Aggregate{
 	},
 }
 
-// columnsOfArgs returns n rows of each argument, also of constants. They need no release.
+// columnsOfArgs returns each argument as an array of n rows, expanding constants. The arrays do not need to be released.
 func columnsOfArgs(args []Vec, n int) []arrow.Array {
 	cols := make([]arrow.Array, len(args))
 	for c, a := range args {
@@ -121,14 +121,14 @@ func newFrequency(t arrow.DataType, keep int) frequency {
 	return f
 }
 
-// pruneAt is the number of different values that approx_top_k holds before it drops rare ones.
+// pruneAt is the number of distinct values that approx_top_k holds before it drops rare ones.
 const pruneAt = 1 << 18
 
 func (s *frequency) Update(groups []uint32, args []Vec) error {
 	return s.count(groups, args[0], nil)
 }
 
-// count adds the values of v, each once or as often as times says.
+// count adds the values of v, each once or with the count given in times.
 func (s *frequency) count(groups []uint32, v Vec, times []int64) error {
 	if nulls := nullsOf(v); nulls.bits != nil {
 		var rows []int32
@@ -160,7 +160,7 @@ func (s *frequency) count(groups []uint32, v Vec, times []int64) error {
 	return nil
 }
 
-// prune drops all but the most frequent values of each group. The next call comes when there are twice as many as are left.
+// prune drops all but the most frequent values of each group. It is next called when the number of values has doubled.
 func (s *frequency) prune() {
 	idx, ends := s.top(s.keep)
 	groups, n := make([]uint32, 0, len(idx)), make([]int64, 0, len(idx))
@@ -219,7 +219,7 @@ func (s *frequency) Merge(groups []uint32, partial arrow.Array) error {
 
 func (s *frequency) Size() int64 { return s.valuesByGroup.Size() + sizeOf(s.n) + s.seen.table.Size() }
 
-// histogramMap is histogram(x).
+// histogramMap is the state of histogram(x).
 type histogramMap struct {
 	frequency
 	typ arrow.DataType
@@ -250,7 +250,7 @@ func bindTopK(args []Arg) (AggBound, error) {
 	}}, nil
 }
 
-// topKState is approx_top_k.
+// topKState is the state of approx_top_k.
 type topKState struct {
 	frequency
 	k   int

@@ -84,7 +84,8 @@ func (s *sumDouble) Final(mem memory.Allocator) (arrow.Array, error) {
 
 func (s *sumDouble) Size() int64 { return sizeOf(s.sum) + sizeOf(s.seen) }
 
-// sumText sums texts as doubles. As in Hive, and unlike avg, a text that is not a number counts as 0: the sum of only such texts is 0, not NULL.
+// sumText sums strings as doubles. As in Hive, and unlike avg, a string that is not a number counts as 0, so the sum of only such strings is 0, not
+// NULL.
 type sumText struct{ sumDouble }
 
 func (s *sumText) Update(groups []uint32, args []Vec) error {

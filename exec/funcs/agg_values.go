@@ -14,7 +14,7 @@ import (
 
 var heap memory.Allocator = memory.NewGoAllocator()
 
-// chunkedValues has values of one type in chunks, in the order in which they were added.
+// chunkedValues stores values of one type in chunks, in the order in which they were added.
 type chunkedValues struct {
 	t      arrow.DataType
 	chunks []arrow.Array
@@ -38,8 +38,8 @@ const (
 	mostReplaced = 16 << 20 // bytes of replaced values that are kept
 )
 
-// addArray appends the values of a, which it takes over. It joins small chunks so that each is larger than the next: there are few, and a value is
-// copied only a few times.
+// addArray appends the values of a and takes ownership of it. It merges small chunks so that each is larger than the next. This keeps the number of
+// chunks low and copies each value only a few times.
 func (p *chunkedValues) addArray(a arrow.Array) {
 	p.len += a.Len()
 	p.bytes += bytesIn(a.Data())
@@ -79,7 +79,7 @@ func (p *chunkedValues) places() []vec.Ref {
 	return out
 }
 
-// texts returns a function that returns the bytes of a text or binary value. The bytes belong to the chunkedValues.
+// texts returns a function that returns the bytes of a string or binary value. The bytes belong to the chunkedValues.
 func (p *chunkedValues) texts() func(i int32) []byte {
 	if len(p.chunks) == 1 {
 		all := bytesOf(Vec{Array: p.chunks[0]})
@@ -118,7 +118,7 @@ func bytesIn(d arrow.ArrayData) int64 {
 	return n
 }
 
-// valuesByGroup has values with the group of each.
+// valuesByGroup stores values together with the group of each.
 type valuesByGroup struct {
 	chunkedValues
 	of     []uint32 // the group of each value
@@ -158,7 +158,7 @@ func filled(ends []int32) []bool {
 
 func (s *valuesByGroup) Size() int64 { return s.bytes + sizeOf(s.of) }
 
-// valuePerGroup has one value of any type per group.
+// valuePerGroup stores one value of any type per group.
 type valuePerGroup struct {
 	t      arrow.DataType
 	chunks []arrow.Array
@@ -166,7 +166,7 @@ type valuePerGroup struct {
 	rows   int       // in chunks
 	bytes  int64
 	live   int64   // of bytes, when replaced values were last dropped
-	idx    []int32 // rows of the batch at hand that were picked
+	idx    []int32 // rows of the current batch that were picked
 }
 
 func (k *valuePerGroup) grow(n int) {
@@ -194,7 +194,7 @@ func (k *valuePerGroup) flush(v Vec) {
 	}
 	k.keep(vec.Take(heap, v.Array, k.idx))
 	k.idx = k.idx[:0]
-	// Values that others have replaced are dropped when they are the greater part.
+	// Replaced values are dropped once they make up the majority.
 	if k.rows > 4096+2*len(k.refs) || k.bytes > mostReplaced+2*k.live {
 		all := vec.Interleave(heap, k.t, k.chunks, k.refs)
 		for g := range k.refs {
@@ -221,14 +221,15 @@ func (k *valuePerGroup) array(mem memory.Allocator) arrow.Array {
 
 func (k *valuePerGroup) size() int64 { return k.bytes + sizeOf(k.refs) + sizeOf(k.idx) }
 
-// groupValues numbers the distinct pairs of a group and a value.
+// groupValues assigns a number to each distinct (group, value) pair.
 type groupValues struct {
 	table   hashtable.Table
 	keys    hashtable.Keys
 	numbers []uint32 // of the pairs of the last rows
 }
 
-// add numbers the pairs of groups and v, NULLs too. It returns the rows with new pairs in the order of their numbers.
+// add assigns numbers to the (group, value) pairs of groups and v, including NULL values. It returns the rows that have new pairs, in the order of their
+// numbers.
 func (p *groupValues) add(groups []uint32, v Vec) []int32 {
 	p.keys.Set(append(columnsOfArgs([]Vec{v}, len(groups)), vec.IDColumn(groups)), len(groups))
 	p.numbers = vec.Sized(p.numbers, len(groups))

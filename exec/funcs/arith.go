@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// arithmetic is the operators of numbers; + and - also take dates, timestamps and intervals.
+// arithmetic lists the numeric operators. + and - also accept dates, timestamps and intervals.
 var arithmetic = []Scalar{
 	{Name: "+", Doc: "a + b: the sum, integers wrap; also date + days and date or timestamp + interval; 2 + 3 is 5",
 		Bind: bindArith("+")},
@@ -28,7 +28,7 @@ var arithmetic = []Scalar{
 	{Name: "positive", Doc: "positive(a): a, a number or text; positive(-1) is -1", Bind: bindSign("positive")},
 }
 
-// number is a type that + - and * work on.
+// realNumber is the constraint for the types that support +, - and *.
 type realNumber interface {
 	int8 | int16 | int32 | int64 | float32 | float64
 }
@@ -110,7 +110,8 @@ func integerArith[T integer](op string, t arrow.DataType) Kernel {
 	return loopKernel[T](op, t)
 }
 
-// dividing returns the kernel of an operator that divides integers; NULL if the divisor is 0. loop computes the same as one for a positive constant.
+// dividing returns the kernel of an integer division operator. The result is NULL if the divisor is 0. The function one computes a single row, and loop
+// computes the same for all rows when the divisor is a positive constant.
 func dividing[T integer](t arrow.DataType, loop func(out, a []T, b T), one func(a, b T) (T, bool)) Kernel {
 	byRow := tryFixed2(t, func(a, b T) (T, bool) {
 		if b == 0 {
@@ -256,7 +257,7 @@ func mulLoop[T realNumber](out, a, b []T) {
 	}
 }
 
-// bindDiv binds div, which does not accept text.
+// bindDiv binds div, which does not accept strings.
 func bindDiv(args []Arg) (Bound, error) {
 	if err := wantArgs("div", args, 2, 2); err != nil {
 		return Bound{}, err

@@ -41,11 +41,11 @@ func checkedArith(op string, a, b, t arrow.DataType) Kernel {
 	return tryFixed2(t, f)
 }
 
-// decimalOp has the scales of the operands, and the precision and scale of the result. up1 and up2 are the numbers of digits by which the operands
-// are moved to the larger of their scales.
+// decimalOp holds the scales of the operands, and the precision and scale of the result. up1 and up2 are the numbers of digits by which the operands are
+// moved to the larger of their scales.
 type decimalOp struct{ s1, s2, p, s, up1, up2 int }
 
-// raise returns v×10^d; false if that may reach 10^37, above which a sum could leave 128 bits.
+// raise returns v×10^d. It returns false if the result may reach 10^37, above which a sum could overflow 128 bits.
 func raise(v decimal128.Num, d int) (decimal128.Num, bool) {
 	if d > 36 {
 		return v, v == decimal128.Num{}
@@ -132,7 +132,7 @@ func scaled(v decimal128.Num, d int) *big.Int {
 	return b.Mul(b, new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(d)), nil))
 }
 
-// round returns v of scale from as the result.
+// round rounds v, whose scale is from, to the result type. It returns false if v does not fit.
 func (d *decimalOp) round(v *big.Int, from int) (decimal128.Num, bool) {
 	switch {
 	case d.s > from:

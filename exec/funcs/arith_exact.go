@@ -36,7 +36,7 @@ func exactArith(op string, a, b, t arrow.DataType) Kernel {
 	return nil
 }
 
-// sumKernel adds or subtracts operands that have up1 and up2 decimal places fewer than t.
+// sumKernel adds or subtracts operands whose scales are up1 and up2 less than the scale of t.
 func sumKernel(t arrow.DataType, up1, up2 int, minus bool) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[decimal128.Num](c, t, n, args[0], args[1])
@@ -111,7 +111,7 @@ func multiplyBy(out, a []decimal128.Num, y decimal128.Num) (small bool) {
 	return wide == 0
 }
 
-// raiseAll returns v times 10^digits. It overwrites room.
+// raiseAll returns v times 10^digits. It uses room as the output buffer.
 func raiseAll(v []decimal128.Num, digits int, room []decimal128.Num) []decimal128.Num {
 	if digits == 0 {
 		return v
@@ -124,7 +124,7 @@ func raiseAll(v []decimal128.Num, digits int, room []decimal128.Num) []decimal12
 	return room
 }
 
-// productKernel multiplies where p1+p2+1 digits are enough for any product.
+// productKernel returns the multiplication kernel for a result type t that has room for p1+p2+1 digits, which is enough for any product.
 func productKernel(t arrow.DataType) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[decimal128.Num](c, t, n, args[0], args[1])
@@ -133,8 +133,8 @@ func productKernel(t arrow.DataType) Kernel {
 	}
 }
 
-// smallProductKernel multiplies where 38 digits are enough for the product of two that fit 64 bits, which
-// is below 2^126; others are checked by d.
+// smallProductKernel returns the multiplication kernel for a result type of 38 digits. The product of two 64-bit operands is below 2^126 and always
+// fits; d checks the other products.
 func smallProductKernel(t arrow.DataType, d decimalOp) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[decimal128.Num](c, t, n, args[0], args[1])
@@ -181,7 +181,7 @@ func minus128(x, y decimal128.Num) decimal128.Num {
 	return decimal128.New(x.HighBits()-y.HighBits()-int64(borrow), lo)
 }
 
-// times128 returns the product of two numbers of either sign. ok is false if it does not fit into 128 bits.
+// times128 returns the low 128 bits of the product of two signed numbers.
 func times128(x, y decimal128.Num) decimal128.Num {
 	hi, lo := bits.Mul64(x.LowBits(), y.LowBits())
 	return decimal128.New(int64(hi)+x.HighBits()*int64(y.LowBits())+int64(x.LowBits())*y.HighBits(), lo)

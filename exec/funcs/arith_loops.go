@@ -7,15 +7,15 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// pairLoop computes out[i] from a[i] and b[i], also for rows that are NULL. The slices have one length, and a may be out. It returns false if
+// pairLoop computes out[i] from a[i] and b[i], also for rows that are NULL. The slices have the same length, and a may alias out. It returns false if
 // some row has no result.
 type pairLoop[T any] func(out, a, b []T) bool
 
 // pairRows is how many rows a pairLoop gets at a time, and so how often a constant is repeated.
 const pairRows = 256
 
-// foldKernel applies loop to the first two arguments, then to that result and the third, and so on. A batch that loop rejects goes to byRow,
-// which may be nil if it rejects none.
+// foldKernel applies loop to the first two arguments, then to that result and the third, and so on. A batch that loop rejects is passed to byRow, which
+// may be nil if loop never rejects a batch.
 func foldKernel[T arrow.FixedWidthType](t arrow.DataType, loop pairLoop[T], byRow Kernel) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o, operands := newFixed[T](c, t, n, args...), make([][]T, len(args))
@@ -67,7 +67,7 @@ func xorLoop[T integer](out, a, b []T) bool {
 	return true
 }
 
-// shiftLoop returns the loop of one of Java's shifts. U is T without a sign, and mask is its width less 1.
+// shiftLoop returns the loop of one of Java's shifts. U is the unsigned counterpart of T, and mask is its width in bits minus 1.
 func shiftLoop[T int32 | int64, U uint32 | uint64](name string, mask U) pairLoop[T] {
 	return func(out, a, b []T) bool {
 		switch name {
@@ -88,7 +88,7 @@ func shiftLoop[T int32 | int64, U uint32 | uint64](name string, mask U) pairLoop
 	}
 }
 
-// addExactly rejects sums that overflow: their sign differs from those of both operands.
+// addExactly is the pairLoop for checked addition. It rejects a sum that overflows, which shows as a sign that differs from the signs of both operands.
 func addExactly[T integer](out, a, b []T) bool {
 	var overflow T
 	for i := range out {
@@ -109,7 +109,7 @@ func subExactly[T integer](out, a, b []T) bool {
 	return overflow >= 0
 }
 
-// mulExactly rejects products that overflow, and those that come near to the limit of 64 bits.
+// mulExactly is the pairLoop for checked multiplication. It rejects products that overflow or come close to the 64-bit limit.
 func mulExactly[T integer](out, a, b []T) bool {
 	for i := range out {
 		wide, estimate := int64(a[i])*int64(b[i]), float64(a[i])*float64(b[i])
@@ -127,7 +127,7 @@ func divideLoop[T floating](out, a, b []T) bool {
 	return true
 }
 
-// extremeKernel returns the kernel of greatest or least for at least two arguments of type t. It is byRow if t has no loop.
+// extremeKernel returns the kernel of greatest or least for at least two arguments of type t. It returns byRow if there is no loop for t.
 func extremeKernel(t arrow.DataType, greatest bool, byRow Kernel) Kernel {
 	switch t.ID() {
 	case arrow.INT32, arrow.DATE32:

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// bindTimeArith binds + and - for dates, timestamps and intervals. ok is false if neither operand has such a type, or if the two types do not fit.
+// bindTimeArith binds + and - for dates, timestamps and intervals. ok is false if neither operand has such a type, or if the two types are incompatible.
 func bindTimeArith(op string, a, b arrow.DataType) (Bound, bool) {
 	sign := 1
 	switch op {

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// arrays searches, sorts and combines arrays. Elements are equal if GROUP BY would put them into one group.
+// arrays lists the functions that search, sort and combine arrays. Elements are equal if GROUP BY would put them into one group.
 var arrays = []Scalar{
 	{Name: "array_contains", Doc: "array_contains(a, v): whether v is an element of a, false for a NULL array; array_contains(array(1, 2), 2) is true", Bind: func(args []Arg) (Bound, error) { return bindArrayContains("array_contains", args) }},
 	{Name: "array_position", Doc: "array_position(a, v): the place, from 1, of the first v in a, else 0; array_position(array('a', 'b'), 'b') is 2", Bind: bindArrayPosition},
@@ -33,7 +33,7 @@ var arrays = []Scalar{
 	{Name: "zip", Aliases: []string{"arrays_zip"}, Doc: "zip(a, b, …): an array of structs of the elements at each place, NULL where an array is shorter; zip(array(1), array('x'))[0].col2 is 'x'", Bind: bindZip},
 }
 
-// elements returns the type of the elements of argument i, which must be an array.
+// elementType returns the type of the elements of argument i, which must be an array.
 func elementType(name string, args []Arg, i int) (arrow.DataType, error) {
 	if l, ok := args[i].Type.(*arrow.ListType); ok {
 		return l.Elem(), nil

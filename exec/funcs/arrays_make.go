@@ -11,11 +11,11 @@ import (
 // maxSequence is the largest number of elements of a sequence.
 const maxSequence = 1_000_000
 
-// series is a function that makes an array of values in equal steps.
+// series is a function that generates an array of values in equal steps.
 type series struct {
 	name string
 	most int64 // elements
-	// forward: the default step is always positive, and a step that leads away from the end gives an empty array instead of an error.
+	// forward means that the default step is always positive, and a step that leads away from the end gives an empty array instead of an error.
 	forward bool
 }
 
@@ -148,7 +148,7 @@ func (f series) bindTimes(args []Arg) (Bound, error) {
 	return bound, nil
 }
 
-// leadsAway reports whether the step of row i has the wrong direction to get from one time to the other.
+// leadsAway reports whether the step of row i has the wrong direction to get from the start time to the end time.
 func leadsAway(args []Vec, i int, from, to decimal128.Num) bool {
 	sign := 1
 	if len(args) > 2 && isYearMonth(args[2].DataType()) {
@@ -209,9 +209,9 @@ func bindZip(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// zippedLists has the elements of several columns of lists, side by side.
+// zippedLists holds the elements of several columns of lists, side by side.
 type zippedLists struct {
-	elems [][]int32 // of each list: which of its values stands at each place, -1 if none
+	elems [][]int32 // per list: the index of its value at each position, or -1
 	row   []int32   // the row of each place
 	ends  []int32   // of each row: the end of its places
 	valid []bool

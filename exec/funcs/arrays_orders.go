@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// arrayOrders choose, count and order elements under Trino's names.
+// arrayOrders lists the Trino functions that select, count and order array elements.
 var arrayOrders = []Scalar{
 	{Name: "combinations", Doc: "combinations(a, n): all choices of n (at most 5) elements of a, in their order; size(combinations(array(1, 2, 3), 2)) is 3", Bind: bindCombinations},
 	{Name: "contains_sequence", Doc: "contains_sequence(a, b): whether the elements of b stand in a side by side; contains_sequence(array(1, 2, 3), array(2, 3)) is true", Bind: bindContainsSequence},
@@ -20,7 +20,7 @@ var arrayOrders = []Scalar{
 		Params: mapZipParams, Bind: bindMapZipWith},
 }
 
-// maxCombinations is the most that combinations makes of one array, as in Trino.
+// maxCombinations is the maximum number of combinations generated from one array, as in Trino.
 const maxCombinations = 100_000
 
 func bindCombinations(args []Arg) (Bound, error) {
@@ -41,7 +41,7 @@ func bindCombinations(args []Arg) (Bound, error) {
 		if n > size {
 			return nil
 		}
-		// Places rise from the first on: 01, 02, 12, 03, 13, 23, … The last is a bound.
+		// The first index advances fastest: 01, 02, 12, 03, 13, 23, … The last entry of places is a sentinel.
 		places := make([]int, n+1)
 		for i := range places {
 			places[i] = i
@@ -65,7 +65,7 @@ func bindCombinations(args []Arg) (Bound, error) {
 	}), nil
 }
 
-// bindArrayNgrams is ngrams(a, n) of Athena: all runs of n elements of an array; the whole array if it has no more.
+// bindArrayNgrams binds Athena's ngrams(a, n), which returns all runs of n consecutive elements of a, or the whole array if it has at most n elements.
 func bindArrayNgrams(args []Arg) (Bound, error) {
 	const name = "ngrams"
 	if err := wantArgs(name, args, 2, 2); err != nil {
@@ -92,7 +92,8 @@ func bindArrayNgrams(args []Arg) (Bound, error) {
 	}), nil
 }
 
-// arraysOfParts binds a function of an array and a number that gives arrays of its elements; each calls add with the places of one's.
+// arraysOfParts binds a function of an array and a number that returns arrays of the array's elements. The callback each calls add once per result
+// array, with the positions of its elements.
 func arraysOfParts(inner arrow.DataType, casts []arrow.DataType, each func(size, n int, add func(places []int)) error) Bound {
 	t := datatype.Array(inner)
 	return Bound{Casts: casts, Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
@@ -261,7 +262,7 @@ func bindMapZipWith(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// placeOfKey returns where among keys from to to the key i of others is, -1 if it is not there.
+// placeOfKey returns the position of others[i] within keys[from:to], or -1 if it is not found.
 func placeOfKey(keys arrow.Array, from, to int64, others arrow.Array, i int) int32 {
 	for j := from; j < to; j++ {
 		if vec.Equal(keys, int(j), others, i) {
@@ -271,7 +272,7 @@ func placeOfKey(keys arrow.Array, from, to int64, others arrow.Array, i int) int
 	return -1
 }
 
-// sortParams is the Params of array_sort(a, (x, y) -> -1, 0 or 1).
+// sortParams implements Params for array_sort(a, (x, y) -> -1, 0 or 1).
 func sortParams(args []Arg, i, _ int) ([]arrow.DataType, error) {
 	if i != 1 {
 		return nil, diag.Errorf(diag.Type, "array_sort takes an array and one lambda, array_sort(a, (x, y) -> …)")
@@ -280,7 +281,7 @@ func sortParams(args []Arg, i, _ int) ([]arrow.DataType, error) {
 	return []arrow.DataType{t, t}, err
 }
 
-// bindSortBy is array_sort(a, (x, y) -> e), where e is below 0 if x comes before y.
+// bindSortBy binds array_sort(a, (x, y) -> e), where e is below 0 if x comes before y.
 func bindSortBy(args []Arg) (Bound, error) {
 	if err := wantLambdas("array_sort", args, 1, 1, 1); err != nil {
 		return Bound{}, err
@@ -321,8 +322,8 @@ func bindSortBy(args []Arg) (Bound, error) {
 	}}, err
 }
 
-// runMerger merges sorted runs of the elements of all rows at once, one comparison of each pair of runs at a time, as a lambda is computed
-// over many values in one go.
+// runMerger merges the sorted runs of all rows in lockstep, with one comparison per pair of runs in each step, because a lambda is evaluated for many
+// values at a time.
 type runMerger struct {
 	x     exploded
 	elem  []int32 // the elements in the order so far
@@ -330,7 +331,7 @@ type runMerger struct {
 	pairs []runPair
 }
 
-// runPair is two runs beside each other, of which those from left to middle and from right to end are not merged.
+// runPair is two adjacent runs. The elements from left to middle and from right to end have not been merged yet.
 type runPair struct {
 	left, middle, right, end int32 // places in elem
 	out                      int32 // the next place in runMerger.out
@@ -341,7 +342,7 @@ func newRunMerger(x exploded) *runMerger {
 	return &runMerger{x: x, elem: slices.Clone(x.elem), out: make([]int32, len(x.elem))}
 }
 
-// begin pairs runs of width; false if no row has more than one.
+// begin starts a round by pairing runs of the given width. It returns false if no row has more than one run.
 func (m *runMerger) begin(width int32) bool {
 	m.pairs = m.pairs[:0]
 	copy(m.out, m.elem)
@@ -355,7 +356,7 @@ func (m *runMerger) begin(width int32) bool {
 	return len(m.pairs) > 0
 }
 
-// heads returns the first elements of the pairs that are not merged; if there are none, the round is over.
+// heads returns the next elements of each pair that is still being merged. If there are none, the round is over.
 func (m *runMerger) heads() (left, right, rows []int32) {
 	for _, p := range m.pairs {
 		left, right, rows = append(left, m.elem[p.left]), append(right, m.elem[p.right]), append(rows, p.row)
@@ -366,7 +367,7 @@ func (m *runMerger) heads() (left, right, rows []int32) {
 	return left, right, rows
 }
 
-// step takes the smaller head of each pair; signs[i] is above 0 where that is the right one. Pairs that are done are dropped.
+// step takes the smaller head of each pair; signs[i] is above 0 if that is the head of the right run. Pairs that are done are dropped.
 func (m *runMerger) step(signs []int64) {
 	open := m.pairs[:0]
 	for i, p := range m.pairs {

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// arrayParts are functions for arrays and maps with the names of Trino. As there, positions count from 1.
+// arrayParts lists Trino's functions for arrays and maps. As in Trino, positions start at 1.
 var arrayParts = []Scalar{
 	{Name: "array_sort", Doc: "array_sort(a[, (x, y) -> n]): the elements in ascending order, NULLs last, or x before y where n is below 0; array_sort(array(2, 1))[0] is 1", Params: sortParams, Bind: func(args []Arg) (Bound, error) {
 		if len(args) > 1 {
@@ -37,7 +37,7 @@ var arrayParts = []Scalar{
 		datatype.Map(datatype.String, datatype.String), splitToMap, onlyText, onlyText, onlyText),
 }
 
-// bindListOf binds a function of one array whose elements pick chooses or orders.
+// bindListOf binds a function of one array. pick selects or reorders the elements.
 func bindListOf(name string, args []Arg, pick func(values arrow.Array) func(take []int32, offset func(int) (int, int), i int) []int32) (Bound, error) {
 	if err := wantArgs(name, args, 1, 1); err != nil {
 		return Bound{}, err
@@ -53,8 +53,8 @@ func bindListOf(name string, args []Arg, pick func(values arrow.Array) func(take
 	}}, nil
 }
 
-// bindRange binds a function of an array and some whole numbers. part returns the range of elements that the result keeps, by the size of the array
-// and the numbers.
+// bindRange binds a function of an array and some integers. part returns the range of elements that the result keeps, given the size of the array and
+// the integers.
 func bindRange(name string, args []Arg, numbers int, part func(size int64, arg func(k int) int64) (from, to int64, err error)) (Bound, error) {
 	if err := wantArgs(name, args, numbers+1, numbers+1); err != nil {
 		return Bound{}, err

@@ -15,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// athenas are the functions and operators that differ in Athena's dialect. The binder finds them by the prefix of the dialect's functions; all
-// other functions are Hive's. A value that cannot be computed is an error, not NULL.
+// athenas lists the functions and operators that behave differently in the Athena dialect. The binder finds them by the dialect's function name prefix;
+// all other functions are Hive's. A value that cannot be computed is an error, not NULL.
 var athenas = slices.Concat(athenaOperators, athenaRounding, athenaEqual, athenaCasts, athenaTimes, athenaZoned, athenaJSON, sqlJSON, athenaTexts, athenaURLs, athenaMaps, []Scalar{
 	{Name: "split", Bind: strictBind(datatype.Array(datatype.String), splitByText, onlyText, onlyText, whole.optional())},
 	{Name: "split_part", Bind: checkedArg(2, func(v int64) error {
@@ -54,7 +54,7 @@ var athenas = slices.Concat(athenaOperators, athenaRounding, athenaEqual, athena
 	{Name: "try", Guards: true, Params: func([]Arg, int, int) ([]arrow.DataType, error) { return nil, nil }, Bind: bindTry},
 })
 
-// named returns list with the names under which the binder finds the functions.
+// named returns list with each function renamed to the name under which the binder looks it up.
 func named(list []Scalar) []Scalar {
 	out := slices.Clone(list)
 	for i := range out {
@@ -65,7 +65,7 @@ func named(list []Scalar) []Scalar {
 
 type bindFunc = func(args []Arg) (Bound, error)
 
-// hiveBind binds as the function called name of Hive's dialect.
+// hiveBind returns the bind function of the named scalar function in the Hive dialect.
 func hiveBind(name string) bindFunc {
 	return func(args []Arg) (Bound, error) { return hiveScalar(name).Bind(args) }
 }
@@ -78,7 +78,7 @@ func strictBind(t arrow.DataType, k Kernel, params ...param) bindFunc {
 	return strict("function", "", t, k, params...).Bind
 }
 
-// defaulting binds bind with a constant of type t as the last of n arguments if that argument is missing.
+// defaulting wraps bind to supply a default, the constant text as type t, when the last of n arguments is missing.
 func defaulting(n int, t arrow.DataType, text string, bind bindFunc) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		if len(args) != n-1 {
@@ -104,7 +104,7 @@ func defaulting(n int, t arrow.DataType, text string, bind bindFunc) bindFunc {
 	}
 }
 
-// failingBind binds as bind, with rows that may not be NULL where no argument is: see orFail.
+// failingBind wraps bind so that a NULL result for non-NULL arguments is an error; see orFail.
 func failingBind(problem string, bind bindFunc) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		b, err := bind(args)
@@ -115,7 +115,8 @@ func failingBind(problem string, bind bindFunc) bindFunc {
 	}
 }
 
-// orFail returns an error for a NULL result if the arguments of the row are not NULL. problem is a format for the arguments as texts.
+// orFail wraps k so that it returns an error if a result is NULL although the row's arguments are not. problem is a format string that receives the
+// arguments as strings.
 func orFail(k Kernel, problem string) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		out, err := k(c, args, n)
@@ -147,7 +148,7 @@ func formatSome(format string, texts []any) string {
 	return format
 }
 
-// checkedArg binds as bind, with the integer argument i checked first.
+// checkedArg wraps bind so that the integer argument i is validated by check first.
 func checkedArg(i int, check func(v int64) error, bind bindFunc) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		b, err := bind(args)
@@ -171,7 +172,7 @@ func checkedArg(i int, check func(v int64) error, bind bindFunc) bindFunc {
 	}
 }
 
-// nullWhere returns NULL in the rows for which the function that f returns is true, and the result of bind in the others.
+// nullWhere wraps bind so that the result is NULL in the rows that match the predicate returned by f.
 func nullWhere(bind bindFunc, f func(args []Vec) func(i int) bool) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		b, err := bind(args)
@@ -209,7 +210,7 @@ func bindTry(args []Arg) (Bound, error) {
 	return Bound{Type: args[0].Type, Kernel: Guarded(args[0].Type, args[0].Lambda.Body)}, nil
 }
 
-// Guarded returns NULL for the rows on whose values k fails. It finds them by bisection.
+// Guarded wraps k so that it returns NULL for the rows on which k fails. It finds those rows by bisection.
 func Guarded(t arrow.DataType, k Kernel) Kernel {
 	var part func(c *Ctx, args []Vec, from, to int) (arrow.Array, error)
 	part = func(c *Ctx, args []Vec, from, to int) (arrow.Array, error) {
@@ -243,7 +244,7 @@ func Guarded(t arrow.DataType, k Kernel) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) { return part(c, args, 0, n) }
 }
 
-// splitByText cuts at a text, not at a pattern; a third argument is the most parts.
+// splitByText splits at a literal string, not at a pattern. The optional third argument is the maximum number of parts.
 func splitByText(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s, d := stringsOf(args[0]), stringsOf(args[1])
 	if len(args) == 2 && !args[0].Const && args[1].Const && !args[1].Null(0) && len(d.at(0)) == 1 {
@@ -290,7 +291,7 @@ func regexpFind(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
 	})
 }
 
-// bindAthenaSubstr binds substr, which returns an empty text for position 0.
+// bindAthenaSubstr binds substr, which returns an empty string for position 0.
 func bindAthenaSubstr(args []Arg) (Bound, error) {
 	b, err := hiveScalar("substr").Bind(args)
 	if err != nil {

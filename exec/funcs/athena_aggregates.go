@@ -40,7 +40,7 @@ var athenaAggregates = []Aggregate{
 	}},
 }
 
-// hiveAggregate binds as the aggregate called name of Hive's dialect.
+// hiveAggregate returns the bind function of the named aggregate in the Hive dialect.
 func hiveAggregate(name string) func(args []Arg) (AggBound, error) {
 	return func(args []Arg) (AggBound, error) {
 		return index(hiveAggregates(), Aggregate.names)[name].Bind(args)
@@ -71,7 +71,7 @@ func recast(b AggBound, to arrow.DataType) AggBound {
 	return withResult(b, to, k)
 }
 
-// withResult returns b with the results that k makes of its results. They have type to.
+// withResult returns b with k applied to its results. to is the new result type.
 func withResult(b AggBound, to arrow.DataType, k Kernel) AggBound {
 	result, start := b, b.New
 	b.Type, b.Core, b.Read = to, "", nil
@@ -79,7 +79,7 @@ func withResult(b AggBound, to arrow.DataType, k Kernel) AggBound {
 	return b
 }
 
-// recastState is a state whose values are cast in the end.
+// recastState is an aggregate state whose final values are cast.
 type recastState struct {
 	State
 	c  *Ctx

@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// athenaOperators are the operators of numbers and times. The result for integers is an integer. Overflow and division by zero are errors. Doubles
-// follow IEEE 754, and decimals have the precision and scale of Trino.
+// athenaOperators are the arithmetic operators for numbers and times. The result for integers is an integer. Overflow and division by zero are errors.
+// Doubles follow IEEE 754, and decimals have the precision and scale of Trino.
 var athenaOperators = []Scalar{
 	{Name: "+", Bind: bindAthenaArith("+")}, {Name: "-", Bind: bindAthenaArith("-")}, {Name: "*", Bind: bindAthenaArith("*")},
 	{Name: "/", Bind: bindAthenaArith("/")}, {Name: "%", Bind: bindAthenaArith("%")}, {Name: "mod", Bind: bindAthenaArith("%")},
@@ -92,7 +92,7 @@ func ieee[T floating](op string, t arrow.DataType) Kernel {
 	return foldKernel(t, divideLoop[T], nil)
 }
 
-// checked computes with integers. The result is NULL if it does not fit.
+// checked returns the kernel of the integer operator op. The result is NULL on overflow.
 func checked[T integer](op string, t arrow.DataType) Kernel {
 	switch op {
 	case "+":
@@ -208,7 +208,7 @@ func timesInterval(a, b arrow.DataType, divide bool) Bound {
 	return bound
 }
 
-// bindSubscript binds a[i], from 1, m[k], and r[i], the field i of a row. A missing element is an error.
+// bindSubscript binds the subscripts a[i] (one-based) of an array, m[k] of a map and r[i] of a row. A missing element is an error.
 func bindSubscript(args []Arg) (Bound, error) {
 	if err := wantArgs("index", args, 2, 2); err != nil {
 		return Bound{}, err

@@ -71,7 +71,7 @@ func bindElementOrNull(args []Arg) (Bound, error) {
 	}, bind)(args)
 }
 
-// bindRepeatArray binds repeat(x, n): an array of n times x.
+// bindRepeatArray binds repeat(x, n): an array of n copies of x.
 func bindRepeatArray(args []Arg) (Bound, error) {
 	if err := wantArgs("repeat", args, 2, 2); err != nil {
 		return Bound{}, err
@@ -100,7 +100,7 @@ func bindRepeatArray(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// bindConcatArrays binds a || b for texts, and for arrays, where one operand can be a single element.
+// bindConcatArrays binds a || b for strings, and for arrays, where one operand can be a single element.
 func bindConcatArrays(args []Arg) (Bound, error) {
 	at := slices.IndexFunc(args, func(a Arg) bool { return a.Type.ID() == arrow.LIST })
 	if at < 0 {
@@ -160,7 +160,7 @@ func bindConcatArrays(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// bindReverseArray binds reverse(x) of an array or a text.
+// bindReverseArray binds reverse(x) of an array or a string.
 func bindReverseArray(args []Arg) (Bound, error) {
 	if len(args) != 1 || args[0].Type.ID() != arrow.LIST {
 		return hiveScalar("reverse").Bind(args)
@@ -217,7 +217,7 @@ func bindContainsOrNull(args []Arg) (Bound, error) {
 	return b, nil
 }
 
-// hasNullElement returns which rows of the list in args[0] have a NULL among their elements.
+// hasNullElement returns a function that reports whether the list in row i of args[0] contains a NULL.
 func hasNullElement(args []Vec) func(i int) bool {
 	values, offset := listOf(args[0].Array)
 	return func(i int) bool {

@@ -74,7 +74,7 @@ func athenaCast(from, to arrow.DataType) Kernel {
 
 func athenaName(t arrow.DataType) string { return datatype.TrinoName(t, false) }
 
-// bindAthenaTypeof binds typeof(x). The type of a text literal includes its length: varchar(3).
+// bindAthenaTypeof binds typeof(x). The type of a string literal includes its length: varchar(3).
 func bindAthenaTypeof(args []Arg) (Bound, error) {
 	if err := wantArgs("typeof", args, 1, 1); err != nil {
 		return Bound{}, err
@@ -86,7 +86,7 @@ func bindAthenaTypeof(args []Arg) (Bound, error) {
 	return Bound{Type: datatype.String, Kernel: textKernel(name)}, nil
 }
 
-// toJSON writes a value as JSON, which is a text of the type result.
+// toJSON returns a kernel that formats a value as a JSON string of type result.
 func toJSON(result arrow.DataType) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		in := args[0]
@@ -95,7 +95,8 @@ func toJSON(result arrow.DataType) Kernel {
 	}
 }
 
-// textTo reads text as Java does, without blanks or a fraction that it would have to drop; nil for a type that is read as in Hive.
+// textTo returns a kernel that parses strings as Java does, rejecting spaces and any fraction that it would have to drop. It returns nil for a type that
+// is parsed as in Hive.
 func textTo(to arrow.DataType) Kernel {
 	switch {
 	case datatype.IsInteger(to):
@@ -185,7 +186,7 @@ func roundedTo(from, to arrow.DataType) Kernel {
 	return then(number, castKernel(datatype.BigInt, to))
 }
 
-// valueToText writes a value as Trino does; one that is longer than varchar(n) is NULL.
+// valueToText returns a kernel that formats a value as Trino does. A result too long for varchar(n) is NULL.
 func valueToText(from, to arrow.DataType) Kernel {
 	most := math.MaxInt
 	if v, ok := to.(*datatype.Varchar); ok {

@@ -8,8 +8,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// athenaEqual is = of arrays, maps and rows, and what compares like it. A NULL in them can be any value: the result is NULL unless another part
-// differs. IS DISTINCT FROM, GROUP BY and DISTINCT see equal NULLs, as in Hive's dialect.
+// athenaEqual implements = for arrays, maps and rows, and the operators that compare the same way. A nested NULL is unknown, so the result is NULL
+// unless another part differs. IS DISTINCT FROM, GROUP BY and DISTINCT treat NULLs as equal, as in the Hive dialect.
 var athenaEqual = []Scalar{
 	{Name: "=", Bind: func(args []Arg) (Bound, error) {
 		b, err := bindCompare("=")(args)
@@ -28,7 +28,7 @@ var athenaEqual = []Scalar{
 	}},
 }
 
-// equalParts compares two arguments of one type with parts.
+// equalParts compares two arguments of the same nested type.
 func equalParts(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	o := newBools(c, n, args...)
 	a, b := args[0], args[1]
@@ -46,7 +46,7 @@ func equalParts(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return o.finish(), nil
 }
 
-// likeness is the result of a comparison, by rising strength: a difference outweighs a NULL.
+// likeness is the result of a comparison. The values are in order of precedence: a difference outweighs a NULL.
 type likeness int
 
 const (

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// athenaJSON are the functions for JSON. Their arguments are texts and values of type json, which are texts too.
+// athenaJSON lists Athena's JSON functions. Their arguments are strings or values of type json, which are stored as strings too.
 var athenaJSON = []Scalar{
 	{Name: "json_parse", Bind: failingBind("%[1]q is not JSON", strictBind(datatype.JSON, sortedJSON, onlyText))},
 	{Name: "json_extract", Bind: bindAtPath("json_extract", datatype.JSON, func(w *jsonWriter, dst, doc []byte, v span) ([]byte, bool) {
@@ -34,7 +34,7 @@ var athenaJSON = []Scalar{
 	}), onlyText)},
 }
 
-// jsonPlace is a path of json_extract: names of members, and indexes of array elements, from 0 on.
+// jsonPlace is a parsed json_extract path: a sequence of member names and zero-based array indexes.
 type jsonPlace []string
 
 // parseJSONPlace parses a path of steps such as $.name, $[0] and $["any name"].
@@ -123,7 +123,7 @@ func (p jsonPlace) find(doc []byte) (span, bool) {
 	return span{from, s.i}, ok
 }
 
-// bindAtPath binds a function of JSON and a path, whose result write appends; it reports false for NULL.
+// bindAtPath binds a function of a JSON document and a path. write appends the result for the value at that path, or returns false for NULL.
 func bindAtPath(name string, t arrow.DataType, write func(w *jsonWriter, dst, doc []byte, v span) ([]byte, bool)) bindFunc {
 	bind := atJSONPath(func(path string) (*JSONQuery, error) {
 		place, err := parseJSONPlace(path)
@@ -159,7 +159,7 @@ func bindAtPath(name string, t arrow.DataType, write func(w *jsonWriter, dst, do
 	}
 }
 
-// placeArg is the second argument of a function, a path: read once if it is constant.
+// placeArg is a path given as the second argument of a function. It is parsed only once if it is constant.
 type placeArg struct {
 	constant bool
 	place    jsonPlace
@@ -173,7 +173,7 @@ func newPlaceArg(args []Arg) (p placeArg, err error) {
 	return p, err
 }
 
-// of returns the path of each row.
+// of returns a function that returns the path for row i.
 func (p placeArg) of(v Vec) func(i int) (jsonPlace, error) {
 	if p.constant {
 		return func(int) (jsonPlace, error) { return p.place, nil }
@@ -203,7 +203,7 @@ func scalarAsWritten(dst, v []byte) ([]byte, bool) {
 	return append(dst, v...), true
 }
 
-// sortedJSON computes json_parse: the compact form of a text, with members sorted by name.
+// sortedJSON computes json_parse: the compact form of a JSON document, with members sorted by name.
 func sortedJSON(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	w := jsonWriter{sorted: true}
 	return tryText(datatype.JSON, func(dst, doc []byte) ([]byte, bool) {
@@ -282,7 +282,7 @@ func jsonElement(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})
 }
 
-// bindJSONContains binds json_array_contains(json, x), where x is a text, number or boolean.
+// bindJSONContains binds json_array_contains(json, x), where x is a string, number or boolean.
 func bindJSONContains(args []Arg) (Bound, error) {
 	if err := wantArgs("json_array_contains", args, 2, 2); err != nil {
 		return Bound{}, err

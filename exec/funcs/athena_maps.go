@@ -8,13 +8,13 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// athenaMaps are functions of maps that Hive lacks.
+// athenaMaps lists the map functions that Hive lacks.
 var athenaMaps = []Scalar{
 	{Name: "map_join", Bind: bindMapJoin},
 	{Name: "multimap_from_entries", Bind: bindMultimap},
 }
 
-// bindMapJoin binds map_join(array of maps): one map with all pairs. If a key occurs several times, the last pair counts.
+// bindMapJoin binds map_join(array of maps): one map with all pairs. If a key occurs several times, the last pair wins.
 func bindMapJoin(args []Arg) (Bound, error) {
 	if err := wantArgs("map_concat", args, 1, 1); err != nil {
 		return Bound{}, err

@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// athenaRounding are functions whose result has the type of their number, unless a decimal needs another digit or fewer. A result that does not fit
-// is an error.
+// athenaRounding lists the rounding functions, whose result has the type of their argument, except that a decimal may gain a digit or lose some. A
+// result that does not fit is an error.
 var athenaRounding = []Scalar{
 	{Name: "round", Bind: bindAthenaRound},
 	{Name: "truncate", Bind: bindAthenaTruncate},
@@ -20,7 +20,8 @@ var athenaRounding = []Scalar{
 	{Name: "sign", Bind: ofOwnType("sign", signOf, func(v, _ int64) (int64, bool) { return int64(order(v, 0)), true })},
 }
 
-// ofOwnType binds a function of one number that Hive has with other types. double and integer compute it; decimals are Hive's.
+// ofOwnType binds a function of one number whose result keeps the argument's type, unlike that of the Hive function of the same name. The callbacks
+// double and integer compute it; decimals use Hive's implementation.
 func ofOwnType(name string, double func(float64) float64, integer func(v, _ int64) (int64, bool)) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		if len(args) != 1 {
@@ -46,7 +47,7 @@ func ofOwnType(name string, double func(float64) float64, integer func(v, _ int6
 	}
 }
 
-// ofInteger binds f for integers of type t, which are its first argument. With two arguments, d is the second one.
+// ofInteger binds f for a first argument of the integer type t. If there are two arguments, f receives the second as d.
 func ofInteger(name string, t arrow.DataType, args int, f func(v, d int64) (int64, bool)) Bound {
 	var k Kernel
 	switch t.ID() {
@@ -83,7 +84,7 @@ func signOf(v float64) float64 {
 	return v // NaN too
 }
 
-// bindAthenaWhole binds floor or ceil. The result for a double is a double, so a division of it keeps its fraction.
+// bindAthenaWhole binds floor or ceil. The result for a double is a double, so dividing it does not truncate.
 func bindAthenaWhole(name string, f func(float64) float64) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		if len(args) != 1 {
@@ -149,7 +150,7 @@ func roundBinary(v float64, d int64) float64 {
 	return math.Copysign(r, v)
 }
 
-// roundInteger rounds v to d digits after the point; a d below 0 counts the digits before it that become 0. ok is false if the result does not fit.
+// roundInteger rounds v to d digits after the point; a negative d rounds to -d digits before the point. ok is false if the result does not fit.
 func roundInteger(v, d int64) (r int64, ok bool) {
 	const digits = 18 // of the largest power of ten
 	switch {
@@ -170,7 +171,7 @@ func roundInteger(v, d int64) (r int64, ok bool) {
 	return r, r/unit == n
 }
 
-// bindAthenaTruncate binds truncate(x[, d]), which keeps the type of a decimal with d.
+// bindAthenaTruncate binds truncate(x[, d]), which keeps the type of a decimal if d is given.
 func bindAthenaTruncate(args []Arg) (Bound, error) {
 	if len(args) != 2 || !datatype.IsDecimal(args[0].Type) || !datatype.IsInteger(args[1].Type) {
 		return hiveScalar("trunc").Bind(args)

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sqlJSON are the JSON functions of the SQL standard. The parser removes the words between their arguments. The first argument of json_object and
+// sqlJSON are the JSON functions of the SQL standard. The parser removes the keywords between their arguments. The first argument of json_object and
 // json_array says whether NULLs are left out.
 var sqlJSON = []Scalar{
 	{Name: "json_object", Bind: bindJSONMade("json_object", '{', '}')},
@@ -20,7 +20,7 @@ var sqlJSON = []Scalar{
 	{Name: JSONByPath, Bind: bindJSONByPath},
 }
 
-// bindJSONMade binds the making of an object of names and values in turn, or of an array of values.
+// bindJSONMade binds a constructor of a JSON object, from alternating names and values, or of a JSON array, from values.
 func bindJSONMade(name string, open, shut byte) bindFunc {
 	object := open == '{'
 	return func(args []Arg) (Bound, error) {

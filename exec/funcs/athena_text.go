@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// athenaTexts are functions of texts and URLs that differ between Athena and Hive.
+// athenaTexts are the string and URL functions that differ between Athena and Hive.
 var athenaTexts = []Scalar{
 	{Name: "format_number", Bind: func(args []Arg) (Bound, error) {
 		if len(args) != 1 {
@@ -54,7 +54,7 @@ var athenaTexts = []Scalar{
 	}},
 }
 
-// appendShortNumber writes three digits and a unit of thousands: 123K, 1.23M.
+// appendShortNumber appends v with three significant digits and a magnitude suffix, such as 123K or 1.23M.
 func appendShortNumber(dst []byte, v float64) []byte {
 	units := []string{"", "K", "M", "B", "T", "Q"}
 	if v < 0 {

@@ -6,7 +6,8 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// athenaURLs give an empty text for a part that is missing. Unlike Trino, they also read what java.net.URI rejects, because access logs are full of it.
+// athenaURLs lists Athena's URL functions, which return an empty string for a missing part. Unlike Trino, they also accept URLs that java.net.URI
+// rejects, because access logs are full of them.
 var athenaURLs = []Scalar{
 	{Name: "url_extract_protocol", Bind: ofURI(func(u *url) string { return strings.ToLower(u.protocol) })},
 	{Name: "url_extract_host", Bind: ofURI(func(u *url) string { return u.host })},
@@ -17,7 +18,7 @@ var athenaURLs = []Scalar{
 	{Name: "url_extract_parameter", Bind: strictBind(datatype.String, urlParameter(parseURI), anyText, anyText)},
 }
 
-// ofURI binds a function of a part of a URI, which is decoded. A + stays as it is, and so does a part with a stray %.
+// ofURI binds a function that returns a percent-decoded part of a URI. A + is left unchanged, and so is a part with a stray %.
 func ofURI(part func(u *url) string) bindFunc {
 	return strictBind(datatype.String, urlRows(parseURI, func(dst []byte, u *url) ([]byte, bool) {
 		if out, ok := appendPercentDecoded(dst, part(u), '+'); ok {
@@ -27,7 +28,7 @@ func ofURI(part func(u *url) string) bindFunc {
 	}), anyText)
 }
 
-// parseURI splits a URL or the target of a request. A text with blanks is a target only if it begins with a slash.
+// parseURI splits a URL or the target of a request. A string that contains spaces is accepted as a target only if it begins with a slash.
 func parseURI(s string) (u url, ok bool) {
 	s = strings.TrimSpace(s)
 	if u, ok = parseURL(s); ok {

@@ -79,7 +79,7 @@ func castZoned(from, to arrow.DataType) Kernel {
 	return nil
 }
 
-// castToZoned casts to a timestamp with time zone. Only a text is rounded to the digits of to.
+// castToZoned casts to a timestamp with time zone. Only string input is rounded to the precision of to.
 func castToZoned(from, to arrow.DataType) Kernel {
 	switch {
 	case datatype.IsText(from):
@@ -99,7 +99,7 @@ func zonedToFixed[R arrow.FixedWidthType](to arrow.DataType, f func(datatype.Zon
 	return textToFixed(to, func(b []byte) (R, bool) { return f(datatype.SplitZoned(b)), true })
 }
 
-// fixedToZoned returns timestamps in the session's zone. instant gets a value and that zone.
+// fixedToZoned returns a kernel that produces timestamps in the session's zone. instant receives a value and that zone.
 func fixedToZoned[A arrow.FixedWidthType](to arrow.DataType, instant func(A, *time.Location) decimal128.Num) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		return fixedToText(to, func(dst []byte, v A) []byte {
@@ -130,7 +130,7 @@ func textToZoned(to arrow.DataType, parse func([]byte) (decimal128.Num, []byte, 
 // nanosTZ is the type that the functions whose names end in _nanos return.
 var nanosTZ = datatype.WithDigits(datatype.TimestampTZ, datatype.StoredDigits)
 
-// bindFromISO binds a function that reads ISO 8601 as type to. It drops the digits of a second that to does not have.
+// bindFromISO binds a function that reads ISO 8601 as type to. It drops fractional digits beyond the precision of to.
 func bindFromISO(to arrow.DataType) bindFunc {
 	unit := datatype.DigitUnit(digitsOr(to))
 	k := textToZoned(to, func(b []byte) (decimal128.Num, []byte, bool) {
@@ -295,7 +295,7 @@ func bindFromSeconds(args []Arg) (Bound, error) {
 	}}, err
 }
 
-// offsetZones returns the zone of each row, which is so many hours and minutes ahead of UTC.
+// offsetZones returns a function that returns the zone of row i, which is the given hours and minutes ahead of UTC.
 func offsetZones(hours, minutes Vec) func(i int) (*time.Location, error) {
 	const most = 14 * 60 // minutes, as in Trino
 	h, m := fixedOf[int64](hours), fixedOf[int64](minutes)
@@ -339,19 +339,19 @@ func bindZoneName(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.String, Kernel: k}, err
 }
 
-// ofOwnClock binds a function whose argument at and result are times. For a time with its own zone, the function computes with the local time of
-// that zone.
+// ofOwnClock binds a function whose result and whose argument at index at are times. For a time with its own zone, the function operates on the local
+// time in that zone.
 func ofOwnClock(at int, bind bindFunc) bindFunc {
 	return zonedResult(at, bind, datatype.Zoned.Local, fromLocal)
 }
 
-// ofInstant is ofOwnClock for functions that add lengths of time, such as hours, which do not depend on clock changes.
+// ofInstant is ofOwnClock for functions that add fixed durations, such as hours, which do not depend on clock changes.
 func ofInstant(at int, bind bindFunc) bindFunc {
 	return zonedResult(at, bind, datatype.Zoned.Instant, func(v decimal128.Num, _ *time.Location) decimal128.Num { return v })
 }
 
-// zonedResult binds bind for a timestamp with zone as argument at. in converts the argument to a timestamp, and out converts the result back to a
-// point in time.
+// zonedResult adapts bind to accept a timestamp with time zone as the argument at index at. The function in converts the argument to a timestamp, and
+// out converts the result back to an instant.
 func zonedResult(at int, bind bindFunc, in func(datatype.Zoned) decimal128.Num, out func(decimal128.Num, *time.Location) decimal128.Num) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		if at >= len(args) || !isTZ(args[at].Type) {
@@ -393,7 +393,7 @@ func zonedResult(at int, bind bindFunc, in func(datatype.Zoned) decimal128.Num, 
 	}
 }
 
-// ofDays binds a function of a unit and of times, which has no parts of days where all these are dates.
+// ofDays wraps bind, a function of a unit and times, to reject units shorter than a day when all the times are dates.
 func ofDays(name string, bind bindFunc) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		dates, others := 0, 0
@@ -413,7 +413,7 @@ func ofDays(name string, bind bindFunc) bindFunc {
 	}
 }
 
-// bindAthenaDateAdd binds date_add(unit, n, t). The result has the digits of t, unless the unit is a fraction of a second.
+// bindAthenaDateAdd binds date_add(unit, n, t). The result has the precision of t, unless the unit is a fraction of a second.
 func bindAthenaDateAdd(args []Arg) (Bound, error) {
 	b, err := bindAddToZoned(args)
 	if err != nil || len(args) != 3 {
@@ -443,7 +443,7 @@ func bindAddToZoned(args []Arg) (Bound, error) {
 	return ofOwnClock(2, bind)(args)
 }
 
-// bindDiffOfZoned binds date_diff(unit, a, b). Days and longer units are counted by the clock of a's zone.
+// bindDiffOfZoned binds date_diff(unit, a, b). Days and longer units are counted in the local time of a's zone.
 func bindDiffOfZoned(args []Arg) (Bound, error) {
 	const name = "date_diff"
 	if len(args) != 3 || !isTZ(args[1].Type) && !isTZ(args[2].Type) {

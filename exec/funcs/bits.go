@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// bitwise is the operators of the bits of integers.
+// bitwise lists the bitwise operators on integers.
 var bitwise = []Scalar{
 	{Name: "&", Aliases: []string{"bitwise_and"}, Doc: "a & b: bitwise and; 5 & 3 is 1", Bind: bindBits("&")},
 	{Name: "|", Aliases: []string{"bitwise_or"}, Doc: "a | b: bitwise or; 1 | 4 is 5", Bind: bindBits("|")},
@@ -48,7 +48,7 @@ func bindBits(op string) func([]Arg) (Bound, error) {
 	}
 }
 
-// perInteger picks the instance of a generic kernel maker by t.
+// perInteger selects the instantiation of a generic kernel constructor for the integer type t.
 func perInteger(t arrow.DataType, k8, k16, k32, k64 func(string, arrow.DataType) Kernel) func(string, arrow.DataType) Kernel {
 	switch t.ID() {
 	case arrow.INT8:
@@ -88,7 +88,7 @@ func notKernel[T integer](_ string, t arrow.DataType) Kernel {
 	return mapFixed(t, func(v T) T { return ^v })
 }
 
-// bindShiftBits: as in Java the result is int, or bigint for bigint.
+// bindShiftBits binds a bit shift. As in Java, the result is int, or bigint for a bigint argument.
 func bindShiftBits(name string) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 2, 2); err != nil {
@@ -105,7 +105,7 @@ func bindShiftBits(name string) func([]Arg) (Bound, error) {
 	}
 }
 
-// bindBitwiseShift binds a shift of Trino's, whose result has the type of its first argument and whose count is not cut to the width.
+// bindBitwiseShift binds one of Trino's shifts. The result has the type of the first argument, and the shift count is not reduced modulo the width.
 func bindBitwiseShift(name string) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 2, 2); err != nil {

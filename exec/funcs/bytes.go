@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// byteTexts turn text to bytes and numbers to digits under Trino's names.
+// byteTexts lists the Trino functions that convert strings to bytes and numbers to digits.
 var byteTexts = []Scalar{
 	strict("to_utf8", "to_utf8(s): the bytes of s; hex(to_utf8('ab')) is '6162'", datatype.Binary, relabelKernel(datatype.Binary), anyText),
 	strict("from_utf8", "from_utf8(b): the text of UTF-8, with � for what is none; from_utf8(unhex('6162')) is 'ab'", datatype.String,
@@ -37,7 +37,7 @@ var byteTexts = []Scalar{
 	}, onlyText),
 }
 
-// floatTests test for infinities and NaN, and return them.
+// floatTests lists the functions that test for or return infinities and NaN.
 var floatTests = []Scalar{
 	strict("is_nan", "is_nan(x): whether x is not a number; is_nan(nan()) is true", datatype.Bool, floatTest(math.IsNaN), numeric),
 	strict("is_infinite", "is_infinite(x): whether x is an infinity; is_infinite(infinity()) is true", datatype.Bool, floatTest(func(v float64) bool { return math.IsInf(v, 0) }), numeric),

@@ -20,7 +20,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// byteCodes sign bytes, and write bytes as text and numbers as bytes, under Trino's names.
+// byteCodes lists the Trino functions that sign bytes, encode bytes as strings, and encode numbers as bytes.
 var byteCodes = []Scalar{
 	hmacOf("hmac_md5", "hmac_md5(b, key): the HMAC of text or bytes with MD5, in bytes", md5.New),
 	hmacOf("hmac_sha1", "hmac_sha1(b, key): the HMAC with SHA-1, in bytes", sha1.New),
@@ -55,12 +55,12 @@ var byteCodes = []Scalar{
 		func(b []byte) float32 { return math.Float32frombits(binary.BigEndian.Uint32(b)) }),
 }
 
-// xxhash64 is Trino's; Spark has another one of this name.
+// xxhash64 binds Trino's xxhash64. Spark has a different function with the same name.
 var xxhash64 = strictBind(datatype.Binary, mapText(datatype.Binary, func(dst, v []byte) []byte {
 	return binary.BigEndian.AppendUint64(dst, xxhash.Sum64(v))
 }), onlyBytes)
 
-// hmacOf makes a function of bytes and a key; the key is mostly constant.
+// hmacOf returns the entry of an HMAC function of a message and a key. The key is usually constant.
 func hmacOf(name, doc string, digest func() hash.Hash) Scalar {
 	return strict(name, doc, datatype.Binary, func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		x, keys := bytesOf(args[0]), bytesOf(args[1])
@@ -77,7 +77,7 @@ func hmacOf(name, doc string, digest func() hash.Hash) Scalar {
 	}, onlyBytes, onlyBytes)
 }
 
-// fromBytes makes a function of exactly size bytes.
+// fromBytes returns the entry of a function that decodes a value from exactly size bytes.
 func fromBytes[R arrow.FixedWidthType](name, doc string, t arrow.DataType, size int, f func([]byte) R) Scalar {
 	return strict(name, doc, t, func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o, b := newFixed[R](c, t, n, args[0]), bytesOf(args[0])

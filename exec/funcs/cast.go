@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// CastKernel returns the kernel of CAST, for the user's casts and for implicit conversions. A value that cannot be converted becomes NULL. The
-// error is of kind Type if Hive has no such cast.
+// CastKernel returns the kernel of CAST, for the user's casts and for implicit conversions. A value that cannot be converted becomes NULL. The error has
+// code Type if Hive has no such cast.
 func CastKernel(from, to arrow.DataType) (Kernel, error) {
 	k := castKernel(from, to)
 	if k != nil {
@@ -68,8 +68,8 @@ func castKernel(from, to arrow.DataType) Kernel {
 	return castToTime(from, to)
 }
 
-// castInside makes the kernel of b do the casts of the first n arguments. It is for functions whose result depends on the types before these
-// casts, which a worker would not see otherwise.
+// castInside makes the kernel of b cast the first n arguments itself. It is for functions whose result depends on the types before those casts, which a
+// worker would otherwise not see.
 func castInside(b Bound, args []Arg, n int) (Bound, error) {
 	casts := make([]Kernel, n)
 	for i := range casts {
@@ -121,7 +121,7 @@ type integer interface{ int8 | int16 | int32 | int64 }
 
 type floating interface{ float32 | float64 }
 
-// castToInt casts to an integer type. Integers wrap around, and floating-point values saturate, as in Java. Decimals and texts out of range become
+// castToInt casts to an integer type. Integers wrap around, and floating-point values saturate, as in Java. Decimals and strings out of range become
 // NULL.
 func castToInt[R integer](from, to arrow.DataType, bits int) Kernel {
 	switch from.ID() {
@@ -169,8 +169,7 @@ func convertAll[A, R realNumber](out []R, in []A) {
 	}
 }
 
-// saturate converts as Java does: to int or bigint at the nearest end of the range, NaN as 0; to
-// smaller types by way of int.
+// saturate converts v to an integer as Java does. It clamps to the range of int or bigint and maps NaN to 0. Smaller types are converted via int.
 func saturate(v float64, bits int) int64 {
 	if bits < 64 {
 		switch {
@@ -191,7 +190,7 @@ func saturate(v float64, bits int) int64 {
 	return int64(v)
 }
 
-// wholeOf returns v×10^-scale cut toward zero; false if it does not fit.
+// wholeOf returns v×10^-scale truncated toward zero, or false if it does not fit.
 func wholeOf(v decimal128.Num, scale int) (int64, bool) {
 	if scale > 0 {
 		v, _ = datatype.QuoRem(v, datatype.Pow10(scale))
@@ -314,13 +313,13 @@ func castToDecimal(from, to arrow.DataType) Kernel {
 		}
 		return tryFixed(to, func(v decimal128.Num) (decimal128.Num, bool) { return datatype.RescaleDecimal(v, scale, p, s) })
 	case *datatype.TimestampType:
-		// allowed in strict sessions too, unlike the casts to other numbers (asked of Hive 4.0.1)
+		// Unlike the casts to other numbers, this one is allowed in strict sessions too (checked against Hive 4.0.1).
 		return tryFixed(to, func(v decimal128.Num) (decimal128.Num, bool) { return datatype.RescaleDecimal(v, 9, p, s) })
 	}
 	return nil
 }
 
-// boolToFixed returns one for true and 0 for false.
+// boolToFixed returns a kernel that maps true to the value one and false to 0.
 func boolToFixed[R arrow.FixedWidthType](t arrow.DataType, one R) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[R](c, t, n, args[0])
@@ -374,7 +373,7 @@ func notZero[A arrow.FixedWidthType]() Kernel {
 	}
 }
 
-// castToText casts to string, varchar(n) or char(n), cutting at n code points.
+// castToText casts to string, varchar(n) or char(n), truncating to n code points.
 func castToText(from, to arrow.DataType) Kernel {
 	limit, isChar := math.MaxInt, false
 	switch t := to.(type) {
@@ -405,7 +404,7 @@ func castToText(from, to arrow.DataType) Kernel {
 	}
 }
 
-// fit cuts v at limit code points and, for char, trailing blanks.
+// fit truncates v to limit code points and, for char, removes trailing spaces.
 func fit(v []byte, limit int, isChar bool) []byte {
 	if len(v) > limit {
 		runes := 0

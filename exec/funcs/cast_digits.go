@@ -9,13 +9,13 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// This file has the casts and result types of timestamps that declare their digits of a second. Only a cast that the user writes
-// may round a timestamp: a result that can have more digits than its arguments declare has a type that declares none.
+// This file has the casts and result types for timestamps with a declared fractional-second precision. Only an explicit cast may round a timestamp, so a
+// result that can have more digits than its arguments declare gets a type with no declared precision.
 
-// usualDigits are the digits of a second of Trino's timestamps and intervals, unless a type declares others.
+// usualDigits is the default fractional-second precision of Trino's timestamps and intervals.
 const usualDigits = 3
 
-// digitsOr returns the digits of a second that t declares, or usualDigits.
+// digitsOr returns the fractional-second precision that t declares, or usualDigits.
 func digitsOr(t arrow.DataType) int {
 	if n, ok := datatype.Digits(t); ok {
 		return n
@@ -37,7 +37,7 @@ func castToDigits(from, to arrow.DataType) Kernel {
 	return then(k, rounded(to))
 }
 
-// rounded returns a kernel that rounds timestamps to the digits of to. They have a zone if to has one.
+// rounded returns a kernel that rounds timestamps to the precision of the type to. The timestamps have a zone if that type has one.
 func rounded(to arrow.DataType) Kernel {
 	digits := digitsOr(to)
 	if !isTZ(to) {
@@ -55,8 +55,8 @@ func rounded(to arrow.DataType) Kernel {
 	}
 }
 
-// withDigitsOf gives the result of b, if it is a timestamp, the digits that t declares. They come from argument at, of type arg. A cast of that
-// argument keeps its digits, because a worker binds the function again by the types after the casts.
+// withDigitsOf gives the result of b, if it is a timestamp, the precision that t declares. The precision comes from the argument at index at, whose type
+// is arg. A cast of that argument preserves its precision, because a worker rebinds the function from the types after the casts.
 func withDigitsOf(b Bound, t arrow.DataType, at int, arg arrow.DataType) Bound {
 	if !isTimestamp(b.Type) && !isTZ(b.Type) {
 		return b
@@ -72,7 +72,7 @@ func withDigitsOf(b Bound, t arrow.DataType, at int, arg arrow.DataType) Bound {
 	return b
 }
 
-// keepingDigits binds a function whose result has the digits of its argument at.
+// keepingDigits binds a function whose result has the precision of the argument at index at.
 func keepingDigits(at int, bind bindFunc) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		b, err := bind(args)
@@ -83,7 +83,7 @@ func keepingDigits(at int, bind bindFunc) bindFunc {
 	}
 }
 
-// shiftedType returns the type of a timestamp of type t plus an interval. A day-time interval can have any digits of a second.
+// shiftedType returns the type of a timestamp of type t plus an interval. A day-time interval can have any fractional-second precision.
 func shiftedType(t, interval arrow.DataType) arrow.DataType {
 	if isDayTime(interval) {
 		return datatype.WithoutDigits(t)
@@ -91,7 +91,7 @@ func shiftedType(t, interval arrow.DataType) arrow.DataType {
 	return t
 }
 
-// WithRoomFor returns t with enough digits of a second, in all its parts, that a cast to it does not round values of type v.
+// WithRoomFor returns t with enough fractional-second precision, including in nested types, that casting values of type v to it does not round them.
 func WithRoomFor(t, v arrow.DataType) arrow.DataType {
 	if datatype.Equal(t, v) {
 		return t

@@ -62,7 +62,8 @@ func castToTime(from, to arrow.DataType) Kernel {
 	return nil
 }
 
-// castToTimestamp: numbers count from 1970-01-01 00:00:00 UTC, integers in milliseconds, others in seconds.
+// castToTimestamp returns the kernel of a cast to timestamp. Numbers count from 1970-01-01 00:00:00 UTC: integers in milliseconds, other numbers in
+// seconds.
 func castToTimestamp(from, to arrow.DataType) Kernel {
 	millis := func(v int64) (decimal128.Num, bool) {
 		return inRange(decimal128.FromI64(v).Mul(decimal128.FromI64(1e6)))
@@ -121,7 +122,7 @@ func castToTimestamp(from, to arrow.DataType) Kernel {
 	return unlessStrict(from, to, k)
 }
 
-// inRange checks that a timestamp lies in the years 1 to 9999.
+// inRange checks that a timestamp is within the years 1 to 9999.
 func inRange(v decimal128.Num) (decimal128.Num, bool) {
 	lo, hi := datatype.TimestampOf(datatype.MinSecond, 0), datatype.TimestampOf(datatype.MaxSecond, 999_999_999)
 	return v, v.GreaterEqual(lo) && v.LessEqual(hi)

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// formattedCasts is CAST(x AS t FORMAT 'pattern').
+// formattedCasts implements CAST(x AS t FORMAT 'pattern').
 var formattedCasts = []Scalar{
 	{Name: "cast_format", Doc: "cast_format(x, pattern, type): CAST(x AS type FORMAT pattern) with a pattern of SQL:2016; cast_format(date '2020-01-05', 'DD/MM/YYYY', 'string') is '05/01/2020'", Bind: bindCastFormat},
 }

@@ -18,7 +18,7 @@ import (
 //
 // CEL (cel.dev) was chosen from Starlark, CEL and WebAssembly. WebAssembly is the fastest, but nobody writes it by hand. Starlark reads better in
 // long programs and was about as fast (measured for one if, one split and one concatenation: CEL and Starlark were within a factor of 1.6). But
-// nothing limits its memory: 40 steps of s = s + s make a terabyte, and a worker that dies of it takes other queries with it. CEL always ends,
+// nothing limits its memory: 40 steps of s = s + s need a terabyte, and a worker that crashes takes other queries with it. CEL always terminates,
 // counts the cost of an expression while it runs, and is known from Kubernetes and cloud policies.
 var userCode = []Scalar{
 	{Name: "cel", Doc: "cel(expression, type, names, a, …): the value, as a type, of an expression of the Common Expression Language over the named arguments; NULL if an argument is NULL or it fails; cel('n > 5 ? s + \"!\" : s', 'string', 's,n', 'a', 7) is 'a!'",
@@ -37,7 +37,8 @@ func CELCall(source, returns string, params []string) string {
 // maxCELCost limits the cost of one row. A unit is about one step or ten bytes of text.
 const maxCELCost = 100_000
 
-// celType returns the type as which CEL reads an argument. Other types are cast to the nearest one.
+// celType returns the type to which an argument of type t is cast, and the corresponding CEL type. Types that CEL lacks are cast to the closest one that
+// it has.
 func celType(t arrow.DataType) (cast arrow.DataType, typ *cel.Type) {
 	switch {
 	case datatype.IsInteger(t):
@@ -220,11 +221,11 @@ func appendCEL(b array.Builder, v ref.Val) bool {
 	return true
 }
 
-// maxCELText is the size limit in bytes of a text that a function of CEL returns.
+// maxCELText is the size limit in bytes of a string returned by a CEL function.
 const maxCELText = 1 << 20
 
-// celFunctions returns replacements for functions of CEL's string library. The library's functions can make a text of any length in one step,
-// before its cost is counted; these check the length first.
+// celFunctions returns replacements for functions of CEL's string library. The library's functions can create a string of any length in one step, before
+// its cost is counted; the replacements check the length first.
 func celFunctions() []cel.EnvOption {
 	list := cel.ListType(cel.StringType)
 	text := func(name string, f func(s string) string) cel.EnvOption {
@@ -284,7 +285,7 @@ func shortText(size int, f func() string) ref.Val {
 	return types.String(f())
 }
 
-// substringOf returns characters from to to-1 of s; to -1 is the end.
+// substringOf returns the characters of s in the range [from, to). If to is -1, the range extends to the end of s.
 func substringOf(s string, from, to int64) ref.Val {
 	r := []rune(s)
 	if to == -1 {

@@ -85,8 +85,8 @@ func noCommon(a, b arrow.DataType) *diag.Error {
 	return diag.Errorf(diag.Type, "%s and %s have no common type", datatype.Name(a), datatype.Name(b)).WithHint("use CAST to say which is meant")
 }
 
-// CommonArith returns the type in which two operands are added, subtracted, multiplied or divided:
-// integers as the wider, text as double, exact numbers with float as float, with double as double.
+// CommonArith returns the type in which two operands are added, subtracted, multiplied or divided. Two integers use the wider type, strings use double,
+// and an exact number combined with a float or double uses that floating-point type.
 func CommonArith(a, b arrow.DataType) (arrow.DataType, error) {
 	if isVoid(a) {
 		a, b = b, a
@@ -106,9 +106,9 @@ func CommonArith(a, b arrow.DataType) (arrow.DataType, error) {
 	return nil, noCommon(a, b)
 }
 
-// CommonCompare returns the type in which two values are compared: text with a number or boolean as double,
-// text with a date or timestamp as that, date with timestamp as timestamp, date with a number as text.
-// Arrays and structs are compared part by part. Its error is a *diag.Error of kind Type.
+// CommonCompare returns the type in which two values are compared. A string and a number or boolean are compared as double, a string and a date or
+// timestamp as the latter, a date and a timestamp as timestamp, and a date and a number as string. Arrays and structs are compared element by element.
+// The error is a *diag.Error with code Type.
 func CommonCompare(a, b arrow.DataType) (arrow.DataType, error) {
 	if isVoid(a) {
 		a = b
@@ -141,7 +141,7 @@ func oneWay(a, b arrow.DataType, f func(a, b arrow.DataType) arrow.DataType) arr
 	return f(b, a)
 }
 
-// compareTo has the rules of CommonCompare for one order of the operands.
+// compareTo applies the rules of CommonCompare for one order of the operands.
 func compareTo(a, b arrow.DataType) arrow.DataType {
 	text := datatype.IsText(b)
 	switch {
@@ -167,8 +167,8 @@ func compareTo(a, b arrow.DataType) arrow.DataType {
 	return nil
 }
 
-// CommonBranch returns the common type of values from several sources: branches of CASE, IF and COALESCE, elements of array(), inputs of UNION.
-// Text and any other type except boolean give text. The error is a *diag.Error of kind Type.
+// CommonBranch returns the common type of values from several sources: branches of CASE, IF and COALESCE, elements of array(), inputs of UNION. A string
+// combined with any other type except boolean gives a string. The error is a *diag.Error with code Type.
 func CommonBranch(types ...arrow.DataType) (arrow.DataType, error) {
 	if len(types) == 0 {
 		return datatype.Void, nil
@@ -196,7 +196,7 @@ func commonBranch(a, b arrow.DataType) (arrow.DataType, error) {
 	return nil, noCommon(a, b)
 }
 
-// branchTo has the rules of commonBranch for one order of the operands.
+// branchTo applies the rules of commonBranch for one order of the operands.
 func branchTo(a, b arrow.DataType) arrow.DataType {
 	timed := isMoment(b)
 	switch {
@@ -312,8 +312,7 @@ func nestedImplicit(from, to arrow.DataType) bool {
 	return ok && err == nil
 }
 
-// adjusted returns decimal(p,s), with digits of the fraction given up, down to six, where p is above 38:
-// Hive's HiveDecimalUtils.adjustPrecScale.
+// adjusted returns decimal(p,s). If p exceeds 38, it reduces the scale, but not below six, like Hive's HiveDecimalUtils.adjustPrecScale.
 func adjusted(p, s int) arrow.DataType {
 	if p <= datatype.MaxPrecision {
 		return datatype.Decimal(p, s)
@@ -339,8 +338,8 @@ func DecimalResult(op string, a, b arrow.DataType) arrow.DataType {
 	return adjusted(max(p1-s1, p2-s2)+s+1, s)
 }
 
-// asDecimal returns the decimal type that argument a enters decimal arithmetic with. As in Hive a
-// constant integer has as many digits as its value: 1.5+1 is decimal(3,1).
+// asDecimal returns the decimal type that argument a has in decimal arithmetic. As in Hive a constant integer has as many digits as its value: 1.5+1 is
+// decimal(3,1).
 func asDecimal(a Arg) arrow.DataType {
 	if datatype.IsDecimal(a.Type) {
 		return a.Type

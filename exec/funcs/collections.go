@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// containers are the functions that make arrays, maps and structs, and read their parts.
+// containers are the functions that construct arrays, maps and structs, and read their parts.
 var containers = []Scalar{
 	{Name: "array", Doc: "array(a, …): an array; array(1, 2)[0] is 1", Bind: bindArray},
 	{Name: "map", Doc: "map(k, v, …): a map, the last of the same keys counting; map('a', 1)['a'] is 1", Bind: bindMap},
@@ -39,7 +39,7 @@ func bindArray(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// zipped returns the values of args row by row.
+// zipped interleaves the values of args into one array, row by row.
 func zipped(mem memory.Allocator, t arrow.DataType, args []Vec, n int) arrow.Array {
 	arrays, refs := make([]arrow.Array, len(args)), make([]vec.Ref, n*len(args))
 	for k, a := range args {
@@ -54,7 +54,7 @@ func zipped(mem memory.Allocator, t arrow.DataType, args []Vec, n int) arrow.Arr
 	return vec.Interleave(mem, t, arrays, refs)
 }
 
-// steps returns the ends of n lists of k elements.
+// steps returns the end offsets of n lists with k elements each.
 func steps(n, k int) []int32 {
 	ends := make([]int32, n)
 	for i := range ends {
@@ -123,7 +123,7 @@ func bindStruct(args []Arg) (Bound, error) {
 	return Bound{Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) { return structOf(c.Mem, t, args, n), nil }}, nil
 }
 
-// structOf returns a struct of the values of args, constants spread over n rows.
+// structOf returns a struct of the values of args, with constants expanded to n rows.
 func structOf(mem memory.Allocator, t arrow.DataType, args []Vec, n int) arrow.Array {
 	fields := make([]arrow.Array, len(args))
 	for k, a := range args {
@@ -194,7 +194,8 @@ func indexBy(name string, args []Arg) (Bound, error) {
 	return Bound{}, diag.Errorf(diag.Type, "%s takes an array or a map, not %s", name, datatype.Name(args[0].Type))
 }
 
-// listElement returns element i. It counts from 0 or, if natural is set, from 1, or from the end if i is negative.
+// listElement returns the kernel that selects element i of a list. Indexes start at 0. If natural is set, they start at 1, and a negative index counts
+// from the end.
 func listElement(t arrow.DataType, natural bool) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		values, offset := listOf(args[0].Array)

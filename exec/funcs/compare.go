@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// comparisons is the operators that compare two values, and BETWEEN.
+// comparisons lists the operators that compare two values, and BETWEEN.
 var comparisons = []Scalar{
 	{Name: "=", Aliases: []string{"=="}, Doc: "a = b: whether they are equal, NULL if one is NULL; NaN equals NaN; '10.0' = 10 is true", Bind: bindCompare("=")},
 	{Name: "<>", Aliases: []string{"!="}, Doc: "a <> b: whether they differ, NULL if one is NULL; 1 <> 2 is true", Bind: bindCompare("<>")},
@@ -42,7 +42,7 @@ func bindCompare(op string) func([]Arg) (Bound, error) {
 	}
 }
 
-// castsTo returns n times type t, for the casts of arguments. Text of any kind is not cast.
+// castsTo returns a Casts slice that casts n arguments to t. String types are not cast.
 func castsTo(t arrow.DataType, n int) []arrow.DataType {
 	casts := make([]arrow.DataType, n)
 	for i := range casts {
@@ -107,8 +107,8 @@ func bit(v bool) byte {
 	return b
 }
 
-// equalBits sets the bits of dst, all 0 before, of the rows where a and b, of one type, are equal. Rows
-// that are NULL in one get any bit.
+// equalBits sets the bits of dst, which must be zeroed, for the rows in which a and b are equal. a and b have the same type. The bit is arbitrary if
+// either value is NULL.
 func equalBits(dst []byte, a, b Vec, n int) {
 	switch t := a.DataType(); t.ID() {
 	case arrow.INT8:
@@ -173,7 +173,7 @@ func lessBits(dst []byte, a, b Vec, n int) {
 	}
 }
 
-// equalLoop compares stored values; a side of one value is constant.
+// equalLoop compares stored values; an operand with a single value is a constant.
 func equalLoop[T comparable](dst []byte, a, b []T, n int) {
 	switch {
 	case n == 0:
@@ -227,7 +227,7 @@ func lessLoop[T integer](dst []byte, a, b []T, n int) {
 	}
 }
 
-// lessDecimals is lessLoop for 128 bits. A difference has no branches, which data without an order would mispredict.
+// lessDecimals is lessLoop for 128-bit values. It compares by subtraction to avoid branches, which would be mispredicted on unsorted data.
 func lessDecimals(dst []byte, a, b []decimal128.Num, n int) {
 	ma, mb := maskOf(a), maskOf(b)
 	for from := 0; from < n; from += 8 {
@@ -242,7 +242,7 @@ func lessDecimals(dst []byte, a, b []decimal128.Num, n int) {
 	}
 }
 
-// markText sets the bits of dst for those of the n texts that are equal to want. The lengths and first 16 bytes are compared without branches.
+// markText sets the bits of dst for each of the n strings that equals want. The lengths and first 16 bytes are compared without branches.
 func markText(dst []byte, texts byteView, want []byte, n int) {
 	var head, mask [16]byte
 	for i := range copy(head[:], want) {
@@ -281,8 +281,8 @@ func floatKeys[T floating](vals []T) []int64 {
 	return keys
 }
 
-// exactText returns a kernel that compares bigint with text, or nil for other types. A text that is a whole number is compared as such, so that no
-// digit is lost, and other text as a double. Hive always compares doubles, or refuses.
+// exactText returns a kernel that compares a bigint with a string, or nil for other types. A string that holds an integer is compared as an integer, so
+// that no digit is lost, and any other string as a double. Hive always compares doubles, or rejects the comparison.
 func exactText(op string, a, b arrow.DataType) Kernel {
 	switch {
 	case a.ID() == arrow.INT64 && datatype.IsText(b):
@@ -297,7 +297,7 @@ func exactText(op string, a, b arrow.DataType) Kernel {
 	return nil
 }
 
-// compareExact compares a number with a text. The result is NULL if the text is not a number.
+// compareExact compares a number with a string. The result is NULL if the string is not a number.
 func compareExact(c *Ctx, op string, number, text Vec, n int) (arrow.Array, error) {
 	c.Warn("bigint is compared with string as numbers; CAST one of them to say which is meant")
 	o := newBools(c, n, number, text)
@@ -318,7 +318,7 @@ func compareExact(c *Ctx, op string, number, text Vec, n int) (arrow.Array, erro
 	return o.finish(), nil
 }
 
-// orderExact returns -1, 0 or 1 as v is less than, equal to or greater than the number that text writes.
+// orderExact returns -1, 0 or 1 as v is less than, equal to or greater than the number that text represents.
 func orderExact(v int64, text []byte) (int, bool) {
 	if w, ok := parseWhole(text); ok {
 		return order(v, w), true
@@ -330,7 +330,7 @@ func orderExact(v int64, text []byte) (int, bool) {
 	return order(datatype.FloatKey(float64(v)), datatype.FloatKey(d)), ok
 }
 
-// parseWhole parses a text that writes a bigint with all its digits, such as 12 or 12.00.
+// parseWhole parses a string that spells out a bigint with all its digits, such as 12 or 12.00.
 func parseWhole(text []byte) (int64, bool) {
 	whole, fraction, _ := bytes.Cut(datatype.TrimBlanks(text), []byte{'.'})
 	if len(whole) == 0 || len(bytes.TrimLeft(fraction, "0")) > 0 {

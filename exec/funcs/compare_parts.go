@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// partOrders has the function by which the binder computes <, <=, > and >= of arrays and structs.
+// partOrders holds the function that the binder uses for <, <=, > and >= on arrays and structs.
 var partOrders = []Scalar{
 	{Name: "compare_parts", Doc: "compare_parts(a, b): -1, 0 or 1 by the first parts that differ, NULL if a NULL comes before them; compare_parts(array(1, 2), array(1, 3)) is -1",
 		Bind: bindCompareParts},
@@ -44,7 +44,7 @@ func bindCompareParts(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// hasOrder reports whether t has neither maps nor unions.
+// hasOrder reports whether values of type t can be ordered, that is, t contains neither maps nor unions.
 func hasOrder(t arrow.DataType) bool {
 	switch t := t.(type) {
 	case *arrow.MapType:

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// conditionals choose among their arguments.
+// conditionals lists the functions that return one of their arguments.
 var conditionals = []Scalar{
 	{Name: "if", Doc: "if(c, a, b): a if c is true, else b; if(1 = 1, 'a', 'b') is 'a'", Bind: bindIf},
 	{Name: "coalesce", Aliases: []string{"nvl"}, Doc: "coalesce(a, …): the first that is not NULL; coalesce(NULL, 2) is 2", Bind: bindCoalesce},
@@ -27,7 +27,7 @@ func typesOf(args []Arg) []arrow.DataType {
 	return types
 }
 
-// choose returns the values that pick names row by row: the index of an argument, or -1 for NULL.
+// choose builds an array by selecting an argument for each row. pick returns the index of the argument, or -1 for NULL.
 func choose(c *Ctx, t arrow.DataType, args []Vec, n int, pick func(i int) int) arrow.Array {
 	arrays := make([]arrow.Array, len(args))
 	for k, a := range args {

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// conversions is casts spelled as functions, and typeof. decimal, varchar and char take parameters and so need CAST.
+// conversions lists the casts that are spelled as functions, and typeof. decimal, varchar and char have type parameters and therefore need CAST.
 var conversions = []Scalar{
 	castFunction("boolean", datatype.Bool, "boolean(1) is true"),
 	castFunction("tinyint", datatype.TinyInt, "tinyint(300) is 44"),
@@ -42,7 +42,7 @@ func bindTypeof(args []Arg) (Bound, error) {
 	return Bound{Type: datatype.String, Kernel: textKernel(datatype.Name(args[0].Type))}, nil
 }
 
-// textKernel returns text in every row.
+// textKernel returns a kernel that returns the constant text for every row.
 func textKernel(text string) Kernel {
 	return func(c *Ctx, _ []Vec, n int) (arrow.Array, error) {
 		b := array.NewStringBuilder(c.Mem)

@@ -25,7 +25,7 @@ const (
 	nanosPerDay    = 86400 * nanosPerSecond
 )
 
-// timeUnit is a length of time: months, or nanoseconds from the Monday 2000-01-03 on.
+// timeUnit is a unit of time, measured in either months or nanoseconds. Units in nanoseconds are aligned to Monday, 2000-01-03.
 type timeUnit struct {
 	months int64
 	nanos  int64
@@ -64,7 +64,7 @@ func unitArg(name string, args []Arg, i int) (timeUnit, error) {
 // firstMonday is 2000-01-03, in nanoseconds. Units of a fixed length count from it.
 const firstMonday = 10959 * 86400 * 1_000_000_000
 
-// floor returns the beginning of ts's unit.
+// floor rounds ts down to the start of the unit that contains it.
 func (u timeUnit) floor(ts decimal128.Num) decimal128.Num {
 	if u.months == 0 {
 		return floorFrom(ts, decimal128.FromI64(firstMonday), u.nanos)
@@ -75,7 +75,7 @@ func (u timeUnit) floor(ts decimal128.Num) decimal128.Num {
 	return midnight(datatype.DaysOf(max(1, int(n/12)), int(n%12)+1, 1))
 }
 
-// floorFrom returns the last of origin + k·width that is not after ts.
+// floorFrom returns the latest time origin + k·width, for an integer k, that is not after ts.
 func floorFrom(ts, origin decimal128.Num, width int64) decimal128.Num {
 	since := ts.Sub(origin)
 	rest := decimal128.FromI64(int64(since.LowBits()) % width)
@@ -88,7 +88,7 @@ func floorFrom(ts, origin decimal128.Num, width int64) decimal128.Num {
 	return ts.Sub(rest)
 }
 
-// add returns ts n units later.
+// add returns ts plus n units.
 func (u timeUnit) add(ts decimal128.Num, n int64) (decimal128.Num, bool) {
 	if u.months == 0 {
 		return inRange(ts.Add(decimal128.FromI64(n).Mul(decimal128.FromI64(u.nanos))))
@@ -175,7 +175,8 @@ func (u timeUnit) ceil(ts decimal128.Num) (decimal128.Num, bool) {
 	return u.add(down, 1)
 }
 
-// bindWindowStart binds a function of a time, a width, and where a window begins; epoch is the default of the latter.
+// bindWindowStart binds a function that returns the start of the window that contains a time. Its arguments are the time, the window width and an
+// optional origin, which defaults to epoch.
 func bindWindowStart(name string, timeAt, widthAt int, epoch int32) func(args []Arg) (Bound, error) {
 	anInterval := param{what: "an interval", cast: func(t arrow.DataType) arrow.DataType {
 		if isInterval(t) {

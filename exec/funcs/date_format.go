@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// dateFormats are the functions that write and read times by patterns.
+// dateFormats are the functions that format and parse times with patterns.
 var dateFormats = []Scalar{
 	{Name: "date_format", Aliases: []string{"format_datetime"}, Doc: "date_format(t, pattern): t by a pattern of Java's DateTimeFormatter; date_format('2020-01-05 13:00:00', 'hh:mm a') is '01:00 PM'", Bind: bindDateFormat},
 	{Name: "from_unixtime", Doc: "from_unixtime(seconds[, pattern]): the time so many seconds after 1970-01-01 UTC, as the session's clock shows it", Bind: bindFromUnixtime},
@@ -30,7 +30,7 @@ func simpleDates(c *Ctx) bool {
 	return settings.DateFormatter.Get(c.Session.Settings) == "simple"
 }
 
-// patternArg compiles the pattern argument of a function: once if it is constant.
+// patternArg compiles the pattern argument of a function. A constant pattern is compiled only once.
 type patternArg struct {
 	name         string
 	constant     bool
@@ -61,7 +61,7 @@ func newPatternArg(name string, args []Arg, i int) *patternArg {
 	return p
 }
 
-// of returns the format of each row's pattern, or its error.
+// of returns a function that returns the compiled pattern of row i, or its error.
 func (p *patternArg) of(c *Ctx, v Vec) func(i int) (*javatime.Format, error) {
 	simple := simpleDates(c)
 	if p.constant {
@@ -247,7 +247,7 @@ func bindToDate(args []Arg) (Bound, error) {
 	if err := wantArgs(name, args, 1, 2); err != nil {
 		return Bound{}, err
 	}
-	if len(args) == 1 || isMoment(args[0].Type) { // Spark reads only texts by the pattern
+	if len(args) == 1 || isMoment(args[0].Type) { // Spark applies the pattern only to strings
 		casts, err := takes(name, args, []param{aDay, onlyText.optional()})
 		return Bound{Casts: casts, Type: datatype.Date, Kernel: sameKernel}, err
 	}
@@ -256,7 +256,7 @@ func bindToDate(args []Arg) (Bound, error) {
 	return b, err
 }
 
-// bindToTimestamp binds Spark's to_timestamp(x[, pattern]). The result is a time of the session's clock.
+// bindToTimestamp binds Spark's to_timestamp(x[, pattern]). The result is a local time in the session's zone.
 func bindToTimestamp(args []Arg) (Bound, error) {
 	const name = "to_timestamp"
 	if err := wantArgs(name, args, 1, 2); err != nil {
@@ -276,7 +276,7 @@ func bindToTimestamp(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.Timestamp, Kernel: sameKernel}, err
 }
 
-// bindSparkPattern binds a function that reads a text by a pattern of Spark's. Integers such as 20200105 are read as texts.
+// bindSparkPattern binds a function that parses a string with a Spark pattern. Integers such as 20200105 are parsed as strings.
 func bindSparkPattern(name string, args []Arg) (Bound, error) {
 	casts, err := takes(name, args, []param{anyText, onlyText})
 	if err != nil {
@@ -304,7 +304,7 @@ func newFormatArg(name string, args []Arg, compile func(string) (*javatime.Forma
 	return p, p.known.err
 }
 
-// of returns the format of each row's pattern, or its error.
+// of returns a function that returns the compiled pattern of row i, or its error.
 func (p *formatArg) of(v Vec) func(i int) (*javatime.Format, error) {
 	if p.constant {
 		return func(int) (*javatime.Format, error) { return p.known.f, nil }
@@ -319,7 +319,7 @@ func (p *formatArg) of(v Vec) func(i int) (*javatime.Format, error) {
 	}
 }
 
-// bindPercentParse binds a function of a text and formats with %; most is the number of arguments, -1 for any.
+// bindPercentParse binds a function that parses a string with %-style formats. most is the maximum number of arguments, or -1 for no limit.
 func bindPercentParse(name string, compile func(string) (*javatime.Format, error), most int) func(args []Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 2, most); err != nil {
@@ -347,7 +347,7 @@ func bindPercentParse(name string, compile func(string) (*javatime.Format, error
 	}
 }
 
-// parseRows reads the texts args[0] by the first of each row's formats that fits, as timestamps of the session's clock.
+// parseRows parses the strings in args[0] as timestamps in the session's zone, using the first of each row's formats that matches.
 func parseRows(c *Ctx, args []Vec, n int, formats func(i int) ([]*javatime.Format, error)) (arrow.Array, error) {
 	o := newFixed[decimal128.Num](c, datatype.Timestamp, n, args...)
 	texts := bytesOf(args[0])

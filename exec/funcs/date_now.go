@@ -8,8 +8,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// bindClock binds a function that returns the time at which the statement began as type t, by the session's clock. Its optional argument is the
-// number of digits of a second; without it there are milliseconds, as in Hive and Trino.
+// bindClock binds a function that returns the start time of the statement as type t, in the session's zone. Its optional argument is the
+// fractional-second precision, which defaults to milliseconds as in Hive and Trino.
 func bindClock(name string, t arrow.DataType) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 0, 1); err != nil {
@@ -32,7 +32,7 @@ func bindClock(name string, t arrow.DataType) bindFunc {
 	}
 }
 
-// nowTo returns the point in time at which the statement began, cut to so many digits of a second.
+// nowTo returns the point in time at which the statement began, truncated to the given fractional-second precision.
 func nowTo(c *Ctx, digits int) decimal128.Num {
 	unit := datatype.DigitUnit(digits)
 	return datatype.TimestampOf(c.Session.Now.Unix(), int32(c.Session.Now.Nanosecond())/unit*unit)

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// dateParts are the functions that take a date or time apart. Text is read as CAST reads it.
+// dateParts are the functions that extract a field from a date or time. Strings are parsed as by CAST.
 var dateParts = []Scalar{
 	datePart("year", "year(d): the year; year('2020-05-06') is 2020", func(d int32) int32 { y, _, _ := datatype.Civil(d); return int32(y) },
 		func(months int32) int32 { return months / 12 }),
@@ -80,7 +80,7 @@ func quarterOf(d int32) int32 {
 // weekday returns 1 for Monday to 7 for Sunday.
 func weekday(d int32) int32 { return int32((int64(d)%7+10)%7) + 1 }
 
-// isoWeek returns the week of the year of the Thursday of d's week.
+// isoWeek returns the ISO week number of d, which is determined by the Thursday of d's week.
 func isoWeek(d int32) int32 {
 	thursday := d - weekday(d) + 4
 	y, _, _ := datatype.Civil(thursday)
@@ -115,7 +115,7 @@ func clockPart(name, doc string, unit, wrap int) Scalar {
 	}}
 }
 
-// bindMillisecond binds millisecond(t). That of a negative interval is negative, like its other parts.
+// bindMillisecond binds millisecond(t). The result is negative for a negative interval, as it is for the other fields.
 func bindMillisecond(args []Arg) (Bound, error) {
 	part := func(v decimal128.Num) int32 { _, nano := datatype.SplitTimestamp(v); return nano / 1e6 }
 	if len(args) == 1 && isDayTime(args[0].Type) {

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// dateShifts are the functions that count with dates.
+// dateShifts are the functions for date arithmetic.
 var dateShifts = []Scalar{
 	{Name: "to_date", Doc: "to_date(x[, pattern]): the date part, or the date that a text is by a pattern of Spark's; to_date('2020-01-05 10:00:00') is date '2020-01-05'; to_date('05.01.2020', 'dd.MM.yyyy') is date '2020-01-05'", Bind: bindToDate},
 	{Name: "date_add", Doc: "date_add(d, n): n days after d; date_add(unit, n, t): n units after t; date_add('2020-02-28', 2) is date '2020-03-01'", Bind: bindDateAdd("date_add", 1)},
@@ -37,7 +37,7 @@ var dateShifts = []Scalar{
 	{Name: "datetime_legacy_hybrid_calendar", Doc: "datetime_legacy_hybrid_calendar(d): d by the calendar that was Julian before 1582-10-15; datetime_legacy_hybrid_calendar(date '1582-10-14') is date '1582-10-04'", Bind: bindHybrid},
 }
 
-// bindDateAdd binds date_add(d, n) and, for pasted queries, Presto's date_add(unit, n, t).
+// bindDateAdd binds date_add(d, n) and, for queries copied from other engines, Presto's date_add(unit, n, t).
 func bindDateAdd(name string, sign int64) func(args []Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if len(args) == 3 {
@@ -192,7 +192,8 @@ func monthsBetween(a, b decimal128.Num) float64 {
 // weekdays are the names of days from Monday on.
 var weekdays = []string{"MONDAY", "TUESDAY", "WEDNESDAY", "THURSDAY", "FRIDAY", "SATURDAY", "SUNDAY"}
 
-// weekdayOf returns 1 for Monday to 7 for Sunday of a name of 2, 3 or all letters; 0 for others.
+// weekdayOf returns the number of the named weekday, from 1 for Monday to 7 for Sunday, or 0 if there is none. The name may be complete or abbreviated
+// to 2 or 3 letters.
 func weekdayOf(name []byte) int32 {
 	s := strings.ToUpper(string(name))
 	for i, day := range weekdays {
@@ -237,7 +238,7 @@ func bindTrunc(args []Arg) (Bound, error) {
 	}}, err
 }
 
-// bindTruncNumber binds trunc(x[, n]), which cuts x to n digits after the point, or for n below 0 before it.
+// bindTruncNumber binds trunc(x[, n]), which truncates x to n digits after the point, or before the point if n is negative.
 func bindTruncNumber(args []Arg) (Bound, error) {
 	if err := wantArgs("trunc", args, 1, 2); err != nil {
 		return Bound{}, err
@@ -290,7 +291,7 @@ func truncKernel[T arrow.FixedWidthType](t arrow.DataType, f func(x T, digits in
 	}
 }
 
-// digitsOf returns the second argument of trunc by row; 0 if it is missing.
+// digitsOf returns a function that returns the second argument of trunc for row i, or 0 if it is missing.
 func digitsOf(args []Vec) func(i int) int {
 	if len(args) < 2 {
 		return func(int) int { return 0 }
@@ -315,7 +316,7 @@ func truncInt[T integer](x T, digits int) T {
 	return T(int64(x) / unit * unit)
 }
 
-// truncText cuts x by its decimal text, not its binary value: 1.15 is not 1.149….
+// truncText truncates x using its decimal representation rather than its binary value, so 1.15 is not treated as 1.149….
 func truncText(text []byte, x float64, digits int) float64 {
 	n, ok := datatype.ParseDecimal(text, datatype.MaxPrecision, 18)
 	if !ok || digits > 18 {

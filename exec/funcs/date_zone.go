@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// dateZones are now, time zones, and times as numbers and ISO text.
+// dateZones lists the functions for the current time, for time zones, and for converting times to and from numbers and ISO strings.
 var dateZones = []Scalar{
 	{Name: "current_date", Doc: "current_date: the day on which the statement began", Bind: bindNow("current_date", datatype.Date, constant(datatype.Date, today))},
 	{Name: "current_timestamp", Aliases: []string{"now", "localtimestamp"}, Doc: "current_timestamp[(p)]: when the statement began, with p digits of a second, or three", Bind: bindClock("current_timestamp", datatype.Timestamp)},
@@ -43,7 +43,7 @@ var dateZones = []Scalar{
 	{Name: "to_iso8601", Doc: "to_iso8601(t): t as ISO 8601 writes it; to_iso8601(timestamp '2020-01-05 10:11:12.5') is '2020-01-05T10:11:12.5'", Bind: bindToISO},
 }
 
-// atZone returns the local time of zone at which the session's clock shows v. inZone is the reverse.
+// atZone converts v from local time in the session's zone to local time in zone. inZone is the inverse.
 func atZone(v decimal128.Num, zone, session *time.Location) decimal128.Num {
 	return toLocal(fromLocal(v, session), zone)
 }
@@ -58,7 +58,7 @@ func bindNow(name string, t arrow.DataType, k Kernel) func(args []Arg) (Bound, e
 	}
 }
 
-// bindZoneShift binds a function of a time and a zone. A whole number is in milliseconds since 1970, another number in seconds.
+// bindZoneShift binds a function of a time and a zone. An integer is interpreted as milliseconds since 1970, and any other number as seconds.
 func bindZoneShift(name string, shift func(decimal128.Num, *time.Location) decimal128.Num) func(args []Arg) (Bound, error) {
 	return bindSessionShift(name, func(v decimal128.Num, zone, _ *time.Location) decimal128.Num { return shift(v, zone) })
 }
@@ -110,7 +110,7 @@ func bindSessionShift(name string, shift func(v decimal128.Num, zone, session *t
 	}
 }
 
-// momentsOf returns the value of each row in nanoseconds; a bigint is milliseconds.
+// momentsOf returns a function that returns the value of row i in nanoseconds. A bigint is interpreted as milliseconds.
 func momentsOf(v Vec) func(i int) decimal128.Num {
 	if v.DataType().ID() != arrow.INT64 {
 		return fixedReader[decimal128.Num](v)
@@ -125,7 +125,7 @@ type zoneArg struct {
 	fixed *time.Location
 }
 
-// newZoneArg returns the second of a function's arguments, whose zone is loaded once if it is a constant.
+// newZoneArg returns a zoneArg for the second argument of a function. A constant zone is loaded only once.
 func newZoneArg(name string, args []Arg) (z zoneArg, err error) {
 	z.name = name
 	if s, ok := constText(args, 1); ok {
@@ -134,7 +134,7 @@ func newZoneArg(name string, args []Arg) (z zoneArg, err error) {
 	return z, err
 }
 
-// of returns the zone of each row. It loads each zone only once per batch, since loading is slow.
+// of returns a function that returns the zone of row i. It loads each zone only once per batch, since loading is slow.
 func (z zoneArg) of(v Vec) func(i int) (*time.Location, error) {
 	if z.fixed != nil {
 		return func(int) (*time.Location, error) { return z.fixed, nil }

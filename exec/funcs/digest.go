@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// digests is checksums, ciphers and unique names.
+// digests lists the functions for checksums, ciphers and unique identifiers.
 var digests = []Scalar{
 	{Name: "crc32", Doc: "crc32(x): the CRC-32 of text or binary; crc32('ABC') is 2743272264", Bind: bindBytes("crc32", datatype.BigInt,
 		textToFixed(datatype.BigInt, func(v []byte) (int64, bool) { return int64(crc32.ChecksumIEEE(v)), true }))},
@@ -42,7 +42,7 @@ func bytesType(t arrow.DataType) arrow.DataType {
 	return textType(t)
 }
 
-// bindBytes binds a function of the bytes of one text or binary argument.
+// bindBytes binds a function of the bytes of one string or binary argument.
 func bindBytes(name string, t arrow.DataType, k Kernel) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 1, 1); err != nil {
@@ -78,7 +78,7 @@ func appendSHA(dst, v []byte, bits int) []byte {
 	return dst
 }
 
-// appendDigest is hex.AppendEncode for a multiple of four bytes, which it converts at once.
+// appendDigest is hex.AppendEncode for a multiple of four bytes, converting four bytes at a time.
 func appendDigest(dst, sum []byte) []byte {
 	const ones = 0x0101010101010101
 	for ; len(sum) >= 4; sum = sum[4:] {
@@ -153,7 +153,7 @@ func bindCipher(name string, f func(dst, v, key []byte) ([]byte, bool)) func([]A
 	}
 }
 
-// encrypt appends v, padded to whole blocks, block by block: Hive's AES has no chaining.
+// encrypt pads v to whole blocks, encrypts each block separately and appends the result. Hive's AES does not use chaining.
 func encrypt(dst, v, key []byte) ([]byte, bool) {
 	block, err := aes.NewCipher(key)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// distributions are functions of statistics and distances under Trino's names.
+// distributions lists Trino's statistical and distance functions.
 var distributions = []Scalar{
 	strict("atan2", "atan2(y, x): the angle in radians of the point x, y; atan2(0, 1) is 0.0", datatype.Double,
 		tryFixed2(datatype.Double, func(y, x float64) (float64, bool) { return math.Atan2(y, x), true }), numeric, numeric),
@@ -33,7 +33,7 @@ var distributions = []Scalar{
 	{Name: "cosine_similarity", Doc: "cosine_similarity(a, b): the cosine of the angle between two vectors, given as maps of numbers; cosine_similarity(map('x', 1.0), map('x', 2.0)) is 1.0", Bind: bindCosine},
 }
 
-// ofDoubles makes a function of n doubles. f returns what it takes if it does not take them.
+// ofDoubles returns the entry of a function of n doubles. If the arguments are invalid, the second result of f describes the values that it accepts.
 func ofDoubles(name, doc string, n int, f func(v []float64) (float64, string)) Scalar {
 	return Scalar{Name: name, Doc: doc, Bind: doubles(name, n, datatype.Double, func(c *Ctx, args []Vec, rows int) (arrow.Array, error) {
 		o := newFixed[float64](c, datatype.Double, rows, args...)
@@ -59,7 +59,7 @@ func ofDoubles(name, doc string, n int, f func(v []float64) (float64, string)) S
 	})}
 }
 
-// wilson returns the bound of Wilson's score interval on the side of sign.
+// wilson returns a function that computes the lower or upper bound of the Wilson score interval, depending on sign.
 func wilson(sign float64) func(v []float64) (float64, string) {
 	return func(v []float64) (float64, string) {
 		s, n, z := v[0], v[1], v[2]
@@ -86,7 +86,7 @@ func greatCircle(v []float64) (float64, string) {
 	return math.Atan2(math.Hypot(across, along), sin1*sin2+cos1*cos2*cos) * earthRadius, ""
 }
 
-// bindCosine is cosine_similarity(a, b) of two maps from names to numbers; what a map lacks is 0.
+// bindCosine binds cosine_similarity(a, b) for two maps from names to numbers. A missing key counts as 0.
 func bindCosine(args []Arg) (Bound, error) {
 	const name = "cosine_similarity"
 	if err := wantArgs(name, args, 2, 2); err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// enrichment are functions that describe columns of a web log: the program behind a user agent, the location of an address.
+// enrichment lists the functions that enrich web log columns: they identify the software behind a user agent and the location of an IP address.
 var enrichment = []Scalar{
 	strict("parse_user_agent", "parse_user_agent(s): browser, version, os, device (desktop, mobile, tablet, bot or other) and is_bot of a browser's User-Agent; parse_user_agent('curl/8.0').browser is 'curl'",
 		userAgentType, userAgentKernel, anyText),
@@ -29,7 +29,7 @@ var userAgentType = datatype.Struct(
 	arrow.Field{Name: "os", Type: datatype.String}, arrow.Field{Name: "device", Type: datatype.String},
 	arrow.Field{Name: "is_bot", Type: datatype.Bool})
 
-// userAgentKernel parses each text of the batch once: a log has few user agents.
+// userAgentKernel parses each distinct string in the batch only once, because a log has few distinct user agents.
 func userAgentKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return oncePerText(c, userAgentType, args[0], n, func(b *array.StructBuilder, s string) bool {
 		ua := useragent.Parse(s)
@@ -61,7 +61,7 @@ func appendNonEmpty(b *array.StringBuilder, s string) {
 	}
 }
 
-// oncePerText returns a struct column. It calls f once for each distinct text of the batch; f appends the struct for the text. If f returns false,
+// oncePerText returns a struct column. It calls f once for each distinct string in the batch; f appends the struct for that string. If f returns false,
 // it has appended nothing, and the value is NULL.
 func oncePerText(c *Ctx, t arrow.DataType, arg Vec, n int, f func(b *array.StructBuilder, s string) bool) arrow.Array {
 	b := array.NewStructBuilder(c.Mem, t.(*arrow.StructType))
@@ -112,7 +112,7 @@ type geoRecord struct {
 	Organization string `maxminddb:"autonomous_system_organization"`
 }
 
-// geoFile is the database of one bound call. It is opened with the first batch, which has its name.
+// geoFile is the database of one bound call. It is opened with the first batch, which supplies the file name.
 type geoFile struct {
 	once sync.Once
 	db   *maxminddb.Reader

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// formatting writes numbers and texts by a format.
+// formatting lists the functions that format numbers and strings with a pattern.
 var formatting = []Scalar{
 	{Name: "format_number", Doc: "format_number(x, d): x with commas and d decimals, rounded half to even, or by a pattern of java.text.DecimalFormat; format_number(12332.123456, 4) is '12,332.1235'", Bind: bindFormatNumber},
 	{Name: "printf", Aliases: []string{"format"}, Doc: "printf(format, a, …): the arguments by a format of java.util.Formatter; printf('%05d|%s', 42, 'x') is '00042|x'", Bind: bindPrintf},
@@ -112,7 +112,7 @@ func parseDecimalFormat(pattern string) (*decimalFormat, error) {
 	return f, nil
 }
 
-// part reads one half of a pattern and returns the rest, from its semicolon on.
+// part parses the positive or negative half of a pattern and returns the rest, starting at the semicolon.
 func (f *decimalFormat) part(s string, prefix, suffix *string) (rest string, err error) {
 	bad := func(why string) (string, error) {
 		return "", diag.Errorf(diag.BadValue, "number format %q: %s", s, why)
@@ -201,7 +201,7 @@ loop:
 	return s[i:], nil
 }
 
-// append appends d by f and may change d.
+// append appends d formatted with f. It may modify d.
 func (f *decimalFormat) append(dst []byte, d *digitText) []byte {
 	d.point += f.shift
 	exponent := 0
@@ -331,7 +331,7 @@ func appendNotFinite(dst []byte, v float64) []byte {
 	return append(dst, "NaN"...)
 }
 
-// formatsOf returns a function for the format of row i. It keeps the last format.
+// formatsOf returns a function for the format of row i. It caches the most recent format.
 func formatsOf(v Vec, pattern bool) func(i int) (*decimalFormat, error) {
 	var f *decimalFormat
 	if pattern {

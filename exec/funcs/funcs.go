@@ -34,7 +34,7 @@ func (v Vec) At(i int) int {
 // Null reports whether row i is NULL.
 func (v Vec) Null(i int) bool { return v.IsNull(v.At(i)) }
 
-// Session has the settings of a statement that its functions depend on. It is the same on all workers.
+// Session holds the settings of a statement that its functions depend on. It is the same on all workers.
 type Session struct {
 	Now      time.Time      // when the statement began: current_timestamp
 	Zone     *time.Location // the session's time zone; never nil
@@ -46,8 +46,8 @@ type Session struct {
 // Athena reports whether tables follow Athena's rules and not Hive's.
 func (s *Session) Athena() bool { return dialect.Of(s.Settings) == dialect.Athena }
 
-// Period returns a number for what functions with arguments read of Now: the year, which casts of two-digit years use, and the offset of the zone,
-// which times without one have. Their results can be cached while it is the same.
+// Period returns a number that identifies the parts of Now that functions with arguments depend on: the year, used by casts of two-digit years, and the
+// zone offset, used by times without a zone. Results of those functions can be cached as long as Period does not change.
 func (s *Session) Period() int64 { return int64(s.Now.Year())<<32 + int64(s.offset()) }
 
 // offset returns the seconds by which the session's clock is ahead of UTC.
@@ -56,19 +56,19 @@ func (s *Session) offset() int32 {
 	return int32(offset)
 }
 
-// Ctx has the data that a kernel can use besides its arguments.
+// Ctx holds the data that a kernel can use besides its arguments.
 type Ctx struct {
 	context.Context
 	Mem     memory.Allocator
 	Quota   *vec.Quota // bounds what is computed of a batch; Mem allocates from it. nil: no bounds
 	Session *Session
-	// Warn records a warning of the running statement, once per text. It is never nil.
+	// Warn records a warning of the running statement, once per distinct message. It is never nil.
 	Warn func(text string)
 	// Seq counts the batches that a task evaluates. rand(seed) uses Seq and Task to continue its sequence.
 	Task int
-	// Yield lets other tasks run first; nil outside a task.
+	// Yield lets other tasks run first. It is nil outside a task.
 	Yield func()
-	// Open returns a reader of the current version of the file at path, and its size in bytes; nil if files cannot be read.
+	// Open returns a reader of the current version of the file at path, and its size in bytes. Open is nil if files cannot be read.
 	Open func(ctx context.Context, path string) (io.ReadCloser, int64, error)
 }
 
@@ -93,17 +93,16 @@ type Lambda struct {
 
 // Bound is a function bound to argument types.
 type Bound struct {
-	// Casts are the types to which the caller casts the arguments. nil: the arguments are not cast. An entry that is nil: this argument is not
-	// cast.
+	// Casts are the types to which the caller casts the arguments. If Casts is nil, no argument is cast. A nil entry leaves that argument unchanged.
 	Casts  []arrow.DataType
 	Type   arrow.DataType // of the result
 	Kernel Kernel
-	// JSON is set if the function reads a constant path of its first argument, a JSON text. A JSONReader computes several such calls in one pass.
-	// Whoever replaces Kernel must clear it.
+	// JSON is set if the function reads a constant path of its first argument, a JSON text. A JSONReader computes several such calls in one pass. Code
+	// that replaces Kernel must clear it.
 	JSON *JSONQuery
 }
 
-// Scalar is a function of one row: a value for each row.
+// Scalar is a scalar function, which returns one value for each row.
 type Scalar struct {
 	Name    string
 	Aliases []string
@@ -112,16 +111,16 @@ type Scalar struct {
 	Doc string
 	// Volatile functions (rand, uuid) are not folded and not evaluated once per statement.
 	Volatile bool
-	// Outside: the function reads something that is neither an argument nor in the plan, such as a file, which can change.
+	// Outside is set if the function reads something that is neither an argument nor in the plan, such as a file, which can change.
 	Outside bool
-	// Guards: the function gets one argument as a lambda without parameters, and handles its errors.
+	// Guards is set if the function receives one argument as a lambda without parameters and handles that argument's errors itself.
 	Guards bool
-	// Params is set for a function that takes lambdas after its other arguments. It returns the types of the parameters of lambda i, by the
-	// arguments before it. given is the number of parameters that the lambda names. Params is called again when the lambda is bound and args[i] is
+	// Params is set for a function that accepts lambdas after its other arguments. It returns the types of the parameters of lambda i, derived from the
+	// preceding arguments. given is the number of parameters that the lambda names. Params is called again when the lambda is bound and args[i] is
 	// known. If it then returns other types, the lambda is bound again.
 	Params func(args []Arg, i, given int) ([]arrow.DataType, error)
-	// Bind checks the types of the arguments. The error is a *diag.Error with the name of the function, the number of the argument, from 1, and the
-	// types that it accepts.
+	// Bind checks the types of the arguments. The error is a *diag.Error that gives the name of the function, the one-based position of the argument and
+	// the accepted types.
 	Bind func(args []Arg) (Bound, error)
 }
 
@@ -131,7 +130,7 @@ type State interface {
 	Grow(n int)
 	// Update adds rows: row i of args belongs to group groups[i].
 	Update(groups []uint32, args []Vec) error
-	// Merge adds partial results, as Partial gave them: value i belongs to group groups[i].
+	// Merge adds partial results, as returned by Partial: value i belongs to group groups[i].
 	Merge(groups []uint32, partial arrow.Array) error
 	// Partial returns one value per group, of type AggBound.Partial, that Merge accepts.
 	Partial(mem memory.Allocator) (arrow.Array, error)
@@ -147,7 +146,7 @@ type AggBound struct {
 	Type    arrow.DataType   // of Final
 	Partial arrow.DataType   // of Partial
 	New     func(c *Ctx) State
-	// Adds: the value of a group is the sum of its partial states, which are BIGINT and never negative.
+	// Adds is set if the value of a group is the sum of its partial states, which are BIGINT and never negative.
 	Adds bool
 	// Core, if set, names the contents of the states. Calls with the same Core and the same first argument can share a state and a partial result.
 	// Only Read differs.
@@ -161,7 +160,7 @@ type AggBound struct {
 	OfMoment func(Moment) (float64, bool)
 }
 
-// Result returns the call's value per group of s, a state of the call or of one with the same Core.
+// Result returns the call's final value for each group of s. s is a state of this call or of a call with the same Core.
 func (b *AggBound) Result(s State, mem memory.Allocator) (arrow.Array, error) {
 	if b.Read != nil {
 		return b.Read(s, mem)
@@ -174,25 +173,26 @@ type Aggregate struct {
 	Name    string
 	Aliases []string
 	Doc     string
-	// IgnoresDistinct: the function has the same result with DISTINCT (min, max).
+	// IgnoresDistinct is set if the function has the same result with DISTINCT (min, max).
 	IgnoresDistinct bool
 	Bind            func(args []Arg) (AggBound, error)
 }
 
 // WindowState computes a pure window function (rank, lag, …) over partitions of ordered rows.
 type WindowState interface {
-	// Eval returns the values of the rows [at.From, at.To). args are the evaluated arguments of all rows at hand. The ranges of one state follow each
-	// other, but the last one may be repeated.
+	// Eval returns the values of the rows [at.From, at.To). args are the evaluated arguments of all rows currently in memory. Successive calls on a
+	// state get consecutive ranges, but the last range may be repeated.
 	Eval(args []Vec, at WindowRows) (arrow.Array, error)
 }
 
-// WindowRows are rows of partitions. A partition that is too large for memory is computed in parts, and then only some of its rows are at hand.
+// WindowRows describes the rows passed to a window function and their partitions. A partition that is too large for memory is computed in parts, and
+// then only some of its rows are in memory.
 type WindowRows struct {
 	Starts   []int32 // partition k has the rows [Starts[k], Starts[k+1])
-	Peers    []int32 // per row at hand: the first row that ties with it in the ORDER BY
+	Peers    []int32 // per row in memory: the first row that ties with it in the ORDER BY
 	From, To int     // the rows whose values are wanted
 	Total    int     // number of rows in the partition; only set in parts, and only if WindowPart has Total
-	// First is the first row at hand that belongs to the part. Before it are Rows rows of the partition, with Groups different ORDER BY values.
+	// First is the first row in memory that belongs to the part. Rows rows of the partition precede it, with Groups distinct ORDER BY values.
 	First, Rows, Groups int
 }
 
@@ -201,20 +201,20 @@ type WindowBound struct {
 	Casts []arrow.DataType
 	Type  arrow.DataType
 	New   func(c *Ctx) WindowState
-	// Part says how values are computed from a part of a partition that is too large for memory. Zero value: they cannot be.
+	// Part says how values are computed from a part of a partition that is too large for memory. The zero value means that this is not possible.
 	Part WindowPart
 }
 
 // WindowPart says which other data a window function needs to compute the values of a part of a partition.
 type WindowPart struct {
-	// Parts: the rows up to Back before and Ahead after a row are enough.
+	// Parts is set if a row's value needs at most Back rows before it and Ahead rows after it.
 	Parts       bool
 	Back, Ahead int
-	// NotNull: Back and Ahead only count rows whose first argument is not NULL.
+	// NotNull is set if Back and Ahead only count rows whose first argument is not NULL.
 	NotNull bool
-	// Ties: rows that tie must be in the same part.
+	// Ties is set if rows that tie must be in the same part.
 	Ties bool
-	// Total: the number of rows in the partition must be known.
+	// Total is set if the number of rows in the partition must be known.
 	Total bool
 }
 
@@ -233,13 +233,12 @@ type Window struct {
 type TableBound struct {
 	Casts   []arrow.DataType
 	Columns []arrow.Field // names and types of the rows it makes
-	// Eval returns the rows made of n input rows: row[j] is the input row that output row j came from
-	// (ascending), cols one array per column. The caller releases cols.
-	// A column with fewer values than there are output rows repeats them in a cycle.
+	// Eval returns the rows generated from n input rows. row[j] is the input row that produced output row j, in ascending order, and cols has one array
+	// per column. The caller releases cols. A column with fewer values than there are output rows repeats them cyclically.
 	Eval func(c *Ctx, args []Vec, n int) (row []int32, cols []arrow.Array, err error)
 }
 
-// Table is a function that returns several rows for one: explode, json_tuple, … (Hive's UDTF).
+// Table is a table function, which returns several rows for each input row, such as explode or json_tuple (a UDTF in Hive).
 type Table struct {
 	Name    string
 	Aliases []string

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// hashes is Hive's two hash functions: they decide the buckets of its tables, so every bit counts.
+// hashes lists Hive's two hash functions. They assign rows to the buckets of Hive tables, so they must match Hive bit for bit.
 var hashes = []Scalar{
 	{Name: "hash", Doc: "hash(a, …): Hive's old hash of the values; hash('abc', 1) is 2986975", Bind: bindHash("hash", hashValue)},
 	{Name: "murmur_hash", Doc: "murmur_hash(a, …): Hive 3's hash of the values, a Murmur3; murmur_hash('abc') is -885266671", Bind: bindHash("murmur_hash", murmurValue)},

@@ -6,8 +6,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// NoFunction returns the error for a name that is not a function of the wanted kind, without a span. known are the valid names. The hint is the
-// name of this function here if another engine calls it name, else the most similar name in known.
+// NoFunction returns the error, without a span, for a name that is not a function of the expected kind. known lists the valid names. If name is another
+// engine's name for a winnow function, the hint gives winnow's name; otherwise it gives the most similar name in known.
 func NoFunction(what, name string, known []string) *diag.Error {
 	err := diag.Errorf(diag.Unknown, "no %s %q", what, name)
 	name = strings.ToLower(name)
@@ -27,7 +27,7 @@ func NoFunction(what, name string, known []string) *diag.Error {
 	return err
 }
 
-// internalNames are functions of Hive that queries do not need, with advice what to use instead.
+// internalNames are functions of Hive that queries do not need, with advice on what to use instead.
 var internalNames = map[string]string{
 	"tomap": "write map(k, v, …)", "toarray": "write array(a, …)", "tostruct": "write struct(a, …)",
 	"internal_interval":      "write INTERVAL '1' DAY",
@@ -49,7 +49,7 @@ const (
 
 // foreignName is a function that has another name in other engines.
 type foreignName struct {
-	there string // names, separated by blanks
+	there string // names, separated by spaces
 	here  string
 }
 

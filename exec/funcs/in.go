@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// membership is IN.
+// membership holds the IN operator.
 var membership = []Scalar{
 	{Name: "in", Doc: "x IN (v, …): whether x equals one of the values, NULL if none but one of them is NULL; 2 in (1, 2) is true", Bind: bindIn},
 }
@@ -49,12 +49,12 @@ func bindIn(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.Bool, Kernel: s.kernel}, nil
 }
 
-// inType returns the type in which IN compares: the common type of all values, or text if a text is compared with a list of texts and other values,
-// as in Hive.
+// inType returns the type in which IN compares: the common type of all values, or string if a string is compared with a list of strings and other
+// values, as in Hive.
 func inType(args []Arg) (arrow.DataType, error) {
 	first := args[0].Type
 	if !slices.ContainsFunc(args, func(a Arg) bool { return !datatype.IsTimeOfDay(a.Type) && !isVoid(a.Type) }) {
-		// Times with zones are compared as another type, which has none in common with a further time.
+		// Times with zones are compared as a different type, which has no common type with the next time in the list.
 		t, err := commonArgs("in", args, 0, commonBranch)
 		if err != nil {
 			return nil, err
@@ -89,7 +89,7 @@ func areBigints(args []Arg) bool {
 		!slices.ContainsFunc(args, func(a Arg) bool { return !datatype.IsInteger(a.Type) && !isVoid(a.Type) })
 }
 
-// wholeNumbers converts texts to the bigints that they equal. It is NULL for a text such as 1.5, which a cast would truncate.
+// wholeNumbers converts strings to the bigints that they equal. The result is NULL for a string such as 1.5, which a cast would truncate.
 func wholeNumbers(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	o, texts := newFixed[int64](c, datatype.BigInt, n, args[0]), bytesOf(args[0])
 	for i := range n {
@@ -108,7 +108,7 @@ func wholeNumbers(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return o.finish(), nil
 }
 
-// isWholeText reports whether a is an integer, or constant text that writes one.
+// isWholeText reports whether a is an integer, or a constant string that represents one.
 func isWholeText(a Arg) bool {
 	if datatype.IsInteger(a.Type) {
 		return true
@@ -121,9 +121,9 @@ func isWholeText(a Arg) bool {
 	return ok
 }
 
-// inSet is the constant values of a list, collected when the kernel first runs.
+// inSet holds the constant values of an IN list, collected when the kernel first runs.
 type inSet struct {
-	// convert converts a text on the left side to the type of the list. A text that cannot be converted is not in the list: '-' not in (404) is
+	// convert converts a string on the left side to the type of the list. A string that cannot be converted is not in the list: '-' not in (404) is
 	// true, as in Hive, although '-' <> 404 is NULL.
 	convert Kernel
 	once    sync.Once
@@ -150,7 +150,7 @@ func (s *inSet) collect(args []Vec) {
 	}
 }
 
-// fewValues is how many constants are compared one by one.
+// fewValues is the largest number of constants that are compared one by one.
 const fewValues = 8
 
 // comparesInBulk reports whether comparing x with a constant costs much less than a lookup for each row.
@@ -210,7 +210,7 @@ func (s *inSet) kernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return o.finish(), nil
 }
 
-// finder returns whether row i of x is among the constants.
+// finder returns a function that reports whether row i of x is among the constants.
 func (s *inSet) finder(x Vec) func(i int) bool {
 	switch a := x.Array.(type) {
 	case *array.Int8:

@@ -20,7 +20,7 @@ var fileLookups = []Scalar{
 // maxLookupFile is the size limit in bytes of a file that is read into memory.
 const maxLookupFile = 64 << 20
 
-// lookupFile is the lines of the file of one bound call, read when the first batch needs them.
+// lookupFile holds the lines of the file of one bound call, read when the first batch needs them.
 type lookupFile struct {
 	path  string
 	once  sync.Once
@@ -72,7 +72,7 @@ func (f *lookupFile) read(c *Ctx) error {
 	f.lines = map[string]struct{}{}
 	for line := range strings.Lines(text.String()) {
 		line = strings.TrimSuffix(line, "\n")
-		// As in Java's line reader, a carriage return also ends a line, and one before a line feed belongs to the line end.
+		// As in Java's line reader, a carriage return also ends a line, and one before a line feed belongs to the same line break.
 		for part := range strings.SplitSeq(strings.TrimSuffix(line, "\r"), "\r") {
 			f.lines[part] = struct{}{}
 		}

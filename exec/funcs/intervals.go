@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// computedIntervals are the functions of INTERVAL (expression) unit.
+// computedIntervals are the functions that implement INTERVAL (expression) unit.
 var computedIntervals = []Scalar{
 	{Name: "interval_of_seconds", Doc: "interval_of_seconds(n, k): an interval of n times k seconds; interval_of_seconds(2, 60) = interval 2 minute is true",
 		Bind: bindIntervalOf("interval_of_seconds", datatype.DayTime, tryFixed2(datatype.DayTime, func(nanos decimal128.Num, k int32) (decimal128.Num, bool) {

@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// jsonText are the functions that read JSON from text.
+// jsonText are the functions that read JSON from strings.
 var jsonText = []Scalar{
 	atJSONPath(hiveQuery(jsonAny), strict("get_json_object", "get_json_object(json, path): what the path ($.key, [n], [*]) leads to, objects and arrays as JSON, NULL if there is nothing; get_json_object('{\"a\":[1,{\"b\":\"x\"}]}', '$.a[1].b') is 'x'",
 		datatype.String, nil, anyText, anyText)),
@@ -27,7 +27,7 @@ const (
 	jsonScalar
 )
 
-// hiveQuery returns the parser of the paths of get_json_object and its like.
+// hiveQuery returns the path parser for get_json_object and similar functions.
 func hiveQuery(form jsonForm) pathParser {
 	return func(path string) (*JSONQuery, error) {
 		p := parseJSONPath(path, form != jsonAny)
@@ -125,7 +125,7 @@ func jsonParse(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})
 }
 
-// bindJSONFormat writes values as JSON; text is taken for JSON already.
+// bindJSONFormat binds a function that formats values as JSON. A string is assumed to be JSON already.
 func bindJSONFormat(args []Arg) (Bound, error) {
 	if err := wantArgs("json_format", args, 1, 1); err != nil {
 		return Bound{}, err

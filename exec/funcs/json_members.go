@@ -7,8 +7,9 @@ import (
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// memberFinder finds the values of several sequences of keys in the JSON texts of a column. It copies some texts at a time into a chunk for the vector
-// scanner, and checks each distinct sequence of tokens only once. Texts with rare syntax, such as line ends or escapes in keys, go to jsonScanner.
+// memberFinder finds the values of several sequences of keys in the JSON texts of a column. It copies several texts at a time into a chunk for the
+// vector scanner, and checks each distinct sequence of tokens only once. Texts with rare syntax, such as line breaks or escapes in keys, go to
+// jsonScanner.
 type memberFinder struct {
 	members []jsonKey  // a tree; the first is the whole text
 	paths   [][]int    // for each query, the members that its keys lead through
@@ -40,7 +41,7 @@ type jsonKey struct {
 }
 
 const (
-	jsonChunk = 32 << 10 // bytes that are scanned at once: with their tokens they stay in the cache
+	jsonChunk = 32 << 10 // bytes scanned at a time: with their tokens they stay in the cache
 	longJSON  = 1 << 20  // longer texts are not copied
 	noToken   = -2       // not in any Outline.In
 	textEnd   = '\n'     // follows each text in a chunk
@@ -79,7 +80,7 @@ func newMemberFinder(queries []*JSONQuery) *memberFinder {
 	return f
 }
 
-// begin makes next return the n rows of texts.
+// begin starts an iteration, with next, over the n rows of texts.
 func (f *memberFinder) begin(texts byteView, n int) {
 	f.texts, f.row, f.n, f.chunk, f.at = texts, 0, n, f.chunk[:0], 0
 }
@@ -91,7 +92,7 @@ func (f *memberFinder) text(row int) []byte {
 	return f.texts.at(row)
 }
 
-// next returns the text of the next row. It is regular if it begins with a valid object in which no wanted key occurs twice.
+// next returns the text of the next row. regular reports whether the text begins with a valid object in which no wanted key occurs twice.
 func (f *memberFinder) next() (doc []byte, regular bool) {
 	f.doc = f.text(f.row)
 	if f.tokens != nil && len(f.doc) < longJSON {
@@ -122,7 +123,7 @@ func (f *memberFinder) scanChunk() {
 	f.events, f.odd = f.tokens.Events, f.numbers.Odd(f.tokens, f.chunk)
 }
 
-// byTokens finds the members of the next text of the chunk. It returns false if that is not regular, or has rare syntax.
+// byTokens finds the members of the next text of the chunk. It returns false if the text is not regular (see next) or uses rare syntax.
 func (f *memberFinder) byTokens() bool {
 	start, first, end := f.at, f.token, f.at+len(f.doc)
 	f.at, f.token = end+1, f.tokens.Tokens(end)
@@ -147,7 +148,7 @@ func (f *memberFinder) byTokens() bool {
 	return ok
 }
 
-// validNumbers checks the odd numbers before end.
+// validNumbers validates the unusual numbers, listed in f.odd, that occur before offset end.
 func (f *memberFinder) validNumbers(end int) bool {
 	ok := true
 	for ; len(f.odd) > 0 && int(f.odd[0]) < end; f.odd = f.odd[1:] {
@@ -160,8 +161,8 @@ func (f *memberFinder) validNumbers(end int) bool {
 	return ok
 }
 
-// key notes the value after a colon if its key is that of member, or of another one with the same ending. The text begins at byte start with token
-// first, and in is from its outline. key returns false if the member is there twice.
+// key records the value after a colon if its key is that of member, or of another member with the same ending. The text starts at byte start and at
+// token first, and in comes from the text's outline. key returns false if the member occurs twice.
 func (f *memberFinder) key(member int32, colon, start, first int, in []int32) bool {
 	b, token := f.chunk, f.tokens.Tokens(colon)-first
 	m := &f.members[member]
@@ -200,7 +201,7 @@ func (f *memberFinder) key(member int32, colon, start, first int, in []int32) bo
 	return true
 }
 
-// byBytes finds the members below object, whose value is at s. It returns false if that is not regular.
+// byBytes uses the bytewise scanner to find the members below object, whose value is at s. It returns false if the value is not regular (see next).
 func (f *memberFinder) byBytes(s *jsonScanner, object int) bool {
 	return s.members(func(key []byte, escaped bool, v span) bool {
 		for _, child := range f.members[object].children {
@@ -218,14 +219,14 @@ func (f *memberFinder) byBytes(s *jsonScanner, object int) bool {
 	})
 }
 
-// What is known about the value of a sequence of keys.
+// Results of looking up a sequence of keys.
 const (
 	memberUnknown = iota
 	memberMissing
 	memberFound
 )
 
-// value returns what the keys of a query lead to in the current text, of which next has said whether it is regular.
+// value returns the value that the keys of a query select in the current text. regular is the result that next returned for that text.
 func (f *memberFinder) value(query int, regular bool) (v span, found int) {
 	if !regular {
 		return v, memberUnknown

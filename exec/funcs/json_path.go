@@ -19,8 +19,8 @@ type jsonStep struct {
 	index []int // -1 is [*]
 }
 
-// parseJSONPath parses a path. Hive splits it at dots. A part begins with a key of letters, digits, _ - : and blanks. In the rest of the part every
-// [n] and [*] is an index, and other characters are ignored. If quotes is set, keys can also have the form ["key"].
+// parseJSONPath parses a path. Hive splits it at dots. A part begins with a key of letters, digits, _ - : and spaces. In the rest of the part every [n]
+// and [*] is an index, and other characters are ignored. If quotes is set, keys can also have the form ["key"].
 func parseJSONPath(text string, quotes bool) *jsonPath {
 	if !strings.HasPrefix(text, "$") {
 		return &jsonPath{bad: true}
@@ -108,7 +108,7 @@ func pathIndexes(piece string) []int {
 	}
 }
 
-// quotedJSONPath reads a path that has a ['key'], which Presto and DuckDB have and Hive has not.
+// quotedJSONPath parses a path that contains a ['key'] step, which Presto and DuckDB support but Hive does not.
 func quotedJSONPath(p *jsonPath, rest string) *jsonPath {
 	for rest != "" {
 		switch {
@@ -148,7 +148,7 @@ func quotedJSONPath(p *jsonPath, rest string) *jsonPath {
 	return p
 }
 
-// jsonFinder finds paths in texts. It reuses its buffers for all rows.
+// jsonFinder finds paths in JSON texts. It reuses its buffers for all rows.
 type jsonFinder struct {
 	doc  []byte
 	vals []span // what the path leads to so far

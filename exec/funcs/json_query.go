@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// JSONQuery computes a text from the value at a path of a JSON text. The dialects differ in malformed texts, repeated keys, and arrays in the place
-// of objects. They agree in all other texts, for which a JSONReader follows the first keys of the path.
+// JSONQuery computes a string from the value at a path in a JSON text. The dialects differ on malformed texts, duplicate keys, and arrays where objects
+// are expected. They agree on all other texts, for which a JSONReader can follow the leading keys of the path.
 type JSONQuery struct {
 	t arrow.DataType
 	// keys are the names with which the path begins. The result is NULL if an object lacks one of them.
@@ -21,17 +21,17 @@ type JSONQuery struct {
 	inMember func(s *jsonScratch, dst, doc []byte, v span) ([]byte, bool)
 }
 
-// jsonScratch has the buffers that queries reuse for all rows.
+// jsonScratch holds the buffers that queries reuse for all rows.
 type jsonScratch struct {
 	finder jsonFinder
 	writer jsonWriter
 	path   pathRun
 }
 
-// pathParser returns the query of a function for a path.
+// pathParser parses a path and returns the query that a function runs for it.
 type pathParser func(path string) (*JSONQuery, error)
 
-// atJSONPath gives f, a function of a JSON text and a path, its kernel. The error for a bad path belongs to the rows that have it.
+// atJSONPath sets the kernel of f, a function of a JSON text and a path. An invalid path is an error only for the rows that use it.
 func atJSONPath(parse pathParser, f Scalar) Scalar {
 	bind := f.Bind
 	f.Bind = func(args []Arg) (Bound, error) {
@@ -127,8 +127,8 @@ func (r *JSONReader) Read(c *Ctx, texts Vec, n int) ([]arrow.Array, error) {
 	return cols, nil
 }
 
-// JSONMember is the name of a function that only plans use. Its arguments are a text and constant keys. It returns what json_tuple returns for the last
-// key, applied to what it returns for the key before, and so on.
+// JSONMember is the name of an internal function used only in plans. Its arguments are a JSON text and constant keys. It is equivalent to nested calls
+// of json_tuple, one for each key in order.
 const JSONMember = "json member"
 
 var jsonMembers = []Scalar{{Name: JSONMember, Bind: func(args []Arg) (Bound, error) {

@@ -12,12 +12,12 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ParseJSONAs is the name of a function that only plans use. With a text and the name of a type, it is Athena's CAST(json_parse(text) AS type).
+// ParseJSONAs is the name of a function that only plans use. Given a string and a type name, it computes Athena's CAST(json_parse(text) AS type).
 const ParseJSONAs = "json_parse as"
 
 var parseJSONAs = []Scalar{{Name: ParseJSONAs, Bind: bindJSONRead(ParseJSONAs, func(t arrow.DataType) Kernel { return readJSON(t, true, true) })}}
 
-// bindJSONRead binds a function of a text and the name of its result's type.
+// bindJSONRead binds a function of a string and the name of its result's type.
 func bindJSONRead(name string, kernel func(arrow.DataType) Kernel) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		casts, err := takes(name, args, []param{anyText, onlyText})
@@ -36,14 +36,14 @@ func bindJSONRead(name string, kernel func(arrow.DataType) Kernel) bindFunc {
 	}
 }
 
-// jsonOrNull parses JSON text as type t. What is not JSON, or does not fit, is NULL.
+// jsonOrNull parses JSON text as type t. Invalid JSON and values that do not fit the type become NULL.
 func jsonOrNull(t arrow.DataType) Kernel { return readJSON(t, false, false) }
 
 // FromJSON parses JSON text as type t, as Trino does. Text that is not JSON, or that does not fit, is an error.
 func FromJSON(t arrow.DataType) Kernel { return readJSON(t, true, false) }
 
-// readJSON parses JSON text as type t. trino: text that is not JSON, or that does not fit, is an error. parse: the text is read as if it had gone
-// through json_parse, which sorts members and allows no text after the value.
+// readJSON parses JSON text as type t. If trino is set, text that is not JSON or does not fit the type is an error. If parse is set, the text is read as
+// if it had gone through json_parse, which sorts members and allows no text after the value.
 func readJSON(t arrow.DataType, trino, parse bool) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		docs := bytesOf(args[0])
@@ -78,7 +78,7 @@ func readJSON(t arrow.DataType, trino, parse bool) Kernel {
 	}
 }
 
-// jsonColumn is a builder with what a jsonReader needs to know about its type.
+// jsonColumn is an array builder together with the type information that a jsonReader needs.
 type jsonColumn struct {
 	b             array.Builder
 	t             arrow.DataType
@@ -108,7 +108,7 @@ type jsonReader struct {
 	jsonWriter
 	text   []byte
 	found  []int32 // a stack: the node of each field of the structs that are being read, or 0
-	trino  bool    // values are read as Trino reads them: numbers are rounded, structs may stand as arrays
+	trino  bool    // values are read as Trino reads them: numbers are rounded, structs may be given as arrays
 	misfit bool    // a value has not fitted its type
 }
 
@@ -202,7 +202,7 @@ func (r *jsonReader) pairs(c *jsonColumn, k int32) {
 	r.members = r.members[:base]
 }
 
-// scalar appends node k, which begins with kind and is not null, to c, whose type is not nested; false if it does not fit.
+// scalar appends node k, which begins with kind and is not null, to c, whose type is not nested. It returns false if the value does not fit.
 func (r *jsonReader) scalar(c *jsonColumn, k int32, kind byte) bool {
 	if v := r.tree.text(k); kind == '"' && !(r.trino && c.json) {
 		r.text = appendUnescaped(r.text[:0], v[1:len(v)-1])
@@ -235,7 +235,7 @@ func (r *jsonReader) scalar(c *jsonColumn, k int32, kind byte) bool {
 	return appendParsed(c.b, c.t, r.text)
 }
 
-// appendParsed appends text read as a value of t, a primitive type, as CAST reads it; false if it is none.
+// appendParsed parses text as a value of the primitive type t, as CAST does, and appends it. It returns false if text is not a valid value.
 func appendParsed(b array.Builder, t arrow.DataType, text []byte) bool {
 	switch b := b.(type) {
 	case *array.StringBuilder:

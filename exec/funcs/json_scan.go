@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// maxJSONDepth is how deep JSON values may nest; deeper ones count as malformed.
+// maxJSONDepth is the maximum nesting depth of JSON values. Deeper values count as malformed.
 const maxJSONDepth = 1000
 
 // span is the range [from, to) of bytes of a JSON text, with one complete value.
@@ -33,7 +33,7 @@ func (s *jsonScanner) blanks() {
 	}
 }
 
-// next returns the next byte that is not blank, without taking it; 0 at the end.
+// next returns the next non-whitespace byte without consuming it, or 0 at the end of the text.
 func (s *jsonScanner) next() byte {
 	s.blanks()
 	if s.i < len(s.b) {
@@ -63,8 +63,8 @@ func (s *jsonScanner) str() (raw []byte, escaped, ok bool) {
 	}
 }
 
-// quoteOrBackslash returns the index of the first of the two bytes at or after i, or -1. It looks at eight
-// bytes at a time: a byte of x is zero where x's lowest set high bit of (x-1)&^x is.
+// quoteOrBackslash returns the index of the first quote or backslash at or after i, or -1. It examines eight bytes at a time: the lowest high bit that
+// is set in (x-1)&^x marks a zero byte of x.
 func quoteOrBackslash(b []byte, i int) int {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	for ; i+8 <= len(b); i += 8 {
@@ -132,7 +132,7 @@ func (s *jsonScanner) word(w string) bool {
 	return s.atEnd()
 }
 
-// atEnd reports whether a number or word ends here.
+// atEnd reports whether a number or keyword ends here.
 func (s *jsonScanner) atEnd() bool {
 	if s.i == len(s.b) {
 		return true

@@ -2,8 +2,8 @@ package funcs
 
 import "bytes"
 
-// jsonTree has the places of all values of a JSON text, for functions that need all of them. It accepts the same texts as jsonScanner, but reads each
-// byte once however deep the values nest.
+// jsonTree records the positions of all values of a JSON text, for functions that need all of them. It accepts the same texts as jsonScanner, but reads
+// each byte once however deep the values nest.
 type jsonTree struct {
 	b     []byte
 	nodes []jsonNode // in the order of the text; in an object, a key comes before each value
@@ -24,7 +24,7 @@ func (t *jsonTree) parse(b []byte) bool {
 	return t.value(t.blanks(0), 0) > 0
 }
 
-// isAll reports whether only blanks follow the value.
+// isAll reports whether only whitespace follows the value.
 func (t *jsonTree) isAll() bool { return len(bytes.TrimSpace(t.b[t.nodes[0].to:])) == 0 }
 
 // text returns the bytes of node k.
@@ -37,7 +37,8 @@ func (t *jsonTree) blanks(i int) int {
 	return i
 }
 
-// value reads the value that begins at i within depth others. Like the other methods that read, it returns the end, or 0 for a malformed text.
+// value parses the value that begins at offset i and is nested depth levels deep. Like the other parsing methods, it returns the end offset, or 0 if the
+// text is malformed.
 func (t *jsonTree) value(i, depth int) int {
 	b := t.b
 	if i == len(b) {

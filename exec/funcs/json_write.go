@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// jsonWriter appends JSON values in Hive's compact form: floating numbers as Java's double, the last of
-// the same keys, strings with the escapes that they need.
+// jsonWriter appends JSON values in Hive's compact form: floating-point numbers are formatted like Java doubles, the last of duplicate keys wins, and
+// strings have only the escapes that they need.
 type jsonWriter struct {
 	sorted  bool // members are written in the order of their names
 	tree    jsonTree
@@ -40,7 +40,7 @@ func (w *jsonWriter) value(dst, doc []byte, v span) []byte {
 	return w.node(dst, 0)
 }
 
-// leaf appends a string, number or word.
+// leaf appends a string, number or keyword.
 func (w *jsonWriter) leaf(dst, b []byte) []byte {
 	if b[0] == '"' {
 		return w.quoted(dst, b[1:len(b)-1])
@@ -69,7 +69,7 @@ func (w *jsonWriter) node(dst []byte, k int32) []byte {
 	return append(dst, ']')
 }
 
-// compact is value in one pass for b, a valid object or array. It returns false if more than the escapes of its strings may have to change.
+// compact is a single-pass version of value for b, a valid object or array. It returns false if anything other than string escapes may need to change.
 func (w *jsonWriter) compact(dst, b []byte) ([]byte, bool) {
 	const mostKeys = 128
 	keys := w.keys[:0] // the hashes of the keys of all open objects, with 0 before those of each
@@ -172,7 +172,7 @@ func (w *jsonWriter) object(dst []byte, k int32) []byte {
 	return append(dst, '}')
 }
 
-// pushMembers appends the members of the object at node k to w.members, and returns the index of the first. unique: a key that repeats keeps its
+// pushMembers appends the members of the object at node k to w.members, and returns the index of the first. If unique is set, a duplicate key keeps its
 // first position and its last value, and the members are sorted if w sorts.
 func (w *jsonWriter) pushMembers(k int32, unique bool) (base int) {
 	nodes, base := w.tree.nodes, len(w.members)
@@ -196,7 +196,8 @@ func (w *jsonWriter) pushMembers(k int32, unique bool) (base int) {
 	return base
 }
 
-// sortMembers sorts w.members[base:] by key. Few members are sorted as numbers: the first seven bytes of the key, and the member's index.
+// sortMembers sorts w.members[base:] by key. If there are few members, they are sorted as integers made of the first seven bytes of the key and the
+// member's index.
 func (w *jsonWriter) sortMembers(base int) {
 	const few = 48
 	members, order := w.members[base:], w.order[:0]
@@ -230,7 +231,7 @@ func (w *jsonWriter) sortMembers(base int) {
 	w.members, w.order = append(w.members[:base], w.members[base+len(order):]...), order
 }
 
-// appendQuotedInside converts an escaped key to the form that all equal keys have.
+// appendQuotedInside converts an escaped key to a canonical form that is the same for all equal keys.
 func appendQuotedInside(key []byte) []byte {
 	q := datatype.AppendQuoted(nil, string(appendUnescaped(nil, key)))
 	return q[1 : len(q)-1]

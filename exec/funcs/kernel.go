@@ -15,7 +15,7 @@ import (
 // and functions that make a kernel from a function of one row. The generic ones are marked noinline: in an inlined copy of a kernel, the compiler does
 // not inline the calls of generic methods.
 
-// validity is the NULLs of a result under construction. bits nil means that no row is NULL so far.
+// validity tracks the NULLs of a result under construction. bits is nil as long as no row is NULL.
 type validity struct {
 	bits []byte
 	buf  *memory.Buffer
@@ -23,7 +23,7 @@ type validity struct {
 	n    int
 }
 
-// strictValidity returns the validity of n rows that are NULL where one of args is.
+// strictValidity returns the validity of n rows that are NULL wherever any of args is NULL.
 func strictValidity(mem memory.Allocator, n int, args ...Vec) validity {
 	v := validity{mem: mem, n: n}
 	for _, a := range args {
@@ -114,7 +114,7 @@ type fixedOut[T arrow.FixedWidthType] struct {
 	data *memory.Buffer
 }
 
-// newFixed begins a column of n rows of type t that is NULL where one of args is.
+// newFixed starts a column of n rows of type t. A row is NULL wherever any of args is NULL.
 func newFixed[T arrow.FixedWidthType](c *Ctx, t arrow.DataType, n int, args ...Vec) *fixedOut[T] {
 	o := &fixedOut[T]{validity: strictValidity(c.Mem, n, args...), t: t, data: memory.NewResizableBuffer(c.Mem)}
 	o.data.Resize(n * t.(arrow.FixedWidthDataType).Bytes())
@@ -138,7 +138,7 @@ type boolOut struct {
 	data *memory.Buffer
 }
 
-// newBools begins a column of n rows, all false, that is NULL where one of args is.
+// newBools starts a boolean column of n rows, all false. A row is NULL wherever any of args is NULL.
 func newBools(c *Ctx, n int, args ...Vec) *boolOut {
 	o := &boolOut{validity: strictValidity(c.Mem, n, args...), data: memory.NewResizableBuffer(c.Mem)}
 	o.data.Resize(int(bitutil.BytesForBits(int64(n))))
@@ -153,7 +153,7 @@ func (o *boolOut) set(i int) { o.bits[i>>3] |= 1 << (i & 7) }
 // finish returns the column; the caller releases it.
 func (o *boolOut) finish() arrow.Array { return o.validity.build(datatype.Bool, o.data) }
 
-// textOut is a result column of text or binary. Each row is ended by add or addNull.
+// textOut is a result column of strings or binary values. Each row is ended by add or addNull.
 type textOut struct {
 	validity
 	textRoom
@@ -163,7 +163,7 @@ type textOut struct {
 	row     int
 }
 
-// newText begins a column of n rows of type t that is NULL where one of args is.
+// newText starts a column of n rows of type t. A row is NULL wherever any of args is NULL.
 func newText(c *Ctx, t arrow.DataType, n int, args ...Vec) *textOut {
 	o := &textOut{validity: strictValidity(c.Mem, n, args...), textRoom: textRoom{c: c}, t: t, ends: memory.NewResizableBuffer(c.Mem)}
 	o.ends.Resize(4 * (n + 1))
@@ -172,7 +172,8 @@ func newText(c *Ctx, t arrow.DataType, n int, args ...Vec) *textOut {
 	return o
 }
 
-// guessSize returns a little more than the size of the text arguments, which most results do not exceed. It is 0 if they are so small that growing costs nothing.
+// guessSize returns a little more than the size of the string arguments, which most results do not exceed. It is 0 if they are so small that growing
+// costs nothing.
 func guessSize(c *Ctx, n int, args []Vec) int {
 	const least = 1 << 14
 	size := 0
@@ -197,7 +198,7 @@ func (o *textOut) release() {
 	}
 }
 
-// addAll appends values that follow each other in text. Their ends count from the offset from, at which text begins.
+// addAll appends values that are stored consecutively in text. ends holds their end offsets, in a buffer in which text starts at offset from.
 func (o *textOut) addAll(text []byte, from int32, ends []int32) {
 	shift := int32(len(o.data)) - from
 	for _, end := range ends[:len(ends)-1] {
@@ -222,8 +223,7 @@ func (o *textOut) addNull() {
 	o.end()
 }
 
-// finish returns the column; the caller releases it. It is an error of kind Limit if the values together
-// take more than 2 GiB.
+// finish returns the column; the caller releases it. It fails with code Limit if the values together take more than 2 GiB.
 func (o *textOut) finish() (arrow.Array, error) {
 	if len(o.data) > 1<<31-1 {
 		o.release()
@@ -305,7 +305,7 @@ func tryFixed2[A, B, R arrow.FixedWidthType](t arrow.DataType, f func(A, B) (R, 
 	}
 }
 
-// textToFixed returns a kernel that applies f to each text or binary value. If f returns false, the result is NULL.
+// textToFixed returns a kernel that applies f to each string or binary value. If f returns false, the result is NULL.
 //
 //go:noinline
 func textToFixed[R arrow.FixedWidthType](t arrow.DataType, f func([]byte) (R, bool)) Kernel {
@@ -326,7 +326,7 @@ func textToFixed[R arrow.FixedWidthType](t arrow.DataType, f func([]byte) (R, bo
 	}
 }
 
-// textToBool returns a kernel that applies f to each text or binary value. If f returns false for ok, the result is NULL.
+// textToBool returns a kernel that applies f to each string or binary value. If f returns false for ok, the result is NULL.
 func textToBool(f func([]byte) (v, ok bool)) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newBools(c, n, args[0])
@@ -363,7 +363,7 @@ func fixedToText[A arrow.FixedWidthType](t arrow.DataType, f func(dst []byte, v 
 	}
 }
 
-// mapText returns a kernel for f, which appends its result for one text or binary value to dst.
+// mapText returns a kernel for f, which appends its result for one string or binary value to dst.
 func mapText(t arrow.DataType, f func(dst, v []byte) []byte) Kernel {
 	return tryText(t, func(dst, v []byte) ([]byte, bool) { return f(dst, v), true })
 }
@@ -391,7 +391,7 @@ func tryText(t arrow.DataType, f func(dst, v []byte) ([]byte, bool)) Kernel {
 	}
 }
 
-// nullKernel returns NULL of type t.
+// nullKernel returns a kernel that always returns a NULL of type t.
 func nullKernel(t arrow.DataType) Kernel {
 	return func(c *Ctx, _ []Vec, n int) (arrow.Array, error) { return datatype.Nulls(c.Mem, t, n), nil }
 }
@@ -405,7 +405,7 @@ func sameKernel(_ *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return args[0].Array, nil
 }
 
-// oneText binds a function of one text argument; numbers and other primitives are cast to string.
+// oneText binds a function of one string argument; numbers and other primitives are cast to string.
 func oneText(name string, t arrow.DataType, k Kernel) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 1, 1); err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// keyPlaces numbers the distinct keys of one map, array or object. It allocates nothing from one to the next.
+// keyPlaces numbers the distinct keys of one map, array or object. It allocates nothing when it is reused for the next one.
 type keyPlaces struct {
 	keys []string
 	seen uint64         // a bit for the fingerprint of each key: most new keys need no comparison
@@ -74,12 +74,12 @@ func (p *keyPlaces) add(key string) (place int, isNew bool) {
 	return place, true
 }
 
-// valueKeys has a key for each value of an array. Equal values have equal keys, and so have NULLs.
+// valueKeys provides a key for each value of an array. Equal values have equal keys, and all NULLs share one key.
 type valueKeys struct {
 	values  arrow.Array
-	offsets []int32 // of texts that are their own keys
+	offsets []int32 // of strings that are their own keys
 	width   int     // of integers that are their own keys
-	data    []byte  // the texts or integers; else the keys that have been encoded since reset
+	data    []byte  // the strings or integers; else the keys that have been encoded since reset
 }
 
 // newValueKeys returns the keys of values, which can be compared with those of others, an array of the same type.
@@ -135,7 +135,7 @@ func (s *valueSet) reset() {
 // add adds value j; see keyPlaces.add.
 func (s *valueSet) add(j int) (place int, isNew bool) { return s.places.add(s.keys.at(j)) }
 
-// fill makes s the set of the values from index from to before to.
+// fill resets s to the values at the indexes [from, to).
 func (s *valueSet) fill(from, to int) {
 	s.reset()
 	for j := from; j < to; j++ {
@@ -143,5 +143,5 @@ func (s *valueSet) fill(from, to int) {
 	}
 }
 
-// asString returns b without a copy, for as long as b does not change.
+// asString returns b as a string without copying it. The string is valid as long as b does not change.
 func asString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }

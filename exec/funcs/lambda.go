@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// lambdas take a lambda, which is computed over the elements of all rows of a batch at once.
+// lambdas lists the higher-order functions. Their lambda is evaluated for the elements of all rows of a batch together.
 var lambdas = []Scalar{
 	{Name: "transform", Aliases: []string{"list_transform"}, Doc: "transform(a, x -> e): e of each element; (x, i) -> e gets the index, from 0, too; transform(array(1, 2), x -> x * 10)[1] is 20",
 		Params: elementParams("transform", true), Bind: bindTransform},
@@ -34,7 +34,7 @@ var lambdas = []Scalar{
 		Params: pairParams("transform_keys"), Bind: bindMapTransform("transform_keys", 0)},
 }
 
-// elementParams returns the Params of f(array, x -> e). indexed: it may also be f(array, (x, i) -> e).
+// elementParams returns the Params of f(array, x -> e). If indexed is set, the call may also be f(array, (x, i) -> e).
 func elementParams(name string, indexed bool) func([]Arg, int, int) ([]arrow.DataType, error) {
 	return func(args []Arg, i, given int) ([]arrow.DataType, error) {
 		if i != 1 {
@@ -73,7 +73,7 @@ func zipParams(args []Arg, i, _ int) ([]arrow.DataType, error) {
 	return []arrow.DataType{x, y}, err
 }
 
-// wantLambdas checks that args are plain arguments and then least to most lambdas.
+// wantLambdas checks that args consists of plain ordinary arguments followed by between least and most lambdas.
 func wantLambdas(name string, args []Arg, plain, least, most int) error {
 	if err := wantArgs(name, args, plain+least, plain+most); err != nil {
 		return err
@@ -94,11 +94,11 @@ func wantCondition(name string, args []Arg, i int) error {
 	return nil
 }
 
-// exploded is the elements of a column of lists or maps, each as a row.
+// exploded represents a column of lists or maps with one row per element.
 type exploded struct {
 	elem, row []int32 // of each element: where it is among the values, and the row that it is of
 	ends      []int32 // of each row: the end of its elements in elem
-	valid     []bool  // of each row: whether it is no NULL
+	valid     []bool  // per row: whether it is not NULL
 }
 
 func explodeLists(list Vec, n int) exploded {
@@ -136,7 +136,7 @@ func (x exploded) take(c *Ctx, values arrow.Array) Vec {
 	return Vec{Array: takeElements(c.Mem, values, x.elem)}
 }
 
-// takeElements is vec.Take, but does not copy if elem are all values.
+// takeElements is like vec.Take, but does not copy if elem selects all values.
 func takeElements(mem memory.Allocator, values arrow.Array, elem []int32) arrow.Array {
 	if len(elem) == values.Len() && vec.InSequence(elem) {
 		values.Retain()
@@ -145,7 +145,7 @@ func takeElements(mem memory.Allocator, values arrow.Array, elem []int32) arrow.
 	return vec.Take(mem, values, elem)
 }
 
-// eval computes l over params, which it releases, and the captures at rows.
+// eval evaluates l with the given parameters, which it releases, and with the captured values of the given rows.
 func (l *Lambda) eval(c *Ctx, params []Vec, captures []Vec, rows []int32) (arrow.Array, error) {
 	args := append([]Vec{}, params...)
 	for _, v := range captures {
@@ -190,7 +190,7 @@ func bindTransform(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// isTrue returns which rows of a, a boolean or void column, are true.
+// isTrue returns a function that reports whether row i of a, a boolean or void column, is true.
 func isTrue(a arrow.Array) func(i int) bool {
 	b, ok := a.(*array.Boolean)
 	return func(i int) bool { return ok && b.IsValid(i) && b.Value(i) }
@@ -229,7 +229,7 @@ func bindFilter(args []Arg) (Bound, error) {
 	}}, wantCondition("filter", args, 1)
 }
 
-// bindMatch binds a function that searches for an element whose condition has the value sought. If not is set, it negates the result.
+// bindMatch binds a function that searches for an element for which the condition equals sought. If not is set, it negates the result.
 func bindMatch(name string, sought, not bool) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if err := wantLambdas(name, args, 1, 1, 1); err != nil {

@@ -128,7 +128,7 @@ func (r reducer) kernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		}
 	}
 	defer out.Release()
-	// A NULL array has no value, whatever the start is.
+	// The result for a NULL array is NULL, regardless of the initial value.
 	keep := make([]int32, n)
 	for i := range keep {
 		if keep[i] = int32(i); !x.valid[i] {

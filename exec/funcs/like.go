@@ -22,8 +22,8 @@ var likes = []Scalar{
 	{Name: "likeall", Aliases: []string{"like all"}, Doc: "s LIKE ALL (p, …): whether s fits all of the patterns, NULL if one is NULL", Bind: bindLikeMany("likeall", false)},
 }
 
-// likePattern is a compiled pattern: segments of text between the %s. It can be compiled again without allocations, so patterns may differ from row
-// to row.
+// likePattern is a compiled pattern: the literal segments between the % wildcards. It can be compiled again without allocations, so patterns may differ
+// from row to row.
 type likePattern struct {
 	source   []byte
 	escape   rune
@@ -32,13 +32,13 @@ type likePattern struct {
 	holes    []int
 }
 
-// likeSegment is text with holes: sorted indexes of bytes that match any character.
+// likeSegment is literal text with holes, the _ wildcards, which match any character. Holes are stored as sorted byte indexes.
 type likeSegment struct {
 	text  []byte
 	holes []int
 }
 
-// compile makes p the given pattern, which it keeps. After the escape character, % and _ are plain text. Before any other character, the escape
+// compile compiles source into p, which retains source. After the escape character, % and _ are plain text. Before any other character, the escape
 // character itself is plain text, as in Hive.
 func (p *likePattern) compile(source []byte, escape rune) *likePattern {
 	if p.segments != nil && p.escape == escape && bytes.Equal(p.source, source) {
@@ -46,7 +46,7 @@ func (p *likePattern) compile(source []byte, escape rune) *likePattern {
 	}
 	p.source, p.escape, p.segments = source, escape, p.segments[:0]
 	text, holes := p.text[:0], p.holes[:0]
-	start, firstHole := 0, 0 // of the segment at hand
+	start, firstHole := 0, 0 // of the current segment
 	for rest := source; len(rest) > 0; {
 		r, size := rune(rest[0]), 1
 		if r >= utf8.RuneSelf {
@@ -73,7 +73,7 @@ func (p *likePattern) compile(source []byte, escape rune) *likePattern {
 	return p
 }
 
-// pieces returns the texts before, between and after the holes.
+// pieces returns the literal strings before, between and after the holes.
 func (g *likeSegment) pieces() [][]byte {
 	var out [][]byte
 	from := 0
@@ -83,7 +83,7 @@ func (g *likeSegment) pieces() [][]byte {
 	return append(out, g.text[from:])
 }
 
-// required returns the longest text that the pattern has to search for, or nil. If sufficient is true, every value that has it fits.
+// required returns the longest literal that the pattern has to search for, or nil. If sufficient is true, every value that contains the literal matches.
 func (p *likePattern) required() (literals *textsearch.Set, sufficient bool) {
 	last := len(p.segments) - 1
 	var longest []byte
@@ -101,7 +101,7 @@ func (p *likePattern) required() (literals *textsearch.Set, sufficient bool) {
 	return textsearch.NewSet([]textsearch.Literal{textsearch.Exact(string(longest))}), len(longest) == len(p.text)
 }
 
-// LikeRegex returns a regular expression for RLIKE that matches the values that fit a pattern of LIKE. The pattern must be valid UTF-8.
+// LikeRegex returns a regular expression for RLIKE that matches the same values as a LIKE pattern. The pattern must be valid UTF-8.
 func LikeRegex(pattern string, escape rune) string {
 	segments := new(likePattern).compile([]byte(pattern), escape).segments
 	var parts []string
@@ -125,7 +125,7 @@ func LikeRegex(pattern string, escape rune) string {
 	return cmp.Or(strings.Join(parts, "(?s:.*)"), "^")
 }
 
-// matches reports whether all of s fits.
+// matches reports whether the pattern matches all of s.
 func (p *likePattern) matches(s []byte) bool {
 	last := len(p.segments) - 1
 	if last == 0 {
@@ -236,7 +236,7 @@ func bindLike(name string, anyCase bool) func([]Arg) (Bound, error) {
 	}
 }
 
-// textArgs returns casts to text for all arguments. It refuses arrays, maps, structs and binary.
+// textArgs returns casts to string for all arguments. It rejects arrays, maps, structs and binary.
 func textArgs(name string, args []Arg) ([]arrow.DataType, error) {
 	casts := make([]arrow.DataType, len(args))
 	for i, a := range args {
@@ -290,10 +290,10 @@ func likeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return o.finish(), nil
 }
 
-// manyRows is the size of a batch from which it pays to prepare a search of all its rows.
+// manyRows is the minimum batch size for which it pays to prepare a search across all rows.
 const manyRows = 64
 
-// ilikeKernel is LIKE of the arguments in one case.
+// ilikeKernel computes ILIKE by converting the arguments to the same case and applying LIKE.
 func ilikeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	folded := make([]Vec, len(args))
 	for k, a := range args {
@@ -307,7 +307,7 @@ func ilikeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return likeKernel(c, folded, n)
 }
 
-// bindLikeMany binds LIKE ANY (any) and LIKE ALL.
+// bindLikeMany binds LIKE ANY if any is set, and LIKE ALL otherwise.
 func bindLikeMany(name string, any bool) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 2, -1); err != nil {

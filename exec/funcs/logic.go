@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// logic is AND, OR, NOT and the tests for NULL and truth.
+// logic lists AND, OR, NOT and the tests for NULL and truth.
 var logic = []Scalar{
 	{Name: "and", Doc: "a AND b: false if one is false, else NULL if one is NULL; true and false is false", Bind: bindLogic("and")},
 	{Name: "or", Doc: "a OR b: true if one is true, else NULL if one is NULL; true or NULL is true", Bind: bindLogic("or")},
@@ -21,7 +21,7 @@ var logic = []Scalar{
 	truthTest("isnotfalse", "isnotfalse(a): a IS NOT FALSE, true if a is NULL; isnotfalse(1 = 1) is true", false, false),
 }
 
-// truthArgs returns casts to boolean for all arguments: booleans, numbers and texts, as in Hive.
+// truthArgs returns casts to boolean for all arguments. As in Hive, booleans, numbers and strings are accepted.
 func truthArgs(name string, args []Arg) ([]arrow.DataType, error) {
 	for i, a := range args {
 		if a.Type.ID() != arrow.BOOL && !isVoid(a.Type) && !datatype.IsNumeric(a.Type) && !datatype.IsText(a.Type) {
@@ -77,7 +77,7 @@ func logicKernel(or bool) Kernel {
 	}
 }
 
-// truth copies the values of v, boolean, to val and whether they are known, that is not NULL, to known.
+// truth copies the values of the boolean column v to the bitmap val, and its validity (not NULL) to the bitmap known.
 func truth(v Vec, val, known []byte, n int) {
 	b := v.Array.(*array.Boolean)
 	if v.Const {
@@ -138,7 +138,7 @@ func nullTest(name, doc string, want bool) Scalar {
 	}}
 }
 
-// truthTest returns the entry of a test whether a boolean is want or, if is is false, is not want.
+// truthTest returns the entry of a test that a boolean equals want, such as IS TRUE. If the parameter is is false, the test is negated.
 func truthTest(name, doc string, want, is bool) Scalar {
 	return Scalar{Name: name, Doc: doc, Bind: func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 1, 1); err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// logLines splits lines of logs into fields. The result for a line in another format is NULL.
+// logLines lists the functions that split log lines into fields. The result for a line in another format is NULL.
 var logLines = []Scalar{
 	strict("parse_logfmt", "parse_logfmt(s): the pairs of a line such as 'level=info msg=\"a b\"' as a map; parse_logfmt('a=1 b=\"x y\"')['b'] is 'x y'", textMap, pairsKernel(true), anyText),
 	strict("parse_key_value", "parse_key_value(s, pair_delim, key_delim): the pairs of s as a map; parse_key_value('a=1;b=2', ';', '=')['b'] is '2'", textMap, pairsKernel(false), anyText, anyText, anyText),
@@ -30,8 +30,8 @@ const clfPattern = `^(?<client>\S+) (?<ident>\S+) (?<user>.*?) \[(?<time>[^\]]*)
 
 const syslogPattern = `^(?:<(?<priority>\d{1,3})>)?(?:(?<version>\d) )?(?<time>[A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d|\d{4}-\d\d-\d\dT\S+|-) (?<host>\S+) (?<app>[^\s:\[]+)(?:\[(?<pid>\d+)\]: ?|: ?| (?<procid>\S+) (?<id>\S+) (?:-|(?<data>\[.*?\])) ?)(?<message>.*)$`
 
-// pairsKernel reads pairs: separated by blanks, values perhaps in double quotes; or by the delimiters of
-// arguments 2 and 3. The last of the same keys counts; a key without value has ”.
+// pairsKernel returns a kernel that parses key-value pairs. Pairs are either separated by spaces, with optionally double-quoted values, or split by the
+// delimiters in arguments 2 and 3. The last of duplicate keys wins, and a key without a value maps to the empty string.
 func pairsKernel(logfmt bool) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		s := stringsOf(args[0])
@@ -52,7 +52,7 @@ func pairsKernel(logfmt bool) Kernel {
 	}
 }
 
-// pairList is the pairs of one row, in the order of the first of each key.
+// pairList holds the pairs of one row, ordered by the first occurrence of each key.
 type pairList struct {
 	keys, values []string
 	at           map[string]int // once there are many
@@ -123,7 +123,7 @@ func (p *pairList) logfmt(s string) {
 	}
 }
 
-// quotedValue returns the text up to the closing quote, unescaped as JSON's, and what follows it.
+// quotedValue returns the text up to the closing quote, unescaped by JSON's rules, and the rest of s.
 func quotedValue(s string) (value, rest string) {
 	escaped := false
 	for i := 0; i < len(s); i++ {
@@ -159,7 +159,7 @@ func (p *pairList) delimited(s, pair, key string) bool {
 	return true
 }
 
-// bindNamedGroups binds a function of one text that returns the named groups of pattern as a map.
+// bindNamedGroups binds a function of one string that returns the named groups of pattern as a map.
 func bindNamedGroups(name, pattern string) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		casts, err := takes(name, args, []param{anyText})

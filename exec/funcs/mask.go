@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// masks hide the content of texts, integers and dates but keep their form.
+// masks lists the functions that hide the content of strings, integers and dates but preserve their format.
 var masks = []Scalar{
 	{Name: "mask", Doc: "mask(s[, upper, lower, digit, other, number, day, month, year]): capital letters as X, small as x, digits as n, dates as 0000-01-01; mask('abCD-123') is 'xxXX-nnn'", Bind: bindMask("mask", false, maskAll)},
 	{Name: "mask_first_n", Doc: "mask_first_n(s[, n = 4, …]): mask of the first n characters; mask_first_n('abCD-123', 3) is 'xxXD-123'", Bind: bindMask("mask_first_n", true, maskFirst)},
@@ -33,7 +33,7 @@ func maskLast(length, n int) (int, int)      { return max(length-n, 0), length }
 func maskShowFirst(length, n int) (int, int) { return min(n, length), length }
 func maskShowLast(length, n int) (int, int)  { return 0, max(length-n, 0) }
 
-// masker has the replacements for classes of characters. -1 leaves a character unchanged.
+// masker holds the replacements for classes of characters. -1 leaves a character unchanged.
 type masker struct {
 	upper, lower, digit, other rune
 	number                     int64 // the digit that integers' digits become; -1 leaves them
@@ -41,7 +41,7 @@ type masker struct {
 	n                          int
 }
 
-// bindMask binds a function of the family mask.
+// bindMask binds a function of the mask family.
 // It is not inlined, because each caller would get a copy of the closure.
 //
 //go:noinline
@@ -78,8 +78,8 @@ func bindMask(name string, counted bool, shown maskRange) func([]Arg) (Bound, er
 	}
 }
 
-// maskedText returns the type of masked text of type t, and how many characters its values have at least: the blanks at the
-// end of a char are masked too.
+// maskedText returns the result type for masking a string of type t, and the minimum length of its values in characters. The trailing spaces of a char
+// are masked too.
 func maskedText(t arrow.DataType) (masked arrow.DataType, width int) {
 	switch t := t.(type) {
 	case *datatype.Char:
@@ -131,7 +131,7 @@ func readMasker(name string, args []Arg, counted bool) (masker, error) {
 	return m, nil
 }
 
-// appendText masks v as if it were padded with blanks to width characters. Blanks that remain at the end are removed.
+// appendText masks v as if it were padded with spaces to width characters. Spaces that remain at the end are removed.
 func (m *masker) appendText(dst, v []byte, width int, shown maskRange) []byte {
 	length := utf8.RuneCount(v)
 	from, to := shown(max(length, width), m.n)

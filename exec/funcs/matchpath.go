@@ -18,7 +18,7 @@ var paths = []Window{{
 	Doc: "matchpath('A.B*.C+', 'A', condition, 'B', condition, …, x): an array of x of the rows from this one on that match the symbols of the pattern in turn, * for none or more rows, + for one or more; NULL if they do not. FROM matchpath(ON t …) is made of it",
 }}
 
-// maxPathRows is how many rows the paths of one partition may have together.
+// maxPathRows limits the total number of rows in all paths of one partition.
 const maxPathRows = 1 << 24
 
 // symbol is a part of a pattern.

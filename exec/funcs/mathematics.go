@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// mathematics is the functions of doubles, and abs, sign and random numbers.
+// mathematics lists the functions on doubles, as well as abs, sign and random numbers.
 var mathematics = []Scalar{
 	inDomain("sqrt", "sqrt(x): the square root, NULL below 0; sqrt(4) is 2.0", math.Sqrt),
 	inDomain("cbrt", "cbrt(x): the cube root; cbrt(27) is 3.0", math.Cbrt),
@@ -104,7 +104,7 @@ func bindLog(args []Arg) (Bound, error) {
 	}))(args)
 }
 
-// numberType returns the type in which a function of one number computes: the type of the argument, or double for text.
+// numberType returns the type in which a function of one number computes: the type of the argument, or double for a string.
 func numberType(name string, args []Arg) (arrow.DataType, error) {
 	if err := doubleArg(name, args, 0); err != nil {
 		return nil, err
@@ -204,7 +204,7 @@ func bindFactorial(args []Arg) (Bound, error) {
 	})}, nil
 }
 
-// bindWidthBucket: with lo above hi the buckets count down from lo.
+// bindWidthBucket binds width_bucket. If lo is greater than hi, the buckets count down from lo.
 func bindWidthBucket(args []Arg) (Bound, error) {
 	if err := wantArgs("width_bucket", args, 4, 4); err != nil {
 		return Bound{}, err

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// networks reads IPv4 and IPv6 addresses in text. The result is NULL if the text is not an address.
+// networks lists the functions on IPv4 and IPv6 addresses given as strings. The result is NULL if the string is not an address.
 var networks = []Scalar{
 	strict("ip_to_int", "ip_to_int(ip): an IPv4 address as a number; ip_to_int('10.0.0.1') is 167772161", datatype.BigInt, textToFixed(datatype.BigInt, ipToInt), anyText),
 	strict("int_to_ip", "int_to_ip(n): the IPv4 address of a number; int_to_ip(167772161) is '10.0.0.1'", datatype.String, intToIP, whole),
@@ -53,7 +53,7 @@ func intToIP(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})
 }
 
-// ipInCIDR keeps the last network, because it is usually constant.
+// ipInCIDR tests whether an address is in a CIDR network. It caches the last network, which is usually constant.
 func ipInCIDR(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	ip, cidr := stringsOf(args[0]), stringsOf(args[1])
 	var network netip.Prefix
@@ -112,7 +112,7 @@ func castAddress(from, to arrow.DataType) Kernel {
 	return nil
 }
 
-// bindContainsAddress is contains(network, address) of Athena.
+// bindContainsAddress binds Athena's contains(network, address).
 func bindContainsAddress([]Arg) (Bound, error) {
 	return Bound{Type: datatype.Bool, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		cidr, addresses := stringsOf(args[0]), bytesOf(args[1])

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// numerals writes and reads numbers in other bases.
+// numerals lists the functions that format and parse numbers in other bases.
 var numerals = []Scalar{
 	{Name: "bin", Doc: "bin(n): n in binary digits; bin(5) is '101'", Bind: bindBin},
 	{Name: "hex", Aliases: []string{"to_hex"}, Doc: "hex(x): a whole number, or the bytes of text or binary, in hexadecimal; hex(17) is '11'", Bind: bindHex},

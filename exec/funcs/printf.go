@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// formatSpec is one % of a format, after the literal text before it.
+// formatSpec is one % specifier of a format, together with the literal text that precedes it.
 type formatSpec struct {
 	literal                                       string
 	arg                                           int  // index among the arguments; -1 for %% and %n
@@ -143,7 +143,7 @@ func bindPrintf(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.String, Kernel: printfKernel}, nil
 }
 
-// check reports an argument that is missing or that the conversion does not take.
+// check returns an error if the argument is missing or the conversion does not accept its type.
 func (s *formatSpec) check(types []arrow.DataType) error {
 	if s.arg < 0 {
 		return nil
@@ -195,7 +195,7 @@ func printfKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})
 }
 
-// printer writes the arguments of one call; text and digits are scratch.
+// printer writes the arguments of one call; text and digits are scratch buffers.
 type printer struct {
 	c    *Ctx
 	args []Vec
@@ -245,7 +245,7 @@ func (p *printer) append(dst []byte, s *formatSpec, i int) []byte {
 	return p.float(dst, s, v, i)
 }
 
-// appendSpacedHex writes bytes as Hive's binary values show themselves to a format: in hexadecimal with blanks between.
+// appendSpacedHex appends v the way Hive formats a binary value: as hexadecimal bytes separated by spaces.
 func appendSpacedHex(dst, v []byte) []byte {
 	for k, b := range v {
 		if k > 0 {
@@ -295,7 +295,7 @@ func javaHash(s string) int32 {
 	return h
 }
 
-// words pads p.text, cut to the precision.
+// words appends p.text, truncated to the precision and padded to the width.
 func (p *printer) words(dst []byte, s *formatSpec) []byte {
 	text := p.text
 	if s.precision >= 0 {
@@ -383,7 +383,7 @@ func (s *formatSpec) sign(negative bool) (head, tail string) {
 	return "", ""
 }
 
-// signed writes a number's parts, zeros between sign and digits if the flag 0 is set.
+// signed appends the parts of a number, with zeros between the sign and the digits if the 0 flag is set.
 func (s *formatSpec) signed(dst []byte, head string, body []byte, tail string) []byte {
 	out := []byte(head)
 	if s.zero {

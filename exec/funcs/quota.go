@@ -10,7 +10,7 @@ import (
 // This file limits the memory and the time of kernels. Most kernels need not call it: the columns that they build (textOut, textItems, takeLists)
 // check the limits for each row.
 
-// Alive lets other tasks have their turn, and ends the kernel if its query has ended. Loops with slow steps call it.
+// Alive yields to other tasks and aborts the kernel if its query has ended. Loops with slow iterations call it.
 func (c *Ctx) Alive() {
 	if c.Yield != nil {
 		c.Yield()
@@ -27,7 +27,7 @@ func (c *Ctx) everyFewRows(i int) {
 	}
 }
 
-// scratch counts the growth of a slice from had to has elements of size bytes each, and returns has.
+// scratch charges the quota for a slice that has grown from had to has elements of size bytes each. It returns has.
 func (c *Ctx) scratch(had, has, size int) int {
 	if has != had {
 		c.Quota.SetScratch(c.Quota.Scratch() + int64(has-had)*int64(size))
@@ -35,7 +35,7 @@ func (c *Ctx) scratch(had, has, size int) int {
 	return has
 }
 
-// room returns dst with room for n more bytes. Functions that make long texts from short ones call it before they append.
+// room returns dst with room for n more bytes. Functions that build long strings from short ones call it before they append.
 func (c *Ctx) room(dst []byte, n int) []byte {
 	if n <= cap(dst)-len(dst) {
 		return dst

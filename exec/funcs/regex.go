@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// regexes find Java's regular expressions; see package javaregex.
+// regexes lists the functions that match Java regular expressions; see package javaregex.
 var regexes = []Scalar{
 	regexFunc("rlike regexp regexp_like", "s RLIKE re: whether re matches a part of s; the empty pattern matches nothing; 'aab' rlike '(a)\\\\1b' is true", datatype.Bool, rlikeKernel, anyText, anyText),
 	regexFunc("regexp_extract", "regexp_extract(s, re[, group = 1]): the group of the first match, '' without a match; regexp_extract('key=value', '(\\\\w+)=(\\\\w+)', 2) is 'value'",
@@ -28,7 +28,7 @@ var regexes = []Scalar{
 	{Name: "str_to_map", Doc: "str_to_map(s[, d1 = ',', d2 = ':']): the pairs of s, separated by matches of d1, their keys ended by matches of d2; str_to_map('a:1,b:2')['b'] is '2'", Bind: bindStrToMap},
 }
 
-// Engine returns the engine that runs pattern in a call of the function name: literal, linear or backtracking. The last one has a limit of steps.
+// Engine returns the engine that runs pattern in a call of the function name: literal, linear or backtracking. The backtracking engine has a step limit.
 // It returns "" if the function has no pattern argument or the pattern is invalid.
 func Engine(name, pattern string) string {
 	for _, f := range regexes {
@@ -57,7 +57,7 @@ func regexFunc(names, doc string, t arrow.DataType, k regexKernel, params ...par
 	return f
 }
 
-// tooHard reports whether err, from a match, should make the row NULL with a warning.
+// tooHard reports whether a match failed with an error, which makes the row NULL. It records err as a warning.
 func tooHard(c *Ctx, err error) bool {
 	if err != nil {
 		c.Warn(err.Error())

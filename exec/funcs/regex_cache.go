@@ -26,7 +26,7 @@ func newRegexArg(args []Arg, i int) (*regexArg, error) {
 	return &regexArg{fixed: re}, err
 }
 
-// borrow returns searchers that the caller gives back with release.
+// borrow returns searchers that the caller must return with release.
 func (r *regexArg) borrow() *searchers {
 	s, ok := r.idle.Get().(*searchers)
 	if ok {
@@ -42,7 +42,7 @@ func (r *regexArg) borrow() *searchers {
 // regexKernel is a Kernel whose second argument is a pattern.
 type regexKernel func(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error)
 
-// kernel returns k with the searchers of r.
+// kernel returns a Kernel that calls k with the searchers of r.
 func (r *regexArg) kernel(k regexKernel) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		re := r.borrow()
@@ -54,7 +54,7 @@ func (r *regexArg) kernel(k regexKernel) Kernel {
 // maxSearcherBytes bounds the memory for the patterns of a column.
 const maxSearcherBytes = 64 << 20
 
-// searchers has a searcher for each recent pattern of a regexArg.
+// searchers caches a searcher for each recent pattern of a regexArg.
 type searchers struct {
 	owner     *regexArg
 	fixed     *javaregex.Searcher

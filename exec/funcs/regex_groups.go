@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// regexGroups is only used in plans.
+// regexGroups holds regexp_groups, an internal function used only in plans.
 var regexGroups = []Scalar{
 	{Name: "regexp_groups", Doc: "regexp_groups(s, re, group, …): a struct of regexp_extract for each group, from one match; regexp_groups('a=1', '(.)=(.)', 2, 1).col1 is '1'", Bind: bindRegexGroups(true)},
 }

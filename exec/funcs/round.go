@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// rounding is round, bround, ceil and floor. Flooring a timestamp is a function of dates.
+// rounding lists round, bround, ceil and floor. The floor of a timestamp is among the date functions.
 var rounding = []Scalar{
 	{Name: "round", Doc: "round(x[, d]): x with d digits after the point, half away from zero; d below 0 rounds left of it; round(2.675D, 2) is 2.68", Bind: bindRound("round", false)},
 	{Name: "bround", Doc: "bround(x[, d]): as round, but half to the even digit; bround(2.5D) is 2.0", Bind: bindRound("bround", true)},
@@ -62,7 +62,7 @@ func bindRound(name string, even bool) func([]Arg) (Bound, error) {
 	}
 }
 
-// rounder rounds values to a number of digits after the point. For decimals it has the scale of the argument and the type of the result.
+// rounder rounds values to a number of digits after the point. For decimals it holds the scale of the argument and the type of the result.
 type rounder struct {
 	even        bool
 	to          arrow.DataType
@@ -87,7 +87,7 @@ func (r rounder) kernel(t arrow.DataType) Kernel {
 	return roundKernel(r.to, r.decimal)
 }
 
-// roundKernel applies f with the digits of the second argument, 0 without.
+// roundKernel returns a kernel that applies f with the number of digits in the second argument, which defaults to 0.
 func roundKernel[T arrow.FixedWidthType](t arrow.DataType, f func(T, int) (T, bool)) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		if len(args) == 1 {
@@ -97,7 +97,7 @@ func roundKernel[T arrow.FixedWidthType](t arrow.DataType, f func(T, int) (T, bo
 	}
 }
 
-// whole rounds an integer to the left of its point.
+// whole rounds an integer to a position left of the decimal point.
 func (r rounder) whole(v int64, d int) int64 {
 	switch {
 	case d >= 0:

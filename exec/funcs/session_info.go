@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// sessionInfo returns facts about the connection and the program.
+// sessionInfo lists the functions that return information about the connection and the winnow binary.
 var sessionInfo = []Scalar{
 	sessionText("current_database current_schema", "current_database(): the database that names without one are looked up in", func(s *Session) string { return s.Database }),
 	sessionText("current_catalog", "current_catalog(): the catalog, which is winnow in Athena's dialect; current_catalog() is 'hive'", currentCatalog),
@@ -26,7 +26,7 @@ var sessionInfo = []Scalar{
 	refused("reflect"), refused("reflect2"), refused("java_method"),
 }
 
-// currentCatalog returns the name that Hive has for its catalog, or the one that SHOW CATALOGS lists for Trino's clients.
+// currentCatalog returns Hive's name for its catalog, or the one that SHOW CATALOGS lists for Trino's clients.
 func currentCatalog(s *Session) string {
 	if settings.Dialect.Get(s.Settings) == "athena" {
 		return "winnow"
@@ -41,7 +41,7 @@ func sessionText(names, doc string, f func(s *Session) string) Scalar {
 	})
 }
 
-// programVersion returns the version of the module that the program was built from.
+// programVersion returns the version of the module that the binary was built from.
 func programVersion() string {
 	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
 		return "winnow " + info.Main.Version
@@ -49,7 +49,7 @@ func programVersion() string {
 	return "winnow (devel)"
 }
 
-// refused returns a function that calls Java methods in Hive and is an error here. The hint names a replacement.
+// refused returns the entry of a function that calls Java methods in Hive and always fails in winnow. The error's hint names a replacement.
 func refused(name string) Scalar {
 	return Scalar{Name: name, Doc: name + "(class, method, …): calls a Java method; refused, the error names the function that replaces it", Bind: func(args []Arg) (Bound, error) {
 		class, _ := constText(args, 0)

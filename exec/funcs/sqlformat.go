@@ -16,10 +16,10 @@ type element struct {
 	text  string // separators or quoted text; for a field, as written: its case is that of names
 	sep   bool   // text is separators
 	width int    // most digits, for a field that is a number
-	fill  bool   // pad with zeros or blanks when writing: no FM before it
+	fill  bool   // pad with zeros or spaces when writing: no FM before it
 }
 
-// sqlFields are the fields of a pattern, longest first where one begins another, and their digits.
+// sqlFields lists the pattern fields with their digit counts. If one name is a prefix of another, the longer comes first.
 var sqlFields = []struct {
 	name  string
 	width int
@@ -32,7 +32,7 @@ var sqlFields = []struct {
 
 const separators = "-./,';: "
 
-// compileSQLFormat reads a pattern. Its error is a *diag.Error of kind BadValue.
+// compileSQLFormat reads a pattern. Its error is a *diag.Error with code BadValue.
 func compileSQLFormat(pattern string) ([]element, error) {
 	var out []element
 	fill, exact := true, false
@@ -90,7 +90,7 @@ func quotedText(p string) (text, rest string, ok bool) {
 	return "", "", false
 }
 
-// fields is a moment taken apart.
+// fields is a date and time broken down into its components.
 type fields struct {
 	year, month, day     int
 	hour, minute, second int
@@ -104,7 +104,7 @@ func splitMoment(sec int64, nano int32) fields {
 	return f
 }
 
-// appendSQLFormat writes m.
+// appendSQLFormat appends m formatted with pattern.
 func appendSQLFormat(dst []byte, pattern []element, m fields) []byte {
 	days := datatype.DaysOf(m.year, m.month, m.day)
 	dayOfYear := int(days-datatype.DaysOf(m.year, 1, 1)) + 1
@@ -173,7 +173,7 @@ var (
 	dayNames   = [7]string{"Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"}
 )
 
-// appendName writes a name in the case of the field, padded with blanks to width unless FM stood before it.
+// appendName appends a name in the letter case of the field, padded with spaces to width unless FM precedes the field.
 func appendName(dst []byte, name string, e element, width int) []byte {
 	switch {
 	case e.text == strings.ToUpper(e.text):

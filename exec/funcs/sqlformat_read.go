@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// sqlReader reads a text by a pattern.
+// sqlReader parses a string according to a pattern.
 type sqlReader struct {
 	in  []byte
 	now int // the year that fills a year of less than four digits
@@ -117,7 +117,7 @@ func (m *fields) complete(dayOfYear, secondOfDay, half int, twelve bool) bool {
 	return m.hour < 24 && m.minute < 60 && m.second < 60
 }
 
-// roundYear fills a year of two digits with the century that is nearest (SQL's RR).
+// roundYear completes a two-digit year with the nearest century (SQL's RR).
 func (r *sqlReader) roundYear(v, digits int) int {
 	if digits > 2 {
 		return v
@@ -171,7 +171,7 @@ func (r *sqlReader) name(names []string, short bool) (int, bool) {
 	return 0, false
 }
 
-// half reads AM (0) or PM (1), with or without points.
+// half reads AM (0) or PM (1), with or without periods.
 func (r *sqlReader) half() (int, bool) {
 	for _, form := range []string{"A.M.", "P.M.", "AM", "PM"} {
 		if len(r.in) >= len(form) && strings.EqualFold(string(r.in[:len(form)]), form) {

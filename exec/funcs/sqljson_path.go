@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sqlPath is a parsed path of the SQL standard's language for JSON. A pathRun evaluates it.
+// sqlPath is a parsed path in the standard SQL/JSON path language. A pathRun evaluates it.
 type sqlPath struct {
 	strict bool
 	root   *pathNode
@@ -20,7 +20,7 @@ type sqlPath struct {
 type pathOp uint8
 
 const (
-	// These give a sequence of items.
+	// These operations produce a sequence of items.
 	pathDocument pathOp = iota
 	pathCurrent
 	pathLast
@@ -28,7 +28,7 @@ const (
 	pathLiteral
 	pathSign
 	pathArithmetic
-	// These are true, false or unknown.
+	// These operations are predicates: true, false or unknown.
 	pathAnd
 	pathOr
 	pathNot
@@ -62,7 +62,7 @@ const (
 	stepMethod
 )
 
-// pathStep leads from one item to any number of items.
+// pathStep is one step of a path. It maps one item to any number of items.
 type pathStep struct {
 	kind   stepKind
 	name   string // of a member or method
@@ -107,7 +107,7 @@ func parseSQLPath(text string, variables []string) (*sqlPath, error) {
 	return p, nil
 }
 
-// fail keeps the first problem and skips the rest of the text.
+// fail records the first syntax error and skips the rest of the text.
 func (r *pathReader) fail(problem, hint string) {
 	if r.err == nil {
 		r.err = diag.Errorf(diag.BadValue, "%q is not a supported JSON path: %s", r.text, problem).WithHint("%s", hint)
@@ -125,7 +125,7 @@ func (r *pathReader) blanks() {
 	}
 }
 
-// accept takes the first of the signs that is next and returns it, or "".
+// accept consumes and returns the first of signs that comes next in the text, or returns "".
 func (r *pathReader) accept(signs ...string) string {
 	r.blanks()
 	for _, s := range signs {
@@ -156,7 +156,7 @@ func (r *pathReader) name() string {
 	return r.text[from:r.i]
 }
 
-// word takes the keyword w if it is next.
+// word consumes the keyword w if it is next.
 func (r *pathReader) word(w string) bool {
 	r.blanks()
 	rest, ok := strings.CutPrefix(r.text[r.i:], w)
@@ -166,7 +166,7 @@ func (r *pathReader) word(w string) bool {
 	return ok
 }
 
-// quoted reads the rest of a text in double quotes, in which two quotes stand for one.
+// quoted reads the rest of a double-quoted string, in which two quotes stand for one.
 func (r *pathReader) quoted() string {
 	var b strings.Builder
 	for {
@@ -182,7 +182,7 @@ func (r *pathReader) quoted() string {
 	}
 }
 
-// value returns n, which must give items.
+// value checks that n produces items and returns it.
 func (r *pathReader) value(n *pathNode) *pathNode {
 	if n.isPredicate() {
 		r.fail("a condition stands in the place of a value", `put the condition into a filter: 'lax $?(@.a == 1)'`)
@@ -190,7 +190,7 @@ func (r *pathReader) value(n *pathNode) *pathNode {
 	return n
 }
 
-// predicate returns n, which must be one.
+// predicate checks that n is a predicate and returns it.
 func (r *pathReader) predicate(n *pathNode) *pathNode {
 	if !n.isPredicate() {
 		r.fail("a value stands in the place of a condition", "write @.a == true or exists(@.a)")
@@ -198,7 +198,7 @@ func (r *pathReader) predicate(n *pathNode) *pathNode {
 	return n
 }
 
-// chain reads operands with signs between them, which bind from the left. check tells their kind.
+// chain parses operands separated by the left-associative operators in signs. check verifies the kind of each operand.
 func (r *pathReader) chain(op pathOp, operand func() *pathNode, check func(*pathNode) *pathNode, signs ...string) *pathNode {
 	n := operand()
 	for sign := r.accept(signs...); sign != ""; sign = r.accept(signs...) {
@@ -310,7 +310,7 @@ func (r *pathReader) number() *pathNode {
 	return &pathNode{op: pathLiteral, literal: datatype.AppendDouble(nil, v)}
 }
 
-// variable finds a name of PASSING; one in the same letter case comes first.
+// variable resolves a name declared in PASSING, preferring a match in the same letter case.
 func (r *pathReader) variable(name string) *pathNode {
 	k := slices.Index(r.variables, name)
 	if k < 0 {
@@ -367,7 +367,7 @@ func (r *pathReader) key() string {
 	return name
 }
 
-// elements reads what stands between square brackets.
+// elements parses the subscripts between square brackets.
 func (r *pathReader) elements() pathStep {
 	if r.accept("*") != "" {
 		return pathStep{kind: stepAllElements}

@@ -13,10 +13,11 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// JSONByPath is the function that the parser makes of JSON_EXISTS, JSON_VALUE and JSON_QUERY with clauses.
+// JSONByPath is the function into which the parser rewrites JSON_EXISTS, JSON_VALUE and JSON_QUERY when they have clauses.
 const JSONByPath = "json_by_path"
 
-// The arguments of JSONByPath. Clauses are constant texts of their words in lower case, and empty if they are not written.
+// The argument positions of JSONByPath. Each clause is passed as a constant string of its keywords in lower case, which is empty if the clause is
+// omitted.
 const (
 	ByPathDocument     = iota
 	ByPathPath         //
@@ -39,7 +40,7 @@ type pathCall struct {
 	isJSON           []bool // for each variable, whether its text is JSON
 }
 
-// pathOutcome tells which clause decides the result of a row.
+// pathOutcome identifies which clause decides the result of a row.
 type pathOutcome uint8
 
 const (
@@ -115,7 +116,7 @@ func bindJSONByPath(args []Arg) (Bound, error) {
 	return call.bind(args, casts)
 }
 
-// bind returns a kernel that writes the result of each row as text, casts the texts, and puts the defaults in.
+// bind returns a kernel that writes the result of each row as a string, casts the strings, and fills in the defaults.
 func (p *pathCall) bind(args []Arg, casts []arrow.DataType) (_ Bound, err error) {
 	var constant *sqlPath
 	if text, ok := constText(args, ByPathPath); ok {
@@ -160,7 +161,7 @@ func (p *pathCall) bind(args []Arg, casts []arrow.DataType) (_ Bound, err error)
 	}}, nil
 }
 
-// texts returns the results as text and sets their outcomes. path is nil if it differs from row to row.
+// texts returns the results as strings and sets their outcomes. path is nil if it differs from row to row.
 func (p *pathCall) texts(c *Ctx, args []Vec, path *sqlPath, outcomes []pathOutcome) (arrow.Array, error) {
 	values := make([]Vec, len(p.variables))
 	for k := range values {
@@ -224,7 +225,7 @@ func (p *pathCall) pass(variables [][]byte, values []byteView, i int) pathFault 
 	return ""
 }
 
-// otherwise appends the result that ON EMPTY or ON ERROR asks for.
+// otherwise appends the result that ON EMPTY or ON ERROR specifies.
 func (p *pathCall) otherwise(dst []byte, clause string, why pathFault) ([]byte, bool, error) {
 	if p.function == "json_exists" {
 		clause = cmp.Or(clause, "false")
@@ -242,7 +243,7 @@ func (p *pathCall) otherwise(dst []byte, clause string, why pathFault) ([]byte, 
 	return dst, false, nil
 }
 
-// write appends the result for what a path has given.
+// write appends the result for the items or the fault that a path produced.
 func (p *pathCall) write(w *jsonWriter, dst []byte, items [][]byte, fault pathFault) ([]byte, pathOutcome, pathFault) {
 	switch {
 	case fault != "":
@@ -273,7 +274,7 @@ func (p *pathCall) write(w *jsonWriter, dst []byte, items [][]byte, fault pathFa
 	return appendScalarFor(dst, item, p.t), pathFound, ""
 }
 
-// appendScalarFor appends a string, number or boolean as a text whose cast to t gives what a cast of the value itself gives.
+// appendScalarFor appends a string, number or boolean as a string that, when cast to t, gives the same result as casting the value itself.
 func appendScalarFor(dst, item []byte, t arrow.DataType) []byte {
 	switch number := isNumberItem(item); {
 	case number && t.ID() == arrow.BOOL:

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// pathRun evaluates paths of the SQL standard. An item is a valid JSON text without blanks around it: a part of the document, or a computed value.
+// pathRun evaluates paths of the SQL standard. An item is a valid JSON text without surrounding whitespace: a part of the document, or a computed value.
 // The items of all open expressions are on one stack. The buffers are reused from row to row.
 type pathRun struct {
 	variables [][]byte // nil is an empty sequence
@@ -27,7 +27,7 @@ type pathRun struct {
 // pathFault says why a path has no result. It is empty if the path has one.
 type pathFault string
 
-// spareItems is how many more items a path may hold than its document has bytes. Only paths that repeat items get there.
+// spareItems is how far the number of items that a path holds may exceed its document's size in bytes. Only paths that repeat items reach this limit.
 const spareItems = 1 << 20
 
 // run returns the items of a path in doc. They are valid until the next call.
@@ -80,7 +80,7 @@ func (r *pathRun) push(n *pathNode) (fault pathFault) {
 	return r.follow(base, n.steps)
 }
 
-// pushUnwrapped is push, but in lax mode the elements of an array stand for it.
+// pushUnwrapped is like push, but in lax mode it replaces an array with its elements.
 func (r *pathRun) pushUnwrapped(n *pathNode) pathFault {
 	base := len(r.items)
 	fault := r.push(n)
@@ -124,7 +124,7 @@ func eachMember(object []byte, f func(key []byte, escaped bool, value []byte)) {
 	})
 }
 
-// follow replaces the items from base on by those to which the steps lead.
+// follow replaces the items from index base onwards with the results of applying steps to them.
 func (r *pathRun) follow(base int, steps []pathStep) pathFault {
 	for k := range steps {
 		s := &steps[k]
@@ -145,7 +145,7 @@ func (r *pathRun) follow(base int, steps []pathStep) pathFault {
 	return ""
 }
 
-// structural returns a fault that lax mode passes over.
+// structural returns fault in strict mode. Lax mode ignores such faults.
 func (r *pathRun) structural(fault pathFault) pathFault {
 	if r.strict {
 		return fault
@@ -153,7 +153,7 @@ func (r *pathRun) structural(fault pathFault) pathFault {
 	return ""
 }
 
-// step adds the items to which s leads from item.
+// step pushes the items that result from applying s to item.
 func (r *pathRun) step(s *pathStep, item []byte) pathFault {
 	switch s.kind {
 	case stepMember, stepAllMembers:
@@ -188,7 +188,7 @@ func (r *pathRun) step(s *pathStep, item []byte) pathFault {
 	return ""
 }
 
-// pushMember adds the last member of an object that has the name, if there is one.
+// pushMember pushes the last member of object with the given name, if there is one.
 func (r *pathRun) pushMember(object []byte, name string) bool {
 	var found []byte
 	eachMember(object, func(key []byte, escaped bool, v []byte) {
@@ -216,7 +216,7 @@ func (r *pathRun) pushDescendants(item []byte, name string) {
 	}
 }
 
-// pick replaces the elements of an array, which are the items from base on, by those in the ranges.
+// pick replaces the elements of an array, which are the items from base on, with the elements selected by ranges.
 func (r *pathRun) pick(base int, ranges [][2]*pathNode) pathFault {
 	end, outer := len(r.items), r.last
 	defer func() { r.last = outer }()
@@ -242,7 +242,7 @@ func (r *pathRun) pick(base int, ranges [][2]*pathNode) pathFault {
 	return ""
 }
 
-// pathTypes has the results of type() by the first byte of an item. The other items are numbers.
+// pathTypes maps the first byte of an item to the result of type(). The other items are numbers.
 var pathTypes = [256]string{'"': `"string"`, '{': `"object"`, '[': `"array"`, 't': `"boolean"`, 'f': `"boolean"`, 'n': `"null"`}
 
 func isNumberItem(item []byte) bool { return pathTypes[item[0]] == "" }
@@ -304,7 +304,7 @@ func (r *pathRun) pushMade(made []byte) {
 	r.items, r.made = append(r.items, made[len(r.made):]), made
 }
 
-// unquoted returns the text of a string, in buffer if it has escapes.
+// unquoted returns the contents of a JSON string. It uses buffer if the string has escapes.
 func (r *pathRun) unquoted(buffer *[]byte, item []byte) []byte {
 	inside := item[1 : len(item)-1]
 	if bytes.IndexByte(inside, '\\') < 0 {
@@ -314,7 +314,7 @@ func (r *pathRun) unquoted(buffer *[]byte, item []byte) []byte {
 	return *buffer
 }
 
-// pathNumber is a bigint, or else a double.
+// pathNumber is a number that is either a bigint or a double.
 type pathNumber struct {
 	exact bool
 	whole int64
@@ -419,7 +419,7 @@ func (r *pathRun) arithmetic(n *pathNode) pathFault {
 	return r.pushNumber(v)
 }
 
-// pathTruth is ordered so that AND is the minimum and OR the maximum.
+// pathTruth is a three-valued truth value, ordered so that AND is the minimum and OR the maximum.
 type pathTruth int8
 
 const (
@@ -435,7 +435,7 @@ func pathTruthOf(b bool) pathTruth {
 	return pathFalse
 }
 
-// test evaluates a predicate, in which a fault is unknown, and leaves the stack as it was.
+// test evaluates a predicate, treating a fault as unknown, and leaves the stack as it was.
 func (r *pathRun) test(n *pathNode) pathTruth {
 	switch n.op {
 	case pathAnd:

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textsearch"
 )
 
-// stringFuncs return text for text. Positions and lengths count characters (code points), from 1.
+// stringFuncs lists the functions from strings to strings. Positions and lengths count characters (code points), from 1.
 var stringFuncs = []Scalar{
 	{Name: "concat", Aliases: []string{"||"}, Doc: "concat(a, …): the texts one after the other, NULL if one is NULL; concat('a', 1, true) is 'a1TRUE'", Bind: bindConcat},
 	{Name: "concat_ws", Doc: "concat_ws(sep, s, …): texts and the elements of arrays of texts with sep between them, NULLs left out; concat_ws(',', 'a', NULL, 'b') is 'a,b'", Bind: bindConcatWS},
@@ -139,7 +139,7 @@ func textListsOf(v Vec) textLists {
 	return textLists{items: bytesOf(items), nulls: nullsOf(items), offset: offset}
 }
 
-// lengthKernel takes the lengths in bytes, and counts characters only in the values that are not ASCII.
+// lengthKernel computes lengths in characters. It uses the length in bytes for ASCII values and counts characters only in the others.
 func lengthKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	o, s := newFixed[int32](c, datatype.Int, n, args[0]), bytesOf(args[0])
 	if n == 0 {
@@ -162,7 +162,7 @@ func lengthKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return o.finish(), nil
 }
 
-// slice returns the range of substr(s, pos, count) in a text of length characters. pos counts from 1, or from the end if it is negative.
+// slice returns the range of substr(s, pos, count) in a string of length characters. pos counts from 1, or from the end if it is negative.
 func slice(length, pos, count int64) (from, to int64) {
 	if pos > length || -pos > length || count < 1 {
 		return 0, 0
@@ -200,7 +200,7 @@ func substrKernel(t arrow.DataType) Kernel {
 	}
 }
 
-// substringIndex also counts overlapping delimiters if it searches from the left, but not from the right, as Hive does.
+// substringIndex computes substring_index. As in Hive, it counts overlapping delimiters when searching from the left, but not from the right.
 func substringIndex(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s, delim, count := bytesOf(args[0]), bytesOf(args[1]), fixedOf[int64](args[2])
 	return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
@@ -320,7 +320,7 @@ func repeatKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 			return dst, true, nil
 		}
 		dst = append(c.room(dst, to-from), v...)
-		for len(dst) < to { // what is there is repeated too
+		for len(dst) < to { // the bytes already written are repeated too
 			dst = append(dst, dst[from:min(len(dst), from+to-len(dst))]...)
 		}
 		return dst, true, nil
@@ -375,7 +375,7 @@ func replaceKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})
 }
 
-// translateKernel keeps the map of the last from and to, which are usually constant.
+// translateKernel computes translate. It caches the mapping for the last from and to, which are usually constant.
 func translateKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s, from, to := bytesOf(args[0]), bytesOf(args[1]), bytesOf(args[2])
 	var lastFrom, lastTo []byte

@@ -37,13 +37,13 @@ func caseKernel(up bool) Kernel {
 	}
 }
 
-// hasSimpleCase reports whether r is in one of the common ranges in which the other case of a character is one character, whatever stands beside it:
-// most of Latin-1, Cyrillic, punctuation and symbols, the scripts of East Asia, and emoji.
+// hasSimpleCase reports whether r is in one of the common ranges in which the other case of a character is one character, regardless of context: most of
+// Latin-1, Cyrillic, punctuation and symbols, the scripts of East Asia, and emoji.
 func hasSimpleCase(r rune) bool {
 	return r < 0x130 && r != 'ß' || 0x400 <= r && r < 0x530 || 0x2000 <= r && r < 0xFB00 || r >= 0x1F000
 }
 
-// appendFolded appends v with each character outside ASCII replaced by one that stands for all its cases.
+// appendFolded appends v with each character outside ASCII replaced by its case-folded form.
 func appendFolded(dst, v []byte) []byte {
 	for _, r := range string(v) {
 		least := r
@@ -57,8 +57,8 @@ func appendFolded(dst, v []byte) []byte {
 	return dst
 }
 
-// changeCase copies the values of v, and lets ascii convert the ASCII letters of all at once. other appends a value that has other characters too,
-// and converts these.
+// changeCase copies the values of v and calls ascii once to convert the ASCII letters in all of them. For a value that contains non-ASCII characters, it
+// calls other, which appends the value with those characters converted.
 func changeCase(c *Ctx, v Vec, n int, ascii func([]byte), other func(dst, v []byte) []byte) (arrow.Array, error) {
 	o, in := newText(c, datatype.String, n, v), bytesOf(v)
 	for o.row < n {

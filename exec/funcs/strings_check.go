@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// textChecks compare, check and normalize text under Trino's names.
+// textChecks lists the Trino functions that compare, validate and normalize strings.
 var textChecks = []Scalar{
 	strict("hamming_distance", "hamming_distance(a, b): at how many places two texts of one length differ; hamming_distance('abc', 'abd') is 1", datatype.BigInt, hammingKernel, anyText, anyText),
 	strict("luhn_check", "luhn_check(s): whether the last digit of a number in text is its check digit by Luhn; luhn_check('79927398713') is true", datatype.Bool, func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
@@ -45,7 +45,7 @@ func hammingKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return o.finish(), nil
 }
 
-// luhn doubles every second digit from the right; the sum of all digits must end in 0.
+// luhn reports whether s passes the Luhn check: with every second digit from the right doubled, the sum of all digits must end in 0.
 func luhn(s []byte) bool {
 	sum := 0
 	for i := range s {

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// textCodes turns text into codes, numbers and bytes, and back.
+// textCodes lists the functions that convert strings to and from codes, numbers and bytes.
 var textCodes = []Scalar{
 	strict("ascii", "ascii(s): the code point of the first character, 0 of ''; ascii('A') is 65", datatype.Int, textToFixed(datatype.Int, func(v []byte) (int32, bool) {
 		r, n := utf8.DecodeRune(v)
@@ -98,7 +98,7 @@ func charsetOf(name string) (charset, error) {
 	return 0, diag.Errorf(diag.BadValue, "no charset %q", name).WithHint("use US-ASCII, ISO-8859-1, UTF-8, UTF-16, UTF-16BE or UTF-16LE")
 }
 
-// encodeKernel returns NULL for text with characters that the charset does not have.
+// encodeKernel computes encode. It returns NULL for a string with characters that the charset cannot represent.
 func encodeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s, name := bytesOf(args[0]), bytesOf(args[1])
 	return tryTextRows(c, datatype.Binary, args, n, func(dst []byte, i int) ([]byte, bool, error) {
@@ -131,7 +131,7 @@ func encodeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})
 }
 
-// decodeKernel returns NULL for bytes that are not text in the charset.
+// decodeKernel computes decode. It returns NULL for bytes that are not valid in the charset.
 func decodeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s, name := bytesOf(args[0]), bytesOf(args[1])
 	return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {

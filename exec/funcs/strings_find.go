@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// textSearch finds plain text in text.
+// textSearch lists the functions that search a string for a literal substring.
 var textSearch = []Scalar{
 	strict("instr", "instr(s, sub[, pos[, nth]]): where the nth sub begins in s, searched from pos on, backwards if pos is negative; 0 if it is not there; instr('aXbXc', 'X', 3) is 4",
 		datatype.Int, instrKernel, anyText, anyText, textPlace, textPlace),
@@ -29,7 +29,7 @@ var textSearch = []Scalar{
 	{Name: "elt", Doc: "elt(n, a, …): argument n after n, NULL if there is none; elt(2, 'a', 'b') is 'b'", Bind: bindElt},
 }
 
-// textPlace is an optional place in a text. As in Hive, other numbers and texts are converted to an integer.
+// textPlace is an optional parameter for a position in a string. As in Hive, other numbers and strings are converted to an integer.
 var textPlace = param{what: "an integer", opt: true, cast: func(t arrow.DataType) arrow.DataType {
 	if numeric.cast(t) == nil {
 		return nil
@@ -72,8 +72,8 @@ func textTest(f func(s, t []byte) bool) Kernel {
 	}
 }
 
-// rowsWith calls f for the rows of v that may have one of the literals, or for all rows if literals is nil. It searches all values as one text,
-// which is faster than a search of each. If has is true, the row is known to have a literal.
+// rowsWith calls f for the rows of v that may contain one of the literals, or for all rows if literals is nil. It searches all values as one string,
+// which is faster than searching each separately. If has is true, the row is known to contain a literal.
 func rowsWith(literals *textsearch.Set, v Vec, n int, f func(i int, has bool)) {
 	if literals == nil || v.Const || n == 0 {
 		for i := range n {
@@ -215,7 +215,7 @@ func findInSet(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})
 }
 
-// bindField compares only values of one type, as Hive does: field(1, '1') is 0.
+// bindField binds field, which compares only values of one type, as Hive does: field(1, '1') is 0.
 func bindField(args []Arg) (Bound, error) {
 	if err := wantArgs("field", args, 2, -1); err != nil {
 		return Bound{}, err

@@ -124,7 +124,7 @@ func bindInline(args []Arg) (TableBound, error) {
 	}}, nil
 }
 
-// bindSchema gets arguments that the planner makes from the query: the number of its columns, and the name and type of each.
+// bindSchema binds a function whose arguments the planner derives from the query: the number of its columns, and the name and type of each.
 func bindSchema(args []Arg) (TableBound, error) {
 	b, err := bindStack(args)
 	if err != nil || len(b.Columns) != 2 {
@@ -134,7 +134,7 @@ func bindSchema(args []Arg) (TableBound, error) {
 	return b, nil
 }
 
-// bindStack puts the values into rows, one row after the other. Unused cells at the end are NULL.
+// bindStack binds stack, which distributes its values over rows in row-major order. Unused cells at the end are NULL.
 func bindStack(args []Arg) (TableBound, error) {
 	if err := wantArgs("stack", args, 2, -1); err != nil {
 		return TableBound{}, err
@@ -184,7 +184,7 @@ func bindStack(args []Arg) (TableBound, error) {
 	}}, nil
 }
 
-// stacked returns column k of stack: of each row, values k, k+width, … If these are constant, it returns them only once.
+// stacked returns column k of stack's result: the values k, k+width, … of each input row. If those values are constant, it returns them only once.
 func stacked(c *Ctx, t arrow.DataType, values []Vec, n, rows, k, width int) arrow.Array {
 	null := Vec{Array: datatype.Nulls(c.Mem, t, 1), Const: true}
 	defer null.Release()
@@ -199,7 +199,7 @@ func stacked(c *Ctx, t arrow.DataType, values []Vec, n, rows, k, width int) arro
 	return zipped(c.Mem, t, cells, n)
 }
 
-// textColumns returns the columns of a function that returns texts: c0, c1, …
+// textColumns returns the columns of a function that returns strings: c0, c1, …
 func textColumns(n int) []arrow.Field {
 	columns := make([]arrow.Field, n)
 	for k := range columns {
@@ -208,7 +208,7 @@ func textColumns(n int) []arrow.Field {
 	return columns
 }
 
-// oneToOne returns the input rows of a function that returns one row for each.
+// oneToOne returns the input row indexes for a function that returns exactly one row per input row.
 func oneToOne(n int) []int32 {
 	row := make([]int32, n)
 	for i := range row {
@@ -243,7 +243,7 @@ func finishAll(cols []textItems) ([]arrow.Array, error) {
 	return out, nil
 }
 
-// bindJSONTuple scans each text once for all keys.
+// bindJSONTuple binds json_tuple, which scans each JSON text once for all keys.
 func bindJSONTuple(args []Arg) (TableBound, error) {
 	if err := wantArgs("json_tuple", args, 2, -1); err != nil {
 		return TableBound{}, err
@@ -308,7 +308,7 @@ func bindURLTuple(args []Arg) (TableBound, error) {
 	}}, err
 }
 
-// bindReplicate returns the count itself as the first column, as Hive does.
+// bindReplicate binds replicate_rows. As in Hive, the count itself is returned as the first column.
 func bindReplicate(args []Arg) (TableBound, error) {
 	if err := wantArgs("replicate_rows", args, 2, -1); err != nil {
 		return TableBound{}, err

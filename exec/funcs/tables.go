@@ -19,7 +19,7 @@ type family[F any] struct {
 // internal is the title of functions that are only used in plans. They are not listed.
 const internal = ""
 
-// scalarFamilies, aggregateFamilies, windowFamilies and tableFamilies have all functions. A new family is one line here; a new function is one
+// scalarFamilies, aggregateFamilies, windowFamilies and tableFamilies together list all functions. A new family is one line here; a new function is one
 // entry in its family.
 func scalarFamilies() []family[Scalar] {
 	return append(hiveFamilies(), family[Scalar]{internal, named(athenas)})
@@ -112,7 +112,7 @@ type Doc struct {
 	Text    string
 }
 
-// forms look like functions, but the grammar or an operator implements them.
+// forms documents the constructs that look like functions but are implemented by the grammar or by an operator.
 var forms = []Doc{
 	{"cast", nil, "scalar", "Conversion", "cast(x as type [format 'pattern']): x as another type, NULL if it cannot be; cast('12' as int) is 12"},
 	{"try_cast", nil, "scalar", "Conversion", "try_cast(x as type): the same as cast; try_cast('x' as int) is NULL"},
@@ -124,7 +124,7 @@ var forms = []Doc{
 	{"nth_value", nil, "window", "Window functions", "nth_value(x, n) over (…): x of row n, from 1, of the frame"},
 }
 
-// Docs yields every function once, by name.
+// Docs yields every function once, sorted by name.
 func Docs() iter.Seq[Doc] { return slices.Values(docs()) }
 
 var docs = sync.OnceValue(func() []Doc {

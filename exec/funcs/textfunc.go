@@ -13,7 +13,7 @@ import (
 
 // This file has helpers to declare functions with arguments of fixed types (strict, params), and to compute them row by row (textRows, intRows, …).
 
-// maxCell is the size limit in bytes of a text that a function returns.
+// maxCell is the size limit in bytes of a string that a function returns.
 const maxCell = 256 << 20
 
 func tooLong(name string) *diag.Error {
@@ -24,7 +24,7 @@ func tooLong(name string) *diag.Error {
 // param describes the values that a function accepts as one argument.
 type param struct {
 	what string // for the error: "a string"
-	// cast returns the type that an argument of type t is cast to; nil if the function does not take t.
+	// cast returns the type that an argument of type t is cast to; nil if the function does not accept t.
 	cast func(t arrow.DataType) arrow.DataType
 	opt  bool // may be left out, with all after it
 	rest bool // may come any number of times, also none
@@ -34,23 +34,23 @@ func (p param) optional() param { p.opt = true; return p }
 func (p param) repeated() param { p.rest, p.opt = true, true; return p }
 
 var (
-	// anyText accepts every primitive type, as text.
+	// anyText accepts every primitive type, as a string.
 	anyText = param{what: "a string", cast: func(t arrow.DataType) arrow.DataType {
 		if datatype.IsNested(t) {
 			return nil
 		}
 		return textType(t)
 	}}
-	// onlyText accepts text. It converts no other types.
+	// onlyText accepts strings. It converts no other types.
 	onlyText = param{what: "a string", cast: func(t arrow.DataType) arrow.DataType {
 		if datatype.IsText(t) || isVoid(t) {
 			return textType(t)
 		}
 		return nil
 	}}
-	// textOrBinary accepts text and binary. It converts other primitive types to text.
+	// textOrBinary accepts strings and binary values. It converts other primitive types to string.
 	textOrBinary = param{what: "a string or binary", cast: bytesType}
-	// onlyBytes accepts text and binary. It converts no other types.
+	// onlyBytes accepts strings and binary values. It converts no other types.
 	onlyBytes = param{what: "a string or binary", cast: func(t arrow.DataType) arrow.DataType {
 		if datatype.Equal(t, datatype.Binary) {
 			return t
@@ -64,7 +64,7 @@ var (
 		}
 		return nil
 	}}
-	// numeric accepts numbers, and text with a number, as double.
+	// numeric accepts numbers, and strings that contain a number, as double.
 	numeric = param{what: "a number", cast: func(t arrow.DataType) arrow.DataType {
 		if datatype.IsNumeric(t) || datatype.IsText(t) || isVoid(t) {
 			return datatype.Double
@@ -73,7 +73,7 @@ var (
 	}}
 )
 
-// strict returns the entry of a function with fixed parameters and a result of type t. names has its name and its aliases, separated by blanks.
+// strict returns the entry of a function with fixed parameters and a result of type t. names holds its name and its aliases, separated by spaces.
 func strict(names, doc string, t arrow.DataType, k Kernel, params ...param) Scalar {
 	all := strings.Fields(names)
 	return Scalar{Name: all[0], Aliases: all[1:], Doc: doc, Bind: func(args []Arg) (Bound, error) {
@@ -82,7 +82,7 @@ func strict(names, doc string, t arrow.DataType, k Kernel, params ...param) Scal
 	}}
 }
 
-// bytesLike is strict for a function with a binary result if its first argument is binary, and a text result if not.
+// bytesLike is strict for a function with a binary result if its first argument is binary, and a string result if not.
 func bytesLike(names, doc string, k func(t arrow.DataType) Kernel, params ...param) Scalar {
 	f := strict(names, doc, datatype.String, nil, params...)
 	bind := f.Bind
@@ -124,7 +124,7 @@ func takes(name string, args []Arg, params []param) ([]arrow.DataType, error) {
 	return casts, nil
 }
 
-// constText returns the constant text argument i; ok is false if it is not constant or NULL.
+// constText returns the constant string argument i; ok is false if it is NULL or not constant.
 func constText(args []Arg, i int) (s string, ok bool) {
 	if i >= len(args) || args[i].Const == nil || !datatype.IsText(args[i].Type) || args[i].Const.IsNull(0) {
 		return "", false
@@ -132,8 +132,8 @@ func constText(args []Arg, i int) (s string, ok bool) {
 	return string(bytesReader(Vec{Array: args[i].Const, Const: true})(0)), true
 }
 
-// textRows returns a column of type t, text or binary. f appends the value of row i to dst. If f returns false, the row is NULL. f is not called
-// for rows with a NULL argument.
+// textRows returns a column of type t, string or binary. f appends the value of row i to dst. If f returns false, the row is NULL. f is not called for
+// rows with a NULL argument.
 func textRows(c *Ctx, t arrow.DataType, args []Vec, n int, f func(dst []byte, i int) ([]byte, bool)) (arrow.Array, error) {
 	return tryTextRows(c, t, args, n, func(dst []byte, i int) ([]byte, bool, error) {
 		dst, ok := f(dst, i)

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// stringView is a view of a text argument as strings that share the array's memory.
+// stringView is a view of a string argument as Go strings that share the array's memory.
 type stringView struct {
 	a    *array.String
 	mask int
@@ -27,7 +27,7 @@ func stringsOf(v Vec) stringView {
 
 func (s stringView) at(i int) string { return s.a.Value(i & s.mask) }
 
-// textItems is a column of text of a length that is not known before.
+// textItems builds a string column whose length is not known in advance.
 type textItems struct {
 	textRoom
 	ends    []int32
@@ -109,7 +109,7 @@ func textListRows(c *Ctx, args []Vec, n int, f func(items *textItems, i int) (ok
 	return listArray(c.Mem, datatype.Array(datatype.String), ends, rows, values), nil
 }
 
-// splitAtByte returns the pieces of each value of v between the bytes sep. It counts them first, and writes each once.
+// splitAtByte splits each value of v at the byte sep. It counts the pieces first, so that it writes each only once.
 func splitAtByte(c *Ctx, v Vec, n int, sep byte) arrow.Array {
 	in := bytesOf(v)
 	lists := newFixed[int32](c, datatype.Int, n+1)
@@ -178,7 +178,7 @@ func textMapRows(c *Ctx, args []Vec, n int, f func(keys, values *textItems, i in
 	return mapArray(c.Mem, datatype.Map(datatype.String, datatype.String).(*arrow.MapType), ends, rows, k, v), nil
 }
 
-// mapArray returns a map of type t, its parts as in listArray. It releases keys and values.
+// mapArray returns a map of type t, with ends and valid as for listArray. It releases keys and values.
 func mapArray(mem memory.Allocator, t *arrow.MapType, ends []int32, valid []bool, keys, values arrow.Array) arrow.Array {
 	return listArray(mem, t, ends, valid, structArray(t.Elem(), keys.Len(), keys, values))
 }

@@ -2,8 +2,8 @@ package funcs
 
 import "github.com/apache/arrow/go/v15/arrow/memory"
 
-// textRoom has the bytes of a text column under construction. Kernels append to data. Before that is full, it moves to a buffer of the size that
-// the rows so far predict: the allocator reuses such buffers, while append would fill new memory several times.
+// textRoom holds the bytes of a string column under construction. Kernels append to data. Before data fills up, textRoom moves it to a buffer whose size
+// is predicted from the rows so far. The allocator reuses such buffers, whereas append would allocate new memory several times.
 type textRoom struct {
 	c       *Ctx
 	data    []byte
@@ -12,7 +12,7 @@ type textRoom struct {
 	buffers []*memory.Buffer // data is in the last, unless append has moved it. The others stay, since kernels may hold slices of them.
 }
 
-// Less text than minPredicted predicts too little. More than maxReused is left to append.
+// Less data than minPredicted is too little to predict from. Growth beyond maxReused is left to append.
 const (
 	minPredicted = 1 << 12
 	maxReused    = 1 << 22
@@ -30,13 +30,13 @@ func (r *textRoom) reserve(size int) {
 	r.limit = size - size/64
 }
 
-// grow makes room for all rows, of which data has done.
+// grow makes room for all rows, given that data already holds the first done of them.
 func (r *textRoom) grow(done, rows int) {
 	size := len(r.data)
 	if size >= minPredicted && size < maxReused/2 && done < rows {
 		predicted := int64(size) * int64(rows) / int64(done)
 		if predicted > int64(cap(r.data)) {
-			// Reserving must not make a batch fail that fits.
+			// Reserving memory must not fail a batch that would otherwise fit.
 			if want := min(max(predicted+predicted/8, int64(size)*3/2), maxReused); want <= r.c.Quota.Left()/4 {
 				r.reserve(int(want))
 				return
@@ -52,7 +52,7 @@ func (r *textRoom) inBuffer() bool {
 	return len(r.buffers) > 0 && len(r.data) > 0 && &r.data[0] == &r.buffers[len(r.buffers)-1].Bytes()[0]
 }
 
-// buffer returns a buffer of data. The caller releases it, and r too.
+// buffer returns a buffer that holds r.data. The caller releases it, and r too.
 func (r *textRoom) buffer() *memory.Buffer {
 	if r.inBuffer() && len(r.data) > cap(r.data)/2 {
 		b := r.buffers[len(r.buffers)-1]

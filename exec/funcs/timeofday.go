@@ -15,7 +15,7 @@ func isTime(t arrow.DataType) bool { _, ok := t.(*datatype.TimeType); return ok 
 
 func isTimeTZ(t arrow.DataType) bool { _, ok := t.(*datatype.TimeTZType); return ok }
 
-// clockReader returns the local time of a stored value, and the offset of its clock.
+// clockReader returns the local time of a stored value, and its offset from UTC.
 type clockReader func(v decimal128.Num) (local decimal128.Num, offset int32)
 
 // clockOf returns the reader for a time or a timestamp that is stored as a number.
@@ -41,7 +41,7 @@ func secondsOf(span decimal128.Num) int32 {
 	return int32(sec)
 }
 
-// timeWriter returns the inverse of a clockReader for the time type t. It rounds to the digits of t, and starts again at midnight.
+// timeWriter returns the inverse of a clockReader for the time type t. It rounds to the precision of t and wraps around at midnight.
 func timeWriter(t arrow.DataType) func(local decimal128.Num, offset int32) decimal128.Num {
 	digits, zoned := digitsOr(t), isTimeTZ(t)
 	return func(local decimal128.Num, offset int32) decimal128.Num {
@@ -97,7 +97,7 @@ func commonTime(a, b arrow.DataType) arrow.DataType {
 	return datatype.WithDigits(a, max(digitsOr(a), digitsOr(b)))
 }
 
-// timeDifference returns a function of the time from a to b. Both are cast to one type, and are its last arguments.
+// timeDifference binds a function that computes the time from a to b. Those are its last two arguments, and both are cast to a common type.
 func timeDifference[R arrow.FixedWidthType](to, a, b arrow.DataType, f func(a, b decimal128.Num) R) Bound {
 	t := commonTime(a, b)
 	if isTimeTZ(t) {
@@ -107,7 +107,7 @@ func timeDifference[R arrow.FixedWidthType](to, a, b arrow.DataType, f func(a, b
 	return Bound{Casts: castsTo(t, 2), Type: to, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) { return k(c, args[len(args)-2:], n) }}
 }
 
-// bindTimeOfDayArith binds a + b, or with sign -1 a - b, for a time a. ok is false if b does not fit.
+// bindTimeOfDayArith binds a + b, or with sign -1 a - b, for a time a. ok is false if b has an unsuitable type.
 func bindTimeOfDayArith(sign int, a, b arrow.DataType) (bound Bound, ok bool) {
 	if sign < 0 && datatype.IsTimeOfDay(b) {
 		return timeDifference(datatype.DayTime, a, b, decimal128.Num.Sub), true
@@ -126,7 +126,7 @@ func bindTimeOfDayArith(sign int, a, b arrow.DataType) (bound Bound, ok bool) {
 	}}, isDayTime(b) || isVoid(b)
 }
 
-// timeUnitArg returns the unit that the first argument names, which must be a part of a day.
+// timeUnitArg returns the unit that the first argument names, which must be shorter than a day.
 func timeUnitArg(name string, args []Arg) (timeUnit, error) {
 	u, err := unitArg(name, args, 0)
 	if err == nil && (u.months > 0 || u.nanos >= nanosPerDay) {
@@ -183,7 +183,7 @@ func bindDiffOfTimes(name string, args []Arg) (Bound, error) {
 	return b, err
 }
 
-// bindTimeInZone binds at_timezone(t, zone) for a time. A region has the offset that it has when the statement begins.
+// bindTimeInZone binds at_timezone(t, zone) for a time. A named zone uses the offset in effect when the statement begins.
 func bindTimeInZone(name string, args []Arg) (Bound, error) {
 	casts, err := takes(name, args, []param{aClock, onlyText})
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// unions make values of uniontype and open them.
+// unions lists the functions that create and unwrap uniontype values.
 var unions = []Scalar{
 	{Name: "create_union", Doc: "create_union(tag, a, b, …): a uniontype whose value is a if tag is 0, b if it is 1, …; extract_union(create_union(1, 'x', 7), 1) is 7", Bind: bindCreateUnion},
 	{Name: "extract_union", Doc: "extract_union(u[, tag]): each uniontype in u as a struct of its members tag_0, tag_1, …, all but one NULL; or the member of this tag, NULL if u has another; extract_union(create_union(0, 'x', 7)).tag_0 is 'x'", Bind: bindExtractUnion},
@@ -101,7 +101,7 @@ func bindExtractUnion(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// opened returns t with a struct for each uniontype.
+// opened returns t with each uniontype replaced by a struct.
 func opened(t arrow.DataType) arrow.DataType {
 	switch t := t.(type) {
 	case *arrow.MapType:

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// units reads and writes sizes and times as people do, and draws charts in a cell.
+// units lists the functions that parse and format human-readable sizes and durations, and that draw charts in a cell.
 var units = []Scalar{
 	strict("parse_bytes", "parse_bytes(s): a size such as '1.5 GiB' in bytes, by 1024 for KiB and by 1000 for kB; parse_bytes('1.5 KiB') is 1536", datatype.BigInt, textToFixed(datatype.BigInt, ParseBytes), anyText),
 	strict("format_bytes", "format_bytes(n): a size in bytes with its unit, by 1024; format_bytes(1536) is '1.5 KiB'", datatype.String, fixedToText(datatype.String, appendBytes), numeric),
@@ -30,7 +30,7 @@ var units = []Scalar{
 	}},
 }
 
-// spans are the seconds of the units of parseDuration.
+// spans maps each unit of parseDuration to its length in seconds.
 var spans = map[string]float64{
 	"ns": 1e-9, "us": 1e-6, "µs": 1e-6, "μs": 1e-6, "ms": 1e-3, "s": 1, "sec": 1, "m": 60, "min": 60, "h": 3600, "d": 86400, "w": 7 * 86400,
 }
@@ -184,7 +184,7 @@ func bindSparkline(args []Arg) (Bound, error) {
 	}}, err
 }
 
-// numberArrays checks that argument i of count is an array of numbers and returns array<double>.
+// numberArrays checks that there are count arguments and that argument i is an array of numbers and returns array<double>.
 func numberArrays(name string, args []Arg, count, i int) (arrow.DataType, error) {
 	if err := wantArgs(name, args, count, count); err != nil {
 		return nil, err

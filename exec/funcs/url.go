@@ -24,7 +24,7 @@ var urls = []Scalar{
 	strict("url_extract_parameter", "url_extract_parameter(url, key): the decoded value of a key of the query; url_extract_parameter('/find?q=a%20b', 'q') is 'a b'", datatype.String, urlParameter(parseReference), anyText, anyText),
 }
 
-// url has the parts of a URL, split like java.net.URL does: nothing is decoded, and the first # and ? separate.
+// url holds the parts of a URL, split as java.net.URL does: nothing is decoded, and the first # and the first ? are the separators.
 type url struct {
 	protocol, authority, user, host, port string
 	path, query, ref                      string
@@ -47,7 +47,7 @@ func parseURL(s string) (u url, ok bool) {
 	return splitURL(s[:colon], s[colon+1:])
 }
 
-// parseReference splits a URL that may lack its protocol and host, such as the target of a request. Without a protocol it must have no blanks.
+// parseReference splits a URL that may lack its protocol and host, such as the target of a request. Without a protocol it must have no spaces.
 func parseReference(s string) (url, bool) {
 	s = strings.TrimFunc(s, func(r rune) bool { return r <= ' ' })
 	if colon := protocolLength(s); colon > 0 && colon < len(s) && s[colon] == ':' {
@@ -59,7 +59,7 @@ func parseReference(s string) (url, bool) {
 	return splitURL("", s)
 }
 
-// splitURL splits what follows the protocol of a URL.
+// splitURL splits the part of a URL that follows the protocol.
 func splitURL(protocol, s string) (u url, ok bool) {
 	u.protocol = protocol
 	s, u.ref, u.hasRef = strings.Cut(s, "#")
@@ -234,7 +234,7 @@ func (p *urlParser) parameter(u *url, key string) (string, bool) {
 	return u.query[m[last]:m[last+1]], true
 }
 
-// urlKernel returns the kernel of a part of a URL, as it is written.
+// urlKernel returns a kernel that extracts a part of a URL without decoding it.
 func urlKernel(part func(u *url) (string, bool)) Kernel {
 	return urlRows(parseReference, func(dst []byte, u *url) ([]byte, bool) {
 		v, ok := part(u)
@@ -242,7 +242,7 @@ func urlKernel(part func(u *url) (string, bool)) Kernel {
 	})
 }
 
-// urlRows returns a kernel of the texts that write appends for the URLs that parse splits.
+// urlRows returns a kernel that splits each URL with parse and calls write to append the result string.
 func urlRows(parse func(string) (url, bool), write func(dst []byte, u *url) ([]byte, bool)) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		s := stringsOf(args[0])

@@ -72,13 +72,13 @@ var ranking = []Window{
 	},
 }
 
-// notNull are lag and lead with IGNORE NULLS. Users cannot write their names.
+// notNull lists the variants of lag and lead for IGNORE NULLS. Users cannot call them by name.
 var notNull = []Window{
 	{Name: "lag not null", Bind: func(args []Arg) (WindowBound, error) { return bindNotNull("lag", args, -1) }},
 	{Name: "lead not null", Bind: func(args []Arg) (WindowBound, error) { return bindNotNull("lead", args, 1) }},
 }
 
-// bindNotNull is bindShift without counting NULLs.
+// bindNotNull is like bindShift, but skips NULLs.
 func bindNotNull(name string, args []Arg, sign int) (WindowBound, error) {
 	b, err := bindShift(name, args, sign)
 	if err != nil {
@@ -94,10 +94,10 @@ func bindNotNull(name string, args []Arg, sign int) (WindowBound, error) {
 	return b, nil
 }
 
-// partition is the rows [from, to) at hand of a partition with total rows.
+// partition describes the rows [from, to) that are in memory, out of a partition with total rows.
 type partition struct {
 	from, to, total int
-	origin          int // where its first row would be if all were at hand
+	origin          int // the index of its first row if all rows were in memory
 }
 
 // place returns how many rows of the partition come before row i.
@@ -236,7 +236,7 @@ func (s *shiftState) sources(args []Vec, n int) func(i int) int {
 		return func(i int) int { return i + distance(i) }
 	}
 	var rows []int             // that have a value
-	before := make([]int, n+1) // how many of them stand before a row
+	before := make([]int, n+1) // how many of them precede a row
 	for i := range n {
 		before[i] = len(rows)
 		if !x.Null(i) {

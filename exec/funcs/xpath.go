@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// xpaths evaluates XPath 1.0 for XML in text columns. The result for malformed XML is NULL. XML with entities other than the five standard ones
-// counts as malformed, and nothing is ever fetched.
+// xpaths lists the functions that evaluate XPath 1.0 on XML in string columns. The result for malformed XML is NULL. XML with entities other than the
+// five standard ones counts as malformed, and nothing is ever fetched.
 var xpaths = []Scalar{
 	{Name: "xpath", Doc: "xpath(xml, path): the texts and attributes that path leads to; xpath('<a><b>x</b></a>', 'a/b/text()')[0] is 'x'", Bind: bindXPath("xpath", datatype.Array(datatype.String), xpathList)},
 	{Name: "xpath_string", Doc: "xpath_string(xml, path): the text of the first match, '' without a match; xpath_string('<a><b>x</b></a>', 'a/b') is 'x'", Bind: bindXPath("xpath_string", datatype.String, xpathString)},
@@ -33,7 +33,7 @@ var xpaths = []Scalar{
 // maxXPathNodes is the largest number of nodes that xpath returns.
 const maxXPathNodes = 1_000_000
 
-// xmlRows evaluates one call. It compiles the path once, and keeps the last text that it parsed.
+// xmlRows evaluates one call. It compiles the path once, and caches the last document that it parsed.
 type xmlRows struct {
 	xml  stringView
 	expr *xpath.Expr

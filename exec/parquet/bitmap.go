@@ -12,7 +12,7 @@ const (
 	wordPad  = 9  // bytes after a bitmap that such loads and stores touch
 )
 
-// bitsAt returns at least wordBits bits of b from bit on. Those behind its end are 0.
+// bitsAt returns at least wordBits bits of b, starting at index bit. Bits past the end of b are 0.
 func bitsAt(b []byte, bit int) uint64 {
 	from := b[bit>>3:]
 	if len(from) < 8 {
@@ -26,7 +26,7 @@ func bitsAt(b []byte, bit int) uint64 {
 // lowBits returns a word whose n lowest bits are set; n is less than 64.
 func lowBits(n int) uint64 { return 1<<(n&63) - 1 }
 
-// countBits returns how many of n bits of b are set, from bit from on.
+// countBits returns the number of set bits among the n bits of b that start at index from.
 func countBits(b []byte, from, n int) (set int) {
 	for ; n > 0; from, n = from+wordBits, n-wordBits {
 		set += bits.OnesCount64(bitsAt(b, from) & lowBits(min(n, wordBits)))
@@ -34,13 +34,13 @@ func countBits(b []byte, from, n int) (set int) {
 	return set
 }
 
-// bitmap is bits that are added at the end.
+// bitmap is an append-only sequence of bits.
 type bitmap struct {
 	b []byte
 	n int
 }
 
-// begin drops the bits and makes room for n.
+// begin clears the bitmap and makes room for n bits.
 func (m *bitmap) begin(n int) { m.b, m.n = vec.Sized(m.b, n/8+wordPad), 0 }
 
 // add adds the n lowest bits of w, at most wordBits.
@@ -57,7 +57,7 @@ func (m *bitmap) addRun(w uint64, n int) {
 	}
 }
 
-// addFrom adds n bits of b from bit from on.
+// addFrom adds n bits of b that start at index from.
 func (m *bitmap) addFrom(b []byte, from, n int) {
 	for ; n > 0; from, n = from+wordBits, n-wordBits {
 		m.add(bitsAt(b, from), min(n, wordBits))
@@ -76,7 +76,7 @@ func (m *bitmap) addCodes(codes []uint32) {
 	}
 }
 
-// readLevels sets m to n levels of one bit, which are a bitmap already where they are packed.
+// readLevels sets m to n one-bit levels from b. Bit-packed runs of such levels are already a bitmap.
 func (m *bitmap) readLevels(b []byte, n int) error {
 	m.begin(n)
 	for h := newHybrid(b, 1); m.n < n; h.left, h.count = 0, 0 {
@@ -91,7 +91,8 @@ func (m *bitmap) readLevels(b []byte, n int) error {
 	return nil
 }
 
-// spread moves the first there values of v to the positions whose bits in valid, from bit from on, are set. The others become zero.
+// spread expands v in place. Its first values, whose number is there, move to the positions whose bits are set in valid, starting at bit index from. The
+// other positions become zero.
 func spread[T any](v []T, there int, valid []byte, from int) {
 	const fewNulls = 8 // of a word: the values between them are moved together
 	var zero T

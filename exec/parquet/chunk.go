@@ -14,7 +14,7 @@ const (
 	readAhead  = 32 << 10 // unless the header of a page is longer
 )
 
-// pieces reads a part of a file in ranges of one size, so that no request is open for long.
+// pieces reads a part of a file in ranges of a fixed size, so that no request is open for long.
 type pieces struct {
 	src       Source
 	off, left int64
@@ -71,7 +71,7 @@ func (p *pieces) Close() error {
 	return err
 }
 
-// skip leaves out n bytes. Those behind the open request are not requested.
+// skip skips n bytes. Bytes beyond the open request are not fetched.
 func (p *pieces) skip(n int64) error {
 	if p.cur != nil && n < p.have {
 		_, err := io.CopyN(io.Discard, p, n)
@@ -112,7 +112,7 @@ func (p *pages) open(g int, n *node) error {
 	if !codec.known() {
 		return unsupported(f.path, "compression %s is not supported", m.Codec).WithHint("write it with snappy, gzip, zstd, brotli or lz4")
 	}
-	// Writers of before 2016 leave the header of the dictionary out of the size.
+	// Writers from before 2016 omit the header of the dictionary page from the size.
 	const oldSlack = 100
 	size = min(size+oldSlack, f.size-start)
 	p.src = pieces{src: p.of.src, off: start, left: size, piece: max(p.of.opts.Piece, leastPiece), total: &p.of.total}

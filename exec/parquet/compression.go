@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/inflate"
 )
 
-// codecKind is how pages are compressed, as files number it.
+// codecKind is a page compression codec, numbered as in the file format.
 type codecKind int32
 
 const (
@@ -30,7 +30,7 @@ const (
 
 func (c codecKind) known() bool { return c >= uncompressed && c <= lz4Pages && c != lzoPages }
 
-// decompressor has what the columns of a reader share to decompress their pages.
+// decompressor holds the state that the columns of a reader share to decompress their pages.
 type decompressor struct {
 	packed []byte // the page as it is stored
 	zstd   *zstd.Decoder
@@ -56,7 +56,7 @@ func (p *decompressor) decompress(codec codecKind, dst, src []byte) error {
 		n, err = io.ReadFull(brotli.NewReader(bytes.NewReader(src)), dst)
 	case zstdPages:
 		if p.zstd == nil {
-			// One goroutine: the task is the unit of parallelism.
+			// Use a single goroutine, because the task is the unit of parallelism.
 			if p.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecodeAllCapLimit(true)); err != nil {
 				return err
 			}
@@ -78,7 +78,8 @@ func (p *decompressor) decompress(codec codecKind, dst, src []byte) error {
 	return nil
 }
 
-// unpackHadoop reads lz4 as Hadoop frames it: before each block its length and how long it was. Some writers leave that out.
+// unpackHadoop decompresses LZ4 in Hadoop's framing, in which each block is preceded by its compressed and uncompressed lengths. Some writers omit the
+// framing.
 func unpackHadoop(dst, src []byte) (int, error) {
 	n := 0
 	for b := src; len(b) > 0; {

@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// conversion makes values of a table's type from those of a leaf with another type, as after ALTER TABLE … CHANGE COLUMN. A value that the type
-// cannot hold becomes NULL, as in Hive and Trino.
+// conversion converts the values of a leaf to a table column's different type, as after ALTER TABLE … CHANGE COLUMN. A value that the type cannot hold
+// becomes NULL, as in Hive and Trino.
 type conversion struct {
 	from, to arrow.DataType // the leaf is read as from
 	cast     funcs.Kernel
@@ -25,8 +25,8 @@ type conversion struct {
 	lost     string // the first value that has become NULL
 }
 
-// readAs returns a reader for the values of a leaf, and the conversion that they need to be of type t, or nil if they need none. The reader is nil
-// if they cannot be of type t.
+// readAs returns a reader for the values of a leaf, and the conversion that gives them type t, or nil if none is needed. The reader is nil if the values
+// cannot be read as t.
 func readAs(c *schema.Column, t arrow.DataType, cal calendar) (values, *conversion) {
 	if v := newValues(c, t, cal); v != nil {
 		return v, nil
@@ -66,7 +66,7 @@ func isTimestamp(t arrow.DataType) bool {
 	return datatype.Equal(t, datatype.Timestamp) || datatype.Equal(t, datatype.TimestampLTZ)
 }
 
-// converts reports whether Hive or Trino read values of one type without parts as another.
+// converts reports whether Hive or Trino can read values of one primitive type as another.
 func converts(from, to arrow.DataType) bool {
 	switch {
 	case datatype.IsText(to):
@@ -79,7 +79,7 @@ func converts(from, to arrow.DataType) bool {
 	return datatype.IsNumeric(from) && datatype.IsNumeric(to)
 }
 
-// Holds reports whether values that were written with the type was all stay what they are when they are read with the type is.
+// Holds reports whether the new type, is, preserves every value that was written with the old type, was.
 func Holds(is, was arrow.DataType) bool {
 	switch was := was.(type) {
 	case *arrow.MapType:
@@ -117,7 +117,7 @@ func digits(t arrow.DataType) (before, after int32, ok bool) {
 	return map[arrow.Type]int32{arrow.INT8: 3, arrow.INT16: 5, arrow.INT32: 10, arrow.INT64: 19}[t.ID()], 0, true
 }
 
-// exactly returns a kernel that makes integers of type t. CAST would wrap large numbers around and cut fractions off; here they become NULL.
+// exactly returns a kernel that converts to the integer type t. CAST would wrap large numbers around and cut fractions off; here they become NULL.
 func exactly[A int64 | float32 | float64](t arrow.DataType) funcs.Kernel {
 	switch t.ID() {
 	case arrow.INT8:
@@ -176,7 +176,7 @@ func finishAs(mem memory.Allocator, v values, k *conversion, t arrow.DataType, v
 	return out, nil
 }
 
-// noteLost keeps the first value that has become NULL. An empty text does not count, as in files of text.
+// noteLost records the first value that the conversion turned into NULL. As in text files, an empty string does not count.
 func (k *conversion) noteLost(stored, out arrow.Array) {
 	texts, _ := stored.(*array.String)
 	for i := 0; k.lost == "" && i < out.Len(); i++ {

@@ -6,11 +6,11 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// mostDictionary limits the bytes of a dictionary that batches select from, since it is a copy.
+// mostDictionary limits the size in bytes of a dictionary that batches select from, because that dictionary is a copy.
 const mostDictionary = 8 << 20
 
-// Selected returns these rows of column i as positions in an array of its distinct strings. The array is the same for many batches, and valid
-// until Next; the positions are valid until the next call. Both are nil if the column has no such dictionary, or if Values is less work.
+// Selected returns the given rows of column i as positions in an array of its distinct strings. The array is the same for many batches, and valid until
+// Next; the positions are valid until the next call. Both are nil if the column has no such dictionary, or if Values is cheaper.
 func (r *Reader) Selected(i int, rows []int32) (source arrow.Array, positions []int32, err error) {
 	c := r.cols[i]
 	if c == nil || c.values != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// A page ends with the batch that fills it, so it has whole rows.
+// Size limits of pages and dictionaries. A page ends with the batch that fills it, so it contains whole rows.
 const (
 	pageBytes       = 1 << 20
 	pageEntries     = 20000
@@ -22,13 +22,13 @@ const (
 	sampleValues    = 1000    // from so many on, the first batch shows whether values repeat
 )
 
-// encoder makes the pages of one leaf in a row group.
+// encoder builds the pages of one leaf in a row group.
 type encoder struct {
 	*compressor
 	maxDef, maxRep int16
 	booleans       bool // plain has a byte for each
 
-	// Of the open page:
+	// State of the open page.
 	def, rep []int16
 	plain    []byte
 	places   []uint32
@@ -42,14 +42,14 @@ type encoder struct {
 	bounds          valueBounds
 }
 
-// dictionary numbers distinct values.
+// dictionary assigns an index to each distinct value.
 type dictionary struct {
 	plain  []byte   // the values as PLAIN
 	values [][2]int // where each begins and ends in it
 	slots  []uint64 // the upper half of a hash, and the place of its value plus one; 0: free
 }
 
-// place returns the place of v, which it adds if it is new. sized is whether values have their length in front.
+// place returns the dictionary index of v, adding v if it is new. sized says whether values are length-prefixed.
 func (d *dictionary) place(v []byte, sized bool) (place uint32, added bool) {
 	if 2*len(d.values) >= len(d.slots) {
 		d.plain, d.values = slices.Grow(d.plain, 3*len(d.plain)), slices.Grow(d.values, 3*len(d.values))
@@ -85,8 +85,8 @@ func appendPlain(dst, v []byte, sized bool) []byte {
 	return append(dst, v...)
 }
 
-// keepsDictionary is called after a batch of n values has gone to the dictionary. If it is the first one and most of its values differ, it drops
-// the dictionary and returns false.
+// keepsDictionary reports whether to continue with dictionary encoding after a batch of n values has been added. If this is the first batch and most of
+// its values are distinct, it drops the dictionary and returns false.
 func (e *encoder) keepsDictionary(n int) bool {
 	if e.values > 0 || len(e.pages) > 0 || n < sampleValues || len(e.dictionary.values) < n*9/10 {
 		return true
@@ -110,7 +110,7 @@ func (e *encoder) addFixed(raw []byte, width int) {
 	e.values += int64(n)
 }
 
-// addTexts adds the texts at these positions, other than -1, of an array with these offsets and bytes.
+// addTexts adds the strings at the given positions, skipping -1, from an array with the offsets ends and the bytes data.
 func (e *encoder) addTexts(ends []int32, data []byte, positions []int32) {
 	if !e.indexed {
 		e.plain = slices.Grow(e.plain, int(ends[len(ends)-1]-ends[0])+4*len(positions))
@@ -176,7 +176,7 @@ func (e *encoder) endPage() error {
 	return err
 }
 
-// page returns a page as it is stored. fields are those of the header of its kind.
+// page returns a page in its stored form. fields are the fields of the header that is specific to its kind.
 func (e *encoder) page(kind int, body []byte, fields ...int) ([]byte, error) {
 	packed, err := e.compress(body)
 	if err != nil {
@@ -199,7 +199,7 @@ func (e *encoder) page(kind int, body []byte, fields ...int) ([]byte, error) {
 	return append(b, packed...), nil
 }
 
-// compressor has what the leaves of a file share to make their pages.
+// compressor holds the state that the leaves of a file share to build their pages.
 type compressor struct {
 	codec        compress.Compression
 	body, packed []byte
@@ -225,7 +225,7 @@ func (c *compressor) compress(b []byte) ([]byte, error) {
 	return codec.Encode(nil, b), nil
 }
 
-// appendLevels appends levels up to most, with their length in front.
+// appendLevels appends the encoded levels, prefixed with their length. most is the maximum level.
 func appendLevels(b []byte, levels []int16, most int16) []byte {
 	if most == 0 {
 		return b
@@ -236,7 +236,7 @@ func appendLevels(b []byte, levels []int16, most int16) []byte {
 	return b
 }
 
-// appendHybrid appends numbers of width bits as hybrid reads them.
+// appendHybrid appends numbers of width bits in the RLE/bit-packed hybrid encoding.
 func appendHybrid[T int16 | uint32](b []byte, v []T, width int) []byte {
 	const leastRun = 32
 	for len(v) > 0 {
@@ -260,7 +260,7 @@ func appendHybrid[T int16 | uint32](b []byte, v []T, width int) []byte {
 	return b
 }
 
-// appendPacked appends numbers of width bits, filled up to a multiple of eight.
+// appendPacked appends bit-packed numbers of width bits, padded to a multiple of eight.
 func appendPacked[T byte | int16 | uint32](b []byte, v []T, width int) []byte {
 	end := len(b) + (len(v)+7)/8*width
 	word, used := uint64(0), 0
@@ -276,7 +276,7 @@ func appendPacked[T byte | int16 | uint32](b []byte, v []T, width int) []byte {
 	return b
 }
 
-// valueBounds is the least and the largest value, as PLAIN without a length.
+// valueBounds holds the minimum and maximum value, PLAIN-encoded without a length prefix.
 type valueBounds struct {
 	least, most []byte // nil: there is no value
 	unordered   bool   // there is a NaN, about whose place readers disagree
@@ -315,7 +315,7 @@ func addNumbers[T byte | int32 | int64 | float32 | float64](e *encoder, v []T) {
 	s.least, s.most, s.unordered = bytesOf([]T{least}), bytesOf([]T{most}), math.IsNaN(float64(least))
 }
 
-// compareSigned compares numbers in two's complement, their highest byte first.
+// compareSigned compares big-endian two's complement numbers.
 func compareSigned(a, b []byte) int {
 	if a[0] != b[0] {
 		return int(int8(a[0])) - int(int8(b[0]))

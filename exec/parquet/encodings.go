@@ -12,7 +12,7 @@ import (
 // byteStreamSplit is an encoding that the library has no name for: the first bytes of all values, then all second bytes, and so on.
 const byteStreamSplit parquet.Encoding = 9
 
-// unknownEncoding is the error of an encoding that this package lacks, at least for the type that has it.
+// unknownEncoding is the error for an encoding that this package does not support, at least for the column's type.
 type unknownEncoding parquet.Encoding
 
 func (e unknownEncoding) Error() string { return fmt.Sprintf("encoding %d is not supported", int32(e)) }
@@ -84,8 +84,8 @@ func joinStreams(data []byte, n, w int) ([]byte, error) {
 
 var errDelta = errors.New("a page has invalid differences between its values")
 
-// sumDeltas reads n > 0 numbers in the encoding DELTA_BINARY_PACKED, and returns what follows them. After the first number come blocks of
-// differences. Each has the least of them, the widths of its parts, and the parts with what each difference has more than the least.
+// sumDeltas decodes n > 0 numbers in the DELTA_BINARY_PACKED encoding and also returns the remaining bytes. The first number is followed by blocks of
+// deltas. Each block has the minimum delta, the bit widths of its miniblocks, and the miniblocks, which store each delta minus the minimum.
 func sumDeltas[T int32 | int64](data []byte, n int) (out []T, rest []byte, err error) {
 	in := compact{b: data}
 	block, parts, count, last := in.varint(), in.varint(), in.varint(), T(in.long())
@@ -123,7 +123,8 @@ func sumDeltas[T int32 | int64](data []byte, n int) (out []T, rest []byte, err e
 	return out, in.b, nil
 }
 
-// joinTexts reads texts whose lengths come first, as differences. Each text follows a prefix of the one before it. w is as width returns it.
+// joinTexts decodes strings that are preceded by their delta-encoded lengths. Each string is appended to a prefix of the previous one. w is the result
+// of width.
 func joinTexts(prefixes []int32, data []byte, w int) ([]byte, error) {
 	lengths, data, err := sumDeltas[int32](data, len(prefixes))
 	if err != nil {
@@ -157,7 +158,7 @@ func cutLevels(b []byte, encoding parquet.Encoding, n int, most int16) (levels, 
 	case encoding != parquet.Encodings.BitPacked:
 		return nil, nil, unknownEncoding(encoding)
 	}
-	// Writers of before 2014 pack all levels, with the highest bit first. They become one run of groups, which has the lowest bit first.
+	// Writers from before 2014 bit-pack all levels, most significant bit first. Convert them to a single bit-packed run, least significant bit first.
 	w, groups := bitsOf(most), (n+7)/8
 	if len(b)*8 < n*w {
 		return nil, nil, errCut

@@ -10,15 +10,15 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// Coded is rows of a column whose pages have places in a dictionary. A condition can then be tested once for each value of the dictionary.
+// Coded holds rows of a dictionary-encoded column as codes, so that a condition can be tested once per dictionary value.
 type Coded struct {
-	// Codes has the code of each row that was asked for, at its position in the batch. It is an index in the array that Dictionary returns,
-	// unless the file is damaged. nil: the rows have no codes.
+	// Codes holds the code of each requested row, at the row's position in the batch. A code is an index into the array that Dictionary returns, unless
+	// the file is damaged. Codes is nil if the rows have no codes.
 	Codes []uint32
 	Size  int // of the dictionary, which is the same for the whole row group
 }
 
-// Codes returns the codes of column i in these rows. They are valid until Next.
+// Codes returns the codes of column i in the given rows. They are valid until Next.
 func (r *Reader) Codes(i int, rows []int32) (Coded, error) {
 	c := r.cols[i]
 	if c == nil || !c.leaves[0].flat {
@@ -30,8 +30,8 @@ func (r *Reader) Codes(i int, rows []int32) (Coded, error) {
 	return Coded{Codes: c.codes, Size: c.leaves[0].known + 1}, nil
 }
 
-// Dictionary returns the values of all codes of column i, which has codes in this batch. The first one is NULL. The caller releases the array.
-// It is nil if it would be too large.
+// Dictionary returns the values of all codes of column i, which has codes in this batch. The first value is NULL. The caller releases the array. It is
+// nil if it would be too large.
 func (r *Reader) Dictionary(i int) (out arrow.Array, err error) {
 	c := r.cols[i]
 	if t, ok := c.leaves[0].values.(*texts); ok && len(t.dict.data)+copied*c.leaves[0].known > mostText {
@@ -44,8 +44,8 @@ func (r *Reader) Dictionary(i int) (out arrow.Array, err error) {
 	return out, err
 }
 
-// SkipCoded makes Next leave out the rows after the batch as far as column i, which has codes in this batch, has them in the same dictionary.
-// Nothing more of the batch can be read.
+// SkipCoded makes Next skip the rows after the current batch for as long as column i encodes them with the same dictionary. Column i must have codes in
+// this batch. Nothing more can be read from the batch afterwards.
 func (r *Reader) SkipCoded(i int) error {
 	c := r.cols[i]
 	l := c.leaves[0]
@@ -69,14 +69,14 @@ func (r *Reader) SkipCoded(i int) error {
 	})
 }
 
-// scratch is memory that the columns of a reader use in turns.
+// scratch is temporary memory that the columns of a reader share.
 type scratch struct {
 	picked    []uint32
 	positions []int32
 	valid     bitmap // of the array under way
 }
 
-// among returns the positions in all of the rows some.
+// among returns the index in all of each row in some.
 func (s *scratch) among(all, some []int32) []int32 {
 	s.positions = vec.Sized(s.positions, int(all[len(all)-1])+1+len(some))
 	out, position := s.positions[:len(some)], s.positions[len(some):]
@@ -100,7 +100,7 @@ func (s *scratch) codesOf(c *column, rows []int32) []uint32 {
 	return s.picked
 }
 
-// decode returns the values of codes. nulls is whether some may be NULL.
+// decode returns the values of codes. nulls says whether some may be NULL.
 func (s *scratch) decode(c *column, codes []uint32, nulls bool) (arrow.Array, error) {
 	if err := c.leaves[0].values.pick(codes); err != nil {
 		return nil, err
@@ -120,7 +120,7 @@ func (s *scratch) finish(c *column, n int) (arrow.Array, error) {
 	return c.bound.finish(valid, n)
 }
 
-// readFlat reads rows of a column that is not nested: their codes if all have them in one dictionary, else their values.
+// readFlat reads rows of a non-nested column. It reads their codes if all rows are encoded with one dictionary, and their values otherwise.
 func (r *Reader) readFlat(c *column, rows []int32) error {
 	l := c.leaves[0]
 	r.valid.begin(len(rows))
@@ -213,7 +213,7 @@ func (l *leaf) valuesIn(n int) int {
 	return countBits(l.valid, l.at, n)
 }
 
-// valuePositions returns the positions among the next values of the open page of those rows that are not NULL. The first row is the next entry.
+// valuePositions returns, for each non-NULL row, its position among the remaining values of the open page. The first row must be the page's next entry.
 func (s *scratch) valuePositions(l *leaf, rows []int32) []int32 {
 	s.positions = vec.Sized(s.positions, len(rows))
 	out, first := s.positions, rows[0]
@@ -236,7 +236,7 @@ func (s *scratch) valuePositions(l *leaf, rows []int32) []int32 {
 	return out[:n]
 }
 
-// sparse is how many times more entries than wanted rows there must be for it to pay to unpack single codes.
+// sparse is the ratio of entries to wanted rows at which it pays to unpack codes individually.
 const sparse = 12
 
 // takeCodes sets the codes of rows, which are in the open page and begin with its next entry.

@@ -56,9 +56,9 @@ func (f *File) parseFooter(footer []byte) error {
 	})
 }
 
-// withoutNewTypes returns a footer without the logical types that are newer than the library, such as geometry, variant and other units of
-// time, for which it refuses the whole file. Such columns are read as they are stored.
-// Their statistics go too, since the order of their values is not known.
+// withoutNewTypes returns a footer without the logical types that are newer than the library, such as geometry, variant and other units of time, for
+// which the library rejects the whole file. Such columns are read as they are stored. Their statistics are removed too, since the order of their values
+// is not known.
 func withoutNewTypes(footer []byte) ([]byte, error) {
 	ctx, buffer := context.Background(), thrift.NewTMemoryBuffer()
 	buffer.Write(footer)

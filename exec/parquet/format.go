@@ -16,7 +16,7 @@ import (
 // ByPosition reports whether a table with these properties matches columns by position.
 func ByPosition(props map[string]string) bool { return property.ParquetByPosition.Get(props) }
 
-// Format is how files of a table are written.
+// Format describes how the files of a table are written.
 type Format struct {
 	columns []Column
 	codec   compress.Compression
@@ -85,7 +85,8 @@ func (f *Format) schema() ([]*outColumn, error) {
 	return out, nil
 }
 
-// column returns how values of t are written below nodes of these levels. name is its own name, path the one for messages.
+// column returns the outColumn that writes values of type t below nodes with the given levels. name is the column's own name, and path is its name in
+// messages.
 func (f *Format) column(name, path string, t arrow.DataType, def, rep int16, required bool) (*outColumn, error) {
 	repetition := parquet.Repetitions.Required
 	if !required {
@@ -144,7 +145,7 @@ func unwritten(path string, t arrow.DataType) error {
 	return diag.Errorf(diag.Unsupported, "column %s of type %s is not written to Parquet", path, datatype.Name(t)).WithHint("cast it to string")
 }
 
-// leaf returns how Parquet stores a type without parts. The logical type is nil if it cannot.
+// leaf returns how Parquet stores the primitive type t. The logical type is nil if Parquet cannot store t.
 func (f *Format) leaf(t arrow.DataType) (parquet.Type, schema.LogicalType, int) {
 	none := schema.NoLogicalType{}
 	switch t := t.(type) {
@@ -203,7 +204,7 @@ func decimalBytes(p int) int {
 	return n
 }
 
-// each calls f with the leaves.
+// each calls f for each leaf of c.
 func (c *outColumn) each(f func(*outColumn)) {
 	if len(c.kids) == 0 {
 		f(c)

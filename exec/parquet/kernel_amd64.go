@@ -6,7 +6,7 @@ import "golang.org/x/sys/cpu"
 
 func hasVectors() bool { return cpu.X86.HasAVX2 && cpu.X86.HasBMI2 && cpu.X86.HasPOPCNT }
 
-// unpackWide is unpack for as many of the first numbers as vector instructions can read. It returns how many that are.
+// unpackWide is like unpack, but decodes only as many leading numbers as vector instructions can handle. It returns their count.
 func unpackWide(b []byte, bit, width int, dst []uint32) int {
 	const (
 		widest  = 25 // with seven bits in front, such a number is within four bytes
@@ -23,7 +23,7 @@ func unpackWide(b []byte, bit, width int, dst []uint32) int {
 	return groups * 8
 }
 
-// spreadCodes is spread. valid has wordPad bytes after its bits.
+// spreadCodes is a vectorized spread for codes. valid must have wordPad bytes of padding after its bits.
 func spreadCodes(v []uint32, there int, valid []byte, from int) {
 	if groups := len(v) / 8; groups > 0 && hasVectors() {
 		head := len(v) % 8
@@ -37,7 +37,8 @@ func spreadCodes(v []uint32, there int, valid []byte, from int) {
 //go:noescape
 func unpackAVX2(dst *uint32, src *byte, bit, width, groups int)
 
-// spreadAVX2 fills v from its end, n, eight at a time. It returns the number of values that belong to the fewer than eight before them.
+// spreadAVX2 fills v backwards from index n, eight values at a time. It returns the number of values that remain for the first positions, of which there
+// are fewer than eight.
 //
 //go:noescape
 func spreadAVX2(v *uint32, there, n int, valid *byte, from int) (left int)

@@ -16,10 +16,10 @@ type leaf struct {
 	change *conversion // nil: values has the type of the table
 	told   bool        // Options.Unfit knows of a value that change has lost
 	pages  pages
-	flat   bool // a column of its own, whose levels only tell NULL from a value: there is a bitmap of them instead
+	flat   bool // a top-level column, whose levels only mark NULLs and are held as a bitmap
 	known  int  // the number of values in the dictionary
 
-	// Of the open page:
+	// State of the open page.
 	left    int     // entries
 	valid   []byte  // of a flat column: which of all entries have a value; nil: all
 	at      int     // the entry that is next in valid
@@ -29,7 +29,7 @@ type leaf struct {
 	places  hybrid  // or places in the dictionary
 	indexed bool
 
-	// Of a part of a nested column, in the batch under way:
+	// State of the current batch, for a leaf of a nested column.
 	rows    int
 	entries int
 	there   int     // entries with a value
@@ -125,7 +125,7 @@ func (l *leaf) open(p *page, reps, defs, data []byte) (err error) {
 	case p.encoding == parquet.Encodings.Plain:
 	case !l.indexed:
 		l.data, err = l.decoded(p.encoding, data)
-	case len(data) == 0: // no value is there
+	case len(data) == 0: // the page has no values
 		l.places = hybrid{}
 	case data[0] > 32:
 		err = errPlace

@@ -7,10 +7,11 @@ import (
 	"unsafe"
 )
 
-// errCut is the error of a page that ends before its values.
+// errCut is the error for a page that ends before its values.
 var errCut = errors.New("a page ends before its values do")
 
-// hybrid reads small numbers, such as levels and indexes in dictionaries. They are stored as runs of one value and as groups of eight packed ones.
+// hybrid decodes the RLE/bit-packed hybrid encoding, which is used for small numbers such as levels and dictionary indexes. They are stored as runs of
+// one value and as bit-packed groups of eight.
 type hybrid struct {
 	data   []byte
 	width  int    // bits of a number
@@ -54,8 +55,9 @@ func (h *hybrid) next() error {
 	return nil
 }
 
-// shortRun returns the length and value of the run at the start of b, if its length is one byte, and what follows it. n is 0 otherwise. Columns
-// whose neighbours are often equal consist of such runs, so this is small enough to be inlined. size is the bytes of a value.
+// shortRun returns the length and value of the run at the start of b, and the remaining bytes, if the length is encoded in one byte. Otherwise n is 0.
+// Columns whose adjacent values are often equal consist of such runs, so the function is kept small enough to be inlined. size is the number of bytes
+// per value.
 func shortRun(b []byte, size int) (n int, value uint32, rest []byte) {
 	if len(b) < 5 || b[0]&0x81 != 0 {
 		return 0, 0, b
@@ -63,7 +65,7 @@ func shortRun(b []byte, size int) (n int, value uint32, rest []byte) {
 	return int(b[0] >> 1), binary.LittleEndian.Uint32(b[1:]) & uint32(lowBits(8*size)), b[1+size:]
 }
 
-// longestShortRun is more than the numbers of a short run.
+// longestShortRun is an upper bound on the length of a short run.
 const longestShortRun = 64
 
 // fillShortRuns is fill for the short runs that come next, as long as dst has room for the longest. It returns the rest of dst.
@@ -99,7 +101,7 @@ func (h *hybrid) run(n int) (value uint32, ok bool, err error) {
 	return h.value, true, nil
 }
 
-// fill reads numbers into dst, each plus one: that is the code of a place in a dictionary, since code 0 is NULL.
+// fill decodes numbers into dst and adds one to each. That turns a dictionary index into a code, since code 0 is NULL.
 func (h *hybrid) fill(dst []uint32) error {
 	for len(dst) > 0 {
 		switch {
@@ -134,7 +136,7 @@ func repeat(dst []uint32, v uint32) {
 	}
 }
 
-// fillSome consumes n numbers and reads those at the ascending positions at into dst, as fill does.
+// fillSome consumes n numbers and decodes into dst only the ones at the ascending positions listed in at, as fill does.
 func (h *hybrid) fillSome(dst []uint32, at []int32, n int) error {
 	for done, k := 0, 0; done < n; {
 		switch {
@@ -172,7 +174,7 @@ func (h *hybrid) fillSome(dst []uint32, at []int32, n int) error {
 	return nil
 }
 
-// unpack reads numbers of width bits from bit on, each plus one.
+// unpack decodes numbers of width bits, starting at index bit, and adds one to each.
 func unpack(b []byte, bit, width int, dst []uint32) {
 	n := unpackWide(b, bit, width, dst)
 	dst, bit = dst[n:], bit+n*width

@@ -15,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// naturalLeaf returns the type that fits all values of a leaf. Points in time are timestamps with local time zone if the file marks them as such;
-// INT96 has no mark. Times of day and UUIDs are text.
+// naturalLeaf returns the type that fits all values of a leaf. Points in time are timestamps with local time zone if the file marks them as such; INT96
+// has no mark. Times of day and UUIDs are strings.
 func naturalLeaf(c *schema.Column) arrow.DataType {
 	switch l := c.LogicalType().(type) {
 	case schema.StringLogicalType, schema.EnumLogicalType, schema.JSONLogicalType, schema.UUIDLogicalType, *schema.TimeLogicalType,
@@ -85,7 +85,7 @@ func width(c *schema.Column) int {
 	return 0
 }
 
-// newValues returns a reader for the values of a leaf as type t; nil unless t holds them all, and they need no conversion.
+// newValues returns a reader for the values of a leaf as type t; it is nil unless t can represent all of them without a conversion.
 func newValues(c *schema.Column, t arrow.DataType, cal calendar) values {
 	w, natural := width(c), naturalLeaf(c)
 	switch t := t.(type) {
@@ -213,7 +213,7 @@ func newDoubles(c *schema.Column) values {
 	return nil
 }
 
-// isWideDecimal reports whether a leaf has decimals of more digits than the engine's have.
+// isWideDecimal reports whether a leaf has decimals with a higher precision than the engine supports.
 func isWideDecimal(c *schema.Column) bool {
 	l, ok := c.LogicalType().(*schema.DecimalLogicalType)
 	return ok && l.Precision() > datatype.MaxPrecision
@@ -251,7 +251,7 @@ func wholeNumber(c *schema.Column) func(b []byte) (decimal128.Num, bool) {
 	return bigEndian
 }
 
-// bigEndian reads a number in two's complement, its highest byte first.
+// bigEndian reads a big-endian two's complement number.
 func bigEndian(b []byte) (decimal128.Num, bool) {
 	if len(b) == 0 {
 		return decimal128.Num{}, false
@@ -270,7 +270,7 @@ func bigEndian(b []byte) (decimal128.Num, bool) {
 	return decimal128.New(int64(hi), lo), true
 }
 
-// wideDecimal reads a decimal of more digits than the engine's have.
+// wideDecimal reads a decimal with a higher precision than the engine supports as a double.
 func wideDecimal(b []byte, scale int) float64 {
 	v := 0.0
 	for i, c := range b {
@@ -283,7 +283,7 @@ func wideDecimal(b []byte, scale int) float64 {
 	return v / math.Pow10(scale)
 }
 
-// newTexts reads text, and values without an SQL type that are readable as text.
+// newTexts returns a reader for strings, and for values that have no SQL type but can be read as strings.
 func newTexts(c *schema.Column, natural, t arrow.DataType) values {
 	out := &texts{width: width(c)}
 	switch l := c.LogicalType().(type) {
@@ -318,7 +318,7 @@ func appendUUID(dst, b []byte) []byte {
 	return dst
 }
 
-// appendClock writes the time of a day with the digits that its unit has.
+// appendClock appends a time of day with the precision of its unit.
 func appendClock(dst, b []byte, unit schema.TimeUnitType) []byte {
 	v, digits, perSecond := int64(0), 9, int64(1_000_000_000)
 	switch unit {

@@ -14,15 +14,15 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// bound is a node of a file and the column, or part of one, that it is read into.
+// bound pairs a node of a file's schema with the column, or part of a column, into which it is read.
 type bound struct {
 	*node
 	typ   arrow.DataType
 	kids  []*bound // of a struct: by the fields of typ; nil for those that the file lacks
-	where *leaf    // its levels tell where there are values
+	where *leaf    // its levels show where there are values
 }
 
-// bindNode returns nil if values of n are none of t.
+// bindNode binds n to the type t and appends the leaves to read to leaves. It returns nil if the values of n cannot be read as t.
 func (f *File) bindNode(n *node, t arrow.DataType, fields []string, leaves *[]*leaf) *bound {
 	b := &bound{node: n, typ: t}
 	first := len(*leaves)
@@ -63,7 +63,7 @@ func (f *File) bindNode(n *node, t arrow.DataType, fields []string, leaves *[]*l
 			}
 			b.kids = append(b.kids, kid)
 		}
-		if len(*leaves) == first { // the levels of any leaf tell where there is a struct
+		if len(*leaves) == first { // the levels of any leaf show where there is a struct
 			*leaves = append(*leaves, levelsOf(n.first()))
 		}
 	default:
@@ -94,7 +94,7 @@ func (n *node) kid(name string) *node {
 	return nil
 }
 
-// within returns the paths below field name, and whether the field is needed. nil: all fields.
+// within returns the paths below field name, and whether the field is needed. A nil slice means all fields.
 func within(paths []string, name string) (below []string, wanted bool) {
 	if paths == nil {
 		return nil, true
@@ -267,7 +267,7 @@ func (b *bound) data() (arrow.ArrayData, error) {
 	return b.nested(b.typ, n, valid, []arrow.ArrayData{items}, memory.NewBufferBytes(bytesOf(ends))), nil
 }
 
-// errNullKey is the error of a key of a map that has become NULL by its conversion.
+// errNullKey is the error for a map key that became NULL in a conversion.
 var errNullKey = errors.New("a key is NULL")
 
 // finish returns the n values that have been collected for a leaf. valid is as for values.finish.
@@ -275,7 +275,7 @@ func (b *bound) finish(valid []byte, n int) (arrow.Array, error) {
 	return finishAs(b.where.pages.of.opts.Mem, b.where.values, b.where.change, b.typ, valid, n)
 }
 
-// dataOf returns the data of a, which it takes over.
+// dataOf returns the data of a and takes ownership of a.
 func dataOf(a arrow.Array) arrow.ArrayData {
 	defer a.Release()
 	d := a.Data()
@@ -292,7 +292,7 @@ func (b *bound) nested(t arrow.DataType, n int, valid []byte, kids []arrow.Array
 	return array.NewData(t, n, append([]*memory.Buffer{bitmap}, buffers...), kids, nulls, 0)
 }
 
-// valid returns the number of entries of b, and which of them have a value; nil: all.
+// valid returns the number of entries of b and a bitmap of the entries that have a value. The bitmap is nil if all do.
 func (b *bound) valid() (int, []byte) {
 	l := b.where
 	if len(l.rep) == 0 {
@@ -320,7 +320,7 @@ func (b *bound) valid() (int, []byte) {
 	return n, bits[:(n+7)/8]
 }
 
-// atLeast returns which levels are at least from; nil: all.
+// atLeast returns a bitmap of the levels that are >= from, or nil if all are.
 func atLeast(levels []int16, from int16) []byte {
 	bits := make([]byte, (len(levels)+7)/8)
 	there := 0
@@ -336,7 +336,7 @@ func atLeast(levels []int16, from int16) []byte {
 	return bits
 }
 
-// ends returns where the items of each of n lists begin, and where the last ones end.
+// ends returns the offsets of n lists: where the items of each list begin, followed by the end of the last list.
 func (b *bound) ends(n int) []int32 {
 	out := make([]int32, 0, n+1)
 	items := int32(0)

@@ -46,12 +46,12 @@ type pages struct {
 	data  []byte
 }
 
-// indexed reports whether the page has places in the dictionary instead of values.
+// indexed reports whether the page contains dictionary indexes instead of values.
 func (h *page) indexed() bool {
 	return h.encoding == parquet.Encodings.PlainDict || h.encoding == parquet.Encodings.RLEDict
 }
 
-// peek returns the header of the next page, which read or skip consumes; io.EOF is the end.
+// peek returns the header of the next page, which read or skip consumes. It returns io.EOF at the end of the column.
 func (p *pages) peek() (*page, error) {
 	h := &p.cur
 	if p.ahead {
@@ -74,7 +74,7 @@ func (p *pages) peek() (*page, error) {
 	return h, nil
 }
 
-// skip leaves out the data of the page.
+// skip skips the data of the page.
 func (p *pages) skip() error {
 	p.ahead = false
 	n, err := p.r.Discard(min(int(p.cur.packed), p.r.Buffered()))
@@ -108,13 +108,13 @@ func (p *pages) read() error {
 		return nil
 	}
 	levels := copy(p.data, stored[:h.defBytes+h.repBytes])
-	if levels == len(p.data) { // no value is there
+	if levels == len(p.data) { // the page has no values
 		return nil
 	}
 	return shared.decompress(p.codec, p.data[levels:], stored[levels:])
 }
 
-// cut returns the error of a column that ends early, or of its source.
+// cut translates a read error: it returns the source's error if the source failed, and errCut if the column ended early.
 func (p *pages) cut(err error) error {
 	if p.src.failed != nil {
 		return p.src.failed
@@ -125,7 +125,7 @@ func (p *pages) cut(err error) error {
 	return err
 }
 
-// header reads the header of a page. It can be as long as the column, since it may have the least and the largest value.
+// header reads the header of a page. A header can be as long as the column, because it may contain the minimum and maximum value.
 func (p *pages) header() error {
 	for size := 256; ; size *= 4 {
 		if size > p.r.Size() {
@@ -263,7 +263,7 @@ func (c *compact) long() int64 {
 
 func (c *compact) int() int32 { return int32(c.long()) }
 
-// fields calls f with the fields of a struct. f reads the value, or returns false.
+// fields calls f for each field of a struct. f either reads the value or returns false to have it skipped.
 func (c *compact) fields(f func(id int, kind byte) bool) {
 	for id := 0; !c.bad; {
 		head := c.byte()

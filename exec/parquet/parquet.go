@@ -19,7 +19,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Source is the bytes of one version of a file.
+// Source provides the bytes of one version of a file.
 type Source interface {
 	// OpenRange returns a reader of n bytes from offset off.
 	OpenRange(off, n int64) (io.ReadCloser, error)
@@ -50,17 +50,17 @@ type File struct {
 	size   int64
 }
 
-// Magic is how Parquet files begin and end.
+// Magic is the marker at the start and end of a Parquet file.
 const Magic = "PAR1"
 
 const (
 	encryptedMagic = "PARE"
-	tailBytes      = 64 << 10 // read at once from the end: the footer of most files
+	tailBytes      = 64 << 10 // read from the end in one request; covers the footer of most files
 	lengthBytes    = 8        // the footer's length and the magic
 )
 
-// Open reads the footer of a file of size bytes. A file that is not a whole Parquet file is an error of kind BadFile. Here and later, a
-// valid file that cannot be read, such as an encrypted one, is an error of kind Unsupported.
+// Open reads the footer of a file of size bytes. It fails with code BadFile if the file is not a complete Parquet file. Open and later calls fail with
+// code Unsupported for a valid file that they cannot read, such as an encrypted one.
 func Open(path string, src Source, size int64) (*File, error) {
 	footer, err := readFooter(path, src, size)
 	if err != nil {
@@ -100,10 +100,10 @@ func (f *File) Columns() []arrow.Field {
 	return out
 }
 
-// Untyped returns how many parts of column i have only NULL and no type in this file. Columns calls them strings.
+// Untyped returns the number of leaves of column i that have no type in this file and contain only NULL. Columns reports them as strings.
 func (f *File) Untyped(i int) int { return f.fields[i].untyped() }
 
-// Named returns the file with its first columns under these names, and without the others.
+// Named returns the file with its leading columns renamed to names and the other columns dropped.
 func (f *File) Named(names []string) *File {
 	named := *f
 	named.fields = make([]*node, min(len(names), len(f.fields)))
@@ -119,7 +119,7 @@ func damaged(path, format string, args ...any) *diag.Error {
 		WithHint("the table property 'on_bad_file'='skip' leaves damaged files out")
 }
 
-// unsupported returns the error of a file that is not damaged, and is therefore never skipped.
+// unsupported returns the error for a file that cannot be read but is not damaged, and is therefore never skipped.
 func unsupported(path, format string, args ...any) *diag.Error {
 	return diag.Errorf(diag.Unsupported, "%s: %s", path, fmt.Sprintf(format, args...))
 }
@@ -129,7 +129,7 @@ func encrypted(path string) *diag.Error {
 		WithHint("let the engine that wrote it write it without encryption")
 }
 
-// guard calls f, which uses the library, and turns its panics into errors. Errors that do not come from the source mean that the file is damaged.
+// guard calls do, which uses the library, and turns its panics into errors. Errors that do not come from the source mean that the file is damaged.
 func (f *File) guard(do func() error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {

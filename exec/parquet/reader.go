@@ -17,17 +17,19 @@ import (
 type Column struct {
 	Name string
 	Type arrow.DataType
-	// Fields are the needed fields of a struct, as paths of names in lower case joined by dots. The other fields are NULL. nil: all are needed.
+	// Fields are the needed fields of a struct, as paths of names in lower case joined by dots. The other fields are NULL. If Fields is nil, all are
+	// needed.
 	Fields []string
 }
 
 // Options configure how a file is read.
 type Options struct {
 	Rows  int   // most of a batch
-	Piece int64 // how many bytes of a column are asked for at once
-	// Mem has the memory of the arrays and of pages on the way to them. It need not be cleared. nil: the allocator of Go.
+	Piece int64 // bytes of a column per request
+	// Mem allocates the arrays and the intermediate page buffers. Its memory need not be zeroed. If Mem is nil, the Go allocator is used.
 	Mem memory.Allocator
-	// Unfit is told of the first value of a column that the table's type cannot hold. Such values are NULL, unless it returns an error. It may be nil.
+	// Unfit is called for the first value of a column that the table's type cannot hold. Such values are NULL, unless it returns an error. It may be
+	// nil.
 	Unfit func(message string) error
 }
 
@@ -49,11 +51,11 @@ type Reader struct {
 
 	group     int
 	groupRows int64
-	batch     int   // rows read at once
+	batch     int   // rows per batch
 	from, to  int64 // the rows of the batch in the group
 }
 
-// ErrTooLong is the error of a batch whose texts are too long. Nothing is lost: Next returns its rows again, in smaller batches.
+// ErrTooLong is the error for a batch whose strings are too long. No data is lost: Next returns the same rows again in smaller batches.
 var ErrTooLong = errors.New("the texts of a batch are too long")
 
 // column is a needed column.
@@ -65,7 +67,7 @@ type column struct {
 
 	dictionary arrow.Array // of the row group, as Selected returns it; nil: it has not been made
 
-	// Of the batch under way:
+	// State of the current batch.
 	read   bool
 	coded  bool        // codes has the rows that have been read
 	codes  []uint32    // by position in the batch
@@ -143,13 +145,13 @@ func (f *File) bind(c Column) (*column, error) {
 	return out, nil
 }
 
-// mismatch returns the error of a column of the file whose type does not go with that of the table.
+// mismatch returns the error for a file column whose type is incompatible with the table's.
 func (f *File) mismatch(c Column, n *node) error {
 	return unsupported(f.path, "column %s is %s in the file and %s in the table", c.Name, n.typeName(), datatype.Name(c.Type)).
 		WithHint("declare it as %s, or keep files of different types in different tables", n.typeName())
 }
 
-// CheckTexts returns an error if the file has text where the table has another type. That can be read, but may all be NULL.
+// CheckTexts returns an error if the file has strings where the table has another type. Such a column can be read, but all its values may be NULL.
 func (r *Reader) CheckTexts() error {
 	for c, l := range r.leaves {
 		if k := l.change; k != nil && datatype.IsText(k.from) {
@@ -189,7 +191,7 @@ func (r *Reader) Width(i int) float64 {
 	return size / float64(max(1, r.groupRows))
 }
 
-// rewind ends the requests of all columns, which begin again when they are asked for.
+// rewind closes the open requests of all columns. A column starts over when it is next read.
 func (r *Reader) rewind() (err error) {
 	for c, l := range r.leaves {
 		c.forget()
@@ -209,7 +211,7 @@ func (c *column) forget() {
 	c.read, c.coded, c.nulls, c.values = false, false, false, nil
 }
 
-// Next goes to the next batch of the row group and returns the number of its rows; 0 is the end.
+// Next advances to the next batch of the row group and returns its number of rows, or 0 at the end.
 func (r *Reader) Next() int {
 	for c := range r.leaves {
 		c.forget()
@@ -222,7 +224,7 @@ func (r *Reader) Next() int {
 // Left returns the number of rows of the row group after the batch.
 func (r *Reader) Left() int64 { return r.groupRows - r.to }
 
-// Values returns the values of column i in these rows. The caller releases the array.
+// Values returns the values of column i in the given rows. The caller releases the array.
 func (r *Reader) Values(i int, rows []int32) (out arrow.Array, err error) {
 	c := r.cols[i]
 	if c == nil {
@@ -260,7 +262,7 @@ func (r *Reader) narrow(c *column, rows []int32) (err error) {
 	return err
 }
 
-// read reads these rows of c, unless the batch has been read.
+// read reads the given rows of c, unless the batch has been read.
 func (r *Reader) read(c *column, rows []int32) (err error) {
 	if c.read {
 		return nil
@@ -287,7 +289,7 @@ func (r *Reader) read(c *column, rows []int32) (err error) {
 	return err
 }
 
-// reading calls do, which reads column i, and explains its errors.
+// reading calls do, which reads column i, and adds context to its errors.
 func (r *Reader) reading(i int, do func() error) error {
 	retry := false
 	err := r.file.guard(func() error {
@@ -320,7 +322,7 @@ func (r *Reader) reading(i int, do func() error) error {
 	return ErrTooLong
 }
 
-// tellUnfit passes on the first value that the conversion of each leaf of column i has lost.
+// tellUnfit reports to Options.Unfit the first value that was lost in the conversion of each leaf of column i.
 func (r *Reader) tellUnfit(i int) error {
 	for _, l := range r.cols[i].leaves {
 		if l.change == nil || l.change.lost == "" || l.told || r.opts.Unfit == nil {
@@ -350,7 +352,7 @@ func (r *Reader) Close() error {
 	return err
 }
 
-// Groups returns the row groups that begin between these bytes of the file.
+// Groups returns the row groups that begin between the file offsets from and to.
 func (f *File) Groups(from, to int64) (out []int) {
 	for g := range f.meta.RowGroups {
 		if at := min(f.groupStart(g), f.size-1); from <= at && at < to {

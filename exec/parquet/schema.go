@@ -34,7 +34,7 @@ const (
 	structNode
 )
 
-// mostDepth bounds how deep types nest.
+// mostDepth is the maximum nesting depth of types.
 const mostDepth = 100
 
 // readSchema creates the nodes of the columns.
@@ -57,14 +57,14 @@ func (f *File) node(s schema.Node, def, rep, item int16, leaves *int, depth int)
 	case parquet.Repetitions.Optional:
 		def++
 	case parquet.Repetitions.Repeated:
-		// A field that repeats without a list around it is a list without NULL.
+		// A repeated field without an enclosing list is treated as a list without NULLs.
 		n := &node{name: strings.ToLower(s.Name()), kind: listNode, def: def, rep: rep, item: item}
 		return n.with(f.value(s, def+1, rep+1, def+1, leaves, depth+1))
 	}
 	return f.value(s, def, rep, item, leaves, depth)
 }
 
-// value is node for a schema node that def already includes.
+// value is like node, for a schema node that def already accounts for.
 func (f *File) value(s schema.Node, def, rep, item int16, leaves *int, depth int) *node {
 	if depth > mostDepth {
 		return nil

@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// entries has Parquet's entries for a column: one for each value, and one for each empty or NULL list and struct.
+// entries holds Parquet's entries for a column: one for each value, and one for each empty or NULL list and struct.
 type entries struct {
 	at  []int32 // the place of the value in its array; none: -1
 	def []int16
@@ -104,7 +104,7 @@ func (c *outColumn) items(a array.ListLike, e entries) entries {
 	return out
 }
 
-// buffers is the memory of entries and values on their way to the encoder.
+// buffers holds entries and values before they are passed to the encoder.
 type buffers struct {
 	at  []int32
 	def []int16
@@ -116,7 +116,7 @@ type buffers struct {
 	raw []byte
 }
 
-// pickAll returns the values that entries have, made by f, in the memory of buf.
+// pickAll returns f of each value that the entries refer to, using buf as storage.
 func pickAll[S, T any](buf *[]T, values []S, e entries, f func(S) T) []T {
 	out := (*buf)[:0]
 	for _, at := range e.at {
@@ -222,7 +222,7 @@ func (c *outColumn) int64s(a arrow.Array, e entries) ([]int64, error) {
 		WithHint("the table property '%s'='nanos' keeps them whole, and 'int96' where Hive 3 or Spark are to read them", property.ParquetTimestamp.Key)
 }
 
-// valueAt returns where v is in a.
+// valueAt returns the index of v in a.
 func valueAt(a *array.Decimal128, v decimal128.Num) int {
 	for i, w := range a.Values() {
 		if v == w {

@@ -8,8 +8,8 @@ import (
 	"github.com/klauspost/compress/s2"
 )
 
-// unsnap decompresses a block of snappy into dst, which has exactly its length. Columns of numbers are literals and copies of a few bytes in no
-// order that a processor could predict, so the loop for them does not branch on the kind, unlike that of the library.
+// unsnap decompresses a Snappy block into dst, which must have exactly the decompressed length. Numeric columns compress to short literals and copies in
+// an order that a processor cannot predict, so unlike the library, the loop for them does not branch on the element kind.
 func unsnap(dst, src []byte) error {
 	const slack = 96 // bytes that one step of the loop may touch
 	_, s := binary.Uvarint(src)

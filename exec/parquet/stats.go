@@ -12,11 +12,12 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// Bounds has the statistics of a row group about the values of a column.
+// Bounds holds the statistics of one column in a row group.
 type Bounds struct {
 	Rows  int64
-	Nulls int64 // -1: not told
-	// Min and Max have one value each. All values of the column are between them; nil: unknown. Max never covers NaN, which is the largest number.
+	Nulls int64 // -1 if unknown
+	// Min and Max have one value each. All values of the column are between them. They are nil if unknown. Max never covers NaN, which is the largest
+	// number.
 	Min, Max arrow.Array
 }
 
@@ -53,8 +54,8 @@ func (f *File) Bounds(g int, c Column) Bounds {
 	return out
 }
 
-// Summary returns the least and the largest value of column c in the file, or nil, and the number of its distinct values, or 0. That number is
-// known only if it is small beside the rows of each group, so that the groups probably have the same values.
+// Summary returns the minimum and maximum of column c in the file, or nil, and the number of its distinct values, or 0. That number is known only if it
+// is small compared with the row count of each group, so that the groups probably have the same values.
 func (f *File) Summary(c Column) (least, largest arrow.Array, distinct int64) {
 	n := f.find(c.Name)
 	if n == nil || n.kind != leafNode {

@@ -8,18 +8,18 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 )
 
-// mostText bounds the text of one column in a batch of several rows, in bytes.
+// mostText limits the bytes of string data in one column of a batch that has several rows.
 const mostText = 2 * mostBatch
 
 var errLong = errors.New("a column has more than 2 GB of text in one batch")
 
-// texts is text or bytes.
+// texts collects string or binary values.
 type texts struct {
 	allocated
 	width int                        // as in fixed
 	show  func(dst, b []byte) []byte // what becomes of a value; nil: it stays
 	runes int                        // values are cut to so many characters; 0: they are not
-	trim  bool                       // and lose the blanks at their end
+	trim  bool                       // and lose their trailing spaces
 	textList
 	dict    textList // by code
 	longest int      // of dict
@@ -27,13 +27,13 @@ type texts struct {
 	bytes   int
 }
 
-// textList is texts as Arrow has them.
+// textList is a list of strings in Arrow's layout.
 type textList struct {
 	ends []int32
 	data []byte
 }
 
-// cutText returns the first value of b, which has its length in front, and the rest.
+// cutText returns the first length-prefixed value of b and the remaining bytes.
 func cutText(b []byte) (value, rest []byte, err error) {
 	if rest, err = skipTexts(b, 1); err != nil {
 		return nil, nil, err
@@ -41,7 +41,7 @@ func cutText(b []byte) (value, rest []byte, err error) {
 	return b[4 : len(b)-len(rest)], rest, nil
 }
 
-// skipTexts returns what follows the first n values of b, which have their lengths in front.
+// skipTexts skips n length-prefixed values of b and returns the remaining bytes.
 func skipTexts(b []byte, n int) ([]byte, error) {
 	pos, end := uint64(0), uint64(len(b))
 	for ; n > 0 && pos+4 <= end; n-- {
@@ -107,11 +107,11 @@ func (t *texts) begin(n int) {
 	}
 }
 
-// copied is the number of bytes that are copied for each short value. That is faster than to copy the exact length. The next value overwrites the
+// copied is the number of bytes that are copied for each short value. That is faster than copying the exact length. The next value overwrites the
 // surplus.
 const copied = 32
 
-// copyShort copies copied bytes. The compiler calls a function for more than 16 at once.
+// copyShort copies copied bytes. The compiler would emit a function call for a single copy of more than 16 bytes.
 func copyShort(dst, src []byte) {
 	*(*[16]byte)(dst) = [16]byte(src)
 	*(*[16]byte)(dst[16:]) = [16]byte(src[16:])
@@ -212,7 +212,8 @@ func (t *texts) pick(codes []uint32) error {
 	return nil
 }
 
-// pickTexts copies the texts with these codes to data from at on, and sets their ends. It returns the last end, or -1 if a code is unknown.
+// pickTexts copies the strings with the given codes into data, starting at offset at, and sets their end offsets. It returns the last end, or -1 if a
+// code is unknown.
 func pickTexts(ends []int32, data []byte, at int, codes []uint32, starts []int32, dict []byte) int {
 	ends = ends[:len(codes)]
 	for i, c := range codes {

@@ -16,21 +16,22 @@ import (
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 
-// Nanoseconds of the units of times.
+// Lengths of the time units in nanoseconds.
 const (
 	nanosPerMilli = 1_000_000
 	nanosPerMicro = 1_000
 	nanosPerDay   = 86400 * 1_000_000_000
 )
 
-// prolepticKey is the key in a file's footer by which Hive tells whether its dates before 1582-10-15 are Gregorian. Without it Hive reads them as Julian.
+// prolepticKey is the key in a file's footer in which Hive records whether its dates before 1582-10-15 are Gregorian. Without it Hive reads them as
+// Julian.
 const prolepticKey = "writer.date.proleptic"
 
-// calendar is how the writer of a file has stored dates and times, as far as Hive and Spark tell it in the footer.
+// calendar describes how the writer of a file stored dates and times, as far as Hive and Spark record that in the footer.
 type calendar struct {
 	zone    *time.Location // in which Hive has made INT96 of a wall clock; nil: none
 	zoneErr error          // why zone is nil although Hive names one
-	// Days before 1582-10-15 are those of the Julian calendar: in dates, in timestamps of 64 bits, in INT96.
+	// These flags are set if days before 1582-10-15 use the Julian calendar in dates, 64-bit timestamps and INT96 timestamps respectively.
 	julianDates, julianTimes, julianInt96 bool
 }
 

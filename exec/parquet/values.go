@@ -13,10 +13,10 @@ import (
 
 // values collects the values of a leaf in the engine's form.
 type values interface {
-	// use sets where the memory of values comes from, and release gives back what no array has.
+	// use sets the allocator for values, and release frees the memory that no array owns.
 	use(mem memory.Allocator)
 	release()
-	// limit sets whether more than mostText bytes of text are errLong.
+	// limit sets whether more than mostText bytes of string data fail with errLong.
 	limit(on bool)
 	// reset drops the values and the dictionary.
 	reset()
@@ -26,21 +26,22 @@ type values interface {
 	some(b []byte, n int, at []int32) ([]byte, error)
 	// dictionary sets the dictionary of the next pages to the n values in b.
 	dictionary(b []byte, n int) error
-	// pick adds the values with these codes. A code is a place in the dictionary plus one, or 0 for a blank where there is NULL.
+	// pick adds the values with the given codes. A code is a dictionary index plus one. Code 0 adds a placeholder for NULL.
 	pick(codes []uint32) error
-	// spread turns the last there values into n, with blanks where the bits of valid, from bit from on, are not set.
+	// spread expands the last values, whose number is there, to n values. It inserts placeholders where the bits of valid, starting at index from, are
+	// not set.
 	spread(valid []byte, from, there, n int)
 	// finish returns the n values as an array, with NULL where valid is not set. A nil valid means that there is no NULL. Then the reader
 	// starts again with no values.
 	finish(t arrow.DataType, valid []byte, n int) arrow.ArrayData
 }
 
-// misfit is the error of a value that its own type in the file cannot hold.
+// misfit is the error for a value that is out of range for its own type in the file.
 type misfit struct{ value string }
 
 func (m *misfit) Error() string { return m.value }
 
-// allocated is values with memory from an allocator.
+// allocated holds the allocator for an implementation of values.
 type allocated struct {
 	mem     memory.Allocator
 	limited bool
@@ -49,13 +50,13 @@ type allocated struct {
 func (a *allocated) use(mem memory.Allocator) { a.mem = mem }
 func (a *allocated) limit(on bool)            { a.limited = on }
 
-// fixed is values of one size.
+// fixed collects fixed-width values.
 type fixed[T any] struct {
 	allocated
-	width int                      // bytes of a value in PLAIN; 0: its length stands before it
+	width int                      // bytes of a value in PLAIN; 0 if values are length-prefixed
 	same  bool                     // a value has the same bytes here and there
 	read  func(b []byte) (T, bool) // unless same; false: no T holds the value
-	// all, if set, is read for all values of out at once. If it returns false, read finds the value.
+	// all, if set, decodes all values of out in one call. If it returns false, read is used to find the value that does not fit.
 	all  func(out []T, b []byte) bool
 	out  []T
 	dict []T    // by code
@@ -93,7 +94,7 @@ func (f *fixed[T]) some(b []byte, n int, at []int32) (rest []byte, err error) {
 	return b[n*w:], err
 }
 
-// eachText consumes n values of b, which have their lengths in front, and calls f with the bytes from each of the positions at on.
+// eachText consumes n length-prefixed values of b and calls f with the bytes that start at each value listed in at.
 func eachText(b []byte, n int, at []int32, f func(stored []byte) error) (rest []byte, err error) {
 	next := 0
 	for _, i := range at {
@@ -159,7 +160,7 @@ func (f *fixed[T]) append(out []T, b []byte, n int) ([]T, []byte, error) {
 	return out, b, nil
 }
 
-// showRaw shows a number that did not fit.
+// showRaw formats a number that did not fit, for a message.
 func showRaw(b []byte) string {
 	switch len(b) {
 	case 4:
@@ -211,7 +212,7 @@ func (f *fixed[T]) release() {
 	f.out, f.dict, f.raw = nil, nil, nil
 }
 
-// booleans is bits. They are bytes until they become an array.
+// booleans collects boolean values. It stores them as bytes and packs them into bits when it builds the array.
 type booleans struct {
 	allocated
 	out   []byte
@@ -281,7 +282,7 @@ func (b *booleans) finish(t arrow.DataType, valid []byte, n int) arrow.ArrayData
 	return newData(t, n, valid, memory.NewBufferBytes(bits))
 }
 
-// newData makes an array, which takes over the buffers. The buffer before them is valid.
+// newData creates array data that takes ownership of buffers. valid is its validity bitmap.
 func newData(t arrow.DataType, n int, valid []byte, buffers ...*memory.Buffer) arrow.ArrayData {
 	nulls := 0
 	var bitmap *memory.Buffer
@@ -309,7 +310,7 @@ func grow[T any](mem memory.Allocator, s []T, n int) []T {
 	return out
 }
 
-// resize returns n values in the memory of s, or in new memory with room to spare. What s had is lost.
+// resize returns n values in the memory of s, or in new memory with room to spare. The contents of s are lost.
 func resize[T any](mem memory.Allocator, s []T, n int) []T {
 	if cap(s) < n {
 		s = grow(mem, s[:0], n+n/8)
@@ -317,19 +318,19 @@ func resize[T any](mem memory.Allocator, s []T, n int) []T {
 	return s[:n]
 }
 
-// view returns the whole values in b, of a type without pointers.
+// view reinterprets the complete values in b as a slice of T, which must not contain pointers.
 func view[T any](b []byte) []T {
 	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(b))), len(b)/int(unsafe.Sizeof(*new(T))))
 }
 
-// free gives back the memory of s, which is from mem.
+// free returns the memory of s to mem, which allocated it.
 func free[T any](mem memory.Allocator, s []T) {
 	if cap(s) > 0 {
 		mem.Free(bytesOf(s))
 	}
 }
 
-// bufferOf returns the memory of s, which is from mem, as a buffer that gives it back.
+// bufferOf wraps s, which mem allocated, in a buffer that frees it on release.
 func bufferOf[T any](mem memory.Allocator, s []T) *memory.Buffer {
 	return memory.NewBufferWithAllocator(bytesOf(s), mem)
 }

@@ -95,7 +95,7 @@ func (w *Writer) Write(rec arrow.Record) error {
 	return nil
 }
 
-// Held returns the approximate bytes of the rows that wait in memory for the end of their row group.
+// Held returns the approximate bytes of the rows that are buffered until their row group ends.
 func (w *Writer) Held() int64 { return w.held }
 
 // Flush ends the open row group.

@@ -118,7 +118,7 @@ func (d *delimitedChunk) delimiters(b []byte) (rows int, marks textscan.Marks) {
 	return len(d.first) - 1, marks
 }
 
-// expect prepares the decoder for records with that many fields; 0: the number is not known.
+// expect prepares the decoder for records with the given number of fields, or 0 if that is unknown.
 func (d *delimitedChunk) expect(fields int) {
 	if d.picks = nil; fields == 0 {
 		return
@@ -212,7 +212,7 @@ func (d *delimitedChunk) keepTexts(cond *colbuf.Condition, b []byte, keep []uint
 	return keep
 }
 
-// keepContaining is keepTexts for Contains. It searches the whole chunk at once, since most fields have no hit.
+// keepContaining is keepTexts for Contains. It searches the whole chunk in one pass, since most fields have no hit.
 func (d *delimitedChunk) keepContaining(t *colbuf.Test, b []byte, keep []uint32) []uint32 {
 	n, hit, size := 0, t.Pattern.Index(b, 0), len(t.Texts[0])
 	for _, k := range keep {
@@ -261,7 +261,7 @@ func (d *delimitedChunk) oneByOne(b []byte, out *colbuf.Columns) error {
 	return nil
 }
 
-// ragged fills first. It has one entry more than there are records.
+// ragged fills d.first for records with varying numbers of fields. d.first has one entry more than there are records.
 func (d *delimitedChunk) ragged(b []byte) {
 	d.first = append(d.first[:0], 0)
 	for i, p := range d.pos {

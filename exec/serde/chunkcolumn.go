@@ -43,7 +43,7 @@ func (d *delimitedChunk) column(c *colbuf.Column, b []byte) {
 	}
 }
 
-// fastIsExact reports whether the fast loop of a kind takes none of the fields that an exact table refuses.
+// fastIsExact reports whether the fast loop for kind k accepts none of the fields that an exact table rejects.
 func (d *delimitedChunk) fastIsExact(k colbuf.Kind, b []byte) bool {
 	if k != colbuf.KindInt32 && k != colbuf.KindInt64 {
 		return k != colbuf.KindDecimal

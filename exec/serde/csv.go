@@ -44,7 +44,7 @@ func newCSVChars(p props) (csvChars, error) {
 	if (csvSpark(p) || property.Exact.Get(p)) && c.escape == c.quote && c.sep != c.quote { // quotes are doubled
 		return c, nil
 	}
-	// Hive's reader treats '"' as escape character only as "the default", which is the backslash.
+	// Hive's reader interprets an escape character of '"' as "use the default", which is the backslash.
 	if c.escape == '"' {
 		c.escape = '\\'
 	}
@@ -74,8 +74,8 @@ func checkCSV(s *spec) error {
 	return err
 }
 
-// csvTyped reports whether columns have their declared types: with the property 'typed'='true', which is winnow's own, and in tables
-// made in Athena's dialect. A text that does not parse is NULL.
+// csvTyped reports whether columns have their declared types: with the property 'typed'='true', which is winnow's own, and in tables made in Athena's
+// dialect. A field that does not parse is NULL.
 func csvTyped(p props) bool { return property.Typed.Get(p) == "true" || csvEpoch(p) || csvSpark(p) }
 
 // csvEpoch reports whether a date can be written as days since 1970, and a timestamp as milliseconds since 1970: in tables made in
@@ -95,8 +95,8 @@ func csvTypes(s *spec) []arrow.DataType {
 	return out
 }
 
-// csvFraming ends records at line ends, as Hive does even within quotes. With 'multiline'='true', which is winnow's own, line ends within
-// quotes are data.
+// csvFraming ends records at line breaks, even within quotes, as Hive does. With 'multiline'='true', a winnow extension, line breaks within quotes are
+// data.
 func csvFraming(s *spec) (textfile.Framing, error) {
 	if !property.Multiline.Get(s.props) {
 		return lineFraming(s.props)
@@ -230,7 +230,7 @@ func (d *csv) fields(rec []byte, out *colbuf.Columns) (col int) {
 			col++
 			d.field, d.inField = d.field[:0], false
 		case c == '\n' || c == '\r':
-			// A record of several lines: the line end is data only within quotes, and becomes a newline.
+			// In a multiline record, a line break is data only within quotes, where it becomes a newline.
 			if !quoted {
 				d.add(d.field, col, out)
 				return col + 1
@@ -252,8 +252,8 @@ func (d *csv) fields(rec []byte, out *colbuf.Columns) (col int) {
 	return col + 1
 }
 
-// keepQuote adds the quote at i to the field if it is data: beyond the third character of its line, and not next to a separator. If the
-// field has only blanks so far, they are removed instead.
+// keepQuote adds the quote at i to the field if it is data: beyond the third character of its line, and not next to a separator. If the field has only
+// whitespace so far, they are removed instead.
 func (d *csv) keepQuote(rec []byte, i, line int) {
 	if i-line <= 2 || rec[i-1] == d.sep || i+1 == len(rec) || rec[i+1] == d.sep || rec[i+1] == '\n' || rec[i+1] == '\r' {
 		return
@@ -265,7 +265,7 @@ func (d *csv) keepQuote(rec []byte, i, line int) {
 	d.field = append(d.field, rec[i])
 }
 
-// plain returns the length of the field at the start of b, or -1 if it has quotes, escapes or line ends.
+// plain returns the length of the field at the start of b, or -1 if it has quotes, escapes or line breaks.
 func (d *csv) plain(b []byte) int {
 	for i, c := range b {
 		switch {

@@ -12,7 +12,7 @@ import (
 const (
 	csvSeparator = iota
 	csvQuote
-	csvOther // escapes and line ends
+	csvOther // escapes and line breaks
 )
 
 // csvChunk decodes many records at once. It finds fields without quotes, and fields in quotes without escapes, by the classes of their
@@ -112,7 +112,7 @@ func (d *csvChunk) split(b []byte, p, end int) int {
 	return n + 1
 }
 
-// oddBefore sets each bit up to which, itself included, x has an odd number of bits.
+// oddBefore returns the prefix XOR of x: bit i is set if an odd number of the bits 0 to i are set in x.
 func oddBefore(x uint64) uint64 {
 	x ^= x << 1
 	x ^= x << 2

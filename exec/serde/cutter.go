@@ -7,8 +7,8 @@ import (
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// pieceBytes is the approximate number of bytes that are decoded at a time by decoders with some bits per byte. The text and the bits then fit into
-// the first-level cache.
+// pieceBytes is the approximate number of bytes that are decoded at a time by decoders that keep a few bits of state per byte. The text and the bits
+// then fit into the first-level cache.
 const pieceBytes = 8 << 10
 
 // cutter walks over the records of a chunk.

@@ -41,7 +41,7 @@ func delimitedOf(l *lazyOptions, need Need) delimited {
 	return d
 }
 
-// places returns for each column of the table its index in need.Columns, or -1.
+// places returns, for each column of the table, its index in need.Columns, or -1.
 func places(columns int, need Need) []int {
 	place := make([]int, columns)
 	for i := range place {
@@ -213,7 +213,7 @@ func (d *delimited) union(c *colbuf.Column, b []byte, level int) {
 	c.Added()
 }
 
-// list adds an array. An empty text is an array without items.
+// list adds an array. An empty field is an empty array.
 func (d *delimited) list(c *colbuf.Column, b []byte, level int) {
 	for done := len(b) == 0; !done; {
 		n := d.cut(b, d.seps[level])
@@ -225,8 +225,8 @@ func (d *delimited) list(c *colbuf.Column, b []byte, level int) {
 	c.EndNested()
 }
 
-// mapping adds a map. If a key occurs several times, the first entry counts. Entries with a NULL key are left out, and the value of an entry
-// without a key separator is NULL.
+// mapping adds a map. If a key occurs several times, the first entry wins. Entries with a NULL key are left out, and the value of an entry without a key
+// separator is NULL.
 func (d *delimited) mapping(c *colbuf.Column, b []byte, level int) {
 	keys, items := c.Children[0], c.Children[1]
 	first := keys.N

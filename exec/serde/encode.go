@@ -37,8 +37,8 @@ func recordEnd(p props) []byte {
 	return []byte{'\n'}
 }
 
-// delimitedEncoder writes as LazySimpleSerDe does. If there is an escape character, it stands before separators, line ends and itself in
-// text. If not, such text is written as it is, as in Hive.
+// delimitedEncoder writes as LazySimpleSerDe does. If there is an escape character, it is written before separators, line breaks and itself in strings.
+// Otherwise such strings are written unchanged, as in Hive.
 type delimitedEncoder struct {
 	*lazyOptions
 	sep     []byte // between fields
@@ -148,7 +148,7 @@ func (e *delimitedEncoder) value(a arrow.Array, i, level int) {
 	}
 }
 
-// scalar appends a value that is neither NULL nor nested. The most common types take the shortest way.
+// scalar appends a value that is neither NULL nor nested. The most common types take a fast path.
 func (e *delimitedEncoder) scalar(a arrow.Array, i int) {
 	start := len(e.buf)
 	switch v := a.(type) {
@@ -181,7 +181,7 @@ func (e *delimitedEncoder) escapeFrom(start int) {
 	for range n {
 		e.buf = append(e.buf, 0)
 	}
-	// From the end, so that no byte is overwritten before it is read.
+	// Work backwards, so that no byte is overwritten before it is read.
 	for i, j := old-1, len(e.buf)-1; i >= start; i-- {
 		if x := e.special[e.buf[i]]; x != 0 {
 			e.buf[j], e.buf[j-1] = x, e.Escape

@@ -22,8 +22,8 @@ type Input struct {
 	Unknown []string // names in its header that are no columns, if the table matches them by name
 }
 
-// OpenInput returns the text of raw, which begins at the first byte of a file; see textfile.Opener. Its errors and warnings name path.
-// The caller closes each Input before it opens the next. A table with winnow.detect takes on the form of the file; see Forms.
+// OpenInput returns the text of raw, which begins at the first byte of a file; see textfile.Opener. Its errors and warnings name path. The caller closes
+// each Input before it opens the next. A table with winnow.detect adapts to the file's layout; see Forms.
 func (t *Table) OpenInput(path string, raw io.Reader, warn func(string)) (*Input, error) {
 	text, err := t.files.Open(path, raw, warn)
 	if err != nil {
@@ -50,10 +50,10 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn func(string)) (*Input
 	return in, nil
 }
 
-// Cut says whether the text of a file can be cut between records, so that the parts are read one by one after its start.
+// Cut says whether the text of a file can be split between records, so that the parts after its start can be read separately.
 type Cut int
 
-// The answers.
+// Values of Cut.
 const (
 	Cuttable  Cut = iota
 	Uncut         // it is a document, has a footer, or is in a charset whose bytes the framing does not know
@@ -103,10 +103,10 @@ func (t *Table) fieldOrder() logfields.Order {
 	return o
 }
 
-// DecompressOn has idle cores take part in decompressing long files.
+// DecompressOn lets idle cores help to decompress long files.
 func (t *Table) DecompressOn(cores textfile.Cores) { t.files.Cores = cores }
 
-// needsLines reports whether the records of a text that begins with head are JSON objects that do not end at lines.
+// needsLines reports whether the records of a text that begins with head are JSON objects that are not one per line.
 func (t *Table) needsLines(head []byte) bool {
 	if !t.Format.JSON {
 		return false
@@ -136,8 +136,8 @@ func (t *Table) asLines(text io.Reader) io.Reader {
 	return textfile.ObjectLines(text)
 }
 
-// JoinFile prepares the table for a range that does not begin its file. It reports whether the file can be read only from its start, whatever its
-// name. start returns the file's bytes, of which about HeadBytes are read.
+// JoinFile prepares the table for a range that does not start at the beginning of its file. It reports whether the file can be read only from its start,
+// whatever its name. start returns the file's bytes, of which about HeadBytes are read.
 func (t *Table) JoinFile(path string, start io.Reader) (undivided bool, err error) {
 	head := make([]byte, min(t.HeadBytes(), textfile.HeadBytes))
 	n, err := io.ReadFull(start, head)
@@ -165,8 +165,8 @@ func (t *Table) HeadBytes() int64 {
 	return textfile.MagicBytes
 }
 
-// LongRecord returns the error for a record of the file at path that is longer than MaxLine, or nil if such a record is a row of NULLs. In JSON
-// one record can be all the data of a file, so an exact table does not go on without it.
+// LongRecord returns the error for a record of the file at path that is longer than MaxLine, or nil if such a record is a row of NULLs. In JSON one
+// record can be all the data of a file, so an exact table fails instead of skipping it.
 func (t *Table) LongRecord(path string) error {
 	if !t.Format.JSON || !property.Exact.Get(t.spec.props) {
 		return nil
@@ -182,14 +182,14 @@ func (t *Table) NewReader() *textfile.Reader {
 	return r
 }
 
-// ignored returns the records that hold no data, by properties that are winnow's own.
+// ignored describes the records that hold no data, according to winnow-specific properties.
 func (t *Table) ignored() textfile.Ignored {
 	p := t.spec.props
 	return textfile.Ignored{Comment: []byte(p[property.CommentPrefix.Key]), Blank: t.skipsBlank, Separator: t.sep}
 }
 
-// Splittable reports whether the files of a table can be cut at byte ranges that are read apart. It is false for a file with the name of a
-// compressed one, and for tables whose format or properties need a file to be read from its start.
+// Splittable reports whether the files of a table can be split into byte ranges that are read independently. It is false for a file whose name has a
+// compression extension, and for tables whose format or properties need a file to be read from its start.
 func Splittable(format string, properties map[string]string, path string) bool {
 	if textfile.HasCompressedName(path) {
 		return false

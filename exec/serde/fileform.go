@@ -15,14 +15,14 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// This file lets a table of delimited text take on the form of each file, by the property winnow.detect.
+// This file lets a delimited text table adapt to the form (the layout of fields) of each file, as set by the property winnow.detect.
 
 // fileForm says how the records of a file become the columns of the table.
 type fileForm struct {
 	csvform.Dialect
 	columns  []int // the column of the table for each field; -1: it has none
 	trailing bool  // a separator follows the last field
-	lines    bool  // fields have line ends
+	lines    bool  // fields contain line breaks
 	point    byte
 }
 
@@ -30,7 +30,7 @@ func (f *fileForm) equal(o *fileForm) bool {
 	return f.Dialect == o.Dialect && slices.Equal(f.columns, o.columns) && f.trailing == o.trailing && f.lines == o.lines && f.point == o.point
 }
 
-// detects reports whether a table decides what for each file.
+// detects reports whether the table detects the setting named by what separately for each file.
 func (p props) detects(what string) bool { return slices.Contains(property.Detect.Get(p), what) }
 
 func (p props) detectsFields() bool {
@@ -110,7 +110,7 @@ type fileNotes struct {
 	err       error // of reading its start; the reader of the text returns it too
 }
 
-// readForm reads the start of a file's text, and makes the table take on its form. It returns a reader of all of the text.
+// readForm reads the start of a file's text, and adapts the table to the file's form. It returns a reader of all of the text.
 func (t *Table) readForm(path string, text io.Reader) (all io.Reader, notes fileNotes) {
 	var err error
 	t.head, err = csvform.ReadHead(text, t.head)
@@ -183,7 +183,7 @@ func (t *Table) match(path string, found csvform.Form) (columns []int, notes fil
 	return columns, notes
 }
 
-// someNames returns the first of names for a message.
+// someNames returns the first few names, joined for a message.
 func someNames(names []string) string {
 	const shown = 6
 	if len(names) > shown {
@@ -192,7 +192,7 @@ func someNames(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// setForm makes form that of the readers and decoders that the table makes from now on.
+// setForm sets the form for the readers and decoders that the table creates from now on.
 func (t *Table) setForm(form *fileForm) {
 	t.form, t.sep, t.Framing = form, form.Sep, t.lineFraming
 	if form.lines && form.Quote != 0 {
@@ -201,15 +201,15 @@ func (t *Table) setForm(form *fileForm) {
 	t.Forms++
 }
 
-// TakeFormOf makes t read the file that other, a table with the same columns but other types, has opened last.
+// TakeFormOf gives t the form of the file that other opened last. other has the same columns as t, but with different types.
 func (t *Table) TakeFormOf(other *Table) {
 	if other.form != nil {
 		t.setForm(other.form)
 	}
 }
 
-// MayReadBetter reports whether another definition of a table with forms could read records that had the given oddities: one with line ends or
-// escapes within quotes.
+// MayReadBetter reports whether a different table definition, one that allows line breaks or escapes within quotes, could read records that had unclosed
+// or stray quotes. It applies only to tables with forms.
 func (t *Table) MayReadBetter(records []byte, unclosed, stray bool) bool {
 	f := t.form
 	return f != nil && (unclosed && !f.lines || stray && f.Escape == 0 && bytes.Contains(records, []byte{'\\', f.Quote}))
@@ -231,7 +231,7 @@ func (t *Table) Lacks(column int) bool {
 	return t.form != nil && !slices.Contains(t.form.columns, column)
 }
 
-// EndsWithTotal reports whether the last record of b, which holds whole records, is called a total.
+// EndsWithTotal reports whether the last record of b, which holds whole records, is labelled as a total.
 func (t *Table) EndsWithTotal(b []byte) bool {
 	if t.detector == nil || t.Footer > 0 {
 		return false

@@ -99,7 +99,7 @@ func cloudTrailEvents(_ props, path string, text io.Reader) io.Reader {
 	return textfile.ArrayLines(path, "Records", text)
 }
 
-// Lookup returns the format with a SerDe class or short name; "" is delimited. The error is of kind UNSUPPORTED and lists all formats.
+// Lookup returns the format with a SerDe class or short name; "" is delimited. The error has code UNSUPPORTED and lists all formats.
 func Lookup(name string) (*Format, error) {
 	if name == "" {
 		name = "delimited"

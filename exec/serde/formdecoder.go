@@ -13,11 +13,11 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// formDecoder decodes the records of a fileForm. For each chunk it takes the fastest decoder that reads it as csvform.Cutter does.
+// formDecoder decodes the records of a fileForm. For each chunk it chooses the fastest decoder that reads it as csvform.Cutter does.
 type formDecoder struct {
 	*csv
 	framing textfile.Framing
-	anyLine bool         // records without quotes end at all line ends
+	anyLine bool         // records without quotes end at any line break
 	plain   ChunkDecoder // for chunks without quotes; nil: there is none
 	quoted  ChunkDecoder // for chunks of lines; nil: there is none
 }
@@ -56,7 +56,8 @@ func (t *Table) newFormDecoder(need Need) (Decoder, error) {
 	return d, nil
 }
 
-// noNull is the text of NULL in a table without one. Line ends within quotes become newlines, so no field has it. Few have its length.
+// noNull is the NULL marker of a table that has none. No field can equal it, because line breaks within quotes become newlines, and few fields have its
+// length.
 const noNull = "\r no field of a record has this text, which begins with a CR \r"
 
 // inFileOrder returns the table whose columns are the fields of the form, followed by the needed columns that it lacks, and need for that table.
@@ -118,8 +119,8 @@ func (d *formDecoder) isPlain(b []byte) bool {
 	return textscan.CountPairs(b, d.sep, '\n') == lines
 }
 
-// formCounter is a formDecoder of no columns. It only counts the lines of a chunk without quotes that has as many separators as it should. It
-// gives other chunks to the decoder as copies, since they may be mapped from a file and change.
+// formCounter is a formDecoder for scans that need no columns. If a chunk has no quotes and the expected number of separators, it only counts the lines.
+// It copies other chunks before decoding them, since they may be memory-mapped and change.
 type formCounter struct {
 	*formDecoder
 	copied []byte

@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// checkHead compares the table's definition with the start of a file. It warns if the separator, the quotes or lines that are no data do not
-// fit, names the clause to write, and reports whether that makes values wrong.
+// checkHead compares the table's definition with the start of a file. It warns if the separator, the quotes or the non-data lines do not match, suggests
+// the clause to write, and reports whether the mismatch produces wrong values.
 func (t *Table) checkHead(path string, head []byte, warn func(string)) bool {
 	if !t.Lines() || len(head) == 0 {
 		return false
@@ -93,7 +93,8 @@ func (t *Table) EndsBlank(b []byte) bool {
 	return !skip.Blank && skip.IsBlank(line)
 }
 
-// Unclosed returns the warning about records that end within quotes or after an escape character. It is a format for the file's path.
+// Unclosed returns the warning about records that end within quotes or after an escape character. The result is a format string that takes the file's
+// path.
 func (t *Table) Unclosed() string {
 	w := "records of %s end within quotes or after an escape character"
 	if t.form != nil && t.form.lines {
@@ -157,7 +158,7 @@ type headCheck struct {
 	comments   int         // number of comment lines
 	quoted     bool        // some fields begin and end with a quote
 	separators int         // number of separators, without those before a quote
-	spaced     int         // number of these separators that a blank follows
+	spaced     int         // number of these separators that are followed by a space
 }
 
 // firstLine is one of the first lines of a file.
@@ -169,7 +170,7 @@ type firstLine struct {
 	full   bool // no column is empty
 }
 
-// lineForm describes the fields of number and time columns in a line.
+// lineForm classifies a line by the contents of its numeric and time columns.
 type lineForm uint8
 
 const (
@@ -296,8 +297,8 @@ func (l *headCheck) cutField(line []byte) (field, rest []byte, more bool) {
 	return line, nil, false
 }
 
-// readFields sets the form of each line down to the first one with data, and finds quotes and blanks around fields. It reads the lines below
-// that one only where they can still change the outcome: each file costs this.
+// readFields sets the form of each line down to the first one with data, and finds quotes and spaces around fields. It reads the lines below that one
+// only where they can still change the outcome, because this cost is paid for every file.
 func (l *headCheck) readFields() {
 	data := false
 	for i := range l.lines {
@@ -442,7 +443,7 @@ func (l *headCheck) isHeader(line []byte) bool {
 	return true
 }
 
-// Misplaced returns a phrase about a column that has another position in the header line than in the table; "" if there is none.
+// Misplaced returns a phrase about a column that has a different position in the header line than in the table; "" if there is none.
 func (t *Table) Misplaced(header []byte) string {
 	l := headCheck{t: t, csv: t.Format.Name == "csv", sep: t.sep, columns: len(t.spec.Columns)}
 	if l.sep == 0 || len(header) == 0 || t.detector != nil && t.detector.Header {
@@ -470,7 +471,7 @@ func (t *Table) Misplaced(header []byte) string {
 	return ""
 }
 
-// sameName reports whether field is name, apart from case, blanks and punctuation.
+// sameName reports whether field is name, apart from case, spaces and punctuation.
 func sameName(field []byte, name string) bool {
 	i := 0
 	for _, c := range field {

@@ -27,10 +27,10 @@ type jsonShape struct {
 	fold    bool // keys match whatever their case
 	dots    bool // a dot in a key matches an underscore in a name
 	closed  bool // all fields are wanted, and other keys are counted as unknown
-	quoted  bool // a value that is no string is bad: see property.JSONStrings
+	quoted  bool // a value that is not a string is invalid: see property.JSONStrings
 }
 
-// jsonRest is the column that takes what no other column does: see property.JSONRest.
+// jsonRest is the column that receives the members that no other column reads; see property.JSONRest.
 type jsonRest struct {
 	exists  bool
 	alone   bool   // the table has no other column
@@ -40,7 +40,7 @@ type jsonRest struct {
 
 // json decodes one JSON object per record in one pass. It reads the values of the needed columns, and checks the syntax of all others.
 //
-// Where Hive fails the query or invents a value, the value or the row is NULL and counted: a text or an object in place of a number, a number
+// Where Hive fails the query or invents a value, the value or the row is NULL and counted: a string or an object in place of a number, a number
 // out of range, a malformed record.
 type json struct {
 	jsonScanner
@@ -161,7 +161,7 @@ func (s *jsonShape) markQuoted(t arrow.DataType, path string, listed map[string]
 
 func (s *jsonShape) has(key string) bool { _, ok := s.fields[key]; return ok }
 
-// spell gives each field its own key where keys differ only in case. names are those of all fields. The field whose key is in lower case also takes
+// spell gives each field its own key where keys differ only in case. names are those of all fields. The field whose key is in lower case also receives
 // the spellings that no field has.
 func (s *jsonShape) spell(p props, names []string) {
 	groups := map[string][]int{}
@@ -199,7 +199,7 @@ func writtenKey(p props, name string) string {
 	return name
 }
 
-// add notes that the field with index i has the value of key.
+// add maps key to the field with index i.
 func (s *jsonShape) add(key string, i int) {
 	if earlier, ok := s.fields[key]; ok {
 		if s.shared == nil {
@@ -310,14 +310,14 @@ func (d *json) record(out *colbuf.Columns, row int) bool {
 	return false
 }
 
-// isOtherForm reports whether another table would read a record that this one cannot: it is a value but no object, or it opens an object of
-// several lines.
+// isOtherForm reports whether a different table definition could read a record that this one cannot: the record is a valid value but not an object, or
+// it opens a multiline object.
 func (d *json) isOtherForm(rec []byte) bool {
 	d.reset(rec)
 	return d.skip() && d.atEnd() || string(bytes.TrimSpace(rec)) == "{"
 }
 
-// restValue reads a value into the column of the rest.
+// restValue reads a value into the jsonRest column.
 func (d *json) restValue(out *colbuf.Columns) bool {
 	if d.rest.place < 0 {
 		return d.skip()
@@ -325,7 +325,7 @@ func (d *json) restValue(out *colbuf.Columns) bool {
 	return d.value(d.root.kids[d.rest.place], out.Cols[d.rest.place])
 }
 
-// restMembers reads the members that have no column, as one object, into the column of the rest.
+// restMembers reads the members that have no column, as one object, into the jsonRest column.
 func (d *json) restMembers(out *colbuf.Columns) bool {
 	if len(d.rest.members) == 0 {
 		return true
@@ -351,7 +351,7 @@ func (d *json) lenientRecord(rec []byte, out *colbuf.Columns, row int) bool {
 	return d.record(out, row)
 }
 
-// object reads {…} into cols. Each column gets at most one value, at index row. If a key occurs several times, the last value counts.
+// object reads {…} into cols. Each column gets at most one value, at index row. If a key occurs several times, the last value wins.
 func (d *json) object(s *jsonShape, cols []*colbuf.Column, row int) bool {
 	open := d.i
 	if !d.enter() {
@@ -436,7 +436,7 @@ func (d *json) positions(s *jsonShape, cols []*colbuf.Column, row int) bool {
 	}
 }
 
-// find returns the index of the field with that key. buf is a buffer.
+// find returns the index of the field with that key. buf is scratch space.
 func (s *jsonShape) find(key []byte, buf *[]byte) (int, bool) {
 	if s.spelled != nil {
 		if i, ok := s.spelled[string(key)]; ok {
@@ -537,7 +537,7 @@ func (d *json) list(s *jsonShape, c *colbuf.Column) bool {
 	return ok
 }
 
-// promote reads a value that is no array as an array of this one value, as OpenX's JsonSerDe does. An empty text is NULL.
+// promote reads a non-array value as an array with one element, as OpenX's JsonSerDe does. An empty string is NULL.
 func (d *json) promote(s *jsonShape, c *colbuf.Column) bool {
 	if bytes.HasPrefix(d.b[d.i:], []byte(`""`)) {
 		c.AppendNull()
@@ -548,7 +548,7 @@ func (d *json) promote(s *jsonShape, c *colbuf.Column) bool {
 	return ok
 }
 
-// atBlankText reports whether the next value is a text of only blanks, which stands for NULL in place of a map or a struct.
+// atBlankText reports whether the next value is a string of only whitespace, which stands for NULL in place of a map or a struct.
 func (d *json) atBlankText() bool {
 	rest, ok := bytes.CutPrefix(d.b[d.i:], []byte(`"`))
 	return ok && bytes.HasPrefix(bytes.TrimLeft(rest, " "), []byte(`"`))

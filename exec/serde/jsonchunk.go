@@ -29,7 +29,8 @@ type jsonField struct {
 	object *jsonObject // of a struct
 }
 
-// newObject returns the object of a shape. It numbers its fields from *fields on. nil: the names cannot be found by their bytes, or fields share one.
+// newObject returns the jsonObject for a shape and numbers its fields starting at *fields. It returns nil if the names cannot be found by their bytes,
+// or if fields share a name.
 func newObject(shape *jsonShape, fields *int) *jsonObject {
 	o := &jsonObject{fold: shape.fold, closed: shape.closed}
 	distances := map[int]bool{}
@@ -46,7 +47,7 @@ func newObject(shape *jsonShape, fields *int) *jsonObject {
 			}
 		}
 		o.fields = append(o.fields, f)
-		// The lower case of two characters beyond ASCII is an ASCII letter: the Kelvin sign, and I with a dot.
+		// Two non-ASCII characters have an ASCII letter as their lower case: the Kelvin sign and the dotted I.
 		longest := len(name)
 		if shape.fold {
 			longest += 2*strings.Count(name, "k") + strings.Count(name, "i")
@@ -81,8 +82,8 @@ func isASCII(s string) bool {
 	return true
 }
 
-// find returns the field whose key is at the end of b, or nil if the key is not wanted. name is jsonColon.name. It is not ok if the record must
-// be decoded alone: the key does not end where b does, or it has characters beyond ASCII whose lower case may be in a name.
+// find returns the field whose key is at the end of b, or nil if the key is not wanted. name is jsonColon.name. The second result is false if the record
+// must be decoded alone: the key does not end where b does, or it has characters beyond ASCII whose lower case may be in a name.
 func (o *jsonObject) find(b []byte, name int) (*jsonField, bool) {
 	if name != otherName {
 		for i := range o.fields {

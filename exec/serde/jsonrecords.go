@@ -41,7 +41,7 @@ type jsonColon struct {
 	name int // jsonName.known of the key; otherName: its bytes must be compared
 }
 
-// metKey is a colon of the last record of an outline. They are noted if all were known by jsonName.
+// metKey describes a colon of the last record that had a given outline. Colons are recorded only if all their keys were identified by a jsonName.
 type metKey struct {
 	token int // index of its token in the record
 	name  int // jsonColon.name
@@ -101,13 +101,13 @@ func (s *jsonRecords) addNames(o *jsonObject) {
 	}
 }
 
-// begin prepares for the records of b, each with its end.
+// begin prepares for the records of b, each of which includes its terminator.
 func (s *jsonRecords) begin(b []byte) {
 	s.b, s.event, s.from = b, 0, 0
 	s.tokens.Scan(b)
 }
 
-// next checks the next record and returns the index of its end byte. It is not ok if the record must be decoded alone.
+// next checks the next record and returns the index of its end byte. ok is false if the record must be decoded alone.
 func (s *jsonRecords) next() (end int, ok bool) {
 	end, ok = s.events()
 	from, to := s.from, s.tokens.Tokens(end)
@@ -170,9 +170,9 @@ func (s *jsonRecords) nameOf(tail uint64) int {
 	return noName
 }
 
-// escape checks the escape at p, the byte after a backslash. Simple escapes raise no event, so the byte is the u of \uXXXX or the escape is
-// invalid. Half a surrogate pair is not ok, because the decoder of single records counts it. n is the length of a pair up to its second u,
-// which has an event too.
+// escape checks the escape at p, the byte after a backslash. Simple escapes raise no event, so the byte is the u of \uXXXX or the escape is invalid. ok
+// is false for half a surrogate pair, because the decoder of single records counts it. n is the length of a pair up to its second u, which has an event
+// too.
 func (s *jsonRecords) escape(p int, before bool) (n int, ok bool) {
 	r, ok := hex4(s.b[p-1:])
 	if !ok {

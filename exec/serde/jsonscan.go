@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// maxJSONDepth is how deep a JSON value may nest.
+// maxJSONDepth is the maximum nesting depth of a JSON value.
 const maxJSONDepth = 1000
 
 // jsonScanner reads a JSON text from its start to its end. Its methods return false if the text is malformed.
@@ -125,8 +125,8 @@ func notPlain(x uint64) uint64 {
 	return ((quote-ones)&^quote | (backslash-ones)&^backslash | (x-ones*' ')&^x) & highs
 }
 
-// appendQuoted appends the text at the start of b up to its closing quote. It returns false and appends nothing if that takes more than a
-// look at eight bytes: the text is longer, or has escapes.
+// appendQuoted appends the text at the start of b up to its closing quote. It returns false and appends nothing if the first eight bytes do not suffice,
+// because the string is longer, or has escapes.
 func appendQuoted(c *colbuf.Column, b []byte) bool {
 	if len(b) < 8 {
 		return false
@@ -238,7 +238,7 @@ func hex4(b []byte) (r rune, ok bool) {
 type numberForm uint8
 
 const (
-	noNumber    numberForm = iota // the token is no number at all
+	noNumber    numberForm = iota // the token is not a number
 	oddNumber                     // NaN, 01, +1, .5: not allowed in JSON, but the rest of the record can be read
 	wholeNumber                   // digits only
 	floatNumber                   // with a fraction or exponent
@@ -306,7 +306,7 @@ func formOf(t []byte) numberForm {
 // skip checks the syntax of a value and skips it.
 func (s *jsonScanner) skip() bool { return s.walk(false) }
 
-// copyValue appends a value to compact, without blanks and with strings and numbers as Jackson writes them.
+// copyValue appends a value to compact, without whitespace and with strings and numbers as Jackson writes them.
 func (s *jsonScanner) copyValue() bool { return s.walk(true) }
 
 // walk skips or copies a value without recursion. The kinds of the open brackets are stored as bits.
@@ -345,7 +345,7 @@ func (s *jsonScanner) walk(copied bool) bool {
 		} else if !s.leaf(c, copied) {
 			return false
 		}
-		// After a value: close what ends here, or go on after a comma.
+		// After a value, close any brackets that end here, or continue after a comma.
 		for {
 			level := s.depth - base
 			if level == 0 {
@@ -393,7 +393,7 @@ func (s *jsonScanner) keyText(k []byte) []byte {
 	return bytes.ToLower(k)
 }
 
-// leaf skips or copies a string, word or number.
+// leaf skips or copies a string, keyword or number.
 func (s *jsonScanner) leaf(c byte, copied bool) bool {
 	start := s.i
 	switch c {
@@ -468,7 +468,7 @@ func (s *jsonScanner) eachItem(value func() bool) bool {
 	}
 }
 
-// atEnd reports whether only blanks are left.
+// atEnd reports whether only whitespace is left.
 func (s *jsonScanner) atEnd() bool {
 	s.blanks()
 	return s.i == len(s.b)
@@ -501,13 +501,13 @@ func (w *JSONWalker) Offset() int { return w.s.i }
 // Skip reads any value.
 func (w *JSONWalker) Skip() bool { return w.s.skip() }
 
-// Members reads an object. value must read the value of each key, which is valid until then.
+// Members reads an object. The callback value must read the value of each key. The key is valid until that value is read.
 func (w *JSONWalker) Members(value func(key []byte) bool) bool { return w.s.eachEntry(value) }
 
 // Items reads an array. value must read each item.
 func (w *JSONWalker) Items(value func() bool) bool { return w.s.eachItem(value) }
 
-// Text reads a string. It is valid until the next one.
+// Text reads a string. The result is valid until the next string is read.
 func (w *JSONWalker) Text() ([]byte, bool) { return w.s.str() }
 
 // Number reads a number. standard is false for those that JSON does not allow but the SerDe does, such as NaN and 007.

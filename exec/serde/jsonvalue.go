@@ -73,7 +73,7 @@ func (d *json) isExact(c *colbuf.Column) bool {
 	return d.exact && (d.texts.Columns == nil || d.texts.IsExact(c))
 }
 
-// exactText adds a string if it keeps its meaning. JSON has null, so a word such as n/a is no missing number or boolean.
+// exactText adds a string if it keeps its meaning. JSON has null, so a word such as n/a is not a missing number or boolean.
 func (d *json) exactText(c *colbuf.Column, t []byte) {
 	switch {
 	case isText(c):
@@ -90,7 +90,7 @@ func (d *json) exactText(c *colbuf.Column, t []byte) {
 // shortNumber is the length up to which a double keeps the digits of every number in its range.
 const shortNumber = 15
 
-// isPrintedDouble is a quick test for most of the longer numbers that textvalue.ExactDouble takes: a fraction with at most 17 digits.
+// isPrintedDouble is a quick test for most of the longer numbers that textvalue.ExactDouble accepts: a fraction with at most 17 digits.
 func isPrintedDouble(n []byte) bool {
 	point, zeros := bytes.IndexByte(n, '.'), 0
 	for zeros < len(n) && n[zeros] <= '0' { // the sign and the point too
@@ -247,8 +247,8 @@ func wholePart(n []byte) (int64, bool) {
 	return int64(v), true
 }
 
-// appendNumber appends a number as Jackson prints it: a whole number as it is, another number as a double. OpenX's JsonSerDe and exact
-// tables keep all as they are.
+// appendNumber appends a number as Jackson prints it: an integer unchanged, any other number as a double. OpenX's JsonSerDe and exact tables keep all
+// numbers unchanged.
 func (s *jsonScanner) appendNumber(dst, n []byte, form numberForm) []byte {
 	if form == wholeNumber || s.openx || s.exact {
 		return append(dst, n...)
@@ -260,7 +260,7 @@ func (s *jsonScanner) appendNumber(dst, n []byte, form numberForm) []byte {
 	return datatype.AppendDouble(dst, v)
 }
 
-// millisFrom is the length from which OpenX's JsonSerDe takes a whole number for milliseconds, and not seconds. Its sign counts too.
+// millisFrom is the minimum length, including the sign, at which OpenX's JsonSerDe interprets an integer as milliseconds instead of seconds.
 const millisFrom = 13
 
 // sinceEpoch adds a number to a column of dates or timestamps as the time since 1970: days for a date; seconds or milliseconds for a timestamp,

@@ -19,8 +19,8 @@ const (
 	allSeparators      = 8 + 1 + 13 + 4 + 128
 )
 
-// separatorBytes returns the default separators, that of fields first, then one per level of nesting. They are control characters that are
-// rare in text, then bytes from 0x80 on.
+// separatorBytes returns the default separators: first the field separator, then one per level of nesting. They are control characters that are rare in
+// text, then bytes from 0x80 on.
 func separatorBytes(p props) []byte {
 	seps := make([]byte, 0, allSeparators)
 	for _, r := range [][2]int{{1, 8}, {11, 11}, {14, 26}, {28, 31}, {0x80, 0xff}} {
@@ -37,7 +37,7 @@ func separatorBytes(p props) []byte {
 	return seps[:usualSeparators]
 }
 
-// lazyOptions has the options of LazySimpleSerDe.
+// lazyOptions holds the options of LazySimpleSerDe.
 type lazyOptions struct {
 	textvalue.Parser
 	seps  []byte

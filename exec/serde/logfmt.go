@@ -5,8 +5,8 @@ import (
 	"github.com/winnowdb/winnow/exec/logfields"
 )
 
-// logfmt decodes records of key=value pairs, such as `level=info msg="it runs"`. A column has the value of the first key with its name; case
-// and punctuation do not count. Values in quotes can have blanks and escaped quotes.
+// logfmt decodes records of key=value pairs, such as `level=info msg="it runs"`. A column has the value of the first key with its name; case and
+// punctuation are ignored. Quoted values can contain spaces and escaped quotes.
 type logfmt struct {
 	*textRow
 	keyed *keyedColumns

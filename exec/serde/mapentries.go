@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 )
 
-// entries adds the wanted entries of a map, by the rules of mapping.
+// entries adds the wanted entries of a map, following the same rules as the mapping method.
 func (d *delimited) entries(c *colbuf.Column, b []byte, level int) {
 	sep, keySep := d.seps[level], d.seps[level+1]
 	for done := len(b) == 0; !done; {
@@ -37,7 +37,8 @@ func (d *delimited) entries(c *colbuf.Column, b []byte, level int) {
 	c.EndEntries()
 }
 
-// entries adds the wanted entries of the maps between from and to, by the rules of mapping. It searches the whole chunk for each key.
+// entries adds the wanted entries of the maps between from and to, following the same rules as the mapping method. It searches the whole chunk for each
+// key.
 func (d *delimitedChunk) entries(c *colbuf.Column, b []byte) {
 	sep, keySep := d.seps[1], d.seps[2]
 	for i, item := range c.Children {
@@ -90,7 +91,7 @@ func (d *delimitedChunk) entryKeysPlain(c *colbuf.Column) bool {
 	return c.Keys != nil && !d.Escaped
 }
 
-// entries adds the wanted entries of a map, by the rules of mapping.
+// entries adds the wanted entries of a map, following the same rules as the mapping method.
 func (d *json) entries(s *jsonShape, c *colbuf.Column) bool {
 	if d.b[d.i] != '{' {
 		return d.wrong(c)

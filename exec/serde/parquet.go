@@ -20,7 +20,7 @@ func IsParquet(name string) bool {
 	return err == nil && f.Name == ParquetName
 }
 
-// ParquetColumns returns the columns of a table as package parquet takes them.
+// ParquetColumns returns the columns of a table in the form that package parquet expects.
 func ParquetColumns(columns []Column) []parquet.Column {
 	out := make([]parquet.Column, len(columns))
 	for i, c := range columns {
@@ -29,7 +29,7 @@ func ParquetColumns(columns []Column) []parquet.Column {
 	return out
 }
 
-// textKeys are properties that only text has.
+// textKeys are the properties that apply only to text formats.
 var textKeys = settings.ListOf(
 	property.FieldDelimiter, property.ItemDelimiter, property.MapKeyDelimiter, property.Escape, property.LineDelimiter, property.RecordDelimiter,
 	property.NullFormat, property.TakesRest, property.Encoding, property.TimestampFormats, property.DecimalSeparator, property.Header, property.Footer,
@@ -37,7 +37,7 @@ var textKeys = settings.ListOf(
 	property.Multiline, property.Typed, property.Regex, property.Strict, property.BadRows,
 ).Keys()
 
-// IsTextProperty reports whether only tables of text have a property.
+// IsTextProperty reports whether the property key applies only to text tables.
 func IsTextProperty(key string) bool { return slices.Contains(textKeys, strings.ToLower(key)) }
 
 // checkParquet returns an error for properties that tables of Parquet files cannot have.

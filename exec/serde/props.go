@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// EscapeLineEndsProperty makes Hive escape line ends in a table with an escape character. winnow always does.
+// EscapeLineEndsProperty makes Hive escape line breaks in a table with an escape character. winnow always does.
 const EscapeLineEndsProperty = "serialization.escape.crlf"
 
 // props are table and SerDe properties. Keys are in lower case.
@@ -18,7 +18,7 @@ type props map[string]string
 func newProps(in map[string]string) props {
 	p := make(props, len(in))
 	for k, v := range in {
-		// If two keys differ only by case, the one in lower case counts.
+		// If two keys differ only by case, the one in lower case wins.
 		if lower := strings.ToLower(k); lower == k || in[lower] == "" {
 			p[lower] = v
 		}

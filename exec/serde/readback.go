@@ -15,7 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// WrittenPrefix begins the warnings and errors about rows that are not read back. They reveal nothing but the rows that were written.
+// WrittenPrefix is the prefix of warnings and errors about rows that do not read back as they were written. These messages reveal nothing but the
+// written rows.
 const WrittenPrefix = "write: "
 
 // readBack encodes rows, decodes the text as a query would, and compares. Text has many ways to lose a value, which differ with each format
@@ -27,9 +28,9 @@ type readBack struct {
 	dec    Decoder
 	cols   *colbuf.Columns
 	end    []byte // of records
-	a, b   []byte // buffers for the texts of two values
+	a, b   []byte // buffers for the string forms of two values
 
-	// Of the batch that is being written:
+	// State of the batch that is being written.
 	out      io.Writer
 	records  int  // that readers find
 	doubtful bool // a record may be cut in the wrong place or too long, even if their number is right
@@ -43,7 +44,7 @@ type losses struct {
 	replaced      bool
 }
 
-// changedValues counts the values of a column that are read back as others, and has the first of them as shown in messages.
+// changedValues counts the values of a column that read back differently, and holds the first of them formatted for messages.
 type changedValues struct {
 	count         int64
 	written, read string
@@ -63,7 +64,7 @@ func newReadBack(t *Table) (r *readBack, err error) {
 	return r, err
 }
 
-// write writes the rows of rec to out, and adds to lost what is not read back.
+// write writes the rows of rec to out, and records in lost the data that does not read back unchanged.
 func (r *readBack) write(out io.Writer, rec arrow.Record, lost *losses) error {
 	r.out, r.records, r.doubtful, r.replaced = out, 0, false, false
 	err := r.enc.Encode(r, rec)
@@ -93,7 +94,7 @@ func (r *readBack) Write(records []byte) (int, error) {
 		r.replaced = err != nil
 	}
 	switch f := t.Framing.(type) {
-	case textfile.AnyLine, textfile.Newline: // a CR at the end of the last value would become part of the line end
+	case textfile.AnyLine, textfile.Newline: // a CR at the end of the last value would become part of the line break
 		r.doubtful = r.doubtful || bytes.IndexByte(records, '\r') >= 0 && bytes.Contains(records, []byte("\r\n"))
 	case textfile.ExactEnd: // the end of the last value may begin an end such as "||"
 		r.doubtful = r.doubtful || f.Overlap() < 0
@@ -149,20 +150,20 @@ func (r *readBack) refuse(rec arrow.Record) error {
 				WithHint("raise the table property '%s', or write to a table that is STORED AS PARQUET", property.MaxLine.Key)
 		}
 	}
-	if r.records != int(rec.NumRows()) { // each row alone is a record, but not behind another
+	if r.records != int(rec.NumRows()) { // each row alone is a record, but not when it follows another
 		return diag.Errorf(diag.BadValue, WrittenPrefix+"%d rows would be read as %d, because column %s does not always begin as '%s' requires",
 			rec.NumRows(), r.records, t.spec.Columns[0].Name, property.RecordStart.Key).WithHint("write them to a table without that property")
 	}
 	return nil
 }
 
-// whole reports whether readers take the text of one row, with its end, as one record.
+// whole reports whether readers parse the text of one row, including its terminator, as one record.
 func (r *readBack) whole(text []byte) bool {
 	rec, _ := r.table.Framing.Next(text, true)
 	return len(rec) >= len(text)-len(r.end)
 }
 
-// lineEnd returns the error for row i of rec, which has a line end in a value.
+// lineEnd returns the error for row i of rec, which has a line break in a value.
 func (r *readBack) lineEnd(rec arrow.Record, i int) error {
 	t, c := r.table, 0
 	for ; c < len(t.Types)-1; c++ {
@@ -183,7 +184,7 @@ func (r *readBack) lineEnd(rec arrow.Record, i int) error {
 		WithHint("write to a table that is STORED AS PARQUET%s; or remove the line ends with regexp_replace", keeps)
 }
 
-// compare counts the first value of each row that is read back as another. A delimiter in one value also moves those after it.
+// compare counts the first value of each row that reads back differently. A delimiter in one value also moves those after it.
 func (r *readBack) compare(written, read []arrow.Array, lost *losses) {
 	var counted []bool // by row
 	for c, a := range written {
@@ -206,7 +207,7 @@ func (r *readBack) compare(written, read []arrow.Array, lost *losses) {
 	}
 }
 
-// same compares value i of two arrays by their texts, since the types may differ and NaN is not equal to itself.
+// same compares value i of two arrays by their string forms, since the types may differ and NaN is not equal to itself.
 func (r *readBack) same(a, b arrow.Array, i int) bool {
 	r.a, r.b = r.a[:0], r.b[:0]
 	if !isNull(a, i) {

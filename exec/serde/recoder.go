@@ -15,7 +15,7 @@ func (s *spec) charset() (textfile.Charset, error) {
 	return c, nil
 }
 
-// NewConverter returns what turns the table's records into UTF-8, or nil if they are UTF-8 when they are read.
+// NewConverter returns a converter that turns the table's records into UTF-8, or nil if they are UTF-8 when they are read.
 func (t *Table) NewConverter() *textfile.Converter {
 	switch c := t.files.Charset; {
 	case t.files.Guess:

@@ -23,11 +23,11 @@ type regex struct {
 	*textRow
 	re   *javaregex.Searcher
 	find bool // the pattern can match a part of the record
-	// further has the columns beyond the groups, whose fields are in the last group; nil if the scan needs none of them.
+	// further holds the columns beyond the groups, whose fields are in the last group; nil if the scan needs none of them.
 	further *keyedColumns
 }
 
-// FurtherFields follows a pattern whose records may have further fields.
+// FurtherFields is appended to a pattern whose records may have additional fields.
 const FurtherFields = `(?:[ \t](.*))?`
 
 // compileRegex returns the pattern of the table, followed by more.
@@ -60,7 +60,7 @@ func (f *Format) NameDecides(properties map[string]string, column int) bool {
 	return err != nil || column >= re.NumGroups()
 }
 
-// patternError returns err, of a pattern in the property key, as an error of the table's definition. hint is for errors without one.
+// patternError converts err, an error in the pattern of the property key, to a table definition error. hint is used if err has no hint.
 func patternError(key string, err error, hint string) error {
 	kind := diag.KindOf(err)
 	if kind == diag.Syntax || kind == diag.Unknown {

@@ -43,18 +43,18 @@ type Need struct {
 	Columns []int
 	// Where has conditions on these columns. A record that does not meet all of them is skipped. Table.Pushes is true for each.
 	Where []colbuf.Predicate
-	// Fields has, for each of Columns, the wanted fields of a struct or the wanted keys of a map. A field is a path of names in lower case,
-	// joined by dots. Formats that can skip other fields return NULL for them, and those that can skip other entries leave them out. nil,
-	// here or for a column: all.
+	// Fields has, for each of Columns, the wanted fields of a struct or the wanted keys of a map. A field is a path of names in lower case, joined by
+	// dots. Formats that can skip other fields return NULL for them, and those that can skip other entries leave them out. If Fields or a column's entry
+	// is nil, everything is wanted.
 	Fields [][]string
-	// Entries says, for each of Columns, that a map with text keys is decoded as a struct: one field per key in Fields, NULL if the map has
-	// no such entry.
+	// Entries says, for each of Columns, that a map with string keys is decoded as a struct: one field per key in Fields, NULL if the map has no such
+	// entry.
 	Entries []bool
 	// Named says that keys without a column do not matter, even if Columns has all columns.
 	Named bool
 }
 
-// wantedFields returns the wanted fields or map keys of needed column i; nil: all.
+// wantedFields returns the wanted fields or map keys of needed column i, or nil if all are wanted.
 func (n Need) wantedFields(i int) []string {
 	if i < len(n.Fields) {
 		return n.Fields[i]
@@ -64,21 +64,21 @@ func (n Need) wantedFields(i int) []string {
 
 // Decoder turns records into rows. It is used by one goroutine.
 type Decoder interface {
-	// Decode adds one row to out for rec, a record without its end, or none if Need.Where rejects the record. A record that does not have
-	// the format is a row of NULLs, which out counts. An error ends the query.
+	// Decode adds one row to out for rec, a record without its terminator, or none if Need.Where rejects the record. A record that does not have the
+	// format is a row of NULLs, which out counts. An error fails the query.
 	Decode(rec []byte, out *colbuf.Columns) error
 }
 
 // ChunkDecoder is a Decoder that can also decode many records at once, which is faster.
 type ChunkDecoder interface {
 	Decoder
-	// DecodeChunk adds the rows of all records in b. b holds whole records with their ends.
+	// DecodeChunk adds the rows of all records in b. b holds whole records with their terminators.
 	DecodeChunk(b []byte, out *colbuf.Columns) error
 }
 
 // Encoder writes rows.
 type Encoder interface {
-	// Encode writes each row of rec as one record with its end. The columns of rec are those of the Spec.
+	// Encode writes each row of rec as one record with its terminator. The columns of rec are those of the Spec.
 	Encode(w io.Writer, rec arrow.Record) error
 }
 
@@ -87,14 +87,14 @@ type Format struct {
 	Name    string   // winnow's short name
 	Classes []string // Hive's class names
 	keys    []string // properties of its own, as they are written; one that ends with a point begins several
-	// check returns an error if the format's own properties are wrong; nil: it has none.
+	// check returns an error if the format's own properties are invalid. It is nil if the format has no such properties.
 	check func(s *spec) error
-	// types returns the types that the columns really have; nil: the declared types.
+	// types returns the types that the columns really have. If it is nil, the declared types apply.
 	types   func(s *spec) []arrow.DataType
 	decoder func(s *spec, need Need) (Decoder, error)
 	encoder func(s *spec) (Encoder, error)          // nil: the format cannot be written
 	framing func(s *spec) (textfile.Framing, error) // nil: lines
-	// unwrap turns the text of a whole file into lines, one per record. path is for errors. nil: the text has lines.
+	// unwrap turns the text of a whole file into lines, one per record. path is for errors. unwrap is nil if the text already consists of lines.
 	unwrap func(p props, path string, text io.Reader) io.Reader
 	// JSON says that records are JSON values. Files may have them in another form than one per line.
 	JSON bool
@@ -109,7 +109,7 @@ type spec struct {
 	Spec
 	props props
 	types []arrow.DataType // effective
-	// notations belong to the columns by colbuf.Column.Number; nil: there are none.
+	// notations holds the notation of each column, indexed by colbuf.Column.Number. It is nil if no column has one.
 	notations []textvalue.Notation
 }
 
@@ -152,8 +152,8 @@ func (s *spec) framing(f *Format) (textfile.Framing, error) {
 	return lineFraming(s.props)
 }
 
-// Check returns an error if a table cannot have the format as s describes it. The error is of kind CONFIG, TYPE or UNSUPPORTED and names the
-// property or column.
+// Check returns an error if a table cannot have the format as s describes it. The error has code CONFIG, TYPE or UNSUPPORTED and names the property or
+// column.
 func (f *Format) Check(s Spec) error {
 	_, err := f.spec(s)
 	return err
@@ -195,7 +195,7 @@ type Table struct {
 	skipsBlank bool
 
 	declared, form *fileForm         // by the definition, and of the file opened last; nil unless props.hasForms
-	lineFraming    textfile.Framing  // of a form without line ends in fields
+	lineFraming    textfile.Framing  // of a form without line breaks in fields
 	detector       *csvform.Detector // nil: all files have the declared form
 	head           []byte            // the start of the file opened last
 	byName         bool              // see MatchesByName
@@ -297,7 +297,7 @@ func (t *Table) newUTF8Decoder(need Need) (Decoder, error) {
 	return t.Format.decoder(t.spec, need)
 }
 
-// NewEncoder returns an encoder. The error is of kind UNSUPPORTED if the table is read-only.
+// NewEncoder returns an encoder. The error has code UNSUPPORTED if the table is read-only.
 func (t *Table) NewEncoder() (Encoder, error) {
 	if t.Format.encoder == nil {
 		return nil, diag.Errorf(diag.Unsupported, "tables of format %s are read-only", t.Format.Name).

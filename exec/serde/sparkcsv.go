@@ -7,8 +7,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// csvSpark reports whether CSV is read as Spark's data source reads it, by 'typed'='spark'. Unlike in opencsv, quotes count only at the start of a
-// field and escapes only within quotes, an empty field is NULL, and a blank line is no row.
+// csvSpark reports whether CSV is read as Spark's data source reads it, by 'typed'='spark'. Unlike in opencsv, quotes count only at the start of a field
+// and escapes only within quotes, an empty field is NULL, and a blank line is not a row.
 func csvSpark(p props) bool { return property.Typed.Get(p) == "spark" }
 
 // sparkFields adds the fields of rec and returns their number.

@@ -17,7 +17,7 @@ type textRow struct {
 	late  []int // the needed columns without a condition
 	group []int // buffer: the start and the end of each group, -1 for one without a value; column i has group i+1
 	row0  int   // index of the row since begin
-	// columns has the groups of each column. The first of them with a value counts. nil: column i has group i+1.
+	// columns holds the groups of each column. The first group with a value is used. If columns is nil, column i uses group i+1.
 	columns [][]int
 }
 
@@ -40,7 +40,7 @@ func (r *textRow) begin(out *colbuf.Columns) {
 	}
 }
 
-// set says that the value of a column of the table is b[from:to] in the text of end.
+// set records that the value of a table column is b[from:to], where b is the text later passed to end.
 func (r *textRow) set(column, from, to int) { r.group[2*column+2], r.group[2*column+3] = from, to }
 
 // end adds the row with values from b. If ok is false, the record does not have the format, and end adds a row of NULLs that is counted.

@@ -11,19 +11,19 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// ofAll are the properties that decide which rows files have in all text formats.
+// ofAll are the properties that affect the rows read from files in every text format.
 var ofAll = slices.DeleteFunc(property.OfText.Keys(), func(key string) bool { return slices.Contains(neutral, key) })
 
-// neutral are the properties that say which errors end a query, and those without further meaning that Hive and Glue add to definitions.
+// neutral are the properties that control which errors fail a query, and those without further meaning that Hive and Glue add to definitions.
 var neutral = []string{
 	property.OnBadFile.Key, property.Strict.Key, property.BadRows.Key,
 	"serialization.lib", "serialization.ddl", "columns", "columns.types", "columns.comments", "paths",
 }
 
-// ignoreMalformed, if true, asks OpenX's SerDe for what winnow always does.
+// ignoreMalformed is the property that makes OpenX's SerDe tolerate malformed JSON, which winnow always does.
 const ignoreMalformed = "ignore.malformed.json"
 
-// ReadingProperties returns those of properties that decide which rows files of the format called name have. Keys are in lower case.
+// ReadingProperties returns the subset of properties that affect the rows read from files of the named format. Keys are in lower case.
 func ReadingProperties(name string, properties map[string]string) map[string]string {
 	out := newProps(properties)
 	maps.DeleteFunc(out, func(key, value string) bool {
@@ -33,7 +33,7 @@ func ReadingProperties(name string, properties map[string]string) map[string]str
 	return out
 }
 
-// Heeds reports whether a property has an effect on the format called name, or says nothing more.
+// Heeds reports whether the named format honours the property key, or the property is neutral and needs no handling.
 func Heeds(name, key string) bool {
 	f, err := Lookup(name)
 	return err != nil || f.heeds(key)

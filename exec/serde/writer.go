@@ -59,7 +59,7 @@ func (t *Table) NewWriter(w io.Writer, compression string) (out *Writer, err err
 	return out, err
 }
 
-// push makes w, which writes to the writers so far, the first to get the text.
+// push puts next, which writes to the existing chain of writers, at the front of that chain.
 func (w *Writer) push(next io.WriteCloser) {
 	w.w, w.closers = next, append([]io.Closer{next}, w.closers...)
 }
@@ -85,8 +85,8 @@ func (t *Table) header() ([]byte, error) {
 	return text, err
 }
 
-// filler returns a record without data that readers count as a header or footer line. It is not blank, so that it still counts
-// when the table is later told to skip blank lines.
+// filler returns a record without data that readers count as a header or footer line. It is not blank, so that it still counts when the table is later
+// configured to skip blank lines.
 func (t *Table) filler() []byte {
 	text := ""
 	for _, text = range []string{"end", "-"} {

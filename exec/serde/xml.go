@@ -101,7 +101,7 @@ func (d *xml) Decode(rec []byte, out *colbuf.Columns) error {
 	return nil
 }
 
-// xpathText returns the value of an XPath: of nodes, the text of the first.
+// xpathText returns the value of an XPath as a string. For a node set, it returns the text of the first node.
 func xpathText(v any) (text string, found bool) {
 	switch v := v.(type) {
 	case string:

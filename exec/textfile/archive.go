@@ -18,12 +18,12 @@ import (
 
 // archive reads the files of a zip or tar file in order.
 type archive interface {
-	// next goes to the next file and returns its name. io.EOF: there are no more files.
+	// next advances to the next file and returns its name, or io.EOF if there are no more files.
 	next() (name string, err error)
 	io.Reader // of the current file
 }
 
-// members joins the files of an archive to one text. Each file begins with a new record and has its own header lines.
+// members joins the files of an archive into one text stream. Each file begins with a new record and has its own header lines.
 type members struct {
 	archive
 	header int // lines to drop at the start of each file but the first, whose header the Reader drops
@@ -171,7 +171,7 @@ func (z *zipFiles) Read(p []byte) (int, error) {
 	return n, io.EOF
 }
 
-// descriptor reads the checksum and the two sizes after a file that was packed as a stream. A size has 4 or 8 bytes.
+// descriptor reads the checksum and the two sizes after a file that was compressed as a stream. A size has 4 or 8 bytes.
 func (z *zipFiles) descriptor() error {
 	if sign, _ := z.in.Peek(4); string(sign) == zipDescriptor {
 		_, _ = z.in.Discard(4) // Peek has read them

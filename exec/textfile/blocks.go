@@ -17,14 +17,15 @@ type Cores interface {
 type splitter interface {
 	// next returns the next block. Its error is io.EOF after the last one, or the source's.
 	next() (*block, error)
-	// join returns the block that a and b, which follows it, are together: the end of a was none. It is nil if they cannot be one.
+	// join merges a with the following block b, for when the end of a turned out not to be a real block boundary. It returns nil if they cannot form one
+	// block.
 	join(a, b *block) *block
 }
 
 // block is a part of a compressed file. Its text is complete when done is closed.
 type block struct {
 	packed []byte
-	bits   int  // of packed, where these are no whole bytes
+	bits   int  // length of packed in bits, if it is not a whole number of bytes
 	whole  bool // its end was found
 	unpack func(*block) (text []byte, err error)
 	rest   io.Reader // not nil: a reader of the text from here to the end of the file, which cannot be cut
@@ -42,7 +43,7 @@ func (b *block) run() {
 	b.text, b.err = b.unpack(b)
 }
 
-// blocks reads the text of a splitter's blocks in their order. Who reads decompresses, and with it each core that is idle.
+// blocks reads the text of a splitter's blocks in order. The reading goroutine decompresses blocks, and idle cores help.
 type blocks struct {
 	split splitter
 	cores Cores

@@ -97,7 +97,7 @@ func (s *bzip2Splitter) next() (*block, error) {
 	return b, nil
 }
 
-// with returns the checksum of the stream with the block at bit.
+// with returns the stream's checksum updated with the checksum of the block at s.bit.
 func (s *bzip2Splitter) with() uint32 {
 	if !s.has(s.bit + 80) {
 		return s.sum
@@ -124,7 +124,7 @@ func (w *wrongSum) Read(p []byte) (int, error) {
 	return w.rest.Read(p) // each block had its own right
 }
 
-// find returns where the block ends that begins at bit. It is not found in a file that is cut or damaged: that is the end of the file.
+// find returns the end of the block that begins at s.bit. In a truncated or damaged file, found is false and end is the end of the file.
 func (s *bzip2Splitter) find() (end int, found bool) {
 	likely, sum := likelyBzip2(), s.with()
 	for at := s.bit/8 + 10; s.has(8*at + 64); at++ {
@@ -141,7 +141,8 @@ func (s *bzip2Splitter) find() (end int, found bool) {
 	return 8 * len(s.buf), false
 }
 
-// isEnd reports whether a stream whose blocks have a checksum ends at bit, where bzip2End is: that can also be by chance.
+// isEnd reports whether the bzip2End marker at bit really ends the stream, whose blocks have the checksum sum. The marker's bits can also occur by
+// chance.
 func (s *bzip2Splitter) isEnd(bit int, sum uint32) bool {
 	behind := (bit + 80 + 7) / 8
 	return s.has(bit+80) && uint32(s.bits48(bit+48)>>16) == sum ||
@@ -156,7 +157,7 @@ var likelyBzip2 = sync.OnceValue(func() (is [256]bool) {
 	return is
 })
 
-// appendBits appends the bits of src from one to another to dst, which has n bits, and returns how many it has then.
+// appendBits appends the bits [from, to) of src to dst, which holds n bits, and returns dst and its new length in bits.
 func appendBits(dst []byte, n int, src []byte, from, to int) ([]byte, int) {
 	for from < to {
 		c, k := src[from/8]<<(from%8), min(8, to-from)
@@ -188,8 +189,8 @@ func (s *bzip2Splitter) join(a, b *block) *block {
 	return both
 }
 
-// unbzip2 decompresses a block after the header of its stream. For a block that decodeBzip2 refuses, the library finds the text
-// before the damage and names the error.
+// unbzip2 decompresses a block after the header of its stream. For a block that decodeBzip2 rejects, the library finds the text before the damage and
+// names the error.
 func unbzip2(b *block) ([]byte, error) {
 	stream := b.packed
 	if b.whole {

@@ -15,7 +15,7 @@ const (
 	bzip2Group   = 50  // symbols with the same code
 )
 
-// bzip2Decoder has the buffers for one block at a time.
+// bzip2Decoder holds the buffers for one block at a time.
 type bzip2Decoder struct {
 	codes     [6]huffmanCode
 	selectors []byte
@@ -54,13 +54,13 @@ func decodeBzip2(stream []byte, end int) (text []byte, ok bool) {
 	return text, ok && bzip2Sum(text) == sum
 }
 
-// bitReader reads bits, the highest of a byte first. There are zeros after the end.
+// bitReader reads bits, most significant first. It returns zeros past the end of the input.
 type bitReader struct {
 	b  []byte
 	at int
 }
 
-// peek returns at least 57 bits, at the upper end.
+// peek returns at least 57 bits, left-aligned.
 func (r *bitReader) peek() uint64 {
 	if i := r.at >> 3; i+8 <= len(r.b) {
 		return binary.BigEndian.Uint64(r.b[i:]) << (r.at & 7)
@@ -86,7 +86,7 @@ type huffmanCode struct {
 	symbols [bzip2Symbols]uint16
 }
 
-// build makes the code with the lengths of the symbols. It returns false if the code is not complete.
+// build builds the code from the lengths of the symbols. It returns false if the code is not complete.
 func (h *huffmanCode) build(lengths []byte) bool {
 	clear(h.short[:])
 	code, n := uint32(0), uint32(0)
@@ -113,7 +113,7 @@ func (h *huffmanCode) build(lengths []byte) bool {
 	return code == 1<<bzip2Longest
 }
 
-// long returns an entry like those of short for a longer code at the upper end of next.
+// long decodes a code that is too long for the table short, left-aligned in next. It returns an entry in the format of that table.
 func (h *huffmanCode) long(next uint64) uint16 {
 	length := shortCode + 1
 	for uint32(next>>(64-length)) >= h.limit[length] {
@@ -160,7 +160,7 @@ func (d *bzip2Decoder) readCodes(r *bitReader, symbols int) bool {
 	return true
 }
 
-// readSymbols decodes d.last, at most size bytes. A symbol is a binary digit of a run of the latest byte, or a place in the list of recent bytes.
+// readSymbols decodes d.last, at most size bytes. A symbol is a binary digit of a run of the latest byte, or an index into the move-to-front list.
 func (d *bzip2Decoder) readSymbols(r *bitReader, alphabet []byte, size int) bool {
 	const slack = 16
 	out := slices.Grow(d.last[:0], size+slack)[:size+slack]
@@ -218,8 +218,8 @@ type segment struct {
 	next           uint32 // the rotation
 }
 
-// unsort replaces d.last by the text, whose rotation has the number origin. Each step along the links misses the cache. So the text is cut into
-// segments at the origin and at every so many rotations, and several segments are walked at once.
+// unsort inverts the Burrows-Wheeler transform: it replaces d.last with the text, whose rotation has the number origin. Each step along the links misses
+// the cache, so the text is cut into segments, at the origin and at regular intervals, and several segments are walked in an interleaved way.
 func (d *bzip2Decoder) unsort(origin int) {
 	const every = 1024
 	n := len(d.last)

@@ -20,7 +20,7 @@ type Charset struct {
 	guessed bool // a line that is UTF-8 stays as it is
 }
 
-// Guessed reads each line as UTF-8 if it is that, and otherwise as Windows-1252.
+// Guessed reads each line as UTF-8 if it is valid UTF-8, and otherwise as Windows-1252.
 var Guessed = Charset{enc: charmap.Windows1252, guessed: true}
 
 // LookupCharset returns the charset that Java or the web calls name; "" is UTF-8. ok is false if there is none.
@@ -44,14 +44,14 @@ func LookupCharset(name string) (c Charset, ok bool) {
 // IsUTF8 reports whether text needs no conversion.
 func (c Charset) IsUTF8() bool { return c.enc == nil }
 
-// IsUTF16 reports whether a newline is not the single byte 0x0A. Opener converts such files before it searches for records. For all other charsets
-// the records are converted one by one.
+// IsUTF16 reports whether c is UTF-16, in which a newline is not the single byte 0x0A. Opener converts such files before it searches for records. For
+// all other charsets the records are converted one by one.
 func (c Charset) IsUTF16() bool { return c.utf16 }
 
 // Encoding returns the encoding; nil is UTF-8.
 func (c Charset) Encoding() encoding.Encoding { return c.enc }
 
-// Converter converts texts of a charset to UTF-8. It is used by one goroutine.
+// Converter converts text in a charset to UTF-8. It is used by one goroutine.
 type Converter struct {
 	charset Charset
 	dec     *encoding.Decoder
@@ -59,7 +59,7 @@ type Converter struct {
 	Recoded int64 // lines that Guessed has read as Windows-1252
 }
 
-// NewConverter returns a converter of texts of charset c, which is not UTF-8.
+// NewConverter returns a converter for text in charset c, which is not UTF-8.
 func NewConverter(c Charset) *Converter { return &Converter{charset: c, dec: c.enc.NewDecoder()} }
 
 // UTF8 returns text in UTF-8, valid until the next call. Bytes that the charset does not have become U+FFFD; bad is their number.
@@ -98,7 +98,8 @@ func (c *Converter) UTF8(text []byte) (converted []byte, bad int) {
 	return c.buf, bad
 }
 
-// guess converts the lines of text that are not UTF-8. A line with more characters of UTF-8 than bad bytes is damaged UTF-8, and stays.
+// guess converts the lines of text that are not UTF-8. A line with more valid multibyte characters than invalid bytes is considered damaged UTF-8 and is
+// left unchanged.
 func (c *Converter) guess(text []byte) []byte {
 	if textscan.ValidUTF8(text) {
 		return text
@@ -124,7 +125,7 @@ func (c *Converter) guess(text []byte) []byte {
 	return c.buf
 }
 
-// isLegacy reports whether line has bytes that are not UTF-8, and no more characters of several bytes that are.
+// isLegacy reports whether line has invalid UTF-8 bytes, and at least as many of them as valid multibyte characters.
 func isLegacy(line []byte) bool {
 	if utf8.Valid(line) {
 		return false

@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Extension returns the file name extension of a compression that files are written in: gzip, zstd or deflate, by its name or
-// Hadoop's class. It is "" for none. For others the error is of kind UNSUPPORTED.
+// Extension returns the file name extension for a compression of written files: gzip, zstd or deflate, given by name or by Hadoop class. It returns ""
+// for no compression, and an error with code UNSUPPORTED for any other.
 func Extension(compression string) (string, error) {
 	name := strings.ToLower(compression)
 	if class, ok := strings.CutPrefix(name, "org.apache.hadoop.io.compress."); ok {
@@ -42,7 +42,7 @@ func Compress(w io.Writer, compression string) (io.WriteCloser, error) {
 	case ".gz":
 		return gzip.NewWriter(w), nil
 	case ".zst":
-		// One goroutine: the task is the unit of parallelism.
+		// Use a single goroutine, because the task is the unit of parallelism.
 		return zstd.NewWriter(w, zstd.WithEncoderConcurrency(1))
 	case ".deflate":
 		return zlib.NewWriter(w), nil

@@ -47,8 +47,8 @@ var codecs = []codec{
 	{"legacy lz4", nil, "\x02\x21\x4c\x18", nil},
 }
 
-// unmarked names the formats that are not supported and have no first bytes to be known by, by their extensions. Text can have such a name too,
-// as the log of a host in Brazil does.
+// unmarked maps file extensions to the unsupported formats that have no magic bytes. A text file can have such an extension too, for example the log of
+// a host in Brazil (.br).
 var unmarked = map[string]string{
 	".br": "brotli compression", ".lzma": "lzma compression", ".zz": "zlib compression under this name", ".snappy": "snappy compression without frames",
 	".gpg": "encryption", ".pgp": "encryption", ".age": "encryption", ".enc": "encryption",
@@ -103,7 +103,7 @@ func byMagic(head []byte) (codec, bool) {
 	}
 	switch {
 	case len(head) >= 4 && head[0]>>4 == 5 && string(head[1:4]) == "\x2a\x4d\x18":
-		// A frame to skip, which zstd and lz4 share; pzstd begins with one.
+		// This is a skippable frame, which zstd and lz4 share. pzstd files begin with one.
 		return codec{name: "zstd", open: openZstd}, true
 	case isTar(head):
 		return codec{name: "tar", open: openTar}, true
@@ -130,7 +130,7 @@ func byName(path string) (codec, bool) {
 	return codec{}, false
 }
 
-// HasCompressedName reports whether a file has the name of a compressed one.
+// HasCompressedName reports whether path has the extension of a compressed file.
 func HasCompressedName(path string) bool {
 	_, ok := byName(path)
 	return ok
@@ -147,7 +147,7 @@ func UncompressedName(name string) string {
 // MagicBytes is how many bytes of a file's start decide whether it is compressed.
 const MagicBytes = 512
 
-// DamagedError is the error of a compressed file with wrong or missing bytes. The text read before it is right.
+// DamagedError is the error for a compressed file with corrupt or missing bytes. The text read before the error is correct.
 type DamagedError struct {
 	What   string // such as "gzip ends early"
 	Offset int64  // in the file as stored
@@ -298,7 +298,7 @@ func (l *external) fault(err error) error {
 	return &DamagedError{What: what, Offset: l.raw.n - int64(l.in.Buffered()), Err: err}
 }
 
-// lackingFeature returns the feature of a valid file that a decompressor has failed on, or "" if err is about damage.
+// lackingFeature returns the unsupported feature that made a decompressor fail on a valid file, or "" if err indicates damage.
 func lackingFeature(err error) string {
 	switch text := err.Error(); { // the library of xz exports no errors
 	case errors.Is(err, zstd.ErrUnknownDictionary), errors.Is(err, zlib.ErrDictionary):
@@ -385,7 +385,7 @@ const maxZstdWindow = 256 << 20
 
 func openZstd(_ *Opener, path string, raw io.Reader, _ func(string)) (decompressor, error) {
 	l := newExternal("zstd", path, raw)
-	// One goroutine: the task is the unit of parallelism.
+	// Use a single goroutine, because the task is the unit of parallelism.
 	z, err := zstd.NewReader(l.in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxZstdWindow))
 	if err != nil {
 		return nil, err

@@ -10,8 +10,8 @@ import (
 // maxElement is the largest XML element that can be a record, in bytes.
 const maxElement = 16 << 20
 
-// ElementLines returns the XML elements of src that begin with the tag start, such as <page, and end with end, such as </page>, each on a
-// line of its own: line ends in an element become blanks. Text outside of them is left out. path is for errors.
+// ElementLines returns the XML elements of src that begin with the tag start, such as <page, and end with end, such as </page>, each on a line of its
+// own: line breaks in an element become spaces. Text outside of them is left out. path is for errors.
 func ElementLines(path, start, end string, src io.Reader) io.Reader {
 	return &elementLines{path: path, start: []byte(start), end: []byte(end), src: src, buf: make([]byte, 64<<10)}
 }

@@ -8,18 +8,18 @@ import (
 
 // Framing finds where records end in a run of bytes that begins with a record.
 type Framing interface {
-	// Next returns the first record of b without its end, and the offset of the next one. advance is 0 if the decision needs the bytes after b.
-	// final: no bytes follow, so the rest of b is a record.
+	// Next returns the first record of b without its terminator, and the offset of the next one. advance is 0 if the decision needs the bytes after b.
+	// final means that no bytes follow, so the rest of b is a record.
 	Next(b []byte, final bool) (rec []byte, advance int)
 	// Last returns the offset after the end of the last whole record of b; 0 if b has no whole record.
 	Last(b []byte) int
 	// Count returns the number of records in b, which holds whole records only.
 	Count(b []byte) int
-	// Overlap returns how many bytes before a split a reader must see to know whether a record begins at the
-	// split; negative: files cannot be split.
+	// Overlap returns how many bytes before a split a reader must see to know whether a record begins at the split. A negative result means that files
+	// cannot be split.
 	Overlap() int
-	// End returns the bytes that Reader adds to a last record without an end, so that all chunks end alike. nil:
-	// Reader returns such a record alone.
+	// End returns the terminator that Reader appends to an unterminated last record, so that all chunks end alike. If it is nil, Reader returns such a
+	// record on its own.
 	End() []byte
 }
 
@@ -70,7 +70,7 @@ func CountRecords(f Framing, b []byte) int {
 	return n
 }
 
-// unended is Framing.Next for a slice without the end of a record.
+// unended is Framing.Next for a slice that contains no record terminator.
 func unended(b []byte, final bool) ([]byte, int) {
 	if final {
 		return b, len(b)
@@ -136,7 +136,7 @@ func (Newline) Overlap() int { return 1 }
 // End implements Framing.
 func (Newline) End() []byte { return []byte{'\n'} }
 
-// ExactEnd ends records at one text of one or more bytes. All other bytes are data.
+// ExactEnd ends records at a fixed delimiter of one or more bytes. All other bytes are data.
 type ExactEnd struct{ end []byte }
 
 // NewExactEnd returns the framing of records that end with end, which is not empty.
@@ -165,7 +165,7 @@ func (f ExactEnd) Last(b []byte) int {
 // Count implements Framing.
 func (f ExactEnd) Count(b []byte) int { return bytes.Count(b, f.end) }
 
-// Overlap implements Framing. If the end is "aa", all bytes before a run of a's decide where the ends in it are.
+// Overlap implements Framing. With a delimiter such as "aa", the positions of the delimiters in a run of a's depend on all preceding bytes.
 func (f ExactEnd) Overlap() int {
 	if f.overlapsItself() {
 		return -1
@@ -173,7 +173,8 @@ func (f ExactEnd) Overlap() int {
 	return len(f.end)
 }
 
-// End implements Framing. It adds no end of several bytes, because that could form an earlier end together with the last bytes of the record.
+// End implements Framing. It does not append a multibyte delimiter, because that could combine with the last bytes of the record to form an earlier
+// delimiter.
 func (f ExactEnd) End() []byte {
 	if len(f.end) > 1 {
 		return nil
@@ -184,7 +185,7 @@ func (f ExactEnd) End() []byte {
 // Delimiter returns the text that ends records.
 func (f ExactEnd) Delimiter() []byte { return f.end }
 
-// overlapsItself reports whether the end begins with some of its own last bytes, as "aba" does.
+// overlapsItself reports whether the delimiter begins with some of its own last bytes, as "aba" does.
 func (f ExactEnd) overlapsItself() bool {
 	for n := 1; n < len(f.end); n++ {
 		if bytes.HasSuffix(f.end, f.end[:n]) {

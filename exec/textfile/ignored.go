@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// Ignored says which records of a file hold no data. A Reader passes them over: they are neither rows nor header nor footer lines.
+// Ignored says which records of a file hold no data. A Reader skips them: they are neither rows nor header nor footer lines.
 type Ignored struct {
 	Comment   []byte // records that begin with it; empty: none
 	Blank     bool   // records without text in any field
@@ -16,15 +16,15 @@ type Ignored struct {
 // Any reports whether there can be ignored records.
 func (i Ignored) Any() bool { return i.Blank || len(i.Comment) > 0 }
 
-// Has reports whether rec, a record with or without its end, is ignored.
+// Has reports whether rec, a record with or without its terminator, is ignored.
 func (i Ignored) Has(rec []byte) bool {
 	return len(i.Comment) > 0 && bytes.HasPrefix(rec, i.Comment) || i.Blank && i.IsBlank(rec)
 }
 
-// endOfFile is the byte that programs of DOS add to a file.
+// endOfFile is the byte that DOS programs append to a file.
 const endOfFile = 0x1a
 
-// IsBlank reports whether rec has only blanks and separators, such as an empty row of a spreadsheet.
+// IsBlank reports whether rec has only whitespace and separators, such as an empty row of a spreadsheet.
 func (i Ignored) IsBlank(rec []byte) bool {
 	for _, c := range rec {
 		if c != ' ' && c != '\t' && c != '\r' && c != '\n' && c != endOfFile && (c != i.Separator || i.Separator == 0) {

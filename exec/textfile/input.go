@@ -1,5 +1,5 @@
 // Package textfile reads text files as people store them. It undoes compression and archives, converts
-// UTF-16, refuses files that are not text, and cuts the text into chunks of whole records. It knows no
+// UTF-16, rejects files that are not text, and cuts the text into chunks of whole records. It knows no
 // columns and no table: package serde decodes the records.
 //
 // Read Opener first, then Reader and Framing.
@@ -55,9 +55,9 @@ func (in *Input) Close() {
 	}
 }
 
-// Open returns the text of raw, which begins at the first byte of a file. The bytes of the file, and not its name, decide whether it is compressed.
-// The error is of kind BAD_FILE if the file is not text, and of kind UNSUPPORTED if its compression is not supported. Open, and the Input until it
-// is closed, call warn for problems that do not prevent reading the file.
+// Open returns the text of raw, which begins at the first byte of a file. The bytes of the file, and not its name, decide whether it is compressed. The
+// error has code BAD_FILE if the file is not text, and code UNSUPPORTED if its compression is not supported. Open, and the Input until it is closed,
+// call warn for problems that do not prevent reading the file.
 func (o *Opener) Open(path string, raw io.Reader, warn func(string)) (*Input, error) {
 	head, rest, err := o.peek(raw)
 	if err != nil {
@@ -94,7 +94,7 @@ func (o *Opener) decompress(in *Input, path string, head []byte, warn func(strin
 		if err != nil {
 			return nil, err
 		}
-		if hasName && named.name != c.name || !hasName && !strings.HasPrefix(path, "/dev/") { // a pipe has no name that could tell
+		if hasName && named.name != c.name || !hasName && !strings.HasPrefix(path, "/dev/") { // a pipe has no name to go by
 			warn(fmt.Sprintf("%s is %s-compressed, whatever its name", path, c.name))
 		}
 		head = d.Peek(HeadBytes)
@@ -133,7 +133,8 @@ func (o *Opener) markedUTF16(head []byte) bool {
 	return o.Charset.IsUTF8() && (hasUTF16Mark(head) || guessed)
 }
 
-// guessUTF16 reports whether a third of the characters in head have a NUL on one side, and hardly any has one on the other.
+// guessUTF16 reports whether head looks like UTF-16: at least a third of its byte pairs have a NUL in one position, and hardly any have one in the
+// other.
 func (o *Opener) guessUTF16(head []byte) (order unicode.Endianness, ok bool) {
 	if !o.Guess || len(head) < 4 || bytes.IndexByte(head, 0) < 0 {
 		return order, false
@@ -234,7 +235,7 @@ const (
 	oddNul     = 2 * HeadBytes
 )
 
-// oddBytes marks the bytes that are rare in text. It leaves out blanks and the control characters that Hive uses as delimiters.
+// oddBytes marks the bytes that are rare in text. It leaves out whitespace and the control characters that Hive uses as delimiters.
 var oddBytes = func() (table [256]uint16) {
 	table[0], table[0x0b], table[0x7f] = oddNul, oddControl, oddControl
 	for c := 0x0e; c < ' '; c++ {
@@ -259,7 +260,7 @@ func mayHaveOdd(b []byte) bool {
 	return odd&high != 0
 }
 
-// binaryStart reports whether head soon has bytes that text in UTF-8 does not have.
+// binaryStart reports whether the first bytes of head include some that do not occur in UTF-8 text.
 func binaryStart(head []byte) bool {
 	for i := 0; i < min(len(head), 64); {
 		r, size := utf8.DecodeRune(head[i:])

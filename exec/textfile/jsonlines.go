@@ -20,7 +20,7 @@ func ObjectLines(src io.Reader) io.Reader {
 	return &jsonLines{src: src, buf: make([]byte, 64<<10)}
 }
 
-// ValueLines is ObjectLines that leaves nothing out: each item of an outermost array is a record, whatever its kind, and so is each line of text
+// ValueLines is like ObjectLines, but leaves nothing out: each item of an outermost array is a record, whatever its kind, and so is each line of text
 // between the values.
 func ValueLines(src io.Reader) io.Reader {
 	return &jsonLines{src: src, buf: make([]byte, 64<<10), all: true}
@@ -44,9 +44,9 @@ type jsonLines struct {
 	escaped  bool   // after a backslash in a string
 	last     []byte // the last string directly in the file's object
 	found    bool   // the array of records has begun
-	before   byte   // the last byte that is no blank
-	fresh    bool   // nothing but blanks since the last line end
-	open     bool   // the line of the last record has no end yet: text behind the record belongs to it
+	before   byte   // the last non-whitespace byte
+	fresh    bool   // only whitespace since the last line break
+	open     bool   // the last record's line is not terminated yet: text after the record belongs to it
 	inText   bool   // within a line of other text, which is copied
 }
 
@@ -190,7 +190,7 @@ func (e *jsonLines) inside(c byte) {
 	e.give(c)
 }
 
-// give writes a byte of a record. It also writes text outside of records, except blanks, commas and brackets.
+// give writes a byte of a record. It also writes text outside of records, except whitespace, commas and brackets.
 func (e *jsonLines) give(c byte) {
 	switch {
 	case e.depth > e.outside && (e.key == "" || e.found):
@@ -212,10 +212,10 @@ func (e *jsonLines) endLine() {
 	}
 }
 
-// RecordSeparator stands before each value of a JSON text sequence (RFC 7464).
+// RecordSeparator precedes each value of a JSON text sequence (RFC 7464).
 const RecordSeparator = 0x1e
 
-// blanks are the characters between the tokens of JSON.
+// blanks are the whitespace characters allowed between the tokens of JSON.
 const blanks = " \t\r\n"
 
 // NeedsObjectLines reports whether a text that begins with head needs ObjectLines, because its objects are not one per line. It is false for
@@ -267,13 +267,13 @@ func NeedsObjectLines(head []byte) bool {
 	return false
 }
 
-// NeedsValueLines is NeedsObjectLines for ValueLines, which takes every array apart.
+// NeedsValueLines is NeedsObjectLines for ValueLines, which splits every array into its items.
 func NeedsValueLines(head []byte) bool {
 	text := bytes.TrimLeft(head, blanks)
 	return len(text) > 0 && (text[0] == '[' || text[0] == RecordSeparator) || NeedsObjectLines(head)
 }
 
-// continues reports whether c may follow before, in an object or in an array.
+// continues reports whether c may follow the byte before in an object or in an array.
 func continues(before, c byte, object bool) bool {
 	switch before {
 	case ',':

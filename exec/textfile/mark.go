@@ -5,7 +5,7 @@ import (
 	"io"
 )
 
-// MarkAsText returns a writer of a file's text to w. If Opener would take the start of the text for something else, such as an archive or a byte
+// MarkAsText returns a writer of a file's text to w. If Opener would mistake the start of the text for something else, such as an archive or a byte
 // order mark, it puts a byte order mark in front, which readers of winnow and Hadoop drop. Closing it does not close w.
 func MarkAsText(w io.Writer) io.WriteCloser { return &marker{w: w} }
 
@@ -31,7 +31,7 @@ func (m *marker) Write(p []byte) (int, error) {
 	return held + n, err
 }
 
-// Close writes what was held back.
+// Close writes any buffered bytes.
 func (m *marker) Close() error {
 	if m.decided || len(m.head) == 0 {
 		return nil

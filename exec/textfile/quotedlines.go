@@ -1,6 +1,6 @@
 package textfile
 
-// QuotedLines ends records at line ends outside of quotes, as CSV files of spreadsheets need it.
+// QuotedLines ends records at line breaks outside of quotes, as CSV files from spreadsheets require.
 type QuotedLines struct {
 	Quote  byte
 	Escape byte // within quotes the byte after it is data
@@ -39,7 +39,7 @@ func (f QuotedLines) Last(b []byte) int { return LastRecord(f, b) }
 // Count implements Framing.
 func (f QuotedLines) Count(b []byte) int { return CountRecords(f, b) }
 
-// Overlap implements Framing: all quotes before a line end decide whether it is data.
+// Overlap implements Framing: all quotes before a line break decide whether it is data.
 func (f QuotedLines) Overlap() int { return -1 }
 
 // End implements Framing.

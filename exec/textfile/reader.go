@@ -21,7 +21,7 @@ type Range struct {
 	End    int64
 	Header int // records to drop at the start of the file
 	Footer int // records to drop at its end
-	// First has the bytes from Offset on that come before those of the source. They are read in place, and never changed.
+	// First holds the bytes, starting at Offset, that precede those of the source. They are read in place and never modified.
 	First []byte
 }
 
@@ -87,8 +87,8 @@ func (r *Reader) Offset() int64 { return r.pos }
 // HeaderLine returns the last record of the header that was dropped; empty if there was none. It is valid until Reset.
 func (r *Reader) HeaderLine() []byte { return r.names }
 
-// Next returns the next chunk. io.EOF is the end of the range. Another error comes from the source, after all complete records before it; a record
-// that the error interrupts is not returned.
+// Next returns the next chunk. It returns io.EOF at the end of the range. Any other error comes from the source, after all complete records before it; a
+// record that the error interrupts is not returned.
 func (r *Reader) Next() (Chunk, error) {
 	if r.Ignored.Any() {
 		return r.nextData()
@@ -182,7 +182,7 @@ func (r *Reader) sync() error {
 	}
 	if r.rng.Start == 0 {
 		if r.rng.End > 0 {
-			// The first record is this range's, wherever the range may end.
+			// The first record belongs to this range, wherever the range ends.
 			r.rng.End = max(r.rng.End, r.pos+1)
 		}
 		return nil
@@ -195,7 +195,7 @@ func (r *Reader) sync() error {
 	return nil
 }
 
-// want reads until n bytes are there or the source ends. io.EOF means that no byte is left.
+// want reads until n bytes are buffered or the source ends. io.EOF means that no byte is left.
 func (r *Reader) want(n int) error {
 	for r.end-r.start < n && r.srcErr == nil {
 		r.fill(n)
@@ -220,7 +220,7 @@ func (r *Reader) fill(n int) {
 		r.buf, r.start, r.rng.First = r.own, 0, nil
 	}
 	for range 100 {
-		// One byte of the buffer stays free, to end a last record without an end.
+		// One byte of the buffer stays free, for the terminator of an unterminated last record.
 		m, err := r.src.Read(r.buf[r.end : len(r.buf)-1])
 		r.end += m
 		if err != nil {
@@ -234,7 +234,7 @@ func (r *Reader) fill(n int) {
 	r.srcErr = io.ErrNoProgress
 }
 
-// finish records the end of the source, and adds a missing end to the last record.
+// finish records the end of the source, and adds a missing terminator to the last record.
 func (r *Reader) finish(err error) {
 	r.srcErr = err
 	rest := r.buf[r.start:r.end]
@@ -256,7 +256,7 @@ func (r *Reader) one() (Chunk, error) {
 			return Chunk{}, err
 		}
 		avail := r.buf[r.start:r.end]
-		// Bytes that were searched before are not searched again, except for an end that begins in them.
+		// Bytes that were searched before are not searched again, except for a terminator that begins in them.
 		if rec, adv := r.nextFrom(avail, seen); adv > 0 {
 			if len(rec) > r.maxLine {
 				return r.long(avail[:adv], adv), nil
@@ -281,7 +281,7 @@ func (r *Reader) one() (Chunk, error) {
 			if r.framing.Overlap() >= 0 {
 				line = r.framing
 			}
-			// An error is met again by the next call.
+			// The next call will hit the same error.
 			_ = r.dropRecord(line)
 			return c, nil
 		}
@@ -290,7 +290,7 @@ func (r *Reader) one() (Chunk, error) {
 	}
 }
 
-// maxEnd is the greatest length of a record's end.
+// maxEnd is the maximum length of a record terminator.
 const maxEnd = 1024
 
 // nextFrom is Next for a slice b in which no record ends within the first seen bytes.
@@ -329,7 +329,7 @@ func (r *Reader) dropRecord(framing Framing) error {
 			r.skip(len(avail))
 			return r.srcErr
 		}
-		// An end may begin in the last bytes.
+		// A terminator may begin in the last bytes.
 		r.skip(max(0, len(avail)-max(1, r.framing.Overlap())))
 		if r.pos-maxEnd >= r.rng.End {
 			r.skip(r.end - r.start)

@@ -1,5 +1,5 @@
 // Package lenient turns what the parser of OpenX's JsonSerDe accepts into JSON: keys and values without quotes or in single quotes, control
-// characters in strings, = or => after a key, ; between values, and a comma too many. It does not decode values.
+// characters in strings, = or => after a key, ; between values, and an extra comma. It does not decode values.
 //
 // Read Rewriter first.
 package lenient
@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// maxDepth is how deep a value may nest.
+// maxDepth is the maximum nesting depth of a value.
 const maxDepth = 1000
 
 // Rewriter rewrites one record after the other, and reuses its memory.
@@ -27,7 +27,7 @@ func (l *Rewriter) Rewrite(rec []byte) (out []byte, ok bool) {
 	return l.out, ok && l.peek() == 0 && len(l.in) == 0
 }
 
-// peek skips blanks and returns the next byte; 0 at the end.
+// peek skips whitespace and returns the next byte; 0 at the end.
 func (l *Rewriter) peek() byte {
 	if l.in = bytes.TrimLeft(l.in, " \t\r\n"); len(l.in) == 0 {
 		return 0
@@ -88,7 +88,7 @@ func (l *Rewriter) nested(open byte, depth int) bool {
 	return true
 }
 
-// key reads a key and the sign after it.
+// key reads a key and the separator after it.
 func (l *Rewriter) key() bool {
 	if c := l.peek(); c == '"' || c == '\'' {
 		if !l.quoted() {
@@ -107,7 +107,7 @@ func (l *Rewriter) key() bool {
 	return l.accept(':', ':')
 }
 
-// word reads a text without quotes.
+// word reads an unquoted string.
 func (l *Rewriter) word() []byte {
 	n := bytes.IndexAny(l.in, ",:]}/\\\"[{;=#\t\r\n\x00")
 	if n < 0 {
