@@ -21,9 +21,10 @@ func NoFunction(what, name string, known []string) *diag.Error {
 			return err
 		}
 	}
-	if len(name) > 1 { // a single letter is one edit away from every operator
-		err.Hint = diag.DidYouMean(name, known)
+	if len(name) == 1 { // a single letter is one edit away from every operator
+		return err.WithHint("SHOW FUNCTIONS lists the available functions")
 	}
+	err.Hint = diag.DidYouMean(name, known)
 	return err
 }
 
