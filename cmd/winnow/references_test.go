@@ -234,7 +234,9 @@ func flagRow(f *pflag.Flag) string {
 		name = "-" + f.Shorthand + ", " + name
 	}
 	value := ""
-	if hasDefault(f) {
+	if f.Name == "slots" && hasDefault(f) { // the default depends on the machine
+		value = "number of CPUs"
+	} else if hasDefault(f) {
 		value = code(f.DefValue)
 	}
 	return fmt.Sprintf("| %s | %s | %s |\n", code(name), value, strings.NewReplacer("|", `\|`, "*", `\*`, "<", "&lt;", "\n", " ").Replace(usage))
