@@ -1,5 +1,5 @@
-// Package connectors defines the interfaces to the outside world: a Store has objects (files), a Handler has rows (spreadsheets). Each kind of
-// store or handler is a folder below this one. A Set has the stores and handlers of a program.
+// Package connectors defines the interfaces to external systems: a Store provides objects (files), and a Handler provides rows (spreadsheets). Each
+// implementation is in a subpackage. A Set holds the stores and handlers of a process.
 //
 // Read Store first.
 package connectors
@@ -28,7 +28,7 @@ var ErrChanged = errors.New("object has changed since it was listed")
 // Stdin is the path of standard input.
 const Stdin = "/dev/stdin"
 
-// NoStdin returns the error of a server for a statement that asks for standard input.
+// NoStdin returns the error that a server reports when a statement tries to read standard input.
 func NoStdin() error {
 	return diag.Errorf(diag.Unsupported, "a server cannot read the standard input of its client").
 		WithHint("run winnow sql without --server, or put the data into a file that the server can read")
@@ -36,29 +36,29 @@ func NoStdin() error {
 
 // Object is one version of one object.
 type Object struct {
-	Path    string // with scheme, as List gave it; escaped nowhere
+	Path    string // with scheme, as List returned it; never escaped
 	Size    int64  // bytes
 	ETag    string // names the version; "" if the store has none
 	ModTime time.Time
 	Archive Archive
 }
 
-// Archive says whether an object is in an archive, from which it must be restored before it is read.
+// Archive says whether an object is in archive storage, from which it must be restored before it can be read, and how the session treats it.
 type Archive uint8
 
 const (
-	Readable Archive = iota // it is in none, or the session wants it read all the same
-	Skipped                 // the session leaves it out
-	Archived                // the session does not say what to do with it
-	Restored                // the same, and a copy of it can be read
+	Readable Archive = iota // not archived, or the session reads it anyway
+	Skipped                 // archived, and the session skips it
+	Archived                // archived, and the session has no setting for archived objects
+	Restored                // like Archived, but a restored copy can be read
 )
 
-// LeftOut reports whether a reader leaves the object out. usual is the value of settings.Archived for sessions that do not set it.
+// LeftOut reports whether a reader skips the object. usual is the default value of settings.Archived, for sessions that do not set it.
 func (a Archive) LeftOut(usual string) bool {
 	return a == Skipped || a == Archived && usual != settings.ReadAll || a == Restored && usual == settings.SkipArchived
 }
 
-// Store has objects with paths such as s3://bucket/key, hdfs://host/path or /path. Several goroutines may call its methods at once.
+// Store lists, reads and writes objects, with paths such as s3://bucket/key, hdfs://host/path or /path. Its methods are safe for concurrent use.
 type Store interface {
 	// List yields the objects whose path begins with prefix, sorted by the bytes of their paths, including hidden ones. If prefix ends with "/", it
 	// lists the objects below that folder. Otherwise it lists the object with that name, and the objects below the folder with that name. The
@@ -82,25 +82,25 @@ type Range struct {
 	Off, Len int64
 }
 
-// Expecter is a Store with slow responses that reads announced ranges ahead.
+// Expecter is a high-latency Store that prefetches the ranges that are announced to it.
 type Expecter interface {
-	// Expect announces that ranges will be read soon, in this order. Each one is opened by one OpenRange that begins within it and ends with it or
-	// after it. few: the reader may stop early. Unused ranges are dropped when ctx ends.
+	// Expect announces that ranges will be read soon, in this order. Each range is opened by one OpenRange call that begins within the range and ends at
+	// or after its end. few means that the reader may stop early. Unused ranges are dropped when ctx ends.
 	Expect(ctx context.Context, ranges []Range, few bool)
 }
 
-// Mapper is a Store that can show the bytes of an object in memory without copying them.
+// Mapper is a Store that can memory-map an object, so that its bytes are not copied.
 type Mapper interface {
-	// Map returns n bytes of o from off, with the errors of OpenRange. The Mapping is nil if the bytes are better read.
+	// Map maps n bytes of o from offset off, and returns the same errors as OpenRange. The Mapping is nil if the caller should read the bytes instead.
 	Map(ctx context.Context, o Object, off, n int64) (Mapping, error)
 }
 
-// Mapping has bytes of an object, which change or vanish if the object changes.
+// Mapping is a memory-mapped range of an object. Its bytes change or vanish if the object changes.
 type Mapping interface {
 	// Bytes returns the bytes. They are read-only, and may be read only within Use.
 	Bytes() []byte
-	// Use calls read, which is unlikely to need the bytes before from. If the object has changed, read may be interrupted or see wrong bytes, and
-	// the error is ErrChanged.
+	// Use calls read, which may access Bytes. from is a hint that read is unlikely to need the bytes before that offset. If the object has changed, read
+	// may be interrupted or see wrong bytes, and the error is ErrChanged.
 	Use(from int, read func()) error
 	Close() error
 }
@@ -118,7 +118,7 @@ type Holder interface {
 type Held interface {
 	io.ReaderAt
 	io.Closer
-	// Object returns its present version, with the path by which it was opened.
+	// Object returns the current version of the file, with the path by which it was opened.
 	Object() (Object, error)
 }
 
@@ -128,16 +128,17 @@ type DirLister interface {
 	ListDir(ctx context.Context, dir string) iter.Seq2[Object, error]
 }
 
-// FolderChecker is a Store that reads all names in a folder before it lists the first, and has a quicker way to see that the folder exists.
+// FolderChecker is a Store with a cheap check for the existence of a folder. It is for stores that must read all names in a folder before they can list
+// the first one.
 type FolderChecker interface {
-	// HasFolder reports whether a folder is at path that can be listed.
+	// HasFolder reports whether path is a folder that can be listed.
 	HasFolder(path string) bool
 }
 
 // WritingFolder is the name of a hidden folder with the files of running writes. It is removed when they end.
 const WritingFolder = ".winnow-writing"
 
-// Page is a part of a listing, in order. Last: it is the last page.
+// Page is one page of a sorted listing. Last is set on the final page.
 type Page struct {
 	Objects []Object
 	Last    bool
@@ -147,24 +148,23 @@ type Page struct {
 type Pager interface {
 	Store
 	DirLister
-	// ListPages yields the objects below folder, which ends in "/", with paths after the path after; "" means all. The error is
+	// ListPages yields the objects below folder, which ends in "/", whose paths sort after the argument after; "" selects all. The error is
 	// errors.ErrUnsupported if a listing cannot begin in the middle.
 	ListPages(ctx context.Context, folder, after string) iter.Seq2[Page, error]
 }
 
-// Gatherer is a Store that lists many folders by fewer requests than one each.
+// Gatherer is a Store that can list many folders with fewer requests than one per folder.
 type Gatherer interface {
-	// Gather begins to list folders, which List will be asked for soon.
+	// Gather starts listing folders for which List will be called soon.
 	Gather(folders []string)
 }
 
 // Mover is a Store that can rename a file or a folder within itself; stores without it (S3) get new
 // locations in the catalog instead.
 type Mover interface {
-	// Move renames from to to, making the folders above it. Its error is fs.ErrExist if to exists,
-	// fs.ErrNotExist if from does not.
+	// Move renames from to to, creating the parent folders. Its error is fs.ErrExist if to exists, fs.ErrNotExist if from does not.
 	Move(ctx context.Context, from, to string) error
-	// MoveAll is Move for many files at once. It stops at the first error, and returns the number of files that were moved before it.
+	// MoveAll is Move for many files. It stops at the first error, and returns the number of files that were moved before it.
 	MoveAll(ctx context.Context, moves []Rename) (int, error)
 }
 
@@ -174,16 +174,17 @@ type Flusher interface {
 	Flush(ctx context.Context, folder string) error
 }
 
-// Encrypter is a Store that encrypts new objects as the session says.
+// Encrypter is a Store that encrypts new objects according to the session's settings.
 type Encrypter interface {
-	// EncryptLike returns a context in which objects in the bucket of path are encrypted as that object is, unless the session of ctx says how.
+	// EncryptLike returns a context in which new objects in the bucket of path are encrypted like the object at path, unless the session of ctx has its
+	// own encryption settings.
 	EncryptLike(ctx context.Context, path string) (context.Context, error)
 }
 
 // Rename is one file or folder that moves.
 type Rename struct{ From, To string }
 
-// Remover deletes. Only `winnow vacuum` and the cleaning of a failed write's own files hold one.
+// Remover deletes objects and folders. Only `winnow vacuum` and the cleanup of a failed write's own files use a Remover.
 type Remover interface {
 	// Remove deletes the object, or the folder and everything below it. It is not an error if nothing exists there.
 	Remove(ctx context.Context, path string) error
@@ -201,7 +202,7 @@ type Warner interface{ Warnings() []string }
 
 // Settler is a Store whose objects can be written twice within one tick of the clock that identifies their versions.
 type Settler interface {
-	// Settled reports whether a version of o that was listed at that time, or later, can no longer have become another one without a trace.
+	// Settled reports whether o, listed at time at or later, is old enough that any further write would give it a different version.
 	Settled(o Object, at time.Time) bool
 }
 
@@ -227,7 +228,7 @@ type Replacer interface {
 	Replace(ctx context.Context, props map[string]string, rows array.RecordReader) (Added, error)
 }
 
-// Documents is a Handler whose tables are stored in documents that people open.
+// Documents is a Handler whose tables are stored in documents that people also open in other applications.
 type Documents interface {
 	Document(ctx context.Context, props map[string]string) (Document, error)
 }
@@ -241,17 +242,17 @@ type Document struct {
 
 // Misfits is a reader of rows in which some values did not have the type of their column and became NULL.
 type Misfits interface {
-	// Misfits returns the name of the sheet or file, and the values in each column that could not be converted.
+	// Misfits returns the name of the sheet or file, and, for each column, a summary of the values that could not be converted.
 	Misfits() (where string, columns []Misfit)
 }
 
-// Misfit is the values of one column that were none of its type.
+// Misfit summarizes the values of one column that could not be converted to the column's type.
 type Misfit struct {
 	Count   int64
-	Example string // the first
+	Example string // the first such value
 }
 
-// Add counts value.
+// Add records a value that could not be converted.
 func (m *Misfit) Add(value fmt.Stringer) {
 	if m.Count++; m.Count == 1 {
 		m.Example = strings.Clone(value.String())
@@ -294,7 +295,7 @@ func (s *Set) Store(path string) (Store, error) {
 		WithHint("supported are %s and plain paths", strings.Join(known, ", "))
 }
 
-// Open returns a reader of the whole object at path in its present version, and its size in bytes. The error is of kind NotFound if there is no
+// Open returns a reader of the whole object at path in its present version, and its size in bytes. The error has the code NotFound if there is no
 // object. The caller closes the reader.
 func (s *Set) Open(ctx context.Context, path string) (io.ReadCloser, int64, error) {
 	path = strings.TrimPrefix(path, "file://")
@@ -307,7 +308,7 @@ func (s *Set) Open(ctx context.Context, path string) (io.ReadCloser, int64, erro
 			return nil, 0, fmt.Errorf("list %s: %w", path, err)
 		}
 		if o.Path != path {
-			break // what is below a folder of that name
+			break // the remaining objects are in a folder of that name
 		}
 		r, err := store.OpenRange(ctx, o, 0, o.Size)
 		return r, o.Size, err
@@ -358,8 +359,8 @@ func SplitBucket(path string) (host, rest string, err error) {
 	return host, rest, nil
 }
 
-// Hidden reports whether a file or folder name is not data: it begins with "_" or ".", or is a copy
-// in flight (x._COPYING_) or an empty marker (x_$folder$).
+// Hidden reports whether a file or folder name is not data: it begins with "_" or ".", or is a copy in progress (x._COPYING_) or an empty marker
+// (x_$folder$).
 func Hidden(name string) bool {
 	return strings.HasPrefix(name, "_") || strings.HasPrefix(name, ".") ||
 		strings.HasSuffix(name, "._COPYING_") || strings.HasSuffix(name, "_$folder$")

@@ -44,7 +44,7 @@ func (s *Set) Put(ctx context.Context, to string, r io.Reader) error {
 	return w.Close()
 }
 
-// MoveByCopy moves files between stores, or within one that is no Mover, and returns how many it has moved.
+// MoveByCopy moves files between stores, or within one that is not a Mover, and returns how many it has moved.
 func (s *Set) MoveByCopy(ctx context.Context, files []Rename) (int, error) {
 	for i, f := range files {
 		store, err := s.Store(f.From)

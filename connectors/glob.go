@@ -29,8 +29,8 @@ func Glob(location string) (folder string, match func(path string) bool) {
 	return folderBefore(location, first), regexp.MustCompile("^" + globRegexp(location, false) + "(?:/.*)?$").MatchString
 }
 
-// HadoopGlob is Glob for Hadoop's notation, which LOAD DATA takes. It also has [a-c], [^a] and nested braces, and \ escapes the next character; in
-// the location of a table these are parts of a name. ** is the same as *, and paths below a match do not match.
+// HadoopGlob is Glob for Hadoop's notation, which LOAD DATA accepts. It also supports [a-c], [^a] and nested braces, and \ escapes the next character;
+// in the location of a table these are parts of a name. ** is the same as *, and paths below a match do not match.
 func HadoopGlob(location string) (folder string, match func(path string) bool, err error) {
 	first := strings.IndexAny(location, `*?[{\`)
 	if first < 0 {
@@ -113,7 +113,7 @@ func ReadPath(location string) string {
 	return location
 }
 
-// Below reports whether a path is folder or below it.
+// Below reports whether path is equal to folder or inside it.
 func Below(path, folder string) bool {
 	folder = strings.TrimSuffix(folder, "/")
 	return path == folder || strings.HasPrefix(path, folder+"/")

@@ -13,18 +13,18 @@ import (
 // A scheduler calls sessions.Session.BeginRun before the first statement of a run, and marks the run as done when its statements have succeeded. If it is
 // killed in between, the statements run again, and those whose rows have arrived add nothing.
 type Run struct {
-	// ID is the same for all attempts. Scheduled runs have a series and a number that grows in it, such as "k7qz-58"; other
-	// IDs are kept in the target for two weeks.
+	// ID is the same for all attempts. Scheduled runs have a series name and a sequence number, such as "k7qz-58"; other IDs are kept in the target for
+	// two weeks.
 	ID string
-	// Open lists the runs of the same series that can still be repeated, including this one. Append deletes the IDs of all others with lower
-	// numbers from the target. Empty: it is not known which runs these are.
+	// Open lists the runs of the same series that can still be repeated, including this one. Append deletes the IDs of all others with lower numbers
+	// from the target. If it is empty, these runs are not known.
 	Open []string
-	// Time is the time for which the run was planned, in the schedule's zone. Worksheets for a month or a run are named by it.
+	// Time is the time for which the run was planned, in the schedule's zone. Per-month and per-run worksheets are named after it.
 	Time time.Time
 }
 
-// Settled reports whether the run id can no longer be repeated, so that its record in a spreadsheet can be deleted. It returns false for other
-// series, and for runs that are younger than r.
+// Settled reports whether the run id can no longer be repeated, so that its record in a spreadsheet can be deleted. It returns false for other series,
+// and for runs that are newer than r.
 func (r Run) Settled(id string) bool {
 	series, n, ok := cutRun(r.ID)
 	other, m, known := cutRun(id)
@@ -32,10 +32,10 @@ func (r Run) Settled(id string) bool {
 		!slices.ContainsFunc(r.Open, func(open string) bool { return open == id || strings.HasPrefix(id, open+stepMark) })
 }
 
-// stepMark is between the ID of a run and the number of one of its statements.
+// stepMark separates the ID of a run from the number of one of its statements.
 const stepMark = "."
 
-// Step returns r as the identity of its n-th INSERT, counted from 1: a run may add rows to one target twice.
+// Step returns the Run that identifies the n-th INSERT of r, counted from 1. It is needed because a run may add rows to the same target twice.
 func (r Run) Step(n int) Run {
 	if r.ID != "" && n > 1 {
 		r.ID += stepMark + strconv.Itoa(n)

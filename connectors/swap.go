@@ -18,13 +18,13 @@ type Swapper interface {
 	Swap(ctx context.Context, path string, old *Object) (io.WriteCloser, error)
 }
 
-// Overtaken returns the error for users that is ErrOvertaken.
+// Overtaken returns a user-facing error for path that wraps ErrOvertaken.
 func Overtaken(path string) error {
 	return diag.Errorf(diag.Conflict, "%s was %w", path, ErrOvertaken).WithHint("run the statement again")
 }
 
-// Swap is Swapper.Swap for any store. It looks at the object just before it replaces it, which is all that can be done if the store is no Swapper,
-// or if its server ignores conditions. The writer is an Aborter.
+// Swap is Swapper.Swap for any store. It checks the object's version just before replacing it, which is all that can be done if the store is not a
+// Swapper, or if its server ignores conditions. The writer is an Aborter.
 func Swap(ctx context.Context, s Store, path string, old *Object) (io.WriteCloser, error) {
 	var w io.WriteCloser
 	var err error
@@ -45,7 +45,7 @@ func Swap(ctx context.Context, s Store, path string, old *Object) (io.WriteClose
 	}}, nil
 }
 
-// swap is a writer that is given up unless check succeeds when it is closed.
+// swap is a writer that is aborted unless check succeeds when it is closed.
 type swap struct {
 	io.WriteCloser
 	check func() error

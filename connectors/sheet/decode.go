@@ -13,8 +13,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// Append appends the value of c to b, a builder of one of the types of Type. If the value does not fit the type, it appends NULL, as for a field of
-// a text file, and returns false. A blank text is allowed for all types.
+// Append appends the value of c to b, a builder for one of the types that Type returns. If the value does not fit the type, it appends NULL, as for a
+// field of a text file, and returns false. A blank string is allowed for all types.
 func Append(b array.Builder, c Cell) bool {
 	if c.Kind != Empty && appendValue(b, c) {
 		return true
@@ -23,7 +23,7 @@ func Append(b array.Builder, c Cell) bool {
 	return c.Blank()
 }
 
-// Blank reports whether the cell is empty or has only blanks.
+// Blank reports whether the cell is empty or contains only spaces.
 func (c Cell) Blank() bool {
 	return c.Kind == Empty || c.Kind == Text && strings.TrimSpace(c.Text) == ""
 }
@@ -121,7 +121,7 @@ func (c Cell) bool() (v, ok bool) {
 	return false, false
 }
 
-// int converts whole numbers only: 1.5 is not a value of an integer column.
+// int converts the cell to an integer of the given bit size. It accepts only whole numbers: 1.5 is not a valid value for an integer column.
 func (c Cell) int(bits int) (int64, bool) {
 	if c.Kind == Text {
 		v, err := strconv.ParseInt(strings.TrimSpace(c.Text), 10, bits)
@@ -150,7 +150,7 @@ func (c Cell) decimal(t *arrow.Decimal128Type) (decimal128.Num, bool) {
 		}
 		text = strconv.FormatFloat(c.Number, 'f', -1, 64)
 	}
-	// An exponent would let a short text ask for a huge number.
+	// Exponents are rejected, because a short string could then denote a huge number.
 	if len(text) > 400 || strings.Trim(text, "+-.0123456789") != "" {
 		return decimal128.Num{}, false
 	}
@@ -177,8 +177,8 @@ func halfUp(v *big.Rat) *big.Int {
 	return num
 }
 
-// micros returns the time of a cell in microseconds since 1970: of a number taken as a serial day, or of
-// a text such as 2011-12-06 or 2011-12-06 01:02:03.5.
+// micros returns the cell's time in microseconds since 1970. It accepts a number, taken as a serial day, or a string such as 2011-12-06 or 2011-12-06
+// 01:02:03.5.
 func (c Cell) micros() (int64, bool) {
 	switch c.Kind {
 	case Number, Date, DateTime:
@@ -200,6 +200,6 @@ func (c Cell) micros() (int64, bool) {
 // serialMicros turns a serial day into microseconds since 1970.
 func serialMicros(serial float64) int64 {
 	days := math.Floor(serial)
-	// Apart, because the fraction has more digits than a sum with the days would leave it.
+	// Days and fraction are converted separately, because their sum would lose digits of the fraction.
 	return (int64(days)-epochDays)*microsPerDay + int64(math.Round((serial-days)*microsPerDay))
 }

@@ -91,7 +91,7 @@ func encoder(col arrow.Array, limit int) (func(i int) Cell, error) {
 	case *array.Int64:
 		return func(i int) Cell { return integer(col.Value(i)) }, nil
 	case *array.Float32:
-		// By its own shortest digits: 0.1 is not to become 0.10000000149011612.
+		// Use the shortest float32 representation, so that 0.1 does not become 0.10000000149011612.
 		return func(i int) Cell { return float(float64(col.Value(i)), 32) }, nil
 	case *array.Float64:
 		return func(i int) Cell { return float(col.Value(i), 64) }, nil
@@ -134,7 +134,7 @@ func float(v float64, bits int) Cell {
 	return Cell{Kind: Number, Number: v, Text: text}
 }
 
-// decimal returns a number if its digits survive as one.
+// decimal returns a Number cell for a decimal if no digits are lost that way, and a Text cell otherwise.
 func decimal(text string) Cell {
 	digits := strings.TrimLeft(strings.ReplaceAll(strings.TrimPrefix(text, "-"), ".", ""), "0")
 	v, err := strconv.ParseFloat(text, 64)
@@ -163,13 +163,13 @@ func dateTime(micros int64) Cell {
 	return Cell{Kind: Text, Text: formatMicros(micros)}
 }
 
-// formatMicros writes a timestamp as Hive does: no fraction if it is zero.
+// formatMicros formats a timestamp as Hive does, omitting a zero fraction.
 func formatMicros(micros int64) string {
 	return time.UnixMicro(micros).UTC().Format("2006-01-02 15:04:05.999999")
 }
 
-// Clean returns s as a valid text of a cell. It replaces control bytes, except tab and line ends, and bytes that are not UTF-8 by U+FFFD, and cuts
-// a text with more than limit UTF-16 units.
+// Clean returns s as valid cell text. It replaces invalid UTF-8 and control bytes other than tabs and line breaks with U+FFFD, and truncates the string
+// to limit UTF-16 units.
 func Clean(s string, limit int) string {
 	plain := len(s) <= limit && utf8.ValidString(s)
 	for i := 0; plain && i < len(s); i++ {

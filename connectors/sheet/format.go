@@ -23,10 +23,10 @@ const (
 	minuteCode   = "yyyy-mm-dd hh:mm"
 )
 
-// Format is the look of a column in a new worksheet.
+// Format describes how a column is displayed in a new worksheet.
 type Format struct {
 	Code   string // the number format; "" for strings and booleans
-	Named  bool   // the property formats has it, so it also applies to worksheets that exist
+	Named  bool   // set by the table property "formats", so it also applies to existing worksheets
 	Right  bool   // the values, and so the header, are aligned to the right
 	Indent bool   // the values are aligned to the left, and would touch those of the column before
 	Width  int    // in characters, with room for larger numbers
@@ -52,7 +52,7 @@ const (
 	numberWidth, spareWidth = 11, 4
 )
 
-// Formats returns the format of each column: the one in the property formats, or one that fits the first rows of records.
+// Formats returns the format of each column: the one that the table property "formats" specifies, or one that fits the first rows of records.
 func Formats(props map[string]string, columns []Column, records []arrow.Record) ([]Format, error) {
 	named, err := property.Formats.Read(props)
 	if err != nil {
@@ -125,7 +125,7 @@ func formatOf(c Column, named map[string]numformat.Format, cells []Cell) Format 
 	return Format{Code: chosen.Code(), Named: isNamed, Right: true, Width: max(chosen.Length(largest)+spareWidth, numberWidth), number: &chosen}
 }
 
-// Scale returns the digits after the point that a numeric type has, or numformat.Auto for floating point.
+// Scale returns the number of digits after the decimal point of a numeric type, or numformat.Auto for floating point.
 func Scale(t arrow.DataType) int {
 	if d, ok := t.(*arrow.Decimal128Type); ok {
 		return int(d.Scale)

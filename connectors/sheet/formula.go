@@ -2,7 +2,8 @@ package sheet
 
 import "strings"
 
-// Guard returns text as CSV and TSV have it for spreadsheet programs: what they would compute gets an apostrophe in front, and they show it.
+// Guard protects against formula injection in CSV and TSV output. If a spreadsheet program would evaluate text as a formula, Guard prefixes it with an
+// apostrophe, which the program displays.
 func Guard(text string) string {
 	if text != "" && computed(strings.TrimLeft(text, "'")) {
 		return "'" + text
@@ -18,8 +19,8 @@ func Unguard(text string) string {
 	return text
 }
 
-// computed reports whether spreadsheet programs take text for a formula. Those of East Asia read wide signs, too. Numbers, phone numbers and
-// offsets such as +05:30 are none.
+// computed reports whether spreadsheet programs would treat text as a formula. East Asian versions also recognize full-width signs. Numbers, phone
+// numbers and offsets such as +05:30 are not formulas.
 func computed(text string) bool {
 	for _, sign := range []string{"=", "@", "\t", "\r", "\n", "＝", "＠"} {
 		if strings.HasPrefix(text, sign) {
@@ -34,7 +35,7 @@ func computed(text string) bool {
 	return false
 }
 
-// Splits reports whether a program that takes another sign for the separator would find a formula within text: it has to stand in quotes.
+// Splits reports whether a spreadsheet program that assumes a different delimiter would find a formula inside text. Such text must be quoted.
 func Splits(text string) bool {
 	for i := range len(text) {
 		if strings.IndexByte(",;|\t", text[i]) >= 0 {

@@ -22,9 +22,11 @@ type Head struct {
 // Lacking is the position of a column that the sheet lacks.
 const Lacking = -1
 
-// FindHead finds the header of a table in the first rows of a sheet, which are given as texts. It is the first row, or pair of rows, that has the
-// headers of all columns. If columns is empty, it is the first row with more than a title, and each of its texts becomes a column of strings. The
-// result is nil if all rows are empty. If only some of the headers are found, the result is an error; but with reading set, the missing columns are
+// FindHead finds the header of a table in the first rows of a sheet, which are given as strings. The header is the first row, or pair of rows, that
+// contains the headers of all columns. If columns is empty, it is the first row that contains more than a title, and each of its cells becomes a string
+// column.
+//
+// The result is nil if all rows are empty. It is an error if only some of the headers are found, unless reading is set: the missing columns are then
 // NULL, with a warning. where is the name of the sheet for messages.
 func FindHead(columns []Column, rows [][]string, where string, reading bool) (*Head, error) {
 	if len(columns) == 0 {
@@ -73,7 +75,7 @@ func FindHead(columns []Column, rows [][]string, where string, reading bool) (*H
 	return nil, e.WithHint("one of its first %d rows must contain the column names; row %d contains %s", HeadRows, best+1, quoted(rows[best]))
 }
 
-// guessHead takes the first row with at least two texts, else the first with one.
+// guessHead chooses as the header the first row with at least two non-empty cells, or else the first row with one.
 func guessHead(rows [][]string) *Head {
 	best := -1
 	for i, row := range rows {
@@ -101,8 +103,8 @@ func count(row []string) (n int) {
 	return n
 }
 
-// twoRows reads a header of two rows. A column is named by its lower text, or by both texts. If there are no texts to the right of an upper text,
-// it also belongs to the columns there.
+// twoRows returns the column names of a two-row header in two variants: the lower cell alone, and both cells joined. An upper cell also applies to the
+// columns to its right whose upper cells are empty.
 func twoRows(upper, lower []string) (alone, both []string) {
 	group := ""
 	for i := range max(len(upper), len(lower)) {
@@ -126,9 +128,8 @@ func twoRows(upper, lower []string) (alone, both []string) {
 	return alone, both
 }
 
-// positions searches for the header cell of each column. It returns the indexes of the cells, the number of columns that have one, and the first
-// column without one, or -1. It uses the first of texts with a column's name, ignores case, blanks and line ends, and takes the first of two equal
-// headers.
+// positions finds the header cell of each column. It returns the indexes of the cells, the number of columns found, and the first column not found, or
+// -1. texts are alternative header rows, in order of preference. Matching ignores case, spaces and line breaks, and the first of two equal headers wins.
 func positions(columns []Column, texts ...[]string) (at []int, found, missing int) {
 	where := map[string]int{}
 	for _, headers := range texts {
@@ -138,7 +139,7 @@ func positions(columns []Column, texts ...[]string) (at []int, found, missing in
 			}
 		}
 	}
-	for _, headers := range texts { // "hit_count" is found below "Hit count", if nothing is called so itself
+	for _, headers := range texts { // "hit_count" matches the header "Hit count" if there is no exact match
 		for i, h := range headers {
 			if _, ok := where[nameKey(h)]; !ok {
 				where[nameKey(h)] = i

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// periods are the values of property.Period, with the forms that a name can have. The first form that loses nothing is used.
+// periods maps the values of property.Period to the time layouts of worksheet names. The first layout that loses no precision is used.
 var periods = map[string][]string{
 	"run":   {"2006-01-02 15.04", "2006-01-02 15.04.05"}, // names of worksheets hold no colons
 	"day":   {time.DateOnly},
@@ -19,7 +19,7 @@ var periods = map[string][]string{
 // Period says how long rows go to the same worksheet. The zero value means always.
 type Period struct{ layouts []string }
 
-// PeriodOf reads the table's property.
+// PeriodOf returns the Period that the table properties specify.
 func PeriodOf(props map[string]string) (Period, error) {
 	value, err := property.Period.Read(props)
 	return Period{periods[value]}, err
@@ -28,7 +28,7 @@ func PeriodOf(props map[string]string) (Period, error) {
 // Always reports whether all rows go to one worksheet.
 func (p Period) Always() bool { return len(p.layouts) == 0 }
 
-// Name returns the name of the worksheet for a time, after base if there is one.
+// Name returns the name of the worksheet for a time, prefixed with base if that is not empty.
 func (p Period) Name(base string, at time.Time) string {
 	if p.Always() {
 		return base

@@ -16,14 +16,14 @@ import (
 )
 
 const (
-	// rewriteTries is how often a writer may be overtaken. In each round at least one writer succeeds.
+	// rewriteTries limits the attempts of a writer that keeps losing to concurrent writers. In each round at least one writer succeeds.
 	rewriteTries = 30
-	// rewritePause is by how much the longest pause between two attempts grows with each one.
+	// rewritePause is added to the maximum pause between two attempts after each attempt.
 	rewritePause = 40 * time.Millisecond
 )
 
-// Rewrite calls attempt, which reads the file at path and replaces it by connectors.Swap. In a store whose writers cannot wait for each other, it
-// calls attempt again if another writer was faster.
+// Rewrite calls attempt, which reads the file at path and replaces it with connectors.Swap. In a store without locks, it retries attempt if another
+// writer replaced the file first.
 func Rewrite(ctx context.Context, m *sys.Machine, store connectors.Store, path string, attempt func() error) error {
 	if _, ok := store.(connectors.Swapper); !ok {
 		return attempt()
@@ -44,7 +44,7 @@ func Rewrite(ctx context.Context, m *sys.Machine, store connectors.Store, path s
 	}
 }
 
-// RewriteWith is Rewrite for an attempt that adds rows. Each attempt gets all of them, so they wait in a spill file if there can be several.
+// RewriteWith is Rewrite for an attempt that adds rows. Every attempt needs all rows, so the rows are buffered in a spill file if retries are possible.
 func RewriteWith(ctx context.Context, m *sys.Machine, store connectors.Store, path string, rows array.RecordReader, attempt func(array.RecordReader) error) error {
 	if _, ok := store.(connectors.Swapper); !ok {
 		return attempt(rows)
@@ -67,7 +67,7 @@ func RewriteWith(ctx context.Context, m *sys.Machine, store connectors.Store, pa
 	})
 }
 
-// spill writes all rows to a file as a stream of Arrow's.
+// spill writes all rows to a file as an Arrow IPC stream.
 func spill(ctx context.Context, file io.Writer, rows array.RecordReader) error {
 	out := bufio.NewWriterSize(file, 1<<16)
 	w := ipc.NewWriter(out, ipc.WithSchema(rows.Schema()))

@@ -1,4 +1,4 @@
-// Package sheet has the common parts of the spreadsheet handlers. It reads the columns of a table from its properties, finds them in the header row
+// Package sheet contains the common parts of the spreadsheet handlers. It reads the columns of a table from its properties, finds them in the header row
 // of a sheet, and converts cells from and to Arrow. It does not know file formats or services.
 //
 // Read Column and Cell first.
@@ -21,9 +21,9 @@ type Column struct {
 	Header string // the text of its header cell
 }
 
-// Columns returns the columns of a table by its properties: "columns" has the names, separated by commas, and "columns.types" Hive's types,
-// separated by colons. mapping are keys of properties with a list of header texts, one for each column; the first one that exists is used. Without
-// it, the header of a column is its name. Without "columns" there are no columns.
+// Columns returns the columns that a table's properties define: "columns" holds the comma-separated names, and "columns.types" the colon-separated Hive
+// types. mapping names properties that can hold a list of headers, one for each column; the first property that exists is used. Without one, the header
+// of a column is its name. If "columns" is missing, there are no columns.
 func Columns(props map[string]string, mapping ...string) ([]Column, error) {
 	if props["columns"] == "" {
 		return nil, nil
@@ -86,7 +86,7 @@ func splitTypes(text string) []string {
 	return append(types, text[start:])
 }
 
-// Type returns the plain Arrow type that holds Hive's type name in a spreadsheet.
+// Type returns the plain Arrow type that represents the named Hive type in a spreadsheet.
 func Type(name string) (arrow.DataType, error) {
 	t, err := datatype.Parse(name)
 	if err != nil {

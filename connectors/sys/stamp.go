@@ -7,18 +7,18 @@ import (
 	"time"
 )
 
-// coarsestTick is the longest step of a file system's clock. Two writes within one step leave the same time of modification.
+// coarsestTick is the coarsest timestamp resolution of any file system. Two writes within one tick leave the same modification time.
 const coarsestTick = 2 * time.Second
 
 // Stamp identifies the content of a small file that a server reads again when it changes. The zero value stands for no content.
 type Stamp struct {
 	info    fs.FileInfo
 	sum     [sha256.Size]byte
-	settled bool // another write would leave another time
+	settled bool // any further write would change the modification time
 }
 
-// Next returns the stamp that the file has now, and whether its content is another one than that of s. It reads the file only while its time
-// and size cannot tell. A pipe, which can be read only once, never changes.
+// Next returns the file's current stamp, and whether its content differs from that of s. It reads the file only if its modification time and size are
+// inconclusive. A pipe, which can be read only once, never changes.
 func (s *Stamp) Next(path string) (next Stamp, changed bool, err error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package sys has the machine as a struct of functions that tests can replace: clock, random numbers, connections, spill files and named fault
+// Package sys represents the machine as a struct of functions that tests can replace: clock, random numbers, connections, spill files and named fault
 // points. Product code uses a *Machine and never calls time.Now, rand, net.Dial or os.CreateTemp itself.
 //
 // Read Machine first.
@@ -28,16 +28,16 @@ type File interface {
 	Name() string
 }
 
-// Machine has the parts of the host that a process uses.
+// Machine provides the facilities of the host that a process uses.
 type Machine struct {
 	Now   func() time.Time
 	Rand  func() uint64
 	Dial  func(ctx context.Context, network, addr string) (net.Conn, error)
 	Spill func() (File, error) // a new spill file
-	// Fault is called at every named fault point with the point's name (such as "scan.read"); an
-	// error that it returns is the fault. In production it returns nil.
+	// Fault is called at every named fault point with the point's name (such as "scan.read"); it injects a fault by returning an error. In production it
+	// returns nil.
 	Fault func(point string) error
-	// Outside has the services that connectors call.
+	// Outside holds the circuit breakers and metrics of the external services that connectors call.
 	Outside *breaker.Services
 }
 
@@ -58,10 +58,10 @@ func Host(dir string) *Machine {
 	}
 }
 
-// spillPrefix begins the names of spill files while they have one.
+// spillPrefix is the name prefix of spill files until they are unlinked.
 const spillPrefix = "winnow-spill-"
 
-// spillFile has no name, so that a killed process leaves nothing behind.
+// spillFile is a temporary file without a name, so that a killed process leaves nothing behind.
 type spillFile struct{ *os.File }
 
 // newSpill creates a spill file. If the system needs a name for it, sweep first deletes the files of killed processes.
@@ -76,18 +76,17 @@ func newSpill(dir string, sweep func() error) (File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := os.Remove(f.Name()); err != nil && !errors.Is(err, fs.ErrNotExist) { // another's Sweep may be first
+	if err := os.Remove(f.Name()); err != nil && !errors.Is(err, fs.ErrNotExist) { // another process's sweep may have removed it
 		f.Close()
 		return nil, err
 	}
 	return spillFile{f}, nil
 }
 
-// Name returns where the file was made.
+// Name returns the path at which the file was created.
 func (f spillFile) Name() string { return filepath.Clean(f.File.Name()) }
 
-// sweep removes from dir the spill files of processes that were killed between making a file and taking its name away.
-// Files in use have no name.
+// sweep removes from dir the spill files of processes that were killed between creating a file and unlinking it. Files in use have no name.
 func sweep(dir string) error {
 	left, err := filepath.Glob(filepath.Join(dir, spillPrefix+"*"))
 	if err != nil {
@@ -96,7 +95,7 @@ func sweep(dir string) error {
 	var errs []error
 	for _, name := range left {
 		if st, err := os.Lstat(name); err != nil || !st.Mode().IsRegular() {
-			continue // gone, or nothing that Spill has made
+			continue // already deleted, or not created by Spill
 		}
 		err := os.Remove(name)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) { // another user's

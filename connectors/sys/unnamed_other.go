@@ -4,5 +4,5 @@ package sys
 
 import "os"
 
-// unnamed: only Linux opens files without a name.
+// unnamed returns nil, because only Linux can create files without a name.
 func unnamed(string) *os.File { return nil }

@@ -6,14 +6,14 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// answer says how an error of a kind is reported to other programs.
+// answer holds the status codes by which an error of one Kind is reported to other programs.
 type answer struct {
 	grpc codes.Code
 	http int // status
-	exit int // code of the process, as docs/shell.md promises
+	exit int // exit code of the process, as documented in the manual
 }
 
-// answers has an entry for each kind.
+// answers maps each Kind to its status codes.
 var answers = map[Kind]answer{
 	Syntax:      {codes.InvalidArgument, http.StatusBadRequest, 1},
 	Unknown:     {codes.NotFound, http.StatusNotFound, 1},
@@ -38,7 +38,7 @@ var answers = map[Kind]answer{
 	Internal:    {codes.Internal, http.StatusInternalServerError, 70},
 }
 
-// answer returns the entry of k. A kind that only another version of winnow knows is reported as Internal.
+// answer returns the status codes of k. A Kind that only another version of winnow knows is reported as Internal.
 func (k Kind) answer() answer {
 	if a, ok := answers[k]; ok {
 		return a
@@ -46,11 +46,11 @@ func (k Kind) answer() answer {
 	return answers[Internal]
 }
 
-// GRPC returns the gRPC status code of errors of the kind.
+// GRPC returns the gRPC status code for errors of kind k.
 func (k Kind) GRPC() codes.Code { return k.answer().grpc }
 
-// HTTP returns the HTTP status of errors of the kind.
+// HTTP returns the HTTP status for errors of kind k.
 func (k Kind) HTTP() int { return k.answer().http }
 
-// ExitCode returns the exit code of a command that ends with an error of the kind.
+// ExitCode returns the exit code of a command that fails with an error of kind k.
 func (k Kind) ExitCode() int { return k.answer().exit }

@@ -1,4 +1,4 @@
-// Package awsclient has the code that the clients of AWS services share: configuration, credentials, retries and error messages. The services are S3,
+// Package awsclient contains the code that the clients of AWS services share: configuration, credentials, retries and error messages. The services are S3,
 // Glue and Athena, and servers that are compatible with them.
 //
 // Read Load first, then Service, which makes the calls of all services but S3.
@@ -23,7 +23,7 @@ import (
 
 const (
 	dialTimeout = 5 * time.Second
-	// Outside of Amazon's network, nothing answers at the metadata address, so the timeout is short.
+	// Outside of Amazon's network, nothing responds at the metadata address, so the timeout is short.
 	metadataTimeout = 2 * time.Second
 )
 
@@ -74,7 +74,7 @@ func Load(cfg Config, m *sys.Machine) (aws.Config, http.RoundTripper, error) {
 	if b, ok := out.HTTPClient.(*awshttp.BuildableClient); ok {
 		transport = b.GetTransport() // with the certificates of AWS_CA_BUNDLE
 	}
-	// After a redirect to another host, that host would get the request, and its response would be trusted.
+	// Redirects are not followed: another host would receive the request, and its response would be trusted.
 	out.HTTPClient = &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error {
 		return http.ErrUseLastResponse
 	}}

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// renewAhead is how long before they expire temporary credentials are renewed.
+	// renewAhead is how long before their expiry temporary credentials are renewed.
 	renewAhead = 5 * time.Minute
 	// blockAhead is how long before the expiry requests begin to wait for new credentials. Until then, they use the old ones.
 	blockAhead = time.Minute
@@ -45,7 +45,7 @@ type renewal struct {
 	err   error
 }
 
-// Retrieve implements aws.CredentialsProvider. Its error is for users, so that missing credentials are not reported as a refused request.
+// Retrieve implements aws.CredentialsProvider. Its error is worded for users, so that missing credentials are not reported as a refused request.
 func (c *Credentials) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	c.mu.Lock()
 	have, now := c.have, c.now()
@@ -87,7 +87,7 @@ func sameKeys(a, b aws.Credentials) bool {
 	return a.AccessKeyID == b.AccessKeyID && a.SessionToken == b.SessionToken
 }
 
-// begin returns the running renewal, which it starts if there is none. The caller holds c.mu.
+// begin returns the renewal in progress, and starts one if there is none. The caller holds c.mu.
 func (c *Credentials) begin() *renewal {
 	if c.running == nil {
 		c.running = &renewal{done: make(chan struct{})}
@@ -134,7 +134,7 @@ func (c *Credentials) fetch(r *renewal) {
 	c.renewAt, r.creds = now.Add(pause), c.have
 }
 
-// missing returns the error for users if the source has failed with err.
+// missing returns the user-facing error for a credentials source that has failed with err.
 func (c *Credentials) missing(err error) error {
 	name := "the profile of AWS_PROFILE or \"default\""
 	if c.profile != "" {

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Explain turns err, the last error of a request, into an error for users. subject is what the request was about, and server is where it was sent.
+// Explain turns err, the last error of a request, into a user-facing error. subject is what the request was about, and server is where it was sent.
 func Explain(err error, subject, server string) error {
 	var d *diag.Error
 	if errors.As(err, &d) {
@@ -76,7 +76,7 @@ func Code(err error) string {
 	return ""
 }
 
-// Reason returns err with a text that names the server's code and message without the SDK's layers.
+// Reason returns err with a message that contains only the server's error code and message, without the prefixes that the SDK adds.
 func Reason(err error) error {
 	var api smithy.APIError
 	if errors.As(err, &api) {
@@ -89,7 +89,7 @@ func Reason(err error) error {
 	return shortened{err}
 }
 
-// reworded is an error with another message.
+// reworded wraps an error and replaces its message.
 type reworded struct {
 	error
 	text string
@@ -98,7 +98,7 @@ type reworded struct {
 func (e reworded) Error() string { return e.text }
 func (e reworded) Unwrap() error { return e.error }
 
-// shortened is an error of the SDK without the names of the SDK's layers before its reason.
+// shortened wraps an SDK error and strips the prefixes that the SDK's layers put before the reason.
 type shortened struct{ error }
 
 func (e shortened) Unwrap() error { return e.error }

@@ -88,7 +88,7 @@ func NewRetrier(total, refused time.Duration, m *sys.Machine) *Retrier {
 	return &Retrier{total: total, refused: refused, loop: backoff.New(retryable, delay)}
 }
 
-// Run calls attempt until it succeeds or returns anything but a *Failure that is worth another attempt.
+// Run calls attempt until it succeeds or returns an error other than a retryable *Failure.
 func (r *Retrier) Run(ctx context.Context, attempt func(backoff.Progress) error) error {
 	return r.loop(ctx, attempt)
 }
@@ -98,7 +98,7 @@ func (r *Retrier) Enough(exec backoff.Progress, f *Failure) bool {
 	return exec.ElapsedTime() > r.total || f.Class == Refused && exec.ElapsedTime() > r.refused
 }
 
-// Unanswered returns err if the server has not responded at all. A refusal, or a request to slow down, is a response.
+// Unanswered returns err if the server has not responded at all, and nil otherwise. A rejection or a throttling error counts as a response.
 func Unanswered(err error) error {
 	if f := Classify(err); f != nil && (f.Class == Broken || f.Class == Refused) {
 		return Reason(f.Err)

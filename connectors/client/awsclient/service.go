@@ -32,7 +32,7 @@ const (
 	refusedFor = time.Second
 	// callTime is how long one attempt may take.
 	callTime = time.Minute
-	// maxResponseBytes limits the size of a response. The pages of Glue and Athena have a few megabytes.
+	// maxResponseBytes limits the size of a response. Result pages of Glue and Athena are a few megabytes.
 	maxResponseBytes = 256 << 20
 )
 
@@ -42,7 +42,7 @@ type API struct {
 	Target string // before the name of an operation, such as AWSGlue
 }
 
-// Service calls the operations of an API. The SDK has clients for them, but that of Glue alone would add 9 MB to the binary and 15 ms to each start.
+// Service calls the operations of an API. The SDK has clients for them, but its Glue client alone would add 9 MB to the binary and 15 ms to each start.
 type Service struct {
 	api       API
 	endpoint  string
@@ -74,7 +74,8 @@ func NewService(api API, cfg Config, m *sys.Machine) (*Service, error) {
 	}, nil
 }
 
-// endpointOf returns the URL that is configured for the API, or else Amazon's own. That is derived from the URL of STS, which exists in every region.
+// endpointOf returns the URL that is configured for the API, or else Amazon's own. Amazon's URL is derived from the URL of STS, which exists in every
+// region.
 func endpointOf(api API, cfg aws.Config) (string, error) {
 	ctx := context.Background()
 	ignored := false
@@ -112,7 +113,7 @@ func endpointOf(api API, cfg aws.Config) (string, error) {
 // Region returns the region of the service.
 func (s *Service) Region() string { return s.region }
 
-// server names the service for users.
+// server returns the name and endpoint of the service, for error messages.
 func (s *Service) server() string { return "AWS " + s.api.Name + " at " + s.endpoint }
 
 // Call calls an operation with the input in until it succeeds, the server refuses, or the time is up. It stores the response in out, which may be
@@ -162,8 +163,8 @@ func (s *Service) Call(ctx context.Context, operation, subject string, idempoten
 	return Explain(err, subject, s.server())
 }
 
-// Insist calls batch until no items are left, with the same backoff and time limit as for a throttled call. It is for calls that succeed although the
-// service has left items unprocessed. batch returns the number of those items.
+// Insist retries a batch call until the service has processed all items, with the same backoff and time limit as for a throttled call. It is for calls
+// that succeed although the service has left items unprocessed. batch returns the number of unprocessed items.
 func (s *Service) Insist(ctx context.Context, subject string, batch func() (left int, err error)) error {
 	var failed error
 	err := s.retry.Run(ctx, func(exec backoff.Progress) error {
@@ -220,7 +221,7 @@ func (s *Service) send(ctx context.Context, creds aws.Credentials, operation str
 	return nil
 }
 
-// refusal returns the error in a response.
+// refusal converts an error response to an error.
 func refusal(resp *http.Response, body []byte) error {
 	var document struct {
 		Type    string `json:"__type"`

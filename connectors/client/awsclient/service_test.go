@@ -58,7 +58,7 @@ func TestEndpoint(t *testing.T) {
 	}
 }
 
-// TestAnswers: each kind of answer, how often it is asked for, and what the user reads.
+// TestAnswers checks, for each kind of response, the number of attempts and the error that the user sees.
 func TestAnswers(t *testing.T) {
 	refuse := func(status int, body string) func(http.ResponseWriter) {
 		return func(w http.ResponseWriter) {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Progress is how far a Loop has come.
+// Progress holds the number of attempts and the elapsed time of a Loop.
 type Progress struct {
 	attempts int
 	started  time.Time
@@ -46,8 +46,8 @@ func New(retryable func(err error) bool, delay func(err error, attempts int) tim
 	}
 }
 
-// Delay returns the pause after a number of failed attempts. It starts at first and doubles up to limit. random selects a value between half of that
-// and all of it, so that callers that failed together do not retry together.
+// Delay returns the pause after a number of failed attempts. It starts at first and doubles up to limit. random adds jitter: it selects between half of
+// that pause and all of it, so that callers that failed together do not retry together.
 func Delay(first, limit time.Duration, attempts int, random uint64) time.Duration {
 	d := min(limit, first<<min(attempts-1, 10))
 	return d/2 + time.Duration(random%uint64(d/2+1))

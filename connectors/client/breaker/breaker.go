@@ -1,4 +1,4 @@
-// Package breaker has a circuit breaker and request metrics for each external service that winnow calls. It refuses calls to a service for a while if
+// Package breaker provides a circuit breaker and request metrics for each external service that winnow calls. It refuses calls to a service for a while if
 // the service has failed repeatedly. It sends no requests and does not retry; connectors do that.
 //
 // Read Service first.
@@ -17,8 +17,8 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// The breaker of a service opens for the pause after this many calls in a row have failed despite retries. Then one test call is allowed. If it
-// succeeds, the breaker closes.
+// The breaker of a service opens after this many consecutive calls have failed despite retries, and stays open for the pause. Then one test call is
+// allowed. If it succeeds, the breaker closes.
 const (
 	failuresToOpen = 5
 	pause          = 30 * time.Second
@@ -46,7 +46,7 @@ func New(now func() time.Time) *Services {
 	return &Services{Pause: pause, now: now, list: map[[2]string]*Service{}}
 }
 
-// Of returns the service of a kind, such as "s3", with a name, such as that of a bucket.
+// Of returns the Service with the given kind (such as "s3") and name (such as a bucket name).
 func (s *Services) Of(kind, name string) *Service {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -57,7 +57,7 @@ func (s *Services) Of(kind, name string) *Service {
 	return s.list[key]
 }
 
-// All returns all services, by kind and name.
+// All returns all services, sorted by kind and name.
 func (s *Services) All() []*Service {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -69,7 +69,7 @@ func (s *Services) All() []*Service {
 	return out
 }
 
-// Service is one external service, such as a bucket, an HDFS cluster, a metastore, Google Sheets or a mail server.
+// Service is one external service, such as a bucket, an HDFS cluster, a metastore, Google Sheets or an email server.
 type Service struct {
 	Kind, Name string
 	now        func() time.Time
@@ -87,8 +87,8 @@ type Service struct {
 	failed   time.Time
 }
 
-// Enter begins a call, which can have several attempts. If the breaker is open, it returns an error of kind Unavailable. Otherwise the caller must
-// end the call with Leave.
+// Enter begins a call, which can have several attempts. If the breaker is open, it returns an Unavailable error. Otherwise the caller must end the call
+// with Leave.
 func (s *Service) Enter() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -118,15 +118,15 @@ func (s *Service) Open() bool {
 	return s.state == open
 }
 
-// HalfOpen reports whether the call that has entered last is the test call after a pause.
+// HalfOpen reports whether the most recently entered call is the test call after a pause.
 func (s *Service) HalfOpen() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.state == halfOpen
 }
 
-// EndPauseAfter lets the next call be the test call if the breaker is open and the last failure was cause. It is for failures that cost nothing to
-// test for.
+// EndPauseAfter ends the pause early, so that the next call is the test call, if the breaker is open and its last failure was cause. It is meant for
+// failures that cost nothing to test for.
 func (s *Service) EndPauseAfter(cause error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -146,8 +146,8 @@ func (s *Service) title() string {
 	return fmt.Sprintf("%s %s", s.Kind, s.Name)
 }
 
-// Leave ends a call. err is nil if there was a response, even a refusal, else the reason why there was none. A call that was cancelled says nothing
-// about the service.
+// Leave ends a call. err is nil if the service responded, even with a rejection; otherwise it is the reason why there was no response. A cancelled call
+// counts as neither a success nor a failure.
 func (s *Service) Leave(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -168,8 +168,8 @@ func (s *Service) Leave(err error) {
 	}
 }
 
-// Hangs is Leave for a call that has found that the service accepts requests and answers none. The breaker opens at once, because each further call
-// would wait as long.
+// Hangs replaces Leave for a call that found the service accepting requests but never responding. The breaker opens immediately, because every further
+// call would wait just as long.
 func (s *Service) Hangs(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -179,7 +179,7 @@ func (s *Service) Hangs(err error) {
 	}
 }
 
-// Tried counts an attempt. The first attempt of a call has the number 1. reason says in one word why it failed, or is "".
+// Tried records an attempt. The first attempt of a call has the number 1. reason says in one word why it failed, or is "".
 func (s *Service) Tried(attempt int, reason string) {
 	s.requests.Add(1)
 	if attempt > 1 {

@@ -101,7 +101,7 @@ func (r rule) matches(host string, at netip.AddrPort) bool {
 	return normalizeHost(host) == r.host
 }
 
-// Judge returns an error of kind DENIED unless a connection to host, which resolves to at, is allowed.
+// Judge returns a DENIED error unless a connection to host, which resolves to the address at, is allowed.
 func (g *Guard) Judge(host string, at netip.AddrPort) error {
 	if g == nil || slices.ContainsFunc(g.allowed, func(r rule) bool { return r.matches(host, at) }) {
 		return nil
@@ -114,7 +114,7 @@ func (g *Guard) Judge(host string, at netip.AddrPort) error {
 		WithHint("a server administrator can allow it with --allow-endpoint %s", host)
 }
 
-// ranges are the non-public addresses that the methods of netip.Addr do not know.
+// ranges are the non-public addresses that the methods of netip.Addr do not recognize.
 var ranges = []struct {
 	prefix netip.Prefix
 	what   string
@@ -304,7 +304,7 @@ func (g *Guard) Proxy(r *http.Request) (*url.URL, error) {
 	return proxy, g.judgeAll(r.Context(), r.URL)
 }
 
-// Proxies returns the proxies that the environment names, in the form that New takes.
+// Proxies returns the proxies that the environment names, in the form that New accepts.
 func Proxies() []string {
 	var out []string
 	for _, name := range []string{"HTTP_PROXY", "http_proxy", "HTTPS_PROXY", "https_proxy"} {

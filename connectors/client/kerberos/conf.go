@@ -19,7 +19,7 @@ const (
 	maxIncludeDepth = 10 // how deeply files of a configuration can include each other
 )
 
-// conf is a krb5.conf.
+// conf is a parsed Kerberos configuration (krb5.conf).
 type conf struct {
 	*config.Config
 	file    string
@@ -54,7 +54,7 @@ func readConf() (conf, error) {
 	return conf{Config: parsed, file: named, tickets: s.value("libdefaults", "default_ccache_name")}, nil
 }
 
-// sections has the lines of a krb5.conf by section. It is needed because the library supports neither includes nor repeated sections.
+// sections holds the lines of a krb5.conf by section. It is needed because the library supports neither includes nor repeated sections.
 type sections map[string][]string
 
 // read adds the lines of a file and of those that it includes.
@@ -123,7 +123,7 @@ func (s sections) text() string {
 	return b.String()
 }
 
-// flat returns the lines of a section without those of the blocks in it.
+// flat returns the lines of a section without its nested blocks.
 func (s sections) flat(section string) []string {
 	var out []string
 	depth := 0

@@ -16,8 +16,8 @@ var (
 // isUnknownService reports whether err, a result of explain, says that the KDC does not know the service.
 func isUnknownService(err error) bool { return errors.Is(err, errUnknownService) }
 
-// explain turns an error of the library, which has only a message, into an error for users. service is the service for which a ticket was requested,
-// or "" for the user's login. kdcs are the KDCs that the configuration names for the realm.
+// explain turns an error of the Kerberos library, which has only a message, into a user-facing error. service is the service for which a ticket was
+// requested, or "" for the user's login. kdcs are the KDCs that the configuration names for the realm.
 func explain(err error, user, service string, kdcs []string) error {
 	_, realm, _ := strings.Cut(user, "@")
 	text := err.Error()

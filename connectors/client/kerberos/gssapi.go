@@ -23,7 +23,7 @@ const (
 	sealed
 )
 
-// maxMessage is the size of the largest message that this client accepts. The protocol has three bytes for it.
+// maxMessage is the size of the largest message that this client accepts. The protocol encodes the size in three bytes.
 const maxMessage = 1<<24 - 1
 
 var errDamaged = errors.New("a message from the server failed its integrity check")
@@ -31,7 +31,7 @@ var errDamaged = errors.New("a message from the server failed its integrity chec
 // GSSAPI authenticates to a service with the SASL mechanism of that name, and then protects the messages. One goroutine may use Wrap while another
 // uses Unwrap.
 type GSSAPI struct {
-	first []byte // the message that begins the login
+	first []byte // the first message of the authentication
 	key   types.EncryptionKey
 	etype etype.EType
 	layer byte
@@ -41,7 +41,7 @@ type GSSAPI struct {
 	greeted  bool
 }
 
-// GSSAPI returns a login to a service, which is named as for Ticket.
+// GSSAPI returns a SASL client that authenticates to a service. service and host have the same meaning as for Ticket.
 func (s *Session) GSSAPI(service, host string) (*GSSAPI, error) {
 	name, err := s.Ticket(service, host)
 	if err != nil {
@@ -67,7 +67,7 @@ func (s *Session) GSSAPI(service, host string) (*GSSAPI, error) {
 // Name returns the mechanism's name.
 func (g *GSSAPI) Name() string { return "GSSAPI" }
 
-// Step answers a challenge of the server. The first is nil.
+// Step returns the response to a server challenge. The first challenge is nil.
 func (g *GSSAPI) Step(challenge []byte) (response []byte, done bool, err error) {
 	if challenge == nil {
 		return g.first, false, nil
@@ -96,14 +96,14 @@ func (g *GSSAPI) Step(challenge []byte) (response []byte, done bool, err error) 
 	return response, true, err
 }
 
-// The form of a message is that of RFC 4121, 4.2.6.2: a header, and then the text with a checksum, or encrypted with a copy of the header.
+// The form of a message is that of RFC 4121, 4.2.6.2: a header, and then the payload with a checksum, or encrypted with a copy of the header.
 const (
 	headerSize = 16
 	flagServer = 1
 	flagSealed = 2
 )
 
-// Wrap returns p with the protection that was agreed on.
+// Wrap returns p signed or encrypted, according to the negotiated security layer.
 func (g *GSSAPI) Wrap(p []byte) ([]byte, error) {
 	if g.layer == unprotected {
 		return p, nil
@@ -121,7 +121,7 @@ func (g *GSSAPI) Wrap(p []byte) ([]byte, error) {
 	return slices.Concat(header, p, sum), err
 }
 
-// Unwrap checks a message of the server and returns its text.
+// Unwrap verifies a message from the server and returns its payload.
 func (g *GSSAPI) Unwrap(b []byte) ([]byte, error) {
 	if g.layer == unprotected {
 		return b, nil

@@ -17,16 +17,17 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// exchangeTime is how long the KDCs of a realm may take to answer one request. The library gives each of them 10 s.
+// exchangeTime is how long the KDCs of a realm may take to respond to one request. The library gives each of them 10 s.
 const exchangeTime = 15 * time.Second
 
-// Config says who logs in. The zero value is the user who has called kinit.
+// Config selects the principal to authenticate as. The zero value uses the tickets that kinit has obtained.
 type Config struct {
 	Principal string // such as etl@EXAMPLE.COM; "" is the only principal in Keytab; _HOST matches any host
 	Keytab    string // a file with keys of Principal; "" for the tickets of kinit
 }
 
-// Login is a user of a realm. It renews its ticket while that is possible, and gets another one with a keytab. It can be used by several goroutines.
+// Login holds the Kerberos credentials of one user. It renews the ticket as long as that is possible, and obtains a new ticket if it has a keytab. It is
+// safe for concurrent use.
 type Login struct {
 	cfg Config
 	now func() time.Time
@@ -43,7 +44,7 @@ type tgt struct {
 	*credentials.Credential
 }
 
-// New returns a login that does nothing before its first use.
+// New returns a Login. It does not authenticate until its first use.
 func New(cfg Config, now func() time.Time) *Login { return &Login{cfg: cfg, now: now} }
 
 // Session gets service tickets with one ticket-granting ticket. It keeps that ticket even if the Login renews it.
@@ -134,7 +135,7 @@ func hostNames(host string) []string {
 	return names
 }
 
-// exchange runs f, which calls a KDC, and waits for it for at most exchangeTime. After that, f is left to end by itself.
+// exchange runs f, which calls a KDC, and waits for it for at most exchangeTime. After the timeout, f keeps running in the background until it returns.
 func exchange(f func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- f() }()

@@ -93,7 +93,7 @@ TWO.TEST = {
 	}
 }
 
-// TestNoTicket: whoever cannot log in is told why, and no text has a key in it. No KDC is asked.
+// TestNoTicket checks that authentication errors give the reason and never contain a key. No KDC is contacted.
 func TestNoTicket(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("KRB5_CONFIG", write(t, dir, "krb5.conf", "[libdefaults]\ndefault_realm = ONE.TEST\ndns_lookup_kdc = false\n"))

@@ -30,7 +30,7 @@ func (l *Login) ticket(conf conf) (*tgt, error) {
 	case l.cfg.Keytab != "":
 		fresh, err = l.logIn(conf)
 	default:
-		// The file is read each time: the user may have called kinit again, as another user too.
+		// The file is read each time: the user may have called kinit again, possibly as another user.
 		fresh, err = readTickets(conf)
 		if err == nil && l.tgt != nil && l.tgt.client == fresh.client && l.tgt.EndTime.After(fresh.EndTime) {
 			fresh = l.tgt // it was renewed here
@@ -126,7 +126,7 @@ func newTGT(user *credentials.Credentials, ticket messages.Ticket, more messages
 	return &tgt{client: user.CName().PrincipalNameString() + "@" + user.Domain(), cache: cache, Credential: c}, nil
 }
 
-// readTickets returns the ticket-granting ticket that kinit has left.
+// readTickets returns the ticket-granting ticket that kinit has stored in the credential cache.
 func readTickets(conf conf) (*tgt, error) {
 	file, err := conf.ticketFile()
 	if err != nil {
@@ -157,7 +157,7 @@ func name(user *credentials.Credentials) string {
 	return user.CName().PrincipalNameString() + "@" + user.Domain()
 }
 
-// parseTickets reads the content of a file of tickets. The library panics at a damaged one.
+// parseTickets parses the contents of a credential cache. It returns false for a corrupt cache, on which the library panics.
 func parseTickets(b []byte) (c *credentials.CCache, ok bool) {
 	defer func() {
 		if recover() != nil {

@@ -20,22 +20,22 @@ import (
 )
 
 const (
-	// Athena does not tell when a statement has ended, so it is asked, less and less often.
+	// Athena does not notify clients when a statement has ended, so it is polled at growing intervals.
 	firstWait, longestWait = 100 * time.Millisecond, 2 * time.Second
-	// pageRows is the most that Athena returns in a page.
+	// pageRows is the largest number of rows that Athena returns in a page.
 	pageRows = 1000
-	// stopTime is how long the end of a statement may take to be noted.
+	// stopTime is the timeout for stopping a statement.
 	stopTime = 10 * time.Second
 )
 
-// answer is a statement.
+// answer is a statement that was submitted to Athena. It implements remote.Answer.
 type answer struct {
 	e      *Engine
 	id     string
-	ended  bool   // the statement has ended there
+	ended  bool   // the statement has ended in Athena
 	names  bool   // the first row has the names of the columns
 	next   string // token of the next page
-	last   bool   // all pages have come
+	last   bool   // all pages have been fetched
 	failed error  // every Next returns it
 
 	mu       sync.Mutex
@@ -43,7 +43,7 @@ type answer struct {
 	columns  []remote.Column
 }
 
-// execution is what Athena says of a statement.
+// execution is the status of a statement, as Athena reports it.
 type execution struct {
 	QueryExecution struct {
 		StatementType string
@@ -135,7 +135,7 @@ func (a *answer) page(ctx context.Context) (arrow.Record, error) {
 	return rec, nil
 }
 
-// typeName returns the type with its sizes where they matter.
+// typeName returns the column's type name, with its size parameters where they matter.
 func (c *columnInfo) typeName() string {
 	if c.Type == "decimal" {
 		return fmt.Sprintf("decimal(%d,%d)", c.Precision, c.Scale)
@@ -143,7 +143,7 @@ func (c *columnInfo) typeName() string {
 	return c.Type
 }
 
-// wait returns when the statement has ended well.
+// wait polls until the statement has ended. It returns an error unless the statement has succeeded.
 func (a *answer) wait(ctx context.Context) error {
 	for pause := firstWait; ; pause = min(pause*3/2, longestWait) {
 		var x execution
@@ -188,7 +188,7 @@ func (a *answer) fault(state, reason string, category int) error {
 		kind = diag.NotFound
 	case strings.Contains(low, "access denied"), strings.Contains(low, "accessdenied"), strings.Contains(low, "insufficient lake formation permission"):
 		kind = diag.Denied
-	case category == 2: // the user's
+	case category == 2: // a user error
 		kind = diag.Unsupported
 	default:
 		kind = diag.Unavailable
@@ -199,7 +199,8 @@ func (a *answer) fault(state, reason string, category int) error {
 	return diag.Errorf(kind, "athena could not run %s: %s", a.id, reason)
 }
 
-// rows returns the rows of a page as remote.Answer has them. names: the first one has the names of the columns, as in all queries.
+// rows converts a page to a record in the form that remote.Answer returns. names means that the first row holds the column names, as it does for all
+// queries.
 func rows(columns []remote.Column, page *results, names bool) (arrow.Record, error) {
 	b := array.NewRecordBuilder(memory.DefaultAllocator, remote.Schema(columns, "varbinary"))
 	defer b.Release()
@@ -248,7 +249,7 @@ func (a *answer) Close() error {
 		return nil
 	}
 	a.ended = true
-	// It also ends a statement whose context has ended.
+	// A new context is used, so that a statement whose context has ended is stopped too.
 	ctx, cancel := context.WithTimeout(context.Background(), stopTime)
 	defer cancel()
 	return a.e.calls.Call(ctx, "StopQueryExecution", "the end of "+a.id, true, request{QueryExecutionId: a.id}, nil)

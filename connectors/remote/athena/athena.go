@@ -1,4 +1,4 @@
-// Package athena runs questions in AWS Athena.
+// Package athena runs queries in AWS Athena.
 //
 // Read Engine first.
 package athena
@@ -18,10 +18,10 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// Scheme begins the address of a workgroup.
+// Scheme is the prefix of a workgroup's address.
 const Scheme = "athena://"
 
-// stall is how long Athena may take to begin an answer.
+// stall is how long Athena may take to begin a response.
 const stall = 30 * time.Second
 
 // Engine is a workgroup of Athena.
@@ -37,8 +37,8 @@ var (
 	groupForm  = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,128}$`)
 )
 
-// New returns the workgroup at an address such as athena://eu-central-1/primary?output=s3://bucket/results. The region may be left out if the
-// environment or the shared files of the AWS tools have one; credentials and endpoint come from there too. Nothing is sent yet.
+// New returns the Engine for the workgroup at an address such as athena://eu-central-1/primary?output=s3://bucket/results. The region may be left out if
+// the environment or the shared files of the AWS tools have one; credentials and endpoint come from there too. Nothing is sent yet.
 func New(address string, m *sys.Machine) (*Engine, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme+"://" != Scheme || u.User != nil || !regionForm.MatchString(u.Host) {
@@ -80,7 +80,8 @@ func malformed(address string) error {
 // Name implements remote.Engine.
 func (e *Engine) Name() string { return "athena" }
 
-// Glue returns the address of the Data Catalog whose tables queries name, as in catalog.Table; "" if they name those of another data source.
+// Glue returns the address of the Glue Data Catalog in which queries look up tables, in the form that catalog.Table uses. It returns "" if queries use
+// another data source.
 func (e *Engine) Glue() string {
 	if e.catalog != "" && !strings.EqualFold(e.catalog, "AwsDataCatalog") {
 		return ""
@@ -91,7 +92,7 @@ func (e *Engine) Glue() string {
 // Billed implements remote.Engine.
 func (e *Engine) Billed() bool { return true }
 
-// request has the input of all operations.
+// request holds the input fields of all Athena operations.
 type request struct {
 	QueryString           string         `json:",omitempty"`
 	ClientRequestToken    string         `json:",omitempty"`

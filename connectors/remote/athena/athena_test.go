@@ -20,8 +20,8 @@ import (
 
 // fake is an Athena with one statement.
 type fake struct {
-	states []string // answers to GetQueryExecution; the last one again and again
-	pages  []string // answers to GetQueryResults
+	states []string // responses to GetQueryExecution; the last one is repeated
+	pages  []string // responses to GetQueryResults
 
 	mu    sync.Mutex
 	seen  []string // operations
@@ -75,7 +75,7 @@ func start(t *testing.T, f *fake, address string) *Engine {
 	return e
 }
 
-// all returns the rows of an answer as text.
+// all returns the rows of a result as text.
 func all(ctx context.Context, a remote.Answer) (string, error) {
 	var rows strings.Builder
 	for {
@@ -129,7 +129,7 @@ func TestRows(t *testing.T) {
 	}
 }
 
-// TestFaults: what Athena refuses, and answers that are no answers.
+// TestFaults checks statements that Athena rejects, and malformed responses.
 func TestFaults(t *testing.T) {
 	failed := func(reason string, category int) string {
 		return fmt.Sprintf(`{"QueryExecution":{"Status":{"State":"FAILED","StateChangeReason":%q,"AthenaError":{"ErrorCategory":%d}}}}`, reason, category)

@@ -11,21 +11,22 @@ import (
 // defaultPort is where HiveServer2 listens, for binary Thrift and for HTTP.
 var defaultPort = map[bool]string{false: "10000", true: "10001"}
 
-// address is where a server is and how it is spoken to.
+// address holds the location of a server and the options for connecting to it.
 type address struct {
 	host     string // and port
 	user     string
 	database string            // "": the server's default
 	path     string            // over HTTP; "": binary Thrift
 	tls      bool              // also with HTTP
-	plain    bool              // no login before the first call
+	plain    bool              // no authentication before the first call
 	settings map[string]string // of the session
 }
 
-// form is shown with each error of an address.
+// form describes the address syntax. It is the hint of every error about an address.
 const form = "write hive2://USER@HOST:PORT/DATABASE, then ;transportMode=http;httpPath=cliservice for HTTP, ;ssl=true for TLS"
 
-// parse reads the address as Hive's JDBC driver does: hive2://host:port/database;options?settings#variables. Its errors show no value.
+// parse reads the address as Hive's JDBC driver does: hive2://host:port/database;options?settings#variables. Its errors do not include values from the
+// address.
 func parse(text string) (*address, error) {
 	refuse := func(format string, args ...any) error {
 		return diag.Errorf(diag.Config, "the address of Spark or Hive "+format, args...).WithHint(form)
@@ -88,7 +89,7 @@ func parse(text string) (*address, error) {
 	return a, nil
 }
 
-// pairs yields the parts of text, such as a=1;b=2.
+// pairs yields the key-value pairs of text, such as a=1;b=2.
 func pairs(text string) func(func(key, value string) bool) {
 	return func(yield func(string, string) bool) {
 		for pair := range strings.SplitSeq(text, ";") {

@@ -16,27 +16,27 @@ import (
 )
 
 const (
-	// callTime is how long a call may take. Kyuubi starts a Spark before it opens a session, and Hive plans a statement before it takes it.
+	// callTime is the timeout of a call. Kyuubi starts a Spark engine before it opens a session, and Hive plans a statement before it accepts it.
 	callTime = 10 * time.Minute
-	// closeTime is how long the end of a session may take.
+	// closeTime is the timeout for closing a session.
 	closeTime = 10 * time.Second
-	// pageBytes is the size of a page of rows that is asked for, as far as the page before it tells.
+	// pageBytes is the target size of a page of rows. The number of rows to request is estimated from the previous page.
 	pageBytes = 8 << 20
-	// firstPage and largestPage are numbers of rows.
+	// firstPage and largestPage are the initial and the maximum number of rows to request per page.
 	firstPage, largestPage = 1000, 100_000
 )
 
-// answer is a statement in a session of its own.
+// answer is a statement that runs in a session of its own. It implements remote.Answer.
 type answer struct {
 	e         *Engine
-	conn      *connection // nil: it has broken
+	conn      *connection // nil if the connection has failed
 	session   *hiveserver2pb.TSessionHandle
 	operation *hiveserver2pb.TOperationHandle
 	id        string
-	columns   []remote.Column // nil: the statement runs
-	page      int64           // rows to ask for
-	rows      int64           // that Next has returned
-	failed    error           // io.EOF: all rows are there
+	columns   []remote.Column // nil while the statement is running
+	page      int64           // number of rows to request
+	rows      int64           // number of rows that Next has returned
+	failed    error           // io.EOF once all rows have been fetched
 }
 
 // ID implements remote.Answer.
@@ -45,7 +45,7 @@ func (a *answer) ID() string { return a.id }
 // Columns implements remote.Answer.
 func (a *answer) Columns() []remote.Column { return a.columns }
 
-// Progress implements remote.Answer. Spark tells nothing of its progress by this protocol.
+// Progress implements remote.Answer. Spark reports no progress over this protocol.
 func (a *answer) Progress() remote.Progress { return remote.Progress{} }
 
 // Next implements remote.Answer.
@@ -101,7 +101,7 @@ func (a *answer) next(ctx context.Context) (arrow.Record, error) {
 	return rec, nil
 }
 
-// finish waits for the end of the statement. The server holds each call for some seconds.
+// finish waits for the end of the statement. The server blocks each status call for a few seconds (long polling).
 func (a *answer) finish(ctx context.Context) error {
 	for wait := 5 * time.Millisecond; ; wait = min(2*wait, time.Second) {
 		asked := time.Now()
@@ -123,7 +123,7 @@ func (a *answer) finish(ctx context.Context) error {
 		default:
 			return a.e.fault(status.GetSqlState(), status.GetErrorMessage())
 		}
-		if time.Since(asked) > wait { // it was held
+		if time.Since(asked) > wait { // the server blocked the call
 			continue
 		}
 		select {
@@ -134,7 +134,7 @@ func (a *answer) finish(ctx context.Context) error {
 	}
 }
 
-// describe asks for the columns.
+// describe fetches the columns of the result.
 func (a *answer) describe(ctx context.Context) error {
 	a.columns, a.page = []remote.Column{}, firstPage
 	if !a.operation.HasResultSet {
@@ -157,7 +157,7 @@ func (a *answer) describe(ctx context.Context) error {
 	return nil
 }
 
-// Close implements remote.Answer. The end of the session ends its statement.
+// Close implements remote.Answer. Closing the session also stops its statement.
 func (a *answer) Close() error {
 	if a.session == nil {
 		if a.conn != nil {
@@ -165,7 +165,7 @@ func (a *answer) Close() error {
 		}
 		return nil
 	}
-	// It also ends a statement whose context has ended.
+	// A new context is used, so that a statement whose context has ended is stopped too.
 	ctx, cancel := context.WithTimeout(context.Background(), closeTime)
 	defer cancel()
 	if a.conn == nil {
@@ -184,13 +184,13 @@ func (a *answer) Close() error {
 	return err
 }
 
-// response is what the server answers to a call.
+// response is the server's response to a call.
 type response interface {
 	thrift.TStruct
 	GetStatus() *hiveserver2pb.TStatus
 }
 
-// call makes one call and never repeats it. A connection on which it has failed is not used again.
+// call makes one call and never retries it. A connection on which it has failed is not used again.
 func (a *answer) call(ctx context.Context, name string, request thrift.TStruct, into response) error {
 	if a.conn == nil {
 		return diag.Errorf(diag.Unavailable, "the connection to %s was lost", a.e.at.host)
@@ -217,7 +217,7 @@ func (a *answer) call(ctx context.Context, name string, request thrift.TStruct, 
 	return a.e.fault(status.GetSqlState(), status.GetErrorMessage())
 }
 
-// argument is the request of a call, as its field 1.
+// argument wraps the request of a call as field 1 of a Thrift struct.
 type argument struct{ thrift.TStruct }
 
 // Write implements thrift.TStruct.
@@ -231,7 +231,7 @@ func (a argument) Write(ctx context.Context, out thrift.TProtocol) error {
 	return out.WriteFieldStop(ctx)
 }
 
-// result is the answer to a call, as its field 0.
+// result reads the response to a call from field 0 of a Thrift struct.
 type result struct {
 	to    thrift.TStruct
 	there bool

@@ -20,11 +20,11 @@ import (
 )
 
 const (
-	// loginTime is how long a server may take from the first packet to the end of the login.
+	// loginTime is how long a server may take from the first packet to the end of authentication.
 	loginTime = 20 * time.Second
-	// maxMessage is the largest answer, in bytes. One page of rows is far smaller, unless a row is not.
+	// maxMessage is the maximum size of a response, in bytes. A page of rows is far smaller, unless a single row is huge.
 	maxMessage = 1 << 30
-	// maxElements is the length of the longest list in an answer.
+	// maxElements is the maximum length of a list in a response.
 	maxElements = 1 << 24
 )
 
@@ -43,7 +43,7 @@ func (c *connection) close() {
 	}
 }
 
-// connect makes a connection and logs in. Over HTTP the first call does both.
+// connect opens a connection and authenticates. Over HTTP, the first call does both.
 func (e *Engine) connect(ctx context.Context) (*connection, error) {
 	strict := true
 	limits := &thrift.TConfiguration{MaxMessageSize: maxMessage, MaxFrameSize: maxMessage, MaxContainerSize: maxElements, TBinaryStrictRead: &strict}
@@ -99,9 +99,9 @@ func (e *Engine) connect(ctx context.Context) (*connection, error) {
 
 var errSilent = errors.New("accepts the connection but does not respond")
 
-// web returns Thrift's transport over HTTP.
+// web returns a Thrift transport that runs over HTTP.
 func (e *Engine) web(over *http.Transport) (thrift.TTransport, error) {
-	jar, err := cookiejar.New(nil) // a server may give a session's login a cookie
+	jar, err := cookiejar.New(nil) // a server may set an authentication cookie
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +120,8 @@ func (e *Engine) web(over *http.Transport) (thrift.TTransport, error) {
 	return t, nil
 }
 
-// credentials returns a user and password: Hive's own clients send these where none are wanted, and its servers refuse empty ones.
+// credentials returns the user and the password, with "anonymous" for an empty value. Hive's own clients send that where no authentication is required,
+// and its servers reject empty values.
 func (e *Engine) credentials() (user, password string) {
 	user, password = e.cfg.User, e.cfg.Password
 	if user == "" {
@@ -132,7 +133,7 @@ func (e *Engine) credentials() (user, password string) {
 	return user, password
 }
 
-// login says who asks, by SASL's mechanism PLAIN.
+// login authenticates with the SASL mechanism PLAIN.
 func (e *Engine) login(in io.Reader, out io.Writer) error {
 	user, password := e.credentials()
 	refused, err := thriftsasl.Login(in, out, user, password)
@@ -145,9 +146,9 @@ func (e *Engine) login(in io.Reader, out io.Writer) error {
 	return err
 }
 
-// until lets do use the connection until ctx ends.
+// until runs do, and interrupts its I/O on the connection when ctx ends.
 func (c *connection) until(ctx context.Context, do func() error) error {
-	if c.raw == nil { // a request has the context
+	if c.raw == nil { // an HTTP request carries the context itself
 		return do()
 	}
 	raw := c.raw

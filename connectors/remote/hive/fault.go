@@ -12,14 +12,14 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// garbage returns the error for what no HiveServer2 sends.
+// garbage returns the error for a response that violates the HiveServer2 protocol.
 func (e *Engine) garbage(what string) error {
 	return diag.Errorf(diag.Protocol, "%s does not respond like HiveServer2: %s", e.at.host, what).WithHint(otherwise)
 }
 
 const otherwise = "use the HiveServer2 port, and add ;transportMode=http or ;ssl=true if the server requires it"
 
-// lost returns the error of a call without a whole answer.
+// lost returns the error for a call that did not receive a complete response.
 func (e *Engine) lost(ctx context.Context, err error) error {
 	var known *diag.Error
 	var other thrift.TApplicationException
@@ -43,7 +43,7 @@ func (e *Engine) lost(ctx context.Context, err error) error {
 	return diag.Errorf(diag.Unavailable, "%s at %s does not respond: %w", e.Name(), e.at.host, err)
 }
 
-// kinds of errors by how their SQLSTATE begins, the longest first.
+// kinds maps SQLSTATE prefixes to error codes, longest prefix first.
 var kinds = []struct {
 	state string
 	kind  diag.Kind
@@ -52,7 +52,7 @@ var kinds = []struct {
 	{"22", diag.BadValue}, {"54", diag.Limit}, {"53", diag.Limit}, {"57014", diag.Cancelled},
 }
 
-// fault returns the error of a statement that was refused or has failed, in the engine's words.
+// fault returns the error for a statement that was rejected or has failed, with the engine's own message.
 func (e *Engine) fault(state, message string) error {
 	kind := diag.Unsupported
 	for _, k := range kinds {
@@ -64,13 +64,13 @@ func (e *Engine) fault(state, message string) error {
 	return diag.Errorf(kind, "%s could not run the query: %s", e.Name(), words(message))
 }
 
-// class matches a text up to the last name of an exception's class: what follows is for people.
+// class matches a message up to and including the last exception class name. The human-readable text follows it.
 var class = lazyregexp.New(`(?s)^.*\b[a-z][\w$]*(?:\.[\w$]+)+(?:Exception|Error): *`)
 
-// words is a message of a Java program without its classes, stack, plans and copy of the statement.
+// words returns a Java error message without its class names, stack trace, plans and copy of the statement.
 func words(message string) string {
 	const cause = "\nCaused by: "
-	if last := strings.LastIndex(message, cause); last >= 0 && strings.Contains(message, "Vertex failed") { // Tez says first where, then why
+	if last := strings.LastIndex(message, cause); last >= 0 && strings.Contains(message, "Vertex failed") { // Tez reports the location first, then the cause
 		message = message[last+len(cause):]
 	}
 	for _, end := range []string{"\n\tat ", "\n\n== SQL", "\n\nDriver stacktrace:", ";\n"} {

@@ -1,5 +1,5 @@
-// Package hive runs questions in Spark, Kyuubi and Hive by HiveServer2's protocol: binary Thrift with a login by SASL PLAIN or none, and Thrift
-// over HTTP, each also over TLS.
+// Package hive runs queries in Spark, Kyuubi and Hive over the HiveServer2 protocol. It supports binary Thrift, with SASL PLAIN or without
+// authentication, and Thrift over HTTP, each with or without TLS.
 //
 // Read Engine first.
 package hive
@@ -17,17 +17,17 @@ import (
 	"github.com/winnowdb/winnow/proto/hiveserver2pb"
 )
 
-// Config says where an engine is, and who asks.
+// Config holds the address of an engine and the credentials for it.
 type Config struct {
 	Product  Product
 	URL      string // hive2://user@host:10000/database;transportMode=http;httpPath=cliservice;ssl=true, or JDBC's form of it
-	User     string // where the URL names none
+	User     string // used if the URL names no user
 	Password string // "": none
 	Dial     func(ctx context.Context, network, addr string) (net.Conn, error)
-	TLS      *tls.Config // nil: the system's authorities
+	TLS      *tls.Config // nil uses the system's certificate authorities
 }
 
-// Engine is a server of HiveServer2's protocol.
+// Engine is a remote.Engine for a server that speaks the HiveServer2 protocol.
 type Engine struct {
 	cfg Config
 	at  *address
@@ -49,8 +49,8 @@ func (e *Engine) Name() string { return string(e.cfg.Product) }
 // Billed implements remote.Engine.
 func (e *Engine) Billed() bool { return false }
 
-// Run implements remote.Engine. Each statement has a session of its own, always in UTC: Spark's timestamps are points in time, and only there is
-// each reading of a clock one of them. Expressions name the zone themselves.
+// Run implements remote.Engine. Each statement runs in its own session, always in UTC: Spark's timestamps are instants, and only in UTC does every
+// wall-clock time correspond to exactly one instant. Expressions specify their time zone explicitly.
 func (e *Engine) Run(ctx context.Context, sql string) (remote.Answer, error) {
 	c, err := e.connect(ctx)
 	if err != nil {
@@ -58,7 +58,7 @@ func (e *Engine) Run(ctx context.Context, sql string) (remote.Answer, error) {
 	}
 	a := &answer{e: e, conn: c}
 	if err := a.begin(ctx, sql); err != nil {
-		a.Close() // err is the one to tell
+		a.Close() // err is the error to report
 		return nil, err
 	}
 	return a, nil
@@ -101,7 +101,7 @@ func (a *answer) begin(ctx context.Context, sql string) error {
 		return a.e.garbage("it returned no handle for the statement")
 	}
 	a.operation = started.OperationHandle
-	if id := a.operation.OperationId.GUID; len(id) == 16 { // written as on Spark's pages
+	if id := a.operation.OperationId.GUID; len(id) == 16 { // formatted as in Spark's web UI
 		a.id = fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:])
 	}
 	return nil

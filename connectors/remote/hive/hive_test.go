@@ -60,7 +60,7 @@ func TestWords(t *testing.T) {
 	}
 }
 
-// fake answers each call by the script's entry of its name. One that is nil, or returns nil, ends the connection in the middle of the answer.
+// fake responds to each call with the script entry of that name. An entry that is nil, or returns nil, closes the connection in mid-response.
 type fake map[string]func() thrift.TStruct
 
 func (f fake) serve(t *testing.T) *Engine {
@@ -156,7 +156,7 @@ func script() fake {
 	}
 }
 
-// tells answers GetInfo with the texts, one after the other.
+// tells responds to GetInfo with the given strings, one after the other.
 func tells(texts ...string) func() thrift.TStruct {
 	return func() thrift.TStruct {
 		text := texts[0]

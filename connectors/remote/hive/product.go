@@ -12,13 +12,13 @@ import (
 // Product is the engine behind a server, by its name in settings and messages.
 type Product string
 
-// The products. Kyuubi is a Spark.
+// The supported products. Kyuubi counts as Spark.
 const (
 	Spark Product = "spark"
 	Hive  Product = "hive"
 )
 
-// settings hold a session to the rules that the dialects of package deparse count on.
+// settings are the session settings that give each product the behaviour that the dialects of package deparse rely on.
 var settings = map[Product]map[string]string{
 	Spark: {
 		"spark.sql.session.timeZone":                     "UTC",
@@ -27,7 +27,7 @@ var settings = map[Product]map[string]string{
 		"spark.sql.legacy.timeParserPolicy":              "CORRECTED",
 		"spark.sql.parser.escapedStringLiterals":         "false",
 		"spark.sql.parser.quotedRegexColumnNames":        "false",
-		"spark.sql.variable.substitute":                  "false", // else a text with ${env:NAME} shows the server's environment
+		"spark.sql.variable.substitute":                  "false", // otherwise a string with ${env:NAME} reveals the server's environment
 		"spark.sql.timestampType":                        "TIMESTAMP_LTZ",
 		"spark.sql.mapKeyDedupPolicy":                    "LAST_WIN",
 		"spark.sql.legacy.sizeOfNull":                    "true",
@@ -36,21 +36,22 @@ var settings = map[Product]map[string]string{
 	Hive: {
 		"hive.local.time.zone":              "UTC",
 		"hive.variable.substitute":          "false",
-		"hive.compute.query.using.stats":    "false", // else count(*) is an old number, when others have added files
-		"hive.vectorized.execution.enabled": "false", // its functions for vectors give other values at the edges
+		"hive.compute.query.using.stats":    "false", // otherwise count(*) is stale after other programs have added files
+		"hive.vectorized.execution.enabled": "false", // the vectorized functions return different values in edge cases
 	},
 }
 
-// Numbers of ODBC's SQLGetInfo.
+// The information types of ODBC's SQLGetInfo.
 const (
 	infoProduct = 17
 	infoVersion = 18
 )
 
-// oldestHive is the first major version of Hive whose functions, above all those of dates, give winnow's values.
+// oldestHive is the first major version of Hive whose functions, especially the date functions, return the same values as winnow's.
 const oldestHive = 4
 
-// noSession returns the error for a session that was not opened. Spark and Hive 2 refuse a setting before they can be asked who they are.
+// noSession returns the error for a session that could not be opened. Spark and Hive 2 reject one of the session settings before identify can check the
+// product.
 func (e *Engine) noSession(err error) error {
 	if !strings.Contains(err.Error(), "hive.local.time.zone does not exist") {
 		return err
@@ -59,7 +60,7 @@ func (e *Engine) noSession(err error) error {
 		WithHint("for Spark, start winnow with --spark ADDRESS, and set winnow.engine=spark")
 }
 
-// identify returns an error if the server is known to be another product than the one for which queries are written.
+// identify returns an error if the server is known to be a different product from the one that queries are generated for.
 func (a *answer) identify(ctx context.Context) error {
 	name, err := a.info(ctx, infoProduct)
 	is := map[string]Product{"Apache Hive": Hive, "Spark SQL": Spark}[name]
@@ -80,7 +81,7 @@ func (a *answer) identify(ctx context.Context) error {
 	return err
 }
 
-// info returns a text that the server tells of itself, or "" if it refuses.
+// info returns an item of information about the server, or "" if the server rejects the request.
 func (a *answer) info(ctx context.Context, number int32) (string, error) {
 	var said hiveserver2pb.TGetInfoResp
 	err := a.call(ctx, "GetInfo", &hiveserver2pb.TGetInfoReq{SessionHandle: a.session, InfoType: number}, &said)

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/hiveserver2pb"
 )
 
-// typeName is a type as one writes it, such as decimal(10,2); "" if there is none.
+// typeName returns the SQL name of a type, such as decimal(10,2), or "" if there is none.
 func typeName(t *hiveserver2pb.TTypeDesc) string {
 	if t == nil || len(t.Types) == 0 || t.Types[0].PrimitiveEntry == nil {
 		return ""
@@ -36,12 +36,12 @@ func typeName(t *hiveserver2pb.TTypeDesc) string {
 	return name
 }
 
-// record returns the rows of a page as remote.Answer has them, and the bytes of their values.
+// record converts a page to a record in the form that remote.Answer returns. It also returns the size of the values in bytes.
 func record(columns []remote.Column, page *hiveserver2pb.TRowSet) (arrow.Record, int64, error) {
 	if page == nil {
 		return nil, 0, errors.New("it sent no row set")
 	}
-	if len(page.Columns) == 0 { // Spark's answer to DDL has a column and no page
+	if len(page.Columns) == 0 { // Spark's result for DDL has a column but no page
 		page.Columns = make([]*hiveserver2pb.TColumn, len(columns))
 		for i := range columns {
 			page.Columns[i] = &hiveserver2pb.TColumn{StringVal: &hiveserver2pb.TStringColumn{}}
@@ -75,7 +75,7 @@ func record(columns []remote.Column, page *hiveserver2pb.TRowSet) (arrow.Record,
 	return array.NewRecord(arrow.NewSchema(fields, nil), arrays, int64(arrays[0].Len())), size, nil
 }
 
-// column returns the values of a column of a type.
+// column converts a Thrift column of SQL type t to an Arrow array.
 func column(c *hiveserver2pb.TColumn, t string) (arrow.Array, int64, error) {
 	integer := func(v int64, b []byte) []byte { return strconv.AppendInt(b, v, 10) }
 	switch {
@@ -122,10 +122,10 @@ func column(c *hiveserver2pb.TColumn, t string) (arrow.Array, int64, error) {
 	return nil, 0, errors.New("its values have no known type")
 }
 
-// null reports whether value i is one, by a mask whose first bit is the lowest. A mask may end before the last value.
+// null reports whether value i is NULL according to a bit mask, least significant bit first. The mask may end before the last value.
 func null(mask []byte, i int) bool { return i/8 < len(mask) && mask[i/8]>>(i%8)&1 == 1 }
 
-// texts returns the values as text. write appends one.
+// texts converts values to an array of strings. write appends the text of one value to a buffer.
 func texts[V any](values []V, nulls []byte, write func(V, []byte) []byte) (arrow.Array, int64, error) {
 	b := array.NewStringBuilder(memory.DefaultAllocator)
 	defer b.Release()

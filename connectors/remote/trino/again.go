@@ -12,9 +12,9 @@ import (
 const (
 	firstPause   = 50 * time.Millisecond
 	longestPause = 2 * time.Second
-	// longestAfter is the longest Retry-After that is waited for.
+	// longestAfter is the longest Retry-After that the client honours.
 	longestAfter = time.Minute
-	// lostTries is how often a request is sent if no answer arrives.
+	// lostTries is how many times a request is sent if no response arrives.
 	lostTries = 3
 )
 
@@ -24,7 +24,7 @@ type repeat int
 const (
 	afterThrottling repeat = iota // 429: the request has not been carried out
 	afterGateway                  // 502, 503 and 504: it may have been
-	afterLoss                     // no answer, or a part of one
+	afterLoss                     // no response, or an incomplete one
 )
 
 // again reports whether a response with a status is a reason to send the request again.
@@ -33,7 +33,8 @@ func (r repeat) again(status int) bool {
 	return status == http.StatusTooManyRequests || gateway && r >= afterGateway
 }
 
-// insist is send for a request that is repeated for a while, as the protocol asks of clients behind a load balancer. It returns the last outcome.
+// insist is like send, but retries the request for a while, as the protocol requires of clients behind a load balancer. It returns the outcome of the
+// last attempt.
 func (e *Engine) insist(ctx context.Context, when repeat, method, path, body string, headers http.Header) (*response, error) {
 	begun, lost := time.Now(), 0
 	for pause := min(firstPause, e.busyFor); ; pause = min(2*pause, longestPause) {
@@ -56,7 +57,7 @@ func (e *Engine) insist(ctx context.Context, when repeat, method, path, body str
 	}
 }
 
-// retryAfter returns the time that a Retry-After header names in seconds or as a date; at most 0 if it names none.
+// retryAfter returns the delay that a Retry-After header specifies, in seconds or as a date. The result is 0 or negative if it specifies none.
 func retryAfter(header string) time.Duration {
 	if seconds, err := strconv.ParseInt(header, 10, 32); err == nil {
 		return time.Duration(seconds) * time.Second

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// page is one answer of the engine: some rows, or none yet.
+// page is one response from the engine. It contains some rows, or none if they are not ready yet.
 type page struct {
 	ID      string          `json:"id"`
 	NextURI string          `json:"nextUri"` // "": this is the last page
@@ -36,19 +36,19 @@ type column struct {
 	Type string `json:"type"`
 }
 
-// fault is why a statement has failed.
+// fault describes why a statement has failed.
 type fault struct {
 	Message   string `json:"message"`
 	ErrorName string `json:"errorName"`
 	ErrorType string `json:"errorType"`
 }
 
-// answer is a running statement.
+// answer is a running statement. It implements remote.Answer.
 type answer struct {
 	e       *Engine
 	headers http.Header
 	id      string
-	pages   repeat          // when a page is asked for again: Trino sends the same one, and Presto leaves out its rows
+	pages   repeat          // when a page may be requested again: Trino resends it, but Presto omits its rows
 	next    string          // address of the next page; "": there is none
 	data    json.RawMessage // rows that Next has not returned
 	failed  error           // every Next returns it
@@ -98,7 +98,7 @@ func (a *answer) Next(ctx context.Context) (arrow.Record, error) {
 	}
 }
 
-// turn gets the next page. If that fails its rows are lost, since the engine may have sent them.
+// turn fetches the next page. If that fails, the page's rows are lost, because the engine may already have sent them.
 func (a *answer) turn(ctx context.Context) error {
 	res, err := a.e.insist(ctx, a.pages, http.MethodGet, a.next, "", a.headers)
 	if err != nil {
@@ -114,7 +114,7 @@ func (a *answer) turn(ctx context.Context) error {
 	return a.take(p)
 }
 
-// take keeps what is in p.
+// take stores the contents of page p in a.
 func (a *answer) take(p *page) error {
 	a.next, a.data = p.NextURI, p.Data
 	a.mu.Lock()
@@ -144,7 +144,7 @@ func (a *answer) Close() error {
 	if a.next == "" {
 		return nil
 	}
-	// It also ends a statement whose context has ended.
+	// A new context is used, so that a statement whose context has ended is stopped too.
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	next := a.next
@@ -153,7 +153,7 @@ func (a *answer) Close() error {
 	return err
 }
 
-// kinds of the engine's errors by their names, and then by their types.
+// kinds maps the names of the engine's errors and, as a fallback, their types to winnow's error codes.
 var kinds = map[string]diag.Kind{
 	"QUERY_QUEUE_FULL": diag.Throttled, "PERMISSION_DENIED": diag.Denied, "TABLE_NOT_FOUND": diag.NotFound, "SCHEMA_NOT_FOUND": diag.NotFound,
 	"CATALOG_NOT_FOUND": diag.NotFound, "USER_CANCELED": diag.Cancelled, "ADMINISTRATIVELY_KILLED": diag.Cancelled, "ADMINISTRATIVELY_PREEMPTED": diag.Cancelled,
@@ -164,13 +164,13 @@ var kinds = map[string]diag.Kind{
 	"USER_ERROR": diag.Unsupported, "INSUFFICIENT_RESOURCES": diag.Limit, "EXTERNAL": diag.Unavailable, "INTERNAL_ERROR": diag.Unavailable,
 }
 
-// KindOf returns the kind of an error by its name, such as TABLE_NOT_FOUND, or its type.
+// KindOf returns winnow's error code for a Trino error name, such as TABLE_NOT_FOUND, or error type.
 func KindOf(name string) (kind diag.Kind, known bool) {
 	kind, known = kinds[name]
 	return kind, known
 }
 
-// fault returns the error of a statement that has failed, in the engine's words.
+// fault returns the error for a failed statement, with the engine's own message.
 func (e *Engine) fault(p *page) error {
 	kind, known := KindOf(p.Error.ErrorName)
 	if !known {

@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/remote"
 )
 
-// rows returns the rows of a page, an array of arrays in valid JSON, as remote.Answer has them.
+// rows converts the rows of a page, a valid JSON array of arrays, to a record in the form that remote.Answer returns.
 func rows(columns []remote.Column, data []byte) (arrow.Record, error) {
 	b := array.NewRecordBuilder(memory.DefaultAllocator, remote.Schema(columns, "varbinary"))
 	defer b.Release()
@@ -83,7 +83,7 @@ func (s *scanner) more() bool {
 	return true
 }
 
-// value returns the next value as it is written.
+// value returns the next value as raw JSON.
 func (s *scanner) value() []byte {
 	s.blanks()
 	from, depth := s.i, 0

@@ -1,7 +1,7 @@
-// Package trino runs questions in Trino and in PrestoSQL by their REST protocol.
+// Package trino runs queries in Trino and PrestoSQL over their REST protocol.
 //
-// It is a client of its own, since trino-go-client repeats a GET whose answer was lost: Presto 350 then leaves out the rows of that answer, and
-// no error says so. That client also needs Trino 372, knows no progress, and hands over rows one value at a time.
+// It does not use trino-go-client, because that client retries a GET whose response was lost: Presto 350 then omits the rows of that response without
+// reporting an error. That client also requires Trino 372, reports no progress, and returns rows one value at a time.
 //
 // Read Engine first.
 package trino
@@ -24,7 +24,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Config says where an engine is, and who asks.
+// Config holds the address of an engine and the credentials for it.
 type Config struct {
 	URL             string // https://host:8443/catalog
 	User            string
@@ -33,23 +33,23 @@ type Config struct {
 	Dial            func(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
-// Engine is a Trino or PrestoSQL.
+// Engine is a remote.Engine for a Trino or PrestoSQL server.
 type Engine struct {
 	cfg     Config
 	base    *url.URL // scheme and host
 	catalog string
 	http    *http.Client
-	busyFor time.Duration // how long a request is repeated that the engine, or a load balancer before it, cannot take now
+	busyFor time.Duration // how long a request is retried while the engine or its load balancer is busy
 }
 
 const (
-	// silence is how long an answer may take to begin. The engine answers within a second or so, also when it has no rows yet.
+	// silence is how long to wait for a response to begin. The engine responds within about a second, even if it has no rows yet.
 	silence = 2 * time.Minute
-	// mostBytes is the largest answer; the engine makes them of about 1 MB, and larger if a single row is.
+	// mostBytes is the maximum size of a response. The engine's responses are about 1 MB, unless a single row is larger.
 	mostBytes = 1 << 30
 	// firstTrino is the first version whose headers are named after Trino.
 	firstTrino = 351
-	// prestoPrefix begins the names of the headers before that.
+	// prestoPrefix is the prefix of header names in versions before firstTrino.
 	prestoPrefix = "X-Presto-"
 )
 
@@ -74,7 +74,7 @@ func New(cfg Config) (*Engine, error) {
 	}
 	transport := &http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: cfg.Dial, ResponseHeaderTimeout: silence, TLSHandshakeTimeout: 10 * time.Second,
-		// On a connection that has served before, Go repeats a GET by itself if the server hangs up.
+		// On a reused connection, Go automatically retries a GET if the server closes the connection.
 		DisableKeepAlives: true,
 	}
 	return &Engine{
@@ -113,13 +113,13 @@ func (e *Engine) Run(ctx context.Context, sql string) (remote.Answer, error) {
 		a.pages = afterThrottling
 	}
 	if err := a.take(first); err != nil {
-		a.Close() // err is the one to tell
+		a.Close() // err is the error to report
 		return nil, err
 	}
 	return a, nil
 }
 
-// prefix returns how the names of the engine's headers begin. It asks each time, since an engine may be replaced by a newer one.
+// prefix returns the prefix of the engine's header names. It checks the server's version on every call, because the engine may have been upgraded.
 func (e *Engine) prefix(ctx context.Context) (string, error) {
 	var info struct {
 		NodeVersion struct{ Version string }
@@ -141,7 +141,7 @@ func (e *Engine) prefix(ctx context.Context) (string, error) {
 	return "X-Trino-", nil
 }
 
-// post sends a statement. It may arrive twice, since it only reads, and the engine gives up one whose pages nobody asks for.
+// post submits a statement. Submitting it twice is harmless, because it only reads, and the engine abandons a statement whose pages nobody fetches.
 func (e *Engine) post(ctx context.Context, sql string, headers http.Header) (*page, error) {
 	res, err := e.insist(ctx, afterGateway, http.MethodPost, "/v1/statement", sql, headers)
 	if err != nil {
@@ -153,7 +153,7 @@ func (e *Engine) post(ctx context.Context, sql string, headers http.Header) (*pa
 	return e.read(res)
 }
 
-// response is an answer over HTTP, read to its end.
+// response is an HTTP response whose body has been read completely.
 type response struct {
 	status int
 	kind   string        // Content-Type
@@ -161,13 +161,13 @@ type response struct {
 	body   []byte
 }
 
-// send makes one request and never repeats it.
+// send makes one request and never retries it.
 func (e *Engine) send(ctx context.Context, method, path, body string, headers http.Header) (*response, error) {
 	target, err := e.base.Parse(path)
 	if err != nil {
 		return nil, diag.Errorf(diag.Protocol, "trino at %s returned an invalid URL for the next result page", e.base.Host)
 	}
-	// The engine builds addresses from what a proxy tells it of itself. Name and password go to the configured host only.
+	// The engine builds its URLs from the host that a proxy reports. Credentials must be sent only to the configured host.
 	target.Scheme, target.Host, target.User = e.base.Scheme, e.base.Host, nil
 	req, err := http.NewRequestWithContext(ctx, method, target.String(), strings.NewReader(body))
 	if err != nil {
@@ -198,7 +198,7 @@ func (e *Engine) send(ctx context.Context, method, path, body string, headers ht
 	return &response{status: res.StatusCode, kind: res.Header.Get("Content-Type"), after: retryAfter(res.Header.Get("Retry-After")), body: b}, nil
 }
 
-// lost returns the error of a request without a whole answer.
+// lost returns the error for a request that did not receive a complete response.
 func (e *Engine) lost(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -207,17 +207,17 @@ func (e *Engine) lost(ctx context.Context, err error) error {
 	if errors.As(err, &u) {
 		err = u.Err // the rest is the address, with the engine's key to the statement
 	}
-	// The cause is told and not wrapped: it can be io.EOF, which would be the end of the rows.
+	// The cause is formatted and not wrapped: it can be io.EOF, which callers would take for the end of the rows.
 	return diag.Errorf(diag.Unavailable, "trino at %s does not respond: %s", e.base.Host, err)
 }
 
-// garbage returns the error for what no Trino sends.
+// garbage returns the error for a response that violates the Trino protocol.
 func (e *Engine) garbage(res *response) error {
 	return diag.Errorf(diag.Protocol, "%s does not respond like Trino: HTTP %d, %s", e.base.Host, res.status, cmp.Or(res.kind, "no content type")).
 		WithHint("it may be a proxy, or another program at this address")
 }
 
-// read returns what is in an answer of /v1/statement.
+// read decodes a response from /v1/statement.
 func (e *Engine) read(res *response) (*page, error) {
 	switch {
 	case res.status == http.StatusUnauthorized || res.status == http.StatusForbidden:

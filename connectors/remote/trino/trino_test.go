@@ -18,10 +18,10 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// fake is a server that answers what a test wants. PAGE in an answer is replaced by the address of page n.
+// fake is a server with scripted responses. PAGE in a response is replaced by the address of page n.
 type fake struct {
 	version string
-	posts   []func(http.ResponseWriter) // answers to POST in order; the last one is repeated
+	posts   []func(http.ResponseWriter) // responses to POST in order; the last one is repeated
 	pages   []func(http.ResponseWriter)
 
 	mu   sync.Mutex
@@ -70,7 +70,7 @@ func (f *fake) count(request string) (n int) {
 	return n
 }
 
-// says answers with a text. The address of a next page names another host, as behind a proxy.
+// says responds with the given body. The address of a next page names another host, as behind a proxy.
 func says(text string) func(http.ResponseWriter) {
 	return func(w http.ResponseWriter) {
 		w.Header().Set("Content-Type", "application/json")
@@ -85,7 +85,7 @@ func status(code int) func(http.ResponseWriter) {
 	}
 }
 
-// hangUp ends the connection after the first bytes of an answer.
+// hangUp ends the connection after the first bytes of a response.
 func hangUp(first string) func(http.ResponseWriter) {
 	return func(w http.ResponseWriter) {
 		c, _, err := w.(http.Hijacker).Hijack()
@@ -155,7 +155,7 @@ func TestRows(t *testing.T) {
 	}
 }
 
-// TestFaults: an answer with a fault is one error of the right kind, and Presto is not asked twice for any rows.
+// TestFaults checks that a faulty response causes one error with the right code, and that no rows are requested twice from Presto.
 func TestFaults(t *testing.T) {
 	begun := []func(http.ResponseWriter){says(queued)}
 	for name, c := range map[string]struct {

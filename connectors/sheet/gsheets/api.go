@@ -31,7 +31,7 @@ func (c *client) post(ctx context.Context, id, method string, in, out any) error
 	return c.send(ctx, http.MethodPost, c.spreadsheetURL(id)+method+"?prettyPrint=false", body, out)
 }
 
-// update applies a batch. The response is decoded although nothing in it is used, because a page from a proxy is no proof of success.
+// update applies a batch. The response is decoded although nothing in it is used, because a page from a proxy must not be taken for success.
 func (c *client) update(ctx context.Context, id string, batch batchUpdate) error {
 	return c.post(ctx, id, ":batchUpdate", batch, &struct{}{})
 }

@@ -25,21 +25,21 @@ const (
 	chunkRows  = 2000
 	chunkCells = 40_000
 	chunkBytes = 1_800_000 // of the rows as JSON, without the formats of numbers. Google recommends requests of at most 2 MB
-	// markKey is the key of winnow's metadata entries in a spreadsheet. They can have maxMarks characters in all, so each run deletes the entries
-	// of runs that will not be repeated any more.
+	// markKey is the key of winnow's metadata entries in a spreadsheet. The entries are limited to maxMarks characters in total, so each run deletes the
+	// entries of runs that will not be repeated any more.
 	markKey  = "winnow-run"
 	maxMarks = 30_000
 	keepFor  = 14 * 24 * time.Hour // for runs whose outcome is unknown
 	keepOnce = time.Hour           // of an Append without a name, which ends its requests long before
 	// A request that was cancelled can still arrive, and must then find the entry of its run, even if the run is done.
 	keepSettled = 10 * time.Minute
-	// maxProbes is how many ids a chunk tries when others have taken them.
+	// maxProbes is how many metadata IDs are tried for a chunk if other runs have taken them.
 	maxProbes = 8
 )
 
-// Append adds rows below the rows of the worksheet, each exactly once, and a header row if the worksheet is empty. It returns the number of rows
-// that it has added. An error before the first request leaves the sheet unchanged. After a later error, whole chunks of up to 2,000 rows can be there.
-// If the run is repeated with the same rows in the same order, they are not added again.
+// Append adds rows below the rows of the worksheet, each exactly once, and a header row if the worksheet is empty. It returns the number of rows that it
+// has added. An error before the first request leaves the sheet unchanged. After a later error, whole chunks of up to 2,000 rows may have been added. If
+// the run is repeated with the same rows in the same order, they are not added again.
 func (h *Handler) Append(ctx context.Context, props map[string]string, run connectors.Run, rows array.RecordReader) (connectors.Added, error) {
 	at := run.Time
 	if at.IsZero() {
@@ -85,7 +85,7 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 	return connectors.Added{Rows: a.added}, nil
 }
 
-// appender is one Append.
+// appender holds the state of one Append call.
 type appender struct {
 	*tab
 	run       connectors.Run
@@ -106,7 +106,7 @@ type appender struct {
 	rows      []rowData // of the current chunk
 }
 
-// layOut finds the columns in the header, or begins a new one.
+// layOut locates the table's columns in the header, or starts a new header.
 func (a *appender) layOut() {
 	if a.head != nil {
 		a.width, a.positions = len(a.head.Texts), a.head.Positions
@@ -199,8 +199,8 @@ const onceDigits = 16
 
 var onceID = lazyregexp.New(`^[0-9a-f]{16}$`)
 
-// forget deletes the last entry of a run that will not be repeated, if the space for entries is at least half full. Otherwise it saves the request,
-// and a later run deletes the entry. The same happens if the request fails.
+// forget deletes the last entry of a run that will not be repeated, if the space for entries is at least half full. Otherwise it skips the request, and
+// a later run deletes the entry. The same happens if the request fails.
 func (a *appender) forget(ctx context.Context) {
 	if a.own == 0 || a.marked < maxMarks/2 {
 		return
@@ -212,7 +212,7 @@ func deleteMark(id int64) update {
 	return update{DeleteMetadata: &deleteMetadata{dataFilter{metadataLookup{ID: id}}}}
 }
 
-// cutLast cuts a mark into the run, which may contain spaces, and the time.
+// cutLast splits a mark into the run ID, which may contain spaces, and the time.
 func cutLast(mark string) (run, at string, ok bool) {
 	i := strings.LastIndexByte(mark, ' ')
 	if i < 0 {
@@ -276,7 +276,7 @@ func (a *appender) sendAll(ctx context.Context, records []arrow.Record) error {
 	return nil
 }
 
-// send adds the current chunk, unless an earlier attempt of the run has.
+// send adds the current chunk, unless an earlier attempt of the run has added it.
 func (a *appender) send(ctx context.Context) error {
 	before := a.own
 	defer func() {
@@ -304,7 +304,7 @@ func (a *appender) send(ctx context.Context) error {
 			return err
 		}
 		a.added += int64(len(a.rows))
-		if a.once && attempts == 1 { // else one of them may still be on its way
+		if a.once && attempts == 1 { // otherwise an earlier attempt may still be in flight
 			a.own = id
 		}
 		return nil
@@ -317,7 +317,7 @@ func (a *appender) sendAs(ctx context.Context, id int64) (free bool, attempts in
 	request := a.request(id)
 	err = a.c.do(ctx, a.spreadsheet, func(ctx context.Context) error {
 		if attempts++; attempts > 1 {
-			// The attempt before may have succeeded although its response was lost.
+			// The previous attempt may have succeeded although its response was lost.
 			if settled, err := a.settled(ctx, id, &free); settled || err != nil {
 				return err
 			}
@@ -325,8 +325,7 @@ func (a *appender) sendAs(ctx context.Context, id int64) (free bool, attempts in
 		err := a.c.update(ctx, a.spreadsheet, request)
 		var api *apiError
 		if errors.As(err, &api) && (api.Code == http.StatusBadRequest || api.Code == http.StatusConflict) {
-			// The id is taken: by an attempt that was on its way all the time, by another process of this
-			// run, or by chance by another run.
+			// The id is taken: by an attempt that was still in flight, by another process of this run, or by chance by another run.
 			if settled, lookErr := a.settled(ctx, id, &free); settled || lookErr != nil {
 				return lookErr
 			}
@@ -343,7 +342,7 @@ func (a *appender) sendAs(ctx context.Context, id int64) (free bool, attempts in
 	return free, attempts, err
 }
 
-// settled looks up the id. It reports whether the entry exists, and sets free to whether the id belongs to this run.
+// settled looks up the metadata entry id. It reports whether the entry exists, and sets free to whether the entry belongs to this run.
 func (a *appender) settled(ctx context.Context, id int64, free *bool) (bool, error) {
 	entries, err := a.search(ctx, metadataLookup{ID: id})
 	if err != nil || len(entries) == 0 {

@@ -108,7 +108,7 @@ type failure struct {
 func (f *failure) Error() string { return f.err.Error() }
 func (f *failure) Unwrap() error { return f.err }
 
-// reason returns the failure in a word, for metrics.
+// reason returns a one-word reason for the failure, for metrics.
 func (f *failure) reason() string {
 	switch {
 	case f.throttled:
@@ -132,8 +132,8 @@ func newLoop(m *sys.Machine) backoff.Loop {
 	})
 }
 
-// do repeats call until it gets a response or time is up. A call that changes something must find out itself whether an attempt without a response
-// has changed it. what names the object in errors.
+// do retries call until it gets a response or the time is up. A call that modifies data must itself check whether an earlier attempt without a response
+// took effect. what names the object in errors.
 func (c *client) do(ctx context.Context, what string, call func(ctx context.Context) error) error {
 	if err := c.watched.Enter(); err != nil {
 		return err
@@ -199,7 +199,7 @@ func classify(err error) *failure {
 	return &failure{err: err} // the response was lost or truncated, or did not come from the service
 }
 
-// explain turns err into an error for users. what names the object.
+// explain turns err into a user-facing error. what names the object.
 func explain(err error, what string) error {
 	var d *diag.Error
 	var f *failure
@@ -227,7 +227,7 @@ func explain(err error, what string) error {
 	return diag.Errorf(diag.Auth, "spreadsheet %s: cannot get an access token from Google: %w", what, err)
 }
 
-// short is an error of the service without its second and further lines.
+// short wraps an error of the service and keeps only the first line of its message.
 type short struct{ error }
 
 func (e short) Unwrap() error { return e.error }

@@ -11,11 +11,11 @@ import (
 	"github.com/winnowdb/winnow/proto/numformat"
 )
 
-// The width of a column in pixels: what a new one has, the most that it gets, and the share of a character.
+// Column widths in pixels: the default for a new column, the maximum, and the width of one character.
 const defaultPixels, maxPixels, characterPixels = 100, 480, 8
 
-// chooseFormats sets the number formats of the new cells. If the worksheet has rows, they are those of its first row, so that a column looks the
-// same throughout.
+// chooseFormats sets the number formats of the new cells. If the worksheet has rows, the formats are copied from its first row, so that a column looks
+// the same throughout.
 func (a *appender) chooseFormats(ctx context.Context, props map[string]string, records []arrow.Record) (err error) {
 	if a.formats, err = sheet.Formats(props, a.columns, records); err != nil {
 		return err
@@ -43,7 +43,7 @@ func (a *appender) chooseFormats(ctx context.Context, props map[string]string, r
 	return nil
 }
 
-// kindOf returns the service's type of number formats for a type of columns.
+// kindOf returns the service's number format type for a column type.
 func kindOf(t arrow.DataType) string {
 	switch t.ID() {
 	case arrow.DATE32:
@@ -73,7 +73,7 @@ func (a *appender) firstRow(ctx context.Context) ([]cellData, error) {
 	return at(at(at(book.Sheets, 0).Data, 0).Rows, 0).Values, err
 }
 
-// format gives the numbers of a row the formats of their columns.
+// format applies the number format of each column to the numeric cells of a row.
 func (a *appender) format(row rowData) {
 	for i, f := range a.numbers {
 		if cell := &row.Values[a.positions[i]]; f != nil && cell.Value != nil && cell.Value.Number != nil {

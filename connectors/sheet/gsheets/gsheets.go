@@ -33,8 +33,8 @@ const (
 
 // Config says how to reach the service. The zero value is Google's, with the environment's credentials.
 type Config struct {
-	// Endpoint is the URL of another server; "" is WINNOW_GSHEETS_ENDPOINT, then Google's. One on a
-	// loopback address is sent no credentials.
+	// Endpoint is the URL of an alternative server. If it is "", WINNOW_GSHEETS_ENDPOINT is used, or else Google's URL. No credentials are sent to a
+	// loopback address.
 	Endpoint    string
 	Credentials string        // a service account's file, if the table names none
 	RetryFor    time.Duration // how long a request is retried; 0 means 5 minutes, because quotas are per minute
@@ -74,7 +74,7 @@ type tab struct {
 	more        []*sheetProperties // to be read after it: one worksheet a month, for example
 }
 
-// open finds the worksheet for a time, or for reading all that the table has, and reads its header.
+// open finds the worksheet to append to at the given time or, if reading is set, all worksheets of the table, and reads the header.
 func (h *Handler) open(ctx context.Context, props map[string]string, at time.Time, reading bool) (*tab, error) {
 	columns, err := sheet.Columns(props, property.SheetHeaders.Key, property.SheetHeaders.Older, property.Headers.Key)
 	if err != nil {
@@ -129,7 +129,8 @@ func (t *tab) list(ctx context.Context) (tabs []*sheetProperties, err error) {
 	return tabs, nil
 }
 
-// findPeriod finds the worksheet for a time, which is created with the first rows, or for reading the worksheets of all times.
+// findPeriod finds the worksheet for the given time, which is created when its first rows are added. If reading is set, it finds the worksheets of all
+// periods.
 func (t *tab) findPeriod(ctx context.Context, period sheet.Period, base string, at time.Time, reading bool) error {
 	tabs, err := t.list(ctx)
 	if err != nil {
@@ -221,7 +222,7 @@ func (t *tab) where() string {
 	return fmt.Sprintf("worksheet %q of spreadsheet %s", t.props.Title, t.spreadsheet)
 }
 
-// quote returns a title in the form that ranges need.
+// quote quotes a worksheet title for use in a range.
 func quote(title string) string { return "'" + strings.ReplaceAll(title, "'", "''") + "'" }
 
 // Schema returns the columns that props name, or a string column for each header of the worksheet.

@@ -65,7 +65,7 @@ type batchUpdate struct {
 	Requests []update `json:"requests"`
 }
 
-// update has exactly one of its fields set.
+// update is one request of a batchUpdate. Exactly one of its fields is set.
 type update struct {
 	CreateMetadata        *createMetadata        `json:"createDeveloperMetadata,omitempty"`
 	DeleteMetadata        *deleteMetadata        `json:"deleteDeveloperMetadata,omitempty"`

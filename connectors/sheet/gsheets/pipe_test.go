@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// serve answers the requests of one connection.
+// serve handles the requests of one connection.
 func serve(conn net.Conn, handler http.Handler) {
 	l := &single{conn: conn, closed: make(chan struct{})}
 	http.Serve(l, handler)
@@ -19,7 +19,7 @@ type single struct {
 	closed chan struct{}
 }
 
-// tracked tells its listener when it is closed.
+// tracked notifies its listener when it is closed.
 type tracked struct {
 	net.Conn
 	l *single

@@ -20,7 +20,7 @@ import (
 // pageRows is the number of rows of one request.
 const pageRows = 5000
 
-// How the service sends dates, times and durations: as numbers like any other, or as the strings that the cells show.
+// These options select how the service returns dates, times and durations: as plain numbers, or as the strings that the cells display.
 const (
 	asNumbers = "SERIAL_NUMBER"
 	asShown   = "FORMATTED_STRING"
@@ -71,7 +71,7 @@ func (r *reader) page(a1 string) ([][]any, error) {
 	return rows, nil
 }
 
-// at returns item i of s, or nothing if s ends before it.
+// at returns item i of s, or the zero value if s is too short.
 func at[T any](s []T, i int) (item T) {
 	if i < len(s) {
 		item = s[i]
@@ -220,10 +220,10 @@ func (r *reader) append(rows [][]any) (n int) {
 	return n
 }
 
-// Record returns the record of the last Next; it is valid until the next one.
+// Record returns the record that the last call of Next read. It is valid until the next call.
 func (r *reader) Record() arrow.Record { return r.record }
 
-// Err returns why Next has ended, nil at the end of the rows.
+// Err returns the error that stopped Next, or nil at the end of the rows.
 func (r *reader) Err() error { return r.err }
 
 // Retain increases the reference count.

@@ -118,8 +118,8 @@ func eachRow(in io.Reader, delimiter rune, yield func([]string) bool) error {
 	}
 }
 
-// delimiterOf returns the delimiter with which the headers of the columns appear in the earliest row. Values are no guide, because they may contain
-// any character. If no row has all headers, it returns the most frequent delimiter.
+// delimiterOf returns the delimiter with which the headers of the columns appear in the earliest row. Values are not used for this, because they may
+// contain any character. If no row has all headers, it returns the most frequent delimiter.
 func delimiterOf(start string, columns []sheet.Column) rune {
 	const candidates = ",;\t|"
 	best, first := ',', math.MaxInt

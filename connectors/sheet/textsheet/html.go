@@ -15,7 +15,7 @@ import (
 // page is the format of HTML pages with one table.
 type page struct{}
 
-// stylesheet makes a new page readable on a screen, on paper and in a mail.
+// stylesheet makes a new page readable on a screen, on paper and in an email.
 const stylesheet = `body{font:14px/1.4 system-ui,sans-serif;margin:2em}table{border-collapse:collapse}` +
 	`th,td{padding:.3em .8em;border-bottom:1px solid #ddd;text-align:left;white-space:pre-wrap}th{position:sticky;top:0;background:#fff;border-color:#888}.n{text-align:right}`
 

@@ -18,7 +18,7 @@ import (
 // batchRows is the largest number of rows of a record.
 const batchRows = 4096
 
-// reader is the rows of a file as records.
+// reader returns the rows of a file as records.
 type reader struct {
 	array.RecordReader
 	path     string
@@ -32,8 +32,8 @@ func (r *reader) Misfits() (string, []connectors.Misfit) { return r.path, r.bad 
 // Warnings implements connectors.Warner.
 func (r *reader) Warnings() []string { return r.warnings }
 
-// Read returns the rows of the file. It reads the whole file into memory, because such files are small enough for people. The caller releases the
-// reader.
+// Read returns the rows of the file. It reads the whole file into memory, because such files are meant for people and therefore small. The caller
+// releases the reader.
 func (h *Handler) Read(ctx context.Context, props map[string]string) (array.RecordReader, error) {
 	t, err := h.target(props)
 	if err != nil {

@@ -19,8 +19,8 @@ const maxRuns = 1000
 // for that.
 type runs struct {
 	Done []string `json:"done"`
-	// Last is the last run that wrote, or was killed before it could. In that case the file still has the size before the write, or -1 if there was
-	// no file.
+	// Last is the last run that wrote to the file or was killed just before writing. If it was killed, the file still has the size recorded before the
+	// write, which is -1 if there was no file.
 	Last   string `json:"last"`
 	Before int64  `json:"before"`
 
@@ -48,7 +48,7 @@ func (t *target) readRuns(ctx context.Context) (*runs, error) {
 	return have, nil
 }
 
-// writeRuns replaces the version that was read.
+// writeRuns writes the runs file, replacing the version that was read.
 func (t *target) writeRuns(ctx context.Context, have *runs) error {
 	text, err := json.Marshal(have)
 	if err != nil {

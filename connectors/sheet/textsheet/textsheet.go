@@ -1,7 +1,7 @@
-// Package textsheet is the Handler of tables that are one text file for people and their spreadsheet programs: CSV with a header, or an HTML page
-// with a table. For logs in folders of CSV files use ROW FORMAT instead.
+// Package textsheet is the Handler for tables stored as a single text file that people open, for example in a spreadsheet program: a CSV file with a
+// header, or an HTML page with a table. For logs in folders of CSV files, use ROW FORMAT instead.
 //
-// Each write creates the file anew by connectors.Swap, and copies the old text unchanged.
+// Each write replaces the file with connectors.Swap, and copies the old text unchanged.
 //
 // Read Handler first.
 package textsheet
@@ -36,13 +36,13 @@ type format interface {
 	end() string
 	// appendRow appends a row to dst.
 	appendRow(dst []byte, cells []sheet.Cell) []byte
-	// rows calls yield with the texts of each row, including the header, until yield returns false.
+	// rows calls yield with the cell strings of each row, including the header, until yield returns false.
 	rows(r io.Reader, yield func([]string) bool) error
-	// insertAt returns the position of new rows in a file, and the text that must be before them.
+	// insertAt returns the offset at which new rows are inserted into a file, and the text that must precede them.
 	insertAt(text io.ReaderAt, size int64) (at int64, before string, err error)
 }
 
-// Handler reads, appends and replaces the rows of such files.
+// Handler reads, appends and replaces the rows of a CSV or HTML file.
 type Handler struct {
 	stores  *connectors.Set
 	machine *sys.Machine
@@ -104,7 +104,7 @@ func (t *target) head(ctx context.Context, o connectors.Object, reading bool) (*
 	return sheet.FindHead(t.columns, rows, t.path, reading)
 }
 
-// headRows returns the first rows that each yields, as many as can contain the header.
+// headRows returns the first rows from the iterator each, as many as are searched for the header.
 func headRows(each func(yield func([]string) bool) error) (rows [][]string, err error) {
 	err = each(func(row []string) bool {
 		rows = append(rows, slices.Clone(row))
@@ -198,7 +198,7 @@ func (h *Handler) writeOnce(ctx context.Context, t *target, run connectors.Run, 
 	if noted && errors.Is(err, connectors.ErrOvertaken) {
 		ctx := context.WithoutCancel(ctx)
 		if stuck := sheet.Rewrite(ctx, h.machine, t.store, t.runsFile(), func() error { return t.forget(ctx, run) }); stuck != nil {
-			// The cause is not wrapped, because a retry would take the rows for already written.
+			// The cause is not wrapped, because a retry would assume that the rows are already written.
 			return 0, diag.Errorf(diag.Conflict, "no rows were added to %s, but %s still records them as added: %s", t.path, t.runsFile(), stuck).
 				WithHint("run the statement again with another run ID")
 		}
@@ -214,8 +214,8 @@ func (h *Handler) lock(ctx context.Context, t *target) (unlock func(), err error
 	return h.mu.Unlock, nil
 }
 
-// replace replaces the version old of the file with the new rows, and with its text if keep is set. It calls before when everything is written but
-// not yet visible.
+// replace replaces version old of the file with the new rows, keeping the old contents too if keep is set. It calls the function before when everything
+// is written but not yet visible.
 func (t *target) replace(ctx context.Context, old *connectors.Object, keep bool, rows array.RecordReader, before func() error) (n int64, err error) {
 	var head *sheet.Head
 	if old != nil && keep {
@@ -297,7 +297,7 @@ func (t *target) writeRows(ctx context.Context, out *bufio.Writer, rows array.Re
 	return n, rows.Err()
 }
 
-// object is a version of an object as a ReaderAt.
+// object adapts one version of an object to io.ReaderAt.
 type object struct {
 	ctx   context.Context
 	store connectors.Store

@@ -10,13 +10,13 @@ import (
 	"github.com/winnowdb/winnow/proto/numformat"
 )
 
-// aboveCell has the properties that the cells of new rows copy from the cell above.
+// aboveCell holds the properties that the cells of new rows copy from the cell above.
 type aboveCell struct {
 	style   int    // -1: none
 	formula string // as in row section.aboveRow; "" if there is none
 }
 
-// sharedFormula is a formula that several cells share, in the form that one of them has.
+// sharedFormula is a formula that several cells share, as it is written in one of those cells.
 type sharedFormula struct {
 	text        string
 	row, column int
@@ -76,7 +76,7 @@ func (b *book) firstFormats(t *target, p *section) []aboveCell {
 	return above
 }
 
-// applyNamedFormats gives new cells the formats of the table's property, unless a person has formatted the cells above them.
+// applyNamedFormats gives new cells the formats that the table property specifies, unless a person has formatted the cells above them.
 func (b *book) applyNamedFormats(t *target, p *section) {
 	for i, f := range t.formats {
 		if !f.Named {
@@ -113,7 +113,7 @@ func (s *styles) styleFor(base int, kind sheet.Kind) int {
 // references matches the operands of a formula: strings, quoted sheets, structured references, names, and cells. Only cells have the groups 1 to 4.
 var references = lazyregexp.New(`"[^"]*"|'[^']*'!?|\[[^\]]*\]|(\$?)([A-Za-z]{1,3})(\$?)([0-9]{1,7})\b|[\pL_\\][\pL\pN_.\\]*[(!]?|[0-9.]+(?:[Ee][+-]?[0-9]+)?`)
 
-// shiftFormula returns formula as it reads when it is copied down and to the right.
+// shiftFormula returns formula with its relative references adjusted, as if it were copied down by rows and to the right by columns.
 func shiftFormula(formula string, rows, columns int) string {
 	if rows == 0 && columns == 0 {
 		return formula

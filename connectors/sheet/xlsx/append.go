@@ -77,7 +77,7 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 	return connectors.Added{Rows: n, Warnings: []string{fmt.Sprintf("%s; the rows were saved next to it and will be added when it is closed", plainError(open))}}, nil
 }
 
-// plainError returns the text of a user's error with its hint.
+// plainError returns the message of a user-facing error, including its hint.
 func plainError(err error) string {
 	var d *diag.Error
 	if errors.As(err, &d) {
@@ -184,7 +184,7 @@ func (t *target) checkOpen(ctx context.Context) error {
 	return nil
 }
 
-// section has the rows that an Append adds to one worksheet, and their position.
+// section describes the rows that an Append adds to one worksheet, and their position.
 type section struct {
 	ref       *sheetRef
 	fresh     bool // the worksheet is new, so all of its XML is written here
@@ -335,7 +335,7 @@ func (p *section) findEnd(s *scanner, h *head) error {
 	return nil
 }
 
-// replace writes the new file and replaces old with it. old must be unchanged.
+// replace writes the new file in place of version old, which must not have changed in the meantime.
 func (t *target) replace(ctx context.Context, b *book, sections []*section, rows io.ReaderAt, old *connectors.Object) (err error) {
 	w, err := connectors.Swap(ctx, t.store, t.path, old)
 	if err != nil {
@@ -354,7 +354,7 @@ func (t *target) replace(ctx context.Context, b *book, sections []*section, rows
 	return w.Close()
 }
 
-// write writes the book with the rows in it.
+// write writes the workbook, including the new rows, to w.
 func (b *book) write(w io.Writer, sections []*section, rows io.ReaderAt) error {
 	zw := zip.NewWriter(w)
 	left := slices.Clone(sections)
@@ -422,7 +422,7 @@ func (b *book) copySheet(zw *zip.Writer, f *zip.File) error {
 	return writePart(zw, f.Name, withoutResults(text, map[string]bool{}))
 }
 
-// writePart writes a part of the zip file. The part has no time, so that equal rows make equal files.
+// writePart writes a part of the zip file. The part has no timestamp, so that the same rows produce identical files.
 func writePart(zw *zip.Writer, name string, r io.Reader) error {
 	out, err := zw.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)})
 	if err != nil {
@@ -458,7 +458,7 @@ func (b *book) splice(zw *zip.Writer, f *zip.File, p *section, rows io.Reader) e
 	return writePart(zw, f.Name, io.MultiReader(parts...))
 }
 
-// selfClosed reports whether the tag at that place of f ends in "/>".
+// selfClosed reports whether the tag at the given offsets in f ends in "/>".
 func (b *book) selfClosed(f *zip.File, at [2]int64) bool {
 	in, err := f.Open()
 	if err != nil {

@@ -51,8 +51,8 @@ func (r *below) next() (err error) {
 	return err
 }
 
-// takeBelow reads the row with this number into r.scan, and reports whether it exists. It is called with ascending numbers. The new row replaces a
-// row that was taken.
+// takeBelow reads the row with this number into r.scan, and reports whether it exists. It is called with ascending numbers. If the row exists, the new
+// row replaces it.
 func (w *rowWriter) takeBelow(row int) (bool, error) {
 	r := w.below
 	if r.scan.row < row && r.ahead {
@@ -67,7 +67,7 @@ func (w *rowWriter) takeBelow(row int) (bool, error) {
 	return true, nil
 }
 
-// attrs returns the attributes of the row that was taken, without its number and extent.
+// attrs returns the attributes of the row that takeBelow read, without its number and extent.
 func (r *below) attrs() string {
 	var out string
 	for _, a := range r.scan.attrs {
@@ -81,14 +81,14 @@ func (r *below) attrs() string {
 	return out
 }
 
-// replace notes that a cell of the row that was taken gets a value.
+// replace records that cell c of the row that takeBelow read is overwritten. If c defines a shared formula, that formula becomes an orphan.
 func (r *below) replace(c *cell) {
 	if c.formula.kind == "shared" && c.formula.text != "" {
 		r.orphans[c.formula.shared] = sharedFormula{c.formula.text, r.scan.row, c.column}
 	}
 }
 
-// text returns a part of the row that has been read, with formulas of their own for those of its cells that need them.
+// text returns the XML of a part of the current row. Cells that use an orphaned shared formula get their own copy of the formula.
 func (r *below) text(at [2]int64, cells ...cell) []byte {
 	var edits []edit
 	for _, c := range cells {
@@ -123,7 +123,7 @@ func (w *rowWriter) keepBelow() error {
 	return nil
 }
 
-// appendRaw appends a cell as it was. It adds the cell's reference if the cell had none.
+// appendRaw appends a cell unchanged. It adds the cell's reference if the cell had none.
 func (r *below) appendRaw(b []byte, c *cell, row int) []byte {
 	text := r.text(c.at, *c)
 	if c.placed {

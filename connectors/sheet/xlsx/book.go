@@ -23,14 +23,14 @@ const (
 	xlsMagic   = "\xd0\xcf\x11\xe0" // of .xls files, and of .xlsx files with a password
 )
 
-// book is an open .xlsx file: a copy of the object, as a zip.
+// book is an open .xlsx file, read as a zip archive from a local copy of the object.
 type book struct {
 	path     string
 	file     sys.File
 	zip      *zip.Reader
 	workbook string // the name of its part
 	sheets   []sheetRef
-	ours     []sheetRef // the worksheets with the values of charts, which are no tables and not in sheets
+	ours     []sheetRef // the worksheets that hold chart values; they are not tables and are not in sheets
 	date1904 bool
 	isNew    bool // the workbook was created for this append
 
@@ -179,7 +179,7 @@ func resolve(part, target string) string {
 	return path.Join(path.Dir(part), target)
 }
 
-// related returns the part that the workbook is related to by a type that ends in kind, or nil.
+// related returns the target of the workbook's relationship whose type ends in kind, or nil.
 func (b *book) related(kind string) (*zip.File, error) {
 	var rels relationships
 	if err := b.unmarshal(relsOf(b.workbook), &rels); err != nil {
@@ -242,7 +242,7 @@ func (b *book) text(name string) ([]byte, error) {
 	return b.bytes(f)
 }
 
-// edit changes a part.
+// edit applies change to the contents of the named part.
 func (b *book) edit(name string, change func([]byte) ([]byte, error)) error {
 	data, err := b.text(name)
 	if err != nil {
@@ -303,14 +303,14 @@ func (b *book) isUTF16(part string) bool {
 	return err == nil && (string(mark) == "\xff\xfe" || string(mark) == "\xfe\xff")
 }
 
-// unsupported returns the error of a valid workbook that cannot be read.
+// unsupported returns the error for a valid workbook that winnow cannot read.
 func (b *book) unsupported(what string) error {
 	return diag.Errorf(diag.Unsupported, "%s: %s is not supported", b.path, what).WithHint("save it as an .xlsx file without a password")
 }
 
 var errTooLong = errors.New("too long to read")
 
-// limited is a reader that fails after left bytes: a zip can hold far more than its own size.
+// limited is a reader that fails after left bytes, because a zip file can expand to far more than its own size.
 type limited struct {
 	r    io.Reader
 	left int64

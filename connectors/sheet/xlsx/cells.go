@@ -28,7 +28,7 @@ func (h *Handler) Open(ctx context.Context, store connectors.Store, o connectors
 // Close releases the copy of the file.
 func (w *Workbook) Close() { w.book.close() }
 
-// Sheets returns the names of the worksheets in their order: those that a spreadsheet program shows, and the others.
+// Sheets returns the names of the worksheets in workbook order, split into visible and hidden ones.
 func (w *Workbook) Sheets() (visible, hidden []string) {
 	for _, s := range w.book.sheets {
 		if s.hidden {
@@ -63,7 +63,7 @@ type Cell struct {
 	Unsaved  bool   // the file does not have the result of the formula
 }
 
-// Rows yields the rows of a worksheet, which is one of Sheets. The cells of a row are valid until the next one.
+// Rows yields the rows of a worksheet, whose name comes from Sheets. The cells of a row are valid until the next row is yielded.
 func (w *Workbook) Rows(ctx context.Context, name string) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		ref := w.book.sheet(name)
@@ -107,7 +107,7 @@ func (w *Workbook) Rows(ctx context.Context, name string) iter.Seq2[Row, error] 
 // CellName returns the name of a cell, such as B4. The column is counted from 0, and the row from 1.
 func CellName(column, row int) string { return string(appendColumn(nil, column)) + strconv.Itoa(row) }
 
-// display is what a number format says about the meaning of a number, besides that it is a date.
+// display describes what a number format implies about a number, other than that it is a date: a time of day, a duration or a zero-padded code.
 type display struct {
 	clock  bool // it is a time of day or a duration
 	digits int  // it is a code that is padded with zeros to this length
@@ -155,7 +155,7 @@ func (s *scanner) asShown(c sheet.Cell, kind, style, v string) sheet.Cell {
 		if c.Number < 0 || c.Number >= maxDays {             // not a valid date; programs show ###
 			return sheet.Cell{Kind: sheet.Number, Number: n}
 		}
-		// Programs store milliseconds. Further digits are rounding errors.
+		// Spreadsheet programs store milliseconds. Further digits are rounding errors.
 		millis := int64(math.Round(c.Number * millisPerDay))
 		at := time.UnixMilli(time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC).UnixMilli() + millis).UTC()
 		if c.Kind == sheet.Date && millis%millisPerDay == 0 {

@@ -20,8 +20,8 @@ const (
 	chartPoints  = 2000
 )
 
-// updateCharts derives the chart of the rows of p, and writes its values to a hidden worksheet. Each panel is a chart of the workbook that reads
-// from there. They are written anew as long as no other program has touched them; after that, only what they show is updated.
+// updateCharts derives a chart from the rows of p, and writes its values to a hidden worksheet. Each panel becomes one workbook chart that reads from
+// that worksheet. The charts are regenerated as long as no other program has modified them; after that, only the data that they show is updated.
 func (b *book) updateCharts(t *target, p *section) error {
 	drawing, charts, err := b.chartsOf(p.ref)
 	if err != nil {
@@ -68,7 +68,8 @@ func (b *book) updateCharts(t *target, p *section) error {
 
 var cellReference = lazyregexp.New(`f>[^<#]+!\$?[A-Za-z]`)
 
-// warnOfFrozen warns if the hidden worksheet of charts was deleted. Programs then keep its name in them, or write #REF!, or copy the values.
+// warnOfFrozen warns if charts are no longer updated because their hidden worksheet was deleted. Spreadsheet programs then keep the worksheet's name in
+// the charts, write #REF!, or copy the values.
 func (b *book) warnOfFrozen(t *target, p *section, charts []string) error {
 	for _, part := range charts {
 		text, err := b.text(part)
@@ -84,7 +85,7 @@ func (b *book) warnOfFrozen(t *target, p *section, charts []string) error {
 	return nil
 }
 
-// watchRows makes p keep its recent rows, if it has charts of ours or is to get them.
+// watchRows makes p collect its recent rows if the worksheet has charts created by winnow or is about to get them.
 func (b *book) watchRows(t *target, p *section) (err error) {
 	drawing, charts, err := b.chartsOf(p.ref)
 	if err != nil {
@@ -98,7 +99,7 @@ func (b *book) watchRows(t *target, p *section) (err error) {
 	return err
 }
 
-// targets returns the parts that a part is related to by a type that ends in kind.
+// targets returns the targets of a part's relationships whose type ends in kind.
 func (b *book) targets(part, kind string) (parts []string, err error) {
 	var rels relationships
 	err = b.unmarshal(relsOf(part), &rels)
@@ -110,7 +111,7 @@ func (b *book) targets(part, kind string) (parts []string, err error) {
 	return parts, err
 }
 
-// chartsOf returns the drawing of a worksheet, or "", and the charts in it, as the file has them.
+// chartsOf returns the drawing part of a worksheet, or "", and the chart parts in that drawing, as stored in the file.
 func (b *book) chartsOf(ref *sheetRef) (drawing string, charts []string, err error) {
 	drawings, err := b.targets(ref.part, "/drawing")
 	if err != nil || drawings == nil {
@@ -122,7 +123,8 @@ func (b *book) chartsOf(ref *sheetRef) (drawing string, charts []string, err err
 
 const sealFormat = "<!-- winnow %08x -->"
 
-// seal returns a part with its checksum at the end. Any edit breaks it, and programs drop it when they save the workbook.
+// seal appends a checksum to the text of a part, to detect changes by other programs. Any edit invalidates the checksum, and spreadsheet programs drop
+// it when they save the workbook.
 func seal(text string) []byte {
 	return fmt.Appendf([]byte(text), sealFormat, crc32.ChecksumIEEE([]byte(text)))
 }
@@ -137,7 +139,7 @@ func (b *book) areSealed(parts []string) (bool, error) {
 	return true, nil
 }
 
-// writeCharts writes a chart for each panel, below each other beside the rows. It reuses the parts of the drawing, if there is one.
+// writeCharts writes a chart for each panel, stacked vertically next to the rows. It reuses the parts of the drawing, if there is one.
 func (b *book) writeCharts(p *section, data *chartData, drawing string, charts []string) error {
 	if drawing == "" {
 		drawing = b.freePart("xl/drawings/drawing%d.xml")
@@ -177,7 +179,7 @@ func corner(column, row int) string {
 	return fmt.Sprintf(`<xdr:col>%d</xdr:col><xdr:colOff>0</xdr:colOff><xdr:row>%d</xdr:row><xdr:rowOff>0</xdr:rowOff>`, column, row)
 }
 
-// remove undoes relate.
+// remove removes a part and the relationship to it, which undoes relate.
 func (b *book) remove(from, part string) error {
 	b.changed[part] = nil
 	drop := func(data []byte) ([]byte, error) {
@@ -191,7 +193,7 @@ func (b *book) remove(from, part string) error {
 	return errors.Join(b.edit("[Content_Types].xml", drop), b.edit(relsOf(from), drop))
 }
 
-// freePart returns the first name of a pattern that no part of the book has.
+// freePart returns the first part name generated from pattern that is not yet used in the book.
 func (b *book) freePart(pattern string) string {
 	for i := 1; ; i++ {
 		if name := fmt.Sprintf(pattern, i); b.part(name) == nil && b.changed[name] == nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// The rows of the hidden worksheet that charts read. Column A has the x axis, and each other column a series.
+// The rows of the hidden worksheet that charts read. Column A holds the x axis, and each other column a series.
 const (
 	summaryRow = 1 + iota // a remark for people, then the fields of summary
 	sourceRow             // the column of the table that a series comes from
@@ -28,7 +28,7 @@ func chartDataName(sheetName string) string {
 	return fmt.Sprintf("winnow chart %08x", crc32.ChecksumIEEE([]byte(strings.ToLower(sheetName))))
 }
 
-// summary is what the next append must know about the charts, to tell what winnow wrote from what people changed.
+// summary is the chart state that is saved for the next append, which uses it to distinguish winnow's output from manual edits.
 type summary struct {
 	kind     string       // the property chart
 	caption  string       // below the x axis
@@ -58,8 +58,9 @@ type chartData struct {
 	axis    string         // the element of the x axis
 }
 
-// findChartData returns the hidden worksheet of p, or nil. It is the one that the charts of p read, unless they are copies from the worksheet
-// that it is named after. If the charts were moved away, it is found by its name. A new worksheet has none, even if a renamed one had its name.
+// findChartData returns the hidden worksheet that holds the chart values of p, or nil. This is the worksheet that p's charts read, unless those charts
+// were copied from another worksheet, after which it is named. If the charts were moved elsewhere, the hidden worksheet is found by its name. A new
+// worksheet has no hidden worksheet, even if a renamed worksheet used to have the same name.
 func (b *book) findChartData(p *section, charts []string) (*sheetRef, error) {
 	for _, part := range charts {
 		text, err := b.text(part)
@@ -120,7 +121,8 @@ func (b *book) readChartData(ref *sheetRef) (old summary, err error) {
 	return old, nil
 }
 
-// place gives each series a column: the one that it had, or else that of a series of the same source that is no longer drawn, or a new one.
+// place assigns a column to each series. It prefers the series' previous column, then the column of a series with the same source that is no longer
+// drawn, then a new column.
 func (d *chartData) place(old []dataColumn) {
 	d.columns = slices.Clone(old)
 	var rest []dataColumn
@@ -156,7 +158,7 @@ func (d *chartData) x(i int) sheet.Cell {
 	}
 }
 
-// serial returns a value of the x axis as the workbook counts it.
+// serial converts a value of the x axis to the workbook's representation, in which times are serial days.
 func (d *chartData) serial(v float64) float64 {
 	if d.X.Scale == chart.Time {
 		return v/secondsADay + d.epoch

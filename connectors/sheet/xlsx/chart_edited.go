@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// chartsReading returns the charts of the book, on any worksheet, that read a hidden worksheet, without some.
+// chartsReading returns the charts, on any worksheet of the book, that read the hidden worksheet data, except those listed in without.
 func (b *book) chartsReading(data *sheetRef, without []string) (parts []string, err error) {
 	for _, f := range b.zip.File {
 		if data == nil || !isChart(f.Name) || slices.Contains(without, f.Name) {
@@ -30,8 +30,8 @@ func (b *book) chartsReading(data *sheetRef, without []string) (parts []string, 
 
 var dataRange = lazyregexp.New(`^'(winnow chart [0-9a-f]{8})'!\$([A-Z]+)\$([0-9]+)(?::\$[A-Z]+\$([0-9]+))?$`)
 
-// refresh updates a chart that another program has saved. It changes only what still is as the last append wrote it: references to whole columns,
-// the range and format of the x axis, and the caption. A new series is added beside those of its panel.
+// refresh updates a chart that another program has saved. It changes only the elements that are unchanged since the last append: references to whole
+// columns, the range and format of the x axis, and the caption. A new series is added beside those of its panel.
 func (d *chartData) refresh(text []byte, old summary) ([]byte, error) {
 	var edits, axis []edit // the edits of an axis wait until it is known to be ours
 	var last *element      // series that reads the hidden worksheet
@@ -96,7 +96,7 @@ func (d *chartData) refresh(text []byte, old summary) ([]byte, error) {
 	return apply(text, edits), nil
 }
 
-// locate returns the column and the first row of a reference, if it is to a name or to all values in the hidden worksheet.
+// locate returns the column and the first row of a reference, if it refers to a series name or to all values of a column in the hidden worksheet.
 func (d *chartData) locate(formula string, old summary) (column, row int, ok bool) {
 	m := dataRange().FindStringSubmatch(formula)
 	if m == nil || m[1] != d.name {
@@ -114,8 +114,9 @@ func (d *chartData) locate(formula string, old summary) (column, row int, ok boo
 	return column, firstValueRow, m[3] == strconv.Itoa(firstValueRow) && m[4] == strconv.Itoa(firstValueRow+old.rows-1)
 }
 
-// belongsWith reports whether the new column i goes into a chart that shows some of the first known columns. It follows the first of them that is
-// in its panel, or else the last one of its source, or else the last of all.
+// belongsWith reports whether the new column i should be added to a chart. known is the number of old columns, and shown marks those that the chart
+// shows. The new column goes into the same chart as the first old column of its panel, or else the last old column with the same source, or else the
+// last old column.
 func (d *chartData) belongsWith(i int, shown map[int]bool, known int) bool {
 	at := slices.IndexFunc(d.columns[:known], func(c dataColumn) bool { return c.series != nil && c.panel == d.columns[i].panel })
 	for n := known - 1; at < 0 && n >= 0; n-- {

@@ -8,8 +8,9 @@ import (
 	"github.com/winnowdb/winnow/proto/chart"
 )
 
-// chooseForm chooses the plot and the x axis. Programs have two true axes: one of whole days, and one of numbers, which only scatter plots can
-// use. Bars and areas of finer buckets have a category for each bucket, which is true if none is missing.
+// chooseForm chooses the plot type and the x axis. Spreadsheet programs have two axes that are drawn to scale: a date axis of whole days, and a value
+// axis, which only scatter plots can use. Bar and area charts with buckets shorter than a day use one category per bucket, which is to scale only if no
+// bucket is missing.
 func (d *chartData) chooseForm(timestamps bool) {
 	x := &d.X
 	d.plot = map[string]string{"line": "lineChart", "area": "areaChart", "column": "barChart", "bar": "barChart", "pie": "pieChart"}[d.kind]
@@ -26,7 +27,7 @@ func (d *chartData) chooseForm(timestamps bool) {
 		d.plot, d.axis = "scatterChart", "valAx"
 		d.scale()
 	case x.Scale == chart.Time:
-		d.format = "mmm d hh:mm" // for later, if a chart that keeps this axis gets times in place of texts
+		d.format = "mmm d hh:mm" // for later, if a chart that keeps this axis gets times in place of strings
 	}
 	if x.Scale == chart.Time {
 		if d.caption = x.Label(0); len(x.Values) > 1 {
@@ -38,7 +39,7 @@ func (d *chartData) chooseForm(timestamps bool) {
 	}
 }
 
-// ticks returns the first tick of the x axis, and their average distance.
+// ticks returns the first tick of the x axis, and the average distance between ticks.
 func (d *chartData) ticks() (first, unit float64) {
 	const columnWidth, letterWidth = 64, 7 // pixels
 	x := &d.X
@@ -57,7 +58,7 @@ func (d *chartData) byMonths() bool {
 	return unit >= 28*secondsADay
 }
 
-// timeUnit returns what d.unit counts on an axis of days.
+// timeUnit returns the unit of d.unit on a date axis: "days" or "months".
 func (d *chartData) timeUnit() string {
 	if d.byMonths() {
 		return "months"
@@ -65,7 +66,7 @@ func (d *chartData) timeUnit() string {
 	return "days"
 }
 
-// scale sets the range, the ticks and the format of an axis of numbers. Programs count ticks from the start of the axis.
+// scale sets the range, the ticks and the format of a value axis. Spreadsheet programs count ticks from the start of the axis.
 func (d *chartData) scale() {
 	x := &d.X
 	first, unit := d.ticks()

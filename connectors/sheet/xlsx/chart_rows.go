@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	recentCells = 250_000 // that a chart is derived from
+	recentCells = 250_000 // the number of cells that a chart is derived from
 	recentText  = 200     // bytes of each
 	secondsADay = 24 * 60 * 60
 	days1970    = 25569 // the serial day of 1970-01-01
@@ -72,7 +72,7 @@ func (r *recentRows) add(cell func(column int) sheet.Cell) {
 	r.total++
 }
 
-// addNew adds a row of the append.
+// addNew adds a row that is being appended.
 func (r *recentRows) addNew(cells []sheet.Cell, positions []int) {
 	if r != nil {
 		r.add(func(column int) sheet.Cell { return cells[positions[column]] })
@@ -80,7 +80,7 @@ func (r *recentRows) addNew(cells []sheet.Cell, positions []int) {
 	}
 }
 
-// addOld adds a row that the worksheet has already.
+// addOld adds a row that already exists in the worksheet.
 func (r *recentRows) addOld(cells []cell, positions []int) {
 	r.add(func(column int) sheet.Cell {
 		if i := slices.IndexFunc(cells, func(c cell) bool { return c.column == positions[column] }); i >= 0 {
@@ -128,7 +128,8 @@ func deriveChart(t *target, recent *recentRows, date1904 bool) (*chartData, erro
 	return d, nil
 }
 
-// slice turns the first series of a chart into the slices of a pie: the largest values, and the sum of the others, so that it is a whole.
+// slice turns the first series of a chart into the slices of a pie: the largest values, and the sum of the others, so that the slices add up to the
+// total.
 func slice(c *chart.Chart) {
 	s := c.Panels[0].Series[0]
 	var order []int

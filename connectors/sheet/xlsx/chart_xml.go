@@ -29,7 +29,7 @@ func (d *chartData) height(panel int) int {
 	return 20
 }
 
-// values returns elements that have only the attribute val. Its arguments are names and values in turn.
+// values returns elements that have only the attribute val. Its arguments are names and values alternately.
 func values(pairs ...any) string {
 	var b strings.Builder
 	for i := 0; i < len(pairs); i += 2 {
@@ -38,7 +38,7 @@ func values(pairs ...any) string {
 	return b.String()
 }
 
-// solid returns a fill. Its colour is not one of the theme, because programs draw nothing if the book does not have the theme.
+// solid returns the XML of a solid fill. It does not use a theme colour, because spreadsheet programs draw nothing if the book lacks the theme.
 func solid(colour, changes string) string {
 	return `<a:solidFill><a:srgbClr val="` + strings.ToUpper(strings.TrimPrefix(colour, "#")) + `">` + changes + `</a:srgbClr></a:solidFill>`
 }
@@ -82,7 +82,7 @@ func (d *chartData) valueFormat(p *chart.Panel) string {
 	return numberFormat(code + ";-" + code + ";0")
 }
 
-// chartXML returns the part of a panel's chart.
+// chartXML returns the XML of the chart part for a panel.
 func (d *chartData) chartXML(panel int) string {
 	p := &d.Panels[panel]
 	var series strings.Builder
@@ -129,7 +129,7 @@ func (d *chartData) chartXML(panel int) string {
 		`<c:spPr>` + solid("ffffff", "") + `<a:ln w="9525">` + solid("d9d9d9", "") + `</a:ln></c:spPr></c:chartSpace>`
 }
 
-// layout gives panels the same plot area, so that equal times are below each other.
+// layout gives panels the same plot area, so that equal times line up vertically.
 func (d *chartData) layout() string {
 	if len(d.Panels) == 1 || d.X.Scale == chart.Category || d.kind == "bar" {
 		return `<c:layout/>`
@@ -236,7 +236,8 @@ func labelFormat(p *chart.Panel) string {
 	return numberFormat(f.Widened(values).Code())
 }
 
-// reference returns the reference to a column's name or values, by the first of their rows. It has a copy of them for programs that only show files.
+// reference returns the XML of a reference to a column's name or to its values; row is the first row of either. The reference includes cached values for
+// programs that only display files.
 func (d *chartData) reference(column, row int) string {
 	letters := appendColumn(nil, column)
 	cells, formula := make([]sheet.Cell, d.rows), fmt.Sprintf("'%s'!$%s$%d", d.name, letters, row)

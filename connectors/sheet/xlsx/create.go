@@ -24,7 +24,7 @@ const (
 	firstSheet    = "xl/worksheets/sheet1.xml"
 )
 
-// emptyBook returns the fewest parts that programs need to open a workbook with one empty worksheet. Cell style 1 is bold.
+// emptyBook returns the minimal set of parts that spreadsheet programs need to open a workbook with one empty worksheet. Cell style 1 is bold.
 func emptyBook(sheetName string, macros bool) []struct{ name, text string } {
 	const (
 		head    = xmlHead
@@ -157,7 +157,7 @@ func relID(part string) string {
 	return "winnow-" + strings.TrimSuffix(path.Base(part), ".xml")
 }
 
-// relate adds a relationship to the book, from part from ("" is the file) to part.
+// relate adds a relationship to the book, from part from ("" is the package root) to part.
 func (b *book) relate(from, part, relation, contentType string) error {
 	rels := "_rels/.rels"
 	if from != "" {

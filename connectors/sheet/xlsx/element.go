@@ -93,7 +93,7 @@ func (e *element) withAttr(name string, change func(string) string) []edit {
 	return []edit{{e.start, e.inner, tag.String() + ">"}}
 }
 
-// withText is withAttr for the content of an element that has only text.
+// withText is like withAttr, but changes the content of an element that contains only text.
 func (e *element) withText(change func(string) string) []edit {
 	text := change(e.text)
 	if text == e.text {

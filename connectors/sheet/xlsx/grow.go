@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// settle updates the rest of the book after rows were added. Tables, filters and charts that ended at the last row include the new ones, and
-// formulas are computed again when the book is opened.
+// settle updates the rest of the book after rows were added. Tables, filters and charts that ended at the last row include the new ones, and formulas
+// are recalculated when the book is opened.
 func (b *book) settle(t *target, sections []*section) error {
 	for _, p := range sections {
 		if err := b.updateCharts(t, p); err != nil {
@@ -61,8 +61,8 @@ func areaOf(refs string) (a area, ok bool) {
 	return a, true
 }
 
-// grow extends ranges in refs to the new last row. It extends those that ended at the old last row, and those that had spare rows for only some of
-// the new ones.
+// grow extends ranges in refs to the new last row. It extends ranges that ended at the old last row, and ranges whose spare rows cover only some of the
+// new rows.
 func (p *section) grow(refs string) string {
 	return span().ReplaceAllStringFunc(refs, func(ref string) string {
 		a, _ := areaOf(ref)
@@ -86,8 +86,8 @@ func (p *section) growList(refs string) string {
 	return strings.Join(list, " ")
 }
 
-// growRanges extends the range of e, if that is a table, a filter, a format or a validation. Since Excel 2010 the last two can have their ranges in
-// a child.
+// growRanges extends the range of e, if e is a table, a filter, a conditional format or a data validation. Since Excel 2010 the last two can have their
+// ranges in a child.
 func (p *section) growRanges(e *element) []edit {
 	switch {
 	case e.is("table", "autoFilter", "sortState", "sortCondition"):
@@ -112,7 +112,7 @@ func (p *section) settleTail(tail []byte) ([]byte, error) {
 	})
 }
 
-// growing reads the result of settleTail.
+// growing is a reader that returns the result of settleTail.
 type growing struct {
 	in      io.Reader
 	book    *book
@@ -135,7 +135,7 @@ func (g *growing) Read(b []byte) (int, error) {
 	return g.text.Read(b)
 }
 
-// sheetTable is a table of a worksheet, as Excel makes them.
+// sheetTable is an Excel table within a worksheet.
 type sheetTable struct {
 	area
 	part   string
@@ -143,7 +143,7 @@ type sheetTable struct {
 	Totals int    `xml:"totalsRowCount,attr"` // rows at its end
 }
 
-// tables returns the tables of a worksheet as the file has them.
+// tables returns the tables of a worksheet as stored in the file.
 func (b *book) tables(ref *sheetRef) (out []sheetTable, err error) {
 	parts, err := b.targets(ref.part, "/table")
 	if err != nil {
@@ -183,7 +183,7 @@ func (b *book) growTables(p *section) error {
 	return nil
 }
 
-// totalRows returns the rows of totals that the tables of a worksheet end with.
+// totalRows returns the numbers of the totals rows at the end of a worksheet's tables.
 func (b *book) totalRows(ref *sheetRef) (map[int]bool, error) {
 	tables, err := b.tables(ref)
 	rows := map[int]bool{}
@@ -195,7 +195,7 @@ func (b *book) totalRows(ref *sheetRef) (map[int]bool, error) {
 	return rows, err
 }
 
-// covers reports whether a range has a column that rows are written to, and the last row of the data.
+// covers reports whether a range includes both the last data row and a column that is written to.
 func (p *section) covers(a area) bool {
 	return a.top <= p.was && p.was <= a.bottom && slices.ContainsFunc(p.positions, func(c int) bool { return c >= a.left && c <= a.right })
 }
@@ -212,7 +212,7 @@ func (p *section) growCell(ref string) string {
 	return fmt.Sprintf("%s:%s%d", ref, cell[2], p.row)
 }
 
-// onSheet returns refs with the ranges of the worksheet grown; each part of refs names its sheet.
+// onSheet returns refs with the ranges that refer to this worksheet extended. Each reference in refs includes its sheet name.
 func (p *section) onSheet(refs string) string {
 	if !p.isNamedIn(refs) {
 		return refs
@@ -224,7 +224,7 @@ func (p *section) isNamedIn(refs string) bool {
 	return strings.HasPrefix(refs, "'"+strings.ReplaceAll(p.ref.name, "'", "''")+"'!") || strings.HasPrefix(refs, p.ref.name+"!")
 }
 
-// growNames extends the names that Excel creates for filters and print areas. Names of users stay unchanged.
+// growNames extends the names that Excel creates for filters and print areas. User-defined names stay unchanged.
 func (b *book) growNames(p *section) error {
 	return b.edit(b.workbook, func(data []byte) ([]byte, error) {
 		return rewrite(data, func(e *element) []edit {
@@ -268,8 +268,8 @@ var (
 	listed     = `<[^<>]*\b(?:PartName|Target)="[^"]*%s"[^<>]*/>`
 )
 
-// recompute makes programs compute all formulas when they open the book, because the stored values are out of date. It removes the list of cells in
-// the order of computation: programs create it anew, and a wrong one makes Excel repair the file.
+// recompute makes spreadsheet programs recalculate all formulas when they open the book, because the stored values are out of date. It removes the
+// calculation chain: programs rebuild it, and a wrong chain makes Excel repair the file.
 func (b *book) recompute() error {
 	chain, err := b.related("/calcChain")
 	if err != nil {

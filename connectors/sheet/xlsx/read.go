@@ -259,7 +259,7 @@ func newReader(ctx context.Context, b *book, t *target, limit int) (*reader, err
 	return r, nil
 }
 
-// openSheet begins to read a worksheet, after the one before.
+// openSheet starts reading a worksheet, after the previous one is finished.
 func (r *reader) openSheet(ref *sheetRef, columns []sheet.Column) error {
 	s, part, err := r.book.openSheet(ref)
 	if err != nil {
@@ -408,10 +408,10 @@ func (r *reader) append(cells []cell) {
 // Misfits implements connectors.Misfits.
 func (r *reader) Misfits() (string, []connectors.Misfit) { return r.book.path, r.bad }
 
-// Record returns the record of the last Next; it is valid until the next one.
+// Record returns the record that the last call of Next read. It is valid until the next call.
 func (r *reader) Record() arrow.Record { return r.record }
 
-// Err returns why Next has ended, nil at the end of the rows.
+// Err returns the error that stopped Next, or nil at the end of the rows.
 func (r *reader) Err() error { return r.err }
 
 // Retain adds a reference.

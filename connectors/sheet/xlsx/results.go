@@ -24,7 +24,7 @@ func withoutResults(in io.Reader, shared map[string]bool) io.Reader {
 	return &resultStripper{in: in, shared: shared}
 }
 
-// formulaCell is a cell with a formula and a result: the cell's and the formula's attributes, the formula, the result.
+// formulaCell matches a cell with a formula and a result. Its groups are the cell's attributes, the formula's attributes, the formula and the result.
 var (
 	formulaCell = lazyregexp.New(`<(?:\w+:)?c\b([^>]*)>\s*<(?:\w+:)?f\b([^>]*?)(?:/>|>([^<]*)</(?:\w+:)?f>)\s*(<(?:\w+:)?v>[^<]*</(?:\w+:)?v>)`)
 	cellRow     = lazyregexp.New(`\br="[A-Z]+([0-9]+)"`)

@@ -27,7 +27,7 @@ type rowWriter struct {
 	text     bytes.Buffer
 }
 
-// begin continues in p, and writes its header if it needs one.
+// begin switches the writer to section p, and writes the header if p needs one.
 func (w *rowWriter) begin(p *section) error {
 	w.closeBelow()
 	p.from, p.to = w.bytes, w.bytes
@@ -232,7 +232,7 @@ func appendNumber(b []byte, v float64) []byte {
 	return strconv.AppendFloat(b, v, 'g', -1, 64)
 }
 
-// widthOf estimates the number of characters of a value in a column of format f. It is 0 for values that fit into the width of f.
+// widthOf estimates the width in characters of a value in a column of format f. It returns 0 for values that fit into the width of f.
 func widthOf(c sheet.Cell, f sheet.Format) int {
 	switch {
 	case c.Kind == sheet.Text:

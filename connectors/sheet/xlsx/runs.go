@@ -15,10 +15,10 @@ import (
 // winnow.runs.2 and so on.
 const runsProperty = "winnow.runs"
 
-// maxProperty is the most characters that Excel keeps of a property.
+// maxProperty is the maximum number of characters that Excel keeps of a property.
 const maxProperty = 255
 
-// maxRuns is the most unfinished runs that a book remembers: enough for two weeks with a run every half hour.
+// maxRuns is the maximum number of unfinished runs that a book records: enough for two weeks with a run every half hour.
 const maxRuns = 1000
 
 const customType = "application/vnd.openxmlformats-officedocument.custom-properties+xml"
@@ -60,12 +60,12 @@ func (b *book) enter(run connectors.Run) (known bool, err error) {
 	return known, err
 }
 
-// listsRuns reports whether e is one of the properties with runs.
+// listsRuns reports whether e is one of the properties that list runs.
 func listsRuns(e *element) bool {
 	return e.is("property") && strings.HasPrefix(e.attr("name")+".", runsProperty+".")
 }
 
-// runKey returns the word that stands for a run in a property: its ID, or a hash of one that is not a short word.
+// runKey returns the token that represents a run in a property: its ID, or a hash of the ID if that is not a short word.
 func runKey(id string) string {
 	if len(id) > maxProperty || strings.ContainsFunc(id, unicode.IsSpace) {
 		return fmt.Sprintf("%x", sha256.Sum256([]byte(id)))

@@ -45,7 +45,7 @@ type cell struct {
 	at       [2]int64 // of its element in the text
 }
 
-// formula is a cell's formula. One that is shared has its text in one of its cells only.
+// formula is a cell's formula. The text of a shared formula is stored in only one of its cells.
 type formula struct {
 	text, kind, shared string
 	at                 [2]int64 // of its element in the text
@@ -55,8 +55,9 @@ func newScanner(r io.Reader) *scanner {
 	return &scanner{dec: xml.NewDecoder(bufio.NewReaderSize(&limited{r: r, left: maxPart}, 1<<16))}
 }
 
-// filled reports whether the cells are a row of the table: a cell below a header has a typed value. If the whole table is computed, as in a sheet
-// that mirrors another one, a computed value is enough. In other tables, formulas are often prefilled for future rows.
+// filled reports whether the cells are a row of the table: that is, whether a cell below a header has a value that was entered rather than computed. If
+// the whole table is computed, as in a sheet that mirrors another one, a computed value is enough. In other tables, formulas are often prefilled for
+// future rows.
 func filled(cells []cell, headers []string, computed bool) bool {
 	for i := range cells {
 		c := &cells[i]
@@ -153,8 +154,8 @@ func (s *scanner) readRow(t xml.StartElement) error {
 	}
 }
 
-// readCell reads to the end of a cell whose start tag is t. Rich text is its text; the reading aids
-// (phonetic runs) of Japanese text are not part of it.
+// readCell reads to the end of a cell whose start tag is t. Rich text is reduced to plain text; the reading aids (phonetic runs) of Japanese text are
+// not part of it.
 func (s *scanner) readCell(t xml.StartElement, c *cell) error {
 	kind := attr(t, "t")
 	var v, inline, f strings.Builder
@@ -265,7 +266,7 @@ func appendColumn(dst []byte, column int) []byte {
 	return append(dst, byte('A'+column%26))
 }
 
-// escaped is how .xlsx files write a character that XML cannot hold.
+// escaped matches the escape sequence that .xlsx files use for a character that XML cannot hold.
 var escaped = lazyregexp.New(`_x[0-9A-Fa-f]{4}_`)
 
 func unescape(s string) string {

@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// start is the first cell of the data of a table that has no header, or whose header is not searched for. The columns of the table are those of the
-// worksheet from there on, and each row with a value in one of them is a row of the table.
+// start is the first cell of the data of a table that has no header, or whose header is not searched for. The table's columns are the worksheet's
+// columns from that cell onwards, and each row with a value in one of these columns is a row of the table.
 type start struct {
 	column, row int
 	totals      bool // the last row is left out
@@ -44,7 +44,7 @@ func startOf(props map[string]string) (*start, error) {
 	return &start{column: column, row: row, totals: totals}, nil
 }
 
-// head returns the places of columns in the worksheet.
+// head returns a header that maps the columns to their positions in the worksheet.
 func (s *start) head(columns []sheet.Column) *head {
 	h := &head{Head: &sheet.Head{Columns: columns}}
 	for i := range columns {

@@ -15,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// styles is the styles part of a book, with the cell styles that were added to it. Without a part it has none,
-// and dates are written as text.
+// styles is the styles part of a book, with the cell styles that were added to it. If the book has no styles part, there are no styles, and dates are
+// written as text.
 type styles struct {
 	xml    []byte
 	prefix string
@@ -101,11 +101,11 @@ func readStyles(data []byte) (*styles, error) {
 // notDigits matches the parts of a number format that are shown unchanged, or are colours and conditions.
 var notDigits = lazyregexp.New(`"[^"]*"|\\.|_.|\*.|\[[^\]]*\]`)
 
-// elapsedUnit matches the part of a number format that makes it one of durations.
+// elapsedUnit matches the part of a number format that marks it as a duration format.
 var elapsedUnit = lazyregexp.New(`(?i)\[(h+|m+|s+)\]`)
 
-// kindOfFormat returns the kind of values with a number format. Dates are the built-in date formats, and formats with a year, a month or a day. A
-// time of day alone is a number.
+// kindOfFormat returns the kind of value that a number format represents. Dates are the built-in date formats, and formats with a year, a month or a
+// day. A time of day alone is a number.
 func kindOfFormat(id int, code string) sheet.Kind {
 	switch {
 	case code != "":
@@ -129,7 +129,7 @@ func kindOfFormat(id int, code string) sheet.Kind {
 	return sheet.Number
 }
 
-// edit is a change of a text: [from, to) is replaced.
+// edit replaces the bytes [from, to) of a text.
 type edit struct {
 	from, to int64
 	text     string
@@ -147,7 +147,7 @@ func apply(data []byte, edits []edit) []byte {
 	return append(out, data[last:]...)
 }
 
-// builtIn has the number formats that winnow writes and that have a fixed ID in all programs.
+// builtIn lists the number formats that winnow writes and that have a fixed ID in all programs.
 var builtIn = map[string]int{"General": 0, "0": 1, "0.00": 2, "#,##0": 3, "#,##0.00": 4, "0%": 9, "0.00%": 10}
 
 // codeOf returns the number format of a cell style, and false if it is a built-in one that winnow does not write.
@@ -164,7 +164,7 @@ func (s *styles) codeOf(style int) (string, bool) {
 	return code, ok
 }
 
-// numberFormat returns the number of a format code, which it adds if the file lacks it.
+// numberFormat returns the ID of a number format code, and adds the format if the file lacks it.
 func (s *styles) numberFormat(code string) int {
 	if id, ok := builtIn[code]; ok {
 		return id
@@ -199,7 +199,7 @@ var (
 	xfTag       = lazyregexp.New(`^<[^\s/>]+`)
 )
 
-// with returns the cell style that key describes, which it adds if the file lacks it. It returns -1 if the book has no styles.
+// with returns the index of the cell style that key describes, and adds the style if the file lacks it. It returns -1 if the book has no styles.
 func (s *styles) with(key likeStyle) int {
 	xfs := s.lists["cellXfs"]
 	if xfs == nil || len(xfs.items) == 0 {
@@ -242,7 +242,7 @@ func (s *styles) with(key likeStyle) int {
 	return id
 }
 
-// boldFont returns the bold form of a font.
+// boldFont returns the index of the bold variant of the font at index like, and adds that variant if the file lacks it.
 func (s *styles) boldFont(like int) int {
 	font := fmt.Sprintf("<%sfont></%sfont>", s.prefix, s.prefix)
 	fonts := s.lists["fonts"]

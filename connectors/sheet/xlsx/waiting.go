@@ -43,7 +43,7 @@ func (t *target) waitingDir() string {
 	return dir + "." + name + ".waiting/"
 }
 
-// waiting returns the files of rows that wait, the oldest first.
+// waiting returns the files of pending rows, oldest first.
 func (t *target) waiting(ctx context.Context) ([]connectors.Object, error) {
 	if _, ok := t.store.(connectors.Remover); !ok {
 		return nil, nil
@@ -107,7 +107,7 @@ func (h *Handler) save(ctx context.Context, t *target, props map[string]string, 
 	return file, n, errors.Join(w.Close(), out.Close())
 }
 
-// openWaiting opens a file of rows that wait. The caller releases the reader.
+// openWaiting opens a file of pending rows. The caller releases the reader.
 func (t *target) openWaiting(ctx context.Context, o connectors.Object) (in insert, r *waitingReader, err error) {
 	file, err := t.store.OpenRange(ctx, o, 0, o.Size)
 	if err != nil {
@@ -201,7 +201,8 @@ func (h *Handler) deliverLater(ctx context.Context, t *target) error {
 	}
 }
 
-// watch delivers rows to t while the process lives, with the settings of the session of ctx. If the process is killed, nothing is lost.
+// watch keeps trying to add the pending rows to t for as long as the process runs, with the settings of the session of ctx. If the process is killed,
+// nothing is lost.
 func (h *Handler) watch(ctx context.Context, t *target) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

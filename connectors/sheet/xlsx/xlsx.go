@@ -2,8 +2,8 @@
 // not empty is its header. Each further row that is not empty is a row of the table.
 //
 // Appending does not load the file into memory. The new rows are inserted into the XML of the worksheet, and the rest of the zip file is copied
-// unchanged (append.go). The new file then replaces the old one by the store's Create. A new file has only the parts that every program needs
-// (create.go). No library is used: excelize takes 1.2 GB to add one row to a sheet of 200,000 × 5, and slows every start of the program down by
+// unchanged (append.go). The new file then replaces the old one through the store's Create. A new file has only the parts that every program needs
+// (create.go). No library is used: excelize takes 1.2 GB to add one row to a sheet of 200,000 × 5, and slows every start of the binary down by
 // several milliseconds.
 //
 // Read Handler first.
@@ -117,7 +117,7 @@ func (h *Handler) target(props map[string]string) (*target, error) {
 	return t, nil
 }
 
-// cleanName returns name as a valid name of a worksheet: without forbidden characters, and short.
+// cleanName returns name as a valid name of a worksheet: without forbidden characters and within the length limit.
 func cleanName(name string) string {
 	return cutName(strings.Trim(strings.Map(func(c rune) rune {
 		if c < ' ' || strings.ContainsRune(`\/?*[]:`, c) {
@@ -202,8 +202,8 @@ func (h *Handler) open(ctx context.Context, t *target) (*reader, error) {
 	return r, nil
 }
 
-// lock keeps others from appending to the file of t until the returned function is called. If the store has no locks, it only excludes other
-// goroutines of this process, and a writer that another process overtakes begins again.
+// lock keeps others from appending to the file of t until the returned function is called. If the store has no locks, it only excludes other goroutines
+// of this process, and a writer retries if another process replaces the file first.
 func (h *Handler) lock(ctx context.Context, t *target) (unlock func(), err error) {
 	if l, ok := t.store.(connectors.Locker); ok {
 		return l.Lock(ctx, t.path)

@@ -13,7 +13,7 @@ import (
 // The linker writes the build ID within this many bytes of the start of an executable.
 const buildIDWithin = 32 << 10
 
-// buildID returns a value that differs between any two builds of the running program. It reads only the start of the executable.
+// buildID returns a value that differs between any two builds of the running binary. It reads only the start of the executable.
 func buildID() (id [32]byte) {
 	f, err := openExecutable()
 	if err == nil {
@@ -27,7 +27,7 @@ func buildID() (id [32]byte) {
 }
 
 func openExecutable() (*os.File, error) {
-	// On Linux this is the running program even after its file was replaced.
+	// On Linux this is the running binary even after its file was replaced.
 	if f, err := os.Open("/proc/self/exe"); err == nil {
 		return f, nil
 	}

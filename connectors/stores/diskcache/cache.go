@@ -1,9 +1,9 @@
-// Package diskcache stores what queries have read and computed on the local disk, for later queries and other processes on this machine: copies of
+// Package diskcache stores data that queries have read or computed on the local disk, for later queries and other processes on this machine: copies of
 // remote objects, file statistics, task outputs and decoded columns. It does not interpret their bytes.
 //
 // The cache is one folder with a bound on its size, and each entry is a file whose name is a hash of its key. An entry appears by a rename and
 // has checksums, so a partial or damaged one is never used. Nothing is invalidated: if the folder is full, the least recently used entries are
-// deleted. Whatever goes wrong with the folder means a miss, never an error.
+// deleted. Any problem with the folder causes a cache miss, never an error.
 //
 // Read Cache first, then Entry and Writer. The type ledger enforces the size limit.
 package diskcache
@@ -39,7 +39,7 @@ type Key struct {
 	Pack  uint64   // the group of files
 }
 
-// Member names the part of an entry that is about one range of a file.
+// Member identifies the part of an entry that covers one range of a file.
 type Member struct {
 	Name    uint64 // a hash of the path and the offset
 	Version uint64 // a hash of the ETag, size, time and length
@@ -85,8 +85,8 @@ func New(dir string, maxBytes int64, now func() time.Time) (*Cache, error) {
 	return &Cache{dir: dir, maxBytes: maxBytes, now: now, build: buildID()}, nil
 }
 
-// NewDefault returns a cache in a folder that the user did not ask for. The folder is created by the first write, and is marked so that backups
-// leave it out. It is not used if it belongs to somebody else or others may write to it. The cache takes at most a tenth of the free disk.
+// NewDefault returns a cache in the default folder, which the user did not choose. The folder is created by the first write, and is marked so that
+// backups leave it out. It is not used if it belongs to somebody else or others may write to it. The cache takes at most a tenth of the free disk.
 func NewDefault(dir string, maxBytes int64, now func() time.Time) *Cache {
 	return &Cache{dir: dir, maxBytes: maxBytes, own: true, now: now, free: freeBytes, build: buildID()}
 }
@@ -114,7 +114,7 @@ func (c *Cache) Limit() int64 {
 	return c.limit.Load()
 }
 
-// measureLimit counts the cache's own size as free space. Otherwise the bound would fall as the cache grows.
+// measureLimit computes the size limit. It counts the cache's own size as free space; otherwise the limit would fall as the cache grows.
 func (c *Cache) measureLimit() int64 {
 	for dir := c.dir; ; dir = filepath.Dir(dir) {
 		if free, err := c.free(dir); err == nil {

@@ -21,8 +21,8 @@ const (
 	failurePause = 2 * time.Second
 )
 
-// draft is the file of an entry that is being written. It is created when its buffer is full or it is committed, and it is locked while it is open.
-// Its length is always what the ledger has noted for it. After a failure, its methods do nothing.
+// draft is the file of an entry that is being written. It is created when its buffer is full or it is committed, and it is locked while it is open. Its
+// length is always the length that the ledger has recorded for it. After a failure, its methods do nothing.
 type draft struct {
 	c        *Cache
 	name     string // of the entry
@@ -102,7 +102,7 @@ func (d *draft) resize(l *ledger, n int64) error {
 	return d.f.Truncate(n)
 }
 
-// reserve notes that the file will be n bytes long, and creates it if necessary.
+// reserve records in the ledger that the file will be n bytes long, and creates it if necessary.
 func (d *draft) reserve(l *ledger, n int64) error {
 	if d.f != nil {
 		// If the folder was deleted, the ledger does not know the file.
@@ -136,7 +136,7 @@ func (d *draft) create() (err error) {
 	return err
 }
 
-// createDraftsFolder gives the folder the mode of the cache's, which several users may share.
+// createDraftsFolder creates the drafts folder with the mode of the cache folder, which several users may share.
 func (c *Cache) createDraftsFolder() error {
 	folder, err := os.Stat(c.dir)
 	if err != nil {
@@ -149,7 +149,7 @@ func (c *Cache) createDraftsFolder() error {
 	return nil
 }
 
-// commit makes the draft the entry.
+// commit publishes the draft as the cache entry.
 func (d *draft) commit() {
 	switch {
 	case d.ended:
@@ -162,7 +162,7 @@ func (d *draft) commit() {
 }
 
 func (d *draft) publish(l *ledger) error {
-	// The old entry goes first. That makes room, and ext4 starts to write a file to the disk at once if it replaces another.
+	// The old entry is deleted first. That makes room, and ext4 starts writing a file to disk immediately if the file replaces another.
 	if old, err := os.Lstat(d.c.path(d.name)); err == nil {
 		if err := l.remove(d.name, old.Size()); err != nil {
 			return errors.Join(errNoRoom, err) // other entries can still be written

@@ -27,7 +27,7 @@ const (
 	readAhead = 64 << 10
 )
 
-// ErrDamaged is returned for a block that is not as it was written. The entry has been removed.
+// ErrDamaged is returned for a block that is corrupt. The entry has been removed.
 var ErrDamaged = errors.New("an entry of the cache is damaged")
 
 // extent says where the blocks of a member are.
@@ -45,7 +45,7 @@ func blockSum(seed uint32, m Member, offset int64, data []byte) uint32 {
 	return crc32.Update(seed^uint32(h>>32), castagnoli, data)
 }
 
-// Entry is an open entry: a list of blocks of bytes for each of its members. It is for one goroutine. A nil *Entry has no members.
+// Entry is an open entry: a list of blocks of bytes for each of its members. It is not safe for concurrent use. A nil *Entry has no members.
 type Entry struct {
 	c       *Cache
 	f       *os.File // nil once it is closed
@@ -57,7 +57,7 @@ type Entry struct {
 	start   int64    // their offset
 }
 
-// Entry opens an entry and notes its use. It returns nil if there is none, or if its index is damaged.
+// Entry opens an entry and records its use. It returns nil if there is none, or if its index is damaged.
 func (c *Cache) Entry(k Key) *Entry {
 	if c == nil {
 		return nil
@@ -74,7 +74,8 @@ func (c *Cache) Entry(k Key) *Entry {
 	return e
 }
 
-// openEntry returns nil if there is no such entry. If it returns an error, the entry is open but has no members.
+// openEntry opens the entry with the given file name. It returns nil if there is no such entry. If it returns an error, the entry is open but has no
+// members.
 func (c *Cache) openEntry(name string) (*Entry, error) {
 	f, info := c.open(name)
 	if f == nil {

@@ -45,8 +45,8 @@ func (c *Cache) createFolder() error {
 	return os.MkdirAll(c.dir, 0o700)
 }
 
-// markFolder makes the default folder private, which it is not if winnow demo has created it, and tells backup programs to leave it out. The
-// cache works without either: its files are private anyway.
+// markFolder makes the default folder private (it is not if winnow demo created it) and marks it so that backup programs skip it. The cache works even
+// if either step fails, because its files are private anyway.
 func (c *Cache) markFolder() {
 	if info, err := os.Stat(c.dir); err == nil {
 		os.Chmod(c.dir, info.Mode()&^0o077)
@@ -112,5 +112,5 @@ func eachFile(dir string, wanted func(name string) bool, visit func(os.FileInfo)
 // diskBlock is the unit in which disks give space to files.
 const diskBlock = 4 << 10
 
-// onDisk returns what a file of n bytes counts towards the bound.
+// onDisk returns the space that a file of n bytes counts towards the size limit.
 func onDisk(n int64) int64 { return (n + diskBlock - 1) / diskBlock * diskBlock }

@@ -18,9 +18,9 @@ import (
 const (
 	// A process waits this long for the ledger. A process that holds it for longer is suspended, or is walking a very large folder.
 	lockWait = 2 * time.Second
-	// Changes that others make to the folder cause a walk at most this often.
+	// Changes that other programs make to the folder trigger a walk at most once per this interval.
 	walkInterval = 5 * time.Second
-	// A process looks for drafts of killed processes when it first writes, and then this often.
+	// A process looks for drafts of killed processes when it first writes, and then at this interval.
 	sweepInterval = time.Minute
 	// Older releases do not lock their drafts. After this time, such a draft is taken to be left by a killed process.
 	abandoned = time.Hour
@@ -57,7 +57,7 @@ func (a account) write(f *os.File) error {
 	return err
 }
 
-// Size returns the bytes that count towards the bound, as the last writer has noted them.
+// Size returns the bytes that count towards the size limit, as recorded by the last writer.
 func (c *Cache) Size() int64 {
 	if c == nil {
 		return 0
@@ -188,7 +188,7 @@ func (l *ledger) close() error {
 	return cmp.Or(l.save(), l.f.Close())
 }
 
-// reserve notes n more bytes. If they do not fit, it first deletes the least recently used entries until a tenth of the cache is free.
+// reserve records n more bytes in the ledger. If they do not fit, it first deletes the least recently used entries until a tenth of the cache is free.
 func (l *ledger) reserve(n int64) error {
 	if limit := l.c.Limit(); l.size+n > limit {
 		entries, err := l.walk()
@@ -252,7 +252,7 @@ func (l *ledger) walk() ([]stored, error) {
 	return entries, nil
 }
 
-// sweep deletes the drafts that no process has locked. It returns the bytes of the others, and those that it has freed.
+// sweep deletes the drafts that no process has locked. It returns the total size of the remaining drafts and the number of bytes freed.
 func (l *ledger) sweep() (left, freed int64, err error) {
 	l.c.swept = l.c.now()
 	dir := l.c.path(draftsFolder)
@@ -286,7 +286,7 @@ func (c *Cache) forget(name string, damaged os.FileInfo) {
 		if err != nil || !os.SameFile(info, damaged) {
 			return err
 		}
-		// The damage may have changed the size of the file, so what it counted is not known. The next walk finds out.
+		// The damage may have changed the size of the file, so its share of the total is unknown. The next walk corrects the total.
 		l.foreign, l.changed = true, 0
 		return os.Remove(c.path(name))
 	})

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// openFlags keep a link or a pipe with the name of one of the cache's files from being followed or waited for.
+// openFlags prevent following a symbolic link or blocking on a pipe that has the name of one of the cache's files.
 const openFlags = unix.O_NOFOLLOW | unix.O_NONBLOCK
 
 // freeBytes returns the space that this user can still fill on the disk of dir.

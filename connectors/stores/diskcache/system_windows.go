@@ -22,5 +22,5 @@ func freeBytes(dir string) (int64, error) {
 // mine is always true, because the default folder is in the user's profile and inherits its access rules.
 func mine(os.FileInfo) bool { return true }
 
-// mayCreateIn is always true, for the same reason.
+// mayCreateIn is always true, because the default folder is in the user's profile and inherits its access rules.
 func mayCreateIn(os.FileInfo) bool { return true }

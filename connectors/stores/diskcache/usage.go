@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// Usage is what the cache holds for a table.
+// Usage is the space that a table's entries occupy in the cache.
 type Usage struct {
 	Table string         // "" for copies of objects, which belong to no table, and for entries that cannot be read
 	Bytes map[Kind]int64 // that count towards the bound
@@ -25,7 +25,7 @@ func (u Usage) Total() (n int64) {
 	return n
 }
 
-// Usage returns what the cache holds, in the order of the tables' names. It includes the entries of other builds.
+// Usage returns the cache usage of each table, sorted by table name. It includes the entries of other builds.
 func (c *Cache) Usage() ([]Usage, error) {
 	if _, err := c.statFolder(); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -79,7 +79,7 @@ func (c *Cache) Clear(tables ...string) (freed int64, err error) {
 		kind, ok := kindOf(name)
 		return ok && (len(tables) == 0 || kind != Objects && prefixes[name[:2*tableHashBytes]])
 	}
-	// The entries are deleted without the ledger, which a full disk may have no room for. The walk afterwards corrects it.
+	// The entries are deleted without updating the ledger, because a full disk may have no room for it. The walk afterwards corrects the ledger.
 	var failed error
 	err = eachFile(c.dir, wanted, func(f os.FileInfo) {
 		if err := os.Remove(c.path(f.Name())); err == nil {

@@ -15,8 +15,8 @@ const (
 	maxCopiedBytes   = 256 << 20
 )
 
-// Writer writes members of an entry. It is for one goroutine, and it must end with Commit or Abort. If the entry cannot be written, or grows beyond
-// half of the cache, it is silently discarded. A nil *Writer writes nothing.
+// Writer writes members of an entry. It is not safe for concurrent use, and it must end with Commit or Abort. If the entry cannot be written, or grows
+// beyond half of the cache, it is silently discarded. A nil *Writer writes nothing.
 type Writer struct {
 	draft   draft
 	table   string
@@ -36,17 +36,17 @@ func (c *Cache) Update(k Key) *Writer {
 	return &Writer{draft: draft{c: c, name: name}, table: k.Table, seed: nameSeed(name)}
 }
 
-// Active reports whether the writer still stores what it is given. If not, the caller need not prepare more blocks.
+// Active reports whether the writer still stores the blocks that it is given. If not, the caller need not prepare more blocks.
 func (w *Writer) Active() bool { return w != nil && !w.draft.ended }
 
-// Begin begins a member. One that was begun and has not ended is dropped.
+// Begin starts a new member. If the previous member was not ended, it is dropped.
 func (w *Writer) Begin(m Member) {
 	if w.Drop(); w.Active() {
 		w.current, w.begun = extent{Member: m, offset: w.draft.size()}, true
 	}
 }
 
-// Block adds a block to the member that was begun. It does not keep b.
+// Block adds a block to the current member. It does not retain b.
 func (w *Writer) Block(b []byte) {
 	if !w.Active() || !w.begun {
 		return
@@ -62,14 +62,14 @@ func (w *Writer) Block(b []byte) {
 	w.current.length += blockHeaderBytes + int64(len(b))
 }
 
-// End ends the member that was begun. It may have no blocks.
+// End completes the current member, which may have no blocks.
 func (w *Writer) End() {
 	if w.Active() && w.begun {
 		w.extents, w.begun = append(w.extents, w.current), false
 	}
 }
 
-// Drop discards the member that was begun.
+// Drop discards the current member.
 func (w *Writer) Drop() {
 	if w.Active() && w.begun {
 		w.draft.cut(w.current.offset)
@@ -84,7 +84,7 @@ func (w *Writer) Commit() {
 		w.Abort()
 		return
 	}
-	// Of members with the same name, the last one counts.
+	// If several members have the same name, the last one wins.
 	slices.Reverse(w.extents)
 	slices.SortStableFunc(w.extents, byName)
 	w.extents = slices.CompactFunc(w.extents, func(a, b extent) bool { return a.Name == b.Name })
@@ -93,7 +93,7 @@ func (w *Writer) Commit() {
 	w.draft.commit()
 }
 
-// Abort stores nothing. It does nothing after Commit.
+// Abort discards everything that was written. It does nothing after Commit.
 func (w *Writer) Abort() {
 	if w != nil {
 		w.draft.abort()

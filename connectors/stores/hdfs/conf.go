@@ -111,7 +111,7 @@ func (c *conf) property(d *xml.Decoder, start xml.StartElement) error {
 		Name  string `xml:"name"`
 		Value string `xml:"value"`
 		Final string `xml:"final"`
-		// Newer files have them as attributes too.
+		// Newer files may specify these fields as attributes instead.
 		NameAttr  string `xml:"name,attr"`
 		ValueAttr string `xml:"value,attr"`
 	}

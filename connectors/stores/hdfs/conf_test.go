@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// TestConf reads configurations as they are kept: shared parts included, names in values, values that are final.
+// TestConf reads realistic configurations, with includes, variables in values, and final values.
 func TestConf(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{

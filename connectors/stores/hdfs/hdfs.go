@@ -34,7 +34,7 @@ import (
 type Config struct {
 	User    string // "" is HADOOP_USER_NAME, then the user of this process
 	ConfDir string // folder of core-site.xml and hdfs-site.xml; "" is HADOOP_CONF_DIR, then conf or etc/hadoop in HADOOP_HOME
-	// Foreign connects to the clusters that only a location names, and not the Hadoop configuration. If it is nil, the machine's dialler is used.
+	// Foreign dials clusters that are named only by a location and not by the Hadoop configuration. If it is nil, the machine's dialler is used.
 	Foreign func(ctx context.Context, network, address string) (net.Conn, error)
 	Login   *kerberos.Login // for clusters that require Kerberos; nil uses the tickets of kinit
 
@@ -60,7 +60,7 @@ type Store struct {
 	clusters map[string]*cluster // by the host of a path
 }
 
-// site has the HDFS settings of the environment.
+// site holds the HDFS settings of the environment.
 type site struct {
 	conf hadoopconf.HadoopConf // nil: there is none
 	user string
@@ -131,7 +131,7 @@ func (s site) namenodes(host string) ([]string, error) {
 	return []string{host}, nil
 }
 
-// names reports whether the configuration has the host of a path.
+// names reports whether the Hadoop configuration mentions the host of a path.
 func (s site) names(host string) bool {
 	for _, key := range []string{"fs.defaultFS", "fs.default.name"} {
 		if fs, ok := strings.CutPrefix(s.conf[key], "hdfs://"); ok && strings.EqualFold(strings.TrimSuffix(fs, "/"), host) {
@@ -222,8 +222,8 @@ func (s *Store) Move(ctx context.Context, from, to string) error {
 // movesAtOnce is how many files MoveAll renames at a time.
 const movesAtOnce = 16
 
-// MoveAll is Move for many files; see connectors.Mover. After an error, it returns how many of the first files have all been moved; some later ones
-// can have been moved too.
+// MoveAll is Move for many files; see connectors.Mover. After an error, it returns the number of leading files that were all moved; some later files may
+// have been moved too.
 func (s *Store) MoveAll(ctx context.Context, moves []connectors.Rename) (int, error) {
 	for i := 0; i < len(moves); i += movesAtOnce {
 		g, ctx := errgroup.WithContext(ctx)

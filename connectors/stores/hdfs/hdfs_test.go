@@ -74,7 +74,7 @@ func TestUser(t *testing.T) {
 	}
 }
 
-// TestNobodyThere is T11: told within 10 s, with the address.
+// TestNobodyThere is T11: an unreachable name node is reported within 10 s, with its address.
 func TestNobodyThere(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -94,7 +94,7 @@ func TestNobodyThere(t *testing.T) {
 	}
 }
 
-// TestSilent is a name node that takes the connection and says nothing, one that answers with garbage,
+// TestSilent checks a name node that accepts the connection and sends nothing, one that responds with garbage,
 // and one that hangs up.
 func TestSilent(t *testing.T) {
 	for name, serve := range map[string]func(net.Conn){

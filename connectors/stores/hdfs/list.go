@@ -97,7 +97,7 @@ func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Ob
 	}
 }
 
-// stat returns information about name. The error is fs.ErrNotExist if it does not exist, also below a file.
+// stat returns information about name. The error is fs.ErrNotExist if it does not exist, including when a parent in its path is a file.
 func (c *cluster) stat(ctx context.Context, name string) (os.FileInfo, error) {
 	return get(ctx, c, func(u *session) (os.FileInfo, error) {
 		info, err := u.client.Stat(name)
@@ -110,7 +110,7 @@ func (c *cluster) stat(ctx context.Context, name string) (os.FileInfo, error) {
 	})
 }
 
-// get is do for a function with a result.
+// get is like cluster.do, but for a function that returns a result.
 func get[T any](ctx context.Context, c *cluster, call func(*session) (T, error)) (T, error) {
 	// The result goes through a channel, because a call that continues after the end of ctx must not write to a returned variable.
 	results := make(chan T, 1)
@@ -131,13 +131,13 @@ func get[T any](ctx context.Context, c *cluster, call func(*session) (T, error))
 	return v, err
 }
 
-// mkdir makes a folder and those above it.
+// mkdir creates a folder and its parents.
 func (c *cluster) mkdir(ctx context.Context, name string) error {
 	return c.do(ctx, func(u *session) error { return u.client.MkdirAll(name, 0o755) })
 }
 
-// rename renames src, the file or folder of info, to dst, and replaces an existing file. If the response to an attempt was lost, the file's number
-// shows whether the attempt has succeeded.
+// rename renames src, the file or folder of info, to dst, and replaces an existing file. If the response to an attempt was lost, the file ID shows
+// whether the attempt has succeeded.
 func (c *cluster) rename(ctx context.Context, src, dst string, info os.FileInfo) error {
 	return c.do(ctx, func(u *session) error {
 		err := u.client.Rename(src, dst)
@@ -164,7 +164,7 @@ func sameFile(tag string, info os.FileInfo) bool {
 	return fileID(info) != 0 && strings.HasSuffix(tag, fmt.Sprintf("-%x", fileID(info)))
 }
 
-// fileID returns the number of a file on the name node. An overwritten file gets a new one.
+// fileID returns the ID of a file on the name node. An overwritten file gets a new one.
 func fileID(info os.FileInfo) uint64 {
 	if st, ok := info.Sys().(*hdfs.FileStatus); ok {
 		return st.GetFileId()

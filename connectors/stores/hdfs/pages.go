@@ -19,14 +19,14 @@ import (
 // pageEntries is how many entries of a folder a name node sends at a time, unless it is configured otherwise.
 const pageEntries = 1000
 
-// page is the next entries of a folder, in the order of the name node.
+// page is one batch of a folder's entries, in the name node's order.
 type page struct {
 	entries []os.FileInfo
 	first   bool // it begins with the first entry of the folder
 	last    bool
 }
 
-// cursor is a folder that is open in a session, after a page.
+// cursor is a folder that is open in a session, positioned after the last page read.
 type cursor struct {
 	page
 	session *session
@@ -112,8 +112,8 @@ func sortName(info os.FileInfo) string {
 	return info.Name()
 }
 
-// asciiStart returns name up to its first byte that is not ASCII. A name node compares bytes as signed numbers, so that is the least that can follow
-// name in its listing.
+// asciiStart returns name up to its first non-ASCII byte. A name node compares bytes as signed numbers, so this prefix is a lower bound for the names
+// that can follow name in its listing.
 func asciiStart(name string) string {
 	if i := strings.IndexFunc(name, func(r rune) bool { return r >= utf8.RuneSelf }); i >= 0 {
 		return name[:i]

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// readBuffer is the number of bytes that a reader requests at once. It has two such buffers.
+	// readBuffer is the number of bytes that a reader requests at a time. It has two such buffers.
 	readBuffer = 512 << 10
 	// maxIdleFaults is how many times in a row a reader reopens a file without getting a byte.
 	maxIdleFaults = 5
@@ -40,9 +40,9 @@ func (s *Store) Expect(ctx context.Context, ranges []connectors.Range, few bool)
 	}
 }
 
-// OpenRange returns a reader of n bytes of o from off; see connectors.Store. If a file has only been appended to since the listing, it is read up
-// to the listed length. Ranges that were announced by Expect have been read ahead, and long ranges are read with several requests at once (see
-// package prefetch).
+// OpenRange returns a reader of n bytes of o from off; see connectors.Store. If a file has only been appended to since the listing, it is read up to the
+// listed length. Ranges that were announced by Expect have been read ahead, and long ranges are read with several concurrent requests (see package
+// prefetch).
 func (s *Store) OpenRange(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -75,13 +75,14 @@ func (s *Store) open(ctx context.Context, o connectors.Object, off, n int64) (io
 	}
 	r.free <- nil
 	r.free <- nil
-	// The goroutine ends when the range is read or has failed, or when stop is closed. If a data node does not answer, the reader does not wait for
-	// the goroutine, which ends when the connection times out.
+	// The goroutine ends when the range is read or has failed, or when stop is closed. If a data node does not respond, the reader does not wait for the
+	// goroutine, which ends when the connection times out.
 	go r.run(f)
 	return r, nil
 }
 
-// reader returns bytes that a goroutine reads ahead. A Read therefore ends with its context, although the reads of the library do not.
+// reader returns bytes that a goroutine reads ahead. Read therefore returns when its context is cancelled, although the library's reads cannot be
+// cancelled.
 type reader struct {
 	ctx  context.Context // stored because Read has no parameter for it
 	s    *Store
@@ -153,7 +154,7 @@ func (r *reader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// Close ends the fetching.
+// Close stops the goroutine that reads ahead.
 func (r *reader) Close() error {
 	r.once.Do(func() { close(r.stop) })
 	return nil
@@ -197,7 +198,7 @@ func (f *fetch) check() error {
 // policies are the names of the erasure codings that name nodes send by number.
 var policies = map[uint32]string{1: "RS-6-3-1024k", 2: "RS-3-2-1024k", 3: "RS-LEGACY-6-3-1024k", 4: "XOR-2-1-1024k", 5: "RS-10-4-1024k"}
 
-// readable refuses encrypted and erasure-coded files, whose blocks are not their plain bytes.
+// readable returns an error for encrypted and erasure-coded files, whose blocks do not hold the file's plain bytes.
 func readable(info os.FileInfo, location string) error {
 	st, ok := info.Sys().(*hdfs.FileStatus)
 	if !ok {
@@ -266,7 +267,8 @@ func (f *fetch) some(b []byte) (int, error) {
 		err = io.ErrUnexpectedEOF
 	}
 	if n > 0 && !f.pinned {
-		// The library looks up the blocks by name at the first read. The version has not changed before and after that, so the blocks belong to it.
+		// The library looks up the blocks by name at the first read. If the version is the same before and after that read, the blocks belong to this
+		// version.
 		if changed := f.check(); changed != nil {
 			return 0, changed
 		}

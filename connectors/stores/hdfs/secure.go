@@ -18,7 +18,7 @@ import (
 // nodes only once, and that key expires after 10 hours.
 const sessionLife = time.Hour
 
-// security has the settings for a cluster that requires Kerberos.
+// security holds the settings for a cluster that requires Kerberos.
 type security struct {
 	login      *kerberos.Login
 	principal  string                 // of the name nodes, such as nn/_HOST@EXAMPLE.COM
@@ -47,7 +47,7 @@ func (s *security) logIn(options hdfs.ClientOptions) (hdfs.ClientOptions, error)
 		return options, err
 	}
 	s.user.Store(&session.User)
-	// The library puts the host of an address into the principal, so it gets addresses with the hosts that the KDC knows.
+	// The library puts the host of an address into the principal, so it is given addresses with the host names that the KDC knows.
 	dialled := map[string]string{}
 	var known []string
 	var refused error
@@ -108,7 +108,7 @@ func weakest(value string) (string, error) {
 	return known[least], nil
 }
 
-// explain turns an error of connecting into one for users, if a retry would not help.
+// explain converts a connection error to a user-facing error if a retry would not help.
 func (s *security) explain(err error) error {
 	text := err.Error()
 	switch {

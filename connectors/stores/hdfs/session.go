@@ -28,7 +28,7 @@ const (
 	maxDelay   = 3 * time.Second
 )
 
-// cluster has the name nodes of one HDFS, and the session with the active one.
+// cluster holds the name nodes of one HDFS cluster, and the session with the active one.
 type cluster struct {
 	machine   *sys.Machine
 	addresses []string
@@ -91,7 +91,7 @@ type lost struct {
 func (l *lost) Error() string { return l.err.Error() }
 func (l *lost) Unwrap() error { return l.err }
 
-// do calls call with a session until it gets a response or time is up. call must find out itself whether an attempt without a response has
+// do retries call with a session until it gets a response or the time is up. call must itself check whether an earlier attempt without a response
 // succeeded.
 func (c *cluster) do(ctx context.Context, call func(*session) error) error {
 	if err := c.service.Enter(); err != nil {
@@ -164,7 +164,8 @@ func (c *cluster) known() bool {
 	return c.connected
 }
 
-// current returns the session with one more user, or nil. It returns a session that is due for replacement only if aged is true.
+// current returns the current session and increments its user count, or returns nil. It returns a session that is due for replacement only if aged is
+// true.
 func (c *cluster) current(aged bool) *session {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -225,7 +226,7 @@ func (c *cluster) connect() (*hdfs.Client, error) {
 		}
 		return nil, err
 	}
-	// The library reads these later without a lock, from readers and writers at once.
+	// The library reads the server defaults later without a lock, from concurrent readers and writers, so they are loaded now.
 	if _, err := client.ServerDefaults(); err != nil {
 		client.Close()
 		if c.security == nil && strings.Contains(err.Error(), "unexpected sequence number") { // the server responded to a missing authentication step
@@ -277,7 +278,7 @@ func isResponse(err error) bool {
 		hdfs.IsErrReplicating(err)
 }
 
-// explain turns err into an error for users. It names location.
+// explain converts err to a user-facing error that names location.
 func (c *cluster) explain(err error, location string) error {
 	var l *lost
 	var d *diag.Error
@@ -312,7 +313,7 @@ func (c *cluster) who() string {
 
 func (c *cluster) where() string { return strings.Join(c.addresses, ", ") }
 
-// brief is a Java exception without its stack.
+// brief is an error that shows a Java exception without its stack trace.
 type brief struct{ remote hdfs.Error }
 
 func (b brief) Error() string {
@@ -321,7 +322,7 @@ func (b brief) Error() string {
 	return name[strings.LastIndexByte(name, '.')+1:] + ": " + line
 }
 
-// dialer returns next with connections that time out after stall without a byte.
+// dialer wraps next so that its connections time out after being idle for stall.
 func dialer(next func(context.Context, string, string) (net.Conn, error), now func() time.Time, stall time.Duration) func(context.Context, string, string) (net.Conn, error) {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
@@ -341,7 +342,7 @@ type idleConn struct {
 	now   func() time.Time
 }
 
-// Read reads within the limit.
+// Read reads with the idle timeout.
 func (c *idleConn) Read(p []byte) (int, error) {
 	if err := c.SetReadDeadline(c.now().Add(c.stall)); err != nil {
 		return 0, err
@@ -349,7 +350,7 @@ func (c *idleConn) Read(p []byte) (int, error) {
 	return c.Conn.Read(p)
 }
 
-// Write writes within the limit.
+// Write writes with the idle timeout.
 func (c *idleConn) Write(p []byte) (int, error) {
 	if err := c.SetWriteDeadline(c.now().Add(c.stall)); err != nil {
 		return 0, err

@@ -110,7 +110,7 @@ func (w *writer) explain(err error) error {
 	return w.c.explain(err, w.location)
 }
 
-// Close moves the file to its place. After an error there is no new file.
+// Close renames the hidden file to its final name. After an error there is no new file.
 func (w *writer) Close() error {
 	if w.closed {
 		return w.err
@@ -169,8 +169,7 @@ func (w *writer) Abort() error {
 	return err
 }
 
-// clean deletes the hidden file; that it is still open for writing does not matter. The writer's
-// context may have ended.
+// clean deletes the hidden file, even if it is still open for writing. It also works after the writer's context has ended.
 func (w *writer) clean() error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.ctx), closeFor)
 	defer cancel()

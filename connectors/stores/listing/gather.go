@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// listings is how many folders or runs of folders are listed at once; the store's own limit may allow fewer.
+// listings is how many folders or runs of folders are listed concurrently; the store's own limit may allow fewer.
 const listings = 256
 
 // Gather begins to list folders that List will be called for. If one page of a listing covers several folders, they are listed as a run that begins
@@ -37,7 +37,7 @@ func (s *Store) Gather(folders []string) {
 	go s.gather(r) // ends when all are listed, or with s.ctx
 }
 
-// common returns the folder that a and b are both in.
+// common returns the deepest folder that contains both a and b.
 func common(a, b string) string {
 	n := 0
 	for n < min(len(a), len(b)) && a[n] == b[n] {
@@ -74,7 +74,7 @@ func (s *Store) gather(r run) {
 	g.Wait() // the errors are in the trees
 }
 
-// fill sets the objects of the folders that a page covers completely, and returns the number of these folders. before are objects of the first
+// fill sets the objects of the folders that a page covers completely, and returns the number of these folders. before holds the objects of the first
 // folder from the previous page.
 func (r run) fill(page connectors.Page, before []connectors.Object) int {
 	all := append(before, page.Objects...)

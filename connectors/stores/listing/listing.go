@@ -40,7 +40,7 @@ type Store struct {
 	of     string               // the folder of sample
 }
 
-// tree has all objects below a folder, once ready is closed.
+// tree holds all objects below a folder. It is complete once ready is closed.
 type tree struct {
 	ready   chan struct{}
 	objects []connectors.Object
@@ -61,7 +61,7 @@ func (t *tree) grow(early []connectors.Object) {
 	}
 }
 
-// yieldEarly yields objects as grow gets them, until the tree is ready or ctx ends. It returns their number, and false if yield did.
+// yieldEarly yields objects as grow gets them, until the tree is ready or ctx ends. It returns their number, and false if yield returned false.
 func (t *tree) yieldEarly(ctx context.Context, yield func(connectors.Object, error) bool) (n int, goesOn bool) {
 	for {
 		t.mu.Lock()
@@ -229,7 +229,7 @@ func (s *Store) level(ctx context.Context, dir string) ([]connectors.Object, err
 	return a.objects, a.err
 }
 
-// first returns the first page below folder after a path.
+// first returns the first page of objects below folder whose paths sort after the given path.
 func (s *Store) first(ctx context.Context, folder, after string) (connectors.Page, error) {
 	for page, err := range s.ListPages(ctx, folder, after) {
 		return page, err

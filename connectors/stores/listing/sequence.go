@@ -23,11 +23,11 @@ type sequence struct {
 	err     error // errEnd after the last object
 }
 
-// newSequence starts to read all when there is a reader.
+// newSequence starts reading the listing all in the background. It stays about runAhead objects ahead of the furthest reader.
 func newSequence(ctx context.Context, all iter.Seq2[connectors.Object, error]) *sequence {
 	s := &sequence{}
 	s.changed.L = &s.mu
-	// Ends with the listing or with ctx.
+	// The goroutine ends with the listing or with ctx.
 	go s.run(ctx, all)
 	return s
 }
@@ -60,7 +60,7 @@ func (s *sequence) wake() {
 	s.changed.Broadcast()
 }
 
-// from yields the objects. It waits for further ones until ctx ends.
+// from yields the objects from the start of the listing. It waits for more objects until ctx ends.
 func (s *sequence) from(ctx context.Context) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
 		defer context.AfterFunc(ctx, s.wake)()

@@ -64,7 +64,7 @@ func (f *file) ReadAt(p []byte, off int64) (n int, err error) {
 	return n, nil
 }
 
-// Close closes the file, but only once, because another file can get its number afterwards.
+// Close closes the file, but only once, because another file can get its descriptor afterwards.
 func (f *file) Close() error {
 	if f.fd < 0 {
 		return fs.ErrClosed

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// folder is an open folder. Its files are found from its descriptor, which spares the system the way from the root for each of them.
+// folder is an open folder. Its files are accessed relative to its descriptor, so the kernel need not resolve the full path for each of them.
 type folder struct {
 	fd   int
 	name string
@@ -72,7 +72,7 @@ func (f folder) each(ctx context.Context, found func(name string, typ fs.FileMod
 	return ctx.Err()
 }
 
-// typeOf returns the type of an entry. Some file systems do not tell it with the name.
+// typeOf returns the type of an entry. Some file systems do not report it along with the name.
 func (f folder) typeOf(name string, told byte) (fs.FileMode, error) {
 	if told == unix.DT_UNKNOWN {
 		var st unix.Stat_t

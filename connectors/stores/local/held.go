@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// FileID implements connectors.Holder: it is the number of the inode.
+// FileID implements connectors.Holder: it returns the inode number.
 func (s *Store) FileID(o connectors.Object) uint64 {
 	content, _, _ := strings.Cut(o.ETag, changedMark)
 	if strings.Count(content, "-") < 2 { // the copy of a pipe

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// inode returns the number of a file in the file system, and the time of its last change in nanoseconds since 1970.
+// inode returns the inode number of a file, and the time of its last change in nanoseconds since 1970.
 func inode(info fs.FileInfo) (number uint64, changed int64) {
 	if st, ok := info.Sys().(*syscall.Stat_t); ok {
 		return uint64(st.Ino), changedAt(st)

@@ -17,8 +17,8 @@ import (
 	"github.com/winnowdb/winnow/proto/progress"
 )
 
-// List yields the files below prefix, or the file at prefix; see connectors.Store. Paths begin with prefix unchanged. It follows symbolic links,
-// but not in a circle, and skips dangling links, FIFOs, sockets and devices. If prefix itself is a FIFO or standard input, see Pipes.
+// List yields the files below prefix, or the file at prefix; see connectors.Store. Paths begin with prefix unchanged. It follows symbolic links, but not
+// cycles of links, and skips dangling links, FIFOs, sockets and devices. If prefix itself is a FIFO or standard input, see Pipes.
 func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
 		if err := s.enter(ctx); err != nil {
@@ -55,17 +55,17 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 	}
 }
 
-// walk is one listing.
+// walk holds the state of one listing.
 type walk struct {
 	store *Store
 	top   string // the listed folder
 	below bool   // it yields the files below each folder in the place of the folder
-	// above are the folders from top down to the present one. top is added only if there is a folder in it.
+	// above are the folders from top down to the present one. top is added only if it contains a subfolder.
 	above []fs.FileInfo
 	yield func(connectors.Object, error) bool
 }
 
-// fail ends the listing with err, unless that only says that something has vanished. It reports whether the listing goes on.
+// fail ends the listing with err, unless err only means that a file or folder has vanished. It reports whether the listing continues.
 func (w *walk) fail(err error) bool {
 	if absent(err) {
 		return true
@@ -74,7 +74,7 @@ func (w *walk) fail(err error) bool {
 	return false
 }
 
-// folder yields the entries of dir, whose path ends with a slash. It reports whether the listing goes on.
+// folder yields the entries of dir, whose path ends with a slash. It reports whether the listing continues.
 func (w *walk) folder(ctx context.Context, dir folder, path string) bool {
 	names, err := w.names(ctx, dir)
 	if err != nil {
@@ -106,7 +106,7 @@ func (w *walk) folder(ctx context.Context, dir folder, path string) bool {
 	return true
 }
 
-// descend is folder for the folder called file, unless the listing is in that already.
+// descend opens the subfolder called file and lists it with w.folder, unless the listing is already inside that folder.
 func (w *walk) descend(ctx context.Context, file, path string) bool {
 	if len(w.above) == 0 {
 		top, err := os.Stat(w.top)
@@ -239,7 +239,7 @@ func withSlash(path string) string {
 	return path + "/"
 }
 
-// absent reports whether err means that the file does not exist, which makes an empty listing. That includes "a/b" below a file "a", a loop of
+// absent reports whether err means that the file does not exist, which results in an empty listing. That includes "a/b" below a file "a", a loop of
 // links, and a file instead of a folder.
 func absent(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, syscall.ELOOP)

@@ -24,13 +24,13 @@ import (
 // Its fault points are "local.list", "local.read", "local.write" and "local.move".
 type Store struct {
 	machine *sys.Machine
-	// Roots are the folders, besides the listed one, that symbolic links may point into. If it is nil, they may point anywhere.
+	// Roots are the folders, besides the listed one, that symbolic links may point into. If Roots is nil, they may point anywhere.
 	Roots []string
-	// Pipes has the copies of standard input and of named pipes. If it is nil, reading them is refused.
+	// Pipes holds the copies of standard input and of named pipes. If it is nil, reading them is refused.
 	Pipes *Pipes
 }
 
-// New returns the Store of m's file system. m also makes the names of temporary files and has the fault points.
+// New returns the Store of m's file system. m also provides the names of temporary files and the fault points.
 func New(m *sys.Machine) *Store { return &Store{machine: m} }
 
 // name returns the file name of path: without the scheme, with the system's separators.
@@ -56,7 +56,7 @@ func name(path string) (string, error) {
 	return filepath.FromSlash(rest), nil
 }
 
-// fault returns err as a *diag.Error if its kind is known. The text of err names the file.
+// fault returns err as a *diag.Error if its error code is known. The text of err names the file.
 func fault(err error) error {
 	switch {
 	case err == nil:
@@ -71,7 +71,7 @@ func fault(err error) error {
 	return err
 }
 
-// Move renames from to to, making the folders above it; see connectors.Mover.
+// Move renames from to to, creating the parent folders; see connectors.Mover.
 func (s *Store) Move(ctx context.Context, from, to string) error {
 	_, err := s.MoveAll(ctx, []connectors.Rename{{From: from, To: to}})
 	return err
@@ -95,7 +95,7 @@ func (s *Store) MoveAll(ctx context.Context, moves []connectors.Rename) (int, er
 	return len(moves), touched.sync()
 }
 
-// touched has the folders that renames have changed.
+// touched records the folders that renames have changed.
 type touched struct {
 	files []string        // staged files, which have not been synced yet
 	dirs  map[string]bool // folders whose entries have changed

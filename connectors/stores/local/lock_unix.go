@@ -16,8 +16,8 @@ import (
 // lockPause is the time between two attempts to get a lock.
 const lockPause = 5 * time.Millisecond
 
-// Lock implements connectors.Locker with a locked file beside path, called ".NAME.lock". The file exists only while a process has the lock, or
-// after such a process was killed. On file systems without locks, Lock succeeds at once.
+// Lock implements connectors.Locker with a locked file beside path, called ".NAME.lock". The file exists only while a process has the lock, or after
+// such a process was killed. On file systems without locks, Lock succeeds immediately.
 func (s *Store) Lock(ctx context.Context, path string) (func(), error) {
 	file, err := name(path)
 	if err != nil {

@@ -19,7 +19,7 @@ const (
 	dropBytes = 8 << 20   // used pages leave the process in steps of this size
 )
 
-// Map implements connectors.Mapper. It maps only what seems to be in the page cache, since a page fault that waits for the disk blocks its core.
+// Map implements connectors.Mapper. It maps only ranges that appear to be in the page cache, since a page fault that waits for the disk blocks its core.
 func (s *Store) Map(ctx context.Context, o connectors.Object, off, n int64) (connectors.Mapping, error) {
 	if n < minMapped || s.Pipes.copyOf(o.Path) != nil {
 		return nil, nil

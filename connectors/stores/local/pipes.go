@@ -38,7 +38,7 @@ type Pipes struct {
 	copies map[string]*pipeCopy // by the name of the pipe
 }
 
-// pipeCopy has all bytes of a pipe. Its fields may be read when done is closed.
+// pipeCopy holds the complete contents of a pipe. Its fields may be read when done is closed.
 type pipeCopy struct {
 	opened, done chan struct{}
 	file         sys.File

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// version identifies a version of a file. A file that was replaced, truncated or overwritten has another one.
+// version identifies a version of a file. A file that was replaced, truncated or overwritten has a different version.
 type version struct {
 	size     int64
 	modified int64  // nanoseconds since 1970; a writer can set it to any value
@@ -52,7 +52,7 @@ func (v version) sameInode(tag string) bool {
 	return v.inode != 0 && strings.HasSuffix(content, "-"+strconv.FormatUint(v.inode, 16))
 }
 
-// tick is longer than the resolution of the clocks of file systems.
+// tick is a duration longer than the timestamp resolution of file systems.
 const tick = 20 * time.Millisecond
 
 // Settled implements connectors.Settler. The copy of a pipe has no change time, so it is never settled and never cached.

@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// writeBuffer is how many bytes a writer gathers before it calls the system.
+// writeBuffer is how many bytes a writer buffers before it makes a system call.
 const writeBuffer = 256 << 10
 
 // Create returns a writer of a new file, which replaces an existing one; see connectors.Store. Until Close the bytes are in a hidden file beside it
@@ -79,7 +79,7 @@ func (w *writer) Write(p []byte) (int, error) {
 	return n, fault(err)
 }
 
-// Close moves the file to its place. After an error there is no new file, and the hidden file is gone.
+// Close renames the hidden file to its final name. After an error there is no new file, and the hidden file is gone.
 func (w *writer) Close() error {
 	if w.closed {
 		return w.err

@@ -39,7 +39,8 @@ func NewLimit(now func() time.Time) *Limit { return &Limit{now: now, slots: firs
 // Enter waits until a request may be sent. Unless it returns an error, the caller must call Leave.
 func (l *Limit) Enter(ctx context.Context) error { return l.enter(ctx, false) }
 
-// Again is Enter for the retry of a request that already has a slot. If the limit has become too low, the request waits at the head of the queue.
+// Again is like Enter, but for the retry of a request that already holds a slot. If the limit has become too low, the request waits at the head of the
+// queue.
 func (l *Limit) Again(ctx context.Context) error {
 	l.mu.Lock()
 	if l.busy <= int(l.slots) {
@@ -122,15 +123,15 @@ func (l *Limit) admit() {
 	}
 }
 
-// Want changes the number of readers that wait for bytes by n.
+// Want adds n, which may be negative, to the number of readers that are waiting for bytes.
 func (l *Limit) Want(n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.wanting += n
 }
 
-// begin reports whether one more part may be prefetched. If so, it counts the part until end is called. must ignores the limit, for a reader that is
-// waiting.
+// begin reports whether one more part may be prefetched. If so, it counts the part until end is called. If must is set, the limit is ignored, because a
+// reader is waiting for the part.
 func (l *Limit) begin(must bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -2,7 +2,7 @@
 //
 // A store announces to a Queue which ranges will be read soon, and opens objects through it. The Queue reads announced ranges in parts of up to
 // PartSize bytes, across the ends of files and tasks, as fast as the server's Limit and the memory of the Queue allow. A reader returns the bytes
-// as they arrive. If a reader waits for a part that has not been requested yet, the part is requested at once, even if the memory is used up.
+// as they arrive. If a reader waits for a part that has not been requested yet, the part is requested immediately, even if the memory is used up.
 // Otherwise readers that each hold some memory could wait for each other forever.
 //
 // Read Queue first.
@@ -42,10 +42,10 @@ type Queue struct {
 	free   [32][][]byte // buffers, indexed by the base-2 logarithm of their size
 }
 
-// New returns a queue of objects that open opens.
+// New returns a Queue that opens objects with open.
 func New(open Open) *Queue { return &Queue{open: open, known: map[string][]*part{}} }
 
-// readPlan has the ranges that one task will read, in order.
+// readPlan holds the ranges that one task will read, in order.
 type readPlan struct {
 	limit     *Limit
 	parts     []*part
@@ -112,14 +112,14 @@ func newPart(ctx context.Context, s *readPlan, o connectors.Object, off, n int64
 	return p
 }
 
-// find returns the index in known of a part with which a reader of n bytes from off can begin, or -1.
+// find returns the index in q.known of a part with which a reader of n bytes from off can begin, or -1.
 func (q *Queue) find(o connectors.Object, off, n int64) int {
 	return slices.IndexFunc(q.known[o.Path], func(p *part) bool {
 		return p.object.ETag == o.ETag && p.object.Size == o.Size && p.off <= off && off < p.off+p.n && p.off+p.n <= off+n && p.ctx.Err() == nil
 	})
 }
 
-// forget removes p from known.
+// forget removes p from q.known.
 func (q *Queue) forget(p *part) {
 	path := p.object.Path
 	left := slices.DeleteFunc(q.known[path], func(other *part) bool { return other == p })
@@ -158,8 +158,8 @@ func (q *Queue) next() *part {
 	return p
 }
 
-// turn returns the reader whose part is requested next: of the readers in use, the one with the fewest bytes ahead; then the others in turn. It is
-// nil if no reader wants more.
+// turn returns the plan whose part is requested next. Among the plans that are being read, it picks the one with the fewest prefetched bytes; after
+// those, the other plans take turns. It returns nil if no plan needs more.
 func (q *Queue) turn() *readPlan {
 	q.active = slices.DeleteFunc(q.active, (*readPlan).done)
 	var best *readPlan
@@ -190,10 +190,10 @@ func (s *readPlan) done() bool {
 
 func (s *readPlan) full() bool { return s.maxUnread > 0 && s.unread >= s.maxUnread }
 
-// begin reads p, which the limit has allowed. The caller holds mu.
+// begin starts fetching p, which the limit has admitted. The caller holds mu.
 func (q *Queue) begin(p *part) {
 	q.hold(p)
-	// This ends when no part may be begun. A part ends when it is full, has failed, or when its context ends.
+	// The goroutine ends when no further part may be started. A part ends when it is full, has failed, or when its context ends.
 	go func() {
 		for p != nil {
 			p.fill(q.open)
@@ -210,7 +210,8 @@ func (q *Queue) hold(p *part) {
 	p.buf = q.buffer(p.n)
 }
 
-// end records that p has been fetched. It returns the part that the same goroutine should fetch next, because its stack has already grown.
+// end records that p has been fetched. It returns the part that the same goroutine should fetch next, which is cheaper than a new goroutine because the
+// stack has already grown.
 func (q *Queue) end(p *part) *part {
 	p.of.limit.end()
 	q.mu.Lock()
@@ -274,7 +275,7 @@ func (q *Queue) release(p *part) {
 	}
 }
 
-// sizeClass returns the power of two that n bytes need, at least 4 kB.
+// sizeClass returns the base-2 logarithm of the buffer size for n bytes. The smallest buffer is 4 kB.
 func sizeClass(n int64) int { return max(12, bits.Len64(uint64(n-1))) }
 
 func (q *Queue) buffer(n int64) []byte {

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// partsAhead is how many parts of a long range are requested at once.
+// partsAhead is how many parts of a long range are requested concurrently.
 const partsAhead = 4
 
 // reader returns a range part by part. It stores the context because Read has none.
@@ -122,7 +122,7 @@ func (r *reader) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// ready returns the bytes that have arrived from used on, and the reason if there will be no more.
+// ready returns the bytes that have arrived after offset used and, if no more will arrive, the reason.
 func (p *part) ready(used int) ([]byte, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -56,7 +56,7 @@ func connect(cfg Config, m *sys.Machine) (*connection, error) {
 	return c, nil
 }
 
-// authorize returns the credentials that requests are signed with now; none if they are not signed.
+// authorize returns the credentials for signing requests, or empty credentials if requests are not signed.
 func (c *connection) authorize(ctx context.Context) (aws.Credentials, error) {
 	if c.creds == nil {
 		return aws.Credentials{}, nil
@@ -64,7 +64,7 @@ func (c *connection) authorize(ctx context.Context) (aws.Credentials, error) {
 	return c.creds.Retrieve(ctx)
 }
 
-// where names the endpoint in error messages.
+// where returns a description of the endpoint for error messages.
 func (c *connection) where() string {
 	if c.endpoint == "" {
 		return "Amazon S3"

@@ -25,7 +25,7 @@ var methods = map[string]types.ServerSideEncryption{
 	settings.EncryptKMSTwice: types.ServerSideEncryptionAwsKmsDsse,
 }
 
-// encryption is how the server is asked to encrypt a new object. The zero value leaves it to the bucket.
+// encryption holds the server-side encryption options for a new object. The zero value uses the bucket's default.
 type encryption struct {
 	method types.ServerSideEncryption
 	key    string
@@ -51,7 +51,7 @@ func (b *bucket) encryptionOf(ctx context.Context) (encryption, error) {
 		WithHint("set %s=SSE-KMS", settings.Encryption.Key)
 }
 
-// encrypt makes an upload ask for the encryption that the session of ctx has set for the bucket.
+// encrypt makes an upload request the encryption that the session of ctx has set for the bucket.
 func (b *bucket) encrypt(ctx context.Context, in *transfermanager.UploadObjectInput) error {
 	e, err := b.encryptionOf(ctx)
 	if err != nil {

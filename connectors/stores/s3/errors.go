@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// explain turns err, the last error of do, into an error for users. It names path.
+// explain turns err, the last error of do, into a user-facing error that names path.
 func (b *bucket) explain(err error, path string) error {
 	if awsclient.Code(err) == "NoSuchBucket" {
 		return diag.Errorf(diag.NotFound, "no bucket %q at %s", b.name, b.conn.where())
@@ -19,8 +19,8 @@ func (b *bucket) explain(err error, path string) error {
 	return awsclient.Explain(err, path, b.conn.where())
 }
 
-// explainArchived returns the error for an object that cannot be read before it is restored. The setting helps only with what a listing shows as
-// archived, and the archive tiers of Intelligent-Tiering do not show.
+// explainArchived returns the error for an object that cannot be read before it is restored. settings.Archived helps only for objects that a listing
+// shows as archived, and listings do not show the archive tiers of Intelligent-Tiering.
 func (b *bucket) explainArchived(ctx context.Context, state *types.InvalidObjectState, path string) error {
 	err := diag.Errorf(diag.Denied, "%s is archived: %w", path, awsclient.Reason(state))
 	set := settings.OfBucket(settings.Archived, b.name).Get(settings.FromContext(ctx))

@@ -21,7 +21,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// address is where a bucket's objects are and how requests to it are signed, as the SDK resolves it for a region.
+// address holds a bucket's endpoint and signing parameters, as the SDK resolves them for a region.
 type address struct {
 	region          string // the region that it was resolved for
 	path            bool   // the bucket's name is in the path
@@ -31,7 +31,7 @@ type address struct {
 }
 
 const (
-	// directoryScheme is how the SDK names the signatures of directory buckets.
+	// directoryScheme is the SDK's name for the signature scheme of directory buckets.
 	directoryScheme = "com.amazonaws.s3#sigv4express"
 	sessionHeader   = "X-Amz-S3session-Token"
 	emptyHash       = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
@@ -103,8 +103,8 @@ func (b *bucket) get(ctx context.Context, key string, o connectors.Object, first
 	if err := b.sign(ctx, req, at); err != nil {
 		return nil, err
 	}
-	// This header is not signed, because some servers see another value than the one that was sent. It stops servers from decompressing objects
-	// with a Content-Encoding.
+	// This header is not signed, because some servers see a different value from the one that was sent. It stops servers from decompressing objects with
+	// a Content-Encoding.
 	h["Accept-Encoding"] = []string{"gzip"}
 	resp, err := b.conn.transport.RoundTrip(req)
 	if err != nil {

@@ -34,8 +34,8 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 			b.objects(ctx, listing{base: base, prefix: key})(yield)
 			return
 		}
-		// The object with that name is requested separately. Any number of other objects, such as key-old, can be between it and the objects below
-		// the folder. And a user with access to the folder only may not list its name.
+		// The object with exactly that name is requested separately, for two reasons. Any number of other objects, such as key-old, can sort between it
+		// and the objects below the folder. Also, a user who has access only to the folder is not allowed to list that name.
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		var same connectors.Object
@@ -255,7 +255,7 @@ func (p *pager) next(ctx context.Context) ([]connectors.Object, bool, error) {
 		in.StartAfter = &p.after
 	}
 	p.archive, _ = settings.OfBucket(settings.Archived, p.b.name).Lookup(settings.FromContext(ctx))
-	// Not all servers know this attribute, so it is asked for only where it can matter.
+	// Not all servers support this attribute, so it is requested only where it can matter.
 	restores := p.archive == settings.ReadRestored || p.archive == "" && p.b.archives.Load()
 	if restores {
 		in.OptionalObjectAttributes = []types.OptionalObjectAttributes{types.OptionalObjectAttributesRestoreStatus}
@@ -341,7 +341,7 @@ func inArchive(o types.Object) bool {
 	return o.StorageClass == types.ObjectStorageClassGlacier || o.StorageClass == types.ObjectStorageClassDeepArchive
 }
 
-// archiveOf returns what the storage class of an object means for the session.
+// archiveOf returns how the session treats an object, given the object's storage class.
 func (p *pager) archiveOf(o *types.Object) connectors.Archive {
 	restored := o.RestoreStatus != nil && o.RestoreStatus.RestoreExpiryDate != nil
 	switch {

@@ -42,9 +42,9 @@ func sameBucket(a, b string) bool {
 	return false
 }
 
-// OpenRange returns a reader of n bytes of o from off; see connectors.Store. If a response breaks or stalls, the reader continues after the last
-// good byte of the same version. Ranges that were announced by Expect have been read ahead, and long ranges are read with several requests at once
-// (see package prefetch).
+// OpenRange returns a reader of n bytes of o from off; see connectors.Store. If a response breaks or stalls, the reader continues after the last good
+// byte of the same version. Ranges that were announced by Expect have been read ahead, and long ranges are read with several concurrent requests (see
+// package prefetch).
 func (s *Store) OpenRange(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -194,7 +194,7 @@ func (r *stream) check(resp *http.Response) error {
 	return nil
 }
 
-// readRange reads "bytes 0-9/10".
+// readRange parses a Content-Range header such as "bytes 0-9/10".
 func readRange(text string, first, last, size *int64) bool {
 	text, ok := strings.CutPrefix(text, "bytes ")
 	a, text, ok1 := strings.Cut(text, "-")
@@ -212,7 +212,7 @@ func readRange(text string, first, last, size *int64) bool {
 	return ok && ok1 && ok2
 }
 
-// fromBody reads at least one byte of the open body, or says how it broke.
+// fromBody reads at least one byte of the open body, or returns the error that interrupted it.
 func (r *stream) fromBody(p []byte) (int, error) {
 	if err := r.b.s.machine.Fault("s3.body"); err != nil {
 		return 0, &awsclient.Failure{Class: awsclient.Broken, Err: err}

@@ -19,8 +19,8 @@ func (b *bucket) pays(ctx context.Context) bool {
 	return settings.OfBucket(settings.RequesterPays, b.name).Get(settings.FromContext(ctx))
 }
 
-// pathStyle reports whether the bucket is named in the path of its URLs. The session's setting overrides what the server has refused, which overrides
-// the configuration.
+// pathStyle reports whether the bucket is named in the path of its URLs. The session's setting has the highest precedence, then the server's rejection
+// of path style, then the configuration.
 func (b *bucket) pathStyle(ctx context.Context) bool {
 	if style, ok := settings.OfBucket(settings.PathStyle, b.name).Lookup(settings.FromContext(ctx)); ok {
 		return style
@@ -30,7 +30,7 @@ func (b *bucket) pathStyle(ctx context.Context) bool {
 	return b.conn.options.UsePathStyle && !b.hosted
 }
 
-// as sets the options for this bucket and the session of ctx for requests of the SDK's client.
+// as returns an SDK client option that configures a request for this bucket and the session of ctx.
 func (b *bucket) as(ctx context.Context) func(*s3.Options) {
 	style, payer := b.pathStyle(ctx), b.pays(ctx)
 	return func(o *s3.Options) {
@@ -50,7 +50,7 @@ func (b *bucket) knownRoute() route {
 	return b.route
 }
 
-// headers adds the headers to requests of the SDK that the SDK does not send by itself.
+// headers is a middleware that adds the request headers that the SDK does not send by itself.
 type headers struct{ payer bool }
 
 // ID implements middleware.FinalizeMiddleware.

@@ -18,7 +18,7 @@ var (
 	errCut         = errors.New("the response ended early")
 )
 
-// maxMoves is how often a request follows its bucket to another region.
+// maxMoves is how many times a request follows its bucket to another region.
 const maxMoves = 2
 
 // classify returns how to handle the error of an attempt, or nil if there is no error.
@@ -30,8 +30,8 @@ func classify(err error) *awsclient.Failure {
 	return f
 }
 
-// do calls call until it succeeds, is refused, or the time is up. point is the name of a fault point that tests use. limit is the time of one
-// attempt; 0: no limit. The error is the one of the last attempt, as returned by the SDK; explain converts it for the user.
+// do calls call until it succeeds, is refused, or the time is up. point is the name of a fault point that tests use. limit is the timeout of one
+// attempt, or 0 for none. The error is that of the last attempt, as returned by the SDK; explain converts it for the user.
 func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call func(ctx context.Context, o func(*s3.Options)) error) error {
 	if err := b.service.Enter(); err != nil {
 		return err
@@ -100,7 +100,7 @@ func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call
 	return err
 }
 
-// expecting is how a server names the right region in a message.
+// expecting matches the correct region in a server's error message.
 var expecting = lazyregexp.New(`expecting '([a-z0-9-]+)'`)
 
 // moveTo learns from the response to a failed request that the bucket is in another region, or that its name must be in the host. It reports whether

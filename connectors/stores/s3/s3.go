@@ -85,13 +85,13 @@ type bucket struct {
 	at *address // nil until the first read
 }
 
-// route is what the server's responses have shown about how to address a bucket.
+// route describes how to address a bucket, as learned from the server's responses.
 type route struct {
 	region string // "" until the bucket has said that it is elsewhere
 	hosted bool   // the server has refused the bucket's name in a path
 }
 
-// isBucketName accepts capitals and underscores too, which old buckets have.
+// isBucketName reports whether name is a valid bucket name. It also accepts capitals and underscores, which old buckets can have.
 func isBucketName(name string) bool {
 	for i := range len(name) {
 		switch c := name[i]; {

@@ -132,7 +132,7 @@ func lists(r *http.Request) bool { return r.URL.Query().Has("list-type") }
 
 const errorDocument = "<?xml version=\"1.0\"?><Error><Code>InternalError</Code></Error>"
 
-// TestLies are answers with status 200 or 206 that are not what was asked for: never data.
+// TestLies checks that responses with status 200 or 206 that do not match the request are never returned as data.
 func TestLies(t *testing.T) {
 	header := func(key, value string, status int, body string) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
@@ -338,7 +338,7 @@ func TestRedirect(t *testing.T) {
 	}
 }
 
-// TestLostAnswers loses the answer of each step of an upload after it was done.
+// TestLostAnswers loses the response to each step of an upload after it was done.
 func TestLostAnswers(t *testing.T) {
 	data := noise(20 << 20)
 	for _, step := range []string{"PUT /b/small", "POST /b/big?uploads", "PUT /b/big?partNumber=2", "POST /b/big?uploadId"} {
@@ -427,7 +427,7 @@ func TestAbortCleans(t *testing.T) {
 	}
 }
 
-// TestErrors is what the user is told.
+// TestErrors checks the error messages that the user sees.
 func TestErrors(t *testing.T) {
 	for _, c := range []struct {
 		status int
@@ -499,7 +499,7 @@ func TestNoCredentials(t *testing.T) {
 	put(t, New(Config{Endpoint: f.URL, Anonymous: true}, m), "s3://b/x", []byte("public"))
 }
 
-// TestFaultPoints fails each call of each fault point in turn; the answer is right all the same.
+// TestFaultPoints fails each call of each fault point in turn; the result must still be correct.
 func TestFaultPoints(t *testing.T) {
 	data := noise(100_000)
 	for n := 1; ; n++ {

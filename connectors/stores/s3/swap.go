@@ -29,8 +29,8 @@ func (s *Store) Swap(ctx context.Context, path string, old *connectors.Object) (
 // condition has the headers of a conditional write. The zero value makes the write unconditional.
 type condition struct{ ifMatch, ifNoneMatch *string }
 
-// commit makes one attempt at the request that makes the object visible. send sends that request with a condition. If an earlier response was lost,
-// that request may have succeeded and be the reason why this one is refused. The object's metadata shows whether it was.
+// commit makes one attempt at the request that makes the object visible. send sends that request with a condition. If an earlier response was lost, that
+// request may have succeeded and be the reason why this one is refused. The object's metadata shows whether that happened.
 func (u *uploader) commit(ctx context.Context, region func(*s3.Options), send func(condition) error) error {
 	err := send(u.only)
 	if u.only != (condition{}) && (awsclient.Code(err) == "NotImplemented" || status(err) == http.StatusNotImplemented) {

@@ -35,7 +35,7 @@ func (s *Store) Create(ctx context.Context, path string) (io.WriteCloser, error)
 	return s.create(ctx, path, condition{})
 }
 
-// create is Create for an object that appears only on a condition.
+// create is like Create, but the object appears only if the given condition holds.
 func (s *Store) create(ctx context.Context, path string, only condition) (io.WriteCloser, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func (s *Store) create(ctx context.Context, path string, only condition) (io.Wri
 	var body *io.PipeReader
 	body, w.pipe = io.Pipe()
 	in.Body = body
-	// Ends when the pipe is closed, by Close or Abort, or the upload has failed.
+	// The goroutine ends when the pipe is closed, by Close or Abort, or the upload has failed.
 	go func() {
 		defer close(w.done)
 		w.err = u.upload(w.ctx, in)
@@ -143,13 +143,13 @@ func (u *uploader) upload(ctx context.Context, in *transfermanager.UploadObjectI
 	return cmp.Or(u.overtaken, err)
 }
 
-// uploader sends the manager's requests through the bucket's retry loop.
+// uploader sends the SDK transfer manager's requests through the bucket's retry loop.
 type uploader struct {
 	transfermanager.S3APIClient
 	b             *bucket
 	path, key, id string
 	only          condition
-	lost          bool              // a request that makes the object appear has had no proper response
+	lost          bool              // a request that commits the object got no valid response
 	overtaken     error             // why the parts were not joined
 	settings      map[string]string // the session's, also for requests that the manager sends after the session has ended
 }
@@ -176,7 +176,7 @@ func (u *uploader) send(ctx context.Context, body io.Reader, call func(context.C
 	})
 }
 
-// PutObject sends a small object in one request. Nobody reads its output.
+// PutObject sends a small object in one request. Its output is unused.
 func (u *uploader) PutObject(ctx context.Context, in *s3.PutObjectInput, opts ...func(*s3.Options)) (*s3.PutObjectOutput, error) {
 	return &s3.PutObjectOutput{}, u.send(ctx, in.Body, func(ctx context.Context, region func(*s3.Options)) error {
 		return u.commit(ctx, region, func(only condition) error {
@@ -196,7 +196,7 @@ func (u *uploader) UploadPart(ctx context.Context, in *s3.UploadPartInput, opts 
 	return out, err
 }
 
-// CreateMultipartUpload begins a large object.
+// CreateMultipartUpload starts the upload of a large object.
 func (u *uploader) CreateMultipartUpload(ctx context.Context, in *s3.CreateMultipartUploadInput, opts ...func(*s3.Options)) (out *s3.CreateMultipartUploadOutput, err error) {
 	err = u.send(ctx, nil, func(ctx context.Context, region func(*s3.Options)) (err error) {
 		out, err = u.b.conn.client.CreateMultipartUpload(ctx, in, with(opts, region)...)
@@ -208,7 +208,7 @@ func (u *uploader) CreateMultipartUpload(ctx context.Context, in *s3.CreateMulti
 	return out, err
 }
 
-// CompleteMultipartUpload makes the object appear. Nobody reads its output.
+// CompleteMultipartUpload makes the object visible. Its output is unused.
 func (u *uploader) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteMultipartUploadInput, opts ...func(*s3.Options)) (*s3.CompleteMultipartUploadOutput, error) {
 	ctx = settings.NewContext(ctx, u.settings)
 	// A server may take minutes to join the parts, and sends spaces meanwhile.

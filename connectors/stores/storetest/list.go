@@ -101,7 +101,7 @@ func oddNames(f *fixture) {
 	}
 }
 
-// manyObjects is more than one page of any store.
+// manyObjects is a number of objects that exceeds one listing page of any store.
 const manyObjects = 1100
 
 func many(f *fixture) {

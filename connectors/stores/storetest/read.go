@@ -50,7 +50,7 @@ func ranges(f *fixture) {
 	}
 }
 
-// pinned replaces an object that was listed; the old version must never be mixed with the new.
+// pinned checks that the old and the new version are never mixed when a listed object is replaced.
 func pinned(f *fixture) {
 	const size = 300_000
 	before, after := string(pattern(size)), string(pattern(2 * size)[size:])

@@ -21,8 +21,8 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// Run checks that a store fulfils the contract. open returns a store and the path of an empty folder in it that nobody else uses. The path ends in
-// "/". open is called once for each part.
+// Run checks that a store fulfils the contract. open returns a store and the path of an empty folder in it that nobody else uses. The path ends in "/".
+// open is called once for each subtest.
 func Run(t *testing.T, open func(t *testing.T) (connectors.Store, string)) {
 	parts := []struct {
 		name string
@@ -60,7 +60,7 @@ func Run(t *testing.T, open func(t *testing.T) (connectors.Store, string)) {
 	}
 }
 
-// fixture is a store under test, with the helpers of the parts.
+// fixture is a store under test, with helper methods for the subtests.
 type fixture struct {
 	*testing.T
 	ctx  context.Context
@@ -94,7 +94,7 @@ func giveUp(w io.WriteCloser) {
 	}
 }
 
-// list returns the objects below root+name that are not the store's own files in flight.
+// list returns the objects below root+name that are not the store's own temporary files.
 func (f *fixture) list(name string) []connectors.Object {
 	f.Helper()
 	return f.collect(f.s.List(f.ctx, f.root+name))

@@ -1,7 +1,7 @@
 package sheetstest
 
-// The requests of the Sheets API v4 that the server understands. They are declared apart from the client's messages, so that a wrong name in
-// the client fails a test.
+// The requests of the Sheets API v4 that the server understands. They are declared separately from the client's messages, so that a wrong name in the
+// client fails a test.
 
 // Metadata is a developer metadata entry of the spreadsheet.
 type Metadata struct {

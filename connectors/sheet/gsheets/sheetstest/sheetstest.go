@@ -1,4 +1,4 @@
-// Package sheetstest is a Google Sheets service for tests, over HTTP on loopback.
+// Package sheetstest is a fake Google Sheets service for tests, over HTTP on loopback.
 package sheetstest
 
 import (
@@ -14,11 +14,11 @@ import (
 	"sync"
 )
 
-// Server is the service with one spreadsheet, "id". It enforces that metadata ids are unique, and that a batch is done as a whole or not
-// at all. Its fields are for tests between requests.
+// Server is a fake service with one spreadsheet, "id". It enforces that metadata IDs are unique and that batches are atomic. Tests may access its fields
+// between requests.
 type Server struct {
 	URL string
-	// Fault returns the fault of a request. op is "get", "values", "search" or "batch".
+	// Fault returns the fault to inject into a request. op is "get", "values", "search" or "batch".
 	Fault func(op string) Fault
 
 	mu       sync.Mutex
@@ -223,7 +223,7 @@ func (f *Server) gridRow(w http.ResponseWriter, a1 string, reply func(any)) {
 	reply(in("sheets", in("data", in("rowData", in("values", cells...)))))
 }
 
-// batch does all requests or none.
+// batch applies the requests atomically.
 func (f *Server) batch(w http.ResponseWriter, requests []request, reply func(any)) {
 	marks := maps.Clone(f.Marks)
 	var appends []*appendCells

@@ -21,7 +21,7 @@ import (
 	"time"
 )
 
-// Server is the server.
+// Server is an in-memory S3 server for tests.
 type Server struct {
 	URL      string
 	PageSize int // keys in a page of a listing
@@ -57,7 +57,7 @@ func New() *Server {
 	return f
 }
 
-// Close breaks all connections and waits until no request is being answered.
+// Close breaks all connections and waits until no request is being handled.
 func (f *Server) Close() {
 	f.http.CloseClientConnections()
 	f.http.Close()
@@ -89,7 +89,7 @@ func (f *Server) Object(key string) []byte {
 	return f.objects[key].data
 }
 
-// Header returns a header that an object was created with, such as that of its encryption.
+// Header returns a header that an object was created with, such as an encryption header.
 func (f *Server) Header(key, name string) string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -119,8 +119,8 @@ func (f *Server) Uploads() (begun, left int) {
 	return len(f.meta), len(f.uploads)
 }
 
-// Before sets a function that gets each request first, and returns true if it has sent the response. It may be nil. Requests that their clients have
-// given up can still be running when it is called.
+// Before sets a hook that sees each request first and returns true if it has sent the response itself. The hook may be nil. Requests that their clients
+// have abandoned can still be running when Before is called.
 func (f *Server) Before(before func(w http.ResponseWriter, r *http.Request) bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
