@@ -76,7 +76,7 @@ func TestReadable(t *testing.T) {
 	}{
 		{"", ""},
 		{"\x7a\x06\x2a\x04logs", `HDFS encryption zone (key "logs")`}, // fileEncryptionInfo.keyName
-		{"\x8a\x01\x02\x20\x02", "erasure-coded (RS-3-2-1024k)"},         // ecPolicy.id
+		{"\x8a\x01\x02\x20\x02", "erasure-coded (RS-3-2-1024k)"},      // ecPolicy.id
 		{"\x8a\x01\x02\x20\x00", ""},
 	} {
 		status := &hdfs.FileStatus{}
