@@ -40,6 +40,7 @@ check web_ui_logs "$browser" 'integration web_ui_logs' 'an outage is investigate
 check web_ui_charts "$browser" 'integration web_ui_charts' "the web UI's charts and saved queries"
 check web_ui_stress "$browser" 'integration web_ui_stress' 'the web UI with huge values, restarts and a proxy'
 check web_ui_tools "$browser" 'integration web_ui_tools' "the web UI's tools, with the keyboard"
+check pictures "$browser venv:pictures" 'use_venv pictures; integration pictures "${PICTURES:-$scratch}"' 'the pictures of the manual can be made from the binary'
 check manual "$hosts" 'integration manual' 'the commands in the README and the manual'
 check deploy "$hosts venv:deploy program:systemd-analyze program:useradd" 'use_venv deploy; integration deploy' 'the files for systemd, Compose and Kubernetes are valid, and their nodes form a cluster'
 check sessions "$bin clients:base program:openssl" 'suite sessions' 'the cases of statements that go test does not run'

@@ -13,6 +13,8 @@ import tarfile
 import tempfile
 from pathlib import Path
 
+from support import tutorial
+
 TREE = Path(__file__).resolve().parents[2]
 QUERY = ["sql", "-q", "-e", "select upper('ok') as answer, 6 * 7 as n"]
 
@@ -50,6 +52,14 @@ def install_as_documented(built: Path, home: Path) -> Path:
     commands = re.sub(r"winnow_[\d.]+_linux_amd64", name, commands)
     output("env", f"HOME={home}", f"PATH={home}/.local/bin:/usr/bin:/bin", "bash", "-ec", commands, cwd=built)
     return home / ".local/bin/winnow"
+
+
+def install_from_git(folder: Path) -> Path:
+    """Runs the command of docs/install.md that builds winnow from a git URL, and returns the installed binary."""
+    command = re.findall(r"`(git clone URL .*?)`", (TREE / "docs/install.md").read_text())[0]
+    folder.mkdir()
+    output("env", f"GOBIN={folder}/bin", "bash", "-ec", command.replace("URL", TREE.as_uri()), cwd=folder)
+    return folder / "bin/winnow"
 
 
 def main() -> int:
@@ -97,8 +107,12 @@ def main() -> int:
                     check(f"{kind}: {page.name}", False, shown.stderr + shown.stdout)
             names = " ".join(path.name for path in root.rglob("*") if "complet" in str(path))
             check(f"{kind}: completions", all(part in names for part in ("winnow", "fish")), names)
-        result = output(install_as_documented(built, work / "home"), *query)
+        installed = install_as_documented(built, work / "home")
+        result = output(installed, *query)
         check("the commands of docs/install.md install the archive", result == want, result)
+        for source, binary in (("archive", installed), ("git URL", install_from_git(work / "source"))):
+            difference = tutorial.follow(binary, work / f"reader of {source}")
+            check(f"{source}: the tutorial works as written", not difference, difference)
         tar_root = roots["tar"]
         script = next(tar_root.rglob("winnow.bash"))
         done = output("bash", "-c", f"PATH={next(tar_root.rglob('winnow.bash')).parents[1]}:$PATH; source {script}; winnow __complete sql --form")

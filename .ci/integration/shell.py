@@ -24,12 +24,12 @@ SLOW = "select max(sha2(repeat(cast(a.v * b.v as string), 200), 512)) from n a c
 class Terminal:
     """A program on a pseudo-terminal of 40 lines that answers where its cursor is, as most terminals do."""
 
-    def __init__(self, args: list[str], env: dict[str, str], answers: bool = True):
+    def __init__(self, args: list[str], env: dict[str, str], answers: bool = True, columns: int = 200):
         self.answers = answers
         self.pid, self.fd = pty.fork()
         if self.pid == 0:
             os.execve(args[0], args, env)
-        fcntl.ioctl(self.fd, termios.TIOCSWINSZ, struct.pack("HHHH", 40, 200, 0, 0))
+        fcntl.ioctl(self.fd, termios.TIOCSWINSZ, struct.pack("HHHH", 40, columns, 0, 0))
 
     def some(self) -> str:
         """What has come within a tenth of a second."""
