@@ -24,7 +24,7 @@ func ReadRecord(b []byte) (rec arrow.Record, err error) {
 	}
 	defer func() {
 		if r := recover(); r != nil { // damage that the length checks miss, such as types that do not fit the buffers
-			rec, err = nil, fmt.Errorf("an Arrow stream that cannot be read: %v", r)
+			rec, err = nil, fmt.Errorf("cannot read the Arrow stream: %v", r)
 		}
 	}()
 	r, err := ipc.NewReader(bytes.NewReader(b), ipc.WithAllocator(memory.DefaultAllocator))
@@ -36,7 +36,7 @@ func ReadRecord(b []byte) (rec arrow.Record, err error) {
 		if err := r.Err(); err != nil && !errors.Is(err, io.EOF) {
 			return nil, err
 		}
-		return nil, fmt.Errorf("an Arrow stream without a batch")
+		return nil, fmt.Errorf("the Arrow stream contains no record batch")
 	}
 	rec = r.Record()
 	if err := CheckRecord(rec); err != nil {
@@ -54,7 +54,7 @@ func checkStream(b []byte) error {
 	var k Checker
 	for len(b) > 0 {
 		if len(b) < 8 || binary.LittleEndian.Uint32(b) != continuation {
-			return fmt.Errorf("an Arrow stream with a message that does not begin as one")
+			return fmt.Errorf("invalid Arrow stream: a message does not begin with the expected marker")
 		}
 		size := int64(binary.LittleEndian.Uint32(b[4:]))
 		b = b[8:]
@@ -62,7 +62,7 @@ func checkStream(b []byte) error {
 			return nil
 		}
 		if size > int64(len(b)) {
-			return fmt.Errorf("a header of an Arrow stream has %d bytes, but only %d follow", size, len(b))
+			return fmt.Errorf("truncated Arrow stream: a header declares %d bytes, but only %d follow", size, len(b))
 		}
 		header := b[:size]
 		b = b[size:]
@@ -71,7 +71,7 @@ func checkStream(b []byte) error {
 			return err
 		}
 		if body < 0 || body > int64(len(b)) {
-			return fmt.Errorf("a message of an Arrow stream has %d bytes, but only %d follow", body, len(b))
+			return fmt.Errorf("truncated Arrow stream: a message declares %d bytes, but only %d follow", body, len(b))
 		}
 		if err := k.Message(header, b[:body]); err != nil {
 			return err

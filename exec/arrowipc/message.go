@@ -37,12 +37,12 @@ func (k *Checker) Message(header, body []byte) error {
 	}
 	inner, ok, err := msg.child(2)
 	if err != nil || !ok {
-		return firstOf(err, fmt.Errorf("an Arrow message without a header"))
+		return firstOf(err, fmt.Errorf("invalid Arrow message: the header is missing"))
 	}
 	switch kind {
 	case headerSchema:
 		if k.schema {
-			return fmt.Errorf("an Arrow stream with two schemas")
+			return fmt.Errorf("invalid Arrow stream: it contains two schemas")
 		}
 		k.schema, k.dicts = true, map[int64]*shape{}
 		return c.schema(inner, k)
@@ -50,12 +50,12 @@ func (k *Checker) Message(header, body []byte) error {
 		id, err := inner.i64(0)
 		data, ok, err2 := inner.child(1)
 		if err = firstOf(err, err2); err != nil || !ok || k.dicts[id] == nil {
-			return firstOf(err, fmt.Errorf("an Arrow dictionary that no column has"))
+			return firstOf(err, fmt.Errorf("invalid Arrow stream: a dictionary belongs to no column"))
 		}
 		return c.batch(data, *k.dicts[id])
 	case headerBatch:
 		if !k.schema {
-			return fmt.Errorf("an Arrow stream with a batch before its schema")
+			return fmt.Errorf("invalid Arrow stream: a batch precedes the schema")
 		}
 		return c.batch(inner, k.batch)
 	}
@@ -124,7 +124,7 @@ type fbTable struct {
 
 func (c *checker) inside(pos, n int) error {
 	if pos < 0 || n < 0 || pos > len(c.b)-n {
-		return fmt.Errorf("an Arrow message points outside itself (byte %d, length %d of %d)", pos, n, len(c.b))
+		return fmt.Errorf("invalid Arrow message: an offset points outside the message (byte %d, length %d of %d)", pos, n, len(c.b))
 	}
 	return nil
 }
@@ -144,7 +144,7 @@ func (c *checker) offset(pos int) (int, error) {
 	}
 	to := int64(pos) + int64(v)
 	if v == 0 || to > int64(len(c.b)) {
-		return 0, fmt.Errorf("an Arrow message points outside itself (byte %d)", to)
+		return 0, fmt.Errorf("invalid Arrow message: an offset points outside the message (byte %d)", to)
 	}
 	return int(to), nil
 }
@@ -156,7 +156,7 @@ func (c *checker) table(pos int) (fbTable, error) {
 	}
 	vtable := int64(pos) - int64(int32(v))
 	if vtable < 0 || vtable > int64(len(c.b)) {
-		return fbTable{}, fmt.Errorf("an Arrow message has a table without a layout")
+		return fbTable{}, fmt.Errorf("invalid Arrow message: a metadata table has no layout")
 	}
 	if err := c.inside(int(vtable), 4); err != nil {
 		return fbTable{}, err
@@ -164,7 +164,7 @@ func (c *checker) table(pos int) (fbTable, error) {
 	size := int(binary.LittleEndian.Uint16(c.b[vtable:]))
 	inline := int(binary.LittleEndian.Uint16(c.b[vtable+2:]))
 	if size < 4 || size%2 != 0 {
-		return fbTable{}, fmt.Errorf("an Arrow message has a table with a broken layout")
+		return fbTable{}, fmt.Errorf("invalid Arrow message: a metadata table has a corrupt layout")
 	}
 	return fbTable{c, pos, int(vtable), size}, firstOf(c.inside(int(vtable), size), c.inside(pos, inline))
 }
@@ -227,7 +227,7 @@ func (t fbTable) vector(i, width int) (start, n int, err error) {
 		return 0, 0, err
 	}
 	if int64(count)*int64(width) > int64(len(t.c.b)) {
-		return 0, 0, fmt.Errorf("an Arrow message has a list of %d elements, which do not fit its %d bytes", count, len(t.c.b))
+		return 0, 0, fmt.Errorf("invalid Arrow message: it declares a list of %d elements, which do not fit its %d bytes", count, len(t.c.b))
 	}
 	return to + 4, int(count), t.c.inside(to+4, int(count)*width)
 }
@@ -277,7 +277,7 @@ func (c *checker) field(t fbTable, depth int, k *Checker, in *shape) error {
 	}
 	kind := kindOf(number)
 	if !ok || !kind.accepted {
-		return fmt.Errorf("the Arrow type %s is not accepted: send text or numbers", kind.name)
+		return fmt.Errorf("the Arrow type %s is not accepted: send strings or numbers", kind.name)
 	}
 	if number == typeTimestamp {
 		if _, _, err := typ.vector(1, 1); err != nil {
@@ -307,7 +307,7 @@ func (c *checker) field(t fbTable, depth int, k *Checker, in *shape) error {
 		return c.field(f, depth+1, k, in)
 	})
 	if kind.children >= 0 && children != kind.children {
-		err = firstOf(err, fmt.Errorf("an Arrow field of type %s with %d children", kind.name, children))
+		err = firstOf(err, fmt.Errorf("invalid Arrow schema: a field of type %s cannot have %d children", kind.name, children))
 	}
 	return firstOf(err, c.metadata(t, 6))
 }
@@ -361,37 +361,37 @@ func (c *checker) batch(t fbTable, want shape) error {
 	}
 	limit := c.body*8 + 1 // a value takes at least a bit
 	if rows != 0 && (c.i64(rows) < 0 || c.i64(rows) > max(limit, 1<<16)) {
-		return fmt.Errorf("an Arrow batch has %d rows, which do not fit its %d bytes", c.i64(rows), c.body)
+		return fmt.Errorf("invalid Arrow batch: it declares %d rows, which do not fit its %d bytes", c.i64(rows), c.body)
 	}
 	start, n, err := t.vector(1, 16)
 	if err != nil || n != want.nodes {
-		return firstOf(err, fmt.Errorf("an Arrow batch has %d arrays, and its schema %d", n, want.nodes))
+		return firstOf(err, fmt.Errorf("invalid Arrow batch: it declares %d arrays, but its schema needs %d", n, want.nodes))
 	}
 	for k := range n {
 		length, nulls := c.i64(start+16*k), c.i64(start+16*k+8)
 		if length < 0 || length > max(limit, 1<<16) || nulls < 0 || nulls > length {
-			return fmt.Errorf("an Arrow batch has an array of %d values with %d NULLs, which do not fit its %d bytes", length, nulls, c.body)
+			return fmt.Errorf("invalid Arrow batch: it declares an array of %d values with %d NULLs, which do not fit its %d bytes", length, nulls, c.body)
 		}
 	}
 	more, views, err := t.vector(4, 8)
 	if err != nil || views != want.views {
-		return firstOf(err, fmt.Errorf("an Arrow batch has %d columns of views, and its schema %d", views, want.views))
+		return firstOf(err, fmt.Errorf("invalid Arrow batch: it declares %d columns of views, but its schema needs %d", views, want.views))
 	}
 	buffers := int64(want.buffers)
 	for k := range views {
 		if v := c.i64(more + 8*k); v < 0 || v > c.body {
-			return fmt.Errorf("an Arrow batch has %d buffers of text, which do not fit its %d bytes", v, c.body)
+			return fmt.Errorf("invalid Arrow batch: it declares %d string buffers, which do not fit its %d bytes", v, c.body)
 		} else {
 			buffers += v
 		}
 	}
 	if start, n, err = t.vector(2, 16); err != nil || int64(n) != buffers {
-		return firstOf(err, fmt.Errorf("an Arrow batch has %d buffers, and its schema needs %d", n, buffers))
+		return firstOf(err, fmt.Errorf("invalid Arrow batch: it declares %d buffers, and its schema needs %d", n, buffers))
 	}
 	for k := range n {
 		off, length := c.i64(start+16*k), c.i64(start+16*k+8)
 		if off < 0 || length < 0 || off > c.body || length > c.body-off {
-			return fmt.Errorf("an Arrow buffer lies outside its message (byte %d, length %d of %d)", off, length, c.body)
+			return fmt.Errorf("invalid Arrow batch: a buffer is outside its message (byte %d, length %d of %d)", off, length, c.body)
 		}
 	}
 	return nil

@@ -13,7 +13,7 @@ import (
 func CheckRecord(rec arrow.Record) error {
 	for i, c := range rec.Columns() {
 		if int64(c.Len()) != rec.NumRows() {
-			return fmt.Errorf("an Arrow batch has %d rows, but one of its columns has %d", rec.NumRows(), c.Len())
+			return fmt.Errorf("invalid Arrow batch: it declares %d rows, but one of its columns has %d", rec.NumRows(), c.Len())
 		}
 		if err := checkArray(c.Data()); err != nil {
 			return fmt.Errorf("column %d of an Arrow batch: %w", i, err)
@@ -25,7 +25,7 @@ func CheckRecord(rec arrow.Record) error {
 func checkArray(d arrow.ArrayData) error {
 	n := d.Offset() + d.Len()
 	if valid := length(d, 0); valid > 0 && valid < bits(n) || d.NullN() > 0 && valid == 0 && d.DataType().ID() != arrow.NULL {
-		return fmt.Errorf("the bitmap for NULLs has %d bytes for %d values", valid, n)
+		return fmt.Errorf("the validity bitmap of %d bytes is too short for %d values", valid, n)
 	}
 	switch t := d.DataType().(type) {
 	case *arrow.NullType:
@@ -49,7 +49,7 @@ func checkArray(d arrow.ArrayData) error {
 	case *arrow.FixedSizeListType:
 		child := d.Children()[0]
 		if t.Len() < 0 || int64(child.Len()) < int64(n)*int64(t.Len()) {
-			return fmt.Errorf("%d lists with %d values refer to %d", n, t.Len(), child.Len())
+			return fmt.Errorf("%d lists need %d values, but their child array has %d", n, t.Len(), child.Len())
 		}
 		return checkArray(child)
 	case *arrow.ListType, *arrow.MapType:
@@ -61,7 +61,7 @@ func checkArray(d arrow.ArrayData) error {
 	case *arrow.StructType:
 		for _, child := range d.Children() {
 			if child.Len() < n {
-				return fmt.Errorf("%d structs have a field with %d values", n, child.Len())
+				return fmt.Errorf("an array of %d structs has a field with only %d values", n, child.Len())
 			}
 			if err := checkArray(child); err != nil {
 				return err
@@ -117,7 +117,7 @@ func checkPlaces(d arrow.ArrayData, t *arrow.DictionaryType) error {
 	}
 	values := d.Dictionary()
 	if values == nil {
-		return fmt.Errorf("a column without its dictionary")
+		return fmt.Errorf("the column's dictionary is missing")
 	}
 	if err := checkArray(values); err != nil {
 		return err
@@ -145,11 +145,11 @@ func checkOffsets[T int32 | int64](d arrow.ArrayData, cast func([]byte) []T, wit
 		offsets = cast(d.Buffers()[1].Bytes())
 	}
 	if len(offsets) <= n {
-		return fmt.Errorf("%d values with %d offsets", n, len(offsets))
+		return fmt.Errorf("%d values cannot be described by %d offsets", n, len(offsets))
 	}
 	offsets = offsets[:n+1]
 	if !slices.IsSorted(offsets) || offsets[0] < 0 || int64(offsets[n]) > int64(within) {
-		return fmt.Errorf("offsets that do not lie in the %d bytes or values they point into", within)
+		return fmt.Errorf("the offsets are outside the %d bytes or values that they refer to", within)
 	}
 	return nil
 }

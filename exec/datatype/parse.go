@@ -21,7 +21,7 @@ func Parse(s string) (arrow.DataType, error) {
 		return nil, err
 	}
 	if p.skip(); p.i < len(s) {
-		return nil, diag.Errorf(diag.Type, "%q after the end of type %q", s[p.i:], s[:p.i])
+		return nil, diag.Errorf(diag.Type, "unexpected %q after the end of type %q", s[p.i:], s[:p.i])
 	}
 	return t, nil
 }
@@ -86,7 +86,7 @@ func (p *typeParser) fieldName() string {
 
 func (p *typeParser) parse(depth int) (arrow.DataType, error) {
 	if depth > MaxDepth {
-		return nil, diag.Errorf(diag.Limit, "types nest deeper than %d", MaxDepth)
+		return nil, diag.Errorf(diag.Limit, "the type is nested more than %d levels deep", MaxDepth)
 	}
 	name := strings.Join(strings.Fields(strings.ToLower(p.until("<>(),:"))), " ")
 	switch hiveName(byName, name) {
@@ -112,7 +112,7 @@ func (p *typeParser) parse(depth int) (arrow.DataType, error) {
 			names = append(names, n)
 		}
 	}
-	err := diag.Errorf(diag.Type, "no type %q", name)
+	err := diag.Errorf(diag.Type, "unknown type %q", name)
 	err.Hint = diag.DidYouMean(name, names)
 	return nil, err
 }
@@ -232,7 +232,7 @@ func Params(name string, n []int) (arrow.DataType, error) {
 		return &Char{N: n[0]}, nil
 	case "timestamp", "timestamp" + withZone, TimestampLTZ.Name(), "time", "time" + withZone:
 		if len(n) != 1 || n[0] < 0 || n[0] > MaxDigits {
-			return nil, diag.Errorf(diag.Type, "%s takes 0 to %d digits of a second", name, MaxDigits)
+			return nil, diag.Errorf(diag.Type, "the precision of %s must be 0 to %d fractional digits", name, MaxDigits)
 		}
 		return WithDigits(byName[name].typ, n[0]), nil
 	}

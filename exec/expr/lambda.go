@@ -26,8 +26,8 @@ type LambdaSource struct {
 func NewLambdaCall(name string, args []Expr, lambdas []LambdaSource, at diag.Span) (Expr, error) {
 	f := funcs.FindScalar(name)
 	if f == nil || f.Params == nil {
-		return nil, diag.At(lambdas[0].At, diag.Type, "%s takes no lambda (->)", name).
-			WithHint("%s do", strings.Join(lambdaFunctions(), ", "))
+		return nil, diag.At(lambdas[0].At, diag.Type, "%s does not accept a lambda (->)", name).
+			WithHint("these functions do: %s", strings.Join(lambdaFunctions(), ", "))
 	}
 	known := Args(args)
 	var bound []Lambda
@@ -92,7 +92,7 @@ func bindLambda(f *funcs.Scalar, args []funcs.Arg, src LambdaSource) (openLambda
 
 func openWith(types []arrow.DataType, name string, src LambdaSource) (openLambda, error) {
 	if len(types) != len(src.Params) {
-		return openLambda{}, diag.At(src.At, diag.Type, "%s gives its lambda %d values, not %d", name, len(types), len(src.Params))
+		return openLambda{}, diag.At(src.At, diag.Type, "the lambda of %s must have %d parameters, not %d", name, len(types), len(src.Params))
 	}
 	var l openLambda
 	for i, t := range types {
@@ -237,7 +237,7 @@ func lambdasToProto(e *Call, out *winnowpb.Call) {
 func lambdasFromProto(call *Call, p *winnowpb.Call, depth int) ([]funcs.Arg, error) {
 	call.Captured = int(p.GetCaptured())
 	if call.Captured > len(call.Args) {
-		return nil, diag.Errorf(diag.Protocol, "%s captures %d of %d arguments", call.Name, call.Captured, len(call.Args))
+		return nil, diag.Errorf(diag.Protocol, "invalid plan: %s captures %d arguments, but has only %d", call.Name, call.Captured, len(call.Args))
 	}
 	known := Args(call.Args[:len(call.Args)-call.Captured])
 	for _, l := range p.GetLambdas() {

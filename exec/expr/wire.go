@@ -74,7 +74,7 @@ func allFromProto(list []*winnowpb.Expr, depth int) ([]Expr, error) {
 
 func fromProto(p *winnowpb.Expr, depth int) (Expr, error) {
 	if depth > maxNesting {
-		return nil, diag.Errorf(diag.Limit, "expressions nest deeper than %d", maxNesting)
+		return nil, diag.Errorf(diag.Limit, "the expression is nested more than %d levels deep", maxNesting)
 	}
 	t, err := datatype.Parse(p.GetType())
 	if err != nil {
@@ -94,7 +94,7 @@ func fromProto(p *winnowpb.Expr, depth int) (Expr, error) {
 	case *winnowpb.Expr_Case:
 		return caseFromProto(k.Case, t, depth)
 	}
-	return nil, diag.Errorf(diag.Protocol, "expression without a kind")
+	return nil, diag.Errorf(diag.Protocol, "invalid plan: an expression has no kind")
 }
 
 func callFromProto(p *winnowpb.Call, t arrow.DataType, depth int) (Expr, error) {
@@ -105,14 +105,14 @@ func callFromProto(p *winnowpb.Call, t arrow.DataType, depth int) (Expr, error) 
 	call := &Call{Name: p.GetName(), Args: args, T: t}
 	if call.Name == CastName {
 		if len(args) != 1 {
-			return nil, diag.Errorf(diag.Protocol, "cast of %d arguments", len(args))
+			return nil, diag.Errorf(diag.Protocol, "invalid plan: a cast has %d arguments instead of one", len(args))
 		}
 		call.Kernel, err = funcs.CastKernel(args[0].Type(), t)
 		return call, err
 	}
 	f := funcs.FindScalar(call.Name)
 	if f == nil {
-		return nil, diag.Errorf(diag.Protocol, "no function %q: is this worker of another version?", call.Name)
+		return nil, diag.Errorf(diag.Protocol, "no function %q: this worker may be running a different version of winnow", call.Name)
 	}
 	known, err := lambdasFromProto(call, p, depth)
 	if err != nil {
@@ -128,7 +128,7 @@ func callFromProto(p *winnowpb.Call, t arrow.DataType, depth int) (Expr, error) 
 		}
 	}
 	if !datatype.Equal(bound.Type, t) {
-		return nil, diag.Errorf(diag.Protocol, "%s gives %s and should give %s", call.Name, datatype.Name(bound.Type), datatype.Name(t))
+		return nil, diag.Errorf(diag.Protocol, "invalid plan: %s returns %s, but the plan expects %s", call.Name, datatype.Name(bound.Type), datatype.Name(t))
 	}
 	call.Kernel, call.json, call.Volatile = bound.Kernel, bound.JSON, f.Volatile || call.Volatile
 	return call, nil
@@ -149,13 +149,13 @@ func caseFromProto(p *winnowpb.Case, t arrow.DataType, depth int) (Expr, error) 
 			return nil, err
 		}
 		if c := out.Whens[i].Cond.Type(); c.ID() != arrow.BOOL {
-			return nil, diag.Errorf(diag.Protocol, "condition of type %s", datatype.Name(c))
+			return nil, diag.Errorf(diag.Protocol, "invalid plan: a condition has type %s instead of boolean", datatype.Name(c))
 		}
 		values = append(values, out.Whens[i].Then)
 	}
 	for _, v := range values {
 		if !datatype.Equal(v.Type(), t) {
-			return nil, diag.Errorf(diag.Protocol, "a branch of type %s in a case of type %s", datatype.Name(v.Type()), datatype.Name(t))
+			return nil, diag.Errorf(diag.Protocol, "invalid plan: a branch has type %s, but its CASE has type %s", datatype.Name(v.Type()), datatype.Name(t))
 		}
 	}
 	return out, nil
@@ -225,7 +225,7 @@ func literalFromProto(p *winnowpb.Literal, t arrow.DataType) (arrow.Array, error
 			return l.Value, nil
 		}
 	}
-	return nil, diag.Errorf(diag.Protocol, "literal of type %s holds another value", datatype.Name(t))
+	return nil, diag.Errorf(diag.Protocol, "invalid plan: a literal of type %s holds a value of another type", datatype.Name(t))
 }
 
 // integerAs returns v as the Go value that stores one value of t.

@@ -309,7 +309,7 @@ func constDoubles(name string, args []Arg, i int) (vals []float64, many bool, er
 	for j := from; j < to; j++ {
 		v, ok := numberAt(l.ListValues(), int(j))
 		if !ok {
-			return nil, false, diag.Errorf(diag.Type, "%s takes no NULL in argument %d", name, i+1)
+			return nil, false, diag.Errorf(diag.Type, "%s does not accept NULL in argument %d", name, i+1)
 		}
 		vals = append(vals, v)
 	}

@@ -20,11 +20,11 @@ import (
 var (
 	blooms = []Aggregate{{
 		Name: "bloom_filter", IgnoresDistinct: true,
-		Doc:  "bloom_filter(x[, n]): a Bloom filter, as binary, of the x that are not NULL, for n (1000000) different x: of others about one in twenty will be taken for one of them by in_bloom_filter",
+		Doc:  "bloom_filter(x[, n]): a Bloom filter of the non-NULL values of x, as binary, sized for n distinct values (default 1000000). in_bloom_filter then has about 5% false positives",
 		Bind: bindBloom,
 	}}
 	bloomTests = []Scalar{{
-		Name: "in_bloom_filter", Doc: "in_bloom_filter(x, filter): false if x is not among the values of a bloom_filter; true if it is, or seems to be",
+		Name: "in_bloom_filter", Doc: "in_bloom_filter(x, filter): false if x is certainly not among the values of a bloom_filter, and true if it probably is",
 		Bind: bindInBloom,
 	}}
 )
@@ -145,7 +145,7 @@ func bindBloom(args []Arg) (AggBound, error) {
 	}
 	t := bloomType(args[0].Type)
 	if t == nil {
-		return AggBound{}, badArg("bloom_filter", 0, "a number, text, bytes or a time", args[0].Type)
+		return AggBound{}, badArg("bloom_filter", 0, "a number, string, binary or time", args[0].Type)
 	}
 	n := int64(bloomEntries)
 	casts := []arrow.DataType{t}
@@ -155,7 +155,7 @@ func bindBloom(args []Arg) (AggBound, error) {
 			return AggBound{}, err
 		}
 		if n < 1 || n > bloomMaxEntries {
-			return AggBound{}, diag.Errorf(diag.Type, "bloom_filter is for 1 to %d values, not %d", bloomMaxEntries, n)
+			return AggBound{}, diag.Errorf(diag.Type, "the expected number of values of bloom_filter must be 1 to %d, not %d", bloomMaxEntries, n)
 		}
 		casts = append(casts, nil)
 	}
@@ -237,7 +237,7 @@ func bindInBloom(args []Arg) (Bound, error) {
 	}
 	t := bloomType(args[0].Type)
 	if t == nil {
-		return Bound{}, badArg("in_bloom_filter", 0, "a number, text, bytes or a time", args[0].Type)
+		return Bound{}, badArg("in_bloom_filter", 0, "a number, string, binary or time", args[0].Type)
 	}
 	if args[1].Type.ID() != arrow.BINARY && !isVoid(args[1].Type) {
 		return Bound{}, badArg("in_bloom_filter", 1, "a bloom_filter", args[1].Type)

@@ -17,24 +17,24 @@ import (
 // collections are the aggregates that build an array, map or string from the values of a group. Values appear in the order in which the rows arrived.
 var collections = []Aggregate{
 	{
-		Name: "collect_list", Doc: "collect_list(x): an array of all x that are not NULL; [] if there are none",
+		Name: "collect_list", Doc: "collect_list(x): an array of all non-NULL values of x, or [] if there are none",
 		Bind: func(args []Arg) (AggBound, error) {
 			return bindCollect("collect_list", args, collectState{empty: true})
 		},
 	},
 	{
 		Name: "collect_set", IgnoresDistinct: true,
-		Doc: "collect_set(x): an array of the different x that are not NULL; [] if there are none",
+		Doc: "collect_set(x): an array of the distinct non-NULL values of x, or [] if there are none",
 		Bind: func(args []Arg) (AggBound, error) {
 			return bindCollect("collect_set", args, collectState{empty: true, distinct: true})
 		},
 	},
 	{
-		Name: "array_agg", Doc: "array_agg(x): an array of all x, NULLs too; NULL if there is no row",
+		Name: "array_agg", Doc: "array_agg(x): an array of all values of x, including NULLs, or NULL if there are no rows",
 		Bind: func(args []Arg) (AggBound, error) { return bindCollect("array_agg", args, collectState{nulls: true}) },
 	},
 	{
-		Name: "map_agg", Doc: "map_agg(k, v): a map of all k that are not NULL to their v; of equal k the first counts",
+		Name: "map_agg", Doc: "map_agg(k, v): a map from each non-NULL k to its v. For duplicate keys, the first value is used",
 		Bind: func(args []Arg) (AggBound, error) {
 			if err := wantArgs("map_agg", args, 2, 2); err != nil {
 				return AggBound{}, err
@@ -46,9 +46,9 @@ var collections = []Aggregate{
 			return AggBound{Type: t, Partial: t, New: func(*Ctx) State { return newMapState(t) }}, nil
 		},
 	},
-	joinAggregate("string_agg", nil, "string_agg(x, separator): all x that are not NULL, joined", ""),
-	joinAggregate("listagg", nil, "listagg(x[, separator]): all x that are not NULL, joined", ""),
-	joinAggregate("group_concat", nil, "group_concat(x[, separator]): all x that are not NULL, joined by ',' or the separator", ","),
+	joinAggregate("string_agg", nil, "string_agg(x, separator): the non-NULL values of x, concatenated with the separator", ""),
+	joinAggregate("listagg", nil, "listagg(x[, separator]): the non-NULL values of x, concatenated with the optional separator", ""),
+	joinAggregate("group_concat", nil, "group_concat(x[, separator]): the non-NULL values of x, concatenated with the separator (default ',')", ","),
 }
 
 func bindCollect(name string, args []Arg, s collectState) (AggBound, error) {
@@ -231,7 +231,7 @@ func (s *joinState) Final(mem memory.Allocator) (arrow.Array, error) {
 		total += len(at(i))
 	}
 	if total > math.MaxInt32 {
-		return nil, diag.Errorf(diag.Limit, "the joined texts of an aggregate take %d MiB, more than one column of a batch can hold", total>>20)
+		return nil, diag.Errorf(diag.Limit, "the string aggregate produces %d MiB, more than one column of a batch can hold", total>>20)
 	}
 	joined, offsets := memory.NewResizableBuffer(mem), make([]int32, 1, len(ends)+1)
 	defer joined.Release()

@@ -12,14 +12,14 @@ import (
 var counts = []Aggregate{
 	{
 		Name: "count",
-		Doc:  "count(*): the number of rows; count(x, …): of rows in which no argument is NULL",
+		Doc:  "count(*): the number of rows; count(x, …): the number of rows in which no argument is NULL",
 		Bind: func(args []Arg) (AggBound, error) {
 			return AggBound{Type: datatype.BigInt, Partial: datatype.BigInt, Adds: true, New: func(*Ctx) State { return &countState{} }}, nil
 		},
 	},
 	{
 		Name: "regr_count",
-		Doc:  "regr_count(y, x): the number of rows in which neither is NULL",
+		Doc:  "regr_count(y, x): the number of rows in which neither argument is NULL",
 		Bind: func(args []Arg) (AggBound, error) {
 			if err := wantArgs("regr_count", args, 2, 2); err != nil {
 				return AggBound{}, err

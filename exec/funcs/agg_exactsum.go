@@ -239,7 +239,7 @@ func bigintSum(s *exactSum, mem memory.Allocator) (arrow.Array, error) {
 	for g := range s.rest {
 		t := s.total(g)
 		if out[g] = int64(t[0]); t != int192Of(t[0], out[g]>>63) {
-			return nil, diag.Errorf(diag.Type, "sum overflow: %s does not fit bigint", t.big()).WithHint("sum(cast(x as decimal(38,0))) has room")
+			return nil, diag.Errorf(diag.Type, "sum overflow: %s does not fit bigint", t.big()).WithHint("write sum(cast(x as decimal(38,0))) for a larger range")
 		}
 	}
 	return fixedArray(mem, datatype.BigInt, out, valid), nil

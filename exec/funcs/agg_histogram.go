@@ -16,12 +16,12 @@ import (
 var histograms = []Aggregate{
 	{
 		Name: "percentile_approx", Aliases: []string{"approx_percentile"},
-		Doc:  "percentile_approx(x, p | array(p, …)[, bins]): a percentile, exact up to bins (10000) different values",
+		Doc:  "percentile_approx(x, p | array(p, …)[, bins]): the approximate percentile p of x. It is exact if x has at most bins distinct values (default 10000)",
 		Bind: bindPercentileApprox,
 	},
 	{
 		Name: "histogram_numeric",
-		Doc:  "histogram_numeric(x, n): the centres and heights of n bins of uneven width",
+		Doc:  "histogram_numeric(x, n): an approximate histogram of x: the centres and heights of n bins of varying width",
 		Bind: func(args []Arg) (AggBound, error) {
 			if err := wantArgs("histogram_numeric", args, 2, 2); err != nil {
 				return AggBound{}, err

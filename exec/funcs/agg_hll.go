@@ -152,7 +152,7 @@ func (s *distinctState) Merge(groups []uint32, partial arrow.Array) error {
 				s.bytes += to.add(binary.LittleEndian.Uint32(b))
 			}
 		default:
-			return diag.Errorf(diag.Protocol, "a sketch of approx_distinct has %d bytes", len(b))
+			return diag.Errorf(diag.Protocol, "a partial result of approx_distinct has the invalid size of %d bytes", len(b))
 		}
 	}
 	return nil

@@ -17,12 +17,12 @@ import (
 var extremes = []Aggregate{
 	{
 		Name: "max", IgnoresDistinct: true,
-		Doc:  "max(x): the greatest x; text by its bytes, NaN above all numbers, arrays and structs by their parts",
+		Doc:  "max(x): the greatest x; strings compare byte by byte, arrays and structs element by element, and NaN is greater than all numbers",
 		Bind: func(args []Arg) (AggBound, error) { return bindExtreme("max", args, true) },
 	},
 	{
 		Name: "min", IgnoresDistinct: true,
-		Doc:  "min(x): the least x; text by its bytes, NaN above all numbers, arrays and structs by their parts",
+		Doc:  "min(x): the least x; strings compare byte by byte, arrays and structs element by element, and NaN is greater than all numbers",
 		Bind: func(args []Arg) (AggBound, error) { return bindExtreme("min", args, false) },
 	},
 }

@@ -31,13 +31,13 @@ var moments = []Aggregate{
 	pairAggregate("covar_samp", "covar_samp(x, y): the sample covariance; NULL for fewer than two rows", func(m Moment) (float64, bool) {
 		return m.sxy / (m.n() - 1), m.count > 1
 	}),
-	pairAggregate("corr", "corr(x, y): Pearson's coefficient of correlation; NULL if x or y is always the same", func(m Moment) (float64, bool) {
+	pairAggregate("corr", "corr(x, y): the Pearson correlation coefficient, or NULL if x or y is constant", func(m Moment) (float64, bool) {
 		return m.sxy / math.Sqrt(m.syy) / math.Sqrt(m.sxx), m.count > 0 && m.sxx != 0 && m.syy != 0
 	}),
 	pairAggregate("regr_slope", "regr_slope(y, x): the slope of the regression line", func(m Moment) (float64, bool) {
 		return m.sxy / m.sxx, m.count > 1 && m.sxx != 0
 	}),
-	pairAggregate("regr_intercept", "regr_intercept(y, x): where the regression line meets the y axis", func(m Moment) (float64, bool) {
+	pairAggregate("regr_intercept", "regr_intercept(y, x): the y-intercept of the regression line", func(m Moment) (float64, bool) {
 		return m.my - m.sxy/m.sxx*m.mx, m.count > 0 && m.sxx != 0
 	}),
 	pairAggregate("regr_r2", "regr_r2(y, x): the coefficient of determination", func(m Moment) (float64, bool) {
@@ -50,11 +50,11 @@ var moments = []Aggregate{
 	pairAggregate("regr_syy", "regr_syy(y, x): the sum of squared deviations of y", func(m Moment) (float64, bool) { return m.syy, m.count > 0 }),
 	pairAggregate("regr_sxy", "regr_sxy(y, x): the sum of products of the deviations", func(m Moment) (float64, bool) { return m.sxy, m.count > 0 }),
 	{
-		Name: "regr_avgx", Doc: "regr_avgx(y, x): avg(x) over the rows in which neither is NULL",
+		Name: "regr_avgx", Doc: "regr_avgx(y, x): avg(x) over the rows in which neither argument is NULL",
 		Bind: func(args []Arg) (AggBound, error) { return bindPairAvg("regr_avgx", args, 1) },
 	},
 	{
-		Name: "regr_avgy", Doc: "regr_avgy(y, x): avg(y) over the rows in which neither is NULL",
+		Name: "regr_avgy", Doc: "regr_avgy(y, x): avg(y) over the rows in which neither argument is NULL",
 		Bind: func(args []Arg) (AggBound, error) { return bindPairAvg("regr_avgy", args, 0) },
 	},
 	{

@@ -18,7 +18,7 @@ import (
 var ngrams = []Aggregate{
 	{
 		Name: "ngrams",
-		Doc:  "ngrams(sentences, n, k[, precision]): the k most frequent runs of n words of an array<array<string>> or array<string>",
+		Doc:  "ngrams(sentences, n, k[, precision]): the k most frequent n-grams (sequences of n words) in an array<array<string>> or array<string>",
 		Bind: func(args []Arg) (AggBound, error) {
 			n, err := constIntArg("ngrams", args, 1, 1, 100)
 			if err != nil {
@@ -29,7 +29,7 @@ var ngrams = []Aggregate{
 	},
 	{
 		Name: "context_ngrams",
-		Doc:  "context_ngrams(sentences, context, k[, precision]): the k most frequent words that stand for the NULLs of context, an array<string>",
+		Doc:  "context_ngrams(sentences, context, k[, precision]): the k most frequent words that appear in place of the NULLs in context, an array<string>",
 		Bind: func(args []Arg) (AggBound, error) {
 			context, open, err := contextArg(args)
 			if err != nil {

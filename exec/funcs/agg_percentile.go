@@ -31,7 +31,7 @@ var exactPercentiles = []Aggregate{
 	},
 	{
 		Name: "percentile_disc",
-		Doc:  "percentile_disc(p) WITHIN GROUP (ORDER BY x), percentile_disc(x, p): the least x that has at least the part p of the rows up to it",
+		Doc:  "percentile_disc(p) WITHIN GROUP (ORDER BY x), percentile_disc(x, p): the smallest x whose cumulative distribution is at least p",
 		Bind: func(args []Arg) (AggBound, error) { return bindPercentile("percentile_disc", args, least) },
 	},
 	{

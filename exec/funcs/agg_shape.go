@@ -12,7 +12,7 @@ import (
 
 // shapes are the aggregates that measure how far a distribution is from a normal distribution.
 var shapes = []Aggregate{
-	shapeAggregate("skewness", "skewness(x): how far x leans to one side, 0 if it does not; NULL for fewer than three rows", func(s shape) (float64, bool) {
+	shapeAggregate("skewness", "skewness(x): the skewness of x, 0 for a symmetric distribution; NULL for fewer than three rows", func(s shape) (float64, bool) {
 		return math.Sqrt(s.n) * s.m3 / math.Pow(s.m2, 1.5), s.n > 2
 	}),
 	shapeAggregate("kurtosis", "kurtosis(x): the excess kurtosis of a sample, 0 for a normal distribution; NULL for fewer than four rows", func(s shape) (float64, bool) {

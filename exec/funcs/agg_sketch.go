@@ -18,7 +18,7 @@ import (
 var sketches = []Aggregate{
 	{
 		Name: "approx_distinct", Aliases: []string{"approx_count_distinct", "ndv"}, IgnoresDistinct: true,
-		Doc: "approx_distinct(x, …): about how many different x there are, by HyperLogLog (standard error 0.8 %)",
+		Doc: "approx_distinct(x, …): the approximate number of distinct values of x, using HyperLogLog (standard error 0.8%)",
 		Bind: func(args []Arg) (AggBound, error) {
 			if err := wantArgs("approx_distinct", args, 1, -1); err != nil {
 				return AggBound{}, err
@@ -27,7 +27,7 @@ var sketches = []Aggregate{
 		},
 	},
 	{
-		Name: "checksum", Doc: "checksum(x): a number that does not depend on the order of the rows, NULLs count",
+		Name: "checksum", Doc: "checksum(x): a checksum of all values of x, including NULLs, that does not depend on the order of the rows",
 		Bind: func(args []Arg) (AggBound, error) {
 			if err := wantArgs("checksum", args, 1, -1); err != nil {
 				return AggBound{}, err
@@ -36,7 +36,7 @@ var sketches = []Aggregate{
 		},
 	},
 	{
-		Name: "histogram", Doc: "histogram(x): a map of the different x to how often they occur",
+		Name: "histogram", Doc: "histogram(x): a map from each distinct value of x to the number of times it occurs",
 		Bind: func(args []Arg) (AggBound, error) {
 			if err := wantArgs("histogram", args, 1, 1); err != nil {
 				return AggBound{}, err
@@ -50,7 +50,7 @@ var sketches = []Aggregate{
 	},
 	{
 		Name: "approx_top_k",
-		Doc:  "approx_top_k(x, k): the k most frequent x and how often they occur; exact while the different x fit a task's list",
+		Doc:  "approx_top_k(x, k): the k most frequent values of x with their counts. The result is exact as long as each task can track all of its distinct values",
 		Bind: bindTopK,
 	},
 }

@@ -13,12 +13,12 @@ import (
 var sums = []Aggregate{
 	{
 		Name: "sum",
-		Doc:  "sum(x): the sum of x, bigint for integers, decimal(p+10,s) for decimals, an interval for intervals, else double; a bigint that overflows is an error",
+		Doc:  "sum(x): the sum of x. The result is bigint for integers, decimal(p+10,s) for decimals, an interval for intervals, and otherwise double. A bigint overflow causes an error",
 		Bind: bindSum,
 	},
 	{
 		Name: "avg",
-		Doc:  "avg(x): the mean of x, decimal(p+4,s+4) for decimals, an interval for intervals, else double",
+		Doc:  "avg(x): the mean of x. The result is decimal(p+4,s+4) for decimals, an interval for intervals, and otherwise double",
 		Bind: bindAvg,
 	},
 }

@@ -13,19 +13,19 @@ import (
 
 // arithmetic lists the numeric operators. + and - also accept dates, timestamps and intervals.
 var arithmetic = []Scalar{
-	{Name: "+", Doc: "a + b: the sum, integers wrap; also date + days and date or timestamp + interval; 2 + 3 is 5",
+	{Name: "+", Doc: "a + b: the sum (integers wrap around on overflow). Also adds days to a date, or an interval to a date or timestamp; 2 + 3 is 5",
 		Bind: bindArith("+")},
-	{Name: "-", Doc: "a - b: the difference, integers wrap; date - date is an interval; 2 - 3 is -1",
+	{Name: "-", Doc: "a - b: the difference (integers wrap around on overflow). Subtracting two dates returns an interval; 2 - 3 is -1",
 		Bind: bindArith("-")},
-	{Name: "*", Doc: "a * b: the product, integers wrap; 2 * 3 is 6", Bind: bindArith("*")},
-	{Name: "/", Doc: "a / b: the quotient as double, or decimal if an operand is and none is floating; NULL if b is 0; 1 / 2 is 0.5",
+	{Name: "*", Doc: "a * b: the product (integers wrap around on overflow); 2 * 3 is 6", Bind: bindArith("*")},
+	{Name: "/", Doc: "a / b: the quotient, or NULL if b is 0. The result is decimal if one operand is decimal and neither is floating-point, and otherwise double; 1 / 2 is 0.5",
 		Bind: bindArith("/")},
-	{Name: "%", Aliases: []string{"mod"}, Doc: "a % b: the rest of the division, with the sign of a; NULL if b is 0; -7 % 3 is -1",
+	{Name: "%", Aliases: []string{"mod"}, Doc: "a % b: the remainder of the division, with the sign of a; NULL if b is 0; -7 % 3 is -1",
 		Bind: bindArith("%")},
-	{Name: "pmod", Doc: "pmod(a, b): ((a % b) + b) % b; pmod(-7, 3) is 2", Bind: bindArith("pmod")},
-	{Name: "div", Doc: "a div b: the quotient cut toward zero, bigint; NULL if b is 0; -7 div 2 is -3", Bind: bindDiv},
+	{Name: "pmod", Doc: "pmod(a, b): the positive remainder, ((a % b) + b) % b; pmod(-7, 3) is 2", Bind: bindArith("pmod")},
+	{Name: "div", Doc: "a div b: the quotient truncated toward zero, as bigint; NULL if b is 0; -7 div 2 is -3", Bind: bindDiv},
 	{Name: "negative", Doc: "negative(a): -a; negative(1) is -1", Bind: bindSign("negative")},
-	{Name: "positive", Doc: "positive(a): a, a number or text; positive(-1) is -1", Bind: bindSign("positive")},
+	{Name: "positive", Doc: "positive(a): a unchanged, for a number or a string; positive(-1) is -1", Bind: bindSign("positive")},
 }
 
 // realNumber is the constraint for the types that support +, - and *.
@@ -50,14 +50,14 @@ func bindArith(op string) func([]Arg) (Bound, error) {
 			return bound, nil
 		}
 		if datatype.IsTimeOfDay(a) || datatype.IsTimeOfDay(b) {
-			return Bound{}, diag.Errorf(diag.Type, "%s does not take %s and %s", op, datatype.Name(a), datatype.Name(b)).
-				WithHint("a time takes an interval of hours, minutes or seconds; CAST(d AS timestamp) + (t - TIME '00:00') is a date at a time")
+			return Bound{}, diag.Errorf(diag.Type, "%s cannot be applied to %s and %s", op, datatype.Name(a), datatype.Name(b)).
+				WithHint("only an interval of hours, minutes or seconds can be added to a time; to combine a date and a time, write CAST(d AS timestamp) + (t - TIME '00:00')")
 		}
 		t, err := CommonArith(a, b)
 		if err != nil {
 			problem := diag.Errorf(diag.Type, "%s takes numbers, not %s and %s", op, datatype.Name(a), datatype.Name(b))
 			if (op == "+" || op == "-") && isMoment(a) && datatype.IsText(b) {
-				problem = problem.WithHint("a length of time begins with the word INTERVAL, as in d %s INTERVAL '1' DAY; a text that is a time needs a CAST", op)
+				problem = problem.WithHint("write a duration with the keyword INTERVAL, as in d %s INTERVAL '1' DAY; CAST a string that holds a time", op)
 			}
 			return Bound{}, problem
 		}

@@ -54,7 +54,7 @@ func (f series) bind(args []Arg) (Bound, error) {
 						ends[i] = int32(len(vals))
 						continue
 					}
-					return nil, diag.Errorf(diag.BadValue, "%s from %d to %d does not go in steps of %d", f.name, a.at(i), b.at(i), step)
+					return nil, diag.Errorf(diag.BadValue, "%s cannot get from %d to %d in steps of %d", f.name, a.at(i), b.at(i), step)
 				}
 				span := uint64(b.at(i)) - uint64(a.at(i))
 				width := uint64(step)
@@ -62,7 +62,7 @@ func (f series) bind(args []Arg) (Bound, error) {
 					span, width = -span, -width
 				}
 				if span/width >= uint64(f.most) {
-					return nil, diag.Errorf(diag.Limit, "%s would make more than %d elements", f.name, f.most)
+					return nil, diag.Errorf(diag.Limit, "%s would produce more than %d elements", f.name, f.most)
 				}
 				c.everyFewRows(i)
 				for k := range span/width + 1 {
@@ -127,7 +127,7 @@ func (f series) bindTimes(args []Arg) (Bound, error) {
 					break
 				}
 				if k >= f.most || len(days)+len(times) > 1<<27 {
-					return nil, diag.Errorf(diag.Limit, "%s would make more than %d elements", f.name, f.most)
+					return nil, diag.Errorf(diag.Limit, "%s would produce more than %d elements", f.name, f.most)
 				}
 				if isDate(t) {
 					days = append(days, dayOf(v))
@@ -168,7 +168,7 @@ func stepOf(args []Vec, i int, from, to decimal128.Num) (func(k int64) (decimal1
 	if len(args) > 2 && isYearMonth(args[2].DataType()) {
 		months := fixedAt[int32](args[2], i)
 		if from != to && (months == 0 || months > 0 != (sign > 0)) {
-			return nil, diag.Errorf(diag.BadValue, "sequence does not come from its start to its end in steps of %d months", months)
+			return nil, diag.Errorf(diag.BadValue, "sequence cannot get from its start to its end in steps of %d months", months)
 		}
 		sec, nano := datatype.SplitTimestamp(from)
 		day, second := datatype.SplitSecond(sec)
@@ -180,7 +180,7 @@ func stepOf(args []Vec, i int, from, to decimal128.Num) (func(k int64) (decimal1
 	by := decimal128.FromI64(int64(sign) * nanosPerDay)
 	if len(args) > 2 {
 		if by = fixedAt[decimal128.Num](args[2], i); from != to && by.Sign() != sign {
-			return nil, diag.Errorf(diag.BadValue, "sequence does not come from its start to its end in steps of %s", datatype.AppendDayTime(nil, by))
+			return nil, diag.Errorf(diag.BadValue, "sequence cannot get from its start to its end in steps of %s", datatype.AppendDayTime(nil, by))
 		}
 	}
 	return func(k int64) (decimal128.Num, bool) {

@@ -13,10 +13,10 @@ import (
 
 // arrayOrders lists the Trino functions that select, count and order array elements.
 var arrayOrders = []Scalar{
-	{Name: "combinations", Doc: "combinations(a, n): all choices of n (at most 5) elements of a, in their order; size(combinations(array(1, 2, 3), 2)) is 3", Bind: bindCombinations},
-	{Name: "contains_sequence", Doc: "contains_sequence(a, b): whether the elements of b stand in a side by side; contains_sequence(array(1, 2, 3), array(2, 3)) is true", Bind: bindContainsSequence},
-	{Name: "array_histogram", Doc: "array_histogram(a): a map of the different elements to how often they occur; array_histogram(array('x', 'x'))['x'] is 2", Bind: bindArrayHistogram},
-	{Name: "map_zip_with", Doc: "map_zip_with(m, n, (k, x, y) -> e): e for each key of m or n, with NULL for the value that is missing; map_zip_with(map('a', 1), map('a', 2), (k, x, y) -> x + y)['a'] is 3",
+	{Name: "combinations", Doc: "combinations(a, n): all combinations of n (at most 5) elements of a, in their original order; size(combinations(array(1, 2, 3), 2)) is 3", Bind: bindCombinations},
+	{Name: "contains_sequence", Doc: "contains_sequence(a, b): whether a contains all elements of b consecutively and in the same order; contains_sequence(array(1, 2, 3), array(2, 3)) is true", Bind: bindContainsSequence},
+	{Name: "array_histogram", Doc: "array_histogram(a): a map from each distinct element to the number of times it occurs; array_histogram(array('x', 'x'))['x'] is 2", Bind: bindArrayHistogram},
+	{Name: "map_zip_with", Doc: "map_zip_with(m, n, (k, x, y) -> e): merges two maps by computing e for each key of m or n. A missing value is passed as NULL; map_zip_with(map('a', 1), map('a', 2), (k, x, y) -> x + y)['a'] is 3",
 		Params: mapZipParams, Bind: bindMapZipWith},
 }
 
@@ -49,7 +49,7 @@ func bindCombinations(args []Arg) (Bound, error) {
 		places[n] = size
 		for made := 1; ; made++ {
 			if made > maxCombinations {
-				return diag.Errorf(diag.Limit, "combinations would make more than %d arrays", maxCombinations)
+				return diag.Errorf(diag.Limit, "combinations would produce more than %d arrays", maxCombinations)
 			}
 			add(places[:n])
 			up := 0
@@ -79,7 +79,7 @@ func bindArrayNgrams(args []Arg) (Bound, error) {
 	}
 	return arraysOfParts(args[0].Type, []arrow.DataType{nil, datatype.BigInt}, func(size, n int, add func(places []int)) error {
 		if n < 1 {
-			return diag.Errorf(diag.BadValue, "ngrams takes a number of elements from 1, not %d", n)
+			return diag.Errorf(diag.BadValue, "the n-gram size of ngrams must be at least 1, not %d", n)
 		}
 		all := make([]int, size)
 		for i := range all {
@@ -287,7 +287,7 @@ func bindSortBy(args []Arg) (Bound, error) {
 		return Bound{}, err
 	}
 	if !datatype.IsInteger(args[1].Type) {
-		return Bound{}, diag.Errorf(diag.Type, "array_sort takes a lambda that gives -1, 0 or 1, not %s", datatype.Name(args[1].Type))
+		return Bound{}, diag.Errorf(diag.Type, "array_sort takes a lambda that returns -1, 0 or 1, not %s", datatype.Name(args[1].Type))
 	}
 	widen, err := CastKernel(args[1].Type, datatype.BigInt)
 	l, t := args[1].Lambda, args[0].Type
@@ -307,7 +307,7 @@ func bindSortBy(args []Arg) (Bound, error) {
 				}
 				if signs.NullN() > 0 {
 					signs.Release()
-					return nil, diag.Errorf(diag.BadValue, "array_sort: the lambda gives NULL, not -1, 0 or 1").WithHint("write what it gives for a NULL element, if(x is null, …)")
+					return nil, diag.Errorf(diag.BadValue, "array_sort: the lambda returned NULL instead of -1, 0 or 1").WithHint("handle NULL elements in the lambda: if(x is null, …)")
 				}
 				wide, err := widen(c, []Vec{{Array: signs}}, len(rows))
 				signs.Release()

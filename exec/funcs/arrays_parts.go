@@ -14,7 +14,7 @@ import (
 
 // arrayParts lists Trino's functions for arrays and maps. As in Trino, positions start at 1.
 var arrayParts = []Scalar{
-	{Name: "array_sort", Doc: "array_sort(a[, (x, y) -> n]): the elements in ascending order, NULLs last, or x before y where n is below 0; array_sort(array(2, 1))[0] is 1", Params: sortParams, Bind: func(args []Arg) (Bound, error) {
+	{Name: "array_sort", Doc: "array_sort(a[, (x, y) -> n]): the elements in ascending order, NULLs last. With a comparator, x sorts before y if n is negative; array_sort(array(2, 1))[0] is 1", Params: sortParams, Bind: func(args []Arg) (Bound, error) {
 		if len(args) > 1 {
 			return bindSortBy(args)
 		}
@@ -29,11 +29,11 @@ var arrayParts = []Scalar{
 			}
 		})
 	}},
-	{Name: "slice", Doc: "slice(a, start, n): n elements from place start on, counted from 1, or from the end if it is negative; slice(array(1, 2, 3), -2, 2)[0] is 2", Bind: bindSlice},
+	{Name: "slice", Doc: "slice(a, start, n): n elements of a, beginning at position start (counted from 1, or from the end if negative); slice(array(1, 2, 3), -2, 2)[0] is 2", Bind: bindSlice},
 	{Name: "trim_array", Doc: "trim_array(a, n): a without its last n elements; size(trim_array(array(1, 2, 3), 1)) is 2", Bind: bindTrimArray},
-	{Name: "arrays_overlap", Doc: "arrays_overlap(a, b): whether an element of a is in b; arrays_overlap(array(1, 2), array(2)) is true", Bind: bindOverlap},
-	{Name: "map_entries", Doc: "map_entries(m): an array of the pairs of m, each a struct of key and value; size(map_entries(map('a', 1))) is 1", Bind: bindMapEntries},
-	strict("split_to_map", "split_to_map(s, between, within): the pairs of s, cut at the text between and each at the text within; split_to_map('a=1&b=2', '&', '=')['b'] is '2'",
+	{Name: "arrays_overlap", Doc: "arrays_overlap(a, b): whether a and b have an element in common; arrays_overlap(array(1, 2), array(2)) is true", Bind: bindOverlap},
+	{Name: "map_entries", Doc: "map_entries(m): an array of the entries of m, each a struct of key and value; size(map_entries(map('a', 1))) is 1", Bind: bindMapEntries},
+	strict("split_to_map", "split_to_map(s, between, within): parses s into a map. The delimiter between separates the entries, and the delimiter within separates each key from its value; split_to_map('a=1&b=2', '&', '=')['b'] is '2'",
 		datatype.Map(datatype.String, datatype.String), splitToMap, onlyText, onlyText, onlyText),
 }
 
@@ -96,7 +96,7 @@ func bindSlice(args []Arg) (Bound, error) {
 	return bindRange("slice", args, 2, func(size int64, arg func(int) int64) (int64, int64, error) {
 		start, n := arg(1), arg(2)
 		if start == 0 || n < 0 {
-			return 0, 0, diag.Errorf(diag.BadValue, "slice takes a start from 1, or back from -1, and a length from 0, not %d and %d", start, n)
+			return 0, 0, diag.Errorf(diag.BadValue, "slice needs a start other than 0 and a length that is not negative, not %d and %d", start, n)
 		}
 		if start < 0 {
 			start += size + 1
@@ -111,7 +111,7 @@ func bindSlice(args []Arg) (Bound, error) {
 func bindTrimArray(args []Arg) (Bound, error) {
 	return bindRange("trim_array", args, 1, func(size int64, arg func(int) int64) (int64, int64, error) {
 		if n := arg(1); n < 0 || n > size {
-			return 0, 0, diag.Errorf(diag.BadValue, "trim_array cannot take %d elements from an array of %d", n, size)
+			return 0, 0, diag.Errorf(diag.BadValue, "trim_array cannot remove %d elements from an array of %d", n, size)
 		}
 		return 0, size - arg(1), nil
 	})
@@ -176,7 +176,7 @@ func splitToMap(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 			}
 			key, value, ok := strings.Cut(pair, within.at(i))
 			if _, isNew := places.add(key); !ok || !isNew {
-				return false, diag.Errorf(diag.BadValue, "split_to_map: %q is not a pair of a new key and a value", pair)
+				return false, diag.Errorf(diag.BadValue, "split_to_map: %q is not a key-value pair, or repeats a key", pair)
 			}
 			keys.add(key)
 			values.add(value)

@@ -21,7 +21,7 @@ var athenas = slices.Concat(athenaOperators, athenaRounding, athenaEqual, athena
 	{Name: "split", Bind: strictBind(datatype.Array(datatype.String), splitByText, onlyText, onlyText, whole.optional())},
 	{Name: "split_part", Bind: checkedArg(2, func(v int64) error {
 		if v < 1 {
-			return diag.Errorf(diag.BadValue, "split_part counts parts from 1, not %d", v)
+			return diag.Errorf(diag.BadValue, "the index of split_part must be at least 1, not %d", v)
 		}
 		return nil
 	}, nullWhere(strictBind(datatype.String, splitPart, onlyText, onlyText, whole), func(args []Vec) func(i int) bool {
@@ -132,7 +132,7 @@ func orFail(k Kernel, problem string) Kernel {
 			for j, a := range args {
 				texts[j] = datatype.Text(a.Array, a.At(i))
 			}
-			return nil, diag.Errorf(diag.BadValue, "%s", formatSome(problem, texts)).WithHint("TRY(…) gives NULL instead")
+			return nil, diag.Errorf(diag.BadValue, "%s", formatSome(problem, texts)).WithHint("TRY(…) returns NULL instead")
 		}
 		return out, nil
 	}
@@ -254,7 +254,7 @@ func splitByText(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		most := int64(-1)
 		if len(args) > 2 {
 			if most = fixedAt[int64](args[2], i); most < 1 {
-				return false, diag.Errorf(diag.BadValue, "split takes a number of parts from 1, not %d", most)
+				return false, diag.Errorf(diag.BadValue, "the limit of split must be at least 1, not %d", most)
 			}
 		}
 		for _, piece := range strings.SplitN(s.at(i), d.at(i), int(most)) {

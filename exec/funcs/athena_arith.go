@@ -179,7 +179,7 @@ func athenaTimeArith(op string, a, b arrow.DataType) (Bound, bool) {
 			}
 			return dayInRange(int64(d) + sign*int64(days.LowBits()))
 		})
-		return Bound{Casts: []arrow.DataType{a, b}, Type: a, Kernel: orFail(k, "%[1]s "+op+" %[2]s: a date takes whole days; CAST it to timestamp for hours")}, true
+		return Bound{Casts: []arrow.DataType{a, b}, Type: a, Kernel: orFail(k, "%[1]s "+op+" %[2]s: only whole days can be added to a date; CAST it to timestamp to add hours")}, true
 	}
 	return Bound{}, false
 }
@@ -242,7 +242,7 @@ func checkedElement(t arrow.DataType) Kernel {
 			}
 			if from, to := offset(args[0].At(i)); index.at(i) < 1 || index.at(i) > int64(to-from) {
 				return nil, diag.Errorf(diag.BadValue, "there is no element %d in an array of %d", index.at(i), to-from).
-					WithHint("ELEMENT_AT(a, i) gives NULL instead; subscripts are counted from 1")
+					WithHint("ELEMENT_AT(a, i) returns NULL instead; subscripts are counted from 1")
 			}
 		}
 		return k(c, args, n)

@@ -34,11 +34,11 @@ func bindMapOfArrays(args []Arg) (Bound, error) {
 				from, to := keyOffset(args[0].At(i))
 				first, last := valueOffset(args[1].At(i))
 				if to-from != last-first {
-					return nil, diag.Errorf(diag.BadValue, "map of %d keys and %d values", to-from, last-first)
+					return nil, diag.Errorf(diag.BadValue, "map needs arrays of equal length, but got %d keys and %d values", to-from, last-first)
 				}
 				for j := range to - from {
 					if missing.at(from + j) {
-						return nil, diag.Errorf(diag.BadValue, "map: a key is NULL")
+						return nil, diag.Errorf(diag.BadValue, "map: a key cannot be NULL")
 					}
 					takeKeys, takeValues = append(takeKeys, int32(from+j)), append(takeValues, int32(first+j))
 				}
@@ -51,7 +51,7 @@ func bindMapOfArrays(args []Arg) (Bound, error) {
 		made := uniqueMap(c.Mem, t, ends, valid, k, v)
 		if made.(*array.Map).Keys().Len() < len(takeKeys) {
 			made.Release()
-			return nil, diag.Errorf(diag.BadValue, "map: a key is there twice").WithHint("MAP_AGG and MULTIMAP_AGG take keys that repeat")
+			return nil, diag.Errorf(diag.BadValue, "map: duplicate keys are not allowed").WithHint("MAP_AGG and MULTIMAP_AGG accept duplicate keys")
 		}
 		return made, nil
 	}}, nil
@@ -65,7 +65,7 @@ func bindElementOrNull(args []Arg) (Bound, error) {
 	}
 	return checkedArg(1, func(v int64) error {
 		if v == 0 {
-			return diag.Errorf(diag.BadValue, "element_at counts from 1, or back from -1, not 0")
+			return diag.Errorf(diag.BadValue, "the index of element_at cannot be 0: it counts from 1, or back from -1")
 		}
 		return nil
 	}, bind)(args)
@@ -88,7 +88,7 @@ func bindRepeatArray(args []Arg) (Bound, error) {
 			if valid[i] = !args[1].Null(i); valid[i] {
 				k := count.at(i)
 				if k > maxSequence || len(take) > 1<<28 {
-					return nil, diag.Errorf(diag.Limit, "repeat would make more than %d elements", maxSequence)
+					return nil, diag.Errorf(diag.Limit, "repeat would produce more than %d elements", maxSequence)
 				}
 				for range k {
 					take = append(take, int32(args[0].At(i)))

@@ -41,7 +41,7 @@ type jsonPlace []string
 func parseJSONPlace(path string) (jsonPlace, error) {
 	bad := func() (jsonPlace, error) {
 		return nil, diag.Errorf(diag.BadValue, "%q is not a JSON path", path).
-			WithHint(`write $.name, $[0] or $["any name"]; of all elements, CAST(… AS array(json)) makes rows for UNNEST`)
+			WithHint(`write $.name, $[0] or $["any name"]; to read all elements, UNNEST the result of CAST(… AS array(json))`)
 	}
 	rest, ok := bytes.CutPrefix([]byte(path), []byte("$"))
 	if !ok {

@@ -25,7 +25,7 @@ func bindJSONMade(name string, open, shut byte) bindFunc {
 	object := open == '{'
 	return func(args []Arg) (Bound, error) {
 		if object && len(args)%2 == 0 {
-			return Bound{}, diag.Errorf(diag.Type, "%s takes names and values in turn", name)
+			return Bound{}, diag.Errorf(diag.Type, "%s takes alternating names and values", name)
 		}
 		casts := make([]arrow.DataType, len(args))
 		for i := 1; i < len(args) && object; i += 2 {

@@ -22,7 +22,7 @@ var athenaTexts = []Scalar{
 	}},
 	{Name: "regexp_replace", Params: func(args []Arg, i, _ int) ([]arrow.DataType, error) {
 		if i != 2 {
-			return nil, diag.Errorf(diag.Type, "regexp_replace takes a text, a pattern and one lambda, regexp_replace(s, p, x -> …)")
+			return nil, diag.Errorf(diag.Type, "regexp_replace takes a string, a pattern and one lambda, regexp_replace(s, p, x -> …)")
 		}
 		return []arrow.DataType{datatype.Array(datatype.String)}, nil
 	}, Bind: bindReplaceByLambda},
@@ -85,7 +85,7 @@ func bindReplaceByLambda(args []Arg) (Bound, error) {
 		return Bound{}, err
 	}
 	if !datatype.IsText(args[2].Type) {
-		return Bound{}, badArg("regexp_replace", 2, "a lambda that gives a string", args[2].Type)
+		return Bound{}, badArg("regexp_replace", 2, "a lambda that returns a string", args[2].Type)
 	}
 	re, err := newRegexArg(args, 1)
 	l := args[2].Lambda

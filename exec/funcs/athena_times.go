@@ -12,7 +12,7 @@ import (
 // athenaTimes are the functions for times that differ from Hive's functions of the same name.
 var athenaTimes = []Scalar{
 	{Name: "date_format", Bind: bindPercentFormat},
-	{Name: "date_parse", Bind: failingBind(`"%[1]s" does not fit the format "%[2]s"`, func(args []Arg) (Bound, error) {
+	{Name: "date_parse", Bind: failingBind(`"%[1]s" does not match the format "%[2]s"`, func(args []Arg) (Bound, error) {
 		b, err := hiveScalar("date_parse").Bind(args)
 		if err == nil {
 			b.Kernel = then(b.Kernel, mapFixed(datatype.Timestamp, func(v decimal128.Num) decimal128.Num {
@@ -22,7 +22,7 @@ var athenaTimes = []Scalar{
 		}
 		return b, err
 	})},
-	{Name: "from_iso8601_date", Bind: failingBind(`"%[1]s" is not a date of ISO 8601`, strictBind(datatype.Date, textToFixed(datatype.Date, func(b []byte) (int32, bool) {
+	{Name: "from_iso8601_date", Bind: failingBind(`"%[1]s" is not an ISO 8601 date`, strictBind(datatype.Date, textToFixed(datatype.Date, func(b []byte) (int32, bool) {
 		d, ok := isoDay(b)
 		return d, ok && !bytes.ContainsAny(b, "T ")
 	}), onlyText))},

@@ -24,7 +24,7 @@ var athenaZoned = []Scalar{
 	{Name: "from_iso8601_timestamp", Bind: bindFromISO(datatype.TimestampTZ)},
 	{Name: "from_iso8601_timestamp_nanos", Bind: bindFromISO(nanosTZ)},
 	{Name: "from_unixtime_nanos", Bind: bindFromNanos},
-	{Name: "parse_datetime", Bind: failingBind(`"%[1]s" does not fit the pattern "%[2]s"`, bindParseZoned)},
+	{Name: "parse_datetime", Bind: failingBind(`"%[1]s" does not match the pattern "%[2]s"`, bindParseZoned)},
 	{Name: "format_datetime", Bind: bindFormatZoned},
 	{Name: "from_unixtime", Bind: bindFromSeconds},
 	{Name: "date_trunc", Bind: keepingDigits(1, ofOwnClock(1, ofDays("date_trunc", hiveBind("date_trunc"))))},
@@ -138,7 +138,7 @@ func bindFromISO(to arrow.DataType) bindFunc {
 		sec, nano := datatype.SplitTimestamp(v)
 		return datatype.TimestampOf(sec, nano/unit*unit), zone, ok
 	})
-	return failingBind(`"%[1]s" is not a timestamp of ISO 8601`, strictBind(to, k, onlyText))
+	return failingBind(`"%[1]s" is not an ISO 8601 timestamp`, strictBind(to, k, onlyText))
 }
 
 // bindFromNanos binds from_unixtime_nanos(n). A fraction of n is rounded.
@@ -281,7 +281,7 @@ func bindFromSeconds(args []Arg) (Bound, error) {
 			const far = 2.6e11 // seconds to the end of the year 9999
 			if err == nil && (seconds.at(i) > far || seconds.at(i) < -far) {
 				err = diag.Errorf(diag.BadValue, "from_unixtime takes seconds since 1970, and %.0f is beyond the year 9999", seconds.at(i)).
-					WithHint("of milliseconds, write from_unixtime(n / 1000)")
+					WithHint("for milliseconds, write from_unixtime(n / 1000)")
 			}
 			if err != nil {
 				return dst, false, err

@@ -11,11 +11,11 @@ var bitwise = []Scalar{
 	{Name: "&", Aliases: []string{"bitwise_and"}, Doc: "a & b: bitwise and; 5 & 3 is 1", Bind: bindBits("&")},
 	{Name: "|", Aliases: []string{"bitwise_or"}, Doc: "a | b: bitwise or; 1 | 4 is 5", Bind: bindBits("|")},
 	{Name: "^", Aliases: []string{"bitwise_xor"}, Doc: "a ^ b: bitwise exclusive or; 5 ^ 1 is 4", Bind: bindBits("^")},
-	{Name: "~", Aliases: []string{"bitwise_not"}, Doc: "~a: all bits turned; ~0 is -1", Bind: bindNot},
+	{Name: "~", Aliases: []string{"bitwise_not"}, Doc: "~a: bitwise not; ~0 is -1", Bind: bindNot},
 	{Name: "shiftleft", Doc: "shiftleft(a, n): a shifted left by n bits, n modulo the width of a; shiftleft(1, 33) is 2", Bind: bindShiftBits("shiftleft")},
 	{Name: "shiftright", Doc: "shiftright(a, n): a shifted right by n bits, keeping its sign; shiftright(-8, 1) is -4", Bind: bindShiftBits("shiftright")},
 	{Name: "shiftrightunsigned", Doc: "shiftrightunsigned(a, n): a shifted right by n bits, filling with zeros; shiftrightunsigned(-8, 1) is 2147483644", Bind: bindShiftBits("shiftrightunsigned")},
-	{Name: "bitwise_left_shift", Doc: "bitwise_left_shift(a, n): a shifted left by n bits, 0 if it has no more; bitwise_left_shift(1, 2) is 4", Bind: bindBitwiseShift("bitwise_left_shift")},
+	{Name: "bitwise_left_shift", Doc: "bitwise_left_shift(a, n): a shifted left by n bits, or 0 if all bits are shifted out; bitwise_left_shift(1, 2) is 4", Bind: bindBitwiseShift("bitwise_left_shift")},
 	{Name: "bitwise_right_shift", Doc: "bitwise_right_shift(a, n): a shifted right by n bits, filling with zeros; bitwise_right_shift(8, 3) is 1", Bind: bindBitwiseShift("bitwise_right_shift")},
 	{Name: "bitwise_right_shift_arithmetic", Doc: "bitwise_right_shift_arithmetic(a, n): a shifted right by n bits, keeping its sign; bitwise_right_shift_arithmetic(-8, 2) is -2", Bind: bindBitwiseShift("bitwise_right_shift_arithmetic")},
 }

@@ -17,16 +17,16 @@ import (
 
 // byteTexts lists the Trino functions that convert strings to bytes and numbers to digits.
 var byteTexts = []Scalar{
-	strict("to_utf8", "to_utf8(s): the bytes of s; hex(to_utf8('ab')) is '6162'", datatype.Binary, relabelKernel(datatype.Binary), anyText),
-	strict("from_utf8", "from_utf8(b): the text of UTF-8, with � for what is none; from_utf8(unhex('6162')) is 'ab'", datatype.String,
+	strict("to_utf8", "to_utf8(s): the UTF-8 bytes of s; hex(to_utf8('ab')) is '6162'", datatype.Binary, relabelKernel(datatype.Binary), anyText),
+	strict("from_utf8", "from_utf8(b): decodes UTF-8 bytes to a string, replacing invalid sequences with �; from_utf8(unhex('6162')) is 'ab'", datatype.String,
 		mapText(datatype.String, func(dst, v []byte) []byte { return append(dst, strings.ToValidUTF8(string(v), "�")...) }), onlyBytes),
-	strict("sha256", "sha256(b): the SHA-256 of text or bytes, in bytes; hex(sha256('a')) is 'CA978112CA1BBDCAFAC231B39A23DC4DA786EFF8147C4E72B9807785AFEE48BB'", datatype.Binary,
+	strict("sha256", "sha256(b): the SHA-256 hash of a string or binary, as binary; hex(sha256('a')) is 'CA978112CA1BBDCAFAC231B39A23DC4DA786EFF8147C4E72B9807785AFEE48BB'", datatype.Binary,
 		mapText(datatype.Binary, func(dst, v []byte) []byte { sum := sha256.Sum256(v); return append(dst, sum[:]...) }), onlyBytes),
-	strict("sha512", "sha512(b): the SHA-512 of text or bytes, in bytes", datatype.Binary,
+	strict("sha512", "sha512(b): the SHA-512 hash of a string or binary, as binary", datatype.Binary,
 		mapText(datatype.Binary, func(dst, v []byte) []byte { sum := sha512.Sum512(v); return append(dst, sum[:]...) }), onlyBytes),
-	strict("from_base", "from_base(s, base): the number that s writes in base 2 to 36; from_base('ff', 16) is 255", datatype.BigInt, fromBase, onlyText, whole),
-	strict("to_base", "to_base(n, base): n in base 2 to 36; to_base(255, 2) is '11111111'", datatype.String, toBase, whole, whole),
-	strict("codepoint", "codepoint(s): the number in Unicode of the only character of s; codepoint('a') is 97", datatype.Int, func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+	strict("from_base", "from_base(s, base): parses s as an integer in the given base (2 to 36); from_base('ff', 16) is 255", datatype.BigInt, fromBase, onlyText, whole),
+	strict("to_base", "to_base(n, base): n as a string in the given base (2 to 36); to_base(255, 2) is '11111111'", datatype.String, toBase, whole, whole),
+	strict("codepoint", "codepoint(s): the Unicode code point of the single character in s; codepoint('a') is 97", datatype.Int, func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		s := stringsOf(args[0])
 		return intRows(c, args, n, func(i int) int32 {
 			for _, r := range s.at(i) {
@@ -39,13 +39,13 @@ var byteTexts = []Scalar{
 
 // floatTests lists the functions that test for or return infinities and NaN.
 var floatTests = []Scalar{
-	strict("is_nan", "is_nan(x): whether x is not a number; is_nan(nan()) is true", datatype.Bool, floatTest(math.IsNaN), numeric),
-	strict("is_infinite", "is_infinite(x): whether x is an infinity; is_infinite(infinity()) is true", datatype.Bool, floatTest(func(v float64) bool { return math.IsInf(v, 0) }), numeric),
+	strict("is_nan", "is_nan(x): whether x is NaN (not a number); is_nan(nan()) is true", datatype.Bool, floatTest(math.IsNaN), numeric),
+	strict("is_infinite", "is_infinite(x): whether x is positive or negative infinity; is_infinite(infinity()) is true", datatype.Bool, floatTest(func(v float64) bool { return math.IsInf(v, 0) }), numeric),
 	strict("is_finite", "is_finite(x): whether x is neither an infinity nor NaN; is_finite(1) is true", datatype.Bool, floatTest(func(v float64) bool { return !math.IsInf(v, 0) && !math.IsNaN(v) }), numeric),
-	{Name: "nan", Doc: "nan(): the double that is not a number; is_nan(nan()) is true", Bind: bindNow("nan", datatype.Double, constant(datatype.Double, func(*Ctx) float64 { return math.NaN() }))},
-	{Name: "infinity", Doc: "infinity(): the double above all others; infinity() > 1 is true", Bind: bindNow("infinity", datatype.Double, constant(datatype.Double, func(*Ctx) float64 { return math.Inf(1) }))},
-	strict("bit_count", "bit_count(n, bits): how many bits of n are 1, in two's complement of so many bits; bit_count(9, 64) is 2", datatype.BigInt, bitCount, whole, whole.optional()),
-	strict("to_milliseconds", "to_milliseconds(interval): its length; to_milliseconds(interval '1' minute) is 60000", datatype.BigInt,
+	{Name: "nan", Doc: "nan(): the double value NaN (not a number); is_nan(nan()) is true", Bind: bindNow("nan", datatype.Double, constant(datatype.Double, func(*Ctx) float64 { return math.NaN() }))},
+	{Name: "infinity", Doc: "infinity(): the double value positive infinity; infinity() > 1 is true", Bind: bindNow("infinity", datatype.Double, constant(datatype.Double, func(*Ctx) float64 { return math.Inf(1) }))},
+	strict("bit_count", "bit_count(n, bits): the number of 1 bits in n, treated as a two's complement integer of the given width; bit_count(9, 64) is 2", datatype.BigInt, bitCount, whole, whole.optional()),
+	strict("to_milliseconds", "to_milliseconds(interval): the length of the interval in milliseconds; to_milliseconds(interval '1' minute) is 60000", datatype.BigInt,
 		mapFixed(datatype.BigInt, func(v decimal128.Num) int64 {
 			sec, nano := datatype.SplitTimestamp(v)
 			return sec*1000 + int64(nano)/1e6
@@ -121,7 +121,7 @@ func toBase(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 
 func checkBase(base int64) error {
 	if base < 2 || base > 36 {
-		return diag.Errorf(diag.BadValue, "a base is from 2 to 36, not %d", base)
+		return diag.Errorf(diag.BadValue, "the base must be between 2 and 36, not %d", base)
 	}
 	return nil
 }

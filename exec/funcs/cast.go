@@ -22,15 +22,15 @@ func CastKernel(from, to arrow.DataType) (Kernel, error) {
 	err := diag.Errorf(diag.Type, "%s cannot be cast to %s", datatype.Name(from), datatype.Name(to))
 	switch {
 	case (isTimestamp(from) || isDate(from)) && datatype.IsNumeric(to):
-		err.Hint = "unix_timestamp(x) gives the seconds since 1970"
+		err.Hint = "unix_timestamp(x) returns the seconds since 1970"
 	case datatype.IsTimeOfDay(from):
-		err.Hint = "a time can be cast to varchar; date_diff('second', time '00:00', x) gives its seconds since midnight"
+		err.Hint = "a time can be cast to varchar; date_diff('second', time '00:00', x) returns its seconds since midnight"
 	case datatype.IsTimeOfDay(to):
-		err.Hint = "texts and timestamps can be cast to time; time '00:00' + interval (n) second makes one of a number"
+		err.Hint = "only strings and timestamps can be cast to time; to convert a number of seconds, write time '00:00' + interval (n) second"
 	case datatype.IsNested(from) && datatype.IsText(to):
-		err.Hint = "json_format(x) gives its JSON text"
+		err.Hint = "json_format(x) returns it as a JSON string"
 	case datatype.IsNested(from):
-		err.Hint = "cast what is in it: an element x[0], a value x['key'], a field x.name"
+		err.Hint = "cast one of its parts instead: an element x[0], a value x['key'] or a field x.name"
 	}
 	return nil, err
 }

@@ -19,7 +19,7 @@ func unlessStrict(from, to arrow.DataType, k Kernel) Kernel {
 			if isTimestamp(to) {
 				err.Hint = "from_unixtime_ms(x) and from_unixtime(x) read a number as a time; SET " + settings.StrictTimestamps.Key + "=false allows the cast"
 			} else {
-				err.Hint = "unix_timestamp(x) gives the seconds since 1970; SET " + settings.StrictTimestamps.Key + "=false allows the cast"
+				err.Hint = "unix_timestamp(x) returns the seconds since 1970; SET " + settings.StrictTimestamps.Key + "=false allows the cast"
 			}
 			return nil, err
 		}

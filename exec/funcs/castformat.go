@@ -11,7 +11,7 @@ import (
 
 // formattedCasts implements CAST(x AS t FORMAT 'pattern').
 var formattedCasts = []Scalar{
-	{Name: "cast_format", Doc: "cast_format(x, pattern, type): CAST(x AS type FORMAT pattern) with a pattern of SQL:2016; cast_format(date '2020-01-05', 'DD/MM/YYYY', 'string') is '05/01/2020'", Bind: bindCastFormat},
+	{Name: "cast_format", Doc: "cast_format(x, pattern, type): CAST(x AS type FORMAT pattern) with an SQL:2016 datetime pattern; cast_format(date '2020-01-05', 'DD/MM/YYYY', 'string') is '05/01/2020'", Bind: bindCastFormat},
 }
 
 func bindCastFormat(args []Arg) (Bound, error) {
@@ -38,7 +38,7 @@ func bindCastFormat(args []Arg) (Bound, error) {
 			return datatype.TimestampOf(day*86400+int64(m.hour*3600+m.minute*60+m.second), m.nano)
 		})}, nil
 	}
-	return Bound{}, diag.Errorf(diag.Type, "FORMAT does not cast %s to %s", datatype.Name(from), datatype.Name(to)).WithHint("it is for text to date or timestamp, and back")
+	return Bound{}, diag.Errorf(diag.Type, "CAST with FORMAT cannot convert %s to %s", datatype.Name(from), datatype.Name(to)).WithHint("FORMAT converts between strings and dates or timestamps")
 }
 
 // formatCache compiles patterns and keeps the last one.

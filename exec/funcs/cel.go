@@ -21,7 +21,7 @@ import (
 // nothing limits its memory: 40 steps of s = s + s need a terabyte, and a worker that crashes takes other queries with it. CEL always terminates,
 // counts the cost of an expression while it runs, and is known from Kubernetes and cloud policies.
 var userCode = []Scalar{
-	{Name: "cel", Doc: "cel(expression, type, names, a, …): the value, as a type, of an expression of the Common Expression Language over the named arguments; NULL if an argument is NULL or it fails; cel('n > 5 ? s + \"!\" : s', 'string', 's,n', 'a', 7) is 'a!'",
+	{Name: "cel", Doc: "cel(expression, type, names, a, …): evaluates a Common Expression Language (CEL) expression over the named arguments and returns the given type. Returns NULL if an argument is NULL or the evaluation fails; cel('n > 5 ? s + \"!\" : s', 'string', 's,n', 'a', 7) is 'a!'",
 		Bind: bindCEL},
 }
 
@@ -68,7 +68,7 @@ func compileCEL(source string, names []string, params []arrow.DataType, returns 
 	for i, name := range names {
 		_, t := celType(params[i])
 		if t == nil {
-			return nil, nil, badArg("cel", 3+i, "a number, text, binary or boolean", params[i])
+			return nil, nil, badArg("cel", 3+i, "a number, string, binary or boolean", params[i])
 		}
 		options = append(options, cel.Variable(name, t))
 	}
@@ -98,7 +98,7 @@ func compileCEL(source string, names []string, params []arrow.DataType, returns 
 		return nil, nil, diag.Errorf(diag.Type, "cel: the expression returns %s; it must return an int, double, bool, string or bytes", tree.OutputType())
 	}
 	if _, err := CastKernel(value, returns); err != nil && !datatype.Equal(value, returns) {
-		return nil, nil, diag.Errorf(diag.Type, "cel: the expression returns %s, want %s", tree.OutputType(), datatype.Name(returns))
+		return nil, nil, diag.Errorf(diag.Type, "cel: the expression returns %s, but the declared type is %s", tree.OutputType(), datatype.Name(returns))
 	}
 	program, err := env.Program(tree, cel.EvalOptions(cel.OptOptimize), cel.CostTracking(celCost{}), cel.CostLimit(maxCELCost))
 	if err != nil {
@@ -124,7 +124,7 @@ func bindCEL(args []Arg) (Bound, error) {
 	}
 	names := strings.FieldsFunc(text[2], func(r rune) bool { return r == ',' || r == ' ' })
 	if len(names) != len(args)-3 {
-		return Bound{}, diag.Errorf(diag.Type, "cel: %d names for %d values", len(names), len(args)-3)
+		return Bound{}, diag.Errorf(diag.Type, "cel: %d names are given for %d values; each value needs one name", len(names), len(args)-3)
 	}
 	casts, params := make([]arrow.DataType, len(args)), make([]arrow.DataType, len(names))
 	for i := range names {
@@ -176,9 +176,9 @@ func celKernel(program cel.Program, names []string, t arrow.DataType) Kernel {
 				continue
 			}
 			if err != nil && strings.Contains(err.Error(), "cost limit exceeded") {
-				return nil, diag.Errorf(diag.Limit, "cel: a row costs more than %d steps", maxCELCost)
+				return nil, diag.Errorf(diag.Limit, "cel: evaluating one row exceeds the limit of %d steps", maxCELCost)
 			}
-			c.Warn("cel gives NULL where the expression fails")
+			c.Warn("cel returns NULL where the expression fails")
 			b.AppendNull()
 		}
 		return b.NewArray(), nil
@@ -280,7 +280,7 @@ var stringSlice = reflect.TypeFor[[]string]()
 
 func shortText(size int, f func() string) ref.Val {
 	if size > maxCELText {
-		return types.NewErr("a text of more than %d bytes", maxCELText)
+		return types.NewErr("the string would be longer than %d bytes", maxCELText)
 	}
 	return types.String(f())
 }
@@ -292,7 +292,7 @@ func substringOf(s string, from, to int64) ref.Val {
 		to = int64(len(r))
 	}
 	if from < 0 || to < from || to > int64(len(r)) {
-		return types.NewErr("substring from %d to %d of %d characters", from, to, len(r))
+		return types.NewErr("substring from %d to %d is out of range for %d characters", from, to, len(r))
 	}
 	return types.String(r[from:to])
 }

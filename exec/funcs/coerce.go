@@ -82,7 +82,7 @@ func isInterval(t arrow.DataType) bool { return isDayTime(t) || isYearMonth(t) }
 func isDate(t arrow.DataType) bool { return t.ID() == arrow.DATE32 }
 
 func noCommon(a, b arrow.DataType) *diag.Error {
-	return diag.Errorf(diag.Type, "%s and %s have no common type", datatype.Name(a), datatype.Name(b)).WithHint("use CAST to say which is meant")
+	return diag.Errorf(diag.Type, "%s and %s have no common type", datatype.Name(a), datatype.Name(b)).WithHint("use CAST to specify which is meant")
 }
 
 // CommonArith returns the type in which two operands are added, subtracted, multiplied or divided. Two integers use the wider type, strings use double,
@@ -130,7 +130,7 @@ func CommonCompare(a, b arrow.DataType) (arrow.DataType, error) {
 	if t, err := commonNested(a, b, CommonCompare); t != nil || err != nil {
 		return t, err
 	}
-	return nil, noCommon(a, b).WithHint("they cannot be compared; use CAST to say what is meant")
+	return nil, noCommon(a, b).WithHint("they cannot be compared; use CAST to specify what is meant")
 }
 
 // oneWay returns f(a, b) or, if that is nil, f(b, a).

@@ -12,17 +12,17 @@ import (
 
 // containers are the functions that construct arrays, maps and structs, and read their parts.
 var containers = []Scalar{
-	{Name: "array", Doc: "array(a, …): an array; array(1, 2)[0] is 1", Bind: bindArray},
-	{Name: "map", Doc: "map(k, v, …): a map, the last of the same keys counting; map('a', 1)['a'] is 1", Bind: bindMap},
+	{Name: "array", Doc: "array(a, …): an array of the arguments; array(1, 2)[0] is 1", Bind: bindArray},
+	{Name: "map", Doc: "map(k, v, …): a map of the given keys and values. For duplicate keys, the last value is used; map('a', 1)['a'] is 1", Bind: bindMap},
 	{Name: "struct", Aliases: []string{"row"}, Doc: "struct(a, …): a struct with the fields col1, col2, …; struct(1, 'x').col2 is 'x'", Bind: bindStruct},
 	{Name: "named_struct", Doc: "named_struct('n', v, …): a struct with named fields; named_struct('a', 1).a is 1", Bind: bindNamedStruct},
-	{Name: "index", Doc: "a[i], m[k]: element i, from 0, of an array, or the value of a key; NULL if there is none; array(1, 2)[5] is NULL", Bind: bindIndex},
+	{Name: "index", Doc: "a[i], m[k]: element i of an array (counted from 0) or the value for key k of a map, or NULL if there is none; array(1, 2)[5] is NULL", Bind: bindIndex},
 	{Name: "getfield", Doc: "s.f: a field of a struct, or of each struct of an array; named_struct('a', 1).a is 1", Bind: bindGetField},
-	{Name: "size", Aliases: []string{"cardinality"}, Doc: "size(x): the number of elements of an array or pairs of a map, -1 for NULL; size(array(1, 2)) is 2", Bind: bindSize},
+	{Name: "size", Aliases: []string{"cardinality"}, Doc: "size(x): the number of elements of an array or entries of a map, -1 for NULL; size(array(1, 2)) is 2", Bind: bindSize},
 	{Name: "map_keys", Doc: "map_keys(m): the keys as an array; map_keys(map('b', 1))[0] is 'b'", Bind: bindMapPart("map_keys", 0)},
 	{Name: "map_values", Doc: "map_values(m): the values as an array; map_values(map('b', 1))[0] is 1", Bind: bindMapPart("map_values", 1)},
-	{Name: "element_at", Doc: "element_at(x, i): element i of an array, from 1, from the end if negative; the value of key i of a map; element_at(array('a', 'b'), -1) is 'b'", Bind: bindElementAt},
-	{Name: "map_from_entries", Doc: "map_from_entries(array of structs of two fields): a map of them; map_from_entries(array(struct('a', 1)))['a'] is 1", Bind: bindMapFromEntries},
+	{Name: "element_at", Doc: "element_at(x, i): element i of an array (counted from 1, or from the end if negative), or the value for key i of a map; element_at(array('a', 'b'), -1) is 'b'", Bind: bindElementAt},
+	{Name: "map_from_entries", Doc: "map_from_entries(array of structs of two fields): a map built from an array of key-value structs; map_from_entries(array(struct('a', 1)))['a'] is 1", Bind: bindMapFromEntries},
 }
 
 func bindArray(args []Arg) (Bound, error) {
@@ -73,7 +73,7 @@ func allValid(n int) []bool {
 
 func bindMap(args []Arg) (Bound, error) {
 	if len(args)%2 != 0 {
-		return Bound{}, diag.Errorf(diag.Type, "map takes keys and values in turn: an even number of arguments, not %d", len(args))
+		return Bound{}, diag.Errorf(diag.Type, "map takes alternating keys and values: an even number of arguments, not %d", len(args))
 	}
 	var keys, values []arrow.DataType
 	for i := 0; i < len(args); i += 2 {
@@ -143,7 +143,7 @@ func spreadConst(mem memory.Allocator, v Vec, n int) arrow.Array {
 
 func bindNamedStruct(args []Arg) (Bound, error) {
 	if len(args)%2 != 0 || len(args) == 0 {
-		return Bound{}, diag.Errorf(diag.Type, "named_struct takes names and values in turn: an even number of arguments, not %d", len(args))
+		return Bound{}, diag.Errorf(diag.Type, "named_struct takes alternating names and values: an even number of arguments, not %d", len(args))
 	}
 	var fields []arrow.Field
 	for i := 0; i < len(args); i += 2 {
@@ -249,10 +249,10 @@ func bindGetField(args []Arg) (Bound, error) {
 	}
 	s, ok := inner.(*arrow.StructType)
 	if !ok {
-		return Bound{}, diag.Errorf(diag.Type, "%s has no fields, so no field %q", datatype.Name(args[0].Type), name)
+		return Bound{}, diag.Errorf(diag.Type, "%s is not a struct, so it has no field %q", datatype.Name(args[0].Type), name)
 	}
 	if _, union := datatype.UnionMembers(s); union {
-		return Bound{}, diag.Errorf(diag.Type, "%s has no fields, so no field %q", datatype.Name(s), name).WithHint("write extract_union(x).tag_0")
+		return Bound{}, diag.Errorf(diag.Type, "%s is not a struct, so it has no field %q", datatype.Name(s), name).WithHint("write extract_union(x).tag_0")
 	}
 	var names []string
 	for k, f := range s.Fields() {

@@ -17,13 +17,13 @@ import (
 
 // comparisons lists the operators that compare two values, and BETWEEN.
 var comparisons = []Scalar{
-	{Name: "=", Aliases: []string{"=="}, Doc: "a = b: whether they are equal, NULL if one is NULL; NaN equals NaN; '10.0' = 10 is true", Bind: bindCompare("=")},
-	{Name: "<>", Aliases: []string{"!="}, Doc: "a <> b: whether they differ, NULL if one is NULL; 1 <> 2 is true", Bind: bindCompare("<>")},
-	{Name: "<", Doc: "a < b: whether a is less; text is ordered by its bytes, NaN is largest; '10' < '9' is true", Bind: bindCompare("<")},
-	{Name: "<=", Doc: "a <= b: whether a is less or equal; 2 <= 2 is true", Bind: bindCompare("<=")},
-	{Name: ">", Doc: "a > b: whether a is greater; 2 > 1 is true", Bind: bindCompare(">")},
-	{Name: ">=", Doc: "a >= b: whether a is greater or equal; 2 >= 3 is false", Bind: bindCompare(">=")},
-	{Name: "<=>", Aliases: []string{"is_not_distinct_from"}, Doc: "a <=> b: whether they are equal, with NULL equal to NULL; NULL <=> NULL is true", Bind: bindNullSafe},
+	{Name: "=", Aliases: []string{"=="}, Doc: "a = b: whether a and b are equal, NULL if either is NULL; NaN equals NaN; '10.0' = 10 is true", Bind: bindCompare("=")},
+	{Name: "<>", Aliases: []string{"!="}, Doc: "a <> b: whether a and b differ, NULL if either is NULL; 1 <> 2 is true", Bind: bindCompare("<>")},
+	{Name: "<", Doc: "a < b: whether a is less than b. Strings compare byte by byte, and NaN is greater than all numbers; '10' < '9' is true", Bind: bindCompare("<")},
+	{Name: "<=", Doc: "a <= b: whether a is less than or equal to b; 2 <= 2 is true", Bind: bindCompare("<=")},
+	{Name: ">", Doc: "a > b: whether a is greater than b; 2 > 1 is true", Bind: bindCompare(">")},
+	{Name: ">=", Doc: "a >= b: whether a is greater than or equal to b; 2 >= 3 is false", Bind: bindCompare(">=")},
+	{Name: "<=>", Aliases: []string{"is_not_distinct_from"}, Doc: "a <=> b: null-safe equality: like =, but NULL equals NULL; NULL <=> NULL is true", Bind: bindNullSafe},
 }
 
 func bindCompare(op string) func([]Arg) (Bound, error) {
@@ -59,7 +59,7 @@ func compareType(op string, a, b arrow.DataType) (arrow.DataType, error) {
 	}
 	equality := op == "=" || op == "<>" || op == "<=>" || op == "in"
 	if datatype.IsNested(t) && (!equality || datatype.HasUnion(t)) {
-		return nil, diag.Errorf(diag.Type, "%s does not compare values of type %s", op, datatype.Name(t))
+		return nil, diag.Errorf(diag.Type, "%s cannot compare values of type %s", op, datatype.Name(t))
 	}
 	return t, nil
 }
@@ -299,7 +299,7 @@ func exactText(op string, a, b arrow.DataType) Kernel {
 
 // compareExact compares a number with a string. The result is NULL if the string is not a number.
 func compareExact(c *Ctx, op string, number, text Vec, n int) (arrow.Array, error) {
-	c.Warn("bigint is compared with string as numbers; CAST one of them to say which is meant")
+	c.Warn("bigint is compared with string as numbers; CAST one of them to specify which is meant")
 	o := newBools(c, n, number, text)
 	x, y := fixedOf[int64](number), bytesOf(text)
 	for i := range n {

@@ -13,7 +13,7 @@ import (
 
 // partOrders holds the function that the binder uses for <, <=, > and >= on arrays and structs.
 var partOrders = []Scalar{
-	{Name: "compare_parts", Doc: "compare_parts(a, b): -1, 0 or 1 by the first parts that differ, NULL if a NULL comes before them; compare_parts(array(1, 2), array(1, 3)) is -1",
+	{Name: "compare_parts", Doc: "compare_parts(a, b): -1, 0 or 1 according to the first elements or fields that differ, or NULL if a NULL precedes them; compare_parts(array(1, 2), array(1, 3)) is -1",
 		Bind: bindCompareParts},
 }
 
@@ -26,7 +26,7 @@ func bindCompareParts(args []Arg) (Bound, error) {
 		return Bound{}, err
 	}
 	if !hasOrder(t) {
-		return Bound{}, diag.Errorf(diag.Type, "values of type %s have no order", datatype.Name(t)).WithHint("compare their parts")
+		return Bound{}, diag.Errorf(diag.Type, "values of type %s cannot be ordered", datatype.Name(t)).WithHint("compare their elements or fields instead")
 	}
 	return Bound{Casts: castsTo(t, 2), Type: datatype.Int, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[int32](c, datatype.Int, n, args...)

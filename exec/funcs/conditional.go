@@ -12,11 +12,11 @@ import (
 // conditionals lists the functions that return one of their arguments.
 var conditionals = []Scalar{
 	{Name: "if", Doc: "if(c, a, b): a if c is true, else b; if(1 = 1, 'a', 'b') is 'a'", Bind: bindIf},
-	{Name: "coalesce", Aliases: []string{"nvl"}, Doc: "coalesce(a, …): the first that is not NULL; coalesce(NULL, 2) is 2", Bind: bindCoalesce},
+	{Name: "coalesce", Aliases: []string{"nvl"}, Doc: "coalesce(a, …): the first argument that is not NULL; coalesce(NULL, 2) is 2", Bind: bindCoalesce},
 	{Name: "nullif", Doc: "nullif(a, b): NULL if a = b, else a; nullif(1, 2) is 1", Bind: bindNullif},
-	{Name: "greatest", Doc: "greatest(a, …): the greatest, NULL if one is NULL; greatest(1, 3, 2) is 3", Bind: bindExtremeOf("greatest", 1)},
-	{Name: "least", Doc: "least(a, …): the least, NULL if one is NULL; least(1, 3, 2) is 1", Bind: bindExtremeOf("least", -1)},
-	{Name: "assert_true", Doc: "assert_true(c): NULL if c is true, else an error", Bind: bindAssert},
+	{Name: "greatest", Doc: "greatest(a, …): the greatest argument, or NULL if any argument is NULL; greatest(1, 3, 2) is 3", Bind: bindExtremeOf("greatest", 1)},
+	{Name: "least", Doc: "least(a, …): the least argument, or NULL if any argument is NULL; least(1, 3, 2) is 1", Bind: bindExtremeOf("least", -1)},
+	{Name: "assert_true", Doc: "assert_true(c): returns NULL if c is true, and fails the query otherwise", Bind: bindAssert},
 }
 
 func typesOf(args []Arg) []arrow.DataType {
@@ -54,8 +54,8 @@ func commonArgs(name string, args []Arg, from int, common func(a, b arrow.DataTy
 	for i, a := range args[from+1:] {
 		next, err := common(t, a.Type)
 		if err != nil {
-			return nil, diag.Errorf(diag.Type, "%s takes values of one type: argument %d is %s, before it is %s", name, from+i+2, datatype.Name(a.Type), datatype.Name(t)).
-				WithHint("use CAST to say what is meant")
+			return nil, diag.Errorf(diag.Type, "%s takes values of one type: argument %d is %s, but the earlier ones are %s", name, from+i+2, datatype.Name(a.Type), datatype.Name(t)).
+				WithHint("use CAST to specify what is meant")
 		}
 		t = next
 	}
@@ -140,7 +140,7 @@ func bindNullifBy(args []Arg, compare func(arrow.DataType) Kernel) (Bound, error
 	a, b := args[0].Type, args[1].Type
 	t, err := commonArgs("nullif", args, 0, func(a, b arrow.DataType) (arrow.DataType, error) {
 		if !isVoid(a) && !isVoid(b) && category(a) != category(b) {
-			return nil, diag.Errorf(diag.Type, "nullif does not compare %s with %s", datatype.Name(a), datatype.Name(b))
+			return nil, diag.Errorf(diag.Type, "nullif cannot compare %s with %s", datatype.Name(a), datatype.Name(b))
 		}
 		return compareType("=", a, b)
 	})

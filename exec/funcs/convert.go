@@ -26,7 +26,7 @@ var conversions = []Scalar{
 }
 
 func castFunction(name string, t arrow.DataType, example string) Scalar {
-	return Scalar{Name: name, Doc: name + "(x): x as " + name + ", NULL if it is none; " + example, Bind: func(args []Arg) (Bound, error) {
+	return Scalar{Name: name, Doc: name + "(x): x cast to " + name + ", or NULL if it cannot be converted; " + example, Bind: func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 1, 1); err != nil {
 			return Bound{}, err
 		}

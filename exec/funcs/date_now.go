@@ -22,7 +22,7 @@ func bindClock(name string, t arrow.DataType) bindFunc {
 				return Bound{}, err
 			}
 			if n < 0 || n > datatype.MaxDigits {
-				return Bound{}, diag.Errorf(diag.Type, "%s takes 0 to %d digits of a second, not %d", name, datatype.MaxDigits, n)
+				return Bound{}, diag.Errorf(diag.Type, "the precision of %s must be 0 to %d fractional digits, not %d", name, datatype.MaxDigits, n)
 			}
 			to = datatype.WithDigits(t, int(n))
 		}

@@ -23,21 +23,21 @@ var dateParts = []Scalar{
 			return bindDatePart("day", args, func(d int32) int32 { _, _, day := datatype.Civil(d); return int32(day) })
 		},
 	},
-	datePart("weekofyear week week_of_year", "weekofyear(d): the ISO week: it begins on Monday, the first has at least four days; weekofyear('2021-01-03') is 53", isoWeek, nil),
+	datePart("weekofyear week week_of_year", "weekofyear(d): the ISO week number. Weeks begin on Monday, and week 1 is the first with at least four days in the year; weekofyear('2021-01-03') is 53", isoWeek, nil),
 	datePart("dayofweek", "dayofweek(d): 1 for Sunday to 7 for Saturday; dayofweek('2020-01-05') is 1", func(d int32) int32 { return weekday(d)%7 + 1 }, nil),
 	datePart("day_of_week dow", "day_of_week(d): 1 for Monday to 7 for Sunday; day_of_week('2020-01-05') is 7", weekday, nil),
 	datePart("year_of_week yow", "year_of_week(d): the year of the ISO week; year_of_week('2021-01-03') is 2020", func(d int32) int32 {
 		y, _, _ := datatype.Civil(d + 4 - weekday(d)) // its Thursday
 		return int32(y)
 	}, nil),
-	datePart("dayofyear day_of_year doy", "dayofyear(d): 1 for the first of January; dayofyear('2020-12-31') is 366", func(d int32) int32 {
+	datePart("dayofyear day_of_year doy", "dayofyear(d): the day of the year, counted from 1; dayofyear('2020-12-31') is 366", func(d int32) int32 {
 		y, _, _ := datatype.Civil(d)
 		return d - datatype.DaysOf(y, 1, 1) + 1
 	}, nil),
-	clockPart("hour", "hour(t): the hour, 0 to 23, of a timestamp or of text such as 01:02:03; hour('2020-05-06 13:02:03') is 13", 3600, 24),
+	clockPart("hour", "hour(t): the hour, 0 to 23, of a timestamp or of a string such as 01:02:03; hour('2020-05-06 13:02:03') is 13", 3600, 24),
 	clockPart("minute", "minute(t): the minute; minute('2020-05-06 13:02:03') is 2", 60, 60),
 	clockPart("second", "second(t): the second; second('2020-05-06 13:02:03.9') is 3", 1, 60),
-	{Name: "millisecond", Doc: "millisecond(t): the thousandths of the second; millisecond('2020-05-06 13:02:03.9') is 900", Bind: bindMillisecond},
+	{Name: "millisecond", Doc: "millisecond(t): the millisecond within the second; millisecond('2020-05-06 13:02:03.9') is 900", Bind: bindMillisecond},
 }
 
 // timeAs returns a parameter that accepts text, dates and timestamps. The function gets them as type t.

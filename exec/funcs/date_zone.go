@@ -16,31 +16,31 @@ import (
 
 // dateZones lists the functions for the current time, for time zones, and for converting times to and from numbers and ISO strings.
 var dateZones = []Scalar{
-	{Name: "current_date", Doc: "current_date: the day on which the statement began", Bind: bindNow("current_date", datatype.Date, constant(datatype.Date, today))},
-	{Name: "current_timestamp", Aliases: []string{"now", "localtimestamp"}, Doc: "current_timestamp[(p)]: when the statement began, with p digits of a second, or three", Bind: bindClock("current_timestamp", datatype.Timestamp)},
+	{Name: "current_date", Doc: "current_date: the date on which the statement started", Bind: bindNow("current_date", datatype.Date, constant(datatype.Date, today))},
+	{Name: "current_timestamp", Aliases: []string{"now", "localtimestamp"}, Doc: "current_timestamp[(p)]: the time at which the statement started, with p fractional digits (default 3)", Bind: bindClock("current_timestamp", datatype.Timestamp)},
 	{Name: "current_time", Doc: "current_time[(p)]: the time of day at which the statement began, with the session's offset from UTC", Bind: bindClock("current_time", datatype.TimeTZ)},
 	{Name: "localtime", Doc: "localtime[(p)]: the time of day at which the statement began", Bind: bindClock("localtime", datatype.Time)},
 	{Name: "current_timezone", Doc: "current_timezone(): the session's time zone", Bind: bindNow("current_timezone", datatype.String, func(c *Ctx, _ []Vec, n int) (arrow.Array, error) {
 		return textRows(c, datatype.String, nil, n, func(dst []byte, _ int) ([]byte, bool) { return append(dst, c.Session.Zone.String()...), true })
 	})},
-	{Name: "from_utc_timestamp", Doc: "from_utc_timestamp(t, zone): what the clock of zone shows when it is t in UTC; from_utc_timestamp('2020-07-01 12:00:00', 'PST') is timestamp '2020-07-01 05:00:00'", Bind: bindZoneShift("from_utc_timestamp", toLocal)},
-	{Name: "to_utc_timestamp", Doc: "to_utc_timestamp(t, zone): the time in UTC when the clock of zone shows t; to_utc_timestamp('2020-07-01 12:00:00', 'GMT-3') is timestamp '2020-07-01 15:00:00'", Bind: bindZoneShift("to_utc_timestamp", fromLocal)},
-	{Name: "at_timezone", Doc: "at_timezone(t, zone), t at time zone zone: what the clock of zone shows when the session's shows t", Bind: bindSessionShift("at_timezone", atZone)},
-	{Name: "with_timezone", Doc: "with_timezone(t, zone): what the session's clock shows when that of zone shows t", Bind: bindSessionShift("with_timezone", inZone)},
-	strict("to_epoch_milli", "to_epoch_milli(t): milliseconds from 1970-01-01 to t, the clock taken as UTC's; to_epoch_milli(timestamp '1970-01-01 00:00:01.5') is 1500", datatype.BigInt,
+	{Name: "from_utc_timestamp", Doc: "from_utc_timestamp(t, zone): converts t from UTC to local time in zone; from_utc_timestamp('2020-07-01 12:00:00', 'PST') is timestamp '2020-07-01 05:00:00'", Bind: bindZoneShift("from_utc_timestamp", toLocal)},
+	{Name: "to_utc_timestamp", Doc: "to_utc_timestamp(t, zone): converts t from local time in zone to UTC; to_utc_timestamp('2020-07-01 12:00:00', 'GMT-3') is timestamp '2020-07-01 15:00:00'", Bind: bindZoneShift("to_utc_timestamp", fromLocal)},
+	{Name: "at_timezone", Doc: "at_timezone(t, zone), t at time zone zone: converts t from the session time zone to local time in zone", Bind: bindSessionShift("at_timezone", atZone)},
+	{Name: "with_timezone", Doc: "with_timezone(t, zone): converts t from local time in zone to the session time zone", Bind: bindSessionShift("with_timezone", inZone)},
+	strict("to_epoch_milli", "to_epoch_milli(t): the milliseconds from 1970-01-01 to t, which is interpreted as UTC; to_epoch_milli(timestamp '1970-01-01 00:00:01.5') is 1500", datatype.BigInt,
 		mapFixed(datatype.BigInt, func(ts decimal128.Num) int64 {
 			sec, nano := datatype.SplitTimestamp(ts)
 			return sec*1000 + int64(nano)/1e6
 		}), aTimestamp),
-	strict("to_unixtime", "to_unixtime(t): seconds since 1970-01-01 UTC of a time of the session's clock, with a fraction", datatype.Double,
+	strict("to_unixtime", "to_unixtime(t): the Unix time of t in seconds, with a fraction. t is interpreted in the session time zone", datatype.Double,
 		zonedKernel(datatype.Double, func(ts decimal128.Num, zone *time.Location) float64 {
 			sec, nano := datatype.SplitTimestamp(ts)
 			return float64(javatime.ToUTC(sec, zone)) + float64(nano)/1e9
 		}), aTimestamp),
-	strict("from_unixtime_ms", "from_unixtime_ms(n): the timestamp n milliseconds after 1970-01-01 UTC, as the session's clock shows it", datatype.Timestamp, fromMillis, whole),
-	strict("from_iso8601_timestamp", "from_iso8601_timestamp(s): the timestamp that s is; one with a zone is turned to the session's; from_iso8601_timestamp('2020-01-05T10:11:12.5') is timestamp '2020-01-05 10:11:12.5'", datatype.Timestamp, fromISO, onlyText),
-	strict("from_iso8601_date", "from_iso8601_date(s): the date that s is, also as 2020-W01-7 or 2020-005; from_iso8601_date('2020-01-05') is date '2020-01-05'", datatype.Date, isoDate, onlyText),
-	{Name: "to_iso8601", Doc: "to_iso8601(t): t as ISO 8601 writes it; to_iso8601(timestamp '2020-01-05 10:11:12.5') is '2020-01-05T10:11:12.5'", Bind: bindToISO},
+	strict("from_unixtime_ms", "from_unixtime_ms(n): the timestamp n milliseconds after 1970-01-01 UTC, in the session time zone", datatype.Timestamp, fromMillis, whole),
+	strict("from_iso8601_timestamp", "from_iso8601_timestamp(s): parses an ISO 8601 timestamp. A value with a time zone is converted to the session time zone; from_iso8601_timestamp('2020-01-05T10:11:12.5') is timestamp '2020-01-05 10:11:12.5'", datatype.Timestamp, fromISO, onlyText),
+	strict("from_iso8601_date", "from_iso8601_date(s): parses an ISO 8601 date, including the forms 2020-W01-7 and 2020-005; from_iso8601_date('2020-01-05') is date '2020-01-05'", datatype.Date, isoDate, onlyText),
+	{Name: "to_iso8601", Doc: "to_iso8601(t): formats t in ISO 8601; to_iso8601(timestamp '2020-01-05 10:11:12.5') is '2020-01-05T10:11:12.5'", Bind: bindToISO},
 }
 
 // atZone converts v from local time in the session's zone to local time in zone. inZone is the inverse.
@@ -161,7 +161,7 @@ func (z zoneArg) load(name string) (*time.Location, error) {
 	}
 	zone, err := javatime.LoadZone(name)
 	if err != nil {
-		return nil, diag.Errorf(diag.BadValue, "%s knows no time zone %q", z.name, name).
+		return nil, diag.Errorf(diag.BadValue, "%s: unknown time zone %q", z.name, name).
 			WithHint("zones are regions such as America/New_York, offsets such as +01:00, and UTC")
 	}
 	return zone, nil

@@ -15,7 +15,7 @@ import (
 var distributions = []Scalar{
 	strict("atan2", "atan2(y, x): the angle in radians of the point x, y; atan2(0, 1) is 0.0", datatype.Double,
 		tryFixed2(datatype.Double, func(y, x float64) (float64, bool) { return math.Atan2(y, x), true }), numeric, numeric),
-	ofDoubles("normal_cdf", "normal_cdf(mean, sd, x): the part of a normal distribution that is at most x; normal_cdf(0, 1, 0) is 0.5", 3, func(v []float64) (float64, string) {
+	ofDoubles("normal_cdf", "normal_cdf(mean, sd, x): the cumulative distribution function of the normal distribution at x; normal_cdf(0, 1, 0) is 0.5", 3, func(v []float64) (float64, string) {
 		if v[1] <= 0 {
 			return 0, "a standard deviation above 0"
 		}
@@ -23,13 +23,13 @@ var distributions = []Scalar{
 	}),
 	ofDoubles("inverse_normal_cdf", "inverse_normal_cdf(mean, sd, p): the x for which normal_cdf is p; inverse_normal_cdf(3, 1, 0.5) is 3.0", 3, func(v []float64) (float64, string) {
 		if v[1] <= 0 || v[2] <= 0 || v[2] >= 1 {
-			return 0, "a standard deviation above 0 and a part between 0 and 1"
+			return 0, "a standard deviation above 0 and a probability between 0 and 1"
 		}
 		return v[0] + v[1]*math.Sqrt2*math.Erfinv(2*v[2]-1), ""
 	}),
-	ofDoubles("wilson_interval_lower", "wilson_interval_lower(successes, trials, z): the lower bound of Wilson's interval, at z standard deviations", 3, wilson(-1)),
-	ofDoubles("wilson_interval_upper", "wilson_interval_upper(successes, trials, z): the upper bound of Wilson's interval", 3, wilson(1)),
-	ofDoubles("great_circle_distance", "great_circle_distance(lat1, lon1, lat2, lon2): the kilometres between two places on earth, given in degrees; round(great_circle_distance(52.5, 13.4, 48.9, 2.3)) is 877.0", 4, greatCircle),
+	ofDoubles("wilson_interval_lower", "wilson_interval_lower(successes, trials, z): the lower bound of the Wilson score interval, at z standard deviations", 3, wilson(-1)),
+	ofDoubles("wilson_interval_upper", "wilson_interval_upper(successes, trials, z): the upper bound of the Wilson score interval", 3, wilson(1)),
+	ofDoubles("great_circle_distance", "great_circle_distance(lat1, lon1, lat2, lon2): the distance in kilometres between two points on Earth, given in degrees; round(great_circle_distance(52.5, 13.4, 48.9, 2.3)) is 877.0", 4, greatCircle),
 	{Name: "cosine_similarity", Doc: "cosine_similarity(a, b): the cosine of the angle between two vectors, given as maps of numbers; cosine_similarity(map('x', 1.0), map('x', 2.0)) is 1.0", Bind: bindCosine},
 }
 
@@ -64,7 +64,7 @@ func wilson(sign float64) func(v []float64) (float64, string) {
 	return func(v []float64) (float64, string) {
 		s, n, z := v[0], v[1], v[2]
 		if s < 0 || n <= 0 || s > n || z < 0 {
-			return 0, "successes of 0 to the trials, trials above 0 and a z that is not negative"
+			return 0, "successes between 0 and the number of trials, at least one trial, and a z that is not negative"
 		}
 		p := s / n
 		return (p + z*z/(2*n) + sign*z*math.Sqrt(p*(1-p)/n+z*z/(4*n*n))) / (1 + z*z/n), ""

@@ -17,8 +17,8 @@ import (
 
 // formatting lists the functions that format numbers and strings with a pattern.
 var formatting = []Scalar{
-	{Name: "format_number", Doc: "format_number(x, d): x with commas and d decimals, rounded half to even, or by a pattern of java.text.DecimalFormat; format_number(12332.123456, 4) is '12,332.1235'", Bind: bindFormatNumber},
-	{Name: "printf", Aliases: []string{"format"}, Doc: "printf(format, a, …): the arguments by a format of java.util.Formatter; printf('%05d|%s', 42, 'x') is '00042|x'", Bind: bindPrintf},
+	{Name: "format_number", Doc: "format_number(x, d): formats x with thousands separators and d decimal places, rounding half to even. d can also be a java.text.DecimalFormat pattern; format_number(12332.123456, 4) is '12,332.1235'", Bind: bindFormatNumber},
+	{Name: "printf", Aliases: []string{"format"}, Doc: "printf(format, a, …): formats the arguments with a java.util.Formatter format string; printf('%05d|%s', 42, 'x') is '00042|x'", Bind: bindPrintf},
 }
 
 // digitText is a number as sign, digits and the position of the point, which is before digits[point].
@@ -115,7 +115,7 @@ func parseDecimalFormat(pattern string) (*decimalFormat, error) {
 // part parses the positive or negative half of a pattern and returns the rest, starting at the semicolon.
 func (f *decimalFormat) part(s string, prefix, suffix *string) (rest string, err error) {
 	bad := func(why string) (string, error) {
-		return "", diag.Errorf(diag.BadValue, "number format %q: %s", s, why)
+		return "", diag.Errorf(diag.BadValue, "invalid number format %q: %s", s, why)
 	}
 	var fix [2]strings.Builder
 	side, quoted := 0, false
@@ -156,7 +156,7 @@ loop:
 				comma = hashes + zeros + after
 			case '.':
 				if point >= 0 {
-					return bad("two points")
+					return bad("it has two decimal points")
 				}
 				point = hashes + zeros + after
 			}
@@ -169,7 +169,7 @@ loop:
 				i++
 			}
 			if f.minExp == 0 {
-				return bad("an E without 0")
+				return bad("E is not followed by 0")
 			}
 		case c == '%':
 			f.shift = 2

@@ -15,8 +15,8 @@ import (
 
 // hashes lists Hive's two hash functions. They assign rows to the buckets of Hive tables, so they must match Hive bit for bit.
 var hashes = []Scalar{
-	{Name: "hash", Doc: "hash(a, …): Hive's old hash of the values; hash('abc', 1) is 2986975", Bind: bindHash("hash", hashValue)},
-	{Name: "murmur_hash", Doc: "murmur_hash(a, …): Hive 3's hash of the values, a Murmur3; murmur_hash('abc') is -885266671", Bind: bindHash("murmur_hash", murmurValue)},
+	{Name: "hash", Doc: "hash(a, …): the hash of the values that Hive used before version 3; hash('abc', 1) is 2986975", Bind: bindHash("hash", hashValue)},
+	{Name: "murmur_hash", Doc: "murmur_hash(a, …): the Murmur3 hash of the values that Hive 3 uses; murmur_hash('abc') is -885266671", Bind: bindHash("murmur_hash", murmurValue)},
 }
 
 // hashFunc returns the hash of value i of a, which is not NULL.

@@ -17,7 +17,7 @@ func NoFunction(what, name string, known []string) *diag.Error {
 	}
 	for _, s := range foreignNames {
 		if s.has(name) {
-			err.Hint = "here it is " + s.here
+			err.Hint = "in winnow, use " + s.here
 			return err
 		}
 	}
@@ -36,7 +36,7 @@ var internalNames = map[string]string{
 	"$sum0":                  "write coalesce(sum(x), 0)",
 	"compute_stats":          "write approx_distinct(x), min(x), max(x) and count(x)",
 	"compute_bit_vector_hll": sketchReason, "compute_bit_vector_fm": sketchReason, "ndv_compute_bit_vector": sketchReason,
-	"get_splits": "winnow cuts files by itself: EXPLAIN ANALYZE shows the splits", "get_llap_splits": "winnow cuts files by itself: EXPLAIN ANALYZE shows the splits",
+	"get_splits": "winnow splits files automatically: EXPLAIN ANALYZE shows the splits", "get_llap_splits": "winnow splits files automatically: EXPLAIN ANALYZE shows the splits",
 	"assert_true_oom": "write assert_true(condition)", "bucket_number": "write pmod(murmur_hash(…), n)",
 	"enforce_constraint": hiveOnly, "split_map_privs": hiveOnly, "validate_acid_sort_order": hiveOnly, "restrict_information_schema": hiveOnly,
 	"current_authorizer": hiveOnly, "cardinality_violation": hiveOnly, "exception_in_vertex_udf": hiveOnly, "exception_in_vertex_udaf": hiveOnly,
@@ -120,7 +120,7 @@ var foreignNames = []foreignName{
 	{"tdigest_agg qdigest_agg value_at_quantile values_at_quantiles quantile_at_value", "percentile_approx(x, p), straight from the rows"},
 	{"make_set_digest merge_set_digest intersection_cardinality jaccard_index hash_counts empty_approx_set", "approx_distinct(x), straight from the rows"},
 	{"parse_data_size parse_presto_data_size", "parse_bytes(s), in which MB is a million and MiB 1048576 bytes"},
-	{"murmur3 spooky_hash_v2_32 spooky_hash_v2_64", "murmur_hash(x), which has other values"},
+	{"murmur3 spooky_hash_v2_32 spooky_hash_v2_64", "murmur_hash(x), which returns different values"},
 	{"cosine_distance", "1 - cosine_similarity(a, b)"}, {"dot_product", "reduce(zip_with(a, b, (x, y) -> x * y), 0.0, (s, x) -> s + x)"},
 	{"euclidean_distance", "sqrt(reduce(zip_with(a, b, (x, y) -> (x - y) * (x - y)), 0.0, (s, x) -> s + x))"},
 	{"char2hexint", "hex(encode(s, 'UTF-16BE'))"}, {"word_stem", "soundex(s), which is the same for words that sound alike"},

@@ -14,7 +14,7 @@ import (
 // fileLookups look up values in a file. They are volatile because the tasks can read the file but the planner cannot.
 var fileLookups = []Scalar{
 	{Name: "in_file", Volatile: true, Bind: bindInFile,
-		Doc: "in_file(s, path): whether s is a line of the file at path, a constant: local on every worker, or in a store such as s3://bucket/key; each task holds the file, of 64 MiB at most, in memory"},
+		Doc: "in_file(s, path): whether s is a line of the file at path. The path must be a constant: a local file on every worker, or a URL such as s3://bucket/key. Each task holds the file (at most 64 MiB) in memory"},
 }
 
 // maxLookupFile is the size limit in bytes of a file that is read into memory.
@@ -53,7 +53,7 @@ func bindInFile(args []Arg) (Bound, error) {
 
 func (f *lookupFile) read(c *Ctx) error {
 	if c.Open == nil {
-		return diag.Errorf(diag.Unsupported, "in_file reads files only where rows are read")
+		return diag.Errorf(diag.Unsupported, "in_file cannot be used here: it works only in expressions that are evaluated on the rows of a table")
 	}
 	r, size, err := c.Open(c, f.path)
 	if err != nil {

@@ -15,7 +15,7 @@ var computedIntervals = []Scalar{
 		Bind: bindIntervalOf("interval_of_seconds", datatype.DayTime, tryFixed2(datatype.DayTime, func(nanos decimal128.Num, k int32) (decimal128.Num, bool) {
 			return nanos.Mul(decimal128.FromI64(int64(k))), true
 		}))},
-	{Name: "interval_of_months", Doc: "interval_of_months(n, k): an interval of n times k months, NULL if that is no whole number; interval_of_months(2, 12) = interval 2 year is true",
+	{Name: "interval_of_months", Doc: "interval_of_months(n, k): an interval of n times k months, NULL if that is not a whole number; interval_of_months(2, 12) = interval 2 year is true",
 		Bind: bindIntervalOf("interval_of_months", datatype.YearMonth, tryFixed2(datatype.YearMonth, wholeMonths))},
 }
 

@@ -63,7 +63,7 @@ func readJSON(t arrow.DataType, trino, parse bool) Kernel {
 			counted = c.scratch(counted, cap(r.tree.nodes), jsonNodeSize)
 			switch {
 			case parse && !(ok && r.tree.isAll()):
-				return nil, diag.Errorf(diag.BadValue, `"%s" is not JSON`, doc).WithHint("TRY(…) gives NULL instead")
+				return nil, diag.Errorf(diag.BadValue, `"%s" is not JSON`, doc).WithHint("TRY(…) returns NULL instead")
 			case !ok && trino:
 				return nil, diag.Errorf(diag.BadValue, "%q is not JSON, cast to %s", doc, athenaName(t))
 			case !ok:
@@ -71,7 +71,7 @@ func readJSON(t arrow.DataType, trino, parse bool) Kernel {
 				continue
 			}
 			if r.read(&column, 0); r.misfit && trino {
-				return nil, diag.Errorf(diag.BadValue, "%s cannot be cast to %s", doc, athenaName(t)).WithHint("TRY_CAST gives NULL instead")
+				return nil, diag.Errorf(diag.BadValue, "%s cannot be cast to %s", doc, athenaName(t)).WithHint("TRY_CAST returns NULL instead")
 			}
 		}
 		return datatype.Finish(b, t), nil

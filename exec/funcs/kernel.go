@@ -236,7 +236,7 @@ func (o *textOut) finish() (arrow.Array, error) {
 }
 
 func tooMuchText(n int) error {
-	return diag.Errorf(diag.Limit, "%w: one column would take %d MiB of text", vec.ErrOutgrown, n>>20)
+	return diag.Errorf(diag.Limit, "%w: one column would take %d MiB of strings", vec.ErrOutgrown, n>>20)
 }
 
 // mapAll returns a kernel for a loop over all stored values, including those of rows that are NULL. The result for NULL is NULL.

@@ -15,7 +15,7 @@ func stateType(args []Arg) (arrow.DataType, error) {
 	if len(args) > 2 {
 		var err error
 		if t, err = CommonBranch(t, args[2].Type); err != nil {
-			return nil, diag.Errorf(diag.Type, "reduce takes a lambda that gives %s, as its start is, not %s", datatype.Name(args[1].Type), datatype.Name(args[2].Type))
+			return nil, diag.Errorf(diag.Type, "reduce takes a lambda that returns %s, the type of its initial value, not %s", datatype.Name(args[1].Type), datatype.Name(args[2].Type))
 		}
 	}
 	if d, ok := t.(*arrow.Decimal128Type); ok {
@@ -27,14 +27,14 @@ func stateType(args []Arg) (arrow.DataType, error) {
 
 func reduceParams(args []Arg, i, _ int) ([]arrow.DataType, error) {
 	if i < 2 || i > 3 {
-		return nil, diag.Errorf(diag.Type, "reduce takes an array, a start and one or two lambdas, reduce(a, 0, (s, x) -> s + x)")
+		return nil, diag.Errorf(diag.Type, "reduce takes an array, an initial value and one or two lambdas, reduce(a, 0, (s, x) -> s + x)")
 	}
 	elem, err := elementType("reduce", args, 0)
 	if err != nil {
 		return nil, err
 	}
 	if args[1].Lambda != nil {
-		return nil, diag.Errorf(diag.Type, "reduce takes a start as argument 2, reduce(a, 0, (s, x) -> s + x)")
+		return nil, diag.Errorf(diag.Type, "reduce takes an initial value as argument 2, reduce(a, 0, (s, x) -> s + x)")
 	}
 	state, err := stateType(args[:min(len(args), 3)])
 	if i == 3 {

@@ -17,9 +17,9 @@ import (
 
 // likes are LIKE and its forms with several patterns.
 var likes = []Scalar{
-	{Name: "like", Doc: "s LIKE p [ESCAPE c]: whether all of s fits p, in which % is any text and _ one character; 'abc' like 'a%' is true", Bind: bindLike("like", false)},
-	{Name: "likeany", Aliases: []string{"like any"}, Doc: "s LIKE ANY (p, …): whether s fits one of the patterns, NULL if one is NULL", Bind: bindLikeMany("likeany", true)},
-	{Name: "likeall", Aliases: []string{"like all"}, Doc: "s LIKE ALL (p, …): whether s fits all of the patterns, NULL if one is NULL", Bind: bindLikeMany("likeall", false)},
+	{Name: "like", Doc: "s LIKE p [ESCAPE c]: whether the whole of s matches p, in which % matches any sequence of characters and _ matches one character; 'abc' like 'a%' is true", Bind: bindLike("like", false)},
+	{Name: "likeany", Aliases: []string{"like any"}, Doc: "s LIKE ANY (p, …): whether s matches any of the patterns, or NULL if a pattern is NULL", Bind: bindLikeMany("likeany", true)},
+	{Name: "likeall", Aliases: []string{"like all"}, Doc: "s LIKE ALL (p, …): whether s matches all of the patterns, or NULL if a pattern is NULL", Bind: bindLikeMany("likeall", false)},
 }
 
 // likePattern is a compiled pattern: the literal segments between the % wildcards. It can be compiled again without allocations, so patterns may differ

@@ -10,9 +10,9 @@ import (
 
 // logic lists AND, OR, NOT and the tests for NULL and truth.
 var logic = []Scalar{
-	{Name: "and", Doc: "a AND b: false if one is false, else NULL if one is NULL; true and false is false", Bind: bindLogic("and")},
-	{Name: "or", Doc: "a OR b: true if one is true, else NULL if one is NULL; true or NULL is true", Bind: bindLogic("or")},
-	{Name: "not", Aliases: []string{"!"}, Doc: "NOT a: the opposite, NULL if a is NULL; not true is false", Bind: bindNotLogic},
+	{Name: "and", Doc: "a AND b: false if either operand is false, otherwise NULL if either is NULL, otherwise true; true and false is false", Bind: bindLogic("and")},
+	{Name: "or", Doc: "a OR b: true if either operand is true, otherwise NULL if either is NULL, otherwise false; true or NULL is true", Bind: bindLogic("or")},
+	{Name: "not", Aliases: []string{"!"}, Doc: "NOT a: the logical negation, NULL if a is NULL; not true is false", Bind: bindNotLogic},
 	nullTest("isnull", "isnull(a): a IS NULL; isnull(1) is false", true),
 	nullTest("isnotnull", "isnotnull(a): a IS NOT NULL; isnotnull(1) is true", false),
 	truthTest("istrue", "istrue(a): a IS TRUE, false if a is NULL; istrue(1 = 1) is true", true, true),

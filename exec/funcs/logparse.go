@@ -14,13 +14,13 @@ import (
 
 // logLines lists the functions that split log lines into fields. The result for a line in another format is NULL.
 var logLines = []Scalar{
-	strict("parse_logfmt", "parse_logfmt(s): the pairs of a line such as 'level=info msg=\"a b\"' as a map; parse_logfmt('a=1 b=\"x y\"')['b'] is 'x y'", textMap, pairsKernel(true), anyText),
-	strict("parse_key_value", "parse_key_value(s, pair_delim, key_delim): the pairs of s as a map; parse_key_value('a=1;b=2', ';', '=')['b'] is '2'", textMap, pairsKernel(false), anyText, anyText, anyText),
-	strict("message_template", "message_template(s): s with its numbers, times, ids and addresses masked, to group messages by their kind; message_template('user 42 from 10.0.0.7 timed out') is 'user <*> from <*> timed out'", datatype.String, mapText(datatype.String, msgtemplate.Append), anyText),
-	{Name: "grok", Doc: "grok(s, '%{NAME:field} …'): the named parts of s by a grok pattern, as a map; grok('GET /x', '%{WORD:verb} %{NOTSPACE:path}')['path'] is '/x'", Bind: bindGrok},
-	{Name: "parse_clf", Doc: "parse_clf(s): a line of Apache's or nginx's common or combined log as a map (client, ident, user, time, method, path, protocol, status, bytes, referer, agent); parse_clf('::1 - - [x] \"GET / HTTP/1.0\" 200 5')['status'] is '200'",
+	strict("parse_logfmt", "parse_logfmt(s): parses a logfmt line such as 'level=info msg=\"a b\"' into a map; parse_logfmt('a=1 b=\"x y\"')['b'] is 'x y'", textMap, pairsKernel(true), anyText),
+	strict("parse_key_value", "parse_key_value(s, pair_delim, key_delim): parses the key-value pairs of s into a map; parse_key_value('a=1;b=2', ';', '=')['b'] is '2'", textMap, pairsKernel(false), anyText, anyText, anyText),
+	strict("message_template", "message_template(s): s with its numbers, times, ids and addresses masked, to group messages by their pattern; message_template('user 42 from 10.0.0.7 timed out') is 'user <*> from <*> timed out'", datatype.String, mapText(datatype.String, msgtemplate.Append), anyText),
+	{Name: "grok", Doc: "grok(s, '%{NAME:field} …'): a map of the named fields that a grok pattern extracts from s; grok('GET /x', '%{WORD:verb} %{NOTSPACE:path}')['path'] is '/x'", Bind: bindGrok},
+	{Name: "parse_clf", Doc: "parse_clf(s): parses a line in the common or combined log format of Apache and nginx into a map (client, ident, user, time, method, path, protocol, status, bytes, referer, agent); parse_clf('::1 - - [x] \"GET / HTTP/1.0\" 200 5')['status'] is '200'",
 		Bind: bindNamedGroups("parse_clf", clfPattern)},
-	{Name: "parse_syslog", Doc: "parse_syslog(s): a line of syslog, RFC 3164 or 5424, as a map (priority, version, time, host, app, pid, id, message); parse_syslog('<13>Oct 11 22:14:15 h app[7]: hi')['app'] is 'app'",
+	{Name: "parse_syslog", Doc: "parse_syslog(s): parses a syslog line (RFC 3164 or 5424) into a map (priority, version, time, host, app, pid, id, message); parse_syslog('<13>Oct 11 22:14:15 h app[7]: hi')['app'] is 'app'",
 		Bind: bindNamedGroups("parse_syslog", syslogPattern)},
 }
 

@@ -15,11 +15,11 @@ import (
 
 // masks lists the functions that hide the content of strings, integers and dates but preserve their format.
 var masks = []Scalar{
-	{Name: "mask", Doc: "mask(s[, upper, lower, digit, other, number, day, month, year]): capital letters as X, small as x, digits as n, dates as 0000-01-01; mask('abCD-123') is 'xxXX-nnn'", Bind: bindMask("mask", false, maskAll)},
-	{Name: "mask_first_n", Doc: "mask_first_n(s[, n = 4, …]): mask of the first n characters; mask_first_n('abCD-123', 3) is 'xxXD-123'", Bind: bindMask("mask_first_n", true, maskFirst)},
-	{Name: "mask_last_n", Doc: "mask_last_n(s[, n = 4, …]): mask of the last n characters; mask_last_n('abCD-123', 3) is 'abCD-nnn'", Bind: bindMask("mask_last_n", true, maskLast)},
-	{Name: "mask_show_first_n", Doc: "mask_show_first_n(s[, n = 4, …]): mask of all but the first n characters; mask_show_first_n('abCD-123', 3) is 'abCX-nnn'", Bind: bindMask("mask_show_first_n", true, maskShowFirst)},
-	{Name: "mask_show_last_n", Doc: "mask_show_last_n(s[, n = 4, …]): mask of all but the last n characters; mask_show_last_n('abCD-123', 3) is 'xxXX-123'", Bind: bindMask("mask_show_last_n", true, maskShowLast)},
+	{Name: "mask", Doc: "mask(s[, upper, lower, digit, other, number, day, month, year]): replaces upper-case letters with X, lower-case letters with x, digits with n, and dates with 0000-01-01; mask('abCD-123') is 'xxXX-nnn'", Bind: bindMask("mask", false, maskAll)},
+	{Name: "mask_first_n", Doc: "mask_first_n(s[, n = 4, …]): masks the first n characters; mask_first_n('abCD-123', 3) is 'xxXD-123'", Bind: bindMask("mask_first_n", true, maskFirst)},
+	{Name: "mask_last_n", Doc: "mask_last_n(s[, n = 4, …]): masks the last n characters; mask_last_n('abCD-123', 3) is 'abCD-nnn'", Bind: bindMask("mask_last_n", true, maskLast)},
+	{Name: "mask_show_first_n", Doc: "mask_show_first_n(s[, n = 4, …]): masks all but the first n characters; mask_show_first_n('abCD-123', 3) is 'abCX-nnn'", Bind: bindMask("mask_show_first_n", true, maskShowFirst)},
+	{Name: "mask_show_last_n", Doc: "mask_show_last_n(s[, n = 4, …]): masks all but the last n characters; mask_show_last_n('abCD-123', 3) is 'xxXX-123'", Bind: bindMask("mask_show_last_n", true, maskShowLast)},
 	strict("mask_hash", "mask_hash(s): the SHA-256 of s in hexadecimal; mask_hash('') is 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855'", datatype.String,
 		mapText(datatype.String, func(dst, v []byte) []byte { s := sha256.Sum256(v); return hex.AppendEncode(dst, s[:]) }), onlyText),
 }

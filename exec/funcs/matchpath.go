@@ -15,7 +15,7 @@ import (
 // paths are the window functions that find patterns in ordered rows.
 var paths = []Window{{
 	Name: "matchpath", Bind: bindMatchPath,
-	Doc: "matchpath('A.B*.C+', 'A', condition, 'B', condition, …, x): an array of x of the rows from this one on that match the symbols of the pattern in turn, * for none or more rows, + for one or more; NULL if they do not. FROM matchpath(ON t …) is made of it",
+	Doc: "matchpath('A.B*.C+', 'A', condition, 'B', condition, …, x): an array of x for the rows, starting at the current row, that match the pattern's symbols in sequence, or NULL if there is no match. * matches zero or more rows and + one or more. FROM matchpath(ON t …) is built on this function",
 }}
 
 // maxPathRows limits the total number of rows in all paths of one partition.
@@ -56,7 +56,7 @@ func bindMatchPath(args []Arg) (WindowBound, error) {
 			name = part[:len(part)-1]
 		}
 		if s.cond, ok = conds[strings.ToLower(name)]; !ok {
-			return WindowBound{}, diag.Errorf(diag.Unknown, "no symbol %q of the pattern %s of matchpath has a condition", name, pattern)
+			return WindowBound{}, diag.Errorf(diag.Unknown, "matchpath: the symbol %q in the pattern %s has no condition", name, pattern)
 		}
 		symbols = append(symbols, s)
 	}
@@ -103,8 +103,8 @@ func (s *matchState) Eval(args []Vec, at WindowRows) (arrow.Array, error) {
 		}
 		if size := s.match(i, p.to); size > 0 {
 			if len(rows)-before+size > maxPathRows {
-				return nil, diag.Errorf(diag.Limit, "the paths of matchpath in a partition of %d rows have more than %d rows", p.to-p.from, maxPathRows).
-					WithHint("cut the partitions smaller, or let the pattern begin at fewer rows")
+				return nil, diag.Errorf(diag.Limit, "the matches of matchpath in a partition of %d rows exceed the limit of %d rows", p.to-p.from, maxPathRows).
+					WithHint("use smaller partitions, or a pattern that matches at fewer rows")
 			}
 			valid[k] = true
 			for j := i; j < i+size; j++ {

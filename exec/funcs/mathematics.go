@@ -36,11 +36,11 @@ var mathematics = []Scalar{
 	inDomain("radians", "radians(x): x degrees in radians; radians(180) is 3.141592653589793", func(x float64) float64 { return x / 180 * math.Pi }),
 	constantDouble("e", "e(): the base of natural logarithms; e() is 2.718281828459045", math.E),
 	constantDouble("pi", "pi(): the ratio of a circle's circumference to its diameter; pi() is 3.141592653589793", math.Pi),
-	{Name: "abs", Doc: "abs(x): x without its sign; abs(-2) is 2", Bind: bindAbs},
+	{Name: "abs", Doc: "abs(x): the absolute value of x; abs(-2) is 2", Bind: bindAbs},
 	{Name: "sign", Doc: "sign(x): -1, 0 or 1 as x is negative, zero or positive; sign(-2.5) is -1", Bind: bindSignum},
 	{Name: "factorial", Doc: "factorial(n): 1·2·…·n for n of 0 to 20, else NULL; factorial(5) is 120", Bind: bindFactorial},
-	{Name: "width_bucket", Doc: "width_bucket(x, lo, hi, n): which of n equal parts of lo…hi holds x, from 1; 0 below, n+1 above; width_bucket(5, 0, 10, 5) is 3", Bind: bindWidthBucket},
-	{Name: "rand", Aliases: []string{"random"}, Doc: "rand([seed]): a random number from 0 to below 1; with the same seed, each task makes the same numbers", Volatile: true, Bind: bindRand},
+	{Name: "width_bucket", Doc: "width_bucket(x, lo, hi, n): the number (from 1) of the bucket that contains x when lo…hi is divided into n equal buckets. Returns 0 below the range and n+1 above it; width_bucket(5, 0, 10, 5) is 3", Bind: bindWidthBucket},
+	{Name: "rand", Aliases: []string{"random"}, Doc: "rand([seed]): a random number that is at least 0 and less than 1. With the same seed, each task generates the same sequence", Volatile: true, Bind: bindRand},
 }
 
 // doubles binds a function of n numbers, which are cast to double.

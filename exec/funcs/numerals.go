@@ -11,10 +11,10 @@ import (
 // numerals lists the functions that format and parse numbers in other bases.
 var numerals = []Scalar{
 	{Name: "bin", Doc: "bin(n): n in binary digits; bin(5) is '101'", Bind: bindBin},
-	{Name: "hex", Aliases: []string{"to_hex"}, Doc: "hex(x): a whole number, or the bytes of text or binary, in hexadecimal; hex(17) is '11'", Bind: bindHex},
-	{Name: "unhex", Aliases: []string{"from_hex"}, Doc: "unhex(s): the bytes that hexadecimal digits write, NULL if s has others; hex(unhex('4D7')) is '04D7'",
+	{Name: "hex", Aliases: []string{"to_hex"}, Doc: "hex(x): a whole number, or the bytes of a string or binary, in hexadecimal; hex(17) is '11'", Bind: bindHex},
+	{Name: "unhex", Aliases: []string{"from_hex"}, Doc: "unhex(s): decodes hexadecimal digits to binary, or returns NULL if s contains other characters; hex(unhex('4D7')) is '04D7'",
 		Bind: oneText("unhex", datatype.Binary, tryText(datatype.Binary, appendUnhex))},
-	{Name: "conv", Doc: "conv(num, from, to): a number of one base, 2 to 36, in another; a negative base to writes it signed; conv('ff', 16, 10) is '255'", Bind: bindConv},
+	{Name: "conv", Doc: "conv(num, from, to): converts num between two bases (2 to 36). If the base to is negative, the result is signed; conv('ff', 16, 10) is '255'", Bind: bindConv},
 }
 
 func bindBin(args []Arg) (Bound, error) {

@@ -53,12 +53,12 @@ func parseFormat(format string) ([]formatSpec, error) {
 		if strings.HasPrefix(rest, ".") {
 			n, after, ok := leadingInt(rest[1:])
 			if !ok {
-				return nil, diag.Errorf(diag.BadValue, "format %q: a precision without digits", format)
+				return nil, diag.Errorf(diag.BadValue, "invalid format %q: the precision has no digits", format)
 			}
 			s.precision, rest = n, after
 		}
 		if rest == "" {
-			return nil, diag.Errorf(diag.BadValue, "format %q: %% at the end", format).WithHint("write %%%% for a percent sign")
+			return nil, diag.Errorf(diag.BadValue, "invalid format %q: it ends with %%", format).WithHint("write %%%% for a percent sign")
 		}
 		s.verb = rest[0] | 0x20
 		s.upper = rest[0] != s.verb
@@ -66,7 +66,7 @@ func parseFormat(format string) ([]formatSpec, error) {
 		case rest[0] == '%' || rest[0] == 'n':
 			s.verb, s.arg, s.upper = rest[0], -1, false
 		case strings.IndexByte("bhscdoxefga", s.verb) < 0 || s.upper && strings.IndexByte("dof", s.verb) >= 0:
-			return nil, diag.Errorf(diag.BadValue, "format %q: no conversion %%%s", format, rest[:1])
+			return nil, diag.Errorf(diag.BadValue, "invalid format %q: unknown conversion %%%s", format, rest[:1])
 		case explicit >= 0:
 			s.arg, last = explicit, explicit
 		default:
@@ -74,7 +74,7 @@ func parseFormat(format string) ([]formatSpec, error) {
 			next++
 		}
 		if s.width > maxFormatWidth || s.precision > maxFormatWidth {
-			return nil, diag.Errorf(diag.Limit, "format %q: a width beyond %d", format, maxFormatWidth)
+			return nil, diag.Errorf(diag.Limit, "invalid format %q: the width exceeds the limit of %d", format, maxFormatWidth)
 		}
 		specs = append(specs, s)
 		format = rest[1:]
@@ -161,7 +161,7 @@ func (s *formatSpec) check(types []arrow.DataType) error {
 		ok = datatype.IsInteger(t)
 	}
 	if !ok && !isVoid(t) {
-		return diag.Errorf(diag.Type, "printf: %%%c does not take %s", s.verb, datatype.Name(t)).WithHint("cast the argument, or use %%s")
+		return diag.Errorf(diag.Type, "printf: %%%c cannot format a value of type %s", s.verb, datatype.Name(t)).WithHint("cast the argument, or use %%s")
 	}
 	return nil
 }

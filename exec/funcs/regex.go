@@ -15,17 +15,17 @@ import (
 // regexes lists the functions that match Java regular expressions; see package javaregex.
 var regexes = []Scalar{
 	regexFunc("rlike regexp regexp_like", "s RLIKE re: whether re matches a part of s; the empty pattern matches nothing; 'aab' rlike '(a)\\\\1b' is true", datatype.Bool, rlikeKernel, anyText, anyText),
-	regexFunc("regexp_extract", "regexp_extract(s, re[, group = 1]): the group of the first match, '' without a match; regexp_extract('key=value', '(\\\\w+)=(\\\\w+)', 2) is 'value'",
+	regexFunc("regexp_extract", "regexp_extract(s, re[, group = 1]): the given capturing group of the first match, or '' if there is no match; regexp_extract('key=value', '(\\\\w+)=(\\\\w+)', 2) is 'value'",
 		datatype.String, regexpExtract, anyText, anyText, whole.optional()),
-	regexFunc("regexp_extract_all", "regexp_extract_all(s, re[, group]): the group, 0 if not given, of every match; size(regexp_extract_all('a1b22', '\\\\d+')) is 2",
+	regexFunc("regexp_extract_all", "regexp_extract_all(s, re[, group]): an array of the given capturing group (default 0, the whole match) of every match; size(regexp_extract_all('a1b22', '\\\\d+')) is 2",
 		datatype.Array(datatype.String), regexpExtractAll, anyText, anyText, whole.optional()),
-	regexFunc("regexp_replace", "regexp_replace(s, re, text): every match replaced by text, in which $1 and ${name} stand for groups; regexp_replace('100-200', '(\\\\d+)', '<$1>') is '<100>-<200>'",
+	regexFunc("regexp_replace", "regexp_replace(s, re, text): every match replaced by text, in which $1 and ${name} refer to groups; regexp_replace('100-200', '(\\\\d+)', '<$1>') is '<100>-<200>'",
 		datatype.String, regexpReplace, anyText, anyText, anyText),
 	regexFunc("regexp_count", "regexp_count(s, re): the number of matches; regexp_count('a1b22', '\\\\d+') is 2", datatype.Int, regexpCount, anyText, anyText),
-	regexFunc("regexp_position", "regexp_position(s, re[, from[, nth]]): where the nth match at or after character from begins, else -1; regexp_position('a1b2', '\\\\d', 3) is 4", datatype.Int, regexpPosition, anyText, anyText, whole.optional(), whole.optional()),
-	regexFunc("split regexp_split", "split(s, re): the pieces of s between matches of re; split('a1b22c', '[0-9]+')[1] is 'b'", datatype.Array(datatype.String), splitKernel, anyText, anyText),
-	{Name: "ilike", Doc: "s ILIKE p: LIKE without regard to case; ilike('ABC', 'a%') is true", Bind: bindLike("ilike", true)},
-	{Name: "str_to_map", Doc: "str_to_map(s[, d1 = ',', d2 = ':']): the pairs of s, separated by matches of d1, their keys ended by matches of d2; str_to_map('a:1,b:2')['b'] is '2'", Bind: bindStrToMap},
+	regexFunc("regexp_position", "regexp_position(s, re[, from[, nth]]): the position of the nth match at or after position from, or -1 if there is none; regexp_position('a1b2', '\\\\d', 3) is 4", datatype.Int, regexpPosition, anyText, anyText, whole.optional(), whole.optional()),
+	regexFunc("split regexp_split", "split(s, re): splits s around the matches of re; split('a1b22c', '[0-9]+')[1] is 'b'", datatype.Array(datatype.String), splitKernel, anyText, anyText),
+	{Name: "ilike", Doc: "s ILIKE p: case-insensitive LIKE; ilike('ABC', 'a%') is true", Bind: bindLike("ilike", true)},
+	{Name: "str_to_map", Doc: "str_to_map(s[, d1 = ',', d2 = ':']): parses s into a map. The regular expression d1 separates the entries, and d2 separates each key from its value; str_to_map('a:1,b:2')['b'] is '2'", Bind: bindStrToMap},
 }
 
 // Engine returns the engine that runs pattern in a call of the function name: literal, linear or backtracking. The backtracking engine has a step limit.
@@ -212,7 +212,7 @@ func regexpPosition(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, erro
 		text, from, nth := s.at(i), numbers[0](i), numbers[1](i)
 		if from < 1 || nth < 1 {
 			o.discard()
-			return nil, diag.Errorf(diag.BadValue, "regexp_position counts characters and matches from 1")
+			return nil, diag.Errorf(diag.BadValue, "the start position and the occurrence of regexp_position must be at least 1")
 		}
 		o.vals[i] = -1
 		r := re.at(c, pattern.at(i))

@@ -9,7 +9,7 @@ import (
 
 // regexGroups holds regexp_groups, an internal function used only in plans.
 var regexGroups = []Scalar{
-	{Name: "regexp_groups", Doc: "regexp_groups(s, re, group, …): a struct of regexp_extract for each group, from one match; regexp_groups('a=1', '(.)=(.)', 2, 1).col1 is '1'", Bind: bindRegexGroups(true)},
+	{Name: "regexp_groups", Doc: "regexp_groups(s, re, group, …): a struct of several capturing groups from a single match, each as regexp_extract returns it; regexp_groups('a=1', '(.)=(.)', 2, 1).col1 is '1'", Bind: bindRegexGroups(true)},
 }
 
 // bindRegexGroups binds regexp_groups. Without a match its fields are empty if orEmpty is set, else NULL.

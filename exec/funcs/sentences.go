@@ -17,7 +17,7 @@ import (
 // sentenceFuncs lists the functions that split natural-language text into words and that decompress strings.
 var sentenceFuncs = []Scalar{
 	strict("sentences", "sentences(s[, language, country]): the words of each sentence of s; sentences('Hello there! I am.')[1][0] is 'I'", wordLists, sentencesKernel, anyText, anyText.optional(), anyText.optional()),
-	{Name: "deserialize", Doc: "deserialize(s, 'gzip'): the text that is packed by gzip in base64; NULL if it is not; deserialize('H4sIAAAAAAAA/8tIzcnJBwCGphA2BQAAAA==', 'gzip') is 'hello'", Bind: bindDeserialize},
+	{Name: "deserialize", Doc: "deserialize(s, 'gzip'): decompresses a base64-encoded gzip string, or returns NULL if s is not one; deserialize('H4sIAAAAAAAA/8tIzcnJBwCGphA2BQAAAA==', 'gzip') is 'hello'", Bind: bindDeserialize},
 }
 
 var wordLists = datatype.Array(datatype.Array(datatype.String))

@@ -12,12 +12,12 @@ import (
 
 // sessionInfo lists the functions that return information about the connection and the winnow binary.
 var sessionInfo = []Scalar{
-	sessionText("current_database current_schema", "current_database(): the database that names without one are looked up in", func(s *Session) string { return s.Database }),
-	sessionText("current_catalog", "current_catalog(): the catalog, which is winnow in Athena's dialect; current_catalog() is 'hive'", currentCatalog),
-	sessionText("current_path", "current_path(): where functions are looked up besides winnow's own: nowhere; current_path() is ''", func(*Session) string { return "" }),
+	sessionText("current_database current_schema", "current_database(): the current database, in which unqualified names are resolved", func(s *Session) string { return s.Database }),
+	sessionText("current_catalog", "current_catalog(): the name of the current catalog: hive, or winnow in Athena's dialect; current_catalog() is 'hive'", currentCatalog),
+	sessionText("current_path", "current_path(): the search path for functions, which is always empty; current_path() is ''", func(*Session) string { return "" }),
 	sessionText("current_user logged_in_user", "current_user(): the user of the connection", func(s *Session) string { return s.User }),
 	sessionText("version buildversion", "version(): the version of winnow", func(*Session) string { return programVersion() }),
-	{Name: "current_groups", Doc: "current_groups(): the groups of the user, as far as winnow knows: none", Bind: func(args []Arg) (Bound, error) {
+	{Name: "current_groups", Doc: "current_groups(): the groups of the current user. winnow does not track groups, so there are none", Bind: func(args []Arg) (Bound, error) {
 		t := datatype.Array(datatype.String)
 		return Bound{Type: t, Kernel: func(c *Ctx, _ []Vec, n int) (arrow.Array, error) {
 			return listArray(c.Mem, t, steps(n, 0), allValid(n), datatype.Nulls(c.Mem, datatype.String, 0)), nil
@@ -51,10 +51,10 @@ func programVersion() string {
 
 // refused returns the entry of a function that calls Java methods in Hive and always fails in winnow. The error's hint names a replacement.
 func refused(name string) Scalar {
-	return Scalar{Name: name, Doc: name + "(class, method, …): calls a Java method; refused, the error names the function that replaces it", Bind: func(args []Arg) (Bound, error) {
+	return Scalar{Name: name, Doc: name + "(class, method, …): calls a Java method in Hive. winnow rejects it with an error that names the function to use instead", Bind: func(args []Arg) (Bound, error) {
 		class, _ := constText(args, 0)
 		method, _ := constText(args, 1)
-		err := diag.Errorf(diag.Unsupported, "%s would call Java, which winnow does not have", name)
+		err := diag.Errorf(diag.Unsupported, "%s is not supported: winnow cannot call Java", name)
 		switch {
 		case class == "java.net.URLDecoder":
 			err.Hint = "use url_decode(s)"

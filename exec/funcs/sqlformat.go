@@ -48,7 +48,7 @@ func compileSQLFormat(pattern string) ([]element, error) {
 		case p[0] == '"':
 			text, rest, ok := quotedText(p[1:])
 			if !ok {
-				return nil, diag.Errorf(diag.BadValue, "format '%s': a quoted text has no end", pattern)
+				return nil, diag.Errorf(diag.BadValue, "invalid format '%s': a double quote is not closed", pattern)
 			}
 			out, p = append(out, element{text: text}), rest
 			continue
@@ -69,7 +69,7 @@ func compileSQLFormat(pattern string) ([]element, error) {
 			}
 		}
 		if !found {
-			return nil, diag.Errorf(diag.BadValue, "format '%s': no field begins at '%s'", pattern, p).WithHint("fields are YYYY MM DD HH24 HH12 MI SS FF AM MONTH DAY and similar ones; put other text in double quotes")
+			return nil, diag.Errorf(diag.BadValue, "invalid format '%s': unknown field at '%s'", pattern, p).WithHint("fields are YYYY MM DD HH24 HH12 MI SS FF AM MONTH DAY and similar ones; put other text in double quotes")
 		}
 	}
 	return out, nil

@@ -185,7 +185,7 @@ func (r *pathReader) quoted() string {
 // value checks that n produces items and returns it.
 func (r *pathReader) value(n *pathNode) *pathNode {
 	if n.isPredicate() {
-		r.fail("a condition stands in the place of a value", `put the condition into a filter: 'lax $?(@.a == 1)'`)
+		r.fail("found a condition where a value is expected", `put the condition into a filter: 'lax $?(@.a == 1)'`)
 	}
 	return n
 }
@@ -193,7 +193,7 @@ func (r *pathReader) value(n *pathNode) *pathNode {
 // predicate checks that n is a predicate and returns it.
 func (r *pathReader) predicate(n *pathNode) *pathNode {
 	if !n.isPredicate() {
-		r.fail("a value stands in the place of a condition", "write @.a == true or exists(@.a)")
+		r.fail("found a value where a condition is expected", "write @.a == true or exists(@.a)")
 	}
 	return n
 }
@@ -226,7 +226,7 @@ func (r *pathReader) comparison() *pathNode {
 		r.expect("unknown")
 		return &pathNode{op: pathIsUnknown, left: r.predicate(n)}
 	case r.word("like_regex"):
-		r.fail("it has like_regex", "write regexp_like(json_value(j, path), pattern)")
+		r.fail("it uses like_regex", "write regexp_like(json_value(j, path), pattern)")
 	case r.accept("=") != "":
 		r.fail("it compares with =", "write ==")
 	}
@@ -261,7 +261,7 @@ func (r *pathReader) primary() *pathNode {
 		return &pathNode{op: pathDocument}
 	case "@":
 		if r.filters == 0 {
-			r.fail("@ stands outside a filter", "write $ for the document")
+			r.fail("@ is used outside a filter", "write $ for the document")
 		}
 		return &pathNode{op: pathCurrent}
 	case `"`:
@@ -278,7 +278,7 @@ func (r *pathReader) primary() *pathNode {
 	switch {
 	case r.word("last"):
 		if r.subscripts == 0 {
-			r.fail("last stands outside a subscript", "write $[last]")
+			r.fail("last is used outside a subscript", "write $[last]")
 		}
 		return &pathNode{op: pathLast}
 	case r.word("exists"):
@@ -348,7 +348,7 @@ func (r *pathReader) step(sign string) pathStep {
 	switch s.kind = stepMethod; s.name {
 	case "abs", "ceiling", "double", "floor", "keyvalue", "size", "type":
 	case "datetime":
-		r.fail("it has datetime()", "write json_value(j, path RETURNING timestamp)")
+		r.fail("it uses datetime()", "write json_value(j, path RETURNING timestamp)")
 	default:
 		r.fail("there is no method "+s.name+"()", "the methods are abs, ceiling, double, floor, keyvalue, size and type")
 	}
@@ -377,7 +377,7 @@ func (r *pathReader) elements() pathStep {
 	for more := true; more; more = r.accept(",") != "" {
 		from := r.value(r.sum())
 		if from.op == pathLiteral && from.literal[0] == '"' && len(from.steps) == 0 {
-			r.fail("a subscript is a text", "write $."+string(from.literal))
+			r.fail("a subscript is a string", "write $."+string(from.literal))
 		}
 		to := from
 		if r.word("to") {

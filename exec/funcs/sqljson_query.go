@@ -91,7 +91,7 @@ func bindJSONByPath(args []Arg) (Bound, error) {
 	word := func(i int) string { s, _ := constText(args, i); return s }
 	call := &pathCall{function: word(ByPathFunction), shape: word(ByPathShape), onEmpty: word(ByPathOnEmpty), onError: word(ByPathOnError)}
 	if len(args) < ByPathPassing || (len(args)-ByPathPassing)%3 != 0 || isVoid(args[ByPathType].Type) {
-		return Bound{}, diag.Errorf(diag.Type, "%s is not called directly", JSONByPath).WithHint("write json_value, json_query or json_exists")
+		return Bound{}, diag.Errorf(diag.Type, "%s cannot be called directly", JSONByPath).WithHint("write json_value, json_query or json_exists")
 	}
 	casts, err := takes(call.function, args[:2], []param{onlyBytes, onlyText})
 	if err != nil {
@@ -108,7 +108,7 @@ func bindJSONByPath(args []Arg) (Bound, error) {
 		t, json := args[k+2].Type, word(k+1) == "json"
 		if json || isVoid(t) {
 			if casts[k+2] = onlyBytes.cast(t); casts[k+2] == nil {
-				return Bound{}, diag.Errorf(diag.Type, "FORMAT JSON takes a text, not %s", athenaName(t)).WithHint("leave out FORMAT JSON")
+				return Bound{}, diag.Errorf(diag.Type, "FORMAT JSON takes a string, not %s", athenaName(t)).WithHint("leave out FORMAT JSON")
 			}
 		}
 		call.variables, call.isJSON = append(call.variables, word(k)), append(call.isJSON, json || isJSON(t))

@@ -34,7 +34,7 @@ const spareItems = 1 << 20
 func (r *pathRun) run(p *sqlPath, doc []byte) ([][]byte, pathFault) {
 	v, ok := jsonPlace(nil).find(doc)
 	if !ok {
-		return nil, "the text is not JSON"
+		return nil, "the input is not JSON"
 	}
 	r.begin(p, doc[v.from:v.to])
 	fault := r.push(p.root)
@@ -271,7 +271,7 @@ func (r *pathRun) method(name string, item []byte) pathFault {
 		return r.pushNumber(pathNumber{real: v})
 	}
 	if !isNumberItem(item) {
-		return "a method of numbers is applied to another item"
+		return "a numeric method is applied to an item that is not a number"
 	}
 	v := numberOfItem(item)
 	switch {
@@ -372,7 +372,7 @@ func (r *pathRun) signed(n *pathNode) pathFault {
 	for i := base; i < end && fault == ""; i++ {
 		switch item := r.items[i]; {
 		case !isNumberItem(item):
-			fault = "a sign stands before an item that is not a number"
+			fault = "a sign is applied to an item that is not a number"
 		case n.sign == "-":
 			fault = r.pushNegated(numberOfItem(item))
 		default:

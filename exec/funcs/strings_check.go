@@ -12,12 +12,12 @@ import (
 
 // textChecks lists the Trino functions that compare, validate and normalize strings.
 var textChecks = []Scalar{
-	strict("hamming_distance", "hamming_distance(a, b): at how many places two texts of one length differ; hamming_distance('abc', 'abd') is 1", datatype.BigInt, hammingKernel, anyText, anyText),
-	strict("luhn_check", "luhn_check(s): whether the last digit of a number in text is its check digit by Luhn; luhn_check('79927398713') is true", datatype.Bool, func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+	strict("hamming_distance", "hamming_distance(a, b): the number of positions at which two strings of equal length differ; hamming_distance('abc', 'abd') is 1", datatype.BigInt, hammingKernel, anyText, anyText),
+	strict("luhn_check", "luhn_check(s): whether a string of digits passes the Luhn checksum; luhn_check('79927398713') is true", datatype.Bool, func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		s := bytesOf(args[0])
 		return boolRows(c, args, n, func(i int) bool { return luhn(s.at(i)) })
 	}, anyText),
-	strict("normalize", "normalize(s[, form]): s in Unicode's form NFC, NFD, NFKC or NFKD; normalize('ﬁ', 'NFKC') is 'fi'", datatype.String, normalizeKernel, anyText, onlyText.optional()),
+	strict("normalize", "normalize(s[, form]): s in the Unicode normalization form NFC, NFD, NFKC or NFKD; normalize('ﬁ', 'NFKC') is 'fi'", datatype.String, normalizeKernel, anyText, onlyText.optional()),
 }
 
 func hammingKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
@@ -39,7 +39,7 @@ func hammingKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o.vals[i] = differ
 		if len(x)+len(y) > 0 {
 			o.discard()
-			return nil, diag.Errorf(diag.BadValue, "hamming_distance takes two texts of one length, not %q and %q", a.at(i), b.at(i)).WithHint("levenshtein(a, b) takes any")
+			return nil, diag.Errorf(diag.BadValue, "hamming_distance takes two strings of equal length, not %q and %q", a.at(i), b.at(i)).WithHint("levenshtein(a, b) accepts strings of any length")
 		}
 	}
 	return o.finish(), nil
@@ -70,7 +70,7 @@ func normalizeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
 		form, ok := forms[name(i)]
 		if !ok {
-			return nil, false, diag.Errorf(diag.BadValue, "normalize knows no form %q", name(i)).WithHint("NFC, NFD, NFKC and NFKD are known")
+			return nil, false, diag.Errorf(diag.BadValue, "normalize: unknown normalization form %q", name(i)).WithHint("use NFC, NFD, NFKC or NFKD")
 		}
 		return form.Append(dst, s.at(i)...), true, nil
 	})

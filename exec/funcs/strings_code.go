@@ -15,7 +15,7 @@ import (
 
 // textCodes lists the functions that convert strings to and from codes, numbers and bytes.
 var textCodes = []Scalar{
-	strict("ascii", "ascii(s): the code point of the first character, 0 of ''; ascii('A') is 65", datatype.Int, textToFixed(datatype.Int, func(v []byte) (int32, bool) {
+	strict("ascii", "ascii(s): the code point of the first character, or 0 for ''; ascii('A') is 65", datatype.Int, textToFixed(datatype.Int, func(v []byte) (int32, bool) {
 		r, n := utf8.DecodeRune(v)
 		return r * int32(min(n, 1)), true
 	}), anyText),
@@ -25,14 +25,14 @@ var textCodes = []Scalar{
 		}
 		return utf8.AppendRune(dst, rune(uint8(uint64(v))))
 	}), numeric),
-	strict("base64 to_base64", "base64(x): text or binary in base64; base64('abc') is 'YWJj'", datatype.String,
+	strict("base64 to_base64", "base64(x): encodes a string or binary in base64; base64('abc') is 'YWJj'", datatype.String,
 		mapText(datatype.String, func(dst, v []byte) []byte { return base64.StdEncoding.AppendEncode(dst, v) }), textOrBinary),
-	strict("unbase64 from_base64", "unbase64(s): the bytes of base64 text, other characters left out; string(unbase64('YWJj')) is 'abc'", datatype.Binary, mapText(datatype.Binary, appendUnbase64), anyText),
+	strict("unbase64 from_base64", "unbase64(s): decodes base64 to binary, ignoring invalid characters; string(unbase64('YWJj')) is 'abc'", datatype.Binary, mapText(datatype.Binary, appendUnbase64), anyText),
 	strict("encode", "encode(s, charset): s as bytes in US-ASCII, ISO-8859-1, UTF-8, UTF-16, UTF-16BE or UTF-16LE; hex(encode('é', 'ISO-8859-1')) is 'E9'", datatype.Binary, encodeKernel, anyText, onlyText),
-	strict("decode", "decode(bytes, charset): the text of bytes; decode(encode('é', 'UTF-16'), 'UTF-16') is 'é'", datatype.String, decodeKernel, textOrBinary, onlyText),
-	strict("levenshtein levenshtein_distance", "levenshtein(a, b): how many characters must be put in, taken out or changed to make a into b; levenshtein('kitten', 'sitting') is 3", datatype.Int, levenshteinKernel, anyText, anyText),
+	strict("decode", "decode(bytes, charset): decodes bytes in the given charset to a string; decode(encode('é', 'UTF-16'), 'UTF-16') is 'é'", datatype.String, decodeKernel, textOrBinary, onlyText),
+	strict("levenshtein levenshtein_distance", "levenshtein(a, b): the edit distance: the number of insertions, deletions and substitutions that turn a into b; levenshtein('kitten', 'sitting') is 3", datatype.Int, levenshteinKernel, anyText, anyText),
 	strict("soundex", "soundex(s): the Soundex code of an English word; soundex('Miller') is 'M460'", datatype.String, tryText(datatype.String, appendSoundex), anyText),
-	strict("quote", "quote(s): s in single quotes, inner ones after a backslash; quote('a') is '\\'a\\''", datatype.String, mapText(datatype.String, func(dst, v []byte) []byte {
+	strict("quote", "quote(s): s in single quotes, with embedded quotes escaped by a backslash; quote('a') is '\\'a\\''", datatype.String, mapText(datatype.String, func(dst, v []byte) []byte {
 		dst = append(dst, '\'')
 		for _, b := range v {
 			if b == '\'' {
@@ -95,7 +95,7 @@ func charsetOf(name string) (charset, error) {
 	case "UTF-16LE":
 		return utf16LE, nil
 	}
-	return 0, diag.Errorf(diag.BadValue, "no charset %q", name).WithHint("use US-ASCII, ISO-8859-1, UTF-8, UTF-16, UTF-16BE or UTF-16LE")
+	return 0, diag.Errorf(diag.BadValue, "unknown charset %q", name).WithHint("use US-ASCII, ISO-8859-1, UTF-8, UTF-16, UTF-16BE or UTF-16LE")
 }
 
 // encodeKernel computes encode. It returns NULL for a string with characters that the charset cannot represent.
@@ -195,7 +195,7 @@ func levenshteinKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		if len(x)*len(y) > maxLevenshtein {
 			o.release()
 			o.data.Release()
-			return nil, diag.Errorf(diag.Limit, "levenshtein of texts of %d and %d characters takes too long", len(x), len(y))
+			return nil, diag.Errorf(diag.Limit, "levenshtein: strings of %d and %d characters are too long to compare", len(x), len(y))
 		}
 		row = grow(row, len(y)+1)
 		for j := range len(y) + 1 {

@@ -10,7 +10,7 @@ import (
 
 // subqueryChecks are functions that only the binder adds to plans. Hive has functions with the same names.
 var subqueryChecks = []Scalar{
-	{Name: "sq_count_check", Doc: "sq_count_check(n): true; an error if n, the rows of a scalar subquery, is more than 1; sq_count_check(1) is true", Bind: bindCountCheck},
+	{Name: "sq_count_check", Doc: "sq_count_check(n): returns true, or fails if n, the row count of a scalar subquery, is greater than 1; sq_count_check(1) is true", Bind: bindCountCheck},
 }
 
 func bindCountCheck(args []Arg) (Bound, error) {

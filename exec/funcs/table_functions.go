@@ -13,14 +13,14 @@ import (
 
 // tableFunctions are the functions that return rows.
 var tableFunctions = []Table{
-	{Name: "explode", Aliases: []string{"unnest"}, Doc: "explode(x): a row for each element (col) of an array, or pair (key, value) of a map", Bind: bindExplode("explode", false)},
-	{Name: "posexplode", Doc: "posexplode(x): explode with the place (pos), from 0, before the element (val), or the key and value of a map", Bind: bindExplode("posexplode", true)},
+	{Name: "explode", Aliases: []string{"unnest"}, Doc: "explode(x): a row for each element (col) of an array, or each entry (key, value) of a map", Bind: bindExplode("explode", false)},
+	{Name: "posexplode", Doc: "posexplode(x): like explode, with the position (pos, counted from 0) before the element (val) or before the key and value", Bind: bindExplode("posexplode", true)},
 	{Name: "inline", Doc: "inline(array of structs): a row for each struct, a column for each field", Bind: bindInline},
-	{Name: "stack", Doc: "stack(n, a, …): the values in n rows (col0, col1, …)", Bind: bindStack},
+	{Name: "stack", Doc: "stack(n, a, …): arranges the values into n rows (col0, col1, …)", Bind: bindStack},
 	{Name: "json_tuple", Doc: "json_tuple(json, 'key', …): the values of top-level keys of a JSON object (c0, c1, …)", Bind: bindJSONTuple},
-	{Name: "parse_url_tuple", Doc: "parse_url_tuple(url, 'part', …): parts of a URL as parse_url gives them, QUERY:key too (c0, c1, …)", Bind: bindURLTuple},
-	{Name: "replicate_rows", Doc: "replicate_rows(n, a, …): the values n times (col0: n, col1, …)", Bind: bindReplicate},
-	{Name: "get_sql_schema", Doc: "get_sql_schema('query'): a row for each column that the query answers (col_name, col_type)", Bind: bindSchema},
+	{Name: "parse_url_tuple", Doc: "parse_url_tuple(url, 'part', …): several parts of a URL as parse_url returns them, including QUERY:key (c0, c1, …)", Bind: bindURLTuple},
+	{Name: "replicate_rows", Doc: "replicate_rows(n, a, …): returns the row of arguments n times (col0 holds n, then col1, …)", Bind: bindReplicate},
+	{Name: "get_sql_schema", Doc: "get_sql_schema('query'): a row for each column that the query returns (col_name, col_type)", Bind: bindSchema},
 }
 
 func bindExplode(name string, place bool) func([]Arg) (TableBound, error) {
@@ -167,7 +167,7 @@ func bindStack(args []Arg) (TableBound, error) {
 	return TableBound{Casts: casts, Columns: columns, Eval: func(c *Ctx, args []Vec, n int) ([]int32, []arrow.Array, error) {
 		c.Quota.Check(4 * int64(n) * rows)
 		if int64(n)*rows > 1<<30 {
-			return nil, nil, diag.Errorf(diag.Limit, "%w: stack would make %d rows", vec.ErrOutgrown, int64(n)*rows)
+			return nil, nil, diag.Errorf(diag.Limit, "%w: stack would produce %d rows", vec.ErrOutgrown, int64(n)*rows)
 		}
 		row := make([]int32, n*int(rows))
 		for i := range n {
@@ -331,7 +331,7 @@ func bindReplicate(args []Arg) (TableBound, error) {
 			}
 			c.Quota.Check(4 * (int64(len(row)) + times.at(i)))
 			if times.at(i) > 1<<28-int64(len(row)) {
-				return nil, nil, diag.Errorf(diag.Limit, "%w: replicate_rows would make more than %d rows", vec.ErrOutgrown, 1<<28)
+				return nil, nil, diag.Errorf(diag.Limit, "%w: replicate_rows would produce more than %d rows", vec.ErrOutgrown, 1<<28)
 			}
 			for range times.at(i) {
 				row = append(row, int32(i))

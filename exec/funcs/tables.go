@@ -114,14 +114,14 @@ type Doc struct {
 
 // forms documents the constructs that look like functions but are implemented by the grammar or by an operator.
 var forms = []Doc{
-	{"cast", nil, "scalar", "Conversion", "cast(x as type [format 'pattern']): x as another type, NULL if it cannot be; cast('12' as int) is 12"},
+	{"cast", nil, "scalar", "Conversion", "cast(x as type [format 'pattern']): converts x to another type, or returns NULL if it cannot be converted; cast('12' as int) is 12"},
 	{"try_cast", nil, "scalar", "Conversion", "try_cast(x as type): the same as cast; try_cast('x' as int) is NULL"},
 	{"between", nil, "scalar", "Operators", "x [not] between a and b: whether a <= x <= b; NULL if x or a is NULL"},
 	{"extract", nil, "scalar", "Dates and times", "extract(unit from x): year, quarter, month, week, day, hour, minute, second, dow or doy of a date or time; extract(year from '2020-05-06') is 2020"},
-	{"grouping", nil, "scalar", "Aggregates", "grouping(a, b, …): a bit for each key of GROUP BY, the first the highest: 1 where the grouping set of the row leaves it out"},
-	{"first_value", nil, "window", "Window functions", "first_value(x[, true]) over (…): x of the first row of the frame; true or IGNORE NULLS: of the first that is not NULL"},
-	{"last_value", nil, "window", "Window functions", "last_value(x[, true]) over (…): x of the last row of the frame; true or IGNORE NULLS: of the last that is not NULL"},
-	{"nth_value", nil, "window", "Window functions", "nth_value(x, n) over (…): x of row n, from 1, of the frame"},
+	{"grouping", nil, "scalar", "Aggregates", "grouping(a, b, …): a bit mask with one bit for each GROUP BY key given, the first being the most significant. A bit is 1 if the row's grouping set omits that key"},
+	{"first_value", nil, "window", "Window functions", "first_value(x[, true]) over (…): x from the first row of the frame. With true or IGNORE NULLS, the first non-NULL x"},
+	{"last_value", nil, "window", "Window functions", "last_value(x[, true]) over (…): x from the last row of the frame. With true or IGNORE NULLS, the last non-NULL x"},
+	{"nth_value", nil, "window", "Window functions", "nth_value(x, n) over (…): x from row n of the frame, counted from 1"},
 }
 
 // Docs yields every function once, sorted by name.

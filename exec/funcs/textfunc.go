@@ -17,7 +17,7 @@ import (
 const maxCell = 256 << 20
 
 func tooLong(name string) *diag.Error {
-	return diag.Errorf(diag.Limit, "%s would make a text of more than %d bytes", name, maxCell).
+	return diag.Errorf(diag.Limit, "%s would produce a string of more than %d bytes", name, maxCell).
 		WithHint("limit the length of the result")
 }
 

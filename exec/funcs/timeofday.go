@@ -130,7 +130,7 @@ func bindTimeOfDayArith(sign int, a, b arrow.DataType) (bound Bound, ok bool) {
 func timeUnitArg(name string, args []Arg) (timeUnit, error) {
 	u, err := unitArg(name, args, 0)
 	if err == nil && (u.months > 0 || u.nanos >= nanosPerDay) {
-		err = diag.Errorf(diag.BadValue, "%s: a time has no days", name).WithHint("its units are 'hour', 'minute', 'second' and 'millisecond'")
+		err = diag.Errorf(diag.BadValue, "%s: this unit cannot be applied to a time of day", name).WithHint("its units are 'hour', 'minute', 'second' and 'millisecond'")
 	}
 	return u, err
 }
@@ -174,7 +174,7 @@ func bindDiffOfTimes(name string, args []Arg) (Bound, error) {
 		if types[i] = a.Type; isVoid(a.Type) {
 			types[i] = datatype.Time
 		} else if !datatype.IsTimeOfDay(a.Type) {
-			return Bound{}, badArg(name, i+1, "a time, as the other is", a.Type)
+			return Bound{}, badArg(name, i+1, "a time, like the other argument", a.Type)
 		}
 	}
 	u, err := timeUnitArg(name, args)

@@ -13,7 +13,7 @@ import (
 // unions lists the functions that create and unwrap uniontype values.
 var unions = []Scalar{
 	{Name: "create_union", Doc: "create_union(tag, a, b, …): a uniontype whose value is a if tag is 0, b if it is 1, …; extract_union(create_union(1, 'x', 7), 1) is 7", Bind: bindCreateUnion},
-	{Name: "extract_union", Doc: "extract_union(u[, tag]): each uniontype in u as a struct of its members tag_0, tag_1, …, all but one NULL; or the member of this tag, NULL if u has another; extract_union(create_union(0, 'x', 7)).tag_0 is 'x'", Bind: bindExtractUnion},
+	{Name: "extract_union", Doc: "extract_union(u[, tag]): converts each uniontype in u to a struct with the fields tag_0, tag_1, …, of which all but one are NULL. With a tag, returns that member, or NULL if u has a different tag; extract_union(create_union(0, 'x', 7)).tag_0 is 'x'", Bind: bindExtractUnion},
 }
 
 func bindCreateUnion(args []Arg) (Bound, error) {
@@ -44,7 +44,7 @@ func bindCreateUnion(args []Arg) (Bound, error) {
 			}
 			k := tags.at(i)
 			if k < 0 || k >= int64(len(members)) {
-				return nil, diag.Errorf(diag.BadValue, "create_union has no member %d: they are 0 to %d", k, len(members)-1)
+				return nil, diag.Errorf(diag.BadValue, "create_union has no member %d: the valid tags are 0 to %d", k, len(members)-1)
 			}
 			stored[i], idx[k][i] = int8(k), int32(args[1+k].At(i))
 		}

@@ -14,15 +14,15 @@ import (
 
 // units lists the functions that parse and format human-readable sizes and durations, and that draw charts in a cell.
 var units = []Scalar{
-	strict("parse_bytes", "parse_bytes(s): a size such as '1.5 GiB' in bytes, by 1024 for KiB and by 1000 for kB; parse_bytes('1.5 KiB') is 1536", datatype.BigInt, textToFixed(datatype.BigInt, ParseBytes), anyText),
-	strict("format_bytes", "format_bytes(n): a size in bytes with its unit, by 1024; format_bytes(1536) is '1.5 KiB'", datatype.String, fixedToText(datatype.String, appendBytes), numeric),
-	strict("human_readable_seconds", "human_readable_seconds(x): seconds in words; human_readable_seconds(3661) is '1 hour, 1 minute, 1 second'", datatype.String, fixedToText(datatype.String, appendSeconds), numeric),
-	strict("parse_duration", "parse_duration(s): a time span such as '1h2m', '1.5 s', '250ms' or '3d' in seconds; parse_duration('1h2m') is 3720D", datatype.Double, textToFixed(datatype.Double, parseDuration), anyText),
+	strict("parse_bytes", "parse_bytes(s): converts a size such as '1.5 GiB' to bytes (KiB means 1024 bytes, kB means 1000); parse_bytes('1.5 KiB') is 1536", datatype.BigInt, textToFixed(datatype.BigInt, ParseBytes), anyText),
+	strict("format_bytes", "format_bytes(n): formats a number of bytes with a binary unit (KiB, MiB, …); format_bytes(1536) is '1.5 KiB'", datatype.String, fixedToText(datatype.String, appendBytes), numeric),
+	strict("human_readable_seconds", "human_readable_seconds(x): formats a number of seconds in words; human_readable_seconds(3661) is '1 hour, 1 minute, 1 second'", datatype.String, fixedToText(datatype.String, appendSeconds), numeric),
+	strict("parse_duration", "parse_duration(s): converts a duration such as '1h2m', '1.5 s', '250ms' or '3d' to seconds; parse_duration('1h2m') is 3720D", datatype.Double, textToFixed(datatype.Double, parseDuration), anyText),
 	strict("bar", "bar(x, min, max, width): a bar of up to width characters; bar(5, 0, 10, 4) is '██'", datatype.String, barKernel, numeric, numeric, numeric, whole),
-	{Name: "sparkline", Doc: "sparkline(array of numbers): one character for each number, as high as it is great; sparkline(array(1, 5, 3)) is '▁█▄'", Bind: bindSparkline},
-	{Name: "bucketize", Doc: "bucketize(x, array of bounds): how many of the ascending bounds are at or below x; bucketize(15, array(10, 20)) is 1", Bind: bindBucketize},
-	strict("width_bucket_log", "width_bucket_log(x, lo, hi, n): width_bucket with bounds that grow by one factor; width_bucket_log(50, 1, 1000, 3) is 2", datatype.Int, widthBucketLog, numeric, numeric, numeric, whole),
-	{Name: "try", Doc: "try(x): x; a value that cannot be computed is NULL anyway; try(1) is 1", Bind: func(args []Arg) (Bound, error) {
+	{Name: "sparkline", Doc: "sparkline(array of numbers): a small bar chart with one character for each number; sparkline(array(1, 5, 3)) is '▁█▄'", Bind: bindSparkline},
+	{Name: "bucketize", Doc: "bucketize(x, array of bounds): the number of bounds that are less than or equal to x, with the bounds in ascending order; bucketize(15, array(10, 20)) is 1", Bind: bindBucketize},
+	strict("width_bucket_log", "width_bucket_log(x, lo, hi, n): like width_bucket, but with logarithmically spaced buckets; width_bucket_log(50, 1, 1000, 3) is 2", datatype.Int, widthBucketLog, numeric, numeric, numeric, whole),
+	{Name: "try", Doc: "try(x): returns x. In Hive's dialect a value that cannot be computed is already NULL; try(1) is 1", Bind: func(args []Arg) (Bound, error) {
 		if err := wantArgs("try", args, 1, 1); err != nil {
 			return Bound{}, err
 		}

@@ -21,7 +21,7 @@ var ranking = []Window{
 		func(mem memory.Allocator, at WindowRows) arrow.Array {
 			return placeInts(mem, at, func(i int, p partition) int32 { return int32(p.place(int(at.Peers[i])) + 1) })
 		}),
-	placeWindow("dense_rank", "dense_rank(): the number of different ORDER BY values up to this row", datatype.Int, WindowPart{Parts: true, Ties: true},
+	placeWindow("dense_rank", "dense_rank(): the number of distinct ORDER BY values up to this row", datatype.Int, WindowPart{Parts: true, Ties: true},
 		func(mem memory.Allocator, at WindowRows) arrow.Array {
 			rank, next := int32(0), 0 // rank is that of the row before next
 			return placeInts(mem, at, func(i int, p partition) int32 {
@@ -46,7 +46,7 @@ var ranking = []Window{
 			}
 			return fixedArray(mem, datatype.Double, out, nil)
 		}),
-	placeWindow("cume_dist", "cume_dist(): the part of the rows that come before this row or tie with it", datatype.Double,
+	placeWindow("cume_dist", "cume_dist(): the fraction of the rows that come before this row or tie with it", datatype.Double,
 		WindowPart{Parts: true, Ties: true, Total: true},
 		func(mem memory.Allocator, at WindowRows) arrow.Array {
 			out := make([]float64, at.To-at.From)
@@ -59,15 +59,15 @@ var ranking = []Window{
 			return fixedArray(mem, datatype.Double, out, nil)
 		}),
 	{
-		Name: "ntile", Doc: "ntile(n): the number of the row's part, when the partition is cut into n parts of equal size (the first ones may have a row more)",
+		Name: "ntile", Doc: "ntile(n): the number of the row's bucket when the partition is divided into n buckets of equal size (the first buckets may have one more row)",
 		Bind: bindNtile,
 	},
 	{
-		Name: "lag", Doc: "lag(x[, n[, default]]) [ignore nulls]: x of the row n (1) places before", NotNull: "lag not null",
+		Name: "lag", Doc: "lag(x[, n[, default]]) [ignore nulls]: x from the row n rows before the current row (n defaults to 1)", NotNull: "lag not null",
 		Bind: func(args []Arg) (WindowBound, error) { return bindShift("lag", args, -1) },
 	},
 	{
-		Name: "lead", Doc: "lead(x[, n[, default]]) [ignore nulls]: x of the row n (1) places after", NotNull: "lead not null",
+		Name: "lead", Doc: "lead(x[, n[, default]]) [ignore nulls]: x from the row n rows after the current row (n defaults to 1)", NotNull: "lead not null",
 		Bind: func(args []Arg) (WindowBound, error) { return bindShift("lead", args, 1) },
 	},
 }
@@ -155,7 +155,7 @@ func bindNtile(args []Arg) (WindowBound, error) {
 		return WindowBound{}, err
 	}
 	if parts < 1 {
-		return WindowBound{}, diag.Errorf(diag.BadValue, "ntile takes a number of parts from 1, not %d", parts)
+		return WindowBound{}, diag.Errorf(diag.BadValue, "the number of buckets of ntile must be at least 1, not %d", parts)
 	}
 	return WindowBound{Type: datatype.Int, Part: WindowPart{Parts: true, Total: true}, New: func(c *Ctx) WindowState {
 		return placeState{c.Mem, func(mem memory.Allocator, at WindowRows) arrow.Array {
@@ -212,7 +212,7 @@ func bindShift(name string, args []Arg, sign int) (WindowBound, error) {
 }
 
 func badDistance(name, distance string) error {
-	return diag.Errorf(diag.BadValue, "%s takes a distance from 0, not %s", name, distance)
+	return diag.Errorf(diag.BadValue, "the offset of %s must be 0 or greater, not %s", name, distance)
 }
 
 // shiftState computes lag and lead: the value of row i is that of row i+by, or the default if there is no such row.

@@ -81,13 +81,13 @@ func (c *compiler) open(name, pattern string, depth int) {
 // expand writes text with each %{PATTERN} replaced by a group.
 func (c *compiler) expand(text string, depth int) error {
 	if depth > maxDepth {
-		return diag.Errorf(diag.Syntax, "grok patterns refer to each other in a circle")
+		return diag.Errorf(diag.Syntax, "grok patterns refer to each other in a cycle")
 	}
 	for {
 		before, rest, ok := strings.Cut(text, "%{")
 		c.renameGroups(before, depth)
 		if c.out.Len() > maxBytes {
-			return diag.Errorf(diag.Limit, "the grok expression has more than %d bytes once its patterns are written out", maxBytes)
+			return diag.Errorf(diag.Limit, "the grok expression has more than %d bytes once its patterns are expanded", maxBytes)
 		}
 		if !ok {
 			return nil
@@ -99,7 +99,7 @@ func (c *compiler) expand(text string, depth int) error {
 		pattern, name, _ := strings.Cut(ref, ":")
 		body, ok := c.patterns[pattern]
 		if !ok {
-			err := diag.Errorf(diag.Unknown, "no grok pattern %q", pattern)
+			err := diag.Errorf(diag.Unknown, "unknown grok pattern %q", pattern)
 			err.Hint = diag.DidYouMean(pattern, slices.Sorted(maps.Keys(c.patterns)))
 			return err
 		}

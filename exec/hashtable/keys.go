@@ -205,7 +205,7 @@ func (c *keyColumn) setStrings(d arrow.ArrayData, n int) {
 func (c *keyColumn) setNested(col arrow.Array, n int) {
 	vec.AppendKeyBytes([]arrow.Array{col}, n, &c.nested)
 	if len(c.nested.Data) > math.MaxInt32 {
-		panic(diag.Errorf(diag.Limit, "the keys of one batch do not fit 2 GiB"))
+		panic(diag.Errorf(diag.Limit, "the keys of one batch exceed the limit of 2 GiB"))
 	}
 	c.ownOffsets = vec.Sized(c.ownOffsets, n+1)
 	for i, end := range c.nested.Ends {

@@ -15,7 +15,7 @@ import (
 // Errors of damaged files. All data that was returned before is correct.
 var (
 	ErrTruncated = errors.New("gzip ends early")
-	ErrHeader    = errors.New("gzip has a header that is not right, or of a kind that is not known")
+	ErrHeader    = errors.New("gzip has an invalid or unsupported header")
 	ErrCorrupt   = errors.New("gzip is damaged")
 	ErrChecksum  = errors.New("gzip has a wrong checksum")
 	ErrLength    = errors.New("gzip has a wrong length")

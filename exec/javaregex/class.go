@@ -96,7 +96,7 @@ func (p *parser) classRange() (set, error) {
 				return nil, err
 			}
 			if hi < lo {
-				return nil, p.fail(start, "character range is the wrong way round")
+				return nil, p.fail(start, "character range has its bounds reversed")
 			}
 			r := set{lo, hi}
 			if p.flags.icase {
@@ -172,7 +172,7 @@ func (p *parser) escapeNode() (*node, error) {
 		}
 		group, ok := p.names[name]
 		if !ok {
-			return nil, p.fail(start, "no group <%s> before this place", name)
+			return nil, p.fail(start, "group <%s> is not defined before this reference", name)
 		}
 		return &node{op: opBackref, group: group, foldCase: p.flags.icase}, nil
 	}
@@ -245,7 +245,7 @@ func (p *parser) propertyClass() (set, error) {
 	p.i++
 	s, ok := property(name, p.flags.uclass)
 	if !ok {
-		return nil, p.fail(start, "no character class %q", name).WithHint("blocks such as InGreek are not supported; write a script (IsGreek) or a range")
+		return nil, p.fail(start, "unknown character class %q", name).WithHint("blocks such as InGreek are not supported; write a script (IsGreek) or a range")
 	}
 	if p.flags.icase {
 		switch name {
@@ -302,7 +302,7 @@ func (p *parser) escapeChar() (rune, error) {
 		return 0, unsupported(p, start, `\N{name}`)
 	}
 	if isWordByte(c) {
-		return 0, p.fail(start, `no escape \%c`, c)
+		return 0, p.fail(start, `unknown escape \%c`, c)
 	}
 	return c, nil
 }
@@ -328,7 +328,7 @@ func (p *parser) hex(start, count int) (rune, error) {
 	for range count {
 		d := hexDigit(p.look(0))
 		if d < 0 {
-			return 0, p.fail(start, `\%c wants %d hexadecimal digits`, p.in[start+1], count)
+			return 0, p.fail(start, `\%c requires %d hexadecimal digits`, p.in[start+1], count)
 		}
 		n = n<<4 | d
 		p.i++
@@ -342,11 +342,11 @@ func (p *parser) braced(start int) (rune, error) {
 	from := p.i
 	for ; hexDigit(p.look(0)) >= 0; p.i++ {
 		if n = n<<4 | hexDigit(p.look(0)); n > unicode.MaxRune {
-			return 0, p.fail(start, "no character has so large a number")
+			return 0, p.fail(start, "the code point is too large")
 		}
 	}
 	if p.i == from || p.look(0) != '}' {
-		return 0, p.fail(start, `\x{ wants hexadecimal digits and }`)
+		return 0, p.fail(start, `\x{ requires hexadecimal digits and }`)
 	}
 	p.i++
 	return n, nil

@@ -54,7 +54,7 @@ func (p *parser) groupKind(start int) (n *node, onlyFlags bool, err error) {
 			return nil, false, err
 		}
 		if _, ok := p.names[name]; ok {
-			return nil, false, p.fail(start, "group <%s> is there twice", name)
+			return nil, false, p.fail(start, "group <%s> is defined twice", name)
 		}
 		p.groups++
 		p.names[name] = p.groups
@@ -76,7 +76,7 @@ func (p *parser) groupName() (string, error) {
 		return "", p.fail(start, "a group's name must begin with a letter")
 	}
 	if p.look(0) != '>' {
-		return "", p.fail(p.i, "a group's name has letters and digits only and ends with >")
+		return "", p.fail(p.i, "a group's name must contain only letters and digits and end with >")
 	}
 	p.i++
 	return name, nil
@@ -113,11 +113,11 @@ func (p *parser) inlineFlags(start int) (onlyFlags bool, err error) {
 		case ':':
 			return false, nil
 		case 'P':
-			return false, p.fail(start, "no group (?P…)").WithHint("Java writes (?<name>…) and \\\\k<name>")
+			return false, p.fail(start, "the group syntax (?P…) is not supported").WithHint("Java writes (?<name>…) and \\\\k<name>")
 		case -1:
 			return false, p.fail(start, "unclosed group")
 		default:
-			return false, p.fail(p.i-1, "no flag %q", string(c))
+			return false, p.fail(p.i-1, "unknown flag %q", string(c))
 		}
 	}
 }

@@ -131,7 +131,7 @@ func isWordByte(r rune) bool { return isDigit(r) || isLetter(r) }
 func parse(pattern string, flags flagSet) (*parser, *node, error) {
 	p := &parser{pattern: pattern, flags: flags, names: map[string]int{}}
 	if len(pattern) > maxPattern {
-		return nil, nil, diag.Errorf(diag.Limit, "a regular expression of %d bytes; the limit is %d", len(pattern), maxPattern)
+		return nil, nil, diag.Errorf(diag.Limit, "the regular expression is too long: %d bytes; the limit is %d", len(pattern), maxPattern)
 	}
 	p.unquote()
 	n, err := p.alternation()
@@ -318,7 +318,7 @@ func (p *parser) closure(n *node) (*node, error) {
 	}
 	p.i++
 	if r.max >= 0 && r.min > r.max {
-		return nil, p.fail(start, "repetition {%d,%d} is the wrong way round", r.min, r.max)
+		return nil, p.fail(start, "repetition {%d,%d} has its bounds reversed", r.min, r.max)
 	}
 	switch p.peek() {
 	case '?':

@@ -85,7 +85,7 @@ func Compile(pattern string, flags Flags) (*Regexp, error) {
 	re.slow = sync.OnceValue(func() *regexp2.Regexp { return re.backtracking("", "") })
 	re.slowFull = sync.OnceValue(func() *regexp2.Regexp { return re.backtracking(`\A(?:`, `)\z`) })
 	if re.partProgram() == nil && re.fast() == nil && re.slow() == nil {
-		return nil, diag.Errorf(diag.Unsupported, "regular expression %s is beyond both engines", quoteShort(pattern))
+		return nil, diag.Errorf(diag.Unsupported, "regular expression %s uses a combination of features that is not supported", quoteShort(pattern))
 	}
 	return re, nil
 }

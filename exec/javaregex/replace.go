@@ -71,14 +71,14 @@ func (re *Regexp) reference(text string, i int) (group, end int, err error) {
 		if g := re.GroupIndex(name); g >= 0 {
 			return g, i + n + 1, nil
 		}
-		return bad("no group <%s>", name)
+		return bad("the pattern has no group <%s>", name)
 	}
 	if i >= len(text) || !isDigit(rune(text[i])) {
 		return bad("$ is not followed by a group's number or {name}")
 	}
 	group = int(text[i] - '0')
 	if group > re.groups {
-		return bad("no group %d", group)
+		return bad("the pattern has no group %d", group)
 	}
 	for i++; i < len(text) && isDigit(rune(text[i])); i++ {
 		next := group*10 + int(text[i]-'0')

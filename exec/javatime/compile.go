@@ -227,7 +227,7 @@ func (c *compiler) zoneLetters(b byte, n int, tooMany error) error {
 		c.add(it)
 	case 'O':
 		if n != 1 && n != 4 {
-			return fmt.Errorf("pattern has %d letters O; it takes 1 or 4", n)
+			return fmt.Errorf("pattern has %d letters O; it must have 1 or 4", n)
 		}
 		c.add(item{kind: gmtOffset, width: map[int]width{1: short, 4: full}[n]})
 	case 'z', 'v':
@@ -237,7 +237,7 @@ func (c *compiler) zoneLetters(b byte, n int, tooMany error) error {
 		c.add(item{kind: zoneName, width: map[bool]width{true: full}[n == 4]})
 	case 'V':
 		if n != 2 {
-			return fmt.Errorf("pattern has %d letters V; it takes 2", n)
+			return fmt.Errorf("pattern has %d letters V; it must have 2", n)
 		}
 		c.add(item{kind: zoneID})
 	default:

@@ -16,7 +16,7 @@ type Token struct {
 }
 
 // errUnclosed is the error returned by the pattern syntaxes that reject an Unclosed Token.
-var errUnclosed = errors.New("pattern has a quote without end")
+var errUnclosed = errors.New("pattern has an unclosed quote")
 
 // Tokens divides a pattern of SimpleDateFormat or Joda-Time into its parts. Two quotes mean one, inside quotes and outside. The caller decides what
 // the letters mean.

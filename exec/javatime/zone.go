@@ -14,7 +14,7 @@ func LoadZone(name string) (*time.Location, error) {
 	case "GMT":
 		return time.UTC, nil
 	case "", "Local":
-		return nil, fmt.Errorf("no time zone is called %q", name)
+		return nil, fmt.Errorf("unknown time zone %q", name)
 	}
 	zone, err := timezone.Load(name)
 	if err != nil {

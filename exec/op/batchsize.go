@@ -51,7 +51,7 @@ func (b *Budget) CheckSent(rec arrow.Record) error {
 		n := vec.Size(row)
 		row.Release()
 		if n > longest {
-			return diag.Errorf(diag.Limit, "a row of %d MiB is too long to send to another task: a query may use %d MiB", n>>20, b.limit>>20).
+			return diag.Errorf(diag.Limit, "a row of %d MiB is too large to send to another task: the memory limit of a query is %d MiB", n>>20, b.limit>>20).
 				WithHint(MoreMemory)
 		}
 	}

@@ -49,7 +49,7 @@ func (h *Reservation) ShouldSpill() bool {
 // Hints for errors that report a query as too large for winnow. The coordinator appends another remedy if one is available.
 const (
 	MoreMemory = "give queries more memory (--memory)"
-	FewerRows  = "leave out rows before the join"
+	FewerRows  = "filter rows before the join"
 )
 
 // minLimit is how many bytes an operator may always hold if it cannot spill.

@@ -106,7 +106,7 @@ func (p *pages) open(g int, n *node) error {
 		start = *d
 	}
 	if start < 0 || size < 0 || start > f.size-size {
-		return fmt.Errorf("row group %d would lie behind the end of the file", g+1)
+		return fmt.Errorf("row group %d extends beyond the end of the file", g+1)
 	}
 	codec := codecKind(m.Codec)
 	if !codec.known() {

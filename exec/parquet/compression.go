@@ -70,7 +70,7 @@ func (p *decompressor) decompress(codec codecKind, dst, src []byte) error {
 		n, err = unpackHadoop(dst, src)
 	}
 	if err == nil && n != len(dst) {
-		err = fmt.Errorf("it gives %d bytes and not %d", n, len(dst))
+		err = fmt.Errorf("it decompresses to %d bytes instead of %d", n, len(dst))
 	}
 	if err != nil {
 		return fmt.Errorf("a page cannot be decompressed: %w", err)

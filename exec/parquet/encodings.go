@@ -82,7 +82,7 @@ func joinStreams(data []byte, n, w int) ([]byte, error) {
 	return out, nil
 }
 
-var errDelta = errors.New("a page has invalid differences between its values")
+var errDelta = errors.New("a page has invalid delta encoding")
 
 // sumDeltas decodes n > 0 numbers in the DELTA_BINARY_PACKED encoding and also returns the remaining bytes. The first number is followed by blocks of
 // deltas. Each block has the minimum delta, the bit widths of its miniblocks, and the miniblocks, which store each delta minus the minimum.

@@ -142,7 +142,7 @@ func (f *Format) column(name, path string, t arrow.DataType, def, rep int16, req
 }
 
 func unwritten(path string, t arrow.DataType) error {
-	return diag.Errorf(diag.Unsupported, "column %s of type %s is not written to Parquet", path, datatype.Name(t)).WithHint("cast it to string")
+	return diag.Errorf(diag.Unsupported, "column %s of type %s cannot be written to Parquet", path, datatype.Name(t)).WithHint("cast it to string")
 }
 
 // leaf returns how Parquet stores the primitive type t. The logical type is nil if Parquet cannot store t.

@@ -116,7 +116,7 @@ func (f *File) Named(names []string) *File {
 
 func damaged(path, format string, args ...any) *diag.Error {
 	return diag.Errorf(diag.BadFile, "%s: %s", path, fmt.Sprintf(format, args...)).
-		WithHint("the table property 'on_bad_file'='skip' leaves damaged files out")
+		WithHint("set the table property 'on_bad_file'='skip' to skip such files")
 }
 
 // unsupported returns the error for a file that cannot be read but is not damaged, and is therefore never skipped.
@@ -126,7 +126,7 @@ func unsupported(path, format string, args ...any) *diag.Error {
 
 func encrypted(path string) *diag.Error {
 	return unsupported(path, "the Parquet file is encrypted, and winnow has no keys for such files").
-		WithHint("let the engine that wrote it write it without encryption")
+		WithHint("rewrite it without encryption, using the engine that created it")
 }
 
 // guard calls do, which uses the library, and turns its panics into errors. Errors that do not come from the source mean that the file is damaged.

@@ -56,7 +56,7 @@ type Reader struct {
 }
 
 // ErrTooLong is the error for a batch whose strings are too long. No data is lost: Next returns the same rows again in smaller batches.
-var ErrTooLong = errors.New("the texts of a batch are too long")
+var ErrTooLong = errors.New("the strings of a batch are too long")
 
 // column is a needed column.
 type column struct {

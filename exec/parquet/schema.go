@@ -44,7 +44,7 @@ func (f *File) readSchema() error {
 	for i := range root.NumFields() {
 		n := f.node(root.Field(i), 0, 0, 0, &leaves, 0)
 		if n == nil {
-			return unsupported(f.path, "its columns nest deeper than %d levels, or have no fields", mostDepth)
+			return unsupported(f.path, "its schema is nested more than %d levels deep, or has a group without fields", mostDepth)
 		}
 		f.fields = append(f.fields, n)
 	}

@@ -71,7 +71,7 @@ func (c *outColumn) nulls(a arrow.Array, e entries) (entries, error) {
 		case at < 0:
 		case none && a.IsNull(int(at)):
 			if c.required {
-				return e, diag.Errorf(diag.BadValue, "column %s has a map with NULL as a key, which Parquet does not support", c.name)
+				return e, diag.Errorf(diag.BadValue, "cannot write column %s: a map has a NULL key, which Parquet does not support", c.name)
 			}
 			out.at[i] = -1
 		default:
@@ -215,11 +215,11 @@ func (c *outColumn) int64s(a arrow.Array, e entries) ([]int64, error) {
 	}
 	text := datatype.AppendTextIn(nil, d, valueAt(d, *odd), time.UTC)
 	if unit == 1 {
-		return nil, diag.Errorf(diag.BadValue, "column %s has %s, which is too far from 1970 for nanoseconds", c.name, text).
-			WithHint("the table property '%s'='int96' writes it", property.ParquetTimestamp.Key)
+		return nil, diag.Errorf(diag.BadValue, "cannot write column %s: %s is too far from 1970 to be stored as nanoseconds", c.name, text).
+			WithHint("set the table property '%s'='int96' to write such values", property.ParquetTimestamp.Key)
 	}
-	return nil, diag.Errorf(diag.BadValue, "column %s has %s, and timestamps are written as microseconds", c.name, text).
-		WithHint("the table property '%s'='nanos' keeps them whole, and 'int96' where Hive 3 or Spark are to read them", property.ParquetTimestamp.Key)
+	return nil, diag.Errorf(diag.BadValue, "cannot write column %s: %s would lose precision, because timestamps are written as microseconds", c.name, text).
+		WithHint("set the table property '%s'='nanos' to keep all digits, or 'int96' if Hive 3 or Spark must read the files", property.ParquetTimestamp.Key)
 }
 
 // valueAt returns the index of v in a.

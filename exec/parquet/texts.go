@@ -11,7 +11,7 @@ import (
 // mostText limits the bytes of string data in one column of a batch that has several rows.
 const mostText = 2 * mostBatch
 
-var errLong = errors.New("a column has more than 2 GB of text in one batch")
+var errLong = errors.New("a column has more than 2 GB of strings in one batch")
 
 // texts collects string or binary values.
 type texts struct {

@@ -54,7 +54,7 @@ func (cal calendar) checkZone(c *schema.Column) error {
 	if cal.zoneErr == nil || c.PhysicalType() != parquet.Types.Int96 {
 		return nil
 	}
-	return diag.Errorf(diag.Unsupported, "the times of column %s are in the writer's zone, and %w", c.Path(), cal.zoneErr).
+	return diag.Errorf(diag.Unsupported, "cannot read column %s: its timestamps are in the writer's time zone: %w", c.Path(), cal.zoneErr).
 		WithHint("read the other columns, or write the file again in a zone such as UTC")
 }
 

@@ -60,9 +60,9 @@ func CheckFormat(name string) error {
 	}
 	hint := diag.DidYouMean(name, Formats())
 	if hint == "" {
-		hint = "known are " + strings.Join(Formats(), " ")
+		hint = "supported: " + strings.Join(Formats(), " ")
 	}
-	return fmt.Errorf("no format %q: %s", name, hint)
+	return fmt.Errorf("unknown format %q: %s", name, hint)
 }
 
 // NewWriter returns a Writer for a result with this schema. The caller flushes w.

@@ -35,9 +35,9 @@ func (n notice) String() string {
 	case n.file == "" && !path().MatchString(text):
 		return fmt.Sprintf("%s (and %d more of this kind)", text, n.more)
 	case n.more == 1:
-		return text + " (and in 1 file more)"
+		return text + " (and in 1 more file)"
 	}
-	return fmt.Sprintf("%s (and in %d files more)", text, n.more)
+	return fmt.Sprintf("%s (and in %d more files)", text, n.more)
 }
 
 // path matches an absolute path or a URL.

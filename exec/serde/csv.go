@@ -37,7 +37,7 @@ func newCSVChars(p props) (csvChars, error) {
 			continue
 		}
 		if text[0] >= 0x80 {
-			return c, diag.Errorf(diag.Config, "property %q is %q; only ASCII characters can be it", prop.key, text)
+			return c, diag.Errorf(diag.Config, "property %q is %q; it must be an ASCII character", prop.key, text)
 		}
 		*prop.byte = text[0]
 	}
@@ -67,7 +67,7 @@ func checkCSV(s *spec) error {
 	}
 	for i, t := range s.types {
 		if datatype.IsNested(t) {
-			return diag.Errorf(diag.Type, "column %q: typed CSV has no %s", s.Columns[i].Name, datatype.Name(t))
+			return diag.Errorf(diag.Type, "column %q: typed CSV does not support the type %s", s.Columns[i].Name, datatype.Name(t))
 		}
 	}
 	_, err := newTexts(s, textvalue.Parser{})

@@ -172,7 +172,7 @@ func (t *Table) LongRecord(path string) error {
 		return nil
 	}
 	return diag.Errorf(diag.Limit, "%s has a JSON record of more than %d bytes", path, t.MaxLine).
-		WithHint("raise the property '%s' of a table, such as the one that winnow infer writes; or write the records one on each line", property.MaxLine.Key)
+		WithHint("raise the property '%s' on a table for these files (winnow infer generates one), or write one record per line", property.MaxLine.Key)
 }
 
 // NewReader returns a reader of the records of the table's files.

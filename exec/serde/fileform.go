@@ -63,7 +63,7 @@ func checkDetect(f *Format, s *spec) error {
 		return nil
 	}
 	return diag.Errorf(diag.Config, "property %q: the delimiter and the header cannot be detected for a table with %s", property.Detect.Key, why).
-		WithHint("'%s'='%s' works for all tables of text", property.Detect.Key, property.DetectEncoding)
+		WithHint("'%s'='%s' works for all text tables", property.Detect.Key, property.DetectEncoding)
 }
 
 // declaredForm returns the form that the definition of a table describes.
@@ -163,21 +163,21 @@ func (t *Table) match(path string, found csvform.Form) (columns []int, notes fil
 		return t.declared.columns, notes
 	case found.Names == nil:
 		if found.Titles > 0 && found.Titles != usual {
-			notes.warning = fmt.Sprintf("the first %d lines of %s are left out as titles", found.Titles, path)
+			notes.warning = fmt.Sprintf("the first %d lines of %s are skipped as titles", found.Titles, path)
 		} else if found.Titles != usual && found.Width > 0 {
-			notes.warning = fmt.Sprintf("%s has no header, so its fields are taken in the order of the columns: %s", path, someNames(names))
+			notes.warning = fmt.Sprintf("%s has no header, so its fields are read in the order of the columns: %s", path, someNames(names))
 		}
 		return t.declared.columns, notes
 	case len(notes.unknown) == len(columns) && found.Empty:
 		return t.declared.columns, fileNotes{warning: fmt.Sprintf("%s has no rows, only the line %s", path, someNames(notes.unknown))}
 	case len(notes.unknown) == len(columns) && len(columns) == len(names):
-		notes.warning = fmt.Sprintf("the header of %s names no column of the table, so its fields are taken in their order: %s", path, someNames(notes.unknown))
+		notes.warning = fmt.Sprintf("the header of %s names no column of the table, so its fields are read in their order: %s", path, someNames(notes.unknown))
 		return t.declared.columns, notes
 	case len(notes.unknown) == len(columns):
 		notes.warning = fmt.Sprintf("the header of %s names no column of the table, so its rows are NULL: %s", path, someNames(notes.unknown))
 		return columns, notes
 	case found.Skip() > 1 && found.Skip() != usual:
-		notes.warning = fmt.Sprintf("the first %d lines of %s are left out as titles and a header", found.Skip(), path)
+		notes.warning = fmt.Sprintf("the first %d lines of %s are skipped as titles and a header", found.Skip(), path)
 	}
 	t.byName = true
 	return columns, notes

@@ -117,7 +117,7 @@ func Lookup(name string) (*Format, error) {
 		known = append(known, f.Name)
 		known = append(known, f.Classes...)
 	}
-	err := diag.Errorf(diag.Unsupported, "no SerDe %q", name)
+	err := diag.Errorf(diag.Unsupported, "unsupported SerDe %q", name)
 	if hint := diag.DidYouMean(name, known); hint != "" {
 		return nil, err.WithHint("%s; supported: %s", hint, strings.Join(known, ", "))
 	}

@@ -14,7 +14,7 @@ import (
 func compileGrok(s *spec) (*javaregex.Regexp, [][]int, error) {
 	text, ok := s.props.first(property.Grok.Key)
 	if !ok {
-		return nil, nil, diag.Errorf(diag.Config, "GrokSerDe wants the property %q", property.Grok.Key)
+		return nil, nil, diag.Errorf(diag.Config, "GrokSerDe requires the property %q", property.Grok.Key)
 	}
 	g, err := grok.Compile(text, s.props[property.GrokPatterns.Key], javaregex.DotAll)
 	if diag.KindOf(err) == diag.Unknown {

@@ -28,7 +28,7 @@ func (t *Table) checkHead(path string, head []byte, warn func(string)) bool {
 		l.blanks = 0
 	}
 	if l.comments > 0 {
-		say("lines of %s begin with #: 'comment.prefix'='#' in the table's properties leaves them out", path)
+		say("lines of %s begin with #: set the table property 'comment.prefix'='#' to skip them", path)
 	}
 	if l.sep == 0 {
 		if l.blanks > 0 && l.columns > 1 {
@@ -54,25 +54,25 @@ func (t *Table) checkHead(path string, head []byte, warn func(string)) bool {
 	case n == t.Header:
 		n = 0
 	case n == 1 && names:
-		say("the first line of %s has the names of the columns: 'skip.header.line.count'='1' leaves it out", path)
+		say("the first line of %s contains the column names: set 'skip.header.line.count'='1' to skip it", path)
 	case n == 1:
-		say("the first line of %s looks like a header: 'skip.header.line.count'='1' leaves it out", path)
+		say("the first line of %s looks like a header: set 'skip.header.line.count'='1' to skip it", path)
 	case n > 1:
-		say("the first %d lines of %s are titles and a header: 'skip.header.line.count'='%d' leaves them out", n, path, n)
+		say("the first %d lines of %s are titles and a header: set 'skip.header.line.count'='%d' to skip them", n, path, n)
 	}
 	switch {
 	case l.quoted && !l.csv:
-		say("fields of %s are in quotes: ROW FORMAT SERDE 'org.apache.hadoop.hive.serde2.OpenCSVSerde' with 'typed'='true' reads them without", path)
+		say("fields of %s are in quotes: ROW FORMAT SERDE 'org.apache.hadoop.hive.serde2.OpenCSVSerde' with 'typed'='true' removes the quotes", path)
 		return true
 	case l.spaced > 1 && l.spaced == l.separators:
-		say("a blank follows each '%s' of %s and is read as text: trim() drops it", shown(l.sep), path)
+		say("a space follows each '%s' in %s and becomes part of the value: trim() removes it", shown(l.sep), path)
 	}
 	return n > 0 || l.comments > 0
 }
 
 // BlankLines returns the warning about blank lines of a file, which are rows of NULLs.
 func BlankLines(path string) string {
-	return fmt.Sprintf("blank lines of %s are rows: 'skip.blank.lines'='true' in the table's properties leaves them out", path)
+	return fmt.Sprintf("blank lines of %s are read as rows: set the table property 'skip.blank.lines'='true' to skip them", path)
 }
 
 // EndsBlank reports whether the last line of b is a row without any text. b holds whole lines.
@@ -98,10 +98,10 @@ func (t *Table) EndsBlank(b []byte) bool {
 func (t *Table) Unclosed() string {
 	w := "records of %s end within quotes or after an escape character"
 	if t.form != nil && t.form.lines {
-		return "records of %s have an opening quote that nothing closes, which is kept as text"
+		return "records of %s have an opening quote that is never closed, which is kept as text"
 	}
 	if t.Format.Name == "csv" && !property.Multiline.Get(t.spec.props) {
-		w += ": 'multiline'='true' in the SerDe's properties keeps line ends that are in quotes"
+		w += ": 'multiline'='true' in the SerDe's properties keeps line breaks that are in quotes"
 	}
 	return w
 }
@@ -464,7 +464,7 @@ func (t *Table) Misplaced(header []byte) string {
 		}
 		for i, c := range t.spec.Columns {
 			if sameName(field, c.Name) && !inPlace(i) {
-				return fmt.Sprintf("%s at place %d, the table at place %d", c.Name, at+1, i+1)
+				return fmt.Sprintf("%s at position %d, the table at position %d", c.Name, at+1, i+1)
 			}
 		}
 	}

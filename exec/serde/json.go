@@ -57,7 +57,7 @@ type json struct {
 func checkJSON(s *spec) error {
 	for i, c := range s.Columns {
 		if datatype.HasUnion(s.types[i]) {
-			return diag.Errorf(diag.Unsupported, "column %q: JSON has no uniontype", c.Name).WithHint("declare it as a string, and read it with get_json_object")
+			return diag.Errorf(diag.Unsupported, "column %q: JSON tables do not support uniontype", c.Name).WithHint("declare it as a string, and read it with get_json_object")
 		}
 	}
 	if property.JSONRest.Get(s.props) != "" && restColumn(s) < 0 {

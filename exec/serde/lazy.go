@@ -72,7 +72,7 @@ func newTexts(s *spec, t textvalue.Parser) (textvalue.Parser, error) {
 	case ".", ",":
 		t.Point = text[0]
 	default:
-		return t, diag.Errorf(diag.Config, "property %q is %q, which is neither a point nor a comma", property.DecimalSeparator.Key, text)
+		return t, diag.Errorf(diag.Config, "property %q is %q, but must be a point or a comma", property.DecimalSeparator.Key, text)
 	}
 	t.Extended = property.ExtendedBooleans.Get(s.props)
 	var err error
@@ -135,12 +135,12 @@ func checkDelimited(s *spec) error {
 			continue
 		}
 		if a.value == end {
-			return diag.Errorf(diag.Config, "the %s is %q, which also ends the line", a.key, string([]byte{a.value}))
+			return diag.Errorf(diag.Config, "the %s is %q, which conflicts with the line delimiter", a.key, string([]byte{a.value}))
 		}
 		for _, b := range roles[:i] {
 			if b.used && a.value == b.value {
-				return diag.Errorf(diag.Config, "%s and %s are both %q", b.key, a.key, string([]byte{a.value})).
-					WithHint("give each a byte of its own")
+				return diag.Errorf(diag.Config, "%s and %s cannot both be %q", b.key, a.key, string([]byte{a.value})).
+					WithHint("use a different character for each")
 			}
 		}
 	}
@@ -151,8 +151,8 @@ func checkNesting(s *spec) error {
 	most := len(separatorBytes(s.props))
 	for i, c := range s.Columns {
 		if n := separators(s.types[i], 1); n > most {
-			return diag.Errorf(diag.Unsupported, "column %q of type %s needs %d separators; there are %d", c.Name, datatype.Name(c.Type), n, most).
-				WithHint("the property %q makes more, and JsonSerDe needs none", property.ExtendNestingMore.Key)
+			return diag.Errorf(diag.Unsupported, "column %q of type %s needs %d separators; only %d are available", c.Name, datatype.Name(c.Type), n, most).
+				WithHint("the property %q provides more, and JsonSerDe needs none", property.ExtendNestingMore.Key)
 		}
 	}
 	return nil

@@ -18,7 +18,7 @@ type multiDelimit struct {
 func multiSeparator(s *spec) (string, error) {
 	sep, ok := s.props.first(property.FieldDelimiter.Key)
 	if !ok {
-		return "", diag.Errorf(diag.Config, "MultiDelimitSerDe wants the property %q", property.FieldDelimiter.Key)
+		return "", diag.Errorf(diag.Config, "MultiDelimitSerDe requires the property %q", property.FieldDelimiter.Key)
 	}
 	return sep, nil
 }

@@ -44,7 +44,7 @@ func IsTextProperty(key string) bool { return slices.Contains(textKeys, strings.
 func checkParquet(s *spec) error {
 	for _, key := range slices.Sorted(maps.Keys(s.props)) {
 		if IsTextProperty(key) && s.props[key] != "" {
-			return diag.Errorf(diag.Unsupported, "property %q is of text, and the table's files are Parquet", key).WithHint("leave it out")
+			return diag.Errorf(diag.Unsupported, "property %q applies only to text files, but the table's files are Parquet", key).WithHint("remove the property")
 		}
 	}
 	_, err := parquet.NewFormat(ParquetColumns(s.Columns), s.props)

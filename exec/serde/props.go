@@ -88,9 +88,9 @@ func (p props) warnings(f *Format) (out []string) {
 		if _, err := strconv.ParseInt(text, 10, 8); err == nil || escaped || utf8.RuneCountInString(text) < 2 {
 			continue
 		}
-		w := fmt.Sprintf("only the first character of %s %q counts", key, text)
+		w := fmt.Sprintf("only the first character of %s %q is used", key, text)
 		if key == property.FieldDelimiter.Key {
-			w += "; MultiDelimitSerDe takes delimiters of several characters"
+			w += "; MultiDelimitSerDe accepts delimiters of several characters"
 		}
 		out = append(out, w)
 	}

@@ -142,7 +142,7 @@ func (r *readBack) refuse(rec arrow.Record) error {
 		case !r.whole(text.Bytes()):
 			return r.lineEnd(rec, int(i))
 		case t.ignored().Has(line):
-			return diag.Errorf(diag.BadValue, WrittenPrefix+"the row whose column %s is %s would not be read, because the table leaves out such lines",
+			return diag.Errorf(diag.BadValue, WrittenPrefix+"the row whose column %s is %s would not be read, because the table skips such lines",
 				t.spec.Columns[0].Name, shownValue(rec.Column(0), int(i))).
 				WithHint("write it to a table without the properties '%s' and '%s'", property.CommentPrefix.Key, property.SkipBlank.Key)
 		case len(line) > t.MaxLine:
@@ -180,8 +180,8 @@ func (r *readBack) lineEnd(rec arrow.Record, i int) error {
 	case textfile.AnyLine, textfile.Newline:
 		keeps = map[string]string{"delimited": `, or has ROW FORMAT DELIMITED … ESCAPED BY '\\'`, "csv": ", or has the SerDe property 'multiline'='true'"}[t.Format.Name]
 	}
-	return diag.Errorf(diag.BadValue, WrittenPrefix+"column %s has a line end, which would split the row in this table: %s", t.spec.Columns[c].Name, shownValue(rec.Column(c), i)).
-		WithHint("write to a table that is STORED AS PARQUET%s; or remove the line ends with regexp_replace", keeps)
+	return diag.Errorf(diag.BadValue, WrittenPrefix+"column %s has a line break, which would split the row in this table: %s", t.spec.Columns[c].Name, shownValue(rec.Column(c), i)).
+		WithHint("write to a table that is STORED AS PARQUET%s; or remove the line breaks with regexp_replace", keeps)
 }
 
 // compare counts the first value of each row that reads back differently. A delimiter in one value also moves those after it.
@@ -231,11 +231,11 @@ func shownValue(a arrow.Array, i int) string {
 func (l *losses) warnings(t *Table) (out []string) {
 	add := func(format string, args ...any) { out = append(out, WrittenPrefix+fmt.Sprintf(format, args...)) }
 	if l.records != l.rows {
-		add("%d rows are read back as %d, because values have line ends or look like lines that are left out: STORED AS PARQUET keeps them", l.rows, l.records)
+		add("%d rows are read back as %d, because values have line breaks or look like lines that are skipped: STORED AS PARQUET preserves them", l.rows, l.records)
 	}
 	advice := "STORED AS PARQUET keeps all values"
 	if e, ok := t.readBack.enc.(*delimitedEncoder); ok && !e.Escaped {
-		advice = "without ESCAPED BY a value cannot have a delimiter in it or be the text of NULL; " + advice
+		advice = "without ESCAPED BY a value cannot contain a delimiter or equal the NULL marker; " + advice
 	}
 	for c, v := range l.values {
 		switch name := t.spec.Columns[c].Name; {

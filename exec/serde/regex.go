@@ -34,7 +34,7 @@ const FurtherFields = `(?:[ \t](.*))?`
 func compileRegex(s *spec, more string) (*javaregex.Regexp, error) {
 	pattern, ok := s.props.first(property.Regex.Key)
 	if !ok {
-		return nil, diag.Errorf(diag.Config, "RegexSerDe wants the property %q", property.Regex.Key)
+		return nil, diag.Errorf(diag.Config, "RegexSerDe requires the property %q", property.Regex.Key)
 	}
 	if more != "" {
 		pattern = "(?:" + pattern + ")" + more
@@ -80,7 +80,7 @@ func checkRegex(s *spec) error {
 	}
 	n, further := re.NumGroups(), property.RegexFurther.Get(s.props) != ""
 	if property.RegexGroups.Get(s.props) != "any" && (n < len(s.Columns) && !further || n > len(s.Columns) && !takesRest(re.String())) {
-		return diag.Errorf(diag.Config, "input.regex has %d groups and the table has %d columns", n, len(s.Columns)).
+		return diag.Errorf(diag.Config, "input.regex has %d groups and the table has %d columns; the numbers must match", n, len(s.Columns)).
 			WithHint("write (?:…) for a group that is not a column")
 	}
 	return checkPrimitive(s, "RegexSerDe")
@@ -96,7 +96,7 @@ func takesRest(pattern string) bool {
 func checkPrimitive(s *spec, name string) error {
 	for i, t := range s.types {
 		if datatype.IsNested(t) {
-			return diag.Errorf(diag.Type, "column %q: %s has no %s", s.Columns[i].Name, name, datatype.Name(t))
+			return diag.Errorf(diag.Type, "column %q: %s does not support the type %s", s.Columns[i].Name, name, datatype.Name(t))
 		}
 	}
 	return nil

@@ -65,7 +65,7 @@ func Unheeded(name string, properties map[string]string) []string {
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
 		if f.heeds(key) {
 			if strings.EqualFold(key, ignoreMalformed) && strings.EqualFold(properties[key], "false") {
-				out = append(out, fmt.Sprintf("the SerDe property %q has no effect: '%s'='error' ends a query at a malformed record", key, property.BadRows.Key))
+				out = append(out, fmt.Sprintf("the SerDe property %q has no effect: '%s'='error' fails the query at a malformed record", key, property.BadRows.Key))
 			}
 			continue
 		}

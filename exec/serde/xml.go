@@ -57,7 +57,7 @@ func xmlPaths(s *spec) ([]*xpath.Expr, error) {
 		}
 		path, err := xpath.Compile(text)
 		if err != nil {
-			return nil, diag.Errorf(diag.Config, "column %q: %q is no XPath: %v", c.Name, text, err)
+			return nil, diag.Errorf(diag.Config, "column %q: %q is not a valid XPath: %v", c.Name, text, err)
 		}
 		out[i] = path
 	}

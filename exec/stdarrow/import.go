@@ -92,7 +92,7 @@ func importArray(a arrow.Array) (arrow.Array, error) {
 	case *array.List, *array.Map, *array.Struct, *array.LargeList, *array.FixedSizeList:
 		return importNested(a)
 	}
-	return nil, diag.Errorf(diag.Type, "the Arrow type %s has no counterpart in SQL", a.DataType()).WithHint("send it as text, or as a number")
+	return nil, diag.Errorf(diag.Type, "the Arrow type %s has no counterpart in SQL", a.DataType()).WithHint("send it as a string, or as a number")
 }
 
 // mapValues returns an array of type t with the values of a, converted by the function value.

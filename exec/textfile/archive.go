@@ -70,7 +70,7 @@ func (m *members) open() error {
 		}
 		switch base := path.Base(name); {
 		case strings.HasPrefix(name, "[Content_Types]"), strings.HasPrefix(name, "xl/"):
-			return diag.Errorf(diag.BadFile, "an Excel workbook, not text").WithHint("create a table STORED BY 'xlsx' for it, or save it as CSV")
+			return diag.Errorf(diag.BadFile, "the file is an Excel workbook, not text").WithHint("create a table STORED BY 'xlsx' for it, or save it as CSV")
 		case strings.HasSuffix(name, "/"), strings.HasPrefix(name, "__MACOSX/"), strings.HasPrefix(base, "."), strings.HasPrefix(base, "_"):
 			continue // folders, and names that Hive ignores in a table's location too
 		}

@@ -28,7 +28,7 @@ func Extension(compression string) (string, error) {
 	case "deflate", "default":
 		return ".deflate", nil
 	}
-	return "", diag.Errorf(diag.Unsupported, "files cannot be written in compression %q", compression).
+	return "", diag.Errorf(diag.Unsupported, "files cannot be written with the compression codec %q", compression).
 		WithHint("supported: gzip, zstd, deflate, none")
 }
 

@@ -306,7 +306,7 @@ func lackingFeature(err error) string {
 	case errors.Is(err, bzip2.StructuralError("deprecated randomized files")):
 		return "randomized blocks"
 	case text == "xz: unsupported filter count", text == "xz: invalid filter id":
-		return "other filters than LZMA2"
+		return "filters other than LZMA2"
 	}
 	return ""
 }

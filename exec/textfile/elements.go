@@ -41,7 +41,7 @@ func (e *elementLines) Read(b []byte) (int, error) {
 			return 0, e.err
 		}
 		if len(e.in) > maxElement {
-			return 0, diag.Errorf(diag.Limit, "%s: an element %s has more than %d MiB", e.path, e.start, maxElement>>20)
+			return 0, diag.Errorf(diag.Limit, "%s: an element %s exceeds the limit of %d MiB", e.path, e.start, maxElement>>20)
 		}
 		var n int
 		n, e.err = e.src.Read(e.buf)

@@ -184,7 +184,7 @@ func (o *Opener) peek(r io.Reader) (head []byte, all io.Reader, err error) {
 var magics = []struct{ magic, name string }{
 	{"PAR1", "a Parquet file"}, {"ORC", "an ORC file"}, {"Obj\x01", "an Avro file"}, {"SEQ\x06", "a SequenceFile"},
 	{"RCF\x01", "an RCFile"}, {"\x89PNG", "a PNG image"}, {"GIF8", "a GIF image"}, {"\xff\xd8\xff", "a JPEG image"},
-	{"%PDF-", "a PDF file"}, {"\x7fELF", "a program"}, {"\xca\xfe\xba\xbe", "a Java class"}, {"SQLite format 3\x00", "an SQLite database"},
+	{"%PDF-", "a PDF file"}, {"\x7fELF", "an executable"}, {"\xca\xfe\xba\xbe", "a Java class"}, {"SQLite format 3\x00", "an SQLite database"},
 	{"\xd0\xcf\x11\xe0", "an Office document"}, {"ARROW1", "an Arrow file"},
 }
 
@@ -192,7 +192,7 @@ var magics = []struct{ magic, name string }{
 func (o *Opener) checkText(path string, head []byte, warn func(string)) error {
 	bad := func(format string, args ...any) error {
 		return diag.Errorf(diag.BadFile, "%s: "+format, append([]any{path}, args...)...).
-			WithHint("the table property 'on_bad_file'='skip' leaves such files out")
+			WithHint("set the table property 'on_bad_file'='skip' to skip such files")
 	}
 	if bytes.HasPrefix(head, []byte("\xff\xfe\x00\x00")) || bytes.HasPrefix(head, []byte("\x00\x00\xfe\xff")) {
 		return diag.Errorf(diag.BadFile, "%s is UTF-32, which is not supported", path).WithHint("convert it: iconv -f utf-32 -t utf-8")

@@ -99,8 +99,8 @@ func (e *jsonLines) cut() error {
 				}
 				continue
 			case e.depth == 0 && e.key != "" && !e.found:
-				return diag.Errorf(diag.BadFile, "%s: the object has no array %q, which the format wants", e.path, e.key).
-					WithHint("the table property 'on_bad_file'='skip' leaves such files out")
+				return diag.Errorf(diag.BadFile, "%s: the object has no array %q, which the format requires", e.path, e.key).
+					WithHint("set the table property 'on_bad_file'='skip' to skip such files")
 			}
 		case '\n', '\r':
 			c, e.fresh = ' ', true

@@ -38,7 +38,7 @@ func Advise(props map[string]string, path string, columns []Unread) (warnings []
 			case k == colbuf.KindFloat32 || k == colbuf.KindFloat64:
 				warnings = append(warnings, c.In(path))
 			default:
-				warnings = append(warnings, c.In(path)+": a wider type holds it")
+				warnings = append(warnings, c.In(path)+": declare a wider type to read it")
 			}
 		case colbuf.KindBool:
 			advice := ": declare the column as string, and compare it in the query"
@@ -107,7 +107,7 @@ func adviseFamily(have, path, key string, columns []Unread, conventions []conven
 			ways = append(ways, way)
 		}
 		if len(ways) == 1 {
-			warnings = append(warnings, c.In(path)+": "+ways[0]+" in the table's properties reads such values")
+			warnings = append(warnings, c.In(path)+": "+ways[0]+" in the table properties reads such values")
 		} else {
 			warnings = append(warnings, c.In(path)+", which is "+strings.Join(ways, " and ")+" in the table's properties")
 		}
@@ -120,9 +120,9 @@ func withoutReading(key, s string) string {
 	lower := strings.ToLower(s)
 	switch {
 	case strings.HasPrefix(lower, "total") || strings.HasPrefix(lower, "sum"):
-		return ": 'skip.footer.line.count'='1' in the table's properties leaves out a last line of totals"
+		return ": set the table property 'skip.footer.line.count'='1' to skip a last line of totals"
 	case key == property.DecimalSeparator.Key && strings.ContainsAny(s, "0123456789"):
-		return ": declare the column as string, and take the value out in the query"
+		return ": declare the column as string, and extract the value in the query"
 	}
 	return ""
 }

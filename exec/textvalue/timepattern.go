@@ -80,8 +80,8 @@ func NewTimePattern(text string) (TimePattern, error) {
 	var p TimePattern
 	for _, t := range javatime.Tokens(text) {
 		if t.Letter != 0 && strings.IndexByte("yuMdHhkKmsSaZzXxE", t.Letter) < 0 {
-			return p, diag.Errorf(diag.Config, "property %q: %q is not a letter of time patterns in %q", property.TimestampFormats.Key, string(t.Letter), text).
-				WithHint("put text between single quotes")
+			return p, diag.Errorf(diag.Config, "property %q: %q is not a valid pattern letter in %q", property.TimestampFormats.Key, string(t.Letter), text).
+				WithHint("put literal text in single quotes")
 		}
 		p.parts = append(p.parts, timePart{letter: t.Letter, width: t.Count, text: t.Text})
 	}

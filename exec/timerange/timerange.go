@@ -259,7 +259,7 @@ func (c *Check) unfitStray(file string) *winnowpb.Stray {
 	col := c.column
 	s := &winnowpb.Stray{Column: Key(col.Table, col.Name), File: file, Value: strings.ToValidUTF8(string(c.unfit), "\ufffd")}
 	if !col.Proposed {
-		s.What = fmt.Sprintf("a row of %s has the value %q, which is not a time in the table's form within ten years of its folder, so conditions on %s may miss it",
+		s.What = fmt.Sprintf("a row of %s has the value %q, which is not a time in the table's time format within ten years of its folder, so conditions on %s may miss it",
 			file, s.Value, col.Name)
 		s.Mend = fmt.Sprintf("alter table %s unset tblproperties ('winnow.time.column')", col.Table)
 	}

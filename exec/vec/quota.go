@@ -107,7 +107,7 @@ func (q *Quota) Check(n int64) {
 		return
 	}
 	if q.used.Load()+q.scratch+n > q.bound {
-		panic(diag.Errorf(diag.Limit, "%w: more than %d MiB", ErrOutgrown, q.bound>>20).WithHint("make shorter values, or give queries more memory"))
+		panic(diag.Errorf(diag.Limit, "%w: more than %d MiB", ErrOutgrown, q.bound>>20).WithHint("produce shorter values, or give queries more memory"))
 	}
 }
 

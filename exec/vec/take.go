@@ -237,7 +237,7 @@ func offsetsOf(d arrow.ArrayData) []int32 {
 }
 
 func tooLong(t arrow.DataType) *diag.Error {
-	return diag.Errorf(diag.Limit, "the values of a column of type %s in one batch do not fit 2 GiB", datatype.Name(t))
+	return diag.Errorf(diag.Limit, "the values of a column of type %s in one batch exceed the limit of 2 GiB", datatype.Name(t))
 }
 
 // bytesOf returns buffer k of d, which may be missing if d has no values.

@@ -75,7 +75,7 @@ var asofCalls = map[ast.Op]struct{ begins, ends string }{
 // asofPairs binds the conditions of j: the equalities, then the one comparison.
 func (b *binder) asofPairs(left, right relation, j *ast.Join, c fromCtx) ([]asofPair, error) {
 	wrong := func(at diag.Span) error {
-		return diag.At(at, diag.Syntax, "the condition of an ASOF JOIN has equalities and one comparison, each with columns of both tables").
+		return diag.At(at, diag.Syntax, "the condition of an ASOF JOIN must consist of equalities and exactly one inequality, each between columns of the two tables").
 			WithHint("write ON a.key = b.key AND a.time >= b.time")
 	}
 	var conds []ast.Expr
@@ -86,7 +86,7 @@ func (b *binder) asofPairs(left, right relation, j *ast.Join, c fromCtx) ([]asof
 	for i, id := range j.Using {
 		l, r := (&scope{cols: left.cols}).match(j.Using[i:i+1]), (&scope{cols: right.cols}).match(j.Using[i:i+1])
 		if len(l) != 1 || len(r) != 1 {
-			return nil, diag.At(id.Span(), diag.Unknown, "USING takes columns that both tables have once: not %q", id.Name)
+			return nil, diag.At(id.Span(), diag.Unknown, "a column in USING must occur exactly once in each table, but %q does not", id.Name)
 		}
 		pairs = append(pairs, asofPair{op: ast.OpEq, left: l[0].Column(id.Span()), right: r[0].Column(id.Span())})
 	}

@@ -171,7 +171,7 @@ func (p *exprContext) notScalar(e *ast.Call) error {
 	case isFrameFunction(name) || funcs.FindWindow(name) != nil:
 		return diag.At(e.Span(), diag.Syntax, "window function %s needs OVER (…)", name)
 	case funcs.FindTable(name) != nil:
-		return diag.At(e.Span(), diag.Unsupported, "table function %s can only stand alone in a select item or in LATERAL VIEW", name).
+		return diag.At(e.Span(), diag.Unsupported, "table function %s can be used only as a whole select item or in LATERAL VIEW", name).
 			WithHint("LATERAL VIEW %s(…) t AS c", name)
 	}
 	names := functionNames()
@@ -254,7 +254,7 @@ func (p *exprContext) aggregate(f *funcs.Aggregate, e *ast.Call) (expr.Expr, err
 		return p.enclosing.aggregate(f, e)
 	}
 	if p.groups == nil {
-		err := diag.At(e.Span(), diag.Syntax, "aggregate %s cannot stand in %s", f.Name, p.clause)
+		err := diag.At(e.Span(), diag.Syntax, "aggregate %s is not allowed in %s", f.Name, p.clause)
 		if p.clause == "WHERE" {
 			err.Hint = "use HAVING"
 		}
@@ -282,7 +282,7 @@ func (p *exprContext) readsOwn(e *ast.Call) bool {
 // of the row.
 func (p *exprContext) grouping(e *ast.Call) (expr.Expr, error) {
 	if p.groups == nil {
-		return nil, diag.At(e.Span(), diag.Syntax, "grouping() cannot stand in %s", p.clause)
+		return nil, diag.At(e.Span(), diag.Syntax, "grouping() is not allowed in %s", p.clause)
 	}
 	return p.groups.groupingOf(e)
 }

@@ -65,7 +65,7 @@ func (b *binder) declare(defs []ast.CTE, outer *ctes) (*ctes, error) {
 		def := &defs[i]
 		for _, other := range w.list {
 			if other.def.Name.Name == def.Name.Name {
-				return nil, diag.At(def.Name.Span(), diag.Exists, "WITH names %q twice", def.Name.Name)
+				return nil, diag.At(def.Name.Span(), diag.Exists, "WITH defines %q twice", def.Name.Name)
 			}
 		}
 		w.list = append(w.list, &cte{def: def, with: &ctes{list: w.list[:i:i], outer: outer, whole: w}, id: b.id()})

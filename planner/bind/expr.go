@@ -99,7 +99,7 @@ func (p *exprContext) expr(e ast.Expr) (expr.Expr, error) {
 	case *ast.Lambda:
 		return nil, diag.At(e.Span(), diag.Syntax, "a lambda (->) can only be the last argument of a function that takes one, such as transform(a, x -> x + 1)")
 	case *ast.Star:
-		return nil, diag.At(e.Span(), diag.Syntax, "* can only stand in a select list or in count(*)")
+		return nil, diag.At(e.Span(), diag.Syntax, "* is allowed only in a select list or in count(*)")
 	}
 	return nil, diag.At(e.Span(), diag.Internal, "expression %T", e)
 }
@@ -200,7 +200,7 @@ func (p *exprContext) name(parts []ast.Ident) (expr.Expr, error) {
 	if ok {
 		if name := parts[:len(parts)-len(fields)]; p.passesWithheld(name, col) {
 			return nil, diag.At(spanOf(name), diag.Unknown, "no column %q in the tables of the subquery", text(name)).
-				WithHint("for the column of the enclosing query, write the alias of its table before it")
+				WithHint("to refer to a column of the enclosing query, qualify it with its table alias")
 		}
 		if p.b.paths > 0 && p.b.env.Outer != nil && len(parts) == len(fields)+1 && len(p.scope.match(parts[:1])) == 0 {
 			p.b.env.Outer(first)
@@ -216,7 +216,7 @@ func (p *exprContext) name(parts []ast.Ident) (expr.Expr, error) {
 		return expr.NewCall(first, nil, parts[0].Span())
 	}
 	if p.clause == onlyConstants {
-		return nil, diag.At(spanOf(parts), diag.Syntax, "column %q cannot stand in %s", text(parts), p.clause)
+		return nil, diag.At(spanOf(parts), diag.Syntax, "column %q is not allowed in %s", text(parts), p.clause)
 	}
 	return nil, p.scope.missing(parts)
 }

@@ -95,7 +95,7 @@ func (b *binder) rename(cols []column, names []ast.Ident, at diag.Span) error {
 		shown++
 	}
 	if shown != len(names) {
-		return diag.At(spanOf(names), diag.Type, "%d column names for %d columns", len(names), shown)
+		return diag.At(spanOf(names), diag.Type, "%d column names are given for %d columns", len(names), shown)
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (b *binder) sample(s *ast.Sample, rel relation, c fromCtx) (*logical.Sample
 	switch s.Kind {
 	case ast.SamplePercent, ast.SampleEach:
 		if s.Percent < 0 || s.Percent > 100 {
-			return nil, diag.At(s.Span(), diag.Syntax, "a sample takes 0 to 100 percent, not %g", s.Percent)
+			return nil, diag.At(s.Span(), diag.Syntax, "the sample size must be 0 to 100 percent, not %g", s.Percent)
 		}
 		out.Percent = s.Percent
 	case ast.SampleRows:
@@ -132,7 +132,7 @@ func (b *binder) sample(s *ast.Sample, rel relation, c fromCtx) (*logical.Sample
 		out.Bytes = s.N
 	case ast.SampleBucket:
 		if s.N < 1 || s.N > s.Buckets {
-			return nil, diag.At(s.Span(), diag.Syntax, "there is no bucket %d of %d", s.N, s.Buckets)
+			return nil, diag.At(s.Span(), diag.Syntax, "invalid TABLESAMPLE: there is no bucket %d out of %d", s.N, s.Buckets)
 		}
 		out.Bucket, out.Buckets = int(s.N), int(s.Buckets)
 	}

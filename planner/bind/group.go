@@ -89,7 +89,7 @@ func callText(c logical.AggCall) string {
 func (p *exprContext) aggregateArgs(f *funcs.Aggregate, e *ast.Call) ([]expr.Expr, error) {
 	if e.Star {
 		if f.Name != "count" {
-			return nil, diag.At(e.Span(), diag.Syntax, "%s(*) is not possible; only count takes *", f.Name)
+			return nil, diag.At(e.Span(), diag.Syntax, "%s(*) is not allowed; only count accepts *", f.Name)
 		}
 		if !e.Distinct {
 			return nil, nil
@@ -148,10 +148,10 @@ func (p *exprContext) starColumns(e *ast.Star) ([]expr.Expr, error) {
 // withinGroup rewrites percentile_cont(p) WITHIN GROUP (ORDER BY x) as percentile_cont(x, p), which Hive has too.
 func withinGroup(f *funcs.Aggregate, e *ast.Call, order, args []expr.Expr) ([]expr.Expr, error) {
 	if !isPercentile(f) {
-		return nil, diag.At(e.Span(), diag.Unsupported, "%s does not take WITHIN GROUP", f.Name)
+		return nil, diag.At(e.Span(), diag.Unsupported, "%s does not accept WITHIN GROUP", f.Name)
 	}
 	if len(order) != 1 {
-		return nil, diag.At(e.Span(), diag.Syntax, "WITHIN GROUP of %s orders by one expression, not %d", f.Name, len(order))
+		return nil, diag.At(e.Span(), diag.Syntax, "WITHIN GROUP of %s must order by one expression, not %d", f.Name, len(order))
 	}
 	if e.WithinGroup[0].Desc {
 		return nil, diag.At(e.WithinGroup[0].Span(), diag.Unsupported, "DESC in WITHIN GROUP of %s is not supported", f.Name)
@@ -334,7 +334,7 @@ func (g *grouping) groupingOf(e *ast.Call) (expr.Expr, error) {
 		return nil, err
 	}
 	if len(e.Args) == 0 {
-		return nil, diag.At(e.Span(), diag.Type, "grouping() takes the columns of GROUP BY")
+		return nil, diag.At(e.Span(), diag.Type, "the arguments of grouping() must be GROUP BY columns")
 	}
 	m := build(e.Span())
 	var sum expr.Expr

@@ -32,7 +32,7 @@ func (g *grouping) bindKeys(by *ast.GroupBy) error {
 		return err
 	}
 	if len(g.keys) > maxSetKeys {
-		return diag.At(by.Span(), diag.Limit, "%d keys in grouping sets; the limit is %d", len(g.keys), maxSetKeys)
+		return diag.At(by.Span(), diag.Limit, "the grouping sets have too many keys: %d; the limit is %d", len(g.keys), maxSetKeys)
 	}
 	g.gid = g.s.field("", "grouping__id", datatype.BigInt)
 	if err := g.bindSets(by, units); err != nil {
@@ -157,7 +157,7 @@ func (g *grouping) bindSets(by *ast.GroupBy, units [][]int) error {
 // namedSets binds GROUPING SETS ((a, b), (a), ()).
 func (g *grouping) namedSets(by *ast.GroupBy) error {
 	if len(by.Sets) > maxSets {
-		return diag.At(by.Span(), diag.Limit, "%d grouping sets; the limit is %d", len(by.Sets), maxSets)
+		return diag.At(by.Span(), diag.Limit, "too many grouping sets: %d; the limit is %d", len(by.Sets), maxSets)
 	}
 	g.sets = make([][]int, len(by.Sets))
 	for i, set := range by.Sets {
@@ -169,7 +169,7 @@ func (g *grouping) namedSets(by *ast.GroupBy) error {
 			}
 			k := slices.IndexFunc(g.keys, func(k groupKey) bool { return expr.Equal(k.raw, x) })
 			if k < 0 {
-				return diag.At(e.Span(), diag.Type, "%s is in a grouping set, and not in GROUP BY", expr.Print(x))
+				return diag.At(e.Span(), diag.Type, "%s is in a grouping set but not in GROUP BY", expr.Print(x))
 			}
 			if !slices.Contains(g.sets[i], k) {
 				g.sets[i] = append(g.sets[i], k)

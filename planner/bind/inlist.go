@@ -24,7 +24,7 @@ func (p *exprContext) inList(e *ast.InList) (expr.Expr, error) {
 		for _, item := range e.List {
 			y, ok := rowItems(item)
 			if !ok || len(y) != len(x) {
-				return nil, diag.At(item.Span(), diag.Type, "IN compares with %d values", len(x))
+				return nil, diag.At(item.Span(), diag.Type, "each item of this IN list must have %d values, like the left side", len(x))
 			}
 			vals, err := p.exprs(y)
 			if err != nil {

@@ -111,7 +111,7 @@ func Delete(env *Env, st *ast.Delete, t *catalog.Table, keys arrow.Record) (logi
 	}
 	for at := n; len(at.Inputs()) > 0; at = at.Inputs()[0] {
 		if f, ok := at.(*logical.Filter); ok && slices.ContainsFunc(f.Conds, expr.IsVolatile) {
-			return nil, errPartOfPartition(t, st.Where.Span(), "the condition can have another value for each row")
+			return nil, errPartOfPartition(t, st.Where.Span(), "the condition can differ between the rows of a partition")
 		}
 	}
 	return n, nil
@@ -137,12 +137,12 @@ func notByPartitions(st *ast.Delete, t *catalog.Table, err error) error {
 }
 
 func errPartOfPartition(t *catalog.Table, at diag.Span, why string) error {
-	err := diag.At(at, diag.Unsupported, "DELETE removes only whole partitions or all rows of %s: %s", t.FullName(), why)
+	err := diag.At(at, diag.Unsupported, "DELETE can remove only whole partitions or all rows of %s: %s", t.FullName(), why)
 	if t.IsPartitioned() {
-		return err.WithHint("write the rows that stay over the old ones: INSERT OVERWRITE TABLE %[1]s SELECT * FROM %[1]s WHERE …; "+
-			"a partition of which no row stays needs a DELETE by its partition columns", t.FullName())
+		return err.WithHint("overwrite the table with the rows to keep: INSERT OVERWRITE TABLE %[1]s SELECT * FROM %[1]s WHERE …; "+
+			"a partition in which no row remains needs a DELETE by its partition columns", t.FullName())
 	}
-	return err.WithHint("write the rows that stay over the old ones: INSERT OVERWRITE TABLE %[1]s SELECT * FROM %[1]s WHERE …", t.FullName())
+	return err.WithHint("overwrite the table with the rows to keep: INSERT OVERWRITE TABLE %[1]s SELECT * FROM %[1]s WHERE …", t.FullName())
 }
 
 // reader returns source for another use: the same names with new column IDs.
@@ -249,7 +249,7 @@ func (b *binder) target(t *ast.InsertTarget, out *Target) error {
 	out.Table = tab
 	out.Static, out.Dynamic, err = b.partitionSpec(tab, t.Partition)
 	if err == nil && out.Dynamic > 0 && len(out.Static) == 0 && settings.DynamicPartitionMode.Get(b.env.Session.Settings) == "strict" {
-		return diag.At(t.Span(), diag.Denied, "%s=strict wants a static partition column", settings.DynamicPartitionMode.Key)
+		return diag.At(t.Span(), diag.Denied, "%s=strict requires a static partition column", settings.DynamicPartitionMode.Key)
 	}
 	return err
 }
@@ -283,15 +283,15 @@ func (b *binder) partitionSpec(t *catalog.Table, spec *ast.PartSpec) (static []c
 	for _, c := range t.Partition {
 		it := given[c.Name]
 		if it == nil {
-			return nil, 0, diag.At(spec.Span(), diag.Type, "PARTITION does not name partition column %q", c.Name)
+			return nil, 0, diag.At(spec.Span(), diag.Type, "the PARTITION clause must also name partition column %q", c.Name)
 		}
 		if it.Value == nil {
 			dynamic++
 			continue
 		}
 		if dynamic > 0 {
-			return nil, 0, diag.At(it.Span(), diag.Unsupported, "partition column %q has a value, and a column before it has none", c.Name).
-				WithHint("values come first, dynamic partition columns last")
+			return nil, 0, diag.At(it.Span(), diag.Unsupported, "static partition column %q cannot follow a dynamic partition column", c.Name).
+				WithHint("list the columns with values first and the dynamic partition columns last")
 		}
 		v, err := b.partitionValue(c, it.Value)
 		if err != nil {
@@ -367,7 +367,7 @@ func (b *binder) toColumns(t *ast.InsertTarget, out *Target, n logical.Node) (*l
 			src := fields[from[i]]
 			e, err = expr.NewCast(src.Column(at), c.Type, at)
 			if err != nil {
-				return nil, diag.At(at, diag.Type, "column %q of %s is %s, the query gives %s", c.Name, out.Table.FullName(),
+				return nil, diag.At(at, diag.Type, "column %q of %s is %s, but the query returns %s", c.Name, out.Table.FullName(),
 					datatype.Name(c.Type), datatype.Name(src.T))
 			}
 			if col, ok := e.(*expr.Column); ok && !used[col.ID] {
@@ -389,7 +389,7 @@ func sourceOf(t *ast.InsertTarget, table *catalog.Table, want []catalog.Column, 
 	from := make([]int, len(want))
 	if len(t.Columns) == 0 {
 		if width != len(want) {
-			return nil, diag.At(t.Span(), diag.Type, "%s takes %d columns, the query has %d", table.FullName(), len(want), width)
+			return nil, diag.At(t.Span(), diag.Type, "the INSERT into %s needs %d columns, but the query returns %d", table.FullName(), len(want), width)
 		}
 		for i := range from {
 			from[i] = i
@@ -397,7 +397,7 @@ func sourceOf(t *ast.InsertTarget, table *catalog.Table, want []catalog.Column, 
 		return from, nil
 	}
 	if width != len(t.Columns) {
-		return nil, diag.At(spanOf(t.Columns), diag.Type, "the column list has %d columns, the query has %d", len(t.Columns), width)
+		return nil, diag.At(spanOf(t.Columns), diag.Type, "the column list has %d columns, but the query returns %d", len(t.Columns), width)
 	}
 	names := make([]string, len(want))
 	for i, c := range want {

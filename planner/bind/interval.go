@@ -60,7 +60,7 @@ func (p *exprContext) interval(e *ast.Interval) (expr.Expr, error) {
 	}
 	s, ok := str.(*expr.Literal)
 	if !ok || expr.IsNull(s) {
-		return nil, diag.At(e.Value.Span(), diag.Type, "an interval takes a number or text, not %s", datatype.Name(lit.Type()))
+		return nil, diag.At(e.Value.Span(), diag.Type, "an interval takes a number or string, not %s", datatype.Name(lit.Type()))
 	}
 	out, ok := intervalOf(s.Value.(*array.String).Value(0), e.Unit, e.To, e.Span())
 	if !ok {
@@ -76,7 +76,7 @@ func (p *exprContext) interval(e *ast.Interval) (expr.Expr, error) {
 // computedInterval binds an interval whose value x is not constant. It is NULL where x is not a value of the unit.
 func computedInterval(x expr.Expr, e *ast.Interval) (expr.Expr, error) {
 	if !datatype.IsNumeric(x.Type()) && !datatype.IsText(x.Type()) {
-		return nil, diag.At(e.Value.Span(), diag.Type, "an interval takes a number or text, not %s", datatype.Name(x.Type()))
+		return nil, diag.At(e.Value.Span(), diag.Type, "an interval takes a number or string, not %s", datatype.Name(x.Type()))
 	}
 	m := build(e.Span())
 	var out expr.Expr
@@ -91,7 +91,7 @@ func computedInterval(x expr.Expr, e *ast.Interval) (expr.Expr, error) {
 		out = m.Cast(m.Cast(x, datatype.String), datatype.DayTime)
 	default:
 		return nil, diag.At(e.Span(), diag.Unsupported, "an interval of %s to %s must be a constant", e.Unit, e.To).
-			WithHint("write INTERVAL (x) DAY TO SECOND with a text such as '0 01:30:00', or add intervals of one unit")
+			WithHint("write INTERVAL (x) DAY TO SECOND with a string such as '0 01:30:00', or add intervals of one unit")
 	}
 	return out, m.Err
 }

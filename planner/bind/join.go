@@ -94,7 +94,7 @@ func (b *binder) join(left relation, j *ast.Join, c fromCtx) (relation, error) {
 				}
 				n.On = append(n.On, x)
 			default:
-				return relation{}, diag.At(cond.Span(), diag.Unsupported, "a subquery over columns of both sides cannot stand in ON of a %s", j.Kind).
+				return relation{}, diag.At(cond.Span(), diag.Unsupported, "a subquery that uses columns of both sides is not supported in the ON clause of a %s", j.Kind).
 					WithHint("join a subquery that has the condition in its WHERE")
 			}
 		}
@@ -169,7 +169,7 @@ func sameAlias(left, right relation, at diag.Span) error {
 			continue
 		}
 		if c.Qualifier != "" && added[table{c.db, c.Qualifier}] {
-			return diag.At(at, diag.Exists, "FROM names %q twice", c.Qualifier).WithHint("give one of them an alias")
+			return diag.At(at, diag.Exists, "the name %q is used twice in FROM", c.Qualifier).WithHint("give one of them an alias")
 		}
 	}
 	return nil

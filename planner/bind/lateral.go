@@ -52,7 +52,7 @@ func (b *binder) lateralView(v *ast.LateralView, c fromCtx) (relation, error) {
 func sameColumn(cols, added []column, alias ast.Ident) error {
 	for _, c := range added {
 		if slices.ContainsFunc(cols, func(o column) bool { return o.Qualifier == c.Qualifier && o.Name == c.Name }) {
-			return diag.At(alias.Span(), diag.Exists, "FROM names %q twice", c.Qualifier).WithHint("give one of them an alias")
+			return diag.At(alias.Span(), diag.Exists, "the name %q is used twice in FROM", c.Qualifier).WithHint("give one of them an alias")
 		}
 	}
 	return nil
@@ -117,7 +117,7 @@ func (p *exprContext) tableFunction(input logical.Node, call *ast.Call, names []
 		return nil, err
 	}
 	if len(names) > 0 && len(names) != len(bound.Columns) {
-		return nil, diag.At(spanOf(names), diag.Type, "%d names for the %d columns of %s", len(names), len(bound.Columns), f.Name)
+		return nil, diag.At(spanOf(names), diag.Type, "%d aliases are given for the %d columns of %s", len(names), len(bound.Columns), f.Name)
 	}
 	g := &logical.Generate{Input: input, Function: f.Name, Args: args, At: call.Span()}
 	for i, c := range bound.Columns {

@@ -38,7 +38,7 @@ func (s *block) list() error {
 		case *ast.Call:
 			if e.Over == nil && funcs.FindTable(e.Name.Name()) != nil && funcs.FindScalar(e.Name.Name()) == nil {
 				if tableFunctions++; tableFunctions > 1 {
-					return diag.At(e.Span(), diag.Unsupported, "only one table function can stand in a select list").WithHint("use LATERAL VIEW")
+					return diag.At(e.Span(), diag.Unsupported, "only one table function is allowed in a select list").WithHint("use LATERAL VIEW")
 				}
 				if err := s.selectFunction(e, it); err != nil {
 					return err
@@ -47,7 +47,7 @@ func (s *block) list() error {
 			}
 		}
 		if len(it.Aliases) > 0 {
-			return diag.At(spanOf(it.Aliases), diag.Syntax, "AS (…) names the columns of a table function")
+			return diag.At(spanOf(it.Aliases), diag.Syntax, "a list of aliases, AS (…), is allowed only after a table function")
 		}
 		name := s.nameOf(it)
 		next := &item{e: it.Expr, alias: it.Alias.Name, name: name.Name, unit: string(it.Unit)}

@@ -76,7 +76,7 @@ func hasUnion(t arrow.DataType) bool {
 // mustOrder returns an error if e cannot be a sort key. The parameter what is the name of the clause.
 func mustOrder(e expr.Expr, what string) error {
 	if hasUnion(e.Type()) {
-		return diag.At(e.Span(), diag.Type, "%s takes no %s", what, datatype.Name(e.Type()))
+		return diag.At(e.Span(), diag.Type, "%s cannot be applied to %s", what, datatype.Name(e.Type()))
 	}
 	return nil
 }

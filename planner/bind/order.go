@@ -137,7 +137,7 @@ func (b *binder) ordered(n logical.Node, q *ast.Query, c queryCtx) (logical.Node
 		var err error
 		if i, ok := literalInt(o.Expr); ok {
 			if i < 1 || i > int64(len(fields)) {
-				return nil, diag.At(o.Span(), diag.Syntax, "ORDER BY %d: the query has %d columns", i, len(fields))
+				return nil, diag.At(o.Span(), diag.Syntax, "ORDER BY %d is out of range: the query has %d columns", i, len(fields))
 			}
 			x = fields[i-1].Column(o.Span())
 		} else if x, err = p.expr(o.Expr); err != nil {

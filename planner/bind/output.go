@@ -98,7 +98,7 @@ func (s *block) sortKeys(order []orderKey, n *logical.Project, out []logical.Fie
 				k.Expr = x
 				break
 			}
-			return nil, diag.At(k.Expr.Span(), diag.Type, "with DISTINCT, ORDER BY takes columns of the select list only: not %s", expr.Print(k.Expr))
+			return nil, diag.At(k.Expr.Span(), diag.Type, "with SELECT DISTINCT, ORDER BY expressions must appear in the select list, but %s does not", expr.Print(k.Expr))
 		case i >= 0:
 			k.Expr = n.Out[i].Column(k.Expr.Span())
 		default:
@@ -122,7 +122,7 @@ func overOutput(e expr.Expr, exprs []expr.Expr, out []logical.Field) expr.Expr {
 			return out[i].Column(e.Span()), nil
 		}
 		if c, ok := e.(*expr.Column); ok {
-			return nil, diag.At(c.At, diag.Type, "not in the output")
+			return nil, diag.At(c.At, diag.Type, "the column is not in the select list")
 		}
 		return mapChildren(e, rewrite)
 	}

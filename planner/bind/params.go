@@ -16,7 +16,7 @@ import (
 
 func (p *exprContext) param(e *ast.Param) (expr.Expr, error) {
 	if e.Index >= len(p.b.env.Params) {
-		return nil, diag.At(e.Span(), diag.Type, "no value for parameter %d; %d are given", e.Index+1, len(p.b.env.Params))
+		return nil, diag.At(e.Span(), diag.Type, "no value for parameter %d; only %d were supplied", e.Index+1, len(p.b.env.Params))
 	}
 	switch x := p.b.env.Params[e.Index].(type) {
 	case nil:

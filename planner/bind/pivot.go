@@ -182,7 +182,7 @@ func (b *binder) pivotValues(t *ast.Pivot, c queryCtx) ([]ast.SelectItem, error)
 	}
 	list := rows.Value.(*array.List).ListValues().(*array.Struct)
 	if list.Len() > maxPivoted {
-		return nil, diag.At(t.Span(), diag.Limit, "PIVOT would make more than %d columns", maxPivoted).WithHint("list the values: PIVOT (… FOR c IN ('a', 'b'))")
+		return nil, diag.At(t.Span(), diag.Limit, "PIVOT would produce more than %d columns", maxPivoted).WithHint("list the values: PIVOT (… FOR c IN ('a', 'b'))")
 	}
 	out := []ast.SelectItem{}
 	for i := range list.Len() {

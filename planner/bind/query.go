@@ -82,7 +82,7 @@ func (b *binder) values(v *ast.Values, c queryCtx) (logical.Node, error) {
 		}
 		if len(n.Rows[i]) != len(n.Rows[0]) {
 			at := row[0].Span().Join(row[len(row)-1].Span())
-			return nil, diag.At(at, diag.Type, "row %d of VALUES has %d values, the first has %d", i+1, len(n.Rows[i]), len(n.Rows[0]))
+			return nil, diag.At(at, diag.Type, "row %d of VALUES has %d values, but the first row has %d", i+1, len(n.Rows[i]), len(n.Rows[0]))
 		}
 	}
 	width := len(n.Rows[0])
@@ -156,7 +156,7 @@ func spread(x expr.Expr, width int) ([]expr.Expr, error) {
 // valuesNames returns the names of the columns of v.
 func (b *binder) valuesNames(v *ast.Values, width int) ([]ast.Ident, error) {
 	if len(v.Columns) > 0 && len(v.Columns) != width {
-		return nil, diag.At(v.Span(), diag.Type, "%d column names for %d columns", len(v.Columns), width)
+		return nil, diag.At(v.Span(), diag.Type, "%d column names are given for %d columns", len(v.Columns), width)
 	}
 	names := make([]ast.Ident, width)
 	copy(names, v.Columns)
@@ -291,8 +291,8 @@ func (b *binder) unify(in []logical.Node, e *ast.SetOp) ([]logical.Field, error)
 	first := in[0].Fields()
 	for _, n := range in[1:] {
 		if len(n.Fields()) != len(first) {
-			return nil, diag.At(e.Span(), diag.Type, "the sides of %s have %d and %d columns", strings.ToUpper(string(e.Op)), len(first), len(n.Fields())).
-				WithHint("select as many on each side; NULL can stand for one that is missing")
+			return nil, diag.At(e.Span(), diag.Type, "both sides of %s must have the same number of columns, but they have %d and %d", strings.ToUpper(string(e.Op)), len(first), len(n.Fields())).
+				WithHint("select the same number of columns on each side; use NULL for a missing column")
 		}
 	}
 	types := make([]arrow.DataType, len(first))

@@ -41,7 +41,7 @@ func readsItself(c *cte) (first ast.QueryExpr, next *ast.SetOp) {
 // that cycles end.
 func (b *binder) stepwise(c *cte, first ast.QueryExpr, union *ast.SetOp) (logical.Node, error) {
 	if union.ByName {
-		return nil, diag.At(union.Span(), diag.Unsupported, "WITH RECURSIVE matches columns by position").WithHint("leave out BY NAME")
+		return nil, diag.At(union.Span(), diag.Unsupported, "WITH RECURSIVE does not support UNION BY NAME").WithHint("leave out BY NAME")
 	}
 	most := int(settings.MaxRecursion.Get(b.env.Session.Settings))
 	start, err := b.body(first, queryCtx{with: c.with})
@@ -62,8 +62,8 @@ func (b *binder) stepwise(c *cte, first ast.QueryExpr, union *ast.SetOp) (logica
 	var all []logical.Node
 	for step := start; ; {
 		if len(all) > most {
-			return nil, diag.At(c.def.Name.Span(), diag.Limit, "%s has not ended after %d steps", c.def.Name.Name, most).
-				WithHint("the second part must return no rows at some step; winnow.max.recursion sets the limit")
+			return nil, diag.At(c.def.Name.Span(), diag.Limit, "recursive query %s did not finish within %d iterations", c.def.Name.Name, most).
+				WithHint("the recursive part must eventually return no rows; winnow.max.recursion sets the limit")
 		}
 		rows, err := b.rows(step, c.def.Span())
 		if err != nil {
@@ -79,7 +79,7 @@ func (b *binder) stepwise(c *cte, first ast.QueryExpr, union *ast.SetOp) (logica
 			return nil, err
 		}
 		if len(step.Fields()) != len(fields) {
-			return nil, diag.At(union.Span(), diag.Type, "the sides of UNION have %d and %d columns", len(fields), len(step.Fields()))
+			return nil, diag.At(union.Span(), diag.Type, "both sides of UNION must have the same number of columns, but they have %d and %d", len(fields), len(step.Fields()))
 		}
 		for i, f := range step.Fields() { // a step can have more digits of a second than the rows before it
 			types[i] = funcs.WithRoomFor(types[i], f.T)

@@ -59,7 +59,7 @@ func (b *binder) readable(t *catalog.Table, alias string, at diag.Span) (rel rel
 	rel, err = b.behindLimits(g, rel, alias, hidden)
 	if err != nil {
 		// The user has not written the rule, and its text could reveal hidden data.
-		return relation{}, false, diag.At(at, diag.Denied, "the rules for %s do not fit the table, so the users whom they limit cannot read it", g.Table.FullName()).
+		return relation{}, false, diag.At(at, diag.Denied, "the access rules for %s do not match the table's definition, so the users they restrict cannot read it", g.Table.FullName()).
 			WithHint("an administrator can correct the rules file")
 	}
 	return rel, false, nil
@@ -74,7 +74,7 @@ func (b *binder) writable(out *Target, p *logical.Project) error {
 			WithHint("the hidden values would be lost: a user who sees the whole table can read it without the view")
 	}
 	if len(seen.Partition) != len(whole.Partition) {
-		return diag.At(at, diag.Denied, "%s may not insert into %s, of which a rule hides a partition column", b.env.Rights.User(), whole.FullName())
+		return diag.At(at, diag.Denied, "%s may not insert into %s: an access rule hides one of its partition columns", b.env.Rights.User(), whole.FullName())
 	}
 	for i, c := range whole.Columns {
 		if !slices.ContainsFunc(seen.Columns, func(s catalog.Column) bool { return s.Name == c.Name }) {
@@ -200,7 +200,7 @@ func (b *binder) asOwner(t *catalog.Table) (leave func(), err error) {
 	return b.within(*b.env, b.d, b.db, r), nil
 }
 
-var errNoOwner = diag.Errorf(diag.Denied, "the view has no owner who has logged in")
+var errNoOwner = diag.Errorf(diag.Denied, "the view has no authenticated owner")
 
 // hiddenView returns the error for an invalid view if the user may not see its text. It does not use the text of err, which could reveal hidden
 // data.
@@ -208,11 +208,11 @@ func hiddenView(t *catalog.Table, at diag.Span, err error) *diag.Error {
 	name := t.FullName()
 	switch {
 	case errors.Is(err, errNoOwner):
-		return diag.At(at, diag.Denied, "view %s has no owner who has logged in", name).WithHint("an administrator can name one: ALTER VIEW v SET OWNER USER name")
+		return diag.At(at, diag.Denied, "view %s cannot be read: it has no authenticated owner", name).WithHint("an administrator can name one: ALTER VIEW v SET OWNER USER name")
 	case t.View.Invoker && (diag.KindOf(err) == diag.Denied || diag.KindOf(err) == diag.Unknown):
-		return diag.At(at, diag.Denied, "view %s cannot be read: it has SECURITY INVOKER, and its reader may not read the tables that it reads", name)
+		return diag.At(at, diag.Denied, "view %s cannot be read: it has SECURITY INVOKER, and you lack the privilege to read its underlying tables", name)
 	case diag.KindOf(err) == diag.Denied, diag.KindOf(err) == diag.Unknown:
-		return diag.At(at, diag.Denied, "view %s cannot be read: its owner may not show others the tables that it reads", name)
+		return diag.At(at, diag.Denied, "view %s cannot be read: its owner lacks the privilege to share its underlying tables", name)
 	}
-	return diag.At(at, diag.KindOf(err), "view %s cannot be read now: its owner can see why", name)
+	return diag.At(at, diag.KindOf(err), "view %s cannot be read at the moment; only its owner is shown the reason", name)
 }

@@ -17,7 +17,7 @@ func (p *exprContext) scalar(q *ast.Query, at diag.Span) (expr.Expr, error) {
 		return nil, err
 	}
 	if sub.Width != 1 {
-		return nil, diag.At(q.Span(), diag.Type, "a subquery as a value has one column, not %d", sub.Width)
+		return nil, diag.At(q.Span(), diag.Type, "a scalar subquery must return one column, not %d", sub.Width)
 	}
 	switch {
 	case sub.EmptyGroup != nil:

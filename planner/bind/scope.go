@@ -143,7 +143,7 @@ func ambiguous(name []ast.Ident, found []column) error {
 		labels[i] = c.label()
 	}
 	return diag.At(spanOf(name), diag.Unknown, "%q is ambiguous: %s", text(name), strings.Join(labels, ", ")).
-		WithHint("write the table's name before it")
+		WithHint("qualify the column with its table name or alias")
 }
 
 // missing returns the error for an unknown name.

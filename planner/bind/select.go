@@ -131,7 +131,7 @@ func (s *block) listPlace(clause string, w *windows) *exprContext {
 // position returns the item at position n, counted from 1.
 func (s *block) position(clause string, n int64, at diag.Span) (*item, error) {
 	if n < 1 || n > int64(len(s.items)) {
-		return nil, diag.At(at, diag.Syntax, "%s %d: the select list has %d columns", clause, n, len(s.items)).
+		return nil, diag.At(at, diag.Syntax, "%s %d is out of range: the select list has %d columns", clause, n, len(s.items)).
 			WithHint("write the position of a column, counted from 1, or its name")
 	}
 	return s.items[n-1], nil
@@ -172,7 +172,7 @@ func (s *block) filterClause(e ast.Expr, clause string, w *windows) ([]expr.Expr
 	}
 	for _, x := range conds {
 		if s.windows.in(x) {
-			return nil, diag.At(x.Span(), diag.Syntax, "%s reads a window function", clause).WithHint("use QUALIFY")
+			return nil, diag.At(x.Span(), diag.Syntax, "%s cannot refer to a window function", clause).WithHint("use QUALIFY")
 		}
 	}
 	return conds, nil

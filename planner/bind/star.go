@@ -109,12 +109,12 @@ func (s *block) changed(e *ast.Star, cols []column) error {
 	instead := map[string]*item{} // nil: the column is left out
 	add := func(name ast.Ident, it *item) error {
 		if !slices.Contains(known, name.Name) {
-			err := diag.At(name.Span(), diag.Unknown, "* has no column %q", name.Name)
+			err := diag.At(name.Span(), diag.Unknown, "column %q is not among the columns of *", name.Name)
 			err.Hint = diag.DidYouMean(name.Name, known)
 			return err
 		}
 		if _, twice := instead[name.Name]; twice {
-			return diag.At(name.Span(), diag.Syntax, "* changes column %q twice", name.Name)
+			return diag.At(name.Span(), diag.Syntax, "column %q is named twice in the modifiers of *", name.Name)
 		}
 		instead[name.Name] = it
 		return nil
@@ -132,7 +132,7 @@ func (s *block) changed(e *ast.Star, cols []column) error {
 	for _, r := range e.Rename {
 		name, ok := r.Expr.(*ast.Name)
 		if !ok {
-			return diag.At(r.Span(), diag.Syntax, "RENAME takes columns: a AS b")
+			return diag.At(r.Span(), diag.Syntax, "RENAME expects column names, as in a AS b")
 		}
 		if err := add(name.Parts[len(name.Parts)-1], &item{e: name, name: r.Alias.Name, title: r.Alias.Typed}); err != nil {
 			return err
@@ -160,7 +160,7 @@ func (s *block) changed(e *ast.Star, cols []column) error {
 		s.items = append(s.items, it)
 	}
 	if len(written) == 0 {
-		return diag.At(e.Span(), diag.Syntax, "EXCLUDE leaves no column")
+		return diag.At(e.Span(), diag.Syntax, "EXCLUDE cannot remove all columns")
 	}
 	s.tell(e.Span(), written)
 	return nil
@@ -197,7 +197,7 @@ func (s *block) forColumns(it *ast.SelectItem, each *ast.Star) error {
 		return err
 	}
 	if len(cols) == 0 {
-		return diag.At(each.Span(), diag.Unknown, "COLUMNS finds no column")
+		return diag.At(each.Span(), diag.Unknown, "COLUMNS matches no column")
 	}
 	var written []string
 	for _, c := range cols {

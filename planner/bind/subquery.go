@@ -187,7 +187,7 @@ func (p *exprContext) subquery(e ast.Expr) (expr.Expr, error) {
 // sub binds a subquery and removes the columns of the enclosing query from it.
 func (p *exprContext) sub(q *ast.Query, at diag.Span) (decorrelate.Subquery, error) {
 	if p.attach == nil {
-		return decorrelate.Subquery{}, diag.At(at, diag.Unsupported, "a subquery cannot stand in %s", p.clause)
+		return decorrelate.Subquery{}, diag.At(at, diag.Unsupported, "a subquery is not allowed in %s", p.clause)
 	}
 	if err := p.b.count(at); err != nil {
 		return decorrelate.Subquery{}, err
@@ -227,7 +227,7 @@ func (p *exprContext) in(e *ast.InQuery) ([]expr.Expr, decorrelate.Subquery, err
 		return []expr.Expr{row}, sub, err
 	}
 	if err == nil && sub.Width != len(x) {
-		err = diag.At(e.Query.Span(), diag.Type, "the subquery of IN has %d columns, want %d", sub.Width, len(x))
+		err = diag.At(e.Query.Span(), diag.Type, "the subquery of IN returns %d columns, but must return %d", sub.Width, len(x))
 	}
 	return x, sub, err
 }
@@ -243,7 +243,7 @@ func (p *exprContext) quantified(e *ast.Quantified) (expr.Expr, decorrelate.Subq
 		return nil, decorrelate.Subquery{}, err
 	}
 	if sub.Width != 1 {
-		return nil, decorrelate.Subquery{}, diag.At(e.Query.Span(), diag.Type, "the subquery has %d columns, want 1", sub.Width)
+		return nil, decorrelate.Subquery{}, diag.At(e.Query.Span(), diag.Type, "the subquery returns %d columns, but must return 1", sub.Width)
 	}
 	return x, sub, nil
 }

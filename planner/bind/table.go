@@ -134,7 +134,7 @@ func (b *binder) databaseOf(name ast.QName) string {
 // lookup returns the table or view called name.
 func (b *binder) lookup(name ast.QName) (*catalog.Table, error) {
 	if len(name.Parts) > 2 {
-		return nil, diag.At(name.Span(), diag.Unknown, "%q has more parts than database and table", name)
+		return nil, diag.At(name.Span(), diag.Unknown, "the name %q has too many parts: write table or database.table", name)
 	}
 	db := b.databaseOf(name)
 	snap := b.env.Snapshot
@@ -272,7 +272,7 @@ const maxViews = 32
 func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, error) {
 	name := t.FullName()
 	if slices.Contains(b.views, name) {
-		return relation{}, diag.At(at, diag.Config, "view %s reads itself: %s", name, strings.Join(append(b.views, name), " > "))
+		return relation{}, diag.At(at, diag.Config, "view %s refers to itself: %s", name, strings.Join(append(b.views, name), " > "))
 	}
 	if len(b.views) == maxViews {
 		return relation{}, diag.At(at, diag.Limit, "views are nested more than %d deep: %s", maxViews, strings.Join(b.views, " > "))
@@ -349,7 +349,7 @@ func (b *binder) viewQuery(t *catalog.Table) (logical.Node, error) {
 	}
 	q, ok := stmt.(*ast.Query)
 	if !ok {
-		return nil, diag.Errorf(diag.Config, "its text is not a query")
+		return nil, diag.Errorf(diag.Config, "its definition is not a query")
 	}
 	db, views, d := b.db, b.views, b.d
 	defer func() { b.db, b.views, b.d = db, views, d }()

@@ -18,7 +18,7 @@ func (s *block) transform() (logical.Node, error) {
 			WithHint("group in a subquery in FROM")
 	}
 	if s.env.Rights != nil && !s.env.Rights.Admin() {
-		return nil, diag.At(t.Span(), diag.Denied, "%s runs a command of the server: only administrators may", strings.ToUpper(t.Verb))
+		return nil, diag.At(t.Span(), diag.Denied, "only administrators may use %s, because it runs a command on the server", strings.ToUpper(t.Verb))
 	}
 	n := &logical.Transform{At: t.Span()}
 	p := s.sourcePlace("the arguments of " + strings.ToUpper(t.Verb))
@@ -54,7 +54,7 @@ func (s *block) transform() (logical.Node, error) {
 				return nil, err
 			}
 			if datatype.HasTimeOfDay(typ) {
-				return nil, diag.At(c.Type.Span(), diag.Unsupported, "TRANSFORM does not read the type time").WithHint("declare a string, and CAST it to time")
+				return nil, diag.At(c.Type.Span(), diag.Unsupported, "TRANSFORM does not support output columns of type time").WithHint("declare a string, and CAST it to time")
 			}
 			typ = datatype.MapLeaves(typ, datatype.WithoutDigits) // read as from a table
 		}
@@ -116,13 +116,13 @@ func commandLine(s string, at diag.Span) ([]string, error) {
 		}
 	}
 	if quote != 0 {
-		return nil, diag.At(at, diag.Syntax, "the command has a quote that is not closed")
+		return nil, diag.At(at, diag.Syntax, "the TRANSFORM command has a quote that is not closed")
 	}
 	if open {
 		words = append(words, word.String())
 	}
 	if len(words) == 0 {
-		return nil, diag.At(at, diag.Syntax, "the command is empty")
+		return nil, diag.At(at, diag.Syntax, "the TRANSFORM command is empty")
 	}
 	return words, nil
 }

@@ -183,7 +183,7 @@ func (g *unnesting) project(n *logical.Generate, elements []expr.Expr) error {
 func (g *unnesting) function(input logical.Node, name string, args []expr.Expr) (*logical.Generate, error) {
 	f := funcs.FindTable(name)
 	if f == nil {
-		return nil, diag.At(g.ref.Span(), diag.Unknown, "no table function %q", name)
+		return nil, diag.At(g.ref.Span(), diag.Unknown, "unknown table function %q", name)
 	}
 	bound, err := f.Bind(expr.Args(args))
 	if err != nil {

@@ -34,7 +34,7 @@ func isFrameFunction(name string) bool {
 // windowCall binds f(…) OVER (…) and returns its column.
 func (p *exprContext) windowCall(e *ast.Call) (expr.Expr, error) {
 	if p.windows == nil {
-		err := diag.At(e.Span(), diag.Syntax, "window function %s cannot stand in %s", e.Name.Name(), p.clause)
+		err := diag.At(e.Span(), diag.Syntax, "window function %s is not allowed in %s", e.Name.Name(), p.clause)
 		if p.clause == "WHERE" || p.clause == "HAVING" {
 			err.Hint = "use QUALIFY"
 		}
@@ -138,7 +138,7 @@ func (w *windows) definition(def *ast.Window, depth int) (*ast.Window, error) {
 		}
 		return &out, nil
 	}
-	err := diag.At(def.Base.Span(), diag.Unknown, "no window %q", def.Base.Name)
+	err := diag.At(def.Base.Span(), diag.Unknown, "window %q is not defined", def.Base.Name)
 	err.Hint = diag.DidYouMean(def.Base.Name, names)
 	return nil, err
 }
@@ -233,7 +233,7 @@ func (p *exprContext) frameFunction(e *ast.Call, name string, args []expr.Expr, 
 		call.IgnoreNulls = call.IgnoreNulls || expr.IsTrue(args[1])
 		args = args[:1]
 	case name == "nth_value" || len(args) != 1:
-		return diag.At(e.Span(), diag.Type, "%s does not take %d arguments", name, len(args))
+		return diag.At(e.Span(), diag.Type, "%s does not accept %d arguments", name, len(args))
 	}
 	call.Args, call.Out = args, p.b.field("", name, args[0].Type())
 	return nil
@@ -279,7 +279,7 @@ func (p *exprContext) frame(def *ast.Window, c *windowCall) error {
 		return err
 	}
 	if f.Start.Kind > f.End.Kind || f.Start.Kind == logical.UnboundedFollowing || f.End.Kind == logical.UnboundedPreceding {
-		return diag.At(def.Frame.Span(), diag.Syntax, "the frame ends before it starts")
+		return diag.At(def.Frame.Span(), diag.Syntax, "invalid window frame: it ends before it starts")
 	}
 	return nil
 }
@@ -333,7 +333,7 @@ func rangeOffset(key, offset arrow.DataType, at diag.Span) error {
 	case timed && interval, interval && datatype.Equal(key, offset):
 	case datatype.Equal(key, datatype.Date) && datatype.IsInteger(offset):
 	default:
-		return diag.At(at, diag.Type, "RANGE with an offset of type %s over %s is not possible", datatype.Name(offset), datatype.Name(key)).
+		return diag.At(at, diag.Type, "RANGE with an offset of type %s over %s is not supported", datatype.Name(offset), datatype.Name(key)).
 			WithHint("order by a number, or by a date or timestamp with an offset such as INTERVAL '1' DAY; ROWS counts rows of any type")
 	}
 	return nil

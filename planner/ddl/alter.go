@@ -65,7 +65,7 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 	case *ast.Touch, *ast.AddConstraint, *ast.UpdateColumns, *ast.UpdateStatistics:
 		return nil, true, nil
 	case *ast.Compact:
-		return nil, false, diag.At(a.Span(), diag.Unsupported, "files of text tables are not compacted").
+		return nil, false, diag.At(a.Span(), diag.Unsupported, "compacting the files of a table is not supported").
 			WithHint("insert overwrite table %s select * from %s", t.Name, t.Name)
 	default:
 		if !defines {
@@ -76,7 +76,7 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 		return nil, false, err
 	}
 	if _, isProps := st.Action.(*ast.SetProps); st.Partition != nil && !isProps {
-		e.Warn("a partition of " + t.FullName() + " does not support this: the statement has no effect")
+		e.Warn("a single partition of " + t.FullName() + " does not support this: the statement has no effect")
 		return nil, true, nil
 	}
 	switch a := st.Action.(type) {
@@ -120,15 +120,15 @@ func applies(st *ast.AlterTable, t *catalog.Table) error {
 		forViews = true
 	case *ast.SetComment:
 		if forViews = true; st.View && t.Kind != catalog.View {
-			return diag.At(st.Name.Span(), diag.Type, "%s is a table", t.FullName()).WithHint("write COMMENT ON TABLE")
+			return diag.At(st.Name.Span(), diag.Type, "%s is a table, not a view", t.FullName()).WithHint("write COMMENT ON TABLE")
 		}
 	case *ast.AddColumn, *ast.RenameColumn, *ast.DropColumn, *ast.SetColumnType:
 		if forViews = false; st.Partition != nil {
-			return diag.At(st.Partition.Span(), diag.Unsupported, "this change of a column is for the whole table").WithHint("leave out PARTITION (…)")
+			return diag.At(st.Partition.Span(), diag.Unsupported, "this column change applies to the whole table and cannot be made for one partition").WithHint("leave out PARTITION (…)")
 		}
 	}
 	if t.Kind == catalog.View && !forViews {
-		return diag.At(st.Name.Span(), diag.Type, "%s is a view", t.FullName())
+		return diag.At(st.Name.Span(), diag.Type, "%s is a view, but this statement requires a table", t.FullName())
 	}
 	return nil
 }
@@ -207,7 +207,7 @@ func (e *Env) rename(t *catalog.Table, a *ast.RenameTable) error {
 		return err
 	}
 	if e.snapshot().Table(t.Database, t.Name) != nil {
-		return diag.At(a.To.Span(), diag.Exists, "table %s exists", t.FullName())
+		return diag.At(a.To.Span(), diag.Exists, "table %s already exists", t.FullName())
 	}
 	if old.Kind == catalog.Managed && !old.Temporary && old.Location == catalog.NamedFolder(e.snapshot().Database(old.Database).Location, old.Name) {
 		t.Location = catalog.NamedFolder(e.snapshot().Database(t.Database).Location, t.Name)
@@ -237,7 +237,7 @@ func unset(props map[string]string, a *ast.UnsetProps) error {
 		}
 		before := len(props)
 		if forget(props, key); len(props) == before && !a.IfExists {
-			return diag.At(k.Span(), diag.Unknown, "no property %q", k.Key)
+			return diag.At(k.Span(), diag.Unknown, "the property %q is not set", k.Key)
 		}
 	}
 	return nil

@@ -34,7 +34,7 @@ func dataColumn(t *catalog.Table, id ast.Ident) (int, error) {
 		return i, nil
 	}
 	if t.Has(id.Name) {
-		return 0, diag.At(id.Span(), diag.Unsupported, "%s is a partition column of %s, and part of the names of its folders", id.Name, t.FullName()).
+		return 0, diag.At(id.Span(), diag.Unsupported, "cannot change %s: it is a partition column of %s, so its name is part of the folder names", id.Name, t.FullName()).
 			WithHint("%s", AnewHint(t))
 	}
 	return 0, noColumn(t, id)
@@ -45,7 +45,7 @@ func AnewHint(t *catalog.Table) string {
 	if t.Kind != catalog.Managed {
 		return "a view can have the columns that you want: CREATE VIEW v AS SELECT … FROM " + t.FullName()
 	}
-	return "write the table anew with the columns that you want, and with its format and partitions: CREATE OR REPLACE TABLE " + t.FullName() +
+	return "recreate the table with the columns that you want, and with its format and partitions: CREATE OR REPLACE TABLE " + t.FullName() +
 		" AS SELECT … FROM " + t.FullName()
 }
 
@@ -55,10 +55,10 @@ func renameColumn(t *catalog.Table, a *ast.RenameColumn) error {
 		return err
 	}
 	if t.Has(a.New.Name) {
-		return diag.At(a.New.Span(), diag.Exists, "%s has a column %q", t.FullName(), a.New.Name)
+		return diag.At(a.New.Span(), diag.Exists, "%s already has a column %q", t.FullName(), a.New.Name)
 	}
 	if len(a.New.Name) > maxName {
-		return diag.At(a.New.Span(), diag.Limit, "a column's name is at most %d bytes long", maxName)
+		return diag.At(a.New.Span(), diag.Limit, "a column name can be at most %d bytes long", maxName)
 	}
 	t.Columns[i].Name = a.New.Name
 	renameInProperties(t, a.Old.Name, a.New.Name)
@@ -79,9 +79,9 @@ func dropColumn(t *catalog.Table, a *ast.DropColumn) error {
 	case err != nil:
 		return err
 	case len(t.Columns) == 1:
-		return diag.At(a.Name.Span(), diag.Unsupported, "%s is the only data column of %s", a.Name.Name, t.FullName()).WithHint("add another one first, or drop the table")
+		return diag.At(a.Name.Span(), diag.Unsupported, "cannot drop %s: it is the only data column of %s", a.Name.Name, t.FullName()).WithHint("add another one first, or drop the table")
 	case slices.Contains(t.Bucketing.Columns, a.Name.Name), slices.Contains(t.Bucketing.Sorted, ast.QuoteName(a.Name.Name)):
-		return diag.At(a.Name.Span(), diag.Unsupported, "the buckets of %s depend on %s", t.FullName(), a.Name.Name).
+		return diag.At(a.Name.Span(), diag.Unsupported, "cannot drop the column: the buckets of %s depend on %s", t.FullName(), a.Name.Name).
 			WithHint("first write ALTER TABLE %s NOT CLUSTERED", t.FullName())
 	}
 	t.Columns = slices.Delete(t.Columns, i, i+1)

@@ -56,7 +56,7 @@ func (e *Env) CopyTo(st *ast.Unload, fields []logical.Field) (Copy, error) {
 	stored := &ast.Stored{Pos: st.Pos, As: map[string]string{"csv": "textfile", "json": "jsonfile", "parquet": "parquet"}[o.format]}
 	switch {
 	case stored.As == "":
-		return c, diag.At(st.Span(), diag.Unsupported, "COPY does not write the format %s", o.format).
+		return c, diag.At(st.Span(), diag.Unsupported, "COPY cannot write the format %s", o.format).
 			WithHint("it writes csv, json and parquet; for a workbook, insert into a table that is STORED BY 'xlsx'")
 	case o.format == "csv": // RFC 4180
 		t.Format.SerDe = "org.apache.hadoop.hive.serde2.OpenCSVSerde"
@@ -89,7 +89,7 @@ func (c *Copy) set(o *copyOptions, p ast.UnloadProp) error {
 	boolean := func(to *bool) error {
 		value, ok := map[string]bool{"true": true, "1": true, "on": true, "false": false, "0": false, "off": false}[word]
 		if *to = value; !ok {
-			return diag.At(p.Span(), diag.Config, "the option %s is true or false, not %q", p.Key, one.Text)
+			return diag.At(p.Span(), diag.Config, "the option %s must be true or false, not %q", p.Key, one.Text)
 		}
 		return nil
 	}
@@ -110,7 +110,7 @@ func (c *Copy) set(o *copyOptions, p ast.UnloadProp) error {
 		}
 	default:
 		return diag.At(p.Span(), diag.Config, "COPY has no option %q", p.Key).
-			WithHint("it has format, compression, header, delimiter, partition_by and overwrite")
+			WithHint("supported: format, compression, header, delimiter, partition_by and overwrite")
 	}
 	return nil
 }

@@ -90,7 +90,7 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 		t.Catalog = db.Catalog
 	}
 	if len(t.Name) > maxName {
-		return nil, diag.At(st.Name.Span(), diag.Limit, "a table's name is at most %d bytes long", maxName)
+		return nil, diag.At(st.Name.Span(), diag.Limit, "a table name can be at most %d bytes long", maxName)
 	}
 	log, err := logOf(st.Stored)
 	if err != nil {
@@ -110,7 +110,7 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 		t.Kind = catalog.External
 	}
 	if t.Catalog != "" && t.Kind == catalog.Managed {
-		return nil, diag.At(st.Name.Span(), diag.Unsupported, "winnow makes only external tables in %s", t.Catalog).WithHint("write CREATE EXTERNAL TABLE")
+		return nil, diag.At(st.Name.Span(), diag.Unsupported, "winnow can create only external tables in %s", t.Catalog).WithHint("write CREATE EXTERNAL TABLE")
 	}
 	if st.Format == nil && st.Stored == nil && t.Format.SerDe == "" {
 		err = e.defaultFormat(t, st)
@@ -184,7 +184,7 @@ func (e *Env) check(t *catalog.Table, at diag.Span) error {
 	}
 	if strings.EqualFold(t.Properties()["table_type"], "delta") { // its folder also has the rows that were replaced or deleted
 		return diag.At(at, diag.Unsupported, "%s is a Delta table, which winnow does not read", t.FullName()).
-			WithHint("ask Trino or Spark, or leave out 'table_type' if the files are a plain table")
+			WithHint("query it with Trino or Spark, or remove 'table_type' if the files are a plain table")
 	}
 	types, err := e.Check(t)
 	if err == nil {
@@ -240,7 +240,7 @@ func (e *Env) locateTable(t *catalog.Table, at diag.Span) (err error) {
 func (e *Env) shape(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
 	switch {
 	case st.LikeFile != nil:
-		return diag.At(st.LikeFile.Span(), diag.Unsupported, "columns cannot be taken from a %s file", st.LikeFile.Format.Name).WithHint("write them out")
+		return diag.At(st.LikeFile.Span(), diag.Unsupported, "columns cannot be inferred from a %s file", st.LikeFile.Format.Name).WithHint("list the columns explicitly")
 	case st.Like != nil:
 		return e.like(t, *st.Like)
 	case as != nil:
@@ -308,10 +308,10 @@ func (e *Env) cluster(t *catalog.Table, st *ast.CreateTable) error {
 // leaveOutBucketing removes the buckets and skewed values from t, a new table in a metastore, and issues a warning. They may have been copied by LIKE.
 func (e *Env) leaveOutBucketing(t *catalog.Table) {
 	if t.Bucketing.Buckets > 0 {
-		e.Warn("the buckets have no effect, and " + t.FullName() + " is made without them: other engines would expect a file for each")
+		e.Warn("the buckets have no effect, and " + t.FullName() + " is created without them: other engines would expect a file for each")
 	}
 	if t.Bucketing.Skewed != "" {
-		e.Warn("SKEWED BY has no effect, and " + t.FullName() + " is made without it")
+		e.Warn("SKEWED BY has no effect, and " + t.FullName() + " is created without it")
 	}
 	t.Bucketing = catalog.Bucketing{}
 }
@@ -394,7 +394,7 @@ func (e *Env) stored(t *catalog.Table, s *ast.Stored) error {
 		if e.Bind.Session.Athena() {
 			hint += ", or WITH (format = 'PARQUET')"
 		}
-		return diag.At(s.Span(), diag.Unsupported, "stored as %s: winnow keeps tables as text or Parquet", s.As).WithHint("%s", hint)
+		return diag.At(s.Span(), diag.Unsupported, "stored as %s is not supported: winnow stores tables as text or Parquet", s.As).WithHint("%s", hint)
 	}
 	if s.Input != "" {
 		if err := checkInput(s.Input, s.Span()); err != nil {
@@ -407,7 +407,7 @@ func (e *Env) stored(t *catalog.Table, s *ast.Stored) error {
 	}
 	if s.By != "" {
 		if err := e.Handler(s.By); err != nil {
-			return diag.At(s.Span(), diag.Unsupported, "no storage handler %q", s.By).WithHint(handlerNote)
+			return diag.At(s.Span(), diag.Unsupported, "unsupported storage handler %q", s.By).WithHint(handlerNote)
 		}
 		t.Handler = strings.ToLower(s.By)
 		t.Kind = catalog.External
@@ -424,7 +424,7 @@ func (e *Env) warnDelimiters(row *ast.RowFormat) {
 		}
 		if _, err := strconv.ParseInt(*text, 10, 8); err != nil && utf8.RuneCountInString(*text) > 1 {
 			first, _ := utf8.DecodeRuneInString(*text)
-			e.Warn(fmt.Sprintf("of the delimiter %q only %q is used, as in Hive: MultiDelimitSerDe takes more", *text, first))
+			e.Warn(fmt.Sprintf("only the first character of the delimiter %q is used (%q), as in Hive: MultiDelimitSerDe accepts longer delimiters", *text, first))
 		}
 	}
 }

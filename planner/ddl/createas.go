@@ -18,7 +18,7 @@ import (
 func ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
 	names := st.Columns
 	if len(names) > 0 && len(names)+len(st.PartitionedBy) != len(as) && len(names) != len(as) {
-		return diag.At(names[0].Span(), diag.Type, "%d column names for %d columns of the query", len(names), len(as))
+		return diag.At(names[0].Span(), diag.Type, "%d column names are given, but the query returns %d columns", len(names), len(as))
 	}
 	keys := map[string]bool{}
 	for _, k := range st.PartitionedBy {

@@ -67,7 +67,7 @@ func (e *Env) Table(n ast.QName) (*catalog.Table, error) {
 func (e *Env) DataTable(n ast.QName) (*catalog.Table, error) {
 	t, err := e.Table(n)
 	if err == nil && t.Kind == catalog.View {
-		return nil, diag.At(n.Span(), diag.Type, "%s is a view", t.FullName())
+		return nil, diag.At(n.Span(), diag.Type, "%s is a view, but this statement requires a table", t.FullName())
 	}
 	if err == nil && e.Bind.Rights != nil {
 		t = e.Bind.Rights.Original(t)
@@ -122,7 +122,7 @@ func columns(defs []ast.ColumnDef) ([]catalog.Column, error) {
 
 func column(d ast.ColumnDef) (catalog.Column, error) {
 	if len(d.Name.Name) > maxName {
-		return catalog.Column{}, diag.At(d.Name.Span(), diag.Limit, "a column's name is at most %d bytes long", maxName)
+		return catalog.Column{}, diag.At(d.Name.Span(), diag.Limit, "a column name can be at most %d bytes long", maxName)
 	}
 	if d.Type == nil {
 		return catalog.Column{}, diag.At(d.Span(), diag.Syntax, "column %q needs a type", d.Name.Name)
@@ -144,7 +144,7 @@ func distinct(t *catalog.Table, at diag.Span) error {
 		seen[c.Name] = true
 	}
 	if len(seen) > maxColumns {
-		return diag.At(at, diag.Limit, "a table has at most %d columns", maxColumns)
+		return diag.At(at, diag.Limit, "a table can have at most %d columns", maxColumns)
 	}
 	return nil
 }
@@ -212,7 +212,7 @@ func (e *Env) Values(t *catalog.Table, spec *ast.PartSpec) ([]catalog.Value, err
 	for i, col := range t.Partition {
 		v, ok := given[i]
 		if !ok {
-			return nil, diag.At(spec.Span(), diag.Type, "the partition spec lacks %q", col.Name).WithHint("name all of %s", keyNames(t))
+			return nil, diag.At(spec.Span(), diag.Type, "the PARTITION clause lacks a value for %q", col.Name).WithHint("name all of %s", keyNames(t))
 		}
 		out[i] = v
 	}
@@ -228,7 +228,7 @@ func (e *Env) given(t *catalog.Table, spec *ast.PartSpec) (map[int]catalog.Value
 			return nil, err
 		}
 		if item.Value == nil || item.Op != ast.OpEq {
-			return nil, diag.At(item.Key.Span(), diag.Syntax, "want %s = value", item.Key.Name)
+			return nil, diag.At(item.Key.Span(), diag.Syntax, "the partition column needs a value: write %s = value", item.Key.Name)
 		}
 		if out[i], err = e.Value(t.Partition[i], item.Value); err != nil {
 			return nil, err
@@ -246,7 +246,7 @@ func keyIndex(t *catalog.Table, key ast.Ident) (int, error) {
 	if !t.IsPartitioned() {
 		return 0, diag.At(key.Span(), diag.Type, "table %s is not partitioned", t.FullName())
 	}
-	return 0, diag.At(key.Span(), diag.Unknown, "no partition column %q in %s", key.Name, t.FullName()).WithHint("it has %s", keyNames(t))
+	return 0, diag.At(key.Span(), diag.Unknown, "no partition column %q in %s", key.Name, t.FullName()).WithHint("its partition columns are %s", keyNames(t))
 }
 
 func keyNames(t *catalog.Table) string {

@@ -70,7 +70,7 @@ func (e *Env) chosenFormat(t *catalog.Table) string {
 	if slices.Contains([]string{"", "textfile", "jsonfile", "parquet"}, name) {
 		return name
 	}
-	e.Warn("the session's default format " + name + " is not used for " + t.FullName() + ": winnow keeps tables as text or Parquet")
+	e.Warn("the session's default format " + name + " is not used for " + t.FullName() + ": winnow stores tables as text or Parquet")
 	return ""
 }
 

@@ -303,7 +303,7 @@ func (e *Env) describeFunction(st *ast.Describe) (*Rows, error) {
 		for _, c := range m.Params {
 			params = append(params, c.Name+" "+datatype.Name(c.Type))
 		}
-		r.add(m.Name + "(" + strings.Join(params, ", ") + "): a user's function; it is " + redact.SQL(m.Body))
+		r.add(m.Name + "(" + strings.Join(params, ", ") + "): a user-defined function, defined as " + redact.SQL(m.Body))
 	}
 	if len(r.Cells) == 0 {
 		err := funcs.NoFunction("function", name, names)

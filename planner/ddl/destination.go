@@ -99,7 +99,7 @@ func (e *Env) projected(ctx context.Context, t *catalog.Table, p *projection.Pro
 				out[i][c].Text = text
 			} else if !warned {
 				warned = true
-				e.Warn(fmt.Sprintf("the rows for %s are written, but queries do not read them: the properties projection.%s.* of %s leave that value out",
+				e.Warn(fmt.Sprintf("the rows for %s are written, but queries do not read them: the properties projection.%s.* of %s exclude that value",
 					t.PartitionName(wanted[i]), column.Name, t.FullName()))
 			}
 		}

@@ -79,7 +79,7 @@ func (e *Env) UnloadTable(st *ast.Unload, fields []logical.Field) (*catalog.Tabl
 			t.Format.Props[property.FieldDelimiter.Key] = text
 		default:
 			return nil, diag.At(p.Span(), diag.Config, "unload has no property %q", p.Key).
-				WithHint("it has format, compression, field_delimiter and partitioned_by")
+				WithHint("supported: format, compression, field_delimiter and partitioned_by")
 		}
 	}
 	if err := e.stored(t, stored); err != nil {

@@ -19,7 +19,7 @@ import (
 // definition of t suffices. It returns an error if the tables have different columns, or table properties that would make the files be read differently.
 func Exchanged(t, from *catalog.Table, p catalog.PartitionSpec, at diag.Span) (own catalog.Own, err error) {
 	if a, b := signature(t), signature(from); a != b {
-		return "", diag.At(at, diag.Type, "%s and %s have different columns", t.FullName(), from.FullName()).
+		return "", diag.At(at, diag.Type, "cannot exchange the partition: %s and %s have different columns", t.FullName(), from.FullName()).
 			WithHint("%s has %s, and %s has %s", t.Name, a, from.Name, b)
 	}
 	before, err := p.Defined(from)
@@ -43,7 +43,7 @@ func Exchanged(t, from *catalog.Table, p catalog.PartitionSpec, at diag.Span) (o
 	was, is := readingProperties(before), readingProperties(after)
 	for _, key := range slices.Concat(slices.Sorted(maps.Keys(was)), slices.Sorted(maps.Keys(is))) {
 		if a, b := shownProperty(was, key), shownProperty(is, key); a != b {
-			return "", diag.At(at, diag.Type, "the files would be read differently: the table property %s is %s in %s and %s in %s",
+			return "", diag.At(at, diag.Type, "cannot exchange the partition, because its files would be read differently: the table property %s is %s in %s and %s in %s",
 				ast.Quote(key), a, from.FullName(), b, t.FullName()).
 				WithHint("copy the rows with INSERT … SELECT and drop the partition")
 		}

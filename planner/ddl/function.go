@@ -18,18 +18,18 @@ import (
 // is nil if the function exists and the statement has IF NOT EXISTS.
 func (e *Env) CreateFunction(st *ast.CreateFunction) (catalog.Change, error) {
 	if st.Returns == nil {
-		return nil, diag.At(st.Span(), diag.Unsupported, "winnow runs no Java classes, so %q cannot be a function", st.Class).
-			WithHint("show functions lists what is built in; create function f(x int) returns int language sql as 'x + 1' makes one, language cel too")
+		return nil, diag.At(st.Span(), diag.Unsupported, "cannot create a function from %q: winnow does not run Java classes", st.Class).
+			WithHint("SHOW FUNCTIONS lists the built-in functions; define your own in SQL or CEL, as in create function f(x int) returns int language sql as 'x + 1'")
 	}
 	name, database := strings.ToLower(st.Name.Name()), e.database(st.Name)
 	if funcs.FindScalar(name) != nil || funcs.FindAggregate(name) != nil || funcs.FindTable(name) != nil {
-		return nil, diag.At(st.Name.Span(), diag.Exists, "%s is a built-in function", name)
+		return nil, diag.At(st.Name.Span(), diag.Exists, "cannot redefine %s: it is a built-in function", name)
 	}
 	if db := e.snapshot().Database(database); db != nil && db.Macros[name] != nil && !st.OrReplace {
 		if st.IfNotExists {
 			return nil, nil
 		}
-		return nil, diag.At(st.Name.Span(), diag.Exists, "there is a function %s", name).WithHint("create or replace function")
+		return nil, diag.At(st.Name.Span(), diag.Exists, "function %s already exists", name).WithHint("write CREATE OR REPLACE FUNCTION")
 	}
 	params, err := columns(st.Params)
 	if err != nil {
@@ -76,5 +76,5 @@ func (e *Env) functionBody(st *ast.CreateFunction, params []catalog.Column, retu
 		}
 		return body, nil
 	}
-	return "", diag.At(st.Span(), diag.Unsupported, "no language %q for functions", st.Language).WithHint("supported: sql, cel")
+	return "", diag.At(st.Span(), diag.Unsupported, "the function language %q is not supported", st.Language).WithHint("supported: sql, cel")
 }

@@ -50,7 +50,7 @@ func (e *Env) rights(st ast.Statement) ([]catalog.Change, error) {
 	case *ast.CreateRole:
 		return e.changeRole(st.Name, func(old *catalog.Role) (*catalog.Role, error) {
 			if old != nil {
-				return nil, diag.At(st.Name.Span(), diag.Exists, "role %q exists", st.Name.Name)
+				return nil, diag.At(st.Name.Span(), diag.Exists, "role %q already exists", st.Name.Name)
 			}
 			return &catalog.Role{Name: st.Name.Name}, nil
 		})
@@ -71,7 +71,7 @@ func (e *Env) rights(st ast.Statement) ([]catalog.Change, error) {
 // alterQuota returns the change of the quota of a user or role.
 func (e *Env) alterQuota(st *ast.AlterQuota) ([]catalog.Change, error) {
 	if !e.Bind.Rights.Admin() {
-		return nil, diag.At(st.Span(), diag.Denied, "only administrators set quotas")
+		return nil, diag.At(st.Span(), diag.Denied, "only administrators can set quotas")
 	}
 	if err := e.knownRoles([]ast.Principal{st.Of}); err != nil {
 		return nil, err
@@ -91,7 +91,7 @@ func (e *Env) alterQuota(st *ast.AlterQuota) ([]catalog.Change, error) {
 			set = append(set, func(q *catalog.Quota) { q.RunTime = most })
 		default:
 			err := diag.At(l.Name.Span(), diag.Unknown, "there is no quota %s", l.Name.Name)
-			err.Hint = cmp.Or(diag.DidYouMean(l.Name.Name, []string{"max_queries", "max_bytes", "max_run_time"}), "there are max_queries, max_bytes and max_run_time")
+			err.Hint = cmp.Or(diag.DidYouMean(l.Name.Name, []string{"max_queries", "max_bytes", "max_run_time"}), "the quotas are max_queries, max_bytes and max_run_time")
 			return nil, err
 		}
 	}
@@ -111,19 +111,19 @@ func quotaValue(l ast.QuotaLimit) (*int64, error) {
 	if l.Name.Name == "max_run_time" {
 		d, ok := settings.ParseDuration(l.Value)
 		if !ok {
-			return nil, diag.At(l.Span(), diag.Type, "%q is not a length of time", l.Value).WithHint("write a time such as '90s' or '2h', or DEFAULT; 0 is no limit")
+			return nil, diag.At(l.Span(), diag.Type, "%q is not a valid duration", l.Value).WithHint("write a duration such as '90s' or '2h', or DEFAULT; 0 means no limit")
 		}
 		return new(int64(d)), nil
 	}
 	n, ok := funcs.ParseBytes([]byte(l.Value))
 	if !ok {
-		return nil, diag.At(l.Span(), diag.Type, "%q is no limit", l.Value).WithHint("write a number, a size such as '1TiB', or DEFAULT; 0 is any number")
+		return nil, diag.At(l.Span(), diag.Type, "%q is not a valid limit", l.Value).WithHint("write a number, a size such as '1TiB', or DEFAULT; 0 means no limit")
 	}
 	return &n, nil
 }
 
 func noUsers(st ast.Statement) error {
-	return diag.At(st.Span(), diag.Unsupported, "rights need users who log in").
+	return diag.At(st.Span(), diag.Unsupported, "privileges cannot be managed without authentication").
 		WithHint("start the server with --users-file")
 }
 
@@ -139,7 +139,7 @@ func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 			return nil, err
 		}
 		if t.Temporary {
-			return nil, diag.At(st.Table.Span(), diag.Unsupported, "%s is temporary: nobody else can see it", t.FullName())
+			return nil, diag.At(st.Table.Span(), diag.Unsupported, "privileges do not apply to %s: it is temporary, so no other user can see it", t.FullName())
 		}
 		change.Database, change.Name = t.Database, t.Name
 		may = func(right privileges.Privilege, columns []string) bool { return r.MayPass(right, columns, t) }
@@ -151,7 +151,7 @@ func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 				}
 			}
 			if right.Name == string(privileges.Create) {
-				return nil, diag.At(right.Span(), diag.Type, "CREATE is a right to a database").WithHint("grant create on database %s", t.Database)
+				return nil, diag.At(right.Span(), diag.Type, "the CREATE privilege applies to a database, not to a table").WithHint("grant create on database %s", t.Database)
 			}
 		}
 		for _, to := range st.To {
@@ -170,7 +170,7 @@ func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 		owner = r.OwnsDatabase(db)
 		for _, right := range st.Rights {
 			if len(right.Columns) > 0 {
-				return nil, diag.At(right.Span(), diag.Type, "a database has no columns")
+				return nil, diag.At(right.Span(), diag.Type, "a column list is not allowed in a privilege on a database")
 			}
 		}
 	}
@@ -190,7 +190,7 @@ func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 		for _, name := range names {
 			if !may(name, columns) {
 				return nil, diag.At(right.Span(), diag.Denied, "%s has no privilege to grant %s here", r.User(), name).
-					WithHint("its owner may, an administrator, and who has the right WITH GRANT OPTION")
+					WithHint("only the owner, an administrator, or a user who holds the privilege WITH GRANT OPTION can grant it")
 			}
 			for _, to := range st.To {
 				list = append(list, catalog.Grant{
@@ -234,11 +234,11 @@ func (e *Env) isRole(name string) bool {
 // changeRole returns a change that only administrators may make.
 func (e *Env) changeRole(name ast.Ident, do func(*catalog.Role) (*catalog.Role, error)) ([]catalog.Change, error) {
 	if !e.Bind.Rights.Admin() {
-		return nil, diag.At(name.Span(), diag.Denied, "only administrators make and change roles")
+		return nil, diag.At(name.Span(), diag.Denied, "only administrators can create and change roles")
 	}
 	return []catalog.Change{catalog.ChangeRole{Name: name.Name, Do: func(old *catalog.Role) (*catalog.Role, error) {
 		if name.Name == privileges.Public {
-			return nil, diag.At(name.Span(), diag.Unsupported, "each user always has the role public")
+			return nil, diag.At(name.Span(), diag.Unsupported, "the role public cannot be changed: every user always has it")
 		}
 		return do(old)
 	}}}, nil

@@ -39,7 +39,7 @@ func checkOutput(class string, at diag.Span) error {
 	if class == "" || isParquet(class) || slices.ContainsFunc(textOutputs, func(known string) bool { return strings.EqualFold(known, class) }) {
 		return nil
 	}
-	err := diag.At(at, diag.Unsupported, "no output format %q", class)
+	err := diag.At(at, diag.Unsupported, "unsupported output format %q", class)
 	if near := diag.DidYouMean(class, textOutputs); near != "" {
 		return err.WithHint("%s", near)
 	}
@@ -62,7 +62,7 @@ func parquetClasses(f *catalog.Format, row *ast.RowFormat) error {
 		return nil
 	}
 	if row != nil && !isParquet(row.SerDe) {
-		return diag.At(row.Span(), diag.Unsupported, "ROW FORMAT is of text, and the table's files are Parquet").WithHint("leave it out")
+		return diag.At(row.Span(), diag.Unsupported, "ROW FORMAT applies only to text files, but the table's files are Parquet").WithHint("leave it out")
 	}
 	f.SerDe, f.InputFormat, f.OutputFormat = parquetSerDe, parquetInput, parquetOutput
 	return nil
@@ -75,11 +75,11 @@ func checkInput(class string, at diag.Span) error {
 	}
 	for _, binary := range []string{"orc", "avro", "sequencefile", "rcfile", "hudi", "iceberg", "delta"} {
 		if strings.Contains(strings.ToLower(class), binary) {
-			return diag.At(at, diag.Unsupported, "input format %s reads neither text nor Parquet, and winnow reads nothing else", class).
+			return diag.At(at, diag.Unsupported, "input format %s is not supported: winnow reads only text and Parquet", class).
 				WithHint("export the data as Parquet or text")
 		}
 	}
-	err := diag.At(at, diag.Unsupported, "no input format %q", class)
+	err := diag.At(at, diag.Unsupported, "unsupported input format %q", class)
 	if near := diag.DidYouMean(class, textInputs); near != "" {
 		return err.WithHint("%s", near)
 	}
@@ -97,8 +97,8 @@ func Unread(t *catalog.Table) error {
 	for _, class := range []string{t.Format.SerDe, t.Format.InputFormat} {
 		for _, u := range unread {
 			if strings.Contains(strings.ToLower(class), u.class) {
-				return diag.Errorf(diag.Unsupported, "%s is stored as %s, and winnow reads text and Parquet", t.FullName(), u.name).
-					WithHint("let Trino or Spark answer (set winnow.engine), or have one of them copy it to a Parquet table")
+				return diag.Errorf(diag.Unsupported, "%s is stored as %s, but winnow reads only text and Parquet", t.FullName(), u.name).
+					WithHint("offload the query to Trino or Spark (set winnow.engine), or have one of them copy it to a Parquet table")
 			}
 		}
 	}

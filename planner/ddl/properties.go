@@ -18,24 +18,24 @@ import (
 // promises lists the table properties of Hive, Athena and Glue that request a behaviour which winnow does not implement, each with an alternative. A key
 // that ends with a dot is a prefix. The list only supplies hints: the properties that have an effect are declared in package property.
 var promises = []struct{ key, instead string }{
-	{"transactional", "INSERT OVERWRITE replaces rows; no INSERT is ever seen in part"},
-	{"transactional_properties", "no INSERT is ever seen in part"},
+	{"transactional", "INSERT OVERWRITE replaces rows, and every INSERT is atomic"},
+	{"transactional_properties", "every INSERT is atomic"},
 	{"compression_level", "files are written with the default level of their compression"},
-	{"immutable", "rights keep others from writing: revoke insert"},
-	{"auto.purge", "what is replaced or dropped lies in the trash for a while"},
+	{"immutable", "use privileges to prevent writes: REVOKE INSERT"},
+	{"auto.purge", "replaced and dropped files are always retained in the trash for a while"},
 	{"partition.retention.period", "ALTER TABLE … DROP PARTITION drops old ones"},
-	{"has_encrypted_data", "S3 decrypts by itself what it has encrypted; files that a client encrypted cannot be read"},
-	{"orc.", "tables are kept as text or Parquet"},
-	{"avro.", "tables are kept as text or Parquet"},
-	{"hbase.", "tables are kept as text or Parquet"},
-	{"kafka.", "tables are kept as text or Parquet"},
-	{"hive.sql.", "tables are kept as text or Parquet"},
-	{"skip.header.lines", "skip.header.line.count leaves out lines at the start of a file"},
-	{"header", "skip.header.line.count leaves out lines at the start of a file"},
+	{"has_encrypted_data", "S3 decrypts server-side encrypted objects automatically; client-side encrypted files cannot be read"},
+	{"orc.", "tables are stored as text or Parquet"},
+	{"avro.", "tables are stored as text or Parquet"},
+	{"hbase.", "tables are stored as text or Parquet"},
+	{"kafka.", "tables are stored as text or Parquet"},
+	{"hive.sql.", "tables are stored as text or Parquet"},
+	{"skip.header.lines", "skip.header.line.count skips lines at the start of a file"},
+	{"header", "skip.header.line.count skips lines at the start of a file"},
 	{"quotechar", ofSerDe}, {"separatorchar", ofSerDe}, {"escapechar", ofSerDe},
 }
 
-const ofSerDe = "with ROW FORMAT SERDE 'org.apache.hadoop.hive.serde2.OpenCSVSerde' it is heeded"
+const ofSerDe = "it applies only with ROW FORMAT SERDE 'org.apache.hadoop.hive.serde2.OpenCSVSerde'"
 
 // among returns a function that reports whether a key is in list.
 func among(list []ast.Property) func(key string) bool {
@@ -69,7 +69,7 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 	case d == nil && settings.Own(key):
 		err := diag.Errorf(diag.Config, "there is no property %q", key)
 		if err.Hint = diag.DidYouMean(strings.ToLower(key), property.Tables.Keys()); settings.Find(key) != nil {
-			err.Hint = "it is a setting of the session: set " + key + "=…"
+			err.Hint = "it is a session setting: set " + key + "=…"
 		}
 		return err
 	case t.Kind == catalog.View:
@@ -77,7 +77,7 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 		return checkFormats(t, value)
 	case d == property.Formats.Declaration && t.Handler != "": // used in report emails; dumps of earlier releases can have any value
 		if err := checkFormats(t, value); err != nil {
-			e.Warn("mails cannot use all formats of the table: " + err.Msg)
+			e.Warn("emails cannot use all number formats of the table: " + err.Msg)
 		}
 	case d != nil && reads(t, d, inSerDe):
 		numeric := func(c catalog.Column) bool { return datatype.IsNumeric(c.Type) }
@@ -144,15 +144,15 @@ func unheeded(t *catalog.Table, d *settings.Declaration, key, value string) stri
 	}
 	switch {
 	case t.Handler != "" && d != nil:
-		return "the handler " + t.Handler + " takes " + strings.Join(property.OfHandler(strings.ToLower(t.Handler)).Keys(), ", ")
+		return "the handler " + t.Handler + " accepts " + strings.Join(property.OfHandler(strings.ToLower(t.Handler)).Keys(), ", ")
 	case t.Handler != "" && property.Schedules.Find(key) != nil:
 		return "it belongs in the PROPERTIES of a scheduled query"
 	case t.Handler != "":
 		return diag.DidYouMean(key, property.OfHandler(strings.ToLower(t.Handler)).Keys())
 	case d != nil:
-		return "the format of the table does not read it"
+		return "the table's format does not use it"
 	case strings.HasPrefix(key, "projection.") && strings.Count(key, ".") > 1:
-		return "a projected column has type, values, range, format, interval, interval.unit and digits"
+		return "a projected column accepts type, values, range, format, interval, interval.unit and digits"
 	}
 	return diag.DidYouMean(key, slices.Concat(property.OfLayout, property.OfFiles, property.OfText).Keys())
 }

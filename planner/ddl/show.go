@@ -61,7 +61,7 @@ func (e *Env) Show(ctx context.Context, st *ast.Show) (*Rows, error) {
 		r.add(redact.Setting(st.Key, settings.WithDefaults(e.Bind.Session.Settings)[strings.ToLower(st.Key)]), kind, doc)
 		return r, nil
 	}
-	return nil, diag.At(st.Span(), diag.Unsupported, "show %s", st.Kind)
+	return nil, diag.At(st.Span(), diag.Unsupported, "SHOW %s is not supported", st.Kind)
 }
 
 var (
@@ -326,7 +326,7 @@ func (e *Env) orderPartitions(t *catalog.Table, parts []catalog.PartitionSpec, b
 	for _, item := range by {
 		name, ok := item.Expr.(*ast.Name)
 		if !ok {
-			return diag.At(item.Span(), diag.Unsupported, "show partitions orders by partition columns")
+			return diag.At(item.Span(), diag.Unsupported, "SHOW PARTITIONS can be ordered only by partition columns")
 		}
 		i, err := keyIndex(t, name.Parts[len(name.Parts)-1])
 		if err != nil {

@@ -14,7 +14,7 @@ import (
 func isInteger(c catalog.Column) bool { return datatype.IsInteger(c.Type) }
 
 // leftOut is the comment that is appended to a definition with redacted parts.
-const leftOut = "-- " + redact.Mark + " stands for what is not shown: write the value itself to run this"
+const leftOut = "-- " + redact.Mark + " replaces a hidden value: fill in the value before you run this"
 
 // The layouts of Hive's SHOW CREATE TABLE, which has a space after some opening parentheses.
 var (

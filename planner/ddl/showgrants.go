@@ -98,7 +98,7 @@ func (e *Env) ShowRights(st *ast.ShowRights) (*Rows, error) {
 
 func (e *Env) showPrincipals(st *ast.ShowRights) (*Rows, error) {
 	if !e.Bind.Rights.Admin() {
-		return nil, diag.At(st.Span(), diag.Denied, "only administrators see who has a role").WithHint("SHOW CURRENT ROLES lists your own")
+		return nil, diag.At(st.Span(), diag.Denied, "only administrators can list the members of a role").WithHint("SHOW CURRENT ROLES lists your own")
 	}
 	if !e.isRole(st.Role.Name) {
 		err := e.snapshot().NoRole(st.Role.Name)
@@ -121,7 +121,7 @@ func (e *Env) showPrincipals(st *ast.ShowRights) (*Rows, error) {
 func (e *Env) showRoleGrants(st *ast.ShowRights) (*Rows, error) {
 	r, of := e.Bind.Rights, principal(*st.Of)
 	if !r.Admin() && (of.Role || of.Name != r.User()) {
-		return nil, diag.At(st.Of.Span(), diag.Denied, "only administrators see the roles of others")
+		return nil, diag.At(st.Of.Span(), diag.Denied, "only administrators can list the roles of other users")
 	}
 	out := &Rows{Columns: []string{"role"}}
 	if !of.Role {

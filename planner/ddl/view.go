@@ -69,7 +69,7 @@ func (e *Env) viewQuery(q *ast.Query, text string, end int) (logical.Node, catal
 		env.File = func(t *ast.Table) (*catalog.Table, *logical.Values, error) {
 			if t.IsStdin() {
 				return nil, nil, diag.Errorf(diag.Unsupported, "a view cannot read standard input, which ends with this process").
-					WithHint("keep the rows by CREATE TABLE … AS, or name the query by WITH")
+					WithHint("store the rows with CREATE TABLE … AS, or name the query in a WITH clause")
 			}
 			return file(t)
 		}
@@ -102,7 +102,7 @@ func written(settings map[string]string) string {
 
 func viewColumns(names []ast.ColumnDef, fields []logical.Field, at diag.Span) ([]catalog.Column, error) {
 	if len(names) > 0 && len(names) != len(fields) {
-		return nil, diag.At(at, diag.Type, "%d column names for %d columns of the query", len(names), len(fields))
+		return nil, diag.At(at, diag.Type, "%d column names are given, but the query returns %d columns", len(names), len(fields))
 	}
 	out := make([]catalog.Column, len(fields))
 	for i, f := range fields {

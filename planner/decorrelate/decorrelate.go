@@ -88,7 +88,7 @@ func free(e expr.Expr, fields []logical.Field) *expr.Column {
 }
 
 // errStays indicates that a column of the enclosing query cannot be moved up.
-var errStays = errors.New("a column of the enclosing query stays in the subquery")
+var errStays = errors.New("a reference to the enclosing query cannot be removed from the subquery")
 
 // canPull reports whether n itself reads columns of the enclosing query only in conditions.
 func canPull(n logical.Node) bool {

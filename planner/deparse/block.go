@@ -181,7 +181,7 @@ func (p *printer) answer(b *block, fields []logical.Field) (string, error) {
 		if v := b.cols[f.ID]; p.Target.answer != nil && v.err == nil {
 			template := p.Target.answer(f.T)
 			if template == "" {
-				return "", p.refuse(diag.Span{}, "column "+f.Name, "it sends no values of type "+datatype.Name(f.T))
+				return "", p.refuse(diag.Span{}, "column "+f.Name, "the engine cannot return values of type "+datatype.Name(f.T))
 			}
 			v.text = strings.ReplaceAll(template, "$1", v.text)
 			out.cols[f.ID] = v

@@ -56,7 +56,7 @@ func SQL(n logical.Node, to *Target) (string, error) {
 		text = "WITH " + strings.Join(p.with, ", ") + " " + text
 	}
 	if len(text) > mostText {
-		return "", diag.Errorf(diag.Limit, "the statement for %s has %d bytes, more than the %d that it takes", p.title, len(text), mostText)
+		return "", diag.Errorf(diag.Limit, "the statement for %s has %d bytes, more than its limit of %d", p.title, len(text), mostText)
 	}
 	return text, nil
 }
@@ -90,5 +90,5 @@ func (p *printer) columnName(f logical.Field, taken map[string]bool) string {
 
 // refuse returns the error for a part of the statement that the engine has no equivalent for.
 func (p *printer) refuse(at diag.Span, what, why string) error {
-	return diag.At(at, diag.Unsupported, "%s cannot be handed to %s: %s", what, p.title, why)
+	return diag.At(at, diag.Unsupported, "%s cannot be offloaded to %s: %s", what, p.title, why)
 }

@@ -117,13 +117,13 @@ func (f functions) find(kind, name string, args []expr.Expr) how {
 		}
 	}
 	if entries == nil {
-		return how{refuse: "it has no entry in the table of functions"}
+		return how{refuse: "winnow has no translation for it"}
 	}
 	types := make([]string, len(args))
 	for i, a := range args {
 		types[i] = datatype.Name(a.Type())
 	}
-	return how{refuse: "not for arguments of type " + strings.Join(types, ", ")}
+	return how{refuse: "not supported for arguments of type " + strings.Join(types, ", ")}
 }
 
 // fits reports whether the arguments have the types of e. The last pattern can end with … and then fits all further arguments, or none.

@@ -111,7 +111,7 @@ func (p *printer) constant(e *expr.Literal) (string, error) {
 	}
 	text := p.literal(e.Value, 0)
 	if text == "" {
-		return "", p.refuse(e.At, "a constant of type "+datatype.Name(t), "it has no such constants")
+		return "", p.refuse(e.At, "a constant of type "+datatype.Name(t), "the engine has no such constants")
 	}
 	return text, nil
 }
@@ -119,7 +119,7 @@ func (p *printer) constant(e *expr.Literal) (string, error) {
 func (p *printer) typeOf(t arrow.DataType, at diag.Span) (string, error) {
 	name := p.typeName(t)
 	if name == "" {
-		return "", p.refuse(at, "the type "+datatype.Name(t), "it has none for these values")
+		return "", p.refuse(at, "the type "+datatype.Name(t), "the engine has no equivalent type")
 	}
 	return name, nil
 }
@@ -222,7 +222,7 @@ func (p *printer) write(h how, u use) (string, error) {
 	for marker, given := range map[string]bool{"$distinct": u.distinct, "$filter": u.filter != "", "$over": u.over != ""} {
 		if given && !strings.Contains(template, marker) {
 			clause := map[string]string{"$distinct": "DISTINCT", "$filter": "FILTER", "$over": "OVER"}[marker]
-			return "", p.refuse(u.at, u.what+" with "+clause, "it has no equivalent with it")
+			return "", p.refuse(u.at, u.what+" with "+clause, "the engine has no equivalent with this clause")
 		}
 	}
 	var b strings.Builder

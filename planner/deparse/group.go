@@ -151,7 +151,7 @@ func (p *printer) groupSets(n *logical.Aggregate, sets *logical.GroupingSets, b 
 	for _, c := range n.Calls {
 		for _, a := range append(c.Args[:len(c.Args):len(c.Args)], c.Filter) {
 			if a != nil && (reads(a, sets.Out) || reads(a, []logical.Field{sets.ID})) {
-				return nil, p.refuse(c.At, c.Name+" of a key of grouping sets", "it reads the key as it is in the table")
+				return nil, p.refuse(c.At, c.Name+" of a key of grouping sets", "the engine would use the key's value from the table")
 			}
 		}
 	}

@@ -44,14 +44,14 @@ func hiveCast(from, to arrow.DataType) how {
 	case datatype.Equal(from, to):
 		return how{text: "$1"}
 	case hiveType(from) == "" && from.ID() != arrow.NULL || hiveType(to) == "":
-		return how{refuse: "it has no such type"}
+		return how{refuse: "the engine has no such type"}
 	case from.ID() == arrow.NULL:
 	case datatype.IsNested(from) || datatype.IsNested(to):
-		return how{refuse: "it casts no arrays, maps and structs"}
+		return how{refuse: "the engine cannot cast arrays, maps or structs"}
 	case datatype.IsText(from) && datatype.Equal(to, datatype.Timestamp):
 		return how{text: hiveTimestamp}
 	case !sparkKeeps(from, to) && !datatype.IsText(from) && !datatype.IsText(to) && !datatype.IsDecimal(from):
-		return how{refuse: "its values depend on its settings"}
+		return how{refuse: "the result depends on the engine's settings"}
 	}
 	switch t := to.(type) {
 	case *datatype.Varchar:

@@ -43,7 +43,7 @@ func (p *printer) join(n *logical.Join) (*block, error) {
 	out.stage = max(left.stage, right.stage)
 	if left.from == "" || right.from == "" { // one row without columns of its own
 		if n.Kind != logical.Inner && (n.Kind != logical.Left || len(on) > 0 || right.from != "") {
-			return nil, p.refuse(n.At, "an outer join with constant rows", "it has no equivalent")
+			return nil, p.refuse(n.At, "an outer join with constant rows", "the engine has no equivalent")
 		}
 		out.from += right.from
 		out.joined = left.joined || right.joined
@@ -124,7 +124,7 @@ func (p *printer) matches(n *logical.Join, left, right *block) (*block, error) {
 			in = "CASE WHEN " + in + " THEN TRUE WHEN " + exists([]string{enclosed(all(on), atom) + " IS NULL"}) + " THEN NULL ELSE FALSE END"
 		}
 		if len(on) > 0 && p.equalMarks {
-			unsure = p.refuse(n.At, "this correlated subquery", "it may return rows several times")
+			unsure = p.refuse(n.At, "this correlated subquery", "the engine may return duplicate rows")
 		}
 	}
 	if unsure != nil && (n.Kind == logical.NullAwareAnti || slices.ContainsFunc(n.On, func(e expr.Expr) bool { return equated(e, n) == nil })) {

@@ -28,7 +28,7 @@ func (t *Target) Manual() string {
 			if e.types != nil {
 				what += " of " + strings.ReplaceAll(strings.Join(e.types, ", "), "|", " or ")
 			} else if i > 0 {
-				what += " of others"
+				what += " of other types"
 			}
 			switch {
 			case e.refuse != "":
@@ -41,8 +41,8 @@ func (t *Target) Manual() string {
 		}
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "## %s\n\nThe same there: %s.\n\n| function | written as |\n|---|---|\n%s\n", t.title, strings.Join(same, ", "), rewritten.String())
-	fmt.Fprintf(&b, "| cast | written as |\n|---|---|\n%s\n| refused | because |\n|---|---|\n", t.casts())
+	fmt.Fprintf(&b, "## %s\n\nThese functions are passed on unchanged: %s.\n\n| function | written as |\n|---|---|\n%s\n", t.title, strings.Join(same, ", "), rewritten.String())
+	fmt.Fprintf(&b, "| cast | written as |\n|---|---|\n%s\n| not offloaded | reason |\n|---|---|\n", t.casts())
 	for _, why := range slices.Sorted(maps.Keys(refused)) {
 		fmt.Fprintf(&b, "| %s | %s |\n", strings.Join(refused[why], ", "), why)
 	}

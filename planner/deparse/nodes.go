@@ -30,7 +30,7 @@ func (p *printer) node(n logical.Node) (*block, error) {
 	case *logical.Transform:
 		return nil, p.refuse(n.At, "TRANSFORM", "its command runs on winnow's workers")
 	case *logical.SampleRows, *logical.Write:
-		return nil, p.refuse(diag.Span{}, strings.ToUpper(strings.Fields(logical.Describe(n))[0]), "it has no equivalent")
+		return nil, p.refuse(diag.Span{}, strings.ToUpper(strings.Fields(logical.Describe(n))[0]), "the engine has no equivalent")
 	case *logical.GroupingSets:
 		return p.repeated(n)
 	case *logical.Aggregate:
@@ -59,7 +59,7 @@ func (p *printer) node(n logical.Node) (*block, error) {
 			b.stage, b.offset, b.limit = limited, n.Offset, n.Count
 		}
 		if p.hiveQL && (n.Offset > 0 && n.Count < 0 || max(n.Offset, n.Count, n.Offset+n.Count) > math.MaxInt32) {
-			return nil, p.refuse(diag.Span{}, "OFFSET or LIMIT", "it needs a LIMIT, and counts rows in 32 bits")
+			return nil, p.refuse(diag.Span{}, "OFFSET or LIMIT", "the engine needs a LIMIT, and accepts only 32-bit row counts")
 		}
 	case *logical.Window:
 		return p.window(b, n)
@@ -71,7 +71,7 @@ func (p *printer) node(n logical.Node) (*block, error) {
 
 func (p *printer) scan(n *logical.Scan) (*block, error) {
 	if n.Sample != nil {
-		return nil, p.refuse(n.At, "TABLESAMPLE", "it takes other rows")
+		return nil, p.refuse(n.At, "TABLESAMPLE", "the engine would sample different rows")
 	}
 	name, err := p.Table(n.Table)
 	if err != nil {
@@ -91,9 +91,9 @@ func (p *printer) scan(n *logical.Scan) (*block, error) {
 		source := virtualColumn{p.name(c.Field.Name), p.column(c.Field.T)}
 		if virtual := c.Source != logical.Data && c.Source != logical.PartitionKey; virtual {
 			source = p.virtual[c.Source]
-			v.err = p.refuse(n.At, strings.ToUpper(c.Field.Name), "it has no equivalent")
+			v.err = p.refuse(n.At, strings.ToUpper(c.Field.Name), "the engine has no equivalent")
 		} else {
-			v.err = p.refuse(n.At, "column "+c.Field.Name, "it has no type for the values of "+datatype.Name(c.Field.T))
+			v.err = p.refuse(n.At, "column "+c.Field.Name, "the engine has no equivalent of the type "+datatype.Name(c.Field.T))
 		}
 		if p.Column != nil {
 			if err := p.Column(n.Table, c.Field.Name); err != nil {
@@ -220,7 +220,7 @@ func (p *printer) readable(b *block, n logical.Node, es []expr.Expr) (*block, er
 
 func (p *printer) project(b *block, n *logical.Project) (*block, error) {
 	if n.Barrier {
-		return nil, p.refuse(diag.Span{}, "a table of which one may see only a part", "only winnow keeps to that")
+		return nil, p.refuse(diag.Span{}, "a table with a row filter or column mask", "only winnow enforces these restrictions")
 	}
 	var computed []expr.Expr
 	for _, e := range n.Exprs {
@@ -264,7 +264,7 @@ func (p *printer) sharedQuery(n *logical.Shared) (*block, error) {
 		}
 		for _, f := range fields {
 			if in.cols[f.ID].once {
-				return nil, p.refuse(diag.Span{}, "a subquery of WITH with random values", "it may compute them once for each use")
+				return nil, p.refuse(diag.Span{}, "a WITH query with random values", "the engine may compute them again for each use")
 			}
 		}
 		text, err := in.text(fields, names)

@@ -43,7 +43,7 @@ func isInt(e expr.Expr) bool {
 func unfit(c *expr.Call) string {
 	if (c.Name == "date_format" || c.Name == "from_unixtime") && len(c.Args) == 2 {
 		if l, ok := c.Args[1].(*expr.Literal); ok && !expr.IsNull(l) && !sparkPattern.MatchString(datatype.Text(l.Value, 0)) {
-			return "the pattern may mean something else there"
+			return "the engine may interpret the pattern differently"
 		}
 	}
 	ints := sparkInts[c.Name]
@@ -52,7 +52,7 @@ func unfit(c *expr.Call) string {
 	}
 	for _, i := range ints {
 		if i < len(c.Args) && datatype.IsInteger(c.Args[i].Type()) && !isInt(c.Args[i]) {
-			return "it takes no bigint there"
+			return "the engine does not accept a bigint for this argument"
 		}
 	}
 	return ""
@@ -133,7 +133,7 @@ func sparkDecimal(c *expr.Call) how {
 	a, ok1 := c.Args[0].Type().(*arrow.Decimal128Type)
 	b, ok2 := c.Args[1].Type().(*arrow.Decimal128Type)
 	if !ok1 || !ok2 {
-		return how{refuse: "not for these types"}
+		return how{refuse: "not supported for these types"}
 	}
 	var precision, scale int32
 	whole := max(a.Precision-a.Scale, b.Precision-b.Scale)
@@ -160,5 +160,5 @@ func sparkDecimal(c *expr.Call) how {
 	case scale >= t.Scale && c.Name != "/":
 		return how{text: "CAST(" + text + " AS $type)"}
 	}
-	return how{refuse: "its result has other digits"}
+	return how{refuse: "the engine's result has a different precision"}
 }

@@ -23,11 +23,11 @@ func sparkCast(from, to arrow.DataType) how {
 	case datatype.Equal(from, to):
 		return how{text: "$1"}
 	case sparkType(from) == "" && from.ID() != arrow.NULL || sparkType(to) == "":
-		return how{refuse: "it has no such type"}
+		return how{refuse: "the engine has no such type"}
 	case from.ID() == arrow.NULL, sparkKeeps(from, to):
 		return plain
 	case datatype.IsNested(from) || datatype.IsNested(to):
-		return how{refuse: "its values would be other ones"}
+		return how{refuse: "the engine would return different values"}
 	case datatype.IsText(to):
 		return sparkToText(from, to)
 	case datatype.IsText(from):
@@ -35,7 +35,7 @@ func sparkCast(from, to arrow.DataType) how {
 	case datatype.IsInteger(to) && datatype.IsDecimal(from):
 		return how{text: "try_cast($1 AS $type)"}
 	}
-	return how{refuse: "its values would be other ones"}
+	return how{refuse: "the engine would return different values"}
 }
 
 // sparkKeeps reports whether Spark's cast gives the same values.
@@ -87,7 +87,7 @@ func sparkToText(from, to arrow.DataType) how {
 			h.text = "format_string('%." + strconv.Itoa(int(scale)) + "f', $1)"
 		}
 	case !datatype.IsNumeric(from) && from.ID() != arrow.DATE32 && !datatype.Equal(from, datatype.Timestamp):
-		return how{refuse: "its text is another one"}
+		return how{refuse: "the engine formats the value differently"}
 	}
 	switch t := to.(type) {
 	case *datatype.Varchar:
@@ -109,5 +109,5 @@ func sparkFromText(to arrow.DataType) how {
 	case datatype.Equal(to, datatype.Timestamp):
 		return how{text: sparkTimestamp}
 	}
-	return how{refuse: "it reads other texts"}
+	return how{refuse: "the engine parses strings differently"}
 }

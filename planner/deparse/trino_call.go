@@ -44,7 +44,7 @@ func trinoCall(c *expr.Call) how {
 		return trinoOwnCast("TRY_CAST", c.Args[0].Type(), c.T)
 	case "interval_of_seconds", "interval_of_months":
 		if n, ok := c.Args[0].(*expr.Call); !ok || n.Name != expr.CastName || !datatype.IsInteger(n.Args[0].Type()) {
-			return how{refuse: "it cuts fractions; cast the value to bigint"}
+			return how{refuse: "the engine truncates fractions; cast the value to bigint"}
 		}
 		return how{text: "CAST($1 AS double) * $2 * INTERVAL '1' " + map[string]string{"interval_of_seconds": "SECOND", "interval_of_months": "MONTH"}[c.Name]}
 	case "=", "<>", "<", "<=", ">", ">=":
@@ -76,7 +76,7 @@ func trinoCall(c *expr.Call) how {
 	case "map":
 		for i := 0; i < len(c.Args) && len(c.Args) > 2; i += 2 {
 			if _, constant := c.Args[i].(*expr.Literal); !constant {
-				return how{refuse: "it takes no map whose keys may be the same"}
+				return how{refuse: "the engine rejects maps with duplicate keys"}
 			}
 		}
 		return trinoMap(len(c.Args))
@@ -96,11 +96,11 @@ func trinoCall(c *expr.Call) how {
 		}
 	case "transform", "filter":
 		if len(c.Lambdas[0].Params) == 2 {
-			return how{refuse: "its lambdas get no index"}
+			return how{refuse: "the engine's lambdas do not receive an index"}
 		}
 	case "array_sort":
 		if len(c.Lambdas) > 0 {
-			return how{refuse: "its lambdas return -1, 0 and 1 only"}
+			return how{refuse: "the engine's comparators must return -1, 0 or 1"}
 		}
 	}
 	return how{}
@@ -244,7 +244,7 @@ func trinoDecimal(c *expr.Call) how {
 	a, ok1 := c.Args[0].Type().(*arrow.Decimal128Type)
 	b, ok2 := c.Args[1].Type().(*arrow.Decimal128Type)
 	if !ok1 || !ok2 {
-		return how{refuse: "not for these types"}
+		return how{refuse: "not supported for these types"}
 	}
 	t := c.T.(*arrow.Decimal128Type)
 	scale, digits := max(a.Scale, b.Scale), int32(0)

@@ -24,7 +24,7 @@ const (
 
 // trinoCast returns the template of a cast.
 func trinoCast(from, to arrow.DataType) how {
-	none := how{refuse: "its values would be other ones"}
+	none := how{refuse: "the engine would return different values"}
 	switch {
 	case datatype.Equal(from, to):
 		return how{text: "$1"}
@@ -77,7 +77,7 @@ func trinoOwnCast(word string, from, to arrow.DataType) how {
 	case datatype.Equal(from, to):
 		return how{text: "$1"}
 	case name == "":
-		return how{refuse: "it has no such type"}
+		return how{refuse: "the engine has no such type"}
 	case datatype.IsText(from) && !isJSON && datatype.IsNested(to):
 		if value = "json_parse($1)"; word == "TRY_CAST" {
 			value = "TRY(json_parse($1))"
@@ -181,7 +181,7 @@ func trinoToText(from, to arrow.DataType) how {
 	case datatype.Equal(from, datatype.Binary):
 		h.text = trinoUTF8
 	case !datatype.IsNumeric(from) && from.ID() != arrow.DATE32:
-		return how{refuse: "its text is another one"}
+		return how{refuse: "the engine formats the value differently"}
 	}
 	switch t := to.(type) {
 	case *datatype.Varchar:
@@ -209,7 +209,7 @@ func trinoFromText(to arrow.DataType) how {
 	case datatype.Equal(to, datatype.Binary):
 		return how{text: "to_utf8($1)"}
 	}
-	return how{refuse: "it reads other texts"}
+	return how{refuse: "the engine parses strings differently"}
 }
 
 // trinoTimestamp parses a timestamp. As in winnow, an offset is honoured if the time follows a T, and a zone is dropped if the time follows a space.

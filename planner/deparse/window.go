@@ -83,7 +83,7 @@ func (p *printer) windowCall(c logical.WindowCall, order []logical.SortKey, rows
 		}
 	}
 	if p.plainOver && (u.distinct || c.Filter != nil || c.Frame.Unit == logical.Groups) {
-		return "", p.refuse(c.At, c.Name+" with OVER and DISTINCT, FILTER or GROUPS", "it has no equivalent")
+		return "", p.refuse(c.At, c.Name+" with OVER and DISTINCT, FILTER or GROUPS", "the engine has no equivalent")
 	}
 	u.over = " OVER (" + strings.Join(over, " ") + ")"
 	var err error
@@ -104,7 +104,7 @@ var frameUnits = map[logical.FrameUnit]string{logical.Rows: "ROWS", logical.Rang
 func (p *printer) frame(c logical.WindowCall, order []logical.SortKey, in *block) (string, error) {
 	f := c.Frame
 	if f.Exclude != logical.ExcludeNothing {
-		return "", p.refuse(c.At, "EXCLUDE in a frame", "it has no equivalent")
+		return "", p.refuse(c.At, "EXCLUDE in a frame", "the engine has no equivalent")
 	}
 	if f.Unit == logical.Range && f.Start.Kind == logical.UnboundedPreceding && f.End.Kind == logical.CurrentRow {
 		return "", nil
@@ -170,7 +170,7 @@ func (p *printer) generate(b *block, n *logical.Generate) (*block, error) {
 	}
 	item, values, found := strings.Cut(h.text, " => ")
 	if h.refuse == "" && !found {
-		return nil, p.refuse(n.At, n.Function, "its entry has no columns")
+		return nil, p.refuse(n.At, n.Function, "its translation does not define output columns")
 	}
 	text, err := p.write(how{text: item, refuse: h.refuse}, use{name: n.Function, args: args, exprs: n.Args, at: n.At})
 	if err != nil {

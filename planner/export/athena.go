@@ -15,14 +15,14 @@ import (
 func athena(x *table) (string, error) {
 	for _, location := range append([]string{x.Location}, locationsOf(x.elsewhere)...) {
 		if !strings.HasPrefix(location, "s3") { // s3a and s3n too
-			return "", x.refuse("it reads only S3, not %s", location)
+			return "", x.refuse("that engine reads only S3, not %s", location)
 		}
 	}
 	for _, c := range x.AllColumns() {
 		name := datatype.Name(c.Type)
 		for _, part := range []string{"interval", "uniontype", "void", "time zone", "ipaddress"} {
 			if strings.Contains(name, part) {
-				return "", x.refuse("column %s is of type %s", c.Name, name)
+				return "", x.refuse("the type of column %s, %s, is not supported there", c.Name, name)
 			}
 		}
 	}
@@ -52,7 +52,7 @@ func athena(x *table) (string, error) {
 		}
 	}
 	if class == "" {
-		return "", x.refuse("it does not read the format %s", x.format)
+		return "", x.refuse("that engine cannot read the format %s", x.format)
 	}
 	ofTable := []string{"skip.header.line.count", "use.null.for.invalid.data"}
 	x.projected = property.Projection.Get(x.props)

@@ -14,7 +14,7 @@ import (
 // duckDB writes a view over the files. Values that do not fit their column are NULL in DuckDB too, because the view reads strings and then casts them.
 func duckDB(x *table) (string, error) {
 	if len(x.elsewhere) > 0 {
-		return "", x.refuse("partition %s lies in %s, not where its name says", x.PartitionName(x.elsewhere[0].Values), x.elsewhere[0].Location)
+		return "", x.refuse("partition %s is stored in %s, not in its default location", x.PartitionName(x.elsewhere[0].Values), x.elsewhere[0].Location)
 	}
 	var read, note string
 	var options []string
@@ -24,7 +24,7 @@ func duckDB(x *table) (string, error) {
 	case "delimited", "csv":
 		for _, c := range x.Columns {
 			if datatype.IsNested(c.Type) {
-				return "", x.refuse("it does not read column %s, %s in a text", c.Name, datatype.Name(c.Type))
+				return "", x.refuse("that engine cannot read column %s of type %s from a text file", c.Name, datatype.Name(c.Type))
 			}
 		}
 		read, given = "read_csv", cast
@@ -34,14 +34,14 @@ func duckDB(x *table) (string, error) {
 			given = func(c catalog.Column) string { // the string as winnow reads it; DuckDB supports only one way to escape a quote within quotes
 				return fmt.Sprintf("replace(%s, %s, %s) AS %s", ast.StandardName(c.Name), ast.StandardText(quote+quote), ast.StandardText(quote), ast.StandardName(c.Name))
 			}
-			note = "-- quotes that follow each other, each with " + escape + " in front, are read as half as many\n"
+			note = "-- consecutive quotes that are each escaped with " + escape + " are read as half as many\n"
 		} else {
 			separator = x.fields()
 			if mark := x.delimiter("escape.delim", ""); mark != "" && separator == "\x01" { // as CREATE TABLE AS has it
 				given = func(c catalog.Column) string { return unescaped(c, mark) }
-				note = "-- a text with the byte 1 in it is cut there\n"
+				note = "-- a string that contains the byte 1 is truncated there\n"
 			} else if mark != "" {
-				return "", x.refuse("it does not read delimiters that are escaped")
+				return "", x.refuse("that engine cannot read escaped delimiters")
 			}
 			options = append(options, "nullstr="+escaped(x.take("serialization.null.format", `\N`)))
 		}
@@ -50,7 +50,7 @@ func duckDB(x *table) (string, error) {
 	case "parquet":
 		read = "read_parquet"
 	default:
-		return "", x.refuse("it reads the format %s otherwise", x.format)
+		return "", x.refuse("that engine reads the format %s differently", x.format)
 	}
 	files := strings.TrimSuffix(x.Location, "/") + strings.Repeat("/*", len(x.Partition)) + "/[!._]*"
 	keys := func(c catalog.Column) string { return ast.StandardName(c.Name) + ": VARCHAR" }

@@ -27,16 +27,16 @@ func Engines() []string { return slices.Sorted(maps.Keys(engines)) }
 func Table(t *catalog.Table, parts []catalog.PartitionSpec, engine string) (string, error) {
 	write := engines[engine]
 	if write == nil {
-		return "", diag.Errorf(diag.Config, "no engine %q", engine).WithHint("known are %s", strings.Join(Engines(), ", "))
+		return "", diag.Errorf(diag.Config, "unknown engine %q", engine).WithHint("supported: %s", strings.Join(Engines(), ", "))
 	}
 	there := *t
 	there.Database = t.DatabaseThere()
 	x := &table{Table: &there, engine: engine, props: decisiveProps(t)}
 	switch {
 	case t.Kind == catalog.View:
-		return "", x.refuse("it is a view, whose query is winnow's")
+		return "", x.refuse("it is a view, and its query is in winnow's SQL")
 	case t.Handler != "":
-		return "", x.refuse("its rows are no files but those of the handler %s", t.Handler)
+		return "", x.refuse("its rows come from the storage handler %s, not from files", t.Handler)
 	case t.Refused != nil:
 		return "", t.Refused
 	case t.Format.Links():
@@ -58,7 +58,7 @@ func Table(t *catalog.Table, parts []catalog.PartitionSpec, engine string) (stri
 	}
 	for _, p := range parts {
 		if p.Own != "" {
-			return "", x.refuse("the files of partition %s are read in their own way", t.PartitionName(p.Values))
+			return "", x.refuse("partition %s has a storage format of its own", t.PartitionName(p.Values))
 		}
 		if p.Location != t.PartitionLocation(p.Values) {
 			x.elsewhere = append(x.elsewhere, p)
@@ -149,7 +149,7 @@ type table struct {
 
 func (x *table) refuse(format string, args ...any) error {
 	err := diag.Errorf(diag.Unsupported, format, args...)
-	err.Msg = x.FullName() + " is not for " + x.engine + ": " + err.Msg
+	err.Msg = x.FullName() + " cannot be exported to " + x.engine + ": " + err.Msg
 	return err
 }
 

@@ -18,7 +18,7 @@ func hive(x *table) (string, error) {
 	case x.format == "json" || x.format == "openx":
 		class = "org.apache.hadoop.hive.serde2.JsonSerDe"
 	case class == "":
-		return "", x.refuse("it does not read the format %s", x.format)
+		return "", x.refuse("that engine cannot read the format %s", x.format)
 	}
 	props := x.takeAll(known)
 	for i, p := range props { // Hive 3 has corrected the name

@@ -13,13 +13,13 @@ import (
 func spark(x *table) (string, error) {
 	class, known := x.hiveClass()
 	if class == "" {
-		return "", x.refuse("it does not read the format %s", x.format)
+		return "", x.refuse("that engine cannot read the format %s", x.format)
 	}
 	note, props := "", x.takeAll(known)
 	switch x.format {
 	case "delimited":
 		if slices.ContainsFunc(x.Columns, func(c catalog.Column) bool { return c.Type.ID() == arrow.DATE32 || datatype.IsDecimal(c.Type) }) {
-			note = "-- dates and decimals with blanks around them are NULL in Spark\n"
+			note = "-- dates and decimals with spaces around them are NULL in Spark\n"
 		}
 	case "json", "openx":
 		note = "-- JSON needs the package org.apache.hive.hcatalog:hive-hcatalog-core:2.3.9: by ADD JAR, or --packages when Spark starts\n"

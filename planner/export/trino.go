@@ -68,7 +68,7 @@ func trino(x *table) (string, error) {
 	case "parquet":
 		option("format", "'PARQUET'")
 	default:
-		return "", x.refuse("it does not read the format %s", x.format)
+		return "", x.refuse("that engine cannot read the format %s", x.format)
 	}
 	if lines := x.take("skip.header.line.count", "0"); lines != "0" {
 		option("skip_header_line_count", lines)
@@ -80,7 +80,7 @@ func trino(x *table) (string, error) {
 		option("partitioned_by", "ARRAY["+strings.ReplaceAll(x.columnsOf(x.Partition, func(c catalog.Column) string { return ast.StandardText(c.Name) }), "\n ", "")+"]")
 	}
 	if len(x.elsewhere) > 0 {
-		return "", x.refuse("partition %s lies in %s, not where its name says", x.PartitionName(x.elsewhere[0].Values), x.elsewhere[0].Location)
+		return "", x.refuse("partition %s is stored in %s, not in its default location", x.PartitionName(x.elsewhere[0].Values), x.elsewhere[0].Location)
 	}
 	layout := tableLayout
 	layout.Standard = true

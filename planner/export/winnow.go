@@ -114,7 +114,7 @@ type dump struct {
 func (d *dump) add(format string, args ...any) {
 	statement := fmt.Sprintf(format, args...)
 	if shown := redact.SQL(statement); !d.Secrets && shown != statement {
-		d.text.WriteString("-- " + redact.Mark + " stands for what is not shown: write the value itself to run this\n")
+		d.text.WriteString("-- " + redact.Mark + " replaces a hidden value: fill in the value before you run this\n")
 		statement = shown
 		d.redacted++
 	}
@@ -182,7 +182,7 @@ func (d *dump) functions(db *catalog.Database) {
 		m := db.Macros[name]
 		language, returns, code := sourceOf(m.Body)
 		if language == "" {
-			d.leaveOut("function "+db.Name+"."+name, diag.Errorf(diag.Unsupported, "its code is in no language of this version"))
+			d.leaveOut("function "+db.Name+"."+name, diag.Errorf(diag.Unsupported, "its code is in a language that this version does not support"))
 			continue
 		}
 		d.add("CREATE FUNCTION %s%s RETURNS %s LANGUAGE %s AS %s", qualified(db.Name, name), typedColumns(m.Params), returns, language, ast.Quote(code))

@@ -16,12 +16,12 @@ var layout = ast.Layout{Open: "(", Separator: ", ", Close: ")", Equals: " = "}
 func (g *Guess) DDL(name, location string, notes bool) string {
 	var b strings.Builder
 	if notes {
-		fmt.Fprintf(&b, "-- %s: %d records looked at\n", g.What, g.Records)
+		fmt.Fprintf(&b, "-- %s: %d records sampled\n", g.What, g.Records)
 		for _, n := range g.Notes {
 			b.WriteString("-- " + oneLine(n) + "\n")
 		}
 		for _, m := range g.misfits {
-			fmt.Fprintf(&b, "-- line %d disagrees: %s\n", m.Line, oneLine(m.Text))
+			fmt.Fprintf(&b, "-- line %d does not match: %s\n", m.Line, oneLine(m.Text))
 		}
 	}
 	b.WriteString("create external table " + name + " (\n")

@@ -91,7 +91,7 @@ func Infer(samples []Sample, o Options) *Guess {
 	samples, recoded := clean(samples, o.Encoding)
 	if len(samples) == 0 {
 		g := lines(nil)
-		g.Notes = []string{"there is no text to look at"}
+		g.Notes = []string{"the files contain no text to sample"}
 		return g
 	}
 	alike, note := commonKind(samples, o)
@@ -146,7 +146,7 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 	}
 	sortby.StableFunc(kinds, func(a, b string) int { return len(groups[b]) - len(groups[a]) })
 	if alike = groups[kinds[0]]; len(kinds) > 1 {
-		note = fmt.Sprintf("unsure: %d of %d files that were looked at differ: %s is %s",
+		note = fmt.Sprintf("unsure: %d of %d sampled files differ: %s is %s",
 			len(samples)-len(alike), len(samples), groups[kinds[1]][0].Path, what[kinds[1]])
 	}
 	return alike, note

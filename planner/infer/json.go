@@ -68,7 +68,7 @@ func (g *Guess) jsonForm(files []jsonFile) {
 	}
 	if comment != "" {
 		g.setTable(property.CommentPrefix.Key, comment)
-		g.Notes = append(g.Notes, "lines that begin with "+comment+" are left out")
+		g.Notes = append(g.Notes, "lines that begin with "+comment+" are skipped")
 	}
 	if bad > 0 {
 		g.Notes = append(g.Notes, fmt.Sprintf("unsure: not all of the text is JSON: each malformed record is a row of NULLs, and the sample has %d", bad))
@@ -170,7 +170,7 @@ func (t *jsonTyper) columns(top *jsonPlace) {
 	}
 	c := t.column(name, "", &rest)
 	if len(fields) > 0 {
-		c.Note, c.Tell = "has the keys without a column, and records that are not objects", true
+		c.Note, c.Tell = "holds the keys without a column, and records that are not objects", true
 	}
 	t.g.Columns = append(t.g.Columns, c)
 	t.g.set(property.JSONRest.Key, name)
@@ -233,7 +233,7 @@ func (n jsonNumbers) typeOf() (typ, note string) {
 	case !n.noDecimal && n.before+n.after <= datatype.MaxPrecision:
 		return fmt.Sprintf("decimal(%d,%d)", datatype.MaxPrecision, n.after), ""
 	}
-	return "string", "unsure: numbers that no type holds exactly stay text"
+	return "string", "unsure: numbers that no type holds exactly are read as strings"
 }
 
 // object returns a struct, or a map if the keys are more like data.
@@ -342,7 +342,7 @@ func (t *jsonTyper) name(f *jsonField, longest int) string {
 	name := t.unused(base)
 	t.renamed[f.key] = name
 	t.g.set(property.Mapping.For(name).Key, f.key)
-	t.g.Notes = append(t.g.Notes, fmt.Sprintf("the key %q is called %s", shorten(f.key), name))
+	t.g.Notes = append(t.g.Notes, fmt.Sprintf("the key %q is renamed to %s", shorten(f.key), name))
 	return name
 }
 

@@ -200,7 +200,7 @@ var logFormats = []Log{
 		Names: []string{"dmesg"}, What: "the kernel's messages", Columns: columnsOf("seconds double, message string"), head: `\[ *(\d+\.\d+)\]`, pattern: ` ?`,
 	},
 	{
-		Names: []string{"macos"}, What: "what macOS's log show writes",
+		Names: []string{"macos"}, What: "the output of macOS's log show",
 		Columns: columnsOf("time timestamp, thread string, type string, activity string, pid bigint, ttl int, process string, message string"),
 		head:    `(` + isoStamp + `\.\d+[+-]\d+) `, pattern: `(\S+) +(\S+) +(\S+) +(\d+) +(\d+) +([^:\n]*): ?`, start: isoStamp + `\.\d+[+-]\d+ 0x`,
 		Props: []Prop{{"timestamp.formats", "yyyy-MM-dd HH:mm:ss.SSSZ"}}, Table: []Prop{{"comment.prefix", "Timestamp "}},
@@ -281,7 +281,7 @@ func FindLog(name string) (*Log, error) {
 			known = append(known, n)
 		}
 	}
-	err := diag.Errorf(diag.Unknown, "no log format %q", name)
+	err := diag.Errorf(diag.Unknown, "unknown log format %q", name)
 	if hint := diag.DidYouMean(name, known); hint != "" {
 		return nil, err.WithHint("%s", hint)
 	}
@@ -418,7 +418,7 @@ func (l *Log) checked(c LogColumn, values []cell) Column {
 			if found := typed(c.Name, values); found.Type == "timestamp" {
 				return found
 			}
-			column.Note, column.Tell = "unsure: a time whose year may not be written", true
+			column.Note, column.Tell = "unsure: a time that may have no year", true
 		}
 		return column
 	}

@@ -48,7 +48,7 @@ func mostlyNote(c Column) string {
 			break
 		}
 	}
-	return fmt.Sprintf("is a string, since one value is %q: it sorts as text, and in a table its sums and comparisons as %[3]s are wrong; "+
+	return fmt.Sprintf("is a string, since one value is %q: it sorts as a string, and in a table its sums and comparisons as %[3]s are wrong; "+
 		"declare it as %[3]s, in read_csv by types => '%[2]s %[3]s'", shorten(c.values[odd].text), c.Name, c.mostly.Type)
 }
 

@@ -88,7 +88,7 @@ func narrowestNumbers(name string, parts []part, values []cell, widest textvalue
 	case firstUnread(decimal, nil, parts) == nil:
 		return Column{Type: datatype.Name(decimal)}, true
 	case widest.Before+widest.After > datatype.MaxPrecision:
-		return Column{Type: "string", Note: "numbers of more than 38 digits stay text"}, true
+		return Column{Type: "string", Note: "numbers of more than 38 digits are read as strings"}, true
 	}
 	return c, false
 }
@@ -97,7 +97,7 @@ func narrowestNumbers(name string, parts []part, values []cell, widest textvalue
 func whyText(name string, values, written []cell, whole bool) string {
 	switch {
 	case whole && all(values, func(s string) bool { return s[0] == '+' }):
-		return "unsure: might be numbers, but a plus belongs to each"
+		return "unsure: might be numbers, but each begins with a plus sign"
 	case !whole && areVersions(name, values):
 		return "unsure: might be numbers, but 1.1 and 1.10 may differ"
 	case len(written) == 0:
@@ -156,7 +156,7 @@ func wholeColumn(name string, values []cell) Column {
 	case timeName().MatchString(name) && epoch(values, 10, 1)+epoch(values, 13, 1000) != "":
 		c.Note = epoch(values, 10, 1) + epoch(values, 13, 1000)
 	case same && longest > 3 && codeName().MatchString(name) || longest > 3 && name == "id":
-		c.Note = "unsure: might be a code, of which leading zeros count: then it is a string"
+		c.Note = "unsure: might be a code whose leading zeros matter; if so, declare it as a string"
 	}
 	return c
 }
@@ -190,7 +190,7 @@ func numberNote(parts []part, some []cell) string {
 	case most(some, writtenNumber().MatchString) && writtenNumber().MatchString(odd.text):
 		return "unsure: might be numbers, written with separators, a currency or a percent sign"
 	case 4*numbers >= 3*len(some):
-		return fmt.Sprintf("unsure: might be numbers, but one value is %q, so it sorts as text", shorten(odd.text))
+		return fmt.Sprintf("unsure: might be numbers, but one value is %q, so it sorts as a string", shorten(odd.text))
 	case most(some, withUnit().MatchString):
 		return "unsure: might be numbers with a unit"
 	}

@@ -114,7 +114,7 @@ func OptionsOf(t *ast.Table) (Options, error) {
 		var failed *diag.Error
 		switch {
 		case at < 0:
-			failed = diag.Errorf(diag.Unknown, "no option %q", given.Name)
+			failed = diag.Errorf(diag.Unknown, "unknown option %q", given.Name)
 			failed.Hint = diag.DidYouMean(given.Name, own)
 		case !slices.Contains(own, all[at].names[0]):
 			failed = diag.Errorf(diag.Config, "the option %s does not apply to %s", given.Name, function)
@@ -159,7 +159,7 @@ func wanted(what, text string) error {
 
 func setText(to *string, text string) error {
 	if *to = text; text == "" {
-		return errors.New("the value must be a text that is not empty")
+		return errors.New("the value must be a non-empty string")
 	}
 	return nil
 }
@@ -185,7 +185,7 @@ func character(text string) (c byte, ok bool) {
 func (o *Options) setDelimiter(text string) error {
 	var ok bool
 	if o.Delimiter, ok = character(text); !ok {
-		return wanted("one ASCII character that ends no line", text)
+		return wanted("one ASCII character other than a line break", text)
 	}
 	return nil
 }
@@ -202,7 +202,7 @@ func setMark(to **byte, text string) error {
 // checkMarks returns an error if the delimiter is also the quote or escape character.
 func (o *Options) checkMarks() error {
 	if o.Delimiter != 0 && (o.Quote != nil && *o.Quote == o.Delimiter || o.Escape != nil && *o.Escape == o.Delimiter) {
-		return fmt.Errorf("%s cannot separate fields and quote or escape them too", ast.Quote(string(o.Delimiter)))
+		return fmt.Errorf("%s cannot be both the delimiter and the quote or escape character", ast.Quote(string(o.Delimiter)))
 	}
 	return nil
 }
@@ -251,7 +251,7 @@ func (o *Options) setNames(given ast.FileOption) error {
 	for _, written := range names {
 		name := csvform.Name(written)
 		if name == "" || slices.Contains(o.Names, name) {
-			return fmt.Errorf("each column needs a name of its own, which %s is not", ast.Quote(written))
+			return fmt.Errorf("column names must be unique and not empty, but %s is not", ast.Quote(written))
 		}
 		o.Names = append(o.Names, name)
 	}
@@ -278,7 +278,7 @@ func (o *Options) setTypes(given ast.FileOption) (err error) {
 			return err
 		}
 		if pair[0] == "" || slices.ContainsFunc(o.Types, func(before StatedType) bool { return strings.EqualFold(before.Name, pair[0]) }) {
-			return fmt.Errorf("each column needs a name of its own, which %s is not", ast.Quote(pair[0]))
+			return fmt.Errorf("column names must be unique and not empty, but %s is not", ast.Quote(pair[0]))
 		}
 		o.Types = append(o.Types, StatedType{Name: pair[0], Type: t.String()})
 	}

@@ -91,7 +91,7 @@ func (s *Sheet) Guess(o Options) (*Guess, SheetPlace) {
 		s.countBefore(top[i], top[i+1])
 	}
 	if place.Totals = skip < len(top) && s.hasTotals(s.last); place.Totals {
-		g.Notes = append(g.Notes, fmt.Sprintf("row %d has totals and is left out", s.last.Number))
+		g.Notes = append(g.Notes, fmt.Sprintf("row %d has totals and is skipped", s.last.Number))
 	} else if skip < len(top) {
 		s.count(s.last)
 	}
@@ -124,13 +124,13 @@ func (s *Sheet) Guess(o Options) (*Guess, SheetPlace) {
 	case l.Header != nil:
 		g.Notes = append(g.Notes, "unsure: the first row might be data, not a header: read_xlsx(…, header => false) reads it")
 	default:
-		g.Notes = append(g.Notes, "unsure: the first row might be a header: read_xlsx(…, header => true) takes it for one")
+		g.Notes = append(g.Notes, "unsure: the first row might be a header: read_xlsx(…, header => true) reads it as one")
 	}
 	if l.Units {
 		g.Notes = append(g.Notes, fmt.Sprintf("row %d has no values and is left out with the header", place.Row-1))
 	}
 	if l.Titles > 0 {
-		g.Notes = append(g.Notes, fmt.Sprintf("the rows above row %d are taken for titles and left out", top[l.Titles].Number))
+		g.Notes = append(g.Notes, fmt.Sprintf("the rows above row %d are treated as titles and skipped", top[l.Titles].Number))
 	}
 	return g, place
 }
@@ -272,7 +272,7 @@ func (c *sheetColumn) column(name string) Column {
 	case only(dateCells | timeCells):
 		out.Type = "timestamp"
 	case c.texts == 0:
-		out.Note, out.Tell = "is a string, since no other type has all of its values", true
+		out.Note, out.Tell = "is a string, since no other type can hold all of its values", true
 	case 2*c.texts <= c.values:
 		out.Note, out.Tell = fmt.Sprintf("is a string, since row %d has %q", c.odd.Line, shorten(c.odd.Text)), true
 	case resembleValues(c.some):

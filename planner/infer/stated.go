@@ -90,7 +90,7 @@ func (g *Guess) rename(o Options) error {
 		names, at = csvform.Names(names), o.typesAt
 	}
 	if len(names) > len(g.Columns) {
-		return diag.At(at, diag.Config, "there are %d names for %d columns", len(names), len(g.Columns)).WithHint("the files are read as %s", g.What)
+		return diag.At(at, diag.Config, "%d column names are given, but the files have %d columns", len(names), len(g.Columns)).WithHint("the files are read as %s", g.What)
 	}
 	for i, name := range names {
 		if slices.ContainsFunc(slices.Concat(g.Columns[len(names):], g.Partition), func(c Column) bool { return c.Name == name }) {
@@ -148,7 +148,7 @@ func (g *Guess) stateType(t StatedType, o Options) error {
 		for _, c := range slices.Concat(g.Columns, g.Partition) {
 			names = append(names, c.Name)
 		}
-		return diag.Errorf(diag.Unknown, "a type is stated for %q, which is no column", t.Name).
+		return diag.Errorf(diag.Unknown, "a type is given for %q, but there is no such column", t.Name).
 			WithHint("%s", cmp.Or(diag.DidYouMean(t.Name, names), "the columns are "+strings.Join(names, ", ")))
 	}
 	c.state(t.Type)

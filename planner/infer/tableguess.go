@@ -148,20 +148,20 @@ func (t *delimitedTable) addNotes(usual delimitedFile) {
 	}
 	note(!l.Sure && l.Header != nil, "unsure: line %d might be data, not a header: header => false in read_csv reads it as a row", line(l.Titles))
 	note(!l.Sure && l.Header == nil, "unsure: line %d might be a header: header => true in read_csv reads it as one", line(l.Titles))
-	note(l.Titles > 0 && t.options.Skip == nil, "the lines above line %d are left out as titles or comments: skip => 0 in read_csv keeps them", line(l.Titles))
+	note(l.Titles > 0 && t.options.Skip == nil, "the lines above line %d are skipped as titles or comments: skip => 0 in read_csv keeps them", line(l.Titles))
 	note(l.Units, "line %d looks like units and is left out with the header: skip => %d in read_csv keeps it", line(l.Titles+1), line(l.Titles)-1)
-	note(l.Header != nil && len(l.Header) > len(rows[l.Titles%len(rows)].Fields), "the rows have a field more than the header, so the first is taken for a name of the row")
+	note(l.Header != nil && len(l.Header) > len(rows[l.Titles%len(rows)].Fields), "the rows have one more field than the header, so the first field is treated as a row name")
 	note(t.longer, "unsure: some rows have more fields than others or than the header; these get columns of their own, but the values may be shifted")
 	note(t.doubt != "", "%s", t.doubt)
 	if last := len(l.Header) - 1; last > 0 && l.Header[last] == "" && csvform.EndsEmpty(rows[min(l.Skip(), len(rows)):], last+1) {
-		note(true, "a separator ends the header and the first rows, which makes the column %s", csvform.Unnamed(last))
+		note(true, "the header and the first rows end with a separator, which adds the column %s", csvform.Unnamed(last))
 	}
 	note(t.repeated > 0, "unsure: %d rows repeat the header", t.repeated)
 	blank := 0
 	for _, n := range t.blank {
 		blank += n
 	}
-	note(blank > 0, "%d rows without any value are left out", blank)
-	note(t.detector.Comment != t.options.Comment, "lines that begin with # are left out")
-	note(t.totals, "the last line has totals and is left out")
+	note(blank > 0, "%d rows without any value are skipped", blank)
+	note(t.detector.Comment != t.options.Comment, "lines that begin with # are skipped")
+	note(t.totals, "the last line has totals and is skipped")
 }

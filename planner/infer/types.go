@@ -164,9 +164,9 @@ func textNote(parts []part, values []cell) string {
 	some := values[:min(len(values), notedValues)]
 	switch {
 	case all(values, isYesNo):
-		return "unsure: might be a boolean, by x = 'Y'"
+		return "unsure: might be a boolean; test it with x = 'Y'"
 	case most(some, yearlessTime().MatchString):
-		return "unsure: a time whose year is not written"
+		return "unsure: a time without a year"
 	}
 	return numberNote(parts, some)
 }

@@ -69,8 +69,8 @@ func listPartitions(ctx context.Context, env *Env, n logical.Node, prune bool) (
 			keys.rows = rows
 		}
 		if !filtered && !s.Narrowed && wantsFilter(env.Session, s.Table) {
-			return nil, diag.At(s.At, diag.Denied, "%s is read without a condition on its partition columns", s.Table.FullName()).
-				WithHint("write one, such as %s = …, or set %s=false", s.Table.Partition[0].Name, settings.PartitionFilter.Key)
+			return nil, diag.At(s.At, diag.Denied, "%s cannot be read without a filter on its partition columns", s.Table.FullName()).
+				WithHint("add one, such as %s = …, or set %s=false", s.Table.Partition[0].Name, settings.PartitionFilter.Key)
 		}
 		pruned, err := keys.run(ctx)
 		if err != nil {

@@ -220,7 +220,7 @@ func (p *parser) rareAction(start int) ast.AlterAction {
 		p.failAt(p.toks[p.i-1].span(), diag.Unsupported, "archived partitions are not supported")
 		return nil
 	case p.at("convert"), p.at("execute"):
-		p.failAt(p.peek().span(), diag.Unsupported, "ALTER TABLE %s is for tables of other formats: winnow keeps tables as text", strings.ToUpper(p.peek().text))
+		p.failAt(p.peek().span(), diag.Unsupported, "ALTER TABLE %s is not supported: it applies to table formats that winnow does not use", strings.ToUpper(p.peek().text))
 		return nil
 	case p.accept("not"), p.at("clustered"), p.at("skewed"), p.accept("into"):
 		return p.layout(start)
@@ -293,7 +293,7 @@ func (p *parser) alterSet(start int) ast.AlterAction {
 		p.failAt(p.peek().span(), diag.Unsupported, "SET PROPERTIES is not supported").WithHint("write SET TBLPROPERTIES ('key' = 'value')")
 		return nil
 	case p.at("skewed"):
-		p.failAt(p.peek().span(), diag.Unsupported, "skewed values have no folders of their own here: partitions have")
+		p.failAt(p.peek().span(), diag.Unsupported, "SET SKEWED LOCATION is not supported: only partitions have their own folders")
 		return nil
 	case p.accept("owner"), p.accept("authorization"):
 		o := &ast.SetOwner{Kind: p.acceptAny("user", "role", "group")}
@@ -334,12 +334,12 @@ func (p *parser) alterAdd(start int) ast.AlterAction {
 	case p.accept("column"):
 		c := &ast.AddColumn{IfNotExists: p.ifNotExists(), Column: p.column()}
 		if c.Column.Constraints != "" {
-			p.failAt(c.Column.Span(), diag.Unsupported, "a new column is NULL in the rows that exist, and constraints are not enforced").
+			p.failAt(c.Column.Span(), diag.Unsupported, "a new column cannot have a default or constraints: it is NULL in existing rows, and constraints are not enforced").
 				WithHint("leave out %s", c.Column.Constraints)
 		}
 		if p.accept("last"); p.at("first") || p.at("after") {
-			p.failAt(p.peek().span(), diag.Unsupported, "a new column comes after the other data columns").
-				WithHint("leave out the position, or write the table anew: CREATE OR REPLACE TABLE t AS SELECT …")
+			p.failAt(p.peek().span(), diag.Unsupported, "a position for a new column is not supported: it is always added after the other data columns").
+				WithHint("leave out the position, or recreate the table: CREATE OR REPLACE TABLE t AS SELECT …")
 		}
 		c.Pos = p.from(start)
 		return c

@@ -69,7 +69,7 @@ func (p *parser) createDatabase(start int) ast.Statement {
 			d.Location = p.str("a path in quotes")
 			p.expect(")")
 		case p.at("authorization"):
-			p.failAt(p.peek().span(), diag.Unsupported, "a new schema belongs to the user who creates it").
+			p.failAt(p.peek().span(), diag.Unsupported, "AUTHORIZATION is not supported: a new schema belongs to the user who creates it").
 				WithHint("an administrator can then write ALTER SCHEMA s SET OWNER USER name")
 		default:
 			d.Pos = p.from(start)
@@ -83,7 +83,7 @@ func (p *parser) createDatabase(start int) ast.Statement {
 func (p *parser) createTable(start int, t *ast.CreateTable) ast.Statement {
 	if at := p.peek().span(); p.ifNotExists() {
 		if t.IfNotExists = true; t.OrReplace {
-			p.failAt(at, diag.Syntax, "OR REPLACE and IF NOT EXISTS exclude each other").WithHint("leave out one of them")
+			p.failAt(at, diag.Syntax, "OR REPLACE and IF NOT EXISTS cannot be used together").WithHint("leave out one of them")
 		}
 	}
 	t.Name = p.changedName()
@@ -431,7 +431,7 @@ func (p *parser) class() string {
 	t := p.peek()
 	s := p.str("a class in quotes")
 	if s == "" && p.err == nil {
-		p.failAt(t.span(), diag.Syntax, "an empty class name")
+		p.failAt(t.span(), diag.Syntax, "the class name cannot be empty")
 	}
 	return s
 }

@@ -155,7 +155,7 @@ func (p *parser) schedule() ast.Schedule {
 		if p.peek().kind == kNumber {
 			at := p.peek().span()
 			if s.Every = p.wholeNumber(); s.Every < 1 && p.err == nil {
-				p.failAt(at, diag.Syntax, "EVERY wants a number from 1")
+				p.failAt(at, diag.Syntax, "EVERY requires a number of at least 1")
 			}
 		}
 		if s.Unit = unit(p.peek()); s.Unit == "" {

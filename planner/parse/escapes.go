@@ -26,7 +26,7 @@ func (p *parser) escape() ast.Expr {
 	case word.is("fn"):
 		e = p.escapedCall()
 	default:
-		p.failAt(word.span(), diag.Syntax, "no escape {%s …}", p.src[word.start:word.end]).WithHint("write {d '…'}, {t '…'}, {ts '…'} or {fn f(…)}")
+		p.failAt(word.span(), diag.Syntax, "unknown JDBC escape {%s …}", p.src[word.start:word.end]).WithHint("write {d '…'}, {t '…'}, {ts '…'} or {fn f(…)}")
 		return nil
 	}
 	p.expect("}")

@@ -58,7 +58,7 @@ func (p *parser) path() string {
 	at := p.peek().span()
 	path := p.str("a path in quotes")
 	if path == "" && p.err == nil {
-		p.failAt(at, diag.Syntax, "an empty path")
+		p.failAt(at, diag.Syntax, "the path cannot be empty")
 	}
 	return path
 }
@@ -103,7 +103,7 @@ func (p *parser) optionValue() string {
 	case t.is("-") && p.ahead(1).kind == kNumber:
 		return p.next().text + p.next().text
 	}
-	return p.str("a text in quotes, a number, true or false")
+	return p.str("a string in quotes, a number, true or false")
 }
 
 // optionWord parses an item of a list or map, which needs no quotes if it is one word.
@@ -111,7 +111,7 @@ func (p *parser) optionWord() string {
 	if t := p.peek(); t.kind == kWord || t.kind == kQuoted {
 		return p.next().text
 	}
-	return p.str("a text in quotes")
+	return p.str("a string in quotes")
 }
 
 func (p *parser) atOptionList() bool { return p.at("[") || p.at("array", "[") || p.at("array", "(") }

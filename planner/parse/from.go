@@ -368,7 +368,7 @@ func (p *parser) table(start int) ast.TableRef {
 	}
 	t.Sample = p.sample()
 	if p.at("for") {
-		p.failAt(p.peek().span(), diag.Unsupported, "FOR SYSTEM_TIME is not supported: text tables keep no versions")
+		p.failAt(p.peek().span(), diag.Unsupported, "FOR SYSTEM_TIME is not supported: text tables have no version history")
 	}
 	t.Alias = p.tableAlias()
 	if t.Alias.Given() && p.namesAhead(0) {
@@ -387,7 +387,7 @@ func (p *parser) table(start int) ast.TableRef {
 // notATable returns an error for a parenthesis after a name in FROM.
 func (p *parser) notATable() {
 	if p.ahead(1).is("on") {
-		p.failAt(p.peek().span(), diag.Unsupported, "no partitioned table function but matchpath is supported").
+		p.failAt(p.peek().span(), diag.Unsupported, "matchpath is the only supported partitioned table function").
 			WithHint("use window functions")
 		return
 	}
@@ -396,7 +396,7 @@ func (p *parser) notATable() {
 			WithHint("in Athena's dialect write UNNEST(CAST(json_extract(j, '$.path') AS array(json))) AS t(item), and JSON_VALUE for the columns")
 		return
 	}
-	p.failAt(p.peek().span(), diag.Syntax, "a function cannot stand in FROM").
+	p.failAt(p.peek().span(), diag.Syntax, "a function is not allowed in FROM").
 		WithHint("write FROM t LATERAL VIEW f(…) v AS c, or FROM TABLE(f(…)) AS v(c)")
 }
 
@@ -447,7 +447,7 @@ func (p *parser) sampleNumber(s *ast.Sample) {
 	case p.accept("rows"):
 		n, err := strconv.ParseInt(t.text, 10, 64)
 		if err != nil {
-			p.failAt(t.span(), diag.Syntax, "a sample takes a whole number of rows, found %s", t.text)
+			p.failAt(t.span(), diag.Syntax, "the sample size must be a whole number of rows, found %s", t.text)
 		}
 		s.Kind, s.N = ast.SampleRows, n
 	default:
@@ -459,7 +459,7 @@ func (p *parser) sampleNumber(s *ast.Sample) {
 func (p *parser) percent(t token) float64 {
 	f, err := strconv.ParseFloat(t.text, 64)
 	if err != nil || f < 0 || f > 100 {
-		p.failAt(t.span(), diag.Syntax, "a sample takes 0 to 100 percent, found %s", t.text)
+		p.failAt(t.span(), diag.Syntax, "the sample size must be 0 to 100 percent, found %s", t.text)
 	}
 	return f
 }

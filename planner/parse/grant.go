@@ -12,7 +12,7 @@ import (
 var (
 	rightNames   = []string{"all", "select", "insert", "delete", "create"}
 	otherRights  = []string{"alter", "drop", "index", "lock", "show_database", "update"}
-	ownersRights = "the owner alters and drops: ALTER TABLE t SET OWNER USER name"
+	ownersRights = "only the owner can alter or drop a table: ALTER TABLE t SET OWNER USER name"
 )
 
 // grant reads GRANT and REVOKE: privileges on an object, or roles.
@@ -24,7 +24,7 @@ func (p *parser) grant() ast.Statement {
 		p.accept("admin", "option", "for")
 	}
 	if p.accept("role") || !p.beginsRight() {
-		g := &ast.GrantRole{Revoke: revoke, Roles: list(p, func() ast.Ident { return p.ident("a role or a right") })}
+		g := &ast.GrantRole{Revoke: revoke, Roles: list(p, func() ast.Ident { return p.ident("a role or a privilege") })}
 		g.To = p.receivers(revoke)
 		if !revoke {
 			p.accept("with", "admin", "option")
@@ -51,7 +51,7 @@ func (p *parser) right() ast.GrantedRight {
 	start := p.here()
 	for _, w := range otherRights {
 		if p.at(w) {
-			e := p.failAt(p.peek().span(), diag.Unsupported, "there is no right %s: text tables have SELECT, INSERT, DELETE and CREATE", strings.ToUpper(w))
+			e := p.failAt(p.peek().span(), diag.Unsupported, "there is no privilege %s: the privileges are SELECT, INSERT, DELETE and CREATE", strings.ToUpper(w))
 			e.Hint = ownersRights
 			return ast.GrantedRight{}
 		}
@@ -67,7 +67,7 @@ func (p *parser) right() ast.GrantedRight {
 		at := p.peek().span()
 		r.Columns = p.columnNames()
 		if r.Name != "SELECT" {
-			p.failAt(at, diag.Unsupported, "only SELECT can be granted on some columns")
+			p.failAt(at, diag.Unsupported, "only SELECT can be granted on individual columns")
 		}
 	}
 	r.Pos = p.from(start)
@@ -123,7 +123,7 @@ func (p *parser) alterQuota(start int) ast.Statement {
 		default:
 			value := p.peek().span()
 			if l.Value = p.str("a number, a size in quotes or DEFAULT"); l.Value == "" && p.err == nil {
-				p.failAt(value, diag.Syntax, "the limit is empty")
+				p.failAt(value, diag.Syntax, "the quota limit cannot be empty")
 			}
 		}
 		l.Pos = p.from(at)

@@ -17,7 +17,7 @@ func (p *parser) hint(want string) string {
 	case t.kind == kSym:
 		return symbolHint(t, prev)
 	case t.kind == kString && strings.Contains(want, "name"):
-		return "quotes make a string; a name goes in backquotes"
+		return "quotes make a string; a name goes in backticks"
 	case prev.is("top") && t.kind == kNumber:
 		return elsewhere + "LIMIT " + word + " at the end of the query"
 	case t.kind != kWord:
@@ -50,7 +50,7 @@ func (p *parser) reservedHint(t, prev token, want string) string {
 	case want == endOfStatement && t.is("from"):
 		return "put FROM before WHERE, GROUP BY and ORDER BY"
 	case prev.is(","):
-		return "if a clause begins here there is a comma too many; as a name write " + quoted
+		return "if a clause begins here, remove the comma before it; to use the word as a name, write " + quoted
 	case strings.Contains(want, "name") || strings.Contains(want, "expression") || strings.Contains(want, "alias"):
 		return t.text + " is a reserved word; as a name write " + quoted
 	}
@@ -67,7 +67,7 @@ func symbolHint(t, prev token) string {
 	case t.text == "->" || t.text == "->>":
 		return elsewhere + "get_json_object(value, '$.key')"
 	case t.text == ")" && prev.is(","):
-		return "there is a comma too many"
+		return "remove the extra comma"
 	case t.text == "=" && prev.is("="):
 		return "write = once"
 	}

@@ -49,11 +49,11 @@ func lex(d dialect.Dialect, src string, statements bool) ([]token, *diag.Error) 
 // check returns an error if src is not valid text.
 func check(src string) *diag.Error {
 	if len(src) > maxText {
-		return diag.Errorf(diag.Limit, "the text has %d bytes, more than the %d that a statement may have", len(src), maxText).
+		return diag.Errorf(diag.Limit, "the SQL text has %d bytes, more than the %d that a statement may have", len(src), maxText).
 			WithHint("put long lists into a table and join it")
 	}
 	if i := strings.IndexByte(src, 0); i >= 0 {
-		return diag.At(diag.Span{Start: i, End: i + 1}, diag.Syntax, "NUL (U+0000) at byte %d", i)
+		return diag.At(diag.Span{Start: i, End: i + 1}, diag.Syntax, "the statement contains a NUL character (U+0000) at byte %d", i)
 	}
 	if !utf8.ValidString(src) {
 		i := 0
@@ -196,7 +196,7 @@ func (l *lexer) bytes(start, quote, tkEnd int) bool {
 	}
 	digits := strings.Join(strings.Fields(l.src[quote+1:end-1]), "")
 	if len(digits)%2 != 0 || digits != "" && !isHex(digits) {
-		l.fail(start, end, "%s is not bytes in hexadecimal", l.src[start:end]).WithHint("write two of 0-9 and a-f for each byte")
+		l.fail(start, end, "%s is not a valid hexadecimal literal", l.src[start:end]).WithHint("write two of 0-9 and a-f for each byte")
 		return false
 	}
 	l.push(kBytes, start, end, digits)
@@ -323,7 +323,7 @@ func (l *lexer) quoted(start, tkEnd int) bool {
 	}
 	name := unquoteName(l.src[start:end])
 	if name == "" {
-		l.fail(start, end, "an empty name")
+		l.fail(start, end, "a quoted name cannot be empty")
 		return false
 	}
 	l.push(kQuoted, start, end, lower(name))

@@ -179,7 +179,7 @@ func (l *lexer) strange(start int) bool {
 	hint := ""
 	switch {
 	case r == '\u00a0' || r == '\u3000' || unicode.Is(unicode.Zs, r):
-		what, hint = "a blank that is not ASCII", "write an ordinary blank"
+		what, hint = "a non-ASCII space", "write an ordinary space"
 	case r == '\ufeff' || unicode.Is(unicode.Cf, r):
 		what, hint = "an invisible character", "delete it"
 	case strings.ContainsRune("‘’‚‛′", r):
@@ -193,15 +193,15 @@ func (l *lexer) strange(start int) bool {
 	case unicode.IsControl(r):
 		what, hint = "a control character", "delete it"
 	case unicode.IsLetter(r):
-		hint = "a name with other letters than a to z goes in backquotes"
+		hint = "a name with letters other than a to z goes in backticks"
 	case r == '#':
 		hint = "a comment begins with --"
 	case r == '\\':
 		hint = "a backslash is only allowed in strings"
 	case r == '@' || r == '$':
-		hint = "a name with this character goes in backquotes"
+		hint = "a name with this character goes in backticks"
 	}
-	e := l.fail(start, start+n, "%s (U+%04X) does not belong here", what, r)
+	e := l.fail(start, start+n, "%s (U+%04X) is not allowed here", what, r)
 	e.Hint = hint
 	return false
 }

@@ -70,7 +70,7 @@ func (p *parser) number() *ast.Literal {
 	}
 	if bits > 0 {
 		if _, err := strconv.ParseInt(lit.Text, 10, bits); err != nil {
-			p.failAt(t.span(), diag.Syntax, "%s is not a number of %d bits", t.text, bits).WithHint("write it without %q", suffix)
+			p.failAt(t.span(), diag.Syntax, "%s is not a valid %d-bit integer", t.text, bits).WithHint("write it without %q", suffix)
 		}
 	}
 	return lit
@@ -135,7 +135,7 @@ func (p *parser) unicodeText() ast.Expr {
 	}
 	text, ok := unescapeUnicode(t.text, escape)
 	if !ok {
-		p.failAt(t.span(), diag.Syntax, "%s is not followed by the number of a character", escape).
+		p.failAt(t.span(), diag.Syntax, "%s is not followed by a valid Unicode code point", escape).
 			WithHint("write %[1]s00e9 or %[1]s+01f600, and %[1]s%[1]s for the escape itself", escape)
 		return nil
 	}

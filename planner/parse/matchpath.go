@@ -90,7 +90,7 @@ func (p *parser) matchPathArguments(call *ast.Call) []ast.SelectItem {
 	}
 	text, ok := args[len(args)-1].(*ast.Literal)
 	if !ok || text.Kind != ast.LitString || len(args) < 4 || len(args)%2 != 0 {
-		p.failAt(args[len(args)-1].Span(), diag.Syntax, "matchpath takes a pattern, names of symbols each with a condition, and the text of a select list").
+		p.failAt(args[len(args)-1].Span(), diag.Syntax, "matchpath takes a pattern, names of symbols each with a condition, and a select list as a string").
 			WithHint("matchpath(on t partition by a order by b arg1('X.Y*'), arg2('X'), arg3(c > 1), arg4('Y'), arg5(c = 0), arg6('a, size(tpath) as n'))")
 		return nil
 	}

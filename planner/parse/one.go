@@ -13,7 +13,7 @@ func One(d dialect.Dialect, sql string) (ast.Statement, error) {
 		return nil, err
 	}
 	if len(list) != 1 {
-		return nil, diag.Errorf(diag.Syntax, "want one statement, not %d", len(list))
+		return nil, diag.Errorf(diag.Syntax, "expected one statement, found %d", len(list))
 	}
 	return list[0], nil
 }

@@ -177,8 +177,8 @@ func (p *parser) text(start int) string { return p.src[start:max(start, p.end())
 func (p *parser) enter() bool {
 	p.depth++
 	if p.depth > maxDepth {
-		p.failAt(p.peek().span(), diag.Limit, "nested deeper than %d levels", maxDepth).
-			WithHint("take parts of it out into WITH")
+		p.failAt(p.peek().span(), diag.Limit, "the statement is nested deeper than %d levels", maxDepth).
+			WithHint("move parts of it into a WITH clause")
 		return false
 	}
 	return true

@@ -31,7 +31,7 @@ func (p *parser) raw() ast.Statement {
 		return &ast.Reset{Pos: pos, Key: beforeComment(rest)}
 	case "source":
 		if rest = unquote(rest); rest == "" {
-			p.failAt(t.span(), diag.Syntax, "SOURCE wants a file")
+			p.failAt(t.span(), diag.Syntax, "SOURCE requires a file")
 		}
 		return &ast.Source{Pos: pos, Path: rest}
 	case "dfs":
@@ -45,7 +45,7 @@ func (p *parser) raw() ast.Statement {
 	if len(r.Paths) == 0 {
 		r.Paths = nil
 		if word != "list" {
-			p.failAt(t.span(), diag.Syntax, "%s %s wants a path", strings.ToUpper(word), strings.ToUpper(r.Kind))
+			p.failAt(t.span(), diag.Syntax, "%s %s requires a path", strings.ToUpper(word), strings.ToUpper(r.Kind))
 		}
 	}
 	return r
@@ -64,7 +64,7 @@ func (p *parser) set(pos ast.Pos, rest string) ast.Statement {
 	value, given := strings.CutPrefix(rest[next:], "=")
 	switch {
 	case s.Key == "" && (given || s.Space != ""):
-		p.failAt(pos.Span(), diag.Syntax, "SET wants a key before the =").WithHint("write SET key=value")
+		p.failAt(pos.Span(), diag.Syntax, "SET requires a key before the =").WithHint("write SET key=value")
 	case given:
 		d := settings.Find(s.Key)
 		if s.Space != "hivevar" && (d != nil || settings.Own(s.Key) || settings.Unheeded(s.Key) != "") { // a variable may hold a statement
@@ -78,7 +78,7 @@ func (p *parser) set(pos ast.Pos, rest string) ast.Statement {
 	case value != "":
 		if !p.refuseNextStatement(pos, rest[skipComments(rest, 0):]) {
 			value, _, _ = strings.Cut(beforeComment(value), "\n")
-			p.failAt(pos.Span(), diag.Syntax, "SET wants a = between the key and the value").WithHint("write SET %s=%s", key, redact.Setting(key, value))
+			p.failAt(pos.Span(), diag.Syntax, "SET requires = between the key and the value").WithHint("write SET %s=%s", key, redact.Setting(key, value))
 		}
 	}
 	return s
@@ -118,7 +118,7 @@ func (p *parser) refuseNextStatement(pos ast.Pos, text string) bool {
 		}
 		if i = skipComments(text, i); beginsStatement(text[i:]) {
 			p.failAt(pos.Span(), diag.Syntax, "a semicolon is missing before %s", strings.ToUpper(text[i:wordEnd(text, i)])).
-				WithHint("SET and RESET end at a semicolon, not with their line")
+				WithHint("SET and RESET end at a semicolon, not at the end of the line")
 			return true
 		}
 	}

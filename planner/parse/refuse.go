@@ -15,12 +15,12 @@ type refusal struct {
 
 const (
 	appendOnly = "text tables are append-only"
-	noSetRole  = "all roles of a user are always in force"
-	readOnly   = "transactions only read, and each statement sees the tables as they are then"
+	noSetRole  = "all roles of a user are always active"
+	readOnly   = "transactions are read-only, and each statement sees the current state of the tables"
 	noLocks    = "there are no locks: a query reads one version of all files"
 
 	// rewriteInAthena is the hint for appendOnly in the terms of Athena and Trino, which have no INSERT OVERWRITE.
-	rewriteInAthena = "DELETE whole partitions and INSERT their new rows, or write the table anew: CREATE OR REPLACE TABLE t AS SELECT … FROM t; " +
+	rewriteInAthena = "DELETE whole partitions and INSERT their new rows, or recreate the table: CREATE OR REPLACE TABLE t AS SELECT … FROM t; " +
 		"if it has partitions, with WITH (partitioned_by = ARRAY[…]) before AS"
 
 	notSupported = "is not supported"

@@ -90,7 +90,7 @@ func valueOf(r schedule.Run, text string) (string, *diag.Error) {
 	switch name {
 	case "id", "name":
 		if len(words) > 0 || formatted {
-			return "", diag.Errorf(diag.Type, "${run.%s} is a text: it takes neither times nor a format", name)
+			return "", diag.Errorf(diag.Type, "${run.%s} is a string, so it accepts neither a time offset nor a format", name)
 		}
 		if name == "id" {
 			return r.ID, nil
@@ -112,7 +112,7 @@ func valueOf(r schedule.Run, text string) (string, *diag.Error) {
 	}
 	for ; len(words) > 0; words = words[3:] {
 		if len(words) < 3 || words[0] != "+" && words[0] != "-" {
-			return "", diag.Errorf(diag.Syntax, "want + or -, a number and a unit in ${run.%s}", text).WithHint("${run.date - 1 day | yyyyMMdd}")
+			return "", diag.Errorf(diag.Syntax, "expected + or -, a number and a unit in ${run.%s}", text).WithHint("${run.date - 1 day | yyyyMMdd}")
 		}
 		n, err := strconv.Atoi(words[1])
 		if err != nil {

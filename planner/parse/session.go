@@ -37,7 +37,7 @@ func (p *parser) sessionStatement() ast.Statement {
 		return &ast.Use{Pos: p.from(start), Database: db}
 	case p.at("set", "session", "authorization") && !p.ahead(3).is("="), p.at("reset", "session", "authorization"):
 		p.failAt(p.peek().span().Join(p.ahead(2).span()), diag.Unsupported, "SESSION AUTHORIZATION is refused: a session has one user").
-			WithHint("log in as the user whose rights you want")
+			WithHint("connect as the user whose privileges you need")
 	case p.at("set", "session", "characteristics", "as"), p.at("set", "transaction"), p.at("set", "session", "transaction"):
 		p.failAt(p.peek().span().Join(p.ahead(1).span()), diag.Unsupported, "SET TRANSACTION is refused: %s", readOnly).WithHint("write START TRANSACTION")
 	case p.accept("set", "session"):
@@ -114,7 +114,7 @@ func (p *parser) propertyValue() string {
 	}
 	p.acceptAny("-", "+")
 	if k := p.peek().kind; k != kNumber && k != kWord {
-		p.unexpected("a text in single quotes, a number, TRUE or FALSE")
+		p.unexpected("a string in single quotes, a number, TRUE or FALSE")
 		return ""
 	}
 	p.next()
@@ -172,7 +172,7 @@ func (p *parser) autocommit(start int) ast.Statement {
 		return &ast.Transaction{Pos: p.from(start), Verb: ast.Commit, IfOpen: true}
 	}
 	p.failAt(p.from(start).Span(), diag.Unsupported, "autocommit cannot be turned off: a write cannot be rolled back").
-		WithHint("START TRANSACTION begins a transaction that only reads")
+		WithHint("START TRANSACTION begins a read-only transaction")
 	return nil
 }
 
@@ -214,11 +214,11 @@ func (p *parser) killCall(start int) ast.Statement {
 		if _, twice := values[name]; twice {
 			p.unexpected(`")"`)
 		}
-		values[name] = p.str("a text in quotes")
+		values[name] = p.str("a string in quotes")
 		return true
 	})
 	if _, ok := values["query_id"]; !ok {
-		p.failAt(p.from(start).Span(), diag.Syntax, "kill_query wants a query_id")
+		p.failAt(p.from(start).Span(), diag.Syntax, "kill_query requires a query_id")
 	}
 	return &ast.KillQuery{Pos: p.from(start), IDs: []string{values["query_id"]}, Message: values["message"]}
 }

@@ -137,7 +137,7 @@ func (p *parser) pathClause(function string, c *pathClauses) {
 	case p.at("with"), p.at("without"), p.at("keep"), p.at("omit"):
 		shape := p.jsonShape()
 		if shape != "" && !query {
-			p.failAt(at, diag.Syntax, "%s does not take %s", function, strings.ToUpper(shape)).WithHint("write json_query")
+			p.failAt(at, diag.Syntax, "%s does not accept %s", function, strings.ToUpper(shape)).WithHint("write json_query")
 		} else if shape != "" && c.shape != "" {
 			p.failAt(at, diag.Syntax, "json_query takes either a wrapper or OMIT QUOTES").WithHint("leave out one of them")
 		}

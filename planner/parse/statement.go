@@ -215,7 +215,7 @@ func (p *parser) branchQuery() *ast.Query {
 	start := p.here()
 	q := &ast.Query{Body: p.selectOf(start, nil)}
 	if s, ok := q.Body.(*ast.Select); ok && p.err == nil && hasSource(s.From) {
-		p.failAt(s.From.Span(), diag.Syntax, "the SELECT of FROM … INSERT has no FROM of its own")
+		p.failAt(s.From.Span(), diag.Syntax, "the SELECT of FROM … INSERT cannot have its own FROM clause")
 	}
 	p.tail(q)
 	q.Pos = p.from(start)

@@ -19,7 +19,7 @@ func Substitute(sql string, lookup func(space, name string) (value string, ok bo
 			return sql, nil
 		}
 		if len(next) > maxText {
-			return "", diag.Errorf(diag.Limit, "the text has more than %d bytes once its variables are replaced", maxText)
+			return "", diag.Errorf(diag.Limit, "the SQL text has more than %d bytes once its variables are replaced", maxText)
 		}
 		sql = next
 	}
@@ -44,7 +44,7 @@ func Missing(sql string) error {
 	}
 	end := strings.Index(sql, left+"}") + len(left) + 1
 	return diag.At(diag.Span{Start: strings.LastIndex(sql[:end], "${"), End: end}, diag.Unknown, "the variable %s has no value", left).
-		WithHint("set hivevar:%s=…; before the statement, or name one of the run: ${run.date}", left)
+		WithHint("write set hivevar:%s=…; before the statement, or use a run variable such as ${run.date}", left)
 }
 
 // substitute replaces each variable of sql once.

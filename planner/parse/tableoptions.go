@@ -45,7 +45,7 @@ func (p *parser) tableOptions(t *ast.CreateTable) {
 	if key, said := given["is_external"]; !said {
 		t.External = t.External || located || external
 	} else if external && !t.External {
-		p.failAt(key.Span(), diag.BadValue, "a table with external_location is external").WithHint("write location for the folder of a managed table")
+		p.failAt(key.Span(), diag.BadValue, "a managed table cannot have external_location").WithHint("write location for the folder of a managed table")
 	}
 	if c := t.Clustered; c != nil && (len(c.Columns) == 0 || c.Buckets < 1) {
 		p.failAt(p.from(start).Span(), diag.BadValue, "buckets need both bucketed_by and a bucket_count of at least 1")
@@ -92,7 +92,7 @@ func (p *parser) tableOption(t *ast.CreateTable, key ast.Ident) {
 		}
 	case "table_type", "type":
 		if kind := p.str("a type of table in quotes"); p.err == nil && !strings.EqualFold(kind, "hive") {
-			p.failAt(p.from(start).Span(), diag.Unsupported, "winnow makes no tables of type %s", kind).WithHint("write %s = 'HIVE', or leave it out", key.Name)
+			p.failAt(p.from(start).Span(), diag.Unsupported, "winnow cannot create tables of type %s", kind).WithHint("write %s = 'HIVE', or leave it out", key.Name)
 		}
 	case "partitioned_by", "partitioning":
 		for _, name := range p.optionNames() {
@@ -116,9 +116,9 @@ func (p *parser) propertyOption(t *ast.CreateTable, key ast.Ident) {
 	property := ast.Property{Key: optionProperties[key.Name]}
 	switch value := p.peek(); {
 	case property.Key == "":
-		p.failAt(key.Span(), diag.Unsupported, "CREATE TABLE … WITH knows no property %s", key.Name).
-			WithHint("there are format, field_delimiter, external_location, partitioned_by, bucketed_by, bucket_count and write_compression; " +
-				"TBLPROPERTIES ('key' = 'value') after the parenthesis sets Hive's")
+		p.failAt(key.Span(), diag.Unsupported, "CREATE TABLE … WITH does not support the property %s", key.Name).
+			WithHint("the properties are format, field_delimiter, external_location, partitioned_by, bucketed_by, bucket_count and write_compression; " +
+				"TBLPROPERTIES ('key' = 'value') after the parenthesis sets Hive's table properties")
 	case value.is("true"), value.is("false"):
 		property.Value = p.next().text
 	case value.kind == kNumber:

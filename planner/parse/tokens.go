@@ -24,7 +24,7 @@ func Tokens(d dialect.Dialect, sql string) ([]Token, error) {
 			i += 2
 			text, ok := unescapeUnicode(all[i].text, `\`)
 			if !ok {
-				return nil, diag.At(all[i].span(), diag.Syntax, `\ is not followed by the number of a character`)
+				return nil, diag.At(all[i].span(), diag.Syntax, `\ is not followed by a valid Unicode code point`)
 			}
 			out = append(out, Token{text, true})
 		case t.kind == kString || t.kind == kQuoted:

@@ -89,7 +89,7 @@ func (p *parser) openType() string {
 func (p *parser) arity(t *ast.Type, at token) {
 	want := map[string]int{"array": 1, "map": 2}[t.Name]
 	if p.err == nil && want > 0 && len(t.Elems) != want {
-		p.failAt(at.span(), diag.Syntax, "%s takes %d, found %d", t.Name, want, len(t.Elems)).
+		p.failAt(at.span(), diag.Syntax, "%s needs %d type parameters, found %d", t.Name, want, len(t.Elems)).
 			WithHint("write array<type> or map<key type, value type>")
 	}
 }

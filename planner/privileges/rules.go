@@ -102,7 +102,7 @@ func ParseRules(text []byte) (*Rules, error) {
 	for i, s := range in.Schemas {
 		m, err := s.compile(nil)
 		if err == nil && s.Owner == nil {
-			err = errors.New("owner: want true or false")
+			err = errors.New("owner must be true or false")
 		}
 		if err != nil {
 			return nil, diag.Errorf(diag.Config, "rule %d of schemas: %s", i+1, err)
@@ -121,7 +121,7 @@ func ParseRules(text []byte) (*Rules, error) {
 
 func (m storedMatch) compile(table *string) (out match, err error) {
 	if m.Role != nil && m.Group != nil {
-		return out, errors.New("role and group are the same here: give one of them")
+		return out, errors.New("role and group are synonyms: specify only one of them")
 	}
 	role := m.Role
 	if role == nil {
@@ -151,7 +151,7 @@ func (t storedTable) rule() (*tableRule, error) {
 	if t.Privileges != nil {
 		for _, p := range *t.Privileges {
 			if p = strings.ToUpper(p); !slices.Contains(privileges, p) {
-				return nil, errors.New("no privilege " + p + ": there are " + strings.Join(privileges, ", "))
+				return nil, errors.New("unknown privilege " + p + ": the privileges are " + strings.Join(privileges, ", "))
 			}
 			r.privileges = append(r.privileges, p)
 		}

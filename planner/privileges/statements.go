@@ -153,11 +153,11 @@ func (c check) removes(name ast.QName) error {
 	t = c.r.Original(t)
 	a := c.r.to(t)
 	if a.rule != nil && a.rule.filter != "" {
-		return denied(name, "%s may not remove rows of %s, of which a rule hides some", c.r.User(), t.FullName())
+		return denied(name, "%s may not remove rows of %s: an access rule hides some of its rows", c.r.User(), t.FullName())
 	}
 	for _, column := range t.AllColumns() {
 		if read := a.has[Select]; a.rule.hides(column.Name) || read.any() && !read.has(column.Name) {
-			return denied(name, "%s may not remove rows of %s, which have values that are hidden from them", c.r.User(), t.FullName()).
+			return denied(name, "%s may not remove rows of %s: some of its values are hidden from this user", c.r.User(), t.FullName()).
 				WithHint("a user who sees all columns can; INSERT INTO adds rows, unless the session is set to overwrite partitions")
 		}
 	}
@@ -178,7 +178,7 @@ func (c check) changes(name ast.QName, t *catalog.Table) error {
 		return denied(name, "only the owner of %s may change it", t.FullName())
 	}
 	if !c.r.SeesAll(t) {
-		return denied(name, "%s may not change %s, of which a rule hides a part", c.r.User(), t.FullName())
+		return denied(name, "%s may not change %s: an access rule hides part of it", c.r.User(), t.FullName())
 	}
 	return nil
 }
@@ -297,7 +297,7 @@ func (c check) dropDatabase(st *ast.DropDatabase) error {
 			return denied(st.Name, "cannot drop database %s: it has tables of other users", db.Name)
 		}
 		if st.Cascade && !c.r.SeesAll(t) {
-			return denied(st.Name, "%s may not drop %s, of which a rule hides a part", c.r.User(), t.FullName())
+			return denied(st.Name, "%s may not drop %s: an access rule hides part of it", c.r.User(), t.FullName())
 		}
 	}
 	return nil
@@ -344,7 +344,7 @@ func (c check) seesAll(name ast.QName) error {
 		return err
 	}
 	if !c.r.SeesAll(t) || t.Kind == catalog.View && !c.r.Owns(t) {
-		return denied(name, "%s may not see all of %s", c.r.User(), t.FullName())
+		return denied(name, "%s may not run this statement: it requires full access to %s", c.r.User(), t.FullName())
 	}
 	return nil
 }

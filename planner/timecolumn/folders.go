@@ -121,13 +121,13 @@ func usualKeys(t *catalog.Table, projected *projection.Projection) ([]key, error
 			keys = append(keys, k)
 		}
 	}
-	const hint = "say how the folders write the time, as in '%s'='%s=yyyy-MM-dd'"
+	const hint = "specify the time format of the folders, as in '%s'='%s=yyyy-MM-dd'"
 	hasYear := slices.ContainsFunc(keys, func(k key) bool { return k.part == year })
 	if at := slices.IndexFunc(keys, func(k key) bool { return k.part == day }); at >= 0 && hasYear && len(dates) == 1 {
 		dates = append(dates, t.Partition[keys[at].index].Name) // such as load_date beside year, month and day
 	}
 	if len(dates) > 1 {
-		return nil, diag.Errorf(diag.Config, "property %q: both %s and %s may have the time of the folders", property.TimeColumn.Key, dates[0], dates[1]).
+		return nil, diag.Errorf(diag.Config, "property %q: both %s and %s could hold the time of the partitions", property.TimeColumn.Key, dates[0], dates[1]).
 			WithHint(hint, property.TimePattern.Key, dates[0])
 	}
 	// A column called month, day or hour may have the whole date.
@@ -139,7 +139,7 @@ func usualKeys(t *catalog.Table, projected *projection.Projection) ([]key, error
 		// Two columns may have the same part, and mm after an hour is not a month.
 		clashes := func(o key) bool { return k.part >= 0 && o.part == k.part || k.part == month && o.part == hour }
 		if at := slices.IndexFunc(keys[:i], clashes); at >= 0 {
-			return nil, diag.Errorf(diag.Config, "property %q: it is not clear which parts of the time %s and %s have", property.TimeColumn.Key,
+			return nil, diag.Errorf(diag.Config, "property %q: it is not clear which parts of the time %s and %s hold", property.TimeColumn.Key,
 				t.Partition[keys[at].index].Name, t.Partition[k.index].Name).WithHint(hint, property.TimePattern.Key, t.Partition[keys[0].index].Name)
 		}
 	}

@@ -48,7 +48,7 @@ func (c *Column) formsOf(example string) ([]form, error) {
 		case ok && len(example) == date && example[date-3] == '-':
 			return clocks(0), nil
 		case !ok || len(example) < len(time.DateTime) || example[date] != 'T' && example[date] != ' ' || len(zone) > 0 && !fixed:
-			return nil, wrong(property.TimeExample.Key, example, "a time of ISO 8601 such as 2024-03-17T10:05:00Z")
+			return nil, wrong(property.TimeExample.Key, example, "an ISO 8601 time such as 2024-03-17T10:05:00Z")
 		case fixed:
 			return []form{{between: example[date], anyOffset: clock != instant}}, nil
 		}

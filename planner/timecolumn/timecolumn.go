@@ -77,7 +77,7 @@ func (c *Column) find(t *catalog.Table) error {
 	}
 	if c.Index = slices.IndexFunc(t.Columns, called(path[0])); c.Index < 0 {
 		if slices.ContainsFunc(t.Partition, called(c.Name)) {
-			return wrong(property.TimeColumn.Key, c.Name, "a column of the files").WithHint("conditions on a partition column skip folders without it")
+			return wrong(property.TimeColumn.Key, c.Name, "a data column").WithHint("conditions on a partition column prune partitions without this property")
 		}
 		return wrong(property.TimeColumn.Key, c.Name, "a column of "+t.FullName()).WithHint("name the column with the time of the rows, or unset the property")
 	}

@@ -176,7 +176,7 @@ var ErrNothingToDraw = errors.New("nothing to draw")
 // Describe returns the chart of a result. Each row has a cell for each column. The error is a reason that can be shown to the user.
 func Describe(columns []Column, rows [][]Cell, o Options) (*Chart, error) {
 	if o.Kind != "" && o.Kind != Line && o.Kind != Bar {
-		return nil, fmt.Errorf("a chart is of the kind line or bar, not %q", o.Kind)
+		return nil, fmt.Errorf("the chart type must be line or bar, not %q", o.Kind)
 	}
 	r := newResult(columns, rows, o)
 	if err := r.assignRoles(o); err != nil {

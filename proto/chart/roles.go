@@ -69,7 +69,7 @@ func (r *result) assignRoles(o Options) error {
 	}
 	// Many keys at one time are easier to compare as categories.
 	if !named && r.scale == Time && r.keys != nil && r.distinct(r.x) == 1 && r.distinct(r.keys) > MaxSeries {
-		r.note("All rows are of %s.", clean(r.text(r.rows[0], r.x), 40))
+		r.note("All rows belong to %s.", clean(r.text(r.rows[0], r.x), 40))
 		r.x, r.keys, r.scale = r.keys, nil, Category
 	}
 	return nil
@@ -129,7 +129,7 @@ func (r *result) takeOptions(o Options) error {
 	}
 	for _, i := range r.values {
 		if !r.columns[i].isNumber() && !r.any(i, func(c Cell) bool { v := c.number(); return v == v }) && len(r.rows) > 0 {
-			return fmt.Errorf("cannot draw the column %q: it has no numbers", r.columns[i].Name)
+			return fmt.Errorf("cannot draw the column %q: it is not numeric", r.columns[i].Name)
 		}
 	}
 	if err := take(&r.x, o.X); err != nil {

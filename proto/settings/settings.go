@@ -97,7 +97,7 @@ func (d *Declaration) CheckProperty(key, value string) *diag.Error {
 	if strings.TrimSpace(value) == "" || d.allows(value) {
 		return nil
 	}
-	return diag.Errorf(diag.Config, "property %q is %q, want %s", key, value, d.Wanted)
+	return diag.Errorf(diag.Config, "property %q is %q, but must be %s", key, value, d.Wanted)
 }
 
 // Get returns the value, or the default. The default also replaces an invalid value, which an older release or another program may have stored. Get

@@ -12,8 +12,8 @@ import (
 
 // The session properties of Trino that are settings under the same names. JDBC's setQueryTimeout sends the first.
 var (
-	MaxRunTime       = duration("query_max_run_time", "how long a statement may take, such as 90s or 1.5h")
-	MaxExecutionTime = duration("query_max_execution_time", "the same; the shorter one counts")
+	MaxRunTime       = duration("query_max_run_time", "the maximum run time of a statement, such as 90s or 1.5h")
+	MaxExecutionTime = duration("query_max_execution_time", "equivalent to query_max_run_time; if both are set, the shorter one applies")
 )
 
 // duration declares a setting without a default that is a duration as Trino writes it, such as 2.00m or 1d.

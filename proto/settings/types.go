@@ -88,7 +88,7 @@ func Text(key, def, example, doc string) Setting[string] {
 func Names(key, def, example string, allowed []string, doc string) Setting[[]string] {
 	d := Declaration{Key: key, Default: def, Doc: doc, Example: example}
 	if allowed != nil {
-		d.Wanted, d.Wrong = "some of "+strings.Join(allowed, ", "), "whichever"
+		d.Wanted, d.Wrong = "one or more of "+strings.Join(allowed, ", "), "whichever"
 	}
 	return New(d, func(text string) ([]string, bool) {
 		names := strings.FieldsFunc(strings.ToLower(text), func(c rune) bool { return c == ',' || c == ' ' })
@@ -114,13 +114,13 @@ func Pairs(key, example, doc string) Setting[map[string]string] {
 
 // Duration declares a setting that is a length of time: 90s, 1h30m, 2 days.
 func Duration(key, def, doc string) Setting[time.Duration] {
-	wanted := "a length of time such as 0, 10m, 2h or 3d, of at most ten years"
+	wanted := "a duration such as 0, 10m, 2h or 3d, of at most ten years"
 	return New(Declaration{Key: key, Default: def, Doc: doc, Wanted: wanted, Example: "30d", Wrong: "long"}, ParseDuration)
 }
 
 // Seconds is like Duration, but for a setting of Hive, in which a number without a unit is seconds.
 func Seconds(key, def, doc string) Setting[time.Duration] {
-	d := Declaration{Key: key, Default: def, Doc: doc, Wanted: "seconds, or a length of time such as 10m", Example: "600", Wrong: "long"}
+	d := Declaration{Key: key, Default: def, Doc: doc, Wanted: "seconds, or a duration such as 10m", Example: "600", Wrong: "long"}
 	return New(d, func(text string) (time.Duration, bool) {
 		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 			text = fmt.Sprint(max(n, 0), "s") // Hive takes a negative number for no limit

@@ -12,15 +12,15 @@ var engines = []string{"hive.", "mapred.", "mapreduce.", "tez.", "yarn.", "spark
 
 // instead lists prefixes of settings that have no effect here, each with the way to get the same effect.
 var instead = []struct{ key, write string }{
-	{"hive.metastore.", "start winnow with --metastore thrift://HOST:PORT to have the tables of a metastore as hive.db.table"},
-	{"javax.jdo.", "winnow keeps tables in a catalog of its own, in the folder of --warehouse"},
+	{"hive.metastore.", "start winnow with --metastore thrift://HOST:PORT to query the tables of a metastore as hive.db.table"},
+	{"javax.jdo.", "winnow stores table definitions in its own catalog, in the --warehouse folder"},
 	{"hive.mapred.mode", "winnow.require.partition.filter=true refuses queries that read all partitions"},
 	{"hive.limit.query.max.table.partition", "winnow.max.partitions limits what a query reads"},
-	{"mapreduce.input.fileinputformat.split.", "winnow.split.bytes is how much a task reads"},
-	{"mapred.max.split.size", "winnow.split.bytes is how much a task reads"},
-	{"mapred.min.split.size", "winnow.split.bytes is how much a task reads"},
-	{"fs.s3", "access to S3 is taken from where the AWS tools look for it, such as AWS_ACCESS_KEY_ID and AWS_ENDPOINT_URL"},
-	{"hive.exec.dynamic.partition", "partitions are always made as rows need them"},
+	{"mapreduce.input.fileinputformat.split.", "winnow.split.bytes sets how many bytes a task reads"},
+	{"mapred.max.split.size", "winnow.split.bytes sets how many bytes a task reads"},
+	{"mapred.min.split.size", "winnow.split.bytes sets how many bytes a task reads"},
+	{"fs.s3", "S3 credentials and endpoints come from the standard AWS sources, such as AWS_ACCESS_KEY_ID and AWS_ENDPOINT_URL"},
+	{"hive.exec.dynamic.partition", "dynamic partitioning is always enabled"},
 }
 
 // Unheeded returns the warning for a setting that has no effect, or "".

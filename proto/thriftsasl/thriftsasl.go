@@ -36,7 +36,7 @@ func Read(in io.Reader) (Step, []byte, error) {
 	}
 	n := binary.BigEndian.Uint32(head[1:])
 	if n > maxText {
-		return 0, nil, diag.Errorf(diag.Limit, "a message of %d bytes before the login; at most %d are taken", n, maxText)
+		return 0, nil, diag.Errorf(diag.Limit, "a message of %d bytes was received before authentication; the limit is %d", n, maxText)
 	}
 	text := make([]byte, n)
 	_, err := io.ReadFull(in, text)
@@ -89,11 +89,11 @@ func Negotiate(in io.Reader, out io.Writer, m Mechanism) (refused string, err er
 		step, challenge, err = Read(in)
 		switch {
 		case diag.KindOf(err) == diag.Limit || err == nil && (step <= Start || step > Complete || step == OK && done || step == Complete && !done):
-			return "", diag.Errorf(diag.Protocol, "it does not answer the login")
+			return "", diag.Errorf(diag.Protocol, "the server does not respond to the authentication request")
 		case err != nil || step == Complete:
 			return "", err
 		case step != OK:
-			return cmp.Or(string(challenge), "it gives no reason"), nil
+			return cmp.Or(string(challenge), "the server gave no reason"), nil
 		}
 	}
 }
@@ -131,7 +131,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 		}
 		n := binary.BigEndian.Uint32(head[:])
 		if n > maxFrame {
-			return 0, diag.Errorf(diag.Protocol, "a message of %d bytes; at most %d are taken", n, maxFrame)
+			return 0, diag.Errorf(diag.Protocol, "a Thrift message of %d bytes was received; the limit is %d", n, maxFrame)
 		}
 		var b bytes.Buffer // grows with the data received, not with the announced length
 		if _, err := io.CopyN(&b, c.Conn, int64(n)); err != nil {

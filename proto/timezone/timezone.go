@@ -48,7 +48,7 @@ func Load(name string) (*time.Location, error) {
 	}
 	zone, err := time.LoadLocation(name)
 	if err != nil {
-		return nil, fmt.Errorf("no time zone is called %q", name)
+		return nil, fmt.Errorf("unknown time zone %q", name)
 	}
 	return zone, nil
 }

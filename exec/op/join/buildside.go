@@ -57,7 +57,7 @@ func (j *join) build(recs []arrow.Record) (*buildSide, error) {
 	b.rec = vec.ConcatRecords(j.env.Mem, recs)
 	if b.rec.NumRows() > math.MaxInt32 {
 		b.release()
-		return nil, diag.Errorf(diag.Limit, "the right side of a join has more than %d rows", math.MaxInt32).WithHint(op.FewerRows)
+		return nil, diag.Errorf(diag.Limit, "the right side of a join exceeds the limit of %d rows", math.MaxInt32).WithHint(op.FewerRows)
 	}
 	j.env.Slot.Yield()
 	b.rows = int(b.rec.NumRows())

@@ -132,7 +132,7 @@ func (t *transform) start(ctx context.Context) error {
 		if errors.Is(err, context.Canceled) {
 			return context.Cause(ctx)
 		}
-		return diag.Errorf(diag.NotFound, "the command %q does not start: %w", strings.Join(t.pb.Command, " "), err)
+		return diag.Errorf(diag.NotFound, "the command %q cannot be started: %w", strings.Join(t.pb.Command, " "), err)
 	}
 	t.cmd, t.stop = cmd, stop
 	t.wg.Go(func() { // ends with the input, or when the command stops reading

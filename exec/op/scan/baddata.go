@@ -43,7 +43,7 @@ func (b badData) isError() bool { return b.strict || b.badRecords }
 func (b badData) fault(cols *colbuf.Columns, names []string) string {
 	if !b.strict {
 		if cols.Counts.BadRows > 0 {
-			return "record does not have the table's format"
+			return "record does not match the table's format"
 		}
 		return ""
 	}
@@ -56,7 +56,7 @@ func (b badData) fault(cols *colbuf.Columns, names []string) string {
 	case c.LongLines > 0:
 		return "record is too long"
 	case c.BadRows > 0:
-		return "record does not have the table's format"
+		return "record does not match the table's format"
 	case c.BadUTF8 > 0:
 		return "text is not UTF-8"
 	case c.Unclosed > 0:

@@ -282,7 +282,7 @@ func (f *openFile) located(err error) error {
 		return err
 	case errors.As(err, &damaged):
 		return diag.Errorf(diag.BadFile, "%s: %w", f.rng.Path, damaged).
-			WithHint("the table property 'on_bad_file'='salvage' keeps the records before the damage, 'skip' leaves such files out")
+			WithHint("set the table property 'on_bad_file' to 'salvage' to read the records before the damage, or to 'skip' to skip such files")
 	case errors.Is(err, connectors.ErrChanged):
 		return diag.Errorf(diag.Changed, "%s has changed since it was listed", f.rng.Path).WithHint("run the statement again")
 	}

@@ -52,13 +52,13 @@ func (s *scan) reportFile(f *openFile) {
 		warn("%d of %d records of %s have fewer fields than the table has columns", few, found.Rows, path)
 	}
 	if found.ExtraFields > 0 && s.table.HasForms() {
-		warn("%d of %d records of %s have more fields than the table has columns: their values may be shifted, and their last fields are left out", found.ExtraFields, found.Rows, path)
+		warn("%d of %d records of %s have more fields than the table has columns: their values may be shifted, and their last fields are ignored", found.ExtraFields, found.Rows, path)
 	}
 	if found.StrayQuotes {
 		warn("records of %s have quotes that RFC 4180 does not allow, which are kept as text", path)
 	}
 	if found.Recoded {
-		warn("%s is not UTF-8 and is read as Windows-1252; the option encoding or the property '%s' names another charset", path, property.Encoding.Key)
+		warn("%s is not UTF-8 and is read as Windows-1252; the option encoding or the property '%s' sets another charset", path, property.Encoding.Key)
 	}
 	if f.unknownKeys {
 		warn("records of %s have keys that the table has no columns for", path)
@@ -73,7 +73,7 @@ func (s *scan) reportFile(f *openFile) {
 		st.BadTexts = map[string]int64{path: st.BadUtf8}
 	}
 	if len(found.Misplaced) > 0 {
-		warn("the header of %s has %s: fields are taken by their place, so declare the columns in the file's order", path, found.Misplaced)
+		warn("the header of %s has %s: fields are read by position, so declare the columns in the file's order", path, found.Misplaced)
 	} else if !found.Odd {
 		f.bad = slices.DeleteFunc(f.bad, func(b textvalue.Unread) bool { return len(b.Texts) == 0 })
 		sortby.Func(f.bad, func(a, b textvalue.Unread) int {
@@ -103,7 +103,7 @@ func (s *scan) unreadRecords(f *openFile) string {
 		place = fmt.Sprintf("record %d", found.UnreadAt+1)
 	}
 	if f.rng.Offset > 0 {
-		place += fmt.Sprintf(" behind byte %d", f.rng.Offset)
+		place += fmt.Sprintf(" after byte %d", f.rng.Offset)
 	}
 	what, hint := "are not JSON", ""
 	if !s.format.JSON {
@@ -133,15 +133,15 @@ func (f *openFile) noteStart(framing textfile.Framing, c textfile.Chunk) {
 	}
 	rec, _ := entries.Next(c.Data, true)
 	lines := bytes.Count(rec, []byte{'\n'}) + 1
-	const hint = "it may have another format than the table"
+	const hint = "its format may differ from the table's"
 	switch {
 	case c.Long:
-		f.warn(fmt.Sprintf("%s begins with text that is no entry of the log and is too long for a row: %s", f.rng.Path, hint))
+		f.warn(fmt.Sprintf("%s begins with text that is not a log entry and is too long for a row: %s", f.rng.Path, hint))
 	case len(bytes.TrimSpace(rec)) == 0:
 	case c.Single:
-		f.warn(fmt.Sprintf("no entry of the log begins in %s, so all its text is one row: %s", f.rng.Path, hint))
+		f.warn(fmt.Sprintf("no log entry begins in %s, so all its text is one row: %s", f.rng.Path, hint))
 	case lines > bannerLines:
-		f.warn(fmt.Sprintf("no entry of the log begins in the first %d lines of %s, so they are one row: %s", lines, f.rng.Path, hint))
+		f.warn(fmt.Sprintf("no log entry begins in the first %d lines of %s, so they are one row: %s", lines, f.rng.Path, hint))
 	}
 }
 

@@ -99,7 +99,7 @@ func (h *handlerScan) open(ctx context.Context) error {
 	h.casts = make([]funcs.Kernel, len(h.spec.Columns))
 	for i, c := range h.spec.Columns {
 		if int(c) >= len(have.Fields()) {
-			return diag.Errorf(diag.Config, "%s gives %d columns; the table has column %s at place %d",
+			return diag.Errorf(diag.Config, "%s returns only %d columns, but the table has column %s at position %d",
 				h.spec.Handler, len(have.Fields()), h.schema.Field(i).Name, c+1)
 		}
 		from, to := have.Field(int(c)).Type, h.schema.Field(i).Type

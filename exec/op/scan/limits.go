@@ -10,8 +10,8 @@ import (
 
 // TooManyBytes returns the error of a query that has read more than limit bytes.
 func TooManyBytes(limit int64) error {
-	return diag.Errorf(diag.Limit, "the query has read more than %d bytes of text", limit).
-		WithHint("ask for fewer partitions, or raise %s", settings.MaxScanBytes.Key)
+	return diag.Errorf(diag.Limit, "the query exceeded its scan limit: it has read more than %d bytes of text", limit).
+		WithHint("query fewer partitions, or raise %s", settings.MaxScanBytes.Key)
 }
 
 // limits bounds how much a scan returns and reads. 0 means no limit.

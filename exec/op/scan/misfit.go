@@ -17,7 +17,7 @@ import (
 // coordinator adds those records to the sample and reruns the query. Users see these errors only if it is too late for a rerun.
 
 // beginsAgain is the hint for a misfit that no option prevents.
-const beginsAgain = "write the rows with CREATE TABLE AS or COPY TO, which can begin again"
+const beginsAgain = "write the rows with CREATE TABLE AS or COPY TO, which can restart with the corrected schema"
 
 // readsAllColumns reports whether a scan reads every data column, as for SELECT *.
 func readsAllColumns(spec *winnowpb.Scan) bool {
@@ -48,7 +48,7 @@ func (s *scan) checkHeader(f *openFile, unknown []string) error {
 		f.warn(fmt.Sprintf("%s has no column %s, which is NULL there, but has %s", f.rng.Path, s.columns.names[lacked], strings.Join(unknown, ", ")))
 	case lacked >= 0:
 		name := s.columns.names[lacked]
-		f.warn(fmt.Sprintf("%s has no column %s, which is NULL there, but has %s: '%s' names a column as headers do", f.rng.Path, name,
+		f.warn(fmt.Sprintf("%s has no column %s, which is NULL there, but has %s: '%s' maps a column to its name in the headers", f.rng.Path, name,
 			strings.Join(unknown, ", "), property.Mapping.For(name).Key))
 	case all:
 		f.warn(fmt.Sprintf("%s has columns that the table lacks: %s", f.rng.Path, strings.Join(unknown, ", ")))
@@ -74,7 +74,7 @@ func (s *scan) checkFit(records []byte, before colbuf.Counts, rows int64) error 
 	case now.UnknownKeys > before.UnknownKeys:
 		return s.misfit(f, records, "has a key that the sample lacked", "name the columns and the fields of structs that you need, or "+beginsAgain)
 	case s.table.MayReadBetter(records, now.Unclosed > before.Unclosed, now.StrayQuotes > before.StrayQuotes):
-		return s.misfit(f, records, "has line ends or escapes within quotes, which the sample lacked", beginsAgain)
+		return s.misfit(f, records, "has line breaks or escapes within quotes, which the sample lacked", beginsAgain)
 	case s.table.HasForms() && now.ExtraFields > before.ExtraFields && (now.ExtraFields-before.ExtraFields)*2 > rows:
 		return s.misfit(f, records, "has more fields than the sample had", beginsAgain)
 	}
@@ -89,7 +89,7 @@ func (s *scan) withOption(option string) string {
 	} else if slices.Contains([]string{"csv", "delimited"}, s.format.Name) {
 		function = "read_csv"
 	}
-	return fmt.Sprintf("add the column to the stated types, as in %s('%s', %s)", function, s.spec.Path, option)
+	return fmt.Sprintf("add the column to the declared types, as in %s('%s', %s)", function, s.spec.Path, option)
 }
 
 func (s *scan) misfit(f *openFile, records []byte, what, hint string) error {

@@ -60,7 +60,7 @@ func newParquetScan(s *scan) (op.Operator, error) {
 	}
 	s.bad = newBadData(s.spec.Strict, props)
 	if s.records != nil {
-		return nil, diag.Errorf(diag.Unsupported, "the files of %s are Parquet, which has no lines and no places of rows", s.spec.Table)
+		return nil, diag.Errorf(diag.Unsupported, "cannot return raw lines or row offsets for %s: its files are Parquet", s.spec.Table)
 	}
 	for i, c := range s.columns.need.Columns {
 		t, err := datatype.Parse(s.spec.DataColumns[c].Type)

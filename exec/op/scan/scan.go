@@ -485,7 +485,7 @@ func (s *scan) endFile(err error) error {
 	s.settle()
 	if errors.Is(err, io.EOF) {
 		if f.total && (f.found.Undivided || f.input != nil && f.input.Compression != "" || f.rng.Offset+f.rng.Length >= f.rng.Size) {
-			f.warn(fmt.Sprintf("the last row of %s is called a total, and is read as a row: if it has the sums of the others, a condition must leave it out", f.rng.Path))
+			f.warn(fmt.Sprintf("the last row of %s is labelled as a total but is read as data: if it sums the other rows, exclude it with WHERE", f.rng.Path))
 		}
 		s.learned()
 		s.closeFile()

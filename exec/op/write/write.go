@@ -285,7 +285,7 @@ func (w *write) createFile(ctx context.Context, partition string) (*outFile, err
 		limit = settings.DynamicPartitions.Get(nil)
 	}
 	if _, known := w.fileCounts[partition]; !known && int64(len(w.fileCounts)) >= limit {
-		return nil, diag.Errorf(diag.Limit, "the insert makes more than %d partitions", limit).
+		return nil, diag.Errorf(diag.Limit, "the INSERT would create more than %d partitions", limit).
 			WithHint("is %s the right partition column? %s sets the limit", strings.Join(w.spec.PartitionColumns, ", "), settings.DynamicPartitions.Key)
 	}
 	if len(w.open) >= MaxOpenFiles {

@@ -81,43 +81,43 @@ const (
 
 // The properties that determine which files belong to a table.
 var (
-	Recursive  = settings.Bool("recursive", "false", "read the folders below the table's folder")
+	Recursive  = settings.Bool("recursive", "false", "also read the subfolders of the table's location")
 	Partitions = settings.Enum("winnow.partitions", "", []string{PathPartitions, "list"},
-		"the partitions are the folders (path), or those that were added (list)")
-	PartitionFilter = settings.Bool(settings.PartitionFilter.Key, "false", "refuse to read the table without a condition on its partitions")
+		"how partitions are found: by listing the folders (path), or from the partitions registered in the catalog (list)")
+	PartitionFilter = settings.Bool(settings.PartitionFilter.Key, "false", "reject queries that read the table without a filter on its partition columns")
 
-	Projection         = settings.Bool("projection.enabled", "false", "the partitions follow from the properties below, as in Athena")
-	Template           = settings.Text("storage.location.template", "", "/logs/${dt}", "the location of each projected partition")
-	ProjectionType     = settings.Enum("projection.*.type", "", []string{"enum", "integer", "date", "injected"}, "how the values of the partition column * are made")
-	ProjectionValues   = settings.Text("projection.*.values", "", "a,b", "the values of an enum, separated by commas")
-	ProjectionRange    = settings.Checked(settings.Text("projection.*.range", "", "1,3", "the first and the last number or date"), "FROM,TO", "1")
-	ProjectionFormat   = settings.Text("projection.*.format", "", "yyyy/MM/dd", "the pattern of dates")
-	ProjectionInterval = settings.Int("projection.*.interval", 1, 1, 1_000_000, "the step between two numbers or dates")
-	ProjectionUnit     = settings.Checked(settings.Text("projection.*.interval.unit", "", "MONTHS", "the unit of that step"), "a unit such as DAYS or HOURS", "ages")
-	ProjectionDigits   = settings.Int("projection.*.digits", 1, 1, 100, "how many digits numbers have, with zeros in front")
+	Projection         = settings.Bool("projection.enabled", "false", "turn on partition projection, as in Athena: partitions are computed from the projection.* properties")
+	Template           = settings.Text("storage.location.template", "", "/logs/${dt}", "the template for the location of a projected partition, with ${column} for each partition value")
+	ProjectionType     = settings.Enum("projection.*.type", "", []string{"enum", "integer", "date", "injected"}, "how the values of the projected partition column * are generated")
+	ProjectionValues   = settings.Text("projection.*.values", "", "a,b", "the values of a projected column of type enum, separated by commas")
+	ProjectionRange    = settings.Checked(settings.Text("projection.*.range", "", "1,3", "the first and last value of a projected column of type integer or date"), "FROM,TO", "1")
+	ProjectionFormat   = settings.Text("projection.*.format", "", "yyyy/MM/dd", "the date pattern of a projected column of type date")
+	ProjectionInterval = settings.Int("projection.*.interval", 1, 1, 1_000_000, "the step between consecutive values of a projected column of type integer or date")
+	ProjectionUnit     = settings.Checked(settings.Text("projection.*.interval.unit", "", "MONTHS", "the time unit of projection.*.interval for a column of type date"), "a unit such as DAYS or HOURS", "ages")
+	ProjectionDigits   = settings.Int("projection.*.digits", 1, 1, 100, "the number of digits to which a projected integer is padded with leading zeros")
 
-	TimeColumn  = settings.Checked(settings.Text("winnow.time.column", "", "ts", "the column, or column.field, whose times the folders stand for"), "a column", "nowhere")
-	TimePattern = settings.Text("winnow.time.pattern", "", "yyyy-dd-MM", "how partition values write the time")
-	TimeZone    = settings.Checked(settings.Text("winnow.time.zone", "UTC", "Asia/Tokyo", "the zone of the folders"),
+	TimeColumn  = settings.Checked(settings.Text("winnow.time.column", "", "ts", "the column (or column.field) that holds the time by which the table is partitioned; filters on it then prune partitions"), "a column", "nowhere")
+	TimePattern = settings.Text("winnow.time.pattern", "", "yyyy-dd-MM", "the date pattern of the partition values, for pruning by winnow.time.column")
+	TimeZone    = settings.Checked(settings.Text("winnow.time.zone", "UTC", "Asia/Tokyo", "the time zone of the partition values, for pruning by winnow.time.column"),
 		"a time zone such as Europe/Berlin or +01:00", "Mars/Olympus")
-	TimeSlack   = settings.Duration("winnow.time.slack", "1h", "how far the time of a row may lie outside its folder")
-	TimeExample = settings.Text("winnow.time.example", "", "1700000000000", "a value of the column, which shows the unit of numbers or the layout of texts")
+	TimeSlack   = settings.Duration("winnow.time.slack", "1h", "how far the time of a row may be outside the period of its partition; pruning by time allows this margin")
+	TimeExample = settings.Text("winnow.time.example", "", "1700000000000", "a sample value of winnow.time.column, which determines the unit of a numeric column or the layout of a string column")
 
-	DefaultedFormat = settings.Bool("winnow.default.format", "false", "set by winnow: the table is Parquet though its statement named no format")
-	DroppedColumns  = settings.Text("winnow.dropped.columns", "", "note", "set by winnow: the dropped columns of a managed table whose values are still in its files, with commas between them")
-	RenamedColumns  = settings.Text("winnow.renamed.columns", "", "note", "set by winnow: the names for which RENAME COLUMN has set mapping.NAME, with commas between them")
+	DefaultedFormat = settings.Bool("winnow.default.format", "false", "set by winnow: the table is Parquet because that was the default format, not because its definition said so")
+	DroppedColumns  = settings.Text("winnow.dropped.columns", "", "note", "set by winnow: a comma-separated list of the dropped columns of a managed table whose values are still in its files")
+	RenamedColumns  = settings.Text("winnow.renamed.columns", "", "note", "set by winnow: a comma-separated list of the columns for which RENAME COLUMN has set mapping.NAME")
 )
 
 // The properties that control how files of all formats are read and written. A codec is checked by the INSERT that needs it, because tables of other
 // engines name codecs that winnow only reads.
 var (
-	Cache     = settings.Bool(settings.Cache.Key, "true", "keep statistics, columns and results of the table's rows for later queries")
+	Cache     = settings.Bool(settings.Cache.Key, "true", "cache the table's file statistics, columns and query results for later queries")
 	OnBadFile = settings.Enum("on_bad_file", "error", []string{"error", "skip", "salvage"},
-		"a damaged file ends the query (error), is left out (skip) or is read up to the damage (salvage)")
-	ReadRestored     = settings.Bool("read_restored_glacier_objects", "false", "of the archived objects in S3, read those that were restored and leave out the others")
-	Compression      = settings.Codec("compression", "", "gzip", "how INSERT compresses files")
-	WriteCompression = settings.Codec("write.compression", "", "gzip", "the same, as Athena calls it")
-	Export           = settings.Bool("winnow.export", "false", "the files are for other programs: a row that would not be read back as one row is only a warning")
+		"how a damaged file is handled: fail the query (error), skip the file (skip), or read it up to the damage (salvage)")
+	ReadRestored     = settings.Bool("read_restored_glacier_objects", "false", "read archived (Glacier) S3 objects that have been restored, and skip those that have not")
+	Compression      = settings.Codec("compression", "", "gzip", "the compression codec of the files that INSERT writes")
+	WriteCompression = settings.Codec("write.compression", "", "gzip", "Athena's name for the property compression")
+	Export           = settings.Bool("winnow.export", "false", "marks the files as output for other programs: writing a row that would not be read back as one row causes a warning instead of an error")
 )
 
 // maxSkip is the maximum number of lines that can be skipped at the start or end of a file.
@@ -125,103 +125,103 @@ const maxSkip = 1_000_000
 
 // The properties that control how text is parsed into records and values.
 var (
-	Strict           = settings.Bool("strict", "false", "end a query at the first value or record that cannot be read")
-	BadRows          = settings.Enum("bad.rows", "null", []string{"null", "error"}, "a record without the table's format is a row of NULLs, or ends the query")
-	NullFormat       = settings.Text("serialization.null.format", `\N`, "-", "the text of NULL")
-	DecimalSeparator = settings.Checked(settings.Text("decimal.separator", ".", ",", "what stands before the fraction of a number"), "a point or a comma", "x")
-	TimestampFormats = settings.Text("timestamp.formats", "", "dd.MM.yyyy", "further patterns of timestamps, separated by commas")
-	ColumnFormats    = settings.Text("timestamp.formats.*", "", "dd.MM.yyyy", "the patterns of the column *, in the place of timestamp.formats")
-	Currency         = settings.Text("winnow.currency.*", "", "$", "with winnow.exact: the currency that numbers of the column * can have")
-	Exact            = settings.Bool("winnow.exact", "false", "a text is a number or a time only if that keeps its meaning, n/a is NULL, and quotes follow RFC 4180")
-	Stated           = settings.Names("winnow.stated.columns", "", "n", nil, "the columns, separated by commas, that read all values of their type though winnow.exact is set")
+	Strict           = settings.Bool("strict", "false", "fail the query at the first value or record that cannot be read")
+	BadRows          = settings.Enum("bad.rows", "null", []string{"null", "error"}, "how a record that does not match the table's format is handled: read it as a row of NULLs (null), or fail the query (error)")
+	NullFormat       = settings.Text("serialization.null.format", `\N`, "-", "the string that represents NULL in the files")
+	DecimalSeparator = settings.Checked(settings.Text("decimal.separator", ".", ",", "the decimal separator of numbers in the files"), "a point or a comma", "x")
+	TimestampFormats = settings.Text("timestamp.formats", "", "dd.MM.yyyy", "additional patterns for parsing timestamps, separated by commas")
+	ColumnFormats    = settings.Text("timestamp.formats.*", "", "dd.MM.yyyy", "the timestamp patterns of the column *; overrides timestamp.formats")
+	Currency         = settings.Text("winnow.currency.*", "", "$", "with winnow.exact: the currency symbol that numbers in the column * may have")
+	Exact            = settings.Bool("winnow.exact", "false", "parse a field as a number or time only if no information is lost, read n/a as NULL, and follow RFC 4180 for quotes")
+	Stated           = settings.Names("winnow.stated.columns", "", "n", nil, "the columns, separated by commas, that accept every valid value of their type even though winnow.exact is set")
 	Detect           = settings.Names("winnow.detect", "", DetectDelimiter+","+DetectHeader+","+DetectEncoding, []string{DetectDelimiter, DetectHeader, DetectEncoding},
-		"what is decided for each file, separated by commas; with header, columns are matched by name")
-	Header              = settings.Int("skip.header.line.count", 0, 0, maxSkip, "how many lines are left out at the start of each file")
-	Footer              = settings.Int("skip.footer.line.count", 0, 0, maxSkip, "how many lines are left out at the end of each file")
-	RecordStart         = settings.Checked(settings.Text("record.start", "", "^a", "the pattern of the lines that begin a record"), "a regular expression", "(")
-	CommentPrefix       = settings.Text("comment.prefix", "", "#", "lines that begin with this text are left out")
-	SkipBlank           = settings.Bool("skip.blank.lines", "false", "empty lines are left out")
-	MaxLine             = settings.Int("max_line_bytes", 16<<20, 0, 1<<30, "how long a record may be")
-	Encoding            = settings.Checked(settings.Text("serialization.encoding", "", "ISO-8859-1", "the charset of the files, if not UTF-8"), "the name of a charset", "runes")
-	LineDelimiter       = settings.Text("line.delim", "", "#", "LINES TERMINATED BY")
-	RecordDelimiter     = settings.Text(settings.RecordDelimiter.Key, "", "#", "the text at which records end")
-	SerializationFormat = settings.Text("serialization.format", "", ",", "the field delimiter of old tables")
+		"what is detected separately for each file, as a comma-separated list; with header, columns are matched by name")
+	Header              = settings.Int("skip.header.line.count", 0, 0, maxSkip, "the number of lines to skip at the start of each file")
+	Footer              = settings.Int("skip.footer.line.count", 0, 0, maxSkip, "the number of lines to skip at the end of each file")
+	RecordStart         = settings.Checked(settings.Text("record.start", "", "^a", "for multi-line records: a regular expression that matches the first line of each record"), "a regular expression", "(")
+	CommentPrefix       = settings.Text("comment.prefix", "", "#", "skip lines that begin with this string")
+	SkipBlank           = settings.Bool("skip.blank.lines", "false", "skip empty lines")
+	MaxLine             = settings.Int("max_line_bytes", 16<<20, 0, 1<<30, "the maximum length of a record, in bytes")
+	Encoding            = settings.Checked(settings.Text("serialization.encoding", "", "ISO-8859-1", "the character encoding of the files, if it is not UTF-8"), "the name of a charset", "runes")
+	LineDelimiter       = settings.Text("line.delim", "", "#", "the line delimiter, as set by LINES TERMINATED BY")
+	RecordDelimiter     = settings.Text(settings.RecordDelimiter.Key, "", "#", "the string that separates records, instead of a newline")
+	SerializationFormat = settings.Text("serialization.format", "", ",", "the field delimiter in older Hive table definitions; field.delim overrides it")
 )
 
 // The properties of individual SerDes.
 var (
-	FieldDelimiter    = settings.Text("field.delim", "", ",", "FIELDS TERMINATED BY")
-	ItemDelimiter     = settings.WithOlderKey(settings.Text("collection.delim", "", ",", "COLLECTION ITEMS TERMINATED BY"), "colelction.delim") // as Hive before 3 spelled it
-	MapKeyDelimiter   = settings.Text("mapkey.delim", "", ",", "MAP KEYS TERMINATED BY")
-	Escape            = settings.Text("escape.delim", "", "^", "ESCAPED BY")
-	TakesRest         = settings.Bool("serialization.last.column.takes.rest", "false", "the last column has the rest of the record")
-	ExtendNesting     = settings.Bool("hive.serialization.extend.nesting.levels", "false", "more delimiters, for deeply nested types")
-	ExtendNestingMore = settings.Bool("hive.serialization.extend.additional.nesting.levels", "false", "still more of them")
+	FieldDelimiter    = settings.Text("field.delim", "", ",", "the field delimiter, as set by FIELDS TERMINATED BY")
+	ItemDelimiter     = settings.WithOlderKey(settings.Text("collection.delim", "", ",", "the delimiter between the items of arrays, maps and structs, as set by COLLECTION ITEMS TERMINATED BY"), "colelction.delim") // as Hive before 3 spelled it
+	MapKeyDelimiter   = settings.Text("mapkey.delim", "", ",", "the delimiter between a map key and its value, as set by MAP KEYS TERMINATED BY")
+	Escape            = settings.Text("escape.delim", "", "^", "the escape character, as set by ESCAPED BY")
+	TakesRest         = settings.Bool("serialization.last.column.takes.rest", "false", "the last column receives the rest of the record, including any delimiters")
+	ExtendNesting     = settings.Bool("hive.serialization.extend.nesting.levels", "false", "use more delimiters, so that types can be nested more deeply")
+	ExtendNestingMore = settings.Bool("hive.serialization.extend.additional.nesting.levels", "false", "use even more delimiters than hive.serialization.extend.nesting.levels does")
 	ExtendedBooleans  = settings.Bool("extended_booleans", "false", "read T, F, 1 and 0 as booleans")
 
-	SeparatorChar = settings.Checked(settings.Text("separatorchar", ",", "|", "CSV: the character between fields"), "an ASCII character", "é")
-	QuoteChar     = settings.Checked(settings.Text("quotechar", `"`, "|", "CSV: the character around fields"), "an ASCII character", "é")
+	SeparatorChar = settings.Checked(settings.Text("separatorchar", ",", "|", "CSV: the character that separates fields"), "an ASCII character", "é")
+	QuoteChar     = settings.Checked(settings.Text("quotechar", `"`, "|", "CSV: the character that quotes fields"), "an ASCII character", "é")
 	EscapeChar    = settings.Checked(settings.Text("escapechar", `\`, "^", "CSV: the escape character"), "an ASCII character", "é")
-	Multiline     = settings.Bool("multiline", "false", "CSV: fields in quotes may have line ends")
-	Padded        = settings.Bool("winnow.padded", "false", "CSV with winnow.exact: blanks around fields are dropped, and a run of blanks is one separator")
+	Multiline     = settings.Bool("multiline", "false", "CSV: quoted fields may contain line breaks")
+	Padded        = settings.Bool("winnow.padded", "false", "CSV with winnow.exact: trim spaces around fields, and treat consecutive spaces as one separator")
 	Typed         = settings.Enum("typed", "false", []string{"false", "true", "athena", "spark"},
-		"CSV: columns have their declared types, also by the rules of Athena or Spark")
-	NullForInvalid = settings.Bool("use.null.for.invalid.data", "false", "CSV: as typed=athena")
+		"CSV: read columns as their declared types instead of as strings (true), or do so by the rules of Athena or Spark")
+	NullForInvalid = settings.Bool("use.null.for.invalid.data", "false", "CSV: equivalent to typed=athena")
 
-	Regex        = settings.Checked(settings.Text("input.regex", "", "(.).*", "RegexSerDe: the pattern, with a group for each column"), "a regular expression", "(")
-	RegexAnyCase = settings.Bool("input.regex.case.insensitive", "false", "RegexSerDe: the pattern ignores the case of letters")
+	Regex        = settings.Checked(settings.Text("input.regex", "", "(.).*", "RegexSerDe: the regular expression, with one capturing group for each column"), "a regular expression", "(")
+	RegexAnyCase = settings.Bool("input.regex.case.insensitive", "false", "RegexSerDe: match the regular expression case-insensitively")
 	RegexGroups  = settings.Enum("input.regex.groups", "", []string{"any"}, "RegexSerDe: the pattern may have fewer or more groups than the table has columns")
 	RegexFurther = settings.Enum("input.regex.further", "", []string{FurtherFields, FurtherPairs},
-		"RegexSerDe: the columns beyond the groups are fields that follow the match, or key=value pairs in the last group")
-	LogFields = settings.Text("log.fields", "", "b a", "delimited text: the name of each column in the files' #Fields lines, which then decide the order of the fields")
+		"RegexSerDe: fill the columns that have no group from the fields that follow the match, or from key=value pairs in the last group")
+	LogFields = settings.Text("log.fields", "", "b a", "delimited text: the name of each column in the #Fields lines of the files; those lines then determine the order of the fields")
 
-	Mapping    = settings.Text("mapping.*", "", "other", "JSON: the key of the column or field *; with winnow.detect: its name in headers")
-	AnyCase    = settings.Bool("case.insensitive", "true", "OpenX: keys are read in lower case")
-	DotsInKeys = settings.Bool("dots.in.keys", "false", "OpenX: an underscore in a name stands for a point in a key too")
+	Mapping    = settings.Text("mapping.*", "", "other", "JSON: the key from which the column or field * is read; with winnow.detect: the column's name in file headers")
+	AnyCase    = settings.Bool("case.insensitive", "true", "OpenX JSON: convert keys to lower case when reading")
+	DotsInKeys = settings.Bool("dots.in.keys", "false", "OpenX JSON: an underscore in a column name also matches a dot in a key")
 
 	JSONRecords = settings.Enum("json.records", "", []string{RecordsAreValues, RecordsAreLines},
-		"JSON: the records of all files are their lines, or their values and the items of outermost arrays, however a file begins")
-	JSONStrings = settings.Names("json.only.strings", "", "n", nil, "JSON: the string columns and fields, such as a,b.c, in which numbers, booleans, objects and arrays are bad values")
-	JSONRest    = settings.Text("json.rest.column", "", "s", "JSON: the column for the keys that have no column, and for records that are not objects")
+		"JSON: turn off detection and treat each line (lines), or each top-level value and each element of a top-level array (values), as a record")
+	JSONStrings = settings.Names("json.only.strings", "", "n", nil, "JSON: the string columns and fields, such as a,b.c, that accept only JSON strings; numbers, booleans, objects and arrays count as bad values")
+	JSONRest    = settings.Text("json.rest.column", "", "s", "JSON: the column that collects keys without a column of their own, and records that are not objects")
 
-	Grok         = settings.Checked(settings.Text("input.format", "", "%{WORD:s}.*", "Grok: the pattern"), "a pattern of Grok", "%{NOTHING:s}")
-	GrokPatterns = settings.Text("input.grokcustompatterns", "", "MINE .", "Grok: further named patterns, one in each line")
-	XPath        = settings.Text("column.xpath.*", "", "/r/other/text()", "XML: the path of the column *")
+	Grok         = settings.Checked(settings.Text("input.format", "", "%{WORD:s}.*", "Grok: the pattern that parses each record"), "a Grok pattern", "%{NOTHING:s}")
+	GrokPatterns = settings.Text("input.grokcustompatterns", "", "MINE .", "Grok: additional named patterns, one per line")
+	XPath        = settings.Text("column.xpath.*", "", "/r/other/text()", "XML: the XPath expression from which the column * is read")
 	XMLStart     = settings.Text("xmlinput.start", "", "<other", "XML: the tag that begins a record")
 	XMLEnd       = settings.Text("xmlinput.end", "", "</other>", "XML: the tag that ends a record")
 )
 
 // The properties of Parquet files.
 var (
-	ParquetCompression = settings.Checked(settings.Text("parquet.compression", "", "gzip", "how INSERT compresses the pages; default: as compression says, or snappy"),
+	ParquetCompression = settings.Checked(settings.Text("parquet.compression", "", "gzip", "the codec with which INSERT compresses Parquet pages; default: the property compression, or snappy"),
 		"snappy, gzip, zstd, brotli or none", "squeeze")
-	ParquetTimestamp  = settings.Enum("parquet.timestamp", "micros", []string{"micros", "nanos", "int96"}, "how INSERT writes timestamps")
-	ParquetByPosition = settings.Bool("parquet.column.index.access", "false", "match columns with those of the files by position, and not by name")
+	ParquetTimestamp  = settings.Enum("parquet.timestamp", "micros", []string{"micros", "nanos", "int96"}, "the Parquet representation in which INSERT writes timestamps")
+	ParquetByPosition = settings.Bool("parquet.column.index.access", "false", "match table columns to Parquet columns by position instead of by name")
 )
 
 // The properties of spreadsheets. Those that begin with gdata are the names in Hive's old handler.
 var (
-	Headers      = settings.Text("columns.mapping", "", "Other", "the header of each column, separated by commas; default: their names")
-	Period       = settings.Enum("worksheet.per", "", []string{"year", "month", "day", "run"}, "rows go to a separate worksheet for each such period")
-	XLSXSheet    = settings.Text("xlsx.sheet", "", "Other", "xlsx: the worksheet; default: the first")
-	XLSXHeaders  = settings.Text("xlsx.columns.mapping", "", "Other", "xlsx: as columns.mapping")
-	XLSXStart    = settings.Text("xlsx.start", "", "A1", "xlsx: the first cell of the data, from which the columns are read by position")
-	XLSXTotals   = settings.Bool("xlsx.totals", "false", "xlsx: the last row below xlsx.start has totals, and is left out")
-	Chart        = settings.Enum("chart", "", []string{"line", "area", "column", "bar", "pie"}, "xlsx: a chart beside the rows")
-	CSVDelimiter = settings.Text("csv.delimiter", "", "|", "csv: the character between fields; default: that of the file, or a comma")
-	CSVMark      = settings.Bool("csv.bom", "false", "csv: a new file begins with a byte order mark, by which Excel knows UTF-8")
+	Headers      = settings.Text("columns.mapping", "", "Other", "the header of each column, separated by commas; default: the column names")
+	Period       = settings.Enum("worksheet.per", "", []string{"year", "month", "day", "run"}, "write rows to a separate worksheet for each year, month, day or run")
+	XLSXSheet    = settings.Text("xlsx.sheet", "", "Other", "xlsx: the name of the worksheet; default: the first worksheet")
+	XLSXHeaders  = settings.Text("xlsx.columns.mapping", "", "Other", "xlsx: equivalent to columns.mapping")
+	XLSXStart    = settings.Text("xlsx.start", "", "A1", "xlsx: the first cell of the data; columns are read by position from this cell")
+	XLSXTotals   = settings.Bool("xlsx.totals", "false", "xlsx: skip the last row below xlsx.start, because it contains totals")
+	Chart        = settings.Enum("chart", "", []string{"line", "area", "column", "bar", "pie"}, "xlsx: the type of chart to add next to the rows")
+	CSVDelimiter = settings.Text("csv.delimiter", "", "|", "csv: the field delimiter; default: the delimiter of the existing file, or a comma")
+	CSVMark      = settings.Bool("csv.bom", "false", "csv: begin a new file with a byte order mark, so that Excel recognizes it as UTF-8")
 
-	SpreadsheetID   = settings.WithOlderKey(settings.Text("gsheet.spreadsheet.id", "", "other", "Google Sheets: the long name in the spreadsheet's URL"), "gdata.spreadsheet.id")
-	SpreadsheetName = settings.WithOlderKey(settings.Text("gsheet.spreadsheet.name", "", "Other", "Google Sheets: its title, looked up in Google Drive"), "gdata.spreadsheet.name")
-	Worksheet       = settings.WithOlderKey(settings.Text("gsheet.worksheet", "", "Other", "Google Sheets: the tab; default: the first"), "gdata.worksheet.name")
-	SheetHeaders    = settings.WithOlderKey(settings.Text("gsheet.columns.mapping", "", "Other", "Google Sheets: as columns.mapping"), "gdata.columns.mapping")
+	SpreadsheetID   = settings.WithOlderKey(settings.Text("gsheet.spreadsheet.id", "", "other", "Google Sheets: the ID of the spreadsheet, as it appears in its URL"), "gdata.spreadsheet.id")
+	SpreadsheetName = settings.WithOlderKey(settings.Text("gsheet.spreadsheet.name", "", "Other", "Google Sheets: the title of the spreadsheet, which is looked up in Google Drive"), "gdata.spreadsheet.name")
+	Worksheet       = settings.WithOlderKey(settings.Text("gsheet.worksheet", "", "Other", "Google Sheets: the name of the worksheet (tab); default: the first worksheet"), "gdata.worksheet.name")
+	SheetHeaders    = settings.WithOlderKey(settings.Text("gsheet.columns.mapping", "", "Other", "Google Sheets: equivalent to columns.mapping"), "gdata.columns.mapping")
 	Credentials     = settings.Text("gsheet.credentials", "", "/etc/winnow/account.json",
-		"Google Sheets: the file of a service account; default: GOOGLE_APPLICATION_CREDENTIALS")
+		"Google Sheets: the path of a service account key file; default: GOOGLE_APPLICATION_CREDENTIALS")
 )
 
 // Formats is a property of both spreadsheets and scheduled queries.
 var Formats = settings.New(settings.Declaration{
-	Key: "formats", Doc: "how the numbers of columns are shown", Example: "n: percent", Wrong: "n: pretty",
+	Key: "formats", Doc: "the display format of each numeric column", Example: "n: percent", Wrong: "n: pretty",
 	Wanted: "a list such as 'rate: percent, p95: 0.0', with the formats 0, 0.0, 0.00 and so on, percent, 0%, 0.0% and so on, bytes and plain",
 }, numformat.Parse)
 
