@@ -321,7 +321,7 @@ func TestScanBadRows(t *testing.T) {
 	n := scanOf("json", map[string]string{"Bad.Rows": "error"}, "a int")
 	w.want([]string{"NULL"}, n, w.file("a", "{\"a\":\"x\"}\n"))
 	_, err := w.read(n, w.file("b", "{}\nbroken\n"))
-	if diag.KindOf(err) != diag.BadValue || !strings.Contains(err.Error(), `b at byte 3: record does not have the table's format: "broken"`) {
+	if diag.KindOf(err) != diag.BadValue || !strings.Contains(err.Error(), `b at byte 3: record does not match the table's format: "broken"`) {
 		t.Errorf("%v", err)
 	}
 }

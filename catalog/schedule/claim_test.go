@@ -272,7 +272,7 @@ func TestRefusedQueries(t *testing.T) {
 	}{
 		{Query{Name: "load", When: "0 1 * * *", Zone: "UTC", Props: map[string]string{"after": "report"}}, "load after report after load"},
 		{Query{Name: "x", When: "0 1 * * *", Zone: "UTC", Props: map[string]string{"after": "lod"}}, `no scheduled query "lod"`},
-		{Query{Name: "x", When: "0 1 * * *", Zone: "Europe/Berln"}, "no time zone"},
+		{Query{Name: "x", When: "0 1 * * *", Zone: "Europe/Berln"}, "unknown time zone"},
 		{Query{Name: "x", When: "0 0 1 1 1 ? 2020", Zone: "UTC"}, "all its times are in the past"},
 		{Query{Name: "x", When: "0 1 * * *", Zone: "UTC", Props: map[string]string{"retris": "3"}}, "unknown scheduled query property"},
 		{Query{Name: "x", When: "0 1 * * *", Zone: "UTC", Props: map[string]string{"empty": "maybe"}}, "empty ="},

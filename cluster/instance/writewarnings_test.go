@@ -102,7 +102,7 @@ func TestPropertiesOfTextSheetsWarn(t *testing.T) {
 	dir := t.TempDir()
 	w := processIn(t, dir).warns("create external table t (r double) stored by 'html' location '" + filepath.ToSlash(dir) +
 		"/t.html' tblproperties ('formats'='r: percent, nope: zzz', 'chart'='line')")
-	if !strings.Contains(w, `"chart" has no effect`) || !strings.Contains(w, "mails cannot use all formats") {
+	if !strings.Contains(w, `"chart" has no effect`) || !strings.Contains(w, "emails cannot use all number formats") {
 		t.Errorf("the warnings are %q", w)
 	}
 }

@@ -51,7 +51,7 @@ func TestMistakenFlags(t *testing.T) {
 		{sql("--memory", "64MBs"), "64MBs"},
 		{sql("--memory", "-1GiB"), "-1GiB"},
 		{sql("--slots", "two"), "two"},
-		{sql("--time-zone", "Europe/Berlim"), `no time zone "Europe/Berlim"`},
+		{sql("--time-zone", "Europe/Berlim"), `unknown time zone "Europe/Berlim"`},
 		{sql("--spill-dir", filepath.Join(dir, "nowhere")), "is not a folder"},
 		{sql("--warehouse", broken), names},
 		{sql("--warehouse", "s3://b/warehouse"), "must be a local folder"},

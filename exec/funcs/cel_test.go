@@ -51,7 +51,7 @@ func TestCompileCEL(t *testing.T) {
 		{"n +\n y", datatype.Int, "cel: line 2, column 2: undeclared reference to 'y'"},
 		{`n + s`, datatype.Int, "cel: line 1, column 3: found no matching overload"},
 		{`[n]`, datatype.Int, "cel: the expression returns list(int); it must return an int, double, bool, string or bytes"},
-		{`n > 1`, datatype.Date, "cel: the expression returns bool, want date"},
+		{`n > 1`, datatype.Date, "cel: the expression returns bool, but the declared type is date"},
 	}
 	for _, tt := range tests {
 		err := funcs.CompileCEL(tt.source, names, params, tt.returns)

@@ -132,7 +132,7 @@ func TestDates(t *testing.T) {
 		{"date_diff", []any{"month", ts("2020-01-31 00:00:00"), ts("2020-02-29 00:00:00")}, "1", "bigint"},
 		{"date_diff", []any{"month", ts("2020-01-15 00:00:00"), ts("2020-02-14 00:00:00")}, "0", "bigint"},
 		{"date_diff", []any{"hour", ts("2020-01-02 00:00:00"), ts("2020-01-01 00:30:00")}, "-23", "bigint"},
-		{"date_diff", []any{"fortnight", ts("2020-01-02 00:00:00"), ts("2020-01-01 00:30:00")}, `date_diff knows no unit "fortnight"`, "error"},
+		{"date_diff", []any{"fortnight", ts("2020-01-02 00:00:00"), ts("2020-01-01 00:30:00")}, `date_diff does not support the unit "fortnight"`, "error"},
 		{"add_months", []any{"2020-01-31", 1}, "2020-02-29", "string"},
 		{"add_months", []any{date("2020-01-31"), -1}, "2019-12-31", "string"},
 		{"add_months", []any{"2020-02-29 10:00:00", 1}, "2020-03-31", "string"},
@@ -148,7 +148,7 @@ func TestDates(t *testing.T) {
 		{"from_utc_timestamp", []any{"2020-07-01 12:00:00", "PST"}, "2020-07-01 05:00:00", "timestamp"},
 		{"from_utc_timestamp", []any{"2020-07-01 12:00:00", "GMT+3"}, "2020-07-01 15:00:00", "timestamp"},
 		{"from_utc_timestamp", []any{"2020-07-01 12:00:00", "+05:30"}, "2020-07-01 17:30:00", "timestamp"}, // DEV: Hive takes it for UTC
-		{"from_utc_timestamp", []any{"2020-07-01 12:00:00", "nowhere"}, `from_utc_timestamp knows no time zone "nowhere"`, "error"},
+		{"from_utc_timestamp", []any{"2020-07-01 12:00:00", "nowhere"}, `from_utc_timestamp: unknown time zone "nowhere"`, "error"},
 		{"from_utc_timestamp", []any{"2020-07-01 12:00:00", ""}, "2020-07-01 12:00:00", "timestamp"},
 		{"to_utc_timestamp", []any{"2020-07-01 12:00:00", " "}, "2020-07-01 12:00:00", "timestamp"},
 		{"from_utc_timestamp", []any{1577836800, "UTC"}, "1970-01-19 06:17:16.8", "timestamp"},

@@ -155,7 +155,7 @@ func TestScalars(t *testing.T) {
 		{"<", []any{date("2020-01-01"), "2020-01-01 00:00:01"}, "false", "boolean"},
 		{">", []any{ts("2020-01-01 00:00:00"), "2019"}, "NULL", "boolean"},
 		{"=", []any{date("2020-01-01"), 20200101}, "false", "boolean"},
-		{"=", []any{ts("2020-01-01 00:00:00"), 1}, "TYPE: timestamp and int have no common type: they cannot be compared; use CAST to say what is meant", "error"},
+		{"=", []any{ts("2020-01-01 00:00:00"), 1}, "TYPE: timestamp and int have no common type: they cannot be compared; use CAST to specify what is meant", "error"},
 		{"=", []any{true, "true"}, "NULL", "boolean"},
 		{"=", []any{true, "1"}, "true", "boolean"},
 		{"=", []any{as{"NaN", "double"}, as{"NaN", "double"}}, "true", "boolean"},
@@ -263,7 +263,7 @@ func TestScalars(t *testing.T) {
 		{"cast_format", []any{"31 dec 2020T235959.25", `DD MON YYYYTHH24MISS.FF`, "timestamp"}, "2020-12-31 23:59:59.25", "timestamp"},
 		{"cast_format", []any{"2020-060", "YYYY-DDD", "date"}, "2020-02-29", "date"},
 		{"cast_format", []any{"2020-02-30", "YYYY-MM-DD", "date"}, "NULL", "date"},
-		{"cast_format", []any{"x", "YYYY?", "date"}, "BAD_VALUE: format 'YYYY?': no field begins at '?': fields are YYYY MM DD HH24 HH12 MI SS FF AM MONTH DAY and similar ones; put other text in double quotes", "error"},
+		{"cast_format", []any{"x", "YYYY?", "date"}, "BAD_VALUE: invalid format 'YYYY?': unknown field at '?': fields are YYYY MM DD HH24 HH12 MI SS FF AM MONTH DAY and similar ones; put other text in double quotes", "error"},
 		{"assert_true", []any{false}, "BAD_VALUE: assert_true: the condition is not true", "error"},
 	}
 	for _, tt := range tests {

@@ -78,7 +78,7 @@ func TestErrors(t *testing.T) {
 		{"a(b", diag.Syntax, `regular expression "a(b": unclosed group at character 2`},
 		{"é[b", diag.Syntax, `regular expression "é[b": unclosed character class at character 2`},
 		{`\Qab\E*+*`, diag.Syntax, "has nothing to repeat at character 9"},
-		{`\p{InGreek}`, diag.Syntax, `no character class "InGreek"`},
+		{`\p{InGreek}`, diag.Syntax, `unknown character class "InGreek"`},
 		{`\N{DIGIT ONE}`, diag.Unsupported, "not supported"},
 		{strings.Repeat("(", 5000) + strings.Repeat(")", 5000), diag.Limit, "nest deeper"},
 		{strings.Repeat("a", 1<<20), diag.Limit, "the limit is"},

@@ -21,8 +21,8 @@ func TestNotices(t *testing.T) {
 		got = append(got, n.String())
 	}
 	want := []string{
-		`0 of 9 records of /logs/day=0/a.log are not JSON, such as "{0" (and in 3 files more)`,
-		"8 bad values in n: /logs/day=0/a.log (and in 3 files more)",
+		`0 of 9 records of /logs/day=0/a.log are not JSON, such as "{0" (and in 3 more files)`,
+		"8 bad values in n: /logs/day=0/a.log (and in 3 more files)",
 		"1 bad values in m: /logs/b.log",
 		"a.log is gzip-compressed, whatever its name",
 	}

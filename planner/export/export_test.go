@@ -116,7 +116,7 @@ func TestAthena(t *testing.T) {
 		{projected, "LOCATION 's3://b/logs/'\nTBLPROPERTIES (\n  'projection.day.type' = 'date',\n  'projection.enabled' = 'true',\n  'skip.header.line.count' = '1'\n);\n", ""},
 		{on("s3://b/logs", logs("csv", map[string]string{"separatorChar": ";"})), "(\n  `id` string,\n  `note` string\n)\nROW FORMAT SERDE 'org.apache.hadoop.hive.serde2.OpenCSVSerde'\n" +
 			"WITH SERDEPROPERTIES (\n  'separatorChar' = ';'\n)\nSTORED AS TEXTFILE\nLOCATION 's3://b/logs/';\n", ""},
-		{logs("json", nil), "it reads only S3, not /data/logs", diag.Unsupported},
+		{logs("json", nil), "that engine reads only S3, not /data/logs", diag.Unsupported},
 		{on("s3://b/logs", logs("delimited", map[string]string{"serialization.encoding": "latin1"})), `"serialization.encoding"`, diag.Unsupported},
 	} {
 		text, err := Table(c.table, nil, "athena")

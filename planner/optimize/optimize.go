@@ -67,7 +67,7 @@ func Rules() []Rule {
 		{Name: "generate", Doc: "read nested json_tuple in one pass, and explode columns without building arrays", Apply: simplifyGenerate},
 		{Name: "prunecolumns", Doc: "read only the columns that are used", Apply: pruneColumns, Off: pruneLineColumns},
 		{Name: "prunefields", Doc: "read only the fields of structs that are used", Apply: pruneFields},
-		{Name: "nested", Doc: "build no more of arrays, maps and JSON strings than is used", Apply: shortenNested},
+		{Name: "nested", Doc: "build only the parts of arrays, maps and JSON strings that are used", Apply: shortenNested},
 		{Name: "mapentries", Doc: "read m['k'] as a column if the query uses nothing else of the map", Apply: readEntries},
 		{Name: "joinside", Doc: "build the hash table of a join from its smaller side", Apply: chooseSides},
 		{Name: "reduce", Doc: "skip rows during the scan if a join has no match for them", Apply: filterDynamically},

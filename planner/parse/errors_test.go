@@ -55,12 +55,12 @@ func rendered(t *testing.T, name, sql string) string {
 // TestTextErrors holds what cannot stand in a file of texts.
 func TestTextErrors(t *testing.T) {
 	for _, c := range []struct{ name, sql, want string }{
-		{"nul", "select a\x00b", "SYNTAX: NUL (U+0000) at byte 8"},
-		{"nul in a string", "select 'a\x00b'", "SYNTAX: NUL (U+0000) at byte 9"},
+		{"nul", "select a\x00b", "SYNTAX: the statement contains a NUL character (U+0000) at byte 8"},
+		{"nul in a string", "select 'a\x00b'", "SYNTAX: the statement contains a NUL character (U+0000) at byte 9"},
 		{"bad UTF-8", "select '\xff'", "SYNTAX: byte 8 (0xFF) is not UTF-8: save the statement as UTF-8"},
-		{"BOM inside", "select \ufeff1", "SYNTAX: an invisible character (U+FEFF) does not belong here: delete it"},
+		{"BOM inside", "select \ufeff1", "SYNTAX: an invisible character (U+FEFF) is not allowed here: delete it"},
 		{"too long", "select '" + strings.Repeat("x", maxText) + "'",
-			"LIMIT: the text has 1048585 bytes, more than the 1048576 that a statement may have: put long lists into a table and join it"},
+			"LIMIT: the SQL text has 1048585 bytes, more than the 1048576 that a statement may have: put long lists into a table and join it"},
 	} {
 		_, err := Parse(dialect.Hive, c.sql)
 		if err == nil || err.Error() != c.want {

@@ -27,9 +27,9 @@ func TestExpand(t *testing.T) {
 		"select 1":                              "select 1",
 		"${run.dat}":                            "1:1: no variable ${run.dat}",
 		"${run.date - 1 fortnight}":             "is not a unit of time",
-		"${run.date - day}":                     "want + or -",
+		"${run.date - day}":                     "expected + or -",
 		"${run.date | yyyy/MM}":                 "can contain only letters",
-		"${run.id - 1 day}":                     "is a text",
+		"${run.id - 1 day}":                     "is a string",
 		"select ${run.date":                     "without }",
 		"a ${run.time | yyyy} b ${run.nothing}": "no variable ${run.nothing}",
 	} {

@@ -146,7 +146,7 @@ func TestWrongRules(t *testing.T) {
 		`{"tables": []} x`: "after the JSON object",
 		`{"tabels": []}`:   `unknown field "tabels"`,
 		`{"tables": [{"privileges": ["SELECT"]}, {"user": "("}]}`:     "rule 2 of tables: user",
-		`{"tables": [{"privileges": ["READ"]}]}`:                      "no privilege READ",
+		`{"tables": [{"privileges": ["READ"]}]}`:                      "unknown privilege READ",
 		`{"tables": [{"filter": "region = "}]}`:                       "rule 1 of tables: filter",
 		`{"tables": [{"filter": "true) or (true"}]}`:                  "filter",
 		`{"tables": [{"columns": [{"name": "a", "mask": "x y z"}]}]}`: "mask of a",

@@ -45,8 +45,8 @@ func TestFolders(t *testing.T) {
 		{"p=1", "winnow.time.pattern=yyyy-dd", "with the month"},
 		{"p=1", "winnow.time.pattern=q=yyyy", "none called q"},
 		{"p=1", "winnow.time.pattern=yyyy-ww", "of the letters"},
-		{"dt=1", "winnow.time.slack=5", "want a length of time"},
-		{"dt=1", "winnow.time.slack=-1h", "want a length of time"},
+		{"dt=1", "winnow.time.slack=5", "must be a duration"},
+		{"dt=1", "winnow.time.slack=-1h", "must be a duration"},
 		{"dt=1", "winnow.time.zone=Mars", "not a time zone"},
 		{"dt=1", "winnow.time.example=1", "for numbers and strings"},
 	} {

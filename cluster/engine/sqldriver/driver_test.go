@@ -189,7 +189,7 @@ func TestRefusedNames(t *testing.T) {
 		"?memory=much":                      "not a size",
 		"?slots=0":                          "positive number",
 		"?slots=1&slots=2":                  "twice",
-		"?time-zone=Mars":                   "no time zone",
+		"?time-zone=Mars":                   "unknown time zone",
 		"?dialect=cobol":                    "cobol",
 		"?database=none":                    "none",
 		"grpc://127.0.0.1:1?memory=1GiB":    "only to an embedded engine",
