@@ -20,8 +20,8 @@ func Empty(location string) *Snapshot {
 	}}
 }
 
-// Apply returns the snapshot after change c. s does not change. Snapshots have no partitions, so of a change of partitions only the table's
-// name is checked. If there is nothing to do, as with IF EXISTS, it returns s.
+// Apply returns the snapshot after change c. s is not modified. Snapshots do not contain partitions, so for a change to partitions only the table name
+// is checked. If there is nothing to do, as with IF EXISTS, it returns s.
 func (s *Snapshot) Apply(c Change) (*Snapshot, error) {
 	switch c := c.(type) {
 	case CreateDatabase:
@@ -93,7 +93,7 @@ func (s *Snapshot) check(database, name string) error {
 	return nil
 }
 
-// NoDatabase returns the error for an unknown database, of kind UNKNOWN. The hint has similar names.
+// NoDatabase returns the UNKNOWN error for a database that does not exist. Its hint suggests similar names.
 func (s *Snapshot) NoDatabase(name string) *diag.Error {
 	if within := s.catalogOf(name); s.Away[within] != nil {
 		var why *diag.Error
@@ -109,7 +109,7 @@ func (s *Snapshot) NoDatabase(name string) *diag.Error {
 	return err
 }
 
-// NoTable returns the error for an unknown table, of kind UNKNOWN. The hint has similar names.
+// NoTable returns the UNKNOWN error for a table that does not exist. Its hint suggests similar names.
 func (s *Snapshot) NoTable(database, name string) *diag.Error {
 	db := s.Database(database)
 	if db == nil {
@@ -272,7 +272,7 @@ func (t *Table) same(u *Table) bool {
 	return t == u || t.ID != 0 && t.ID == u.ID && t.Changed == u.Changed
 }
 
-// into returns an error if the table of c no longer reads files in the format in which they were written.
+// into returns an error if the format of c.Table has changed so that it can no longer read the files that were written for it.
 func (s *Snapshot) into(c Into) error {
 	t := s.Table(c.Table.Database, c.Table.Name)
 	if t == nil || t.ID != c.Table.ID {

@@ -1,4 +1,4 @@
-// Package catalog has the definitions of databases, tables, views and partitions. Readers use immutable snapshots, without locks; a change
+// Package catalog holds the definitions of databases, tables, views and partitions. Readers use immutable snapshots, without locks; a change
 // makes a new snapshot. The package never touches data files.
 //
 // Read Snapshot first, then Source.
@@ -18,30 +18,30 @@ import (
 
 // Snapshot is the catalog at one moment, without partitions. It never changes.
 type Snapshot struct {
-	Databases map[string]*Database    // by lower-case name; "default" is always there, unless the Only catalog is away
+	Databases map[string]*Database    // by lower-case name; "default" always exists, unless the Only catalog is unavailable
 	Version   uint64                  // of the catalog; each change increases it
 	Files     *Files                  // which writes have committed; nil: there have been none
 	Roles     map[string]*Role        // by lower-case name
 	Quotas    map[string]*Quota       // by Principal.Key
 	Groups    map[string]*Groups      // by the user's lower-case name
-	Replaced  map[string]*ReplaceUser // the last that was applied, by the user's name
-	Away      map[string]error        // why attached catalogs are not there, by name; nil: all are
-	// Only is the name of the attached catalog if it has all databases, whose names then have no prefix; else "".
+	Replaced  map[string]*ReplaceUser // the last one applied, by user name
+	Away      map[string]error        // why attached catalogs are unavailable, by name; nil if all are available
+	// Only is the name of the attached catalog if that catalog supplies all databases, whose names then have no prefix. Otherwise it is "".
 	Only string
-	// Whole is the complete snapshot if this one shows only what a user may see; nil: this one is complete.
+	// Whole is the complete snapshot if this snapshot is filtered by a user's privileges. It is nil if this snapshot is complete.
 	Whole *Snapshot
 }
 
 // Database is a set of tables.
 type Database struct {
-	Name     string // with that of its Catalog before it, as in hive.sales
+	Name     string // prefixed with its Catalog, as in hive.sales
 	Catalog  string `json:",omitempty"` // name of the attached catalog that it is in; "": winnow's own
 	Comment  string
-	Location string // folder of managed tables without LOCATION
+	Location string // parent folder of managed tables without LOCATION
 	Props    map[string]string
-	Tables   *Tables // with views
+	Tables   *Tables // including views
 	Macros   map[string]*Macro
-	Owner    string  `json:",omitempty"` // who made it, if there were logins; "": the administrators
+	Owner    string  `json:",omitempty"` // the creator, if authentication was on; "": the administrators
 	Grants   []Grant `json:",omitempty"`
 }
 
@@ -61,7 +61,7 @@ type Table struct {
 	Changed   uint64 // version of the catalog that last altered it or removed partitions
 	Damaged   error  // error of a definition that cannot be read; then only ID and names are set
 	Refused   error  // why its rows can be neither read nor written; nil: they can
-	Foreign   bool   // it is Refused only for the format of its files, so another engine can be asked for its rows
+	Foreign   bool   // it is Refused only because of its file format, so queries of it can be offloaded to another engine
 	Catalog   string // as in its Database
 	Database  string
 	Name      string
@@ -72,19 +72,19 @@ type Table struct {
 	Partition []Column // partition columns
 	Format    Format
 	Location  string            // with scheme, or a plain absolute path; "" for views
-	Wanted    string            // where its folder is moved once nobody reads it; "": it stays
+	Wanted    string            // where its folder will be moved once no statement reads it; "": no move is pending
 	Handler   string            // STORED BY: name of the storage handler, or ""
 	Props     map[string]string // TBLPROPERTIES
 	Bucketing Bucketing
 	View      ViewDef
 	Owner     string
-	Claimed   bool // Owner had logged in; else the name is anybody's
+	Claimed   bool // Owner was authenticated; otherwise the name is unverified
 	Grants    []Grant
 
-	Asked   []KeyCondition `json:"-"` // by the query for which Source.Partitions is called; nil in definitions
+	Asked   []KeyCondition `json:"-"` // conditions of the query for which Source.Partitions is called; nil in definitions
 	ByPath  bool           `json:"-"` // it was inferred for one query, which names its location
-	Guessed bool           `json:"-"` // and that query begins again if the files do not fit
-	Named   bool           `json:"-"` // and it names all columns that it reads, so that further ones do not matter
+	Guessed bool           `json:"-"` // with ByPath: the query restarts if the files do not match
+	Named   bool           `json:"-"` // with ByPath: the query names all columns that it reads, so other columns do not matter
 	Glue    string         `json:"-"` // the address of the Data Catalog of AWS Glue that defines it, with its region; "": none does
 	Created time.Time
 	Found   bool           // its partitions are its folders, until one is registered
@@ -98,7 +98,7 @@ type Column struct {
 	Comment string
 }
 
-// Format is how the files of a table are read and written.
+// Format describes how the files of a table are read and written.
 type Format struct {
 	SerDe        string            // class name, as in Hive
 	InputFormat  string            // class name
@@ -131,12 +131,13 @@ type ViewDef struct {
 	Text     string // the query that runs; names without a database are those of Database
 	Database string
 	Dialect  string `json:",omitempty"` // of the text; "" is Hive
-	Invoker  bool   `json:",omitempty"` // the query runs with the rights of its reader, and not of its owner
-	// TrinoForms is dialect.Dialect.TrinoForms for the text. Views that earlier versions stored lack it, and so keep their meaning.
+	Invoker  bool   `json:",omitempty"` // the query runs with the privileges of the invoker, not of the view's owner
+	// TrinoForms is the value of dialect.Dialect.TrinoForms with which Text is parsed. Views stored by earlier versions lack it, and so keep their
+	// meaning.
 	TrinoForms bool `json:",omitempty"`
 
-	// Only views of other engines have these.
-	Catalog string   `json:"-"` // what Text calls the catalog of the view
+	// The following fields are set only for views created by other engines.
+	Catalog string   `json:"-"` // the name by which Text refers to the view's catalog
 	Outputs []string `json:"-"` // for each column of the view, its name in the query; nil: columns match by position
 }
 
@@ -152,12 +153,12 @@ type Macro struct {
 // IsPartitioned reports whether t has partition columns.
 func (t *Table) IsPartitioned() bool { return len(t.Partition) > 0 }
 
-// InFiles reports whether the rows of t are in files, and not in a service or the result of a query.
+// InFiles reports whether the rows of t are in files, rather than coming from a service or a query.
 func (t *Table) InFiles() bool {
 	return t.Kind != View && slices.Contains([]string{"", "xlsx", "csv", "html"}, t.Handler)
 }
 
-// TemporaryFolder returns the folder that has the default folder of t, a temporary table, and is deleted with it.
+// TemporaryFolder returns the folder that contains the default folder of the temporary table t. It is deleted with the table.
 func (t *Table) TemporaryFolder(warehouse string) string {
 	return strings.TrimSuffix(warehouse, "/") + "/.temporary/" + t.Created.UTC().Format("20060102T150405.000000000")
 }
@@ -165,10 +166,10 @@ func (t *Table) TemporaryFolder(warehouse string) string {
 // FullName returns db.name.
 func (t *Table) FullName() string { return t.Database + "." + t.Name }
 
-// DatabaseThere returns the name of the database as its own catalog has it: sales for hive.sales.
+// DatabaseThere returns the name of t's database without the catalog prefix: sales for hive.sales.
 func (t *Table) DatabaseThere() string { return strings.TrimPrefix(t.Database, t.Catalog+".") }
 
-// SparkProvider returns the data source, such as csv, of a table that Spark has made in a metastore; "" for other tables.
+// SparkProvider returns the data source, such as csv, of a table that Spark has created in a metastore; "" for other tables.
 func (t *Table) SparkProvider() string {
 	provider := strings.ToLower(t.Props["spark.sql.sources.provider"])
 	if t.Catalog == "" || provider == "hive" {
@@ -186,13 +187,13 @@ func (t *Table) Has(name string) bool {
 	return slices.ContainsFunc(t.Columns, is) || slices.ContainsFunc(t.Partition, is)
 }
 
-// PathPartitioned reports whether the partitions of t are its folders and not a registered list. That is so if nobody has registered a
-// partition, with 'winnow.partitions'='path', and with Athena's 'projection.enabled'='true'.
+// PathPartitioned reports whether the partitions of t are its folders and not a registered list. That is the case if no partition has been registered,
+// with 'winnow.partitions'='path', and with Athena's 'projection.enabled'='true'.
 func (t *Table) PathPartitioned() bool {
 	return t.IsPartitioned() && (t.Found || property.Partitions.Get(t.Props) == property.PathPartitions || property.Projection.Get(t.Props))
 }
 
-// Properties returns the TBLPROPERTIES and, over them, the SERDEPROPERTIES. All keys are in lower case.
+// Properties returns the TBLPROPERTIES merged with the SERDEPROPERTIES, which take precedence. All keys are in lower case.
 func (t *Table) Properties() map[string]string {
 	out := make(map[string]string, len(t.Props)+len(t.Format.Props))
 	for k, v := range t.Props {
@@ -210,7 +211,7 @@ func (t *Table) Clone() *Table {
 	return &c
 }
 
-// Table returns the table or view, or nil. Case does not count.
+// Table returns the table or view, or nil. Names are case-insensitive.
 func (s *Snapshot) Table(database, name string) *Table {
 	if db := s.Database(database); db != nil {
 		return db.Tables.Table(name)
@@ -218,10 +219,10 @@ func (s *Snapshot) Table(database, name string) *Table {
 	return nil
 }
 
-// Database returns the database called name, or nil. Case does not count.
+// Database returns the database called name, or nil. Names are case-insensitive.
 func (s *Snapshot) Database(name string) *Database { return s.Databases[strings.ToLower(name)] }
 
-// Value is the value of a partition column: a text, or NULL, which is __HIVE_DEFAULT_PARTITION__ in paths.
+// Value is the value of a partition column: a string, or NULL, which is __HIVE_DEFAULT_PARTITION__ in paths.
 type Value struct {
 	Text string
 	Null bool
@@ -231,10 +232,10 @@ type Value struct {
 type PartitionSpec struct {
 	Values   []Value // in the order of Table.Partition
 	Location string  // absolute
-	Own      Own     // definition of its own; "": its files are read as the table's
+	Own      Own     // its own definition; "": it uses the table's
 }
 
-// Own is the definition that a partition has of its own, as text; "" is none. Definition parses it.
+// Own is the serialized definition with which a partition overrides that of its table, or "" if it has none. The Definition method parses it.
 type Own string
 
 // Definition describes how the files of a partition are read.
@@ -243,12 +244,12 @@ type Definition struct {
 	Columns []Column // data columns; column i has the values of column i of the table
 }
 
-// Pruner returns which partitions a query can need. keys has one row per candidate, and a text column for each of the first partition
-// columns; a column whose values are not known yet has no type, and NULL stands for the default partition. If keep[i] is false, candidate i
-// is left out with all partitions below it.
+// Pruner decides which partitions a query may need. keys has one row per candidate, and a string column for each of the first partition columns; a
+// column whose values are not known yet has no type, and NULL stands for the default partition. If keep[i] is false, candidate i is left out with all
+// partitions below it.
 type Pruner func(ctx context.Context, keys arrow.Record) (keep []bool, err error)
 
-// KeyCondition is what a query demands of a partition column. A Source may leave out partitions that do not fulfil it; it need not.
+// KeyCondition is a query's condition on a partition column. A Source may omit partitions that do not satisfy it, but is not required to.
 type KeyCondition struct {
 	Column int      // index in Table.Partition
 	Op     string   // =, in, <, <=, > or >=
@@ -270,39 +271,40 @@ type Source interface {
 
 type namesKey struct{}
 
-// ForNames returns a context for calls of a Source that lead to no reading or writing of rows. A partition that cannot be read, for its format or
-// for lack of a location, is then returned like the others and is no error.
+// ForNames returns a context for Source calls that need only metadata and will not read or write rows. A partition that is unreadable, because of its
+// format or a missing location, is then returned like any other instead of causing an error.
 func ForNames(ctx context.Context) context.Context { return context.WithValue(ctx, namesKey{}, true) }
 
 // IsForNames reports whether ctx comes from ForNames.
 func IsForNames(ctx context.Context) bool { return ctx.Value(namesKey{}) != nil }
 
-// Warehouse is a Source that statements can change. Its errors are *diag.Error of kind EXISTS, UNKNOWN or CONFLICT.
+// Warehouse is a Source that statements can change. Its errors are *diag.Error with code EXISTS, UNKNOWN or CONFLICT.
 type Warehouse interface {
 	Source
 	// Hold returns the newest snapshot for a statement that reads files. The files of the snapshot are not removed before release is
 	// called.
 	Hold(ctx context.Context) (s *Snapshot, release func(), err error)
-	// Begin returns a write for a statement that writes, replaces or moves files. End must be called. s is the snapshot that the statement uses.
+	// Begin starts a Write for a statement that writes, replaces or moves files. The caller must call End. s is the snapshot that the statement uses.
 	Begin(ctx context.Context, s *Snapshot) (*Write, error)
 	// Owners returns the tables, partitions and databases whose folders are at, above or below the locations of q.
 	Owners(ctx context.Context, q Question) ([]Owner, error)
 	// Shared returns the folders that the warehouse shares with the one from which it was copied.
 	Shared(ctx context.Context) (Shared, error)
-	// Claim keeps the folders of dropped tables at or above a location in their place, for a new table. CreateTable forgets those at it.
+	// Claim reserves a location for a new table: the folders of dropped tables at or above it stay in place. CreateTable forgets the dropped tables at
+	// exactly that location.
 	Claim(ctx context.Context, location string) error
 	// Enter records the folders in which w writes files. If w is killed, its files are removed from them. Enter is called before the first
 	// file is written.
 	Enter(w *Write, folders ...string) error
 	// Apply commits the changes together with the files of w, which may be nil: all or nothing. After an error w can still be used.
 	Apply(ctx context.Context, w *Write, changes ...Change) error
-	// End ends w. With clean the caller has removed its markers, and its files too unless it has committed; otherwise Tidy does that.
+	// End finishes w. If clean is set, the caller has removed w's markers and, unless w was committed, its files. Otherwise Tidy removes them.
 	End(ctx context.Context, w *Write, committed, clean bool) error
 	// Tidy calls k to move dropped tables and replaced files that no statement reads any more to the trash, and to remove the files of killed
 	// writes.
 	Tidy(ctx context.Context, k Keeper) error
 	// Discarded returns the dropped tables and replaced files that have not been deleted yet, oldest first.
 	Discarded(ctx context.Context) ([]*Discarded, error)
-	// Forget removes d from that list. The caller has deleted its files.
+	// Forget removes d from the list that Discarded returns. The caller has deleted its files.
 	Forget(ctx context.Context, d *Discarded) error
 }

@@ -26,8 +26,8 @@ type DropDatabase struct {
 // AlterDatabase replaces comment, location and properties.
 type AlterDatabase struct{ Database *Database }
 
-// CreateTable adds a table or view. With Replace a view takes the place of a view of that name, and a table that of a table, with its owner
-// and the grants that keepRights passes on. A managed table that is replaced becomes Discarded, without grants.
+// CreateTable adds a table or view. With Replace, it replaces an existing view or table of the same name and kind, and inherits its owner and the grants
+// that keepRights copies. A replaced managed table becomes Discarded, without grants.
 type CreateTable struct {
 	Table       *Table
 	IfNotExists bool
@@ -41,8 +41,7 @@ type DropTable struct {
 	IfExists       bool
 }
 
-// ReplaceTable replaces Old by New, which may have another name, and keeps the partitions. The error is CONFLICT if the table is no longer
-// as Old.
+// ReplaceTable replaces Old by New, which may have another name, and keeps the partitions. The error is CONFLICT if the table no longer matches Old.
 type ReplaceTable struct{ Old, New *Table }
 
 // AddPartitions registers all partitions, or none if one of them fails.
@@ -70,7 +69,7 @@ type ReplacePartition struct {
 // Into makes a commit fail if Table no longer reads files in the format in which they were written.
 type Into struct{ Table *Table }
 
-// Replace removes files of a folder from their table.
+// Replace removes files in one folder from their table.
 type Replace struct {
 	At    time.Time
 	Table string // db.table, or another name for their origin
@@ -78,7 +77,7 @@ type Replace struct {
 	Folder
 }
 
-// CheckOwners makes a commit fail if Check refuses the owners that Locations have at that moment. Check must not use the catalog.
+// CheckOwners makes a commit fail if Check rejects the owners of Locations at commit time. Check must not use the catalog.
 type CheckOwners struct {
 	Locations []string
 	Check     func([]Owner) error
@@ -90,7 +89,7 @@ type Undrop struct {
 	Table *Table
 }
 
-// BeginDelete ends UNDROP for Of, a dropped table, before its first file is deleted.
+// BeginDelete disables UNDROP for the dropped table Of. It is applied before the table's first file is deleted.
 type BeginDelete struct{ Of *Discarded }
 
 // Schedules is a change of the scheduled queries and their executions.

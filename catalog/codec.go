@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// storedTable is the stored form of Table: types by their Hive names.
+// storedTable is the stored form of Table. Types are stored as their Hive names.
 type storedTable struct {
 	Database, Name string
 	Kind           Kind
@@ -36,7 +36,7 @@ type storedColumn struct {
 	Comment    string `json:",omitempty"`
 }
 
-// EncodeTable returns the stored form of t, JSON.
+// EncodeTable returns the stored form of t, which is JSON.
 func EncodeTable(t *Table) ([]byte, error) {
 	b, err := json.Marshal(&storedTable{
 		Database: t.Database, Name: t.Name, Kind: t.Kind, Comment: t.Comment,
@@ -66,7 +66,7 @@ func (t *Table) Own() (Own, error) {
 	return Own(b), err
 }
 
-// Definition parses o, which is not "".
+// Definition parses o, which must not be "".
 func (o Own) Definition() (*Definition, error) {
 	var s storedDefinition
 	if err := json.Unmarshal([]byte(o), &s); err != nil {
@@ -76,7 +76,7 @@ func (o Own) Definition() (*Definition, error) {
 	return &Definition{Format: s.Format, Columns: columns}, err
 }
 
-// Defined returns t with the definition that partition p has of its own, if any.
+// Defined returns t with partition p's own definition applied, if p has one.
 func (p PartitionSpec) Defined(t *Table) (*Table, error) {
 	out := t.Clone()
 	if p.Own == "" {
@@ -97,7 +97,7 @@ type storedMacro struct {
 	Body   string
 }
 
-// MarshalJSON returns the stored form of m, which is not temporary.
+// MarshalJSON returns the stored form of m, which must not be temporary.
 func (m *Macro) MarshalJSON() ([]byte, error) {
 	return json.Marshal(storedMacro{m.Name, encodeColumns(m.Params), m.Body})
 }
@@ -157,7 +157,7 @@ func DecodeTable(b []byte) (*Table, error) {
 	return t, nil
 }
 
-// difference returns the fields that are only in all, also within objects that both have. A list counts as one value.
+// difference returns the fields of all that are missing from known, recursing into objects that both contain. A list is treated as a single value.
 func difference(all, known map[string]any) map[string]any {
 	out := map[string]any{}
 	for k, v := range all {
@@ -177,7 +177,7 @@ func difference(all, known map[string]any) map[string]any {
 	return out
 }
 
-// union adds the fields to known that only more has.
+// union adds to known the fields of more that it lacks.
 func union(known, more map[string]any) map[string]any {
 	for k, v := range more {
 		old, ok := known[k]

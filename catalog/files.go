@@ -12,15 +12,15 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ErrStale means that a table was altered or has lost partitions since its snapshot. The statement is planned again.
+// ErrStale means that a table was altered or has lost partitions since its snapshot was taken. The statement is planned again.
 var ErrStale = errors.New("the catalog has changed since the statement began")
 
-// State is what a catalog knows about the write that has made a file.
+// State is the status, as known to a catalog, of the write that created a file.
 type State int
 
 // The states of writes.
 const (
-	Foreign     State = iota // another program or warehouse has made the file
+	Foreign     State = iota // another program or warehouse created the file
 	Committed                // the write is in the snapshot
 	Uncommitted              // it is running, was aborted, or has committed after the snapshot
 	Unknown                  // it has the catalog's tag but no record: the catalog is an older state, or a copy, of the one that committed it
@@ -34,20 +34,20 @@ type Commit struct {
 	User   string // as in Write
 }
 
-// Writes has the records of the writes in a snapshot.
+// Writes provides the records of the writes in a snapshot.
 type Writes interface {
 	// Lookup returns the record of a write that has a file at p.
 	Lookup(write, p string) (Commit, error)
-	// Added reports whether all paths, which have the names of committed writes, are those at which these writes have put files.
+	// Added reports whether all paths, whose file names refer to committed writes, are exactly where those writes put their files.
 	Added(paths []string) (bool, error)
 }
 
-// Files is what a snapshot knows about the files of tables. Package cluster/visibility applies it to listings.
+// Files is a snapshot's information about the files of tables. Package cluster/visibility applies it to listings.
 type Files struct {
-	Tag      string // of the catalog; its copies have the same
+	Tag      string // the catalog's tag, which its copies share
 	Writes   Writes
 	Replaced map[string]File // replaced files that are still in place, by Canonical path; without those that only tombstones hide
-	Older    bool            // the catalog was put back over a newer one
+	Older    bool            // an old copy of the catalog was restored over a newer one
 }
 
 // Commit returns the record of a write that has a file at p. f may be nil, and write may be "".
@@ -58,13 +58,13 @@ func (f *Files) Commit(write, p string) (Commit, error) {
 	return f.Writes.Lookup(write, p)
 }
 
-// Wrote reports whether a committed write of this catalog has made the file at p, or one of which it is a copy. f may be nil.
+// Wrote reports whether a committed write of this catalog created the file at p, or the file that it was copied from. f may be nil.
 func (f *Files) Wrote(p string) (bool, error) {
 	commit, err := f.Commit(WriteOf(p), p)
 	return commit.State == Committed, err
 }
 
-// OlderError returns the error for a catalog that does not know all writes to its tables.
+// OlderError returns the error for a catalog that is missing some of the writes to its tables.
 func OlderError(what string) *diag.Error {
 	return diag.Errorf(diag.Conflict, "%s", what).
 		WithHint("use the newest catalog, or accept the files as they are with winnow restore --adopt, and then check the partitions with MSCK")
@@ -88,8 +88,8 @@ type Folder struct {
 	Path  string
 	Files []File
 	Gone  bool `json:",omitempty"` // the folder is removed with its last file
-	// Copy is set for an export, and for winnow's files in an external table. Other programs read the folder, so the files leave it even where the
-	// store must copy them.
+	// Copy is set for an export, and for winnow's files in an external table. Other programs read the folder, so the files are moved out of it even if
+	// the store can only move by copying.
 	Copy bool `json:",omitempty"`
 }
 
@@ -116,15 +116,16 @@ type Discarded struct {
 	When     time.Time
 	Version  uint64   // the first version of the catalog without it
 	Table    *Table   // nil: the files were replaced
-	Write    string   // the name of the write that has replaced them, which their tombstones have; "": there are none
+	Write    string   // name of the write that replaced the files, as recorded in their tombstones; "": no tombstones
 	Export   bool     // as in Write
 	Folders  []Folder // the replaced files, with their original folders
-	Trash    []string // the folders in the trash that have it now; empty: it is in its original place
+	Trash    []string // the trash folders that hold it now; empty: it is in its original place
 	Deleting bool     // vacuum has begun to delete the table, which cannot be restored any more
 	Stays    bool     // its store cannot move files, so they stay in their original place
 }
 
-// Had reports whether o, a file in the folder of a dropped table, was there when the table was dropped. Numbers of commits need no clocks that agree.
+// Had reports whether o, a file in the folder of a dropped table, existed when the table was dropped. Comparing commit numbers does not require
+// synchronized clocks.
 func (d *Discarded) Had(files *Files, o connectors.Object) (bool, error) {
 	commit, err := files.Commit(WriteOf(o.Path), o.Path)
 	if commit.State == Foreign {
@@ -146,8 +147,8 @@ type Keeper interface {
 	Finish(ctx context.Context, w *Write, folders []string) error
 }
 
-// Displaced returns the managed table in whose default folder a location is, if that table lies elsewhere. That happens when it is made again or
-// swapped by a rename while its old folder stays, so whoever reads the location would get the old rows for good.
+// Displaced returns the managed table whose default folder contains location, if that table is stored elsewhere. This happens when a table is recreated
+// or swapped by a rename while its old folder remains, so anyone who reads the location would keep getting the old rows.
 func (s *Snapshot) Displaced(location string) *Table {
 	location = Canonical(location)
 	for _, db := range s.Databases {
@@ -168,8 +169,8 @@ func DisplacedWarning(t *Table) string {
 	return "the statement uses a folder that is named after " + t.FullName() + " but does not belong to it and may contain old rows: that table is stored in " + t.Location
 }
 
-// NamedFolder returns the default folder in parent for a table or database. A name can have any characters, so those are escaped that would lead to
-// another folder, or match it as a pattern.
+// NamedFolder returns the default folder in parent for a table or database. Names may contain any character, so it escapes characters that would lead to
+// another folder or match one as a pattern.
 func NamedFolder(parent, name string) string {
 	return strings.TrimSuffix(parent, "/") + "/" + strings.ReplaceAll(datatype.EscapePartition(name), ".", "%2E")
 }

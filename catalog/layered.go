@@ -29,7 +29,7 @@ func (l *Layered) Load(ctx context.Context) (*Snapshot, error) {
 	return l.merged(ctx, base)
 }
 
-// Hold merges both layers. The files of temporary tables are the connection's own.
+// Hold merges both layers. The files of temporary tables are private to the connection.
 func (l *Layered) Hold(ctx context.Context) (*Snapshot, func(), error) {
 	base, release, err := l.Warehouse.Hold(ctx)
 	if err != nil {
@@ -65,7 +65,7 @@ func (l *Layered) merged(ctx context.Context, base *Snapshot) (*Snapshot, error)
 	return out, nil
 }
 
-// Partitions calls the layer of t.
+// Partitions delegates to the layer that contains t.
 func (l *Layered) Partitions(ctx context.Context, t *Table, prune Pruner) (arrow.Record, int, error) {
 	if t.Temporary {
 		return l.Temp.Partitions(ctx, t, prune)
@@ -73,7 +73,7 @@ func (l *Layered) Partitions(ctx context.Context, t *Table, prune Pruner) (arrow
 	return l.Warehouse.Partitions(ctx, t, prune)
 }
 
-// Partition calls the layer of t.
+// Partition delegates to the layer that contains t.
 func (l *Layered) Partition(ctx context.Context, t *Table, values []Value) (*PartitionSpec, error) {
 	if t.Temporary {
 		return l.Temp.Partition(ctx, t, values)
@@ -81,7 +81,7 @@ func (l *Layered) Partition(ctx context.Context, t *Table, values []Value) (*Par
 	return l.Warehouse.Partition(ctx, t, values)
 }
 
-// Owners adds the temporary tables.
+// Owners returns the owners in the shared catalog and those among the temporary tables.
 func (l *Layered) Owners(ctx context.Context, q Question) ([]Owner, error) {
 	snap, err := l.Temp.Load(ctx)
 	if err != nil {
@@ -138,7 +138,7 @@ func (l *Layered) Apply(ctx context.Context, w *Write, changes ...Change) error 
 	return l.Temp.Apply(ctx, local...)
 }
 
-// temporary reports whether c changes a temporary table or macro. database is the database in which c puts one.
+// temporary reports whether c changes a temporary table or macro. database is the database in which c puts a temporary object.
 func temporary(temp *Snapshot, c Change) (database string, is bool) {
 	has := func(database, name string) bool { return temp.Table(database, name) != nil }
 	switch c := c.(type) {
@@ -165,7 +165,7 @@ func temporary(temp *Snapshot, c Change) (database string, is bool) {
 	return "", false
 }
 
-// Clone copies the maps of d.
+// Clone returns a copy of d with its own maps.
 func (d *Database) Clone() *Database {
 	c := *d
 	c.Props = maps.Clone(d.Props)

@@ -106,8 +106,8 @@ func TableOf(s *Snapshot, c Change) *Table {
 	return nil
 }
 
-// Relocate returns the partitions r of a table that was renamed together with its folder. Partitions in the default folders of old get
-// those of t.
+// Relocate returns the partitions r of a table that was renamed together with its folder. Partitions in their default folders under old are given the
+// default folders under t.
 func Relocate(old, t *Table, r *Registry) *Registry {
 	if old.Location == t.Location {
 		return r

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// OwnerKind says what a location is to its owner. The values are stored.
+// OwnerKind is the relationship between a location and its owner. The values are persisted.
 type OwnerKind byte
 
 // The kinds of owners.
@@ -20,8 +20,8 @@ const (
 	OfTemplate  OwnerKind = 'b' // the pattern of the locations of projected partitions
 	OfDropped   OwnerKind = 'c' // the folder of a dropped table that is not in the trash
 	OfDatabase  OwnerKind = 'd' // the folder for the managed tables of a database
-	OfLinks     OwnerKind = 'l' // anything that the lists of a link table may name; only the reader of the lists knows more
-	OfLinked    OwnerKind = 'm' // a file or folder that such a list names
+	OfLinks     OwnerKind = 'l' // anything that the manifests of a symlink table may name; only reading the manifests shows more
+	OfLinked    OwnerKind = 'm' // a file or folder that such a manifest names
 	OfPartition OwnerKind = 'p' // a registered partition outside its default folder
 	// OfDefaultPartition is a registered partition in its default folder. For a location above it, only its table need be reported.
 	OfDefaultPartition OwnerKind = 'q'
@@ -37,36 +37,37 @@ type Owner struct {
 	Since    uint64  // the version of the catalog since which it has the location
 }
 
-// Depth says which owners a question includes besides those of the warehouse's index and temporary tables. Each step costs more.
+// Depth selects which owners a Question covers besides those in the warehouse's index and temporary tables. Each level is more expensive than the last.
 type Depth int
 
-// The depths of a question.
+// The depths of a Question.
 const (
 	Indexed Depth = iota
-	// Linked adds the files that link tables name.
+	// Linked adds the files that symlink tables name.
 	Linked
 	// Attached adds the tables of an attached catalog.
 	Attached
-	// Exhaustive adds the partitions of an attached catalog, and tables that a symbolic link has led elsewhere since they were stored.
+	// Exhaustive adds the partitions of an attached catalog, and tables that a symbolic link has redirected since they were stored.
 	Exhaustive
 )
 
-// Question asks for the owners at, above and below some locations.
+// Question is a lookup of the owners at, above and below some locations.
 type Question struct {
 	Locations []string
 	Of        *Table // adds the locations of this table and its partitions; may be nil
 	Depth     Depth
 }
 
-// At returns the question for the indexed owners of locations.
+// At returns the Question for the indexed owners of locations.
 func At(locations ...string) Question { return Question{Locations: locations} }
 
 // Overlaps reports whether one of two resolved folders is the other or contains it.
 func Overlaps(a, b string) bool { return connectors.Below(a, b) || connectors.Below(b, a) }
 
-// Shared is what a copy of a warehouse has in common with its original. A warehouse that was moved to another file system looks like a copy.
+// Shared describes the folders that a copy of a warehouse has in common with its original. A warehouse that was moved to another file system looks like
+// a copy.
 type Shared struct {
-	Folders  []string // of the managed tables and their partitions that lay outside the warehouse when it was copied; resolved
+	Folders  []string // resolved folders of the managed tables and partitions that were outside the warehouse when it was copied
 	Original string   // the folder of the original; "" if it is gone or on another machine
 }
 
@@ -104,10 +105,10 @@ func Vacant(owners []Owner, folder string) bool {
 	return !slices.ContainsFunc(owners, func(o Owner) bool { return connectors.Below(o.Folder, folder) })
 }
 
-// Numbered returns the name of a folder beside one that is taken.
+// Numbered returns folder with the suffix -n, for use when the plain name is taken.
 func Numbered(folder string, n uint64) string { return folder + "-" + strconv.FormatUint(n, 10) }
 
-// Reader returns a function that reports whether queries read a file, given by its resolved path, through this owner. recursive: the session
+// Reader returns a function that reports whether queries read a file, given by its resolved path, through this owner. recursive means that the session
 // reads subfolders.
 func (o Owner) Reader(recursive bool) func(file string) bool {
 	if !o.Live() || o.Kind == OfTable && o.Table.IsPartitioned() && !o.Table.PathPartitioned() { // registered partitions are owners themselves
@@ -147,7 +148,7 @@ func (o Owner) Reader(recursive bool) func(file string) bool {
 	}
 }
 
-// Owners returns the owners that the definition of t makes, without partitions. Their folders are not resolved yet.
+// Owners returns the owners that follow from the definition of t, excluding partitions. Their folders are not resolved yet.
 func (t *Table) Owners() (all []Owner) {
 	if t.Location == "" {
 		return nil
@@ -165,7 +166,7 @@ func (t *Table) Owners() (all []Owner) {
 	return all
 }
 
-// Owner returns p as a partition of t. Its folder is not resolved yet.
+// Owner returns the Owner for p, a partition of t. Its folder is not resolved yet.
 func (p PartitionSpec) Owner(t *Table) Owner {
 	o := Owner{Kind: OfPartition, Location: p.Location, Table: t, Values: p.Values}
 	if p.Location == t.PartitionLocation(p.Values) {
@@ -174,7 +175,7 @@ func (p PartitionSpec) Owner(t *Table) Owner {
 	return o
 }
 
-// Scan returns the owners of tables that no index has, by reading all their definitions and, if parts is not nil, their partitions. They count as
+// Scan returns the owners of tables that are not indexed, by reading all their definitions and, if parts is not nil, their partitions. They count as
 // newer than any others.
 func Scan(ctx context.Context, tables []*Table, parts Source) (all []Owner, err error) {
 	for _, t := range tables {
@@ -208,7 +209,7 @@ func (q Question) With(owners []Owner) Question {
 	return q
 }
 
-// Filter resolves the folders of candidates, and returns those that answer q.
+// Filter resolves the folders of candidates, and returns those that match q.
 func (q Question) Filter(r *Resolver, candidates []Owner) (answer []Owner) {
 	if len(candidates) == 0 {
 		return nil
@@ -239,7 +240,7 @@ func Upwards(folder string) (all []string) {
 	return all
 }
 
-// Tables returns the tables of the databases that keep accepts.
+// Tables returns the tables of the databases for which keep returns true.
 func (s *Snapshot) Tables(keep func(*Database) bool) (all []*Table, err error) {
 	for _, db := range s.Databases {
 		if !keep(db) {

@@ -169,7 +169,7 @@ func ParsePartitionName(name string) (values []Value) {
 	return values
 }
 
-// Within returns a Pruner that keeps the partitions whose first values are these.
+// Within returns a Pruner that keeps the partitions whose first values equal values.
 func Within(values []Value) Pruner {
 	return func(_ context.Context, keys arrow.Record) ([]bool, error) {
 		keep := make([]bool, keys.NumRows())
@@ -191,7 +191,7 @@ func within(keys arrow.Record, i int, values []Value) bool {
 	return true
 }
 
-// PartitionsWithin returns the rows of a record of Source.Partitions whose first values are these. The caller releases it.
+// PartitionsWithin returns the rows of a record of Source.Partitions whose first values equal values. The caller releases it.
 func PartitionsWithin(rec arrow.Record, values []Value) arrow.Record {
 	from, n := 0, int(rec.NumRows())
 	for from < n && !within(rec, from, values) {
@@ -204,8 +204,8 @@ func PartitionsWithin(rec arrow.Record, values []Value) arrow.Record {
 	return rec.NewSlice(int64(from), int64(to))
 }
 
-// PartitionFolders returns the first row of each value of partition column i in a record of Source.Partitions whose columns before i have one value
-// each.
+// PartitionFolders returns the index of the first row for each distinct value of partition column i. rec is a result of Source.Partitions in which the
+// columns before i are constant.
 func PartitionFolders(rec arrow.Record, i int) (rows []int) {
 	c := rec.Column(i).(*array.String)
 	for row := range c.Len() {
@@ -241,7 +241,7 @@ func NewRegistry(parts []PartitionSpec) *Registry {
 	return r
 }
 
-// Parts returns the partitions in order; the caller does not change them.
+// Parts returns the partitions in order; the caller must not modify them.
 func (r *Registry) Parts() []PartitionSpec { return r.parts }
 
 // CompareValues compares the values of partitions as text. NULL compares as its text in paths.
@@ -280,8 +280,8 @@ func (r *Registry) with(put []PartitionSpec, drop [][]Value) *Registry {
 	return out
 }
 
-// ChangePartitions returns the partitions that c, a change of table t, stores and removes. get returns the partition of t with some values,
-// or nil. Errors are of kind EXISTS, CONFLICT or UNKNOWN.
+// ChangePartitions returns the partitions to store and to remove for c, a change to table t. get returns the partition of t with the given values, or
+// nil. Errors have the code EXISTS, CONFLICT or UNKNOWN.
 func ChangePartitions(t *Table, get func([]Value) *PartitionSpec, c Change) (put []PartitionSpec, drop [][]Value, err error) {
 	switch c := c.(type) {
 	case AddPartitions:

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// Resolver finds the folders that locations lead to. It caches what it has seen on disk, so it serves one statement at most.
+// Resolver finds the folders that locations lead to. It caches what it has seen on disk, so it must not outlive one statement.
 type Resolver struct{ seen map[string]resolved }
 
 type resolved struct {
@@ -32,7 +32,7 @@ func (r *Resolver) Resolve(location string) (string, error) {
 	return found.path, found.err
 }
 
-// Folder is Resolve for callers to whom a location that cannot be followed is as good as it is written: nothing can be read there.
+// Folder is like Resolve but ignores errors. It is for callers that can use an unresolvable location as written, since nothing can be read there.
 func (r *Resolver) Folder(location string) string {
 	folder, _ := r.Resolve(location)
 	return folder

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Principal is a user or role that can get a right. A role passes it on to its members. Names are in lower case.
+// Principal is a user or role that can be granted a privilege. A role passes it on to its members. Names are in lower case.
 type Principal struct {
 	Role bool `json:",omitempty"`
 	Name string
@@ -22,7 +22,7 @@ type Grant struct {
 	Columns []string `json:",omitempty"` // that SELECT is limited to; nil: all
 	Option  bool     `json:",omitempty"` // WITH GRANT OPTION
 	By      string   // the user who gave it
-	// Passed: By granted it with their own grant option, and not as owner or administrator. It ends when that option does.
+	// Passed means that By granted the privilege through their own grant option, not as owner or administrator. The grant is revoked with that option.
 	Passed bool `json:",omitempty"`
 	At     time.Time
 }
@@ -33,14 +33,14 @@ type Role struct {
 	Members []Principal `json:",omitempty"`
 }
 
-// Quota is what a user, or each member of a role, may ask for. A nil limit is not set; 0 is any number.
+// Quota holds the resource limits of a user, or of each member of a role. A nil limit is not set; 0 means unlimited.
 type Quota struct {
-	Queries *int64 `json:",omitempty"` // under way at once
-	Bytes   *int64 `json:",omitempty"` // that queries read in a day
+	Queries *int64 `json:",omitempty"` // concurrent queries
+	Bytes   *int64 `json:",omitempty"` // bytes scanned per day
 	RunTime *int64 `json:",omitempty"` // of one statement, in nanoseconds
 }
 
-// Groups are those of a user, as an identity provider or a directory has told at a login.
+// Groups holds a user's groups, as reported by an identity provider or LDAP at authentication.
 type Groups struct {
 	Names []string // in lower case, sorted
 	At    time.Time
@@ -58,16 +58,16 @@ type ChangeQuota struct {
 	Do func(Quota) Quota // returns the new one
 }
 
-// ChangeGrants changes the rights to a table or view; to a database if Name is "".
+// ChangeGrants changes the privileges on a table or view, or on a database if Name is "".
 type ChangeGrants struct {
 	Database, Name string
-	Do             func([]Grant) ([]Grant, error) // returns the new list; it leaves the old one as it is
+	Do             func([]Grant) ([]Grant, error) // returns the new list; must not modify the old one
 }
 
 // ChangeRole creates, changes or drops a role.
 type ChangeRole struct {
 	Name string
-	Do   func(*Role) (*Role, error) // gets nil if there is none, and returns nil to drop it; it leaves the old one as it is
+	Do   func(*Role) (*Role, error) // gets nil if the role does not exist, and returns nil to drop it; must not modify the old role
 }
 
 func (ChangeGrants) sealed() {}
@@ -174,8 +174,8 @@ func (s *Snapshot) changeRole(c ChangeRole) (*Snapshot, error) {
 	return &out, nil
 }
 
-// keepRights copies the owner and the grants of old to t, which replaces it. The grants of a table's columns end, because the same names
-// may stand for other values now.
+// keepRights copies the owner and the grants of old to t, which replaces it. Column grants on a table are dropped, because the same names may stand for
+// other values now.
 func keepRights(old, t *Table) *Table {
 	out := *t
 	out.Grants = ColumnGrants(old.Grants, func(column string) string {
@@ -190,8 +190,8 @@ func keepRights(old, t *Table) *Table {
 	return &out
 }
 
-// ColumnGrants returns grants with each column under the name that rename returns for it. For "" the column is left out, and a grant ends with
-// its last column.
+// ColumnGrants returns grants with each column renamed by rename. If rename returns "", the column is removed, and a grant that loses its last column is
+// dropped.
 func ColumnGrants(grants []Grant, rename func(column string) string) []Grant {
 	var out []Grant
 	for _, g := range grants {
@@ -224,7 +224,7 @@ func keysOf[V any](m map[string]V) []string {
 	return out
 }
 
-// HasUsers reports whether s has an owner, grant, role, quota or group, which only users who log in can create.
+// HasUsers reports whether s has an owner, grant, role, quota or group, which only authenticated users can create.
 func (s *Snapshot) HasUsers() bool {
 	for _, db := range s.Databases {
 		if len(db.Grants) > 0 {

@@ -6,21 +6,21 @@ import (
 	"time"
 )
 
-// Sweep is a change that takes rights away wherever they are: on databases, on tables and on the dropped tables in the trash.
+// Sweep is a change that revokes privileges everywhere: on databases, on tables and on the dropped tables in the trash.
 type Sweep interface {
 	Change
-	// Table returns t without those rights, or nil if it has none of them.
+	// Table returns t without the revoked privileges, or nil if it has none of them.
 	Table(s *Snapshot, t *Table) *Table
 	database(s *Snapshot, db *Database) *Database
 }
 
 // KeepGrants removes all grants but those that Keep returns.
 type KeepGrants struct {
-	// Keep gets the grants to a table of db, or with a nil db those to a database. It leaves the list as it is.
+	// Keep receives the grants on a table of db, or on a database if db is nil. It must not modify the list.
 	Keep func(s *Snapshot, db *Database, grants []Grant) []Grant
 }
 
-// ReplaceUser ends what a removed user had, because another user has got the name: grants, roles, groups and quota. What they owned passes to the
+// ReplaceUser removes the grants, roles, groups and quota of a removed user whose name has been reused. Objects that the user owned pass to the
 // administrators.
 type ReplaceUser struct {
 	Name    string
@@ -50,7 +50,7 @@ func (c KeepGrants) database(s *Snapshot, db *Database) *Database {
 	return &out
 }
 
-// Applied reports whether s has had this change.
+// Applied reports whether c has already been applied to s.
 func (c ReplaceUser) Applied(s *Snapshot) bool {
 	last := s.Replaced[c.Name]
 	return last != nil && !last.Removed.Before(c.Removed)
@@ -115,7 +115,7 @@ func (s *Snapshot) replaceUser(c ReplaceUser) *Snapshot {
 	return out
 }
 
-// withoutMember returns roles, of which p is no longer a member.
+// withoutMember returns roles with p removed from their members.
 func withoutMember(roles map[string]*Role, p Principal) map[string]*Role {
 	out := maps.Clone(roles)
 	for name, role := range roles {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Tables has the tables and views of one database. It never changes; nil has none.
+// Tables holds the tables and views of one database. It is immutable; a nil Tables is empty.
 type Tables struct {
 	stored  Stored            // the tables before the changes; nil: none
 	changed map[string]*Table // by lower-case name; nil: removed
@@ -29,7 +29,7 @@ func NewTables(stored Stored, more ...*Table) *Tables {
 	return t
 }
 
-// Table returns the table or view called name, or nil. Case does not count.
+// Table returns the table or view called name, or nil. Names are case-insensitive.
 func (t *Tables) Table(name string) *Table {
 	if t == nil {
 		return nil

@@ -15,7 +15,7 @@ var (
 	plainValues      = lazyregexp.New(`^[\w-]+(,[\w-]+)*$`)
 )
 
-// ChangeTemplate replaces the template of t, if it has one, by the result of f.
+// ChangeTemplate replaces the location template of t, if it has one, by the result of f.
 func (t *Table) ChangeTemplate(f func(string) string) {
 	for _, props := range []map[string]string{t.Props, t.Format.Props} {
 		for key, template := range props {
@@ -26,7 +26,8 @@ func (t *Table) ChangeTemplate(f func(string) string) {
 	}
 }
 
-// Moved notes that the folder of t is now at location, and will be moved to wanted unless that is "". A template in the folder follows it.
+// Moved notes that the folder of t is now at location, and will be moved to wanted unless that is "". A location template inside the folder moves with
+// it.
 func (t *Table) Moved(location, wanted string) {
 	from := Canonical(t.Location) + "/"
 	t.ChangeTemplate(func(template string) string {
@@ -38,8 +39,8 @@ func (t *Table) Moved(location, wanted string) {
 	t.Location, t.Wanted = location, wanted
 }
 
-// templateValues returns an expression that matches the paths, after the folder of o, in which the variables of its template have values of
-// their types. It is nil if o is no template, or one with wildcards or an unusual spelling.
+// templateValues returns an expression that matches the paths, after the folder of o, in which the variables of its template have values of their types.
+// It is nil if o is not a template, or if the template has wildcards or an unusual spelling.
 func (o Owner) templateValues() *regexp.Regexp {
 	if o.Kind != OfTemplate {
 		return nil

@@ -19,16 +19,17 @@ type Write struct {
 	Folder string // temporary folder, removed at the end of the write
 	Access Access
 	Files  []string // paths of its new files
-	// Export is set if the statement only writes to folders by path. Other programs read those, so the files that it replaces leave at once.
+	// Export is set if the statement only writes to folders by path. Other programs read those folders, so the files that it replaces are moved out
+	// immediately.
 	Export bool
-	User   string // who has logged in, if the statement writes to a folder by path
+	User   string // the authenticated user, if the statement writes to a folder by path
 }
 
 // FilePrefix is the first part of the names of files that winnow writes.
 const FilePrefix = "part-"
 
-// An ID is idMark, the version that the write has seen, and random bits, the last two in base 32. The version keeps files in the order in which they
-// were written. The random bits keep the writes of a catalog apart from those of its copies.
+// An ID consists of idMark, the catalog version that the write has seen, and random bits; the last two are in base 32. The version sorts files in the
+// order in which they were written. The random bits distinguish the writes of a catalog from those of its copies.
 const (
 	idMark        = "w"
 	versionDigits = 7
@@ -62,7 +63,7 @@ func ParseWrite(name string) (w WriteName, ok bool) {
 	return WriteName{Tag: tag, Number: n}, err == nil
 }
 
-// WriteOf returns the name of the write that has made the file at p, or "" if it does not have the name of such a file.
+// WriteOf returns the name of the write that created the file at p, or "" if the file is not named like the file of a write.
 func WriteOf(p string) string {
 	rest, ok := strings.CutPrefix(p[strings.LastIndexByte(p, '/')+1:], FilePrefix)
 	if !ok {
@@ -72,7 +73,7 @@ func WriteOf(p string) string {
 	return name
 }
 
-// CutWrite cuts the name of a write and a hyphen from the start of s. name is "" if s does not begin so.
+// CutWrite cuts the name of a write and a hyphen from the start of s. name is "" if s has no such prefix.
 func CutWrite(s string) (name, rest string) {
 	tag, rest, _ := strings.Cut(s, "-")
 	id, rest, ok := strings.Cut(rest, "-")
@@ -95,7 +96,7 @@ func Bare(p string) string {
 	return base
 }
 
-// Access lists the folders that a write uses. Its commit fails if no order of it and another write that has committed meanwhile gives the same rows.
+// Access lists the folders that a write uses. The commit fails if the write is not serializable with a concurrent write that has already committed.
 type Access struct {
 	Read     []string `json:",omitempty"` // its queries read these, and the folders below
 	Added    []string `json:",omitempty"` // it adds files
@@ -119,7 +120,8 @@ func (a Access) Conflict(earlier Access) error {
 	if folder := common(earlier.Moved, mine, true); folder != "" {
 		return conflict("dropped, moved or altered", folder)
 	}
-	// a has missed the other's rows, so it counts as the first. That is impossible if the other would have read or replaced the rows of a.
+	// a did not see the other write's rows, so it must be serialized first. That is impossible if the other write would have read or replaced the rows
+	// of a.
 	missed := cmp.Or(common(a.Read, theirs, true), common(a.Replaced, earlier.Added, false))
 	if missed != "" && (common(earlier.Read, mine, true) != "" || common(earlier.Replaced, a.Added, false) != "") {
 		return conflict("written to", missed)
@@ -127,7 +129,7 @@ func (a Access) Conflict(earlier Access) error {
 	return nil
 }
 
-// common returns one of folders that is in set, or with below also one that is below a folder in set; "" if there is none.
+// common returns an element of folders that is in set or, if below is true, below a folder in set. It returns "" if there is none.
 func common(set, folders []string, below bool) string {
 	if len(set) == 0 {
 		return ""

@@ -1,4 +1,4 @@
-// Package discover finds partitions by listing the key=value folders of a table. RECOVER PARTITIONS and MSCK use it, and planning for
+// Package discover finds partitions by listing the key=value folders of a table. RECOVER PARTITIONS and MSCK use it, as does planning for
 // tables whose partitions are their folders.
 //
 // Read Walk first.
@@ -21,7 +21,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// listings is how many folders are listed at the same time.
+// listings is the number of folders that are listed concurrently.
 const listings = 16
 
 // Found is the result of Walk.
@@ -31,11 +31,11 @@ type Found struct {
 	Mismatch   string                  // a warning if a level has folders, but none is named after its partition column; else ""
 }
 
-// maxWarnings is the most warnings about folders.
+// maxWarnings is the maximum number of warnings about folders.
 const maxWarnings = 100
 
-// Walk lists the folders of t level by level. prune is called after each level and returns the partitions to follow; nil: all. Walk skips
-// hidden folders, and warns of folders that are not key=value in the order of the partition columns. The case of keys does not count.
+// Walk lists the folders of t level by level. prune is called after each level and selects the partitions to descend into; nil selects all. Walk skips
+// hidden folders, and warns about folders that are not key=value in the order of the partition columns. Keys are case-insensitive.
 func Walk(ctx context.Context, set *connectors.Set, t *catalog.Table, prune catalog.Pruner) (*Found, error) {
 	store, err := set.Store(t.Location)
 	if err != nil {
@@ -148,7 +148,7 @@ func (w *walker) warn(format string, args ...any) {
 	}
 }
 
-// Source adds the partitions of tables whose partitions are their folders to another Source. It lists the folders.
+// Source wraps another Source and discovers the partitions of path-partitioned tables by listing their folders.
 type Source struct {
 	catalog.Warehouse
 	Set  *connectors.Set
@@ -156,8 +156,8 @@ type Source struct {
 	Warn func(string)     // receives Found.Mismatch; may be nil
 }
 
-// Partitions lists the folders of such a table that prune keeps; the total is then not known. If properties of the table describe the
-// partitions, it returns only those.
+// Partitions lists the folders of a path-partitioned table that prune keeps; the total is then unknown. If the table uses partition projection, it
+// returns only the projected partitions.
 func (s Source) Partitions(ctx context.Context, t *catalog.Table, prune catalog.Pruner) (arrow.Record, int, error) {
 	if !t.PathPartitioned() {
 		return s.Warehouse.Partitions(ctx, t, prune)
@@ -180,7 +180,7 @@ func (s Source) Partitions(ctx context.Context, t *catalog.Table, prune catalog.
 	return record(t, found.Partitions, nil)
 }
 
-// Partition looks for the folder of a partition of such a table.
+// Partition looks for the folder of a partition of a path-partitioned table.
 func (s Source) Partition(ctx context.Context, t *catalog.Table, values []catalog.Value) (*catalog.PartitionSpec, error) {
 	if !t.PathPartitioned() {
 		return s.Warehouse.Partition(ctx, t, values)

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// Owners implements catalog.Warehouse. It reads the lists of link tables, and returns the files that they name in their place.
+// Owners implements catalog.Warehouse. It reads the manifests of symlink tables and returns the files that they name instead.
 func (s Source) Owners(ctx context.Context, q catalog.Question) ([]catalog.Owner, error) {
 	owners, err := s.Warehouse.Owners(ctx, q)
 	if err != nil {
@@ -33,7 +33,7 @@ func (s Source) Owners(ctx context.Context, q catalog.Question) ([]catalog.Owner
 	return append(owners, q.Filter(&catalog.Resolver{}, linked)...), nil
 }
 
-// linked returns the paths in all lists of t.
+// linked returns the paths in all manifests of the symlink table t.
 func (s Source) linked(ctx context.Context, t *catalog.Table) (paths []string, err error) {
 	lists, err := catalog.Scan(ctx, []*catalog.Table{t}, s)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// mostProjected is the most partitions that the conditions of a query may leave before folders are listed.
+// mostProjected is the maximum number of projected partitions that may remain after pruning, before folders are listed.
 const mostProjected = 2_000_000
 
 // projected returns the partitions that p describes, that prune keeps, and that have a folder.
@@ -64,8 +64,8 @@ type folder struct {
 	parts []catalog.PartitionSpec
 }
 
-// there returns the partitions that have a folder. For several partitions in one folder it lists that folder once. It does not check a
-// single partition, which its reader does.
+// there returns the partitions whose folders exist. If several partitions share a parent folder, it lists that folder once. It does not check a lone
+// partition; the reader does that.
 func (s Source) there(ctx context.Context, parts []catalog.PartitionSpec) ([]catalog.PartitionSpec, error) {
 	root := &folder{below: map[string]*folder{}}
 	for _, p := range parts {

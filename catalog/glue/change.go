@@ -62,8 +62,8 @@ func (s *Service) AddPartitions(ctx context.Context, t *hmspb.Table, parts []*hm
 	return added, nil
 }
 
-// addPage adds what one call can, and returns the partitions that Glue has put off too.
-// If its answer is lost, what has become of the partitions is looked up.
+// addPage adds as many partitions as one call allows, and also returns the partitions that Glue deferred. If the response is lost, it looks up which
+// partitions were created.
 func (s *Service) addPage(ctx context.Context, t *hmspb.Table, page []*hmspb.Partition, ifNotExists bool) (added, later []*hmspb.Partition, err error) {
 	in, subject := of(t), "partitions of "+t.DbName+"."+t.TableName
 	for _, p := range page {
@@ -97,7 +97,7 @@ func (s *Service) addPage(ctx context.Context, t *hmspb.Table, page []*hmspb.Par
 			}
 			kind = diag.Exists
 		}
-		if err == nil { // the others mostly say the same
+		if err == nil { // keep the first error; the others are usually the same
 			err = diag.Errorf(kind, "%s: %s: %s: %s", subject, nameOf(t, p.Values), detail.ErrorCode, detail.ErrorMessage)
 		}
 	}
@@ -107,7 +107,7 @@ func (s *Service) addPage(ctx context.Context, t *hmspb.Table, page []*hmspb.Par
 // class returns how to react to the error of one partition.
 func (e partitionError) class() awsclient.Class { return awsclient.ClassOf(0, e.ErrorDetail.ErrorCode) }
 
-// made returns the partitions of page that are there, in the folders that page has for them.
+// made returns the partitions of page that exist in Glue with the locations given in page.
 func (s *Service) made(ctx context.Context, t *hmspb.Table, page []*hmspb.Partition) ([]*hmspb.Partition, error) {
 	names := make([]string, len(page))
 	for i, p := range page {

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
-// nameOf returns the name of a partition as metastore.Service has it. An empty value stays one.
+// nameOf returns a partition's name in the form that metastore.Service uses. An empty value stays empty.
 func nameOf(t *hmspb.Table, values []string) string {
 	var b strings.Builder
 	for i, v := range values {
@@ -43,7 +43,7 @@ func valuesOf(names []string) []values {
 	return out
 }
 
-// fromTable returns the definition of a table or view. Athena takes a table without a type for an external one.
+// fromTable returns the definition of a table or view. Athena treats a table without a type as external.
 func fromTable(t *table, db, name string) *hmspb.Table {
 	out := &hmspb.Table{
 		TableName: name, DbName: db, Owner: t.Owner, CreateTime: int32(t.CreateTime), TableType: cmp.Or(t.TableType, "EXTERNAL_TABLE"),

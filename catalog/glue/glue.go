@@ -1,7 +1,7 @@
-// Package glue makes the Data Catalog of AWS Glue a metastore.Service.
+// Package glue implements metastore.Service for the AWS Glue Data Catalog.
 //
-// Glue copies the model of Hive's metastore, so its definitions are used as those (convert.go). What differs is here: pages, limits of a call, and
-// errors for each partition.
+// Glue copies the data model of the Hive metastore, so its definitions are converted to Hive's (convert.go). This package handles the differences:
+// pagination, per-call limits and per-partition errors.
 package glue
 
 import (
@@ -24,7 +24,7 @@ import (
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
-// Scheme begins the address of a catalog.
+// Scheme is the prefix of a Glue catalog's address.
 const Scheme = "glue://"
 
 // Limits of Glue, in partitions.
@@ -35,9 +35,9 @@ const (
 )
 
 const (
-	// segments is how many parts of a long list of partitions are read at the same time.
+	// segments is how many parts of a long list of partitions are read concurrently.
 	segments = 8
-	// stall is how long Glue may take to begin an answer.
+	// stall is how long Glue may take to start responding.
 	stall = 30 * time.Second
 )
 
@@ -47,8 +47,8 @@ type Service struct {
 	account *string // whose catalog it is; nil: that of the credentials
 }
 
-// New returns the catalog at an address: glue://REGION, or glue://ACCOUNT@REGION for that of another account. The region may be left out if the
-// environment or the shared files of the AWS tools have one; the endpoint comes from there too. Nothing is sent yet.
+// New returns the catalog at an address: glue://REGION, or glue://ACCOUNT@REGION for another account's catalog. The region may be omitted if the
+// environment or the shared AWS configuration files set one; the endpoint comes from there too. New sends no request.
 func New(address string, m *sys.Machine) (*Service, error) {
 	account, region, err := parse(address)
 	if err != nil {
@@ -93,7 +93,7 @@ func parse(address string) (account, region string, err error) {
 	return account, region, nil
 }
 
-// call calls an operation about subject. again: it may be carried out twice.
+// call invokes a Glue operation on subject. again means that the operation is safe to execute twice.
 func (s *Service) call(ctx context.Context, operation, subject string, again bool, in request) (response, error) {
 	in.CatalogId = s.account
 	var out response
@@ -119,7 +119,7 @@ func (s *Service) call(ctx context.Context, operation, subject string, again boo
 	return out, d
 }
 
-// list calls an operation for page after page.
+// list invokes a paginated operation and passes each page to add.
 func (s *Service) list(ctx context.Context, operation, subject string, in request, add func(response)) error {
 	for {
 		out, err := s.call(ctx, operation, subject, true, in)
@@ -192,7 +192,7 @@ func (s *Service) Table(ctx context.Context, db, name string) (*hmspb.Table, err
 	return fromTable(out.Table, db, name), nil
 }
 
-// PartitionNames implements metastore.Service. A list that is longer than a page is read in segments side by side.
+// PartitionNames implements metastore.Service. A list that is longer than a page is read in parallel segments.
 func (s *Service) PartitionNames(ctx context.Context, t *hmspb.Table) ([]string, error) {
 	in, subject := of(t), "the partitions of "+t.DbName+"."+t.TableName
 	in.ExcludeColumnSchema, in.MaxResults = true, listPage
@@ -236,7 +236,7 @@ func (s *Service) Partitions(ctx context.Context, t *hmspb.Table, names []string
 			for _, p := range page.Partitions {
 				out = append(out, fromPartition(t, &p))
 			}
-			in.PartitionsToGet = page.UnprocessedKeys // an answer has room for only so many: the rest need not wait
+			in.PartitionsToGet = page.UnprocessedKeys // a response has limited room, so the rest can be requested without a delay
 			return 0, nil
 		})
 		if err != nil {

@@ -1,6 +1,6 @@
 package glue
 
-// The definitions of Glue, with the members that winnow uses. Their names are those of the protocol.
+// The following types are Glue's definitions, reduced to the fields that winnow uses. Field names match the protocol.
 
 type database struct {
 	Name        string
@@ -13,7 +13,7 @@ type table struct {
 	Name              string
 	Description       string   `json:",omitempty"`
 	Owner             *string  `json:",omitempty"`
-	CreateTime        float64  `json:",omitempty"` // seconds since 1970; only in answers
+	CreateTime        float64  `json:",omitempty"` // seconds since 1970; only in responses
 	StorageDescriptor *storage `json:",omitempty"`
 	PartitionKeys     []column // never null: Athena needs the list
 	TableType         string
@@ -60,7 +60,7 @@ type partition struct {
 	Parameters        map[string]string `json:",omitempty"`
 }
 
-// values are those of a partition.
+// values holds the values of one partition.
 type values struct{ Values []string }
 
 type partitionError struct {
@@ -68,7 +68,7 @@ type partitionError struct {
 	ErrorDetail     struct{ ErrorCode, ErrorMessage string }
 }
 
-// request has the input of all operations that winnow calls.
+// request holds the input fields of all operations that winnow calls.
 type request struct {
 	CatalogId    *string `json:",omitempty"`
 	DatabaseName string  `json:",omitempty"`
@@ -89,10 +89,10 @@ type request struct {
 	PartitionsToDelete []values    `json:",omitempty"`
 }
 
-// segment is one of the parts of a list that can be read side by side.
+// segment is one of the parts of a list that can be read in parallel.
 type segment struct{ SegmentNumber, TotalSegments int }
 
-// response has the output of these operations.
+// response holds the output fields of all operations that winnow calls.
 type response struct {
 	NextToken       string
 	DatabaseList    []database

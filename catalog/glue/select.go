@@ -26,13 +26,13 @@ func (s *Service) Select(ctx context.Context, t *hmspb.Table, conditions []catal
 			out = append(out, fromPartition(t, &p))
 		}
 	})
-	if diag.KindOf(err) == diag.Unsupported { // some names of columns are words of Glue's parser
+	if diag.KindOf(err) == diag.Unsupported { // some column names are keywords of Glue's parser
 		return nil, false, nil
 	}
 	return out, err == nil, err
 }
 
-// expression returns the conditions that Glue can check as winnow does, joined by AND; "" if there are none.
+// expression returns the conditions that Glue evaluates the same way as winnow, joined by AND; "" if there are none.
 func expression(t *hmspb.Table, conditions []catalog.KeyCondition) string {
 	types := make([]string, len(t.PartitionKeys))
 	for i, c := range t.PartitionKeys {
@@ -43,7 +43,7 @@ func expression(t *hmspb.Table, conditions []catalog.KeyCondition) string {
 	}
 	text := ""
 	for _, c := range conditions {
-		// Of numbers, some partitions have 07 and others 7.
+		// Only strings are compared: the same number may be 07 in one partition and 7 in another.
 		if types[c.Column] != "string" || len(c.Values) == 0 {
 			continue
 		}
@@ -55,7 +55,7 @@ func expression(t *hmspb.Table, conditions []catalog.KeyCondition) string {
 		switch {
 		case c.Op == "in":
 			one = t.PartitionKeys[c.Column].Name + " IN (" + strings.Join(values, ", ") + ")"
-		case c.Op != "=" && strings.ContainsFunc(c.Values[0], func(r rune) bool { return r > '~' }): // their order may be another one
+		case c.Op != "=" && strings.ContainsFunc(c.Values[0], func(r rune) bool { return r > '~' }): // Glue may order them differently
 			continue
 		}
 		if text != "" {

@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Apply implements catalog.Warehouse. Changes of the metastore come first, because the files of w count only when the warehouse has committed
-// them. If that fails, the tables and partitions that were made are removed again.
+// Apply implements catalog.Warehouse. It changes the metastore first, because the files of w become visible only when the warehouse commits them. If
+// that commit fails, the tables and partitions just created are removed.
 func (s *Source) Apply(ctx context.Context, w *catalog.Write, changes ...catalog.Change) error {
 	var own, there []catalog.Change
 	for _, c := range changes {
@@ -90,8 +90,8 @@ func (s *Source) databaseOf(c catalog.Change) string {
 	return ""
 }
 
-// change makes a change in the metastore. undo, which may be nil, takes it back. A change that has begun is not given up when the statement is
-// cancelled, because the metastore would carry it out all the same, and nobody would take it back.
+// change applies c to the metastore. undo, which may be nil, reverts it. A change in progress is not abandoned when the statement is cancelled, because
+// the metastore would apply it anyway and nothing would revert it.
 func (s *Source) change(ctx context.Context, c catalog.Change) (undo func(context.Context) error, err error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
@@ -171,7 +171,7 @@ func (s *Source) createTable(ctx context.Context, c catalog.CreateTable) (func(c
 	}, err
 }
 
-// changed makes the next statement ask for what this process has changed.
+// changed invalidates the cached metadata that this process has just changed, so that the next statement fetches it again.
 func (s *Source) changed(db, name string) {
 	s.namesOf(db).change()
 	t := s.table(db, name)
@@ -220,7 +220,7 @@ func (s *Source) addPartitions(ctx context.Context, c catalog.AddPartitions) (fu
 	}
 	put, _, err := catalog.ChangePartitions(d.Table, func(values []catalog.Value) *catalog.PartitionSpec { return have[d.PartitionName(values)] }, c)
 	if err != nil {
-		s.Refresh(d.Table) // the statement may have gone by an old answer
+		s.Refresh(d.Table) // the statement may have used stale metadata
 		return nil, err
 	}
 	defer s.table(d.Database, d.Name).partitions.change()
@@ -242,8 +242,8 @@ func (s *Source) addPartitions(ctx context.Context, c catalog.AddPartitions) (fu
 	return undo, nil
 }
 
-// current returns those of parts that the metastore has now, by name. What is kept in memory will not do: rows that are written for a partition
-// which others have moved or dropped meanwhile would be lost.
+// current returns, by name, the partitions in parts that exist in the metastore now. It bypasses the cache, because rows written to a partition that
+// someone else has since moved or dropped would be lost.
 func (s *Source) current(ctx context.Context, d *definition, parts []catalog.PartitionSpec) (map[string]*catalog.PartitionSpec, error) {
 	have := map[string]*catalog.PartitionSpec{}
 	for page := range slices.Chunk(parts, partitionsPage) {
@@ -290,7 +290,7 @@ func textsOf(values []catalog.Value) []string {
 	return out
 }
 
-// toPartition returns a partition that is read as its table is.
+// toPartition returns the metastore definition of p, with the same format as its table.
 func toPartition(t *hmspb.Table, p catalog.PartitionSpec) *hmspb.Partition {
 	sd := *t.Sd
 	location := toLocation(p.Location)
@@ -301,7 +301,7 @@ func toPartition(t *hmspb.Table, p catalog.PartitionSpec) *hmspb.Partition {
 // jsonSerDe is the class for JSON that most engines know.
 const jsonSerDe = "org.apache.hive.hcatalog.data.JsonSerDe"
 
-// mixedCase are the SerDe properties that Hive reads only as they are written here.
+// mixedCase are the SerDe properties that Hive recognizes only with exactly this capitalization.
 var mixedCase = []string{"separatorChar", "quoteChar", "escapeChar", "input.grokCustomPatterns"}
 
 // toTable returns the definition of an external table for the metastore.
@@ -340,7 +340,7 @@ func toTable(t *catalog.Table) (*hmspb.Table, error) {
 	if out.Parameters == nil {
 		out.Parameters = map[string]string{}
 	}
-	// Pasted from another table, these would describe that one to Spark and Hive.
+	// If these properties were copied from another table, they would describe that table to Spark and Hive.
 	maps.DeleteFunc(out.Parameters, func(key, _ string) bool {
 		return strings.HasPrefix(key, "spark.sql.") || strings.EqualFold(key, "COLUMN_STATS_ACCURATE")
 	})

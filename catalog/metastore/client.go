@@ -24,21 +24,21 @@ import (
 )
 
 const (
-	// defaultPort is where a metastore listens.
+	// defaultPort is the default port of a metastore.
 	defaultPort = "9083"
 	// dialTime is how long a server may take to accept a connection.
 	dialTime = 3 * time.Second
-	// callTime is how long a call may take, as in Hive's own client. To drop a table with many partitions takes a slow database minutes.
+	// callTime is how long a call may take, as in Hive's own client. Dropping a table with many partitions can take minutes on a slow database.
 	callTime = 10 * time.Minute
-	// mostConnections is how many calls run at the same time. Others wait.
+	// mostConnections is the maximum number of concurrent calls. Further calls wait.
 	mostConnections = 8
-	// mostElements is the length of the longest list in an answer. A longer one is taken for garbage.
+	// mostElements is the maximum length of a list in a response. A longer list is treated as corrupt.
 	mostElements = 20_000_000
-	// mostBytes is the largest answer.
+	// mostBytes is the maximum size of a response.
 	mostBytes = 1 << 30
 )
 
-// client calls a metastore, by whichever of its servers answers.
+// client calls a metastore through whichever of its servers responds.
 type client struct {
 	servers []string // HOST:PORT
 	machine *sys.Machine
@@ -50,10 +50,10 @@ type client struct {
 
 	mu        sync.Mutex
 	idle      []*connection
-	tested    chan struct{} // closed when the last test call of the breaker has ended
+	tested    chan struct{} // closed when the circuit breaker's last trial call has ended
 	testBegun time.Time
-	first     int             // index of the server that has answered last
-	lacks     map[string]bool // names of calls that the servers do not know
+	first     int             // index of the server that responded last
+	lacks     map[string]bool // names of calls that the servers do not support
 }
 
 // connection is one connection. It is used by one call at a time.
@@ -98,8 +98,8 @@ func newClient(at []string, cfg HiveConfig, m *sys.Machine) *client {
 	}
 }
 
-// call lets do make a call. A call that only reads is repeated at the next server if there is no answer. The error is ErrNone if there is no
-// such thing, else a *diag.Error.
+// call runs do, which makes one metastore call. A read-only call is retried on the next server if there is no response. The error is ErrNone if the
+// object does not exist, and a *diag.Error otherwise.
 func (c *client) call(ctx context.Context, reads bool, do func(context.Context, *hmspb.ThriftHiveMetastoreClient) error) error {
 	select {
 	case c.slots <- struct{}{}:
@@ -127,7 +127,7 @@ func (c *client) call(ctx context.Context, reads bool, do func(context.Context, 
 	return c.unavailable(err)
 }
 
-// attempts makes a call until a server has answered. The error is that answer, or the reason why there is none.
+// attempts retries a call until a server responds. It returns the error in that response, or the reason why no server responded.
 func (c *client) attempts(ctx context.Context, reads bool, do func(context.Context, *hmspb.ThriftHiveMetastoreClient) error) (ok bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTime)
 	defer cancel()
@@ -141,7 +141,7 @@ func (c *client) attempts(ctx context.Context, reads bool, do func(context.Conte
 		if reads {
 			err = c.watch(ctx, conn, do)
 		} else {
-			err = conn.run(ctx, do) // a change can keep the server's database from answering others, and must not be given up for that
+			err = conn.run(ctx, do) // a change can block the server's database for other calls, and must not be abandoned for that
 		}
 		if answered(err) {
 			c.service.Tried(try, "")
@@ -168,10 +168,10 @@ func (c *client) attempts(ctx context.Context, reads bool, do func(context.Conte
 	return false, err
 }
 
-// unavailable returns the error for err, after which no server is left to ask.
+// unavailable wraps err in the error that is returned when no server is left to try.
 func (c *client) unavailable(err error) error {
 	at := strings.Join(c.servers, " and ")
-	if d := (*diag.Error)(nil); errors.As(err, &d) && d.Kind != diag.Protocol { // of the login, or of a change
+	if d := (*diag.Error)(nil); errors.As(err, &d) && d.Kind != diag.Protocol { // an error from authentication or from a change
 		return d
 	}
 	if garbage(err) {
@@ -181,7 +181,7 @@ func (c *client) unavailable(err error) error {
 	return diag.Errorf(diag.Unavailable, "the metastore at %s does not respond: %w", at, err)
 }
 
-// garbage reports whether the server has answered, but not as a metastore does.
+// garbage reports whether err means that the server responded, but not in the metastore protocol.
 func garbage(err error) bool {
 	var other thrift.TApplicationException // for another call
 	if errors.As(err, &other) {
@@ -195,7 +195,7 @@ func timedOut(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-// connect returns an idle connection if one will do, else a new one to the first server that accepts it.
+// connect returns an idle connection if idle is set and one is available, or else a new one to the first server that accepts it.
 func (c *client) connect(ctx context.Context, idle bool) (*connection, error) {
 	c.mu.Lock()
 	if n := len(c.idle); idle && n > 0 {
@@ -249,14 +249,14 @@ func (c *client) dial(ctx context.Context, server int) (*connection, error) {
 	}
 	protocol := thrift.NewTBinaryProtocolConf(thrift.NewStreamTransportRW(stream), limits)
 	conn := &connection{raw, server, hmspb.NewThriftHiveMetastoreClient(thrift.NewTStandardClient(protocol, protocol))}
-	if mechanism != nil { // who logs in is the one who makes folders
+	if mechanism != nil { // folders are created as the authenticated user
 		if err := c.login(ctx, conn, mechanism); err != nil {
 			raw.Close()
 			return nil, err
 		}
 		return conn, nil
 	}
-	// Folders that the metastore makes belong to this user.
+	// Folders that the metastore creates belong to this user.
 	err = conn.run(ctx, func(ctx context.Context, m *hmspb.ThriftHiveMetastoreClient) error {
 		_, err := m.SetUgi(ctx, c.cfg.User, []string{c.cfg.User})
 		return err
@@ -268,7 +268,7 @@ func (c *client) dial(ctx context.Context, server int) (*connection, error) {
 	return conn, nil
 }
 
-// mechanism returns the way to log in to a server, or nil if it wants no login.
+// mechanism returns the SASL mechanism for a server, or nil if it requires no authentication.
 func (c *client) mechanism(server int) (thriftsasl.Mechanism, error) {
 	switch {
 	case c.cfg.Kerberos != nil:
@@ -298,7 +298,7 @@ func (c *client) login(ctx context.Context, conn *connection, mechanism thriftsa
 	})
 }
 
-// run lets do use the connection until ctx ends.
+// run calls do with the connection, and interrupts it when ctx is done.
 func (c *connection) run(ctx context.Context, do func(context.Context, *hmspb.ThriftHiveMetastoreClient) error) error {
 	past := time.Unix(1, 0)
 	stop := context.AfterFunc(ctx, func() { c.SetDeadline(past) }) // its error means that the connection is closed
@@ -312,7 +312,7 @@ func (c *connection) run(ctx context.Context, do func(context.Context, *hmspb.Th
 	return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 }
 
-// next makes the server after the one that has failed the first to be asked, and closes the idle connections to that.
+// next fails over to the server after failed, and closes the idle connections to the failed server.
 func (c *client) next(failed int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -332,7 +332,7 @@ func (c *client) release(conn *connection) {
 	c.idle = append(c.idle, conn)
 }
 
-// answered reports whether err, which may be nil, is an answer of the metastore, after which the connection can be used again.
+// answered reports whether err, which may be nil, is a response from the metastore, after which the connection can be used again.
 func answered(err error) bool {
 	switch err.(type) {
 	case nil, *hmspb.MetaException, *hmspb.NoSuchObjectException, *hmspb.AlreadyExistsException, *hmspb.InvalidObjectException,
@@ -350,7 +350,7 @@ func isApplication(err error, kind int32) bool {
 	return errors.As(err, &e) && e.TypeId() == kind
 }
 
-// explain returns the error for an answer.
+// explain converts an exception from the metastore to the error that callers see.
 func (c *client) explain(err error) error {
 	kind, message := diag.Unavailable, ""
 	switch e := err.(type) {
@@ -380,10 +380,10 @@ func (c *client) explain(err error) error {
 	return diag.Errorf(kind, "metastore: %s", message)
 }
 
-// refusals are in the messages by which the authorizers of a metastore refuse a call. The protocol has no exception of its own for that.
+// refusals are substrings of the messages with which metastore authorizers deny a call. The protocol has no dedicated exception for that.
 var refusals = []string{"Permission denied", "AccessControlException", "AuthorizationException", "does not have privileges"}
 
-// either makes a call by the form that newer servers know, else by the older one.
+// either makes a call in the form that newer servers support, and falls back to the older form.
 func either[T any](ctx context.Context, c *client, reads bool, name string, newer, older func(context.Context, *hmspb.ThriftHiveMetastoreClient) (T, error)) (out T, err error) {
 	c.mu.Lock()
 	old := c.lacks[name]
@@ -405,7 +405,7 @@ func either[T any](ctx context.Context, c *client, reads bool, name string, newe
 	}
 	if err = with(older); unknownCall(err) {
 		c.mu.Lock()
-		delete(c.lacks, name) // another server may know it
+		delete(c.lacks, name) // another server may support it
 		c.mu.Unlock()
 		err = diag.Errorf(diag.Unsupported, "the metastore does not support the call %s: %w", name, err)
 	}

@@ -37,7 +37,7 @@ func fromDatabase(prefix string, db *hmspb.Database) *catalog.Database {
 	}
 }
 
-// fromLocation returns a location of the metastore as winnow writes it: one on this machine is a plain path.
+// fromLocation converts a metastore location to winnow's form, in which a local location is a plain path.
 func fromLocation(l string) string {
 	if connectors.Scheme(l) == "file" {
 		l = "/" + strings.TrimLeft(l[len("file:"):], "/")
@@ -69,8 +69,8 @@ func valuesOf(texts []string) []catalog.Value {
 	return out
 }
 
-// fromTable returns the definition of a table or view. If its files cannot be read, the definition says why; if it cannot be understood, only
-// names and location are set, and the error. prefix stands before the names of databases.
+// fromTable converts the metastore definition of a table or view. If its files cannot be read, the result records the reason. If the definition cannot
+// be parsed, only the names, the location and the error are set. prefix is prepended to database names.
 func fromTable(prefix string, t *hmspb.Table, check func(*catalog.Table) error) *catalog.Table {
 	out := &catalog.Table{
 		Database: prefix + strings.ToLower(t.DbName), Catalog: Catalog, Name: strings.ToLower(t.TableName), Kind: catalog.Kind(t.TableType),
@@ -86,7 +86,7 @@ func fromTable(prefix string, t *hmspb.Table, check func(*catalog.Table) error) 
 	return out
 }
 
-// messageOf returns the text of err without its kind.
+// messageOf returns the text of err without its error code.
 func messageOf(err error) string {
 	if d := (*diag.Error)(nil); errors.As(err, &d) {
 		return d.Msg
@@ -94,7 +94,7 @@ func messageOf(err error) string {
 	return err.Error()
 }
 
-// define sets what depends on the storage descriptor of t.
+// define sets the fields of out that depend on the storage descriptor of t.
 func define(prefix string, out *catalog.Table, t *hmspb.Table, check func(*catalog.Table) error) (err error) {
 	if t.Sd == nil || t.Sd.SerdeInfo == nil {
 		return diag.Errorf(diag.Protocol, "it is incomplete")
@@ -169,7 +169,7 @@ func fromFormat(sd *hmspb.StorageDescriptor) catalog.Format {
 	return f
 }
 
-// refused returns why the files of a table cannot be read by their format alone; nil if they can, as far as that tells.
+// refused returns an error if the format of a table is not enough to read its files correctly, or nil if the definition shows no such obstacle.
 func refused(t *hmspb.Table) error {
 	params := map[string]string{}
 	for key, value := range t.Parameters {

@@ -10,10 +10,11 @@ import (
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
-// mostChoices is the length of the longest list of IN that goes into a filter. The metastore reads its ORs by recursion.
+// mostChoices is the maximum length of an IN list in a filter. The metastore parses the resulting ORs recursively.
 const mostChoices = 100
 
-// Select implements Selector by the metastore's filter. It gives up on more than a page of partitions, because the call has no second page.
+// Select implements Selector with the metastore's partition filter. It gives up if more than one page of partitions matches, because the call is not
+// paginated.
 func (h hive) Select(ctx context.Context, t *hmspb.Table, conditions []catalog.KeyCondition) (found []*hmspb.Partition, ok bool, err error) {
 	text := filter(t, conditions)
 	if text == "" {
@@ -22,14 +23,14 @@ func (h hive) Select(ctx context.Context, t *hmspb.Table, conditions []catalog.K
 	err = h.read(ctx, func(ctx context.Context, m *hmspb.ThriftHiveMetastoreClient) error {
 		found, err = m.GetPartitionsByFilter(ctx, t.DbName, t.TableName, text, partitionsPage+1)
 		if ok = err == nil && len(found) <= partitionsPage; answered(err) {
-			return nil // which filters it takes depends on its version, settings and database; the list of all partitions always serves
+			return nil // the supported filters depend on its version, settings and database; the full list of partitions always works
 		}
 		return err
 	})
 	return found, ok, err
 }
 
-// filter returns the conditions that the metastore checks as winnow does, in its language; "" if there are none.
+// filter returns, in the metastore's filter syntax, the conditions that it evaluates the same way as winnow, or "" if there are none.
 func filter(t *hmspb.Table, conditions []catalog.KeyCondition) string {
 	var all []string
 	for _, c := range conditions {
@@ -44,7 +45,7 @@ func filter(t *hmspb.Table, conditions []catalog.KeyCondition) string {
 	return strings.Join(all, " and ")
 }
 
-// comparison returns a comparison of a partition column with a value, or "" if the metastore might leave out a partition that fulfils it.
+// comparison returns a comparison of a partition column with a value, or "" if the metastore might leave out a partition that satisfies it.
 func comparison(key *hmspb.FieldSchema, op, value string) string {
 	const digits, letters = "0123456789", "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	madeOf := func(text, characters string) bool { return text != "" && strings.Trim(text, characters) == "" }
@@ -57,14 +58,14 @@ func comparison(key *hmspb.FieldSchema, op, value string) string {
 		if equal && madeOf(value, letters+digits+"-_.") {
 			return key.Name + ` = "` + value + `"`
 		}
-		if !equal && madeOf(value, digits+"-") { // the order of other texts depends on the collation of its database
+		if !equal && madeOf(value, digits+"-") { // the order of other strings depends on the collation of its database
 			return key.Name + " " + op + ` "` + value + `"`
 		}
 	case "tinyint", "smallint", "int", "bigint":
 		if _, err := strconv.ParseInt(value, 10, 64); err != nil {
 			return ""
 		}
-		if equal { // a metastore may check = on the text, where 07 is not 7; a range it checks on the number, or refuses
+		if equal { // a metastore may evaluate = on the string, where 07 is not 7; it evaluates a range on the number, or rejects it
 			return "(" + key.Name + " >= " + value + " and " + key.Name + " <= " + value + ")"
 		}
 		return key.Name + " " + op + " " + value

@@ -14,28 +14,28 @@ import (
 	"github.com/winnowdb/winnow/proto/progress"
 )
 
-// addPage is how many partitions are added by one call. It takes a small metastore some seconds.
+// addPage is how many partitions are added by one call. Such a call takes several seconds on a small metastore.
 const addPage = 250
 
-// readable tells the metastore that this client can read the definition of any table. Whether it can read the rows is checked by refused.
+// readable declares to the metastore that this client can read the definition of any table. Whether it can read the rows is checked by refused.
 var readable = hmspb.ClientCapabilities{Values: []hmspb.ClientCapability{hmspb.ClientCapability_INSERT_ONLY_TABLES}}
 
 // hive is a metastore of Hive 2, 3 or 4.
 type hive struct{ *client }
 
-// HiveConfig says where a metastore of Hive is, and who asks.
+// HiveConfig holds the address of a Hive metastore and the identity used to connect to it.
 type HiveConfig struct {
 	URIs     string // such as thrift://a:9083,thrift://b:9083
-	User     string // as whom the metastore makes folders, or who logs in
-	Login    bool   // log in with Password, by SASL's mechanism PLAIN
+	User     string // the user as whom the metastore creates folders, or who authenticates
+	Login    bool   // authenticate with Password, using SASL PLAIN
 	Password string
 	TLS      *tls.Config // nil: no TLS
 
-	Kerberos  *kerberos.Login // logs in by SASL's mechanism GSSAPI; nil: no Kerberos
+	Kerberos  *kerberos.Login // authenticates with SASL GSSAPI; nil: no Kerberos
 	Principal string          // of the metastore, such as hive/_HOST@EXAMPLE.COM, with Kerberos
 }
 
-// Hive returns a metastore of Hive. It is not called yet.
+// Hive returns a Service for a Hive metastore. It does not connect yet.
 func Hive(cfg HiveConfig, m *sys.Machine) (Service, error) {
 	at, err := servers(cfg.URIs)
 	if err != nil {
@@ -70,7 +70,7 @@ func (h hive) Databases(ctx context.Context) ([]*hmspb.Database, error) {
 			err := h.read(ctx, func(ctx context.Context, m *hmspb.ThriftHiveMetastoreClient) (err error) {
 				found[i], err = m.GetDatabase(ctx, name)
 				if _, gone := err.(*hmspb.NoSuchObjectException); err != nil && !gone && answered(err) {
-					found[i], err = &hmspb.Database{Name: name}, nil // who may list the databases need not be allowed to read each
+					found[i], err = &hmspb.Database{Name: name}, nil // permission to list the databases does not imply permission to read each one
 				}
 				return err
 			})

@@ -9,43 +9,44 @@ import (
 )
 
 const (
-	// minAge is how old an answer may become before it is asked for again.
+	// minAge is the minimum time for which a response is cached.
 	minAge = 30 * time.Second
-	// loadPart: an answer that took the metastore long is kept for loadPart times as long, so that asking never takes more of its time.
+	// loadPart limits the load on the metastore: a slow response is cached for loadPart times its duration, so that refreshing it takes at most
+	// 1/loadPart of the metastore's time.
 	loadPart = 20
-	// patience is how long a statement waits for a new answer where there is an older one.
+	// patience is how long a statement waits for a fresh response when an older one is cached.
 	patience = time.Second
-	// hungPatience is how long a statement waits for a metastore that has hung before, if it may not need the answer.
+	// hungPatience is how long a statement waits for a metastore that has hung before, if it may not need the response.
 	hungPatience = 200 * time.Millisecond
-	// retryTime is how long a metastore that does not answer is left alone.
+	// retryTime is the delay before an unresponsive metastore is tried again.
 	retryTime = 5 * time.Second
 )
 
-// kept is an answer of the metastore that is kept in memory. In the second half of its time, whoever uses it has it asked for again in the
-// background, so what is in use is always there. If the metastore does not answer, the last answer stays.
+// kept is a cached metastore response. An access in the second half of its lifetime triggers a background refresh, so entries in use do not expire. If
+// the metastore does not respond, the last response is retained.
 type kept[T any] struct {
 	mu     sync.Mutex
 	value  T
-	at     time.Time     // when value was asked for; zero: there is none
-	took   time.Duration // how long the metastore needed for it
-	stale  bool          // this process has changed what it is about
-	failed time.Time     // when the metastore last did not answer; zero: it has since
-	hung   error         // why a call has failed that has taken longer than patience; nil: there was an answer since
-	asking *asking[T]    // nil: nobody asks
+	at     time.Time     // when value was requested; zero: there is no value
+	took   time.Duration // how long the call took
+	stale  bool          // this process has changed the object
+	failed time.Time     // when the metastore last failed to respond; zero: it has responded since
+	hung   error         // error of a call that took longer than patience; nil: there has been a response since
+	asking *asking[T]    // nil: no call is in progress
 }
 
-// asking is a call under way.
+// asking is a metastore call in progress.
 type asking[T any] struct {
 	done  chan struct{} // closed at the end
 	value T
 	err   error
-	slow  bool // somebody has waited for patience
+	slow  bool // a caller has already waited for the duration of patience
 }
 
 // age returns how old the value may become.
 func (k *kept[T]) age() time.Duration { return max(minAge, loadPart*k.took) }
 
-// get returns the answer, from memory if that is new enough, else by ask. The error is ErrNone if the metastore no longer has it.
+// get returns the cached response if it is fresh enough, and otherwise calls ask. The error is ErrNone if the object no longer exists in the metastore.
 func (k *kept[T]) get(ctx context.Context, now func() time.Time, ask func(context.Context) (T, error)) (T, error) {
 	k.mu.Lock()
 	age, known := now().Sub(k.at), !k.at.IsZero()
@@ -78,7 +79,7 @@ func (k *kept[T]) get(ctx context.Context, now func() time.Time, ask func(contex
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	a.slow = a.slow || waited
-	if !waited && (a.err == nil || errors.Is(a.err, ErrNone)) { // not k.value: another change may have kept the answer from being stored
+	if !waited && (a.err == nil || errors.Is(a.err, ErrNone)) { // not k.value: another change may have prevented the response from being cached
 		return a.value, a.err
 	}
 	if k.at.IsZero() {
@@ -87,8 +88,8 @@ func (k *kept[T]) get(ctx context.Context, now func() time.Time, ask func(contex
 	return k.value, nil
 }
 
-// getUnlessHung is get for a caller that may not need the answer. Once the metastore has let a call wait in vain, only the caller that begins a new
-// call waits for it, and only briefly. Until there is an answer again, the result is the last one, or the error of that call.
+// getUnlessHung is like get, for a caller that may not need the response. Once a call to the metastore has hung, only the caller that starts a new call
+// waits for it, and only briefly. Until the metastore responds again, the result is the last response or the error of the hung call.
 func (k *kept[T]) getUnlessHung(ctx context.Context, now func() time.Time, ask func(context.Context) (T, error)) (T, error) {
 	k.mu.Lock()
 	why := k.hung
@@ -112,7 +113,7 @@ func (k *kept[T]) getUnlessHung(ctx context.Context, now func() time.Time, ask f
 	return k.value, nil
 }
 
-// begin returns the call under way, or starts one. The caller holds k.mu.
+// begin returns the call in progress, or starts one. The caller holds k.mu.
 func (k *kept[T]) begin(ctx context.Context, now func() time.Time, ask func(context.Context) (T, error)) *asking[T] {
 	if k.asking == nil {
 		k.asking = &asking[T]{done: make(chan struct{})}
@@ -146,36 +147,36 @@ func (k *kept[T]) ask(ctx context.Context, a *asking[T], now func() time.Time, a
 	}
 }
 
-// change says that this process has changed what the answer is about. The next statement waits for a new one, even if the metastore has failed
-// shortly before: it was there for the change.
+// change invalidates the cached response after this process has changed the object. The next statement waits for a fresh response even if the metastore
+// failed shortly before, since it was available for the change.
 func (k *kept[T]) change() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.stale, k.asking, k.failed, k.hung = true, nil, time.Time{}, nil // a call under way may have read what was there before
+	k.stale, k.asking, k.failed, k.hung = true, nil, time.Time{}, nil // a call in progress may have read the old state
 }
 
-// ready reports whether get has a value without waiting for long.
+// ready reports whether get can return a value without a long wait.
 func (k *kept[T]) ready(now func() time.Time) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return !k.at.IsZero() && (!k.stale || now().Sub(k.failed) < minAge)
 }
 
-// last returns the last answer, and how old it is; ok is false if there is none.
+// last returns the last response and its age; ok is false if there is none.
 func (k *kept[T]) last(now func() time.Time) (v T, age time.Duration, ok bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.value, now().Sub(k.at), !k.at.IsZero()
 }
 
-// set keeps an answer that came another way.
+// set caches a response that was obtained by another call.
 func (k *kept[T]) set(v T, at time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.value, k.at = v, at
 }
 
-// overdue returns the age of the answer if a newer one was asked for in vain, else 0.
+// overdue returns the age of the cached response if an attempt to refresh it has failed, and 0 otherwise.
 func (k *kept[T]) overdue(now func() time.Time) time.Duration {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// ownOf returns the definition of a partition; nil if it is that of the table.
+// ownOf returns a partition's own definition, or nil if it matches the table's.
 func (d *definition) ownOf(sd *hmspb.StorageDescriptor, check func(*catalog.Table) error) (*foreign, error) {
 	if d.Refused != nil || d.SparkProvider() != "" { // Spark reads all partitions of a data source as the table says
 		return nil, nil
@@ -28,7 +28,7 @@ func (d *definition) ownOf(sd *hmspb.StorageDescriptor, check func(*catalog.Tabl
 	}
 	t := d.Table.Clone()
 	t.Format = fromFormat(sd)
-	for key, value := range d.there.Parameters { // what means nothing to a table of Parquet still holds for its partitions of text
+	for key, value := range d.there.Parameters { // properties that a Parquet table ignores still apply to its text partitions
 		if _, kept := d.Props[key]; !kept && key != "comment" {
 			key = strings.ToLower(key)
 			t.Format.Props[key] = cmp.Or(t.Format.Props[key], value)
@@ -54,8 +54,8 @@ func (d *definition) ownOf(sd *hmspb.StorageDescriptor, check func(*catalog.Tabl
 	return &foreign{own: own}, err
 }
 
-// withTypes returns the columns of a table, with the types that a partition has for the same names: its own list may have another order. Nested
-// types stay those of the table, since their fields are found by name too.
+// withTypes returns the table's columns with the types of the partition's columns of the same names, which may be in a different order. Nested types are
+// taken from the table, since their fields are also matched by name.
 func withTypes(table, partition []catalog.Column) []catalog.Column {
 	out := slices.Clone(table)
 	for _, c := range partition {

@@ -22,21 +22,21 @@ import (
 const (
 	// partitionsPage is how many partitions are read or removed by one call.
 	partitionsPage = 1000
-	// placeAge is how old the folder and the format of a partition may become before they are read again.
+	// placeAge is how long the location and format of a partition are cached.
 	placeAge = 10 * time.Minute
 	// inFolder is the place of a partition in its default folder.
 	inFolder = "/"
 )
 
-// partitions has the partitions of a table. The values of all come in one answer, and conditions are checked on them here, so they may be any.
-// Where a partition is and how it is read is asked for in pages: first of those that a query needs, then of the others in the background.
+// partitions caches the partitions of a table. All partition values are fetched in one call and pruned locally, so any condition can be used. Locations
+// and formats are fetched in pages: first for the partitions that a query needs, then for the rest in the background.
 type partitions struct {
 	of   *definition
 	keys arrow.Record   // values as text, a row for each partition, in the order of catalog.Registry
 	odd  map[int]string // names that differ from those that winnow gives, by row
 
 	filling sync.Once   // for fill
-	doubted atomic.Bool // the next list must not take over the places
+	doubted atomic.Bool // the next list must not reuse the cached places
 
 	mu     sync.Mutex
 	places []string        // "": not read yet; inFolder, else a location
@@ -44,7 +44,7 @@ type partitions struct {
 	own    map[int]foreign // definitions that differ from the table's, by row
 }
 
-// foreign is the definition that a partition has of its own.
+// foreign is a partition's own definition, which differs from its table's.
 type foreign struct {
 	own     catalog.Own
 	refused error // why it cannot be read
@@ -73,8 +73,8 @@ func (s *Source) Partitions(ctx context.Context, t *catalog.Table, prune catalog
 	return catalog.PartitionRecord(t, found), int(p.keys.NumRows()), nil
 }
 
-// selected returns the partitions that fulfil the conditions of a query, if the list of all is not known and the service can find them. The list
-// is read in the background, for the next query.
+// selected returns the partitions that satisfy the conditions of a query, if the full list is not cached and the service can filter. The full list is
+// read in the background, for the next query.
 func (s *Source) selected(ctx context.Context, t *catalog.Table) ([]catalog.PartitionSpec, bool, error) {
 	by, can := s.service.(Selector)
 	kept := s.table(t.Database, t.Name)
@@ -83,7 +83,7 @@ func (s *Source) selected(ctx context.Context, t *catalog.Table) ([]catalog.Part
 	}
 	d, err := s.whole(ctx, t.Database, t.Name)
 	if err != nil || d.Changed != t.Changed {
-		return nil, false, nil // the list of all has the right error
+		return nil, false, nil // fetching the full list reports the right error
 	}
 	found, ok, err := by.Select(ctx, d.there, t.Asked)
 	if _, _, old := kept.partitions.last(s.cfg.Machine.Now); err != nil && old {
@@ -94,10 +94,10 @@ func (s *Source) selected(ctx context.Context, t *catalog.Table) ([]catalog.Part
 	}
 	go s.partitions(context.WithoutCancel(ctx), t) // it ends with its calls; whoever needs the list gets the error
 	specs, err := d.specsOf(found, s.cfg.Check)
-	return specs, err == nil, nil // the list of all has the error again if the query needs that partition
+	return specs, err == nil, nil // the full list reports the error again if the query needs that partition
 }
 
-// specsOf returns the partitions that the metastore has answered with, sorted.
+// specsOf converts the partitions in a metastore response and sorts them.
 func (d *definition) specsOf(found []*hmspb.Partition, check func(*catalog.Table) error) ([]catalog.PartitionSpec, error) {
 	specs := make([]catalog.PartitionSpec, len(found))
 	for i, f := range found {
@@ -163,11 +163,11 @@ func (s *Source) partitions(ctx context.Context, t *catalog.Table) (*partitions,
 	case p.of.Changed > t.Changed:
 		return nil, catalog.ErrStale
 	}
-	p.filling.Do(func() { go s.fill(context.WithoutCancel(ctx), kept, p) }) // it ends when all places are known, or the metastore is away
+	p.filling.Do(func() { go s.fill(context.WithoutCancel(ctx), kept, p) }) // it ends when all places are known, or the metastore is unavailable
 	return p, nil
 }
 
-// readNames reads the values of all partitions. Places that old has are kept; old may be nil.
+// readNames reads the values of all partitions. It reuses the places cached in old, which may be nil.
 func (s *Source) readNames(ctx context.Context, d *definition, old *partitions) (*partitions, error) {
 	names, err := s.service.PartitionNames(ctx, d.there)
 	if err != nil {
@@ -202,7 +202,7 @@ func (s *Source) readNames(ctx context.Context, d *definition, old *partitions) 
 	return p, nil
 }
 
-// takePlaces copies from old what is known of partitions that are still there. Both lists are sorted.
+// takePlaces copies from old the cached places of partitions that still exist. Both lists are sorted.
 func (p *partitions) takePlaces(old *partitions) {
 	old.mu.Lock()
 	defer old.mu.Unlock()
@@ -260,7 +260,7 @@ func (p *partitions) pruned(ctx context.Context, prune catalog.Pruner) ([]int, e
 	return rows, nil
 }
 
-// specs returns the partitions in rows. It waits for the places of those that were never read, and for a moment for old ones.
+// specs returns the partitions in rows. It waits for places that have never been read, and waits briefly for stale places to be refreshed.
 func (s *Source) specs(ctx context.Context, p *partitions, rows []int) ([]catalog.PartitionSpec, error) {
 	missing, old := p.due(rows, s.cfg.Machine.Now())
 	if err := s.readPlaces(ctx, p, missing); err != nil {
@@ -297,7 +297,8 @@ func (s *Source) specs(ctx context.Context, p *partitions, rows []int) ([]catalo
 	return out, nil
 }
 
-// due returns the rows whose places were never read, and those that were read long ago. Others leave the latter alone for a while.
+// due returns the rows whose places have never been read, and the rows whose places are stale. For a while, it does not return the same stale rows to
+// other callers.
 func (p *partitions) due(rows []int, now time.Time) (missing, old []int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -313,7 +314,7 @@ func (p *partitions) due(rows []int, now time.Time) (missing, old []int) {
 	return missing, old
 }
 
-// readPlaces reads where the partitions in rows are and how they are read.
+// readPlaces fetches the locations and formats of the partitions in rows.
 func (s *Source) readPlaces(ctx context.Context, p *partitions, rows []int) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(mostConnections / 2)
@@ -341,19 +342,19 @@ func (s *Source) readPage(ctx context.Context, p *partitions, rows []int) error 
 	return p.keep(rows, found, begun, s.cfg.Check)
 }
 
-// place is where a partition is and how it is read.
+// place is the location and format of a partition.
 type place struct {
 	location string   // or inFolder
 	own      *foreign // nil: as the table
 }
 
-// placeOf returns what a definition says of a partition.
+// placeOf extracts the values and the place of a partition from its metastore definition.
 func (d *definition) placeOf(f *hmspb.Partition, check func(*catalog.Table) error) ([]catalog.Value, place, error) {
 	if f == nil || len(f.Values) != len(d.Partition) {
 		return nil, place{}, diag.Errorf(diag.Protocol, "the metastore's definition of a partition of %s is not complete", d.FullName())
 	}
 	values := valuesOf(f.Values)
-	if f.Sd == nil || f.Sd.SerdeInfo == nil || f.Sd.GetLocation() == "" { // only those who need this partition fail
+	if f.Sd == nil || f.Sd.SerdeInfo == nil || f.Sd.GetLocation() == "" { // only queries that need this partition fail
 		refused := diag.Errorf(diag.Config, "partition %s of %s has no location or no format in the metastore", d.PartitionName(values), d.FullName()).
 			WithHint("drop the partition and add it again, or exclude it with a filter")
 		return values, place{location: inFolder, own: &foreign{refused: refused}}, nil
@@ -369,7 +370,7 @@ func (d *definition) placeOf(f *hmspb.Partition, check func(*catalog.Table) erro
 	return values, to, err
 }
 
-// keep stores what the metastore has answered about the partitions in rows. Those that it no longer has get no place.
+// keep caches the metastore's response for the partitions in rows. Partitions that no longer exist get no place.
 func (p *partitions) keep(rows []int, found []*hmspb.Partition, at time.Time, check func(*catalog.Table) error) error {
 	places := make(map[int]place, len(found))
 	for _, f := range found {
@@ -397,8 +398,8 @@ func (p *partitions) keep(rows []int, found []*hmspb.Partition, at time.Time, ch
 	return nil
 }
 
-// fill reads the places that no query has needed yet, so that the table can be read while the metastore is away. Between the calls it leaves
-// the metastore alone for as long as they took.
+// fill prefetches the places that no query has needed yet, so that the table stays readable while the metastore is down. After each call it pauses for
+// as long as the call took.
 func (s *Source) fill(ctx context.Context, of *table, p *partitions) {
 	s.filling.Lock()
 	defer s.filling.Unlock()
@@ -415,7 +416,7 @@ func (s *Source) fill(ctx context.Context, of *table, p *partitions) {
 			continue
 		}
 		begun := time.Now()
-		if err := s.readPage(ctx, p, missing); err != nil { // who needs them asks again, and gets the error
+		if err := s.readPage(ctx, p, missing); err != nil { // a query that needs them fetches them again and gets the error
 			return
 		}
 		time.Sleep(time.Since(begun))

@@ -14,17 +14,17 @@ import (
 )
 
 const (
-	// lateTime is how long a call that reads waits for its answer before the server is probed, and between two probes.
+	// lateTime is how long a read-only call waits for its response before the server is probed. It is also the interval between probes.
 	lateTime = 5 * time.Second
-	// probeTime is how long a server may take to answer a probe.
+	// probeTime is how long a server may take to respond to a probe.
 	probeTime = 10 * time.Second
 )
 
-// errHangs ends a call whose server does not answer a probe either.
+// errHangs is the error of a call whose server does not respond to a probe either.
 var errHangs = errors.New("neither a call nor a connection test got a response")
 
-// failure returns err, the reason why a call has no answer, if it counts for the breaker. A refused login and garbage do not: they come at once, and
-// their messages say what to correct.
+// failure returns err, the reason why a call got no response, if it counts toward the circuit breaker. Authentication failures and malformed responses
+// do not count: they arrive immediately, and their messages say what to fix.
 func failure(err error) error {
 	if d := (*diag.Error)(nil); errors.As(err, &d) && d.Kind != diag.Unavailable || garbage(err) && !errors.Is(err, io.EOF) {
 		return nil
@@ -32,8 +32,8 @@ func failure(err error) error {
 	return err
 }
 
-// enter begins a call, unless the breaker refuses it. After a pause the test call is a probe, for which callers wait only briefly. A metastore that
-// has refused connections is probed without a pause, so that it is used as soon as it has restarted.
+// enter begins a call, unless the circuit breaker rejects it. After the breaker's pause, the trial call is a probe, for which callers wait only briefly.
+// A metastore that has refused connections is probed without a pause, so that it is used as soon as it has restarted.
 func (c *client) enter(ctx context.Context) error {
 	c.mu.Lock()
 	c.service.EndPauseAfter(syscall.ECONNREFUSED)
@@ -60,7 +60,7 @@ func (c *client) enter(ctx context.Context) error {
 	return c.service.Enter()
 }
 
-// probeAny returns nil if one of the servers answers. That one is asked first from then on.
+// probeAny returns nil if one of the servers responds. That server is tried first from then on.
 func (c *client) probeAny(ctx context.Context) (err error) {
 	for server := range c.servers {
 		if err = failure(c.probe(ctx, server)); err == nil {
@@ -95,8 +95,8 @@ func (c *client) probe(ctx context.Context, server int) error {
 	return fmt.Errorf("%w in %s", errHangs, c.probeTime)
 }
 
-// watch is conn.run for a call that may be given up. A large answer can take minutes, so time alone does not show that a server hangs. The call
-// goes on as long as the server answers probes.
+// watch is like conn.run, for a call that may be abandoned. A large response can take minutes, so elapsed time alone does not show that a server hangs.
+// The call continues as long as the server responds to probes.
 func (c *client) watch(ctx context.Context, conn *connection, do func(context.Context, *hmspb.ThriftHiveMetastoreClient) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

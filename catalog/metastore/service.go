@@ -8,22 +8,22 @@ import (
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
-// ErrNone is the error of a Service that does not have what was asked for.
+// ErrNone is returned by a Service when the requested object does not exist.
 var ErrNone = errors.New("not found in the metastore")
 
-// Service is a catalog elsewhere: a metastore of Hive, or another one with the same kinds of definitions. It keeps nothing; Source does.
+// Service is a remote catalog: a Hive metastore, or another catalog with the same kinds of definitions. It caches nothing; Source does.
 //
-// Names of databases are the service's own, without Catalog. Errors are ErrNone or a *diag.Error: Exists for what is there already, Unavailable
-// if there is no answer.
+// Database names are the service's own, without the Catalog prefix. Errors are ErrNone or a *diag.Error: Exists if the object already exists,
+// Unavailable if the service does not respond.
 type Service interface {
 	Databases(ctx context.Context) ([]*hmspb.Database, error)
 	TableNames(ctx context.Context, db string) ([]string, error)
 	Table(ctx context.Context, db, name string) (*hmspb.Table, error)
-	// Tables returns the definitions of the tables in names by few calls, without those that are gone. It may return other tables of db too.
+	// Tables returns the definitions of the tables in names in few calls, omitting tables that no longer exist. It may return other tables of db too.
 	Tables(ctx context.Context, db string, names []string) ([]*hmspb.Table, error)
-	// PartitionNames returns the names of all partitions, in any order. They are as in paths: day=2024-01-01/hour=7.
+	// PartitionNames returns the names of all partitions, in any order. They have the same form as in paths: day=2024-01-01/hour=7.
 	PartitionNames(ctx context.Context, t *hmspb.Table) ([]string, error)
-	// Partitions returns the partitions with the names, at most partitionsPage, without those that are gone.
+	// Partitions returns the named partitions, at most partitionsPage, omitting any that no longer exist.
 	Partitions(ctx context.Context, t *hmspb.Table, names []string) ([]*hmspb.Partition, error)
 
 	CreateDatabase(ctx context.Context, db *hmspb.Database) error
@@ -32,17 +32,17 @@ type Service interface {
 	CreateTable(ctx context.Context, t *hmspb.Table) error
 	// DropTable and DropPartitions leave all files where they are.
 	DropTable(ctx context.Context, db, name string) error
-	// AddPartitions returns the partitions that it has added, also together with an error. With ifNotExists it skips those that are there.
+	// AddPartitions returns the partitions that it has added, even if it also returns an error. With ifNotExists it skips existing partitions.
 	AddPartitions(ctx context.Context, t *hmspb.Table, parts []*hmspb.Partition, ifNotExists bool) ([]*hmspb.Partition, error)
-	// DropPartitions skips partitions that are gone.
+	// DropPartitions skips partitions that no longer exist.
 	DropPartitions(ctx context.Context, t *hmspb.Table, names []string) error
 }
 
-// Selector is a Service that can find partitions by conditions, so that nobody waits for the names of all.
+// Selector is a Service that can find partitions by conditions, so that a query need not wait for the full list of names.
 type Selector interface {
-	// Select returns the partitions that fulfil the conditions, and maybe others. ok is false if it cannot go by any of them.
+	// Select returns the partitions that satisfy the conditions, and possibly others. ok is false if it cannot filter by any of the conditions.
 	Select(ctx context.Context, t *hmspb.Table, conditions []catalog.KeyCondition) (found []*hmspb.Partition, ok bool, err error)
 }
 
-// isNone reports whether err says that the metastore does not have what was asked for.
+// isNone reports whether err means that the requested object does not exist in the metastore.
 func isNone(err error) bool { return errors.Is(err, ErrNone) }

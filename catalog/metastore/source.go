@@ -1,7 +1,7 @@
-// Package metastore adds the databases of a Hive metastore, or of another Service like it, to a warehouse as hive.db.table, or has them in the
-// place of its own. It keeps what the service has answered in memory, and plans with that while the service is slow or away.
+// Package metastore attaches the databases of a Hive metastore, or of a similar Service, to a warehouse, either as hive.db.table or in place of the
+// warehouse's own databases. It caches the service's responses in memory, and plans from the cache while the service is slow or down.
 //
-// Read Source first, then kept, which says how old an answer may be.
+// Read Source first, then kept, which determines how long a response is cached.
 package metastore
 
 import (
@@ -27,20 +27,20 @@ const Catalog = "hive"
 // viewTime is how long statements share a snapshot.
 const viewTime = 2 * time.Second
 
-// Config is what a Source is made of.
+// Config configures a Source.
 type Config struct {
 	Service Service
 	Machine *sys.Machine
-	// Only: the metastore's databases are all that there are, under their own names. The warehouse must have no tables.
+	// Only makes the metastore's databases the only ones, with unprefixed names. The warehouse must have no tables.
 	Only bool
 	// Glue is the Table.Glue of all its tables.
 	Glue string
-	// Check is called for each definition of files that the metastore has. It returns an error if they cannot be read, and sets the types
-	// that the columns really have.
+	// Check is called for each file-based definition in the metastore. It returns an error if the files cannot be read, and sets the actual column
+	// types.
 	Check func(*catalog.Table) error
 }
 
-// Source is a warehouse and the databases of a metastore. Changes go to the one that has the database.
+// Source combines a warehouse with the databases of a metastore. Each change goes to whichever of the two contains its database.
 type Source struct {
 	catalog.Warehouse
 	cfg     Config
@@ -56,7 +56,7 @@ type Source struct {
 	view   view
 }
 
-// view is the last snapshot that was given out.
+// view is the last snapshot that was returned.
 type view struct {
 	own   *catalog.Snapshot // the warehouse's part
 	whole *catalog.Snapshot
@@ -91,7 +91,7 @@ func (s *Source) Hold(ctx context.Context) (*catalog.Snapshot, func(), error) {
 	return whole, release, nil
 }
 
-// with returns own with the databases of the metastore. If they are not known, the snapshot has the reason.
+// with returns own extended with the databases of the metastore. If they cannot be fetched, the snapshot records the reason.
 func (s *Source) with(ctx context.Context, own *catalog.Snapshot) (*catalog.Snapshot, error) {
 	now := s.cfg.Machine.Now()
 	s.mu.Lock()
@@ -99,7 +99,7 @@ func (s *Source) with(ctx context.Context, own *catalog.Snapshot) (*catalog.Snap
 		age := viewTime
 		if v.whole.Away != nil { // statements that do not need the metastore need not wait for it each time
 			age = retryTime
-			if s.databases.ready(s.cfg.Machine.Now) { // it has answered in the background
+			if s.databases.ready(s.cfg.Machine.Now) { // it has responded in the background
 				age = 0
 			}
 		}
@@ -171,7 +171,7 @@ func (s *Source) readDatabases(ctx context.Context) (map[string]*catalog.Databas
 	return out, nil
 }
 
-// prefix returns what stands before the names of the metastore's databases.
+// prefix returns the prefix of the metastore's database names.
 func (s *Source) prefix() string {
 	if s.cfg.Only {
 		return ""
@@ -179,20 +179,20 @@ func (s *Source) prefix() string {
 	return Catalog + "."
 }
 
-// within returns the name of a database in the metastore; ok is false if it is not there.
+// within returns the name of a database in the metastore; ok is false if the database does not belong to the metastore.
 func (s *Source) within(database string) (name string, ok bool) {
 	name, ok = strings.CutPrefix(strings.ToLower(database), s.prefix())
 	return name, ok && name != ""
 }
 
-// tables has the tables of one database, as one snapshot sees them. It implements catalog.Stored.
+// tables holds the tables of one database, as one snapshot sees them. It implements catalog.Stored.
 type tables struct {
 	s  *Source
 	db string
 
 	mu   sync.Mutex
 	seen map[string]*catalog.Table // nil: there is none
-	last int                       // index of the name that was asked for last
+	last int                       // index of the name that was requested last
 }
 
 // List reads the names.
@@ -210,7 +210,7 @@ func (t *tables) Names() []string {
 	return names
 }
 
-// Table returns a table. If the metastore does not answer, the table has the error.
+// Table returns a table. If the metastore does not respond, the returned table carries the error.
 func (t *tables) Table(name string) *catalog.Table {
 	t.mu.Lock()
 	if tab, ok := t.seen[name]; ok {
@@ -238,10 +238,11 @@ func (t *tables) Table(name string) *catalog.Table {
 	return tab
 }
 
-// tablesPage is how many definitions are asked for in one call.
+// tablesPage is how many definitions are fetched in one call.
 const tablesPage = 100
 
-// ahead returns the names from name on whose definitions are worth reading with it: nil unless somebody asks for one table after the other.
+// ahead returns the names, starting at name, whose definitions are worth prefetching. It returns nil unless the caller is reading the tables in
+// sequence.
 func (t *tables) ahead(name string) []string {
 	names, _, ok := t.s.namesOf(t.db).last(t.s.cfg.Machine.Now)
 	if !ok {
@@ -273,14 +274,14 @@ func (s *Source) tableNames(db string) ([]string, error) {
 	})
 }
 
-// table is what is kept of one table.
+// table is the cached metadata of one table.
 type table struct {
 	definition kept[*definition]
 	partitions kept[*partitions]
 }
 
-// definition is a table as it is in the metastore, and as winnow sees it. Table.Changed numbers the definitions whose files are read in
-// another way.
+// definition holds a table in both the metastore's form and winnow's. Table.Changed is a version number that changes when the table's files must be read
+// differently.
 type definition struct {
 	there *hmspb.Table
 	*catalog.Table
@@ -322,7 +323,7 @@ func (s *Source) defined(ctx context.Context, db, name string) (*definition, err
 	return d, err
 }
 
-// whole is defined for what needs more than names.
+// whole is like defined, but returns an error if the definition is damaged. It is for callers that need more than names.
 func (s *Source) whole(ctx context.Context, db, name string) (*definition, error) {
 	d, err := s.defined(ctx, db, name)
 	if err == nil && d.Damaged != nil {
@@ -331,7 +332,7 @@ func (s *Source) whole(ctx context.Context, db, name string) (*definition, error
 	return d, err
 }
 
-// define returns the definition for there; the one that t has if it is the same.
+// define returns the definition for the metastore table there. It reuses the definition cached in t if nothing has changed.
 func (s *Source) define(t *table, there *hmspb.Table) *definition {
 	old, _, ok := t.definition.last(s.cfg.Machine.Now)
 	if ok && reflect.DeepEqual(old.there, there) {
@@ -347,8 +348,8 @@ func (s *Source) define(t *table, there *hmspb.Table) *definition {
 
 func sameColumn(a, b catalog.Column) bool { return a.Name == b.Name && datatype.Equal(a.Type, b.Type) }
 
-// readDefinitions reads the definitions of several tables by one call, unless that of the first is new. Tables that it misses are asked for
-// later.
+// readDefinitions fetches the definitions of several tables in one call, unless the first table's cached definition is fresh. Tables missing from the
+// response are fetched later.
 func (s *Source) readDefinitions(db string, names []string) {
 	var missing []string
 	for i, name := range names {
@@ -361,7 +362,7 @@ func (s *Source) readDefinitions(db string, names []string) {
 	there, _ := s.within(db)
 	begun := s.cfg.Machine.Now()
 	found, err := s.service.Tables(context.Background(), there, missing)
-	if err != nil { // whoever needs one of them asks for it and gets the error
+	if err != nil { // a caller that needs one of them fetches it and gets the error
 		return
 	}
 	for _, f := range found {
@@ -372,13 +373,13 @@ func (s *Source) readDefinitions(db string, names []string) {
 	}
 }
 
-// Old returns the age of what is known of t if that is older than it should be, because the metastore does not answer; else 0.
+// Old returns the age of t's cached metadata if it is stale because the metastore does not respond, and 0 otherwise.
 func (s *Source) Old(t *catalog.Table) time.Duration {
 	kept := s.table(t.Database, t.Name)
 	return max(kept.definition.overdue(s.cfg.Machine.Now), kept.partitions.overdue(s.cfg.Machine.Now))
 }
 
-// Refresh makes the next statement ask the metastore for t, and for where its partitions are.
+// Refresh makes the next statement fetch t and the locations of its partitions from the metastore again.
 func (s *Source) Refresh(t *catalog.Table) {
 	if p, _, ok := s.table(t.Database, t.Name).partitions.last(s.cfg.Machine.Now); ok {
 		p.doubted.Store(true)

@@ -15,16 +15,16 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// A table that Spark has made by CREATE TABLE … USING or saveAsTable is a data source table. Its true definition is in its properties. Where Hive
+// A table that Spark has created with CREATE TABLE … USING or saveAsTable is a data source table. Its true definition is in its properties. Where Hive
 // could not read it, the storage descriptor is a placeholder: a sequence file with one column.
 
-// sparkSchema is the property with the columns as JSON, and the prefix of those about partitions and buckets.
+// sparkSchema is the property with the columns as JSON, and the prefix of the properties for partitions and buckets.
 const sparkSchema = "spark.sql.sources.schema"
 
 // sparkFormat says how winnow reads the files of a data source.
 type sparkFormat struct {
 	serde   string
-	props   map[string]string // that every table has
+	props   map[string]string // properties that every table of this format gets
 	options map[string]string // the property for each of Spark's options, in lower case; "": none is needed
 }
 
@@ -43,7 +43,7 @@ var sparkFormats = map[string]sparkFormat{
 var sparkIgnored = strings.Fields(`path serialization.format compression codec inferschema samplingratio mergeschema quoteall escapequotes
 	ignorenullfields maxrecordsperfile partitionoverwritemode maxcolumns maxcharspercolumn`)
 
-// fromSpark replaces what out has from the storage descriptor by the definition of a data source table.
+// fromSpark replaces the fields of out that came from the storage descriptor with the definition of a Spark data source table.
 func fromSpark(out *catalog.Table) error {
 	out.Location = cmp.Or(fromLocation(out.Format.Props["path"]), out.Location)
 	out.Bucketing = catalog.Bucketing{Columns: lower(numbered(out.Props, sparkSchema+".bucketCol."))}
@@ -83,7 +83,7 @@ func sparkColumns(t *catalog.Table) error {
 	if err := json.Unmarshal([]byte(text), &schema); err != nil {
 		return diag.Errorf(diag.Protocol, "its Spark schema is invalid: %w", err)
 	}
-	if len(schema.Fields) == 0 { // as of Delta tables
+	if len(schema.Fields) == 0 { // as for Delta tables
 		return nil
 	}
 	fields := make([]*hmspb.FieldSchema, len(schema.Fields))

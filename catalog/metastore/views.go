@@ -11,13 +11,13 @@ import (
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
-// Presto and Trino keep the definition of a view as Base64 of JSON in a comment.
+// Presto and Trino store the definition of a view as Base64 of JSON in a comment.
 const (
 	prestoBegin = "/* Presto View: "
 	prestoEnd   = " */"
 )
 
-// prestoView is that JSON.
+// prestoView is the JSON definition of a Presto or Trino view.
 type prestoView struct {
 	OriginalSQL string `json:"originalSql"`
 	Catalog     string `json:"catalog"`
@@ -29,7 +29,7 @@ type prestoView struct {
 	} `json:"columns"`
 }
 
-// fromView sets the query of a view and its columns. The database of the query is as the metastore names it; "": that of the view.
+// fromView sets the query of a view and its columns. The query's default database has its name in the metastore; "" means the view's database.
 func fromView(out *catalog.Table, t *hmspb.Table) (err error) {
 	out.View = catalog.ViewDef{Original: t.GetViewOriginalText(), Text: t.GetViewExpandedText()}
 	if text, ok := strings.CutPrefix(out.View.Original, prestoBegin); ok {
@@ -50,8 +50,8 @@ func fromView(out *catalog.Table, t *hmspb.Table) (err error) {
 	return sparkView(out)
 }
 
-// sparkView adds what Spark keeps in the properties of a view. Unlike Hive, it stores the query as it was typed: with * and with names that
-// depend on the database that was current then.
+// sparkView adds the information that Spark stores in a view's properties. Unlike Hive, Spark stores the query as it was typed: with * and with names
+// that depend on the database that was current then.
 func sparkView(out *catalog.Table) error {
 	db := out.Props["view.default.database"] // before Spark 3
 	if current := numbered(out.Props, "view.catalogAndNamespace.part."); len(current) == 2 {
@@ -124,12 +124,12 @@ func hiveType(t string) string {
 	return t
 }
 
-// hiveField returns a field of a struct as it stands in the name of the type.
+// hiveField returns a field of a struct as it appears in the name of the type.
 func hiveField(name, typ string) string {
 	return "`" + strings.ReplaceAll(name, "`", "``") + "`:" + typ
 }
 
-// arguments returns the parts of s between the commas that are in no brackets or quotes.
+// arguments splits s at the commas that are outside brackets and quotes.
 func arguments(s string) []string {
 	var out []string
 	depth, from, quoted := 0, 0, false

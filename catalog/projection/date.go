@@ -14,7 +14,7 @@ import (
 // Layout is a parsed date pattern of Java, such as yyyy/MM/dd.
 type Layout []part
 
-// part is a run of equal letters, or text.
+// part is a run of equal letters, or literal text.
 type part struct {
 	letter byte // 0: text
 	width  int
@@ -100,7 +100,7 @@ func (p part) of(t time.Time) int {
 	return t.Second()
 }
 
-// Parse parses a text in the layout. Parts that the layout lacks are those of 1970-01-01 00:00:00.
+// Parse parses a string in the layout. Parts that the layout lacks are those of 1970-01-01 00:00:00.
 func (l Layout) Parse(text string) (time.Time, bool) {
 	year, rest := 1970, map[byte]int{'M': 1, 'd': 1}
 	for i, p := range l {
@@ -146,7 +146,7 @@ func (l Layout) Parse(text string) (time.Time, bool) {
 		}
 	}
 	t := time.Date(year, time.Month(rest['M']), rest['d'], rest['H'], rest['m'], rest['s'], 0, time.UTC)
-	// A date that does not exist, such as 30 February, has become another one.
+	// A date that does not exist, such as 30 February, has been normalized to a different date.
 	return t, text == "" && int(t.Month()) == rest['M'] && t.Day() == rest['d'] && t.Hour() == rest['H'] && t.Minute() == rest['m']
 }
 
@@ -214,7 +214,7 @@ func (c column) dates() (values, error) {
 			}
 			at = later(at, n, unit)
 		}
-		// The start of the smallest unit that the pattern has.
+		// Truncate to the smallest unit in the pattern.
 		return l.Parse(l.format(at))
 	}
 	want := "FROM,TO, both NOW or a date in the format " + c.prop(property.ProjectionFormat) + ", such as NOW-3YEARS,NOW"

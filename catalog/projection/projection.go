@@ -19,7 +19,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Projection has the partitions that the properties of a table describe.
+// Projection represents the partitions that the properties of a table describe.
 type Projection struct {
 	table     *catalog.Table
 	template  string // of the locations, with ${column}; "": key=value folders in that of the table
@@ -38,14 +38,14 @@ func (p *Projection) column(i int) column {
 	return column{name: p.table.Partition[i].Name, typ: p.table.Partition[i].Type, props: p.props}
 }
 
-// values returns the values of a partition column, in order. The error is of kind LIMIT if there are too many.
+// values returns the values of a partition column, in order. The error has the code LIMIT if there are too many.
 type values func(now time.Time) ([]string, error)
 
-// most is the most values of a column.
+// most is the maximum number of values of a column.
 const most = 1_000_000
 
-// Of returns the projection of t. It is nil if projection is off, or if it describes no column, in which case the folders are the
-// partitions. Errors are of kind CONFIG and name the property.
+// Of returns the projection of t. It is nil if projection is off, or if it describes no column, in which case the folders are the partitions. Errors
+// have the code CONFIG and name the property.
 func Of(t *catalog.Table) (*Projection, error) {
 	props := make(map[string]string, len(t.Props))
 	for k, v := range t.Props {
@@ -81,8 +81,8 @@ func Of(t *catalog.Table) (*Projection, error) {
 // Values returns the possible values of partition column i.
 func (p *Projection) Values(i int, now time.Time) ([]string, error) { return p.columns[i](now.UTC()) }
 
-// Steps returns how the values of partition column i follow each other: every n units. For dates it also returns their layout, and the unit as a
-// letter of patterns or 'w' for weeks.
+// Steps returns the interval between the values of partition column i: n units. For dates it also returns their layout, and the unit as a pattern letter
+// or 'w' for weeks.
 func (p *Projection) Steps(i int) (l Layout, n int64, unit byte) {
 	c := p.column(i)
 	n = property.ProjectionInterval.For(c.name).Get(c.props)
@@ -93,7 +93,7 @@ func (p *Projection) Steps(i int) (l Layout, n int64, unit byte) {
 	return l, n, unit
 }
 
-// Location returns the location of a partition, without a slash at the end. It is an error of kind DENIED if that leaves the folder of the template.
+// Location returns the location of a partition, without a slash at the end. It fails with DENIED if the location is outside the folder of the template.
 func (p *Projection) Location(of []catalog.Value) (string, error) {
 	if len(p.respelled) > 0 {
 		of = slices.Clone(of)
@@ -116,7 +116,7 @@ func (p *Projection) Location(of []catalog.Value) (string, error) {
 	return strings.TrimPrefix(out, "file://"), nil
 }
 
-// Folder returns the folder that has all locations of a template: its text up to the last slash before the first variable, or else the root.
+// Folder returns the folder that contains all locations of a template: its text up to the last slash before the first variable, or else the root.
 func Folder(template string) string {
 	fixed, _, _ := strings.Cut(template, "${")
 	return cmp.Or(fixed[:strings.LastIndexByte(fixed, '/')+1], "/")
@@ -137,7 +137,7 @@ func (p *Projection) Writable() bool {
 	return strings.TrimPrefix(p.template, "file://") == layout
 }
 
-// column has the properties of one partition column.
+// column holds the properties of one partition column.
 type column struct {
 	name  string
 	typ   arrow.DataType
@@ -174,7 +174,7 @@ func (c column) values() (values, error) {
 	return nil, c.wrong(property.ProjectionType, "enum, integer, date or injected")
 }
 
-// ends returns the two parts of the property range.
+// ends returns the two bounds in the range property.
 func (c column) ends(want string) (from, to string, err error) {
 	from, to, ok := strings.Cut(c.prop(property.ProjectionRange), ",")
 	if !ok || strings.Contains(to, ",") {

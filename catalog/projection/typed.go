@@ -39,7 +39,7 @@ func valueLayout(l Layout, t arrow.DataType) Layout {
 	return iso
 }
 
-// respelled returns the layouts of the values and of the folders of a column. ok is false if they are the same.
+// respelled returns the layouts of a column's values and of its folder names. ok is false if they are the same.
 func (c column) respelled() (value, folder Layout, ok bool) {
 	if !c.isDate() {
 		return nil, nil, false

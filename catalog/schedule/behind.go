@@ -31,7 +31,7 @@ func Behind(s State, now time.Time) (failed, late int, err error) {
 	return failed, late, nil
 }
 
-// Left returns the names of the queries with a due run that a process without logins must leave to the server.
+// Left returns the names of the queries with a due run that a process without authentication must leave to the server.
 func Left(s State, now time.Time) (names []string, err error) {
 	all, err := s.Queries()
 	for _, q := range all {

@@ -37,7 +37,7 @@ func (q *Query) Change(when, zone string, now time.Time) error {
 	return nil
 }
 
-// Order returns an error if a query waits for itself, directly or through others.
+// Order returns an error if a query depends on itself, directly or indirectly.
 func Order(s State, q *Query) error {
 	all, err := s.Queries()
 	if err != nil {
@@ -73,7 +73,7 @@ func Order(s State, q *Query) error {
 	return nil
 }
 
-// SetDisabled disables or enables q. Disabling skips the executions that have not begun; an enabled query goes on from now. The caller stores q.
+// SetDisabled disables or enables q. Disabling skips the executions that have not begun; an enabled query resumes from now. The caller stores q.
 func SetDisabled(s State, q *Query, disabled bool, now time.Time) error {
 	if q.Disabled && !disabled {
 		q.Entered = now
@@ -117,7 +117,7 @@ func Now(s State, q *Query, now time.Time) (*Execution, error) {
 	return Again(s, q, t, previous)
 }
 
-// Again creates another execution for a time.
+// Again creates a new execution that reruns q for the scheduled time t.
 func Again(s State, q *Query, t Time, previous time.Time) (*Execution, error) {
 	e := &Execution{Query: q.ID, Name: q.Name, Planned: t.At, Clock: t.Clock, Previous: previous, Status: Waiting, Repeat: 1}
 	if e.Extends = t.Clock.After(q.Previous); e.Extends {

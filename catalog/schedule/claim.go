@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// maxMissed is the most missed runs of a query that are made up for. They are the latest ones.
+	// maxMissed is the maximum number of missed runs of a query that are caught up. The latest runs are chosen.
 	maxMissed = 1000
-	// Patience is how long an execution waits for others, for files, and for a target that cannot take its rows.
+	// Patience is how long an execution waits for other executions, for files, or for a target that cannot accept its rows.
 	Patience = 24 * time.Hour
 	maxLost  = 10
 )
@@ -92,13 +92,13 @@ func (q *Query) wanted(due []Time, now time.Time) int {
 	return len(due) - 1
 }
 
-// Owners knows which processes that run executions are alive.
+// Owners reports which of the processes that run executions are alive.
 type Owners interface {
 	Alive(owner uint64) (bool, error)
 }
 
-// Claim creates the due executions of all queries and gives owner the oldest one that is ready, or nil. A query has at most one running
-// execution. If its owner has died, the execution is ready again. logins says whether the process knows the privileges of users.
+// Claim creates the due executions of all queries and assigns the oldest ready one to owner. It returns nil if none is ready. A query has at most one
+// running execution. If its owner has died, the execution is ready again. logins says whether the process knows the privileges of users.
 func Claim(s State, now time.Time, owner uint64, owners Owners, logins bool) (*Query, *Execution, error) {
 	queries, err := s.Queries()
 	if err == nil && logins {
@@ -191,8 +191,8 @@ func (e *Execution) lose(s State, now time.Time) error {
 	return s.Put(e)
 }
 
-// waits returns the name of a query that e still waits for, or "". For each query in the property after, all runs since the previous run of q must
-// have succeeded. If there were none, the latest run before must have.
+// waits returns the name of a query that e still waits for, or "". For each query listed in the "after" property, all runs since the previous run of q
+// must have succeeded. If there were none, the latest earlier run must have succeeded.
 func waits(s State, queries []*Query, q *Query, e *Execution) (string, error) {
 	when, err := q.Schedule()
 	if err != nil {
@@ -243,7 +243,7 @@ func waits(s State, queries []*Query, q *Query, e *Execution) (string, error) {
 	return "", nil
 }
 
-// Fail ends an attempt. After a temporary error the execution waits and tries again; the time doubles from a minute to an hour.
+// Fail records a failed attempt. After a transient error the execution is retried, with a delay that doubles from a minute up to an hour.
 func (e *Execution) Fail(q *Query, now time.Time, reason string, passing bool) {
 	e.Owner, e.Reason = 0, reason
 	retries := int(property.Retries.Get(q.Props))

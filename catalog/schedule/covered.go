@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Span is a set of times for which the runs of a query have succeeded. Consecutive runs share one span, so the record stays small and is kept
-// for as long as the query exists.
+// Span is a set of times for which the runs of a query have succeeded. Consecutive runs share one span, so the record stays small and is retained for as
+// long as the query exists.
 type Span struct {
 	After, Until time.Time // the times in (After, Until]; if both are equal, only that time
 	// When and Zone limit the span to the times of that schedule. They are empty for a statement with ${run.previous}, which has read everything
@@ -22,7 +22,7 @@ func (p Span) contains(t time.Time) bool {
 	return t.Equal(p.Until) || t.After(p.After) && t.Before(p.Until)
 }
 
-// sameDay is longer than two times of one calendar day can be apart, in any two zones.
+// sameDay is an upper bound on the distance between two times on the same calendar day, in any two time zones.
 const sameDay = 50 * time.Hour
 
 // has reports whether p includes the run at t of the schedule when. A daily report that has moved to another hour has still run on its days.
@@ -42,7 +42,7 @@ func (p Span) has(t Time, when *Schedule) (bool, error) {
 	return ran.Clock.Truncate(24*time.Hour).Equal(day) && p.contains(ran.At), nil
 }
 
-// readsRange reports whether the statement of q reads everything since the run before.
+// readsRange reports whether the statement of q reads everything since the previous run.
 func (q *Query) readsRange() bool {
 	return strings.Contains(strings.ToLower(q.Statement), "${run.previous")
 }
@@ -60,7 +60,7 @@ func spanOf(q *Query, when *Schedule, e *Execution) Span {
 	return p
 }
 
-// join adds p to spans, which are sorted by Until, and merges it with those of its kind that it touches.
+// join adds p to spans, which are sorted by Until, and merges it with the spans of the same kind that it touches.
 func join(spans []Span, p Span) []Span {
 	spans = slices.DeleteFunc(spans, func(o Span) bool {
 		if o.When != p.When || o.Zone != p.Zone || o.After.After(p.Until) || p.After.After(o.Until) {
@@ -95,7 +95,7 @@ func Cover(s State, q *Query, e *Execution) error {
 	return s.PutCovered(q.ID, p.After, join(spans, p))
 }
 
-// CoverHistory makes the record of q from its history, for a catalog that had none.
+// CoverHistory builds the covered spans of q from its execution history, for a catalog that did not record spans.
 func CoverHistory(s State, q *Query) error {
 	ended, err := s.History(q.ID, time.Time{}, time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC), math.MaxInt)
 	if err != nil {
@@ -115,7 +115,7 @@ func CoverHistory(s State, q *Query) error {
 	return s.PutQuery(q)
 }
 
-// taken returns the spans from about since on that q has covered, or will cover with the runs that have not ended.
+// taken returns the spans, starting at about since, that q has covered or that its unfinished runs will cover.
 func taken(s State, q *Query, when *Schedule, since time.Time) ([]Span, error) {
 	spans, err := s.Covered(q.ID, since.Add(-sameDay))
 	if err != nil {
@@ -140,7 +140,7 @@ func covers(spans []Span, t Time, when *Schedule) (bool, error) {
 	return false, nil
 }
 
-// run has the two times of an execution.
+// run holds the previous and the scheduled time of an execution.
 type run struct{ previous, time Time }
 
 // missing returns the runs that cover the part of r that spans leave open. A statement with ${run.previous} gets one for each gap.
@@ -172,8 +172,8 @@ func missing(spans []Span, q *Query, when *Schedule, r run) ([]run, error) {
 	return gaps, nil
 }
 
-// Backfill creates executions for times, which are in order and have passed, and returns their number. Unless again is set, it leaves out what
-// other runs cover, because those rows would be added twice.
+// Backfill creates executions for times, which must be sorted and in the past, and returns their number. Unless again is set, it skips times that other
+// runs cover, because those rows would be added twice.
 func Backfill(s State, q *Query, times []Time, now time.Time, again bool) (added int, err error) {
 	when, err := q.Schedule()
 	if err != nil {

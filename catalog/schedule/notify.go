@@ -16,7 +16,7 @@ const (
 	Recovery = "recovery"
 )
 
-// Channel is a kind of receiver. Each can show all that the ones before it can.
+// Channel is a kind of receiver. Each channel can display everything that the preceding channels can.
 type Channel int
 
 // The channels.
@@ -37,7 +37,7 @@ func ChannelOf(to string) Channel {
 	return Webhook
 }
 
-// Receivers returns who is notified about the runs of q.
+// Receivers returns the receivers that are notified about the runs of q.
 func (q *Query) Receivers() []string { return strings.Fields(property.Notify.Get(q.Props)) }
 
 // notifying lists the properties that only have an effect on notifications.
@@ -56,13 +56,13 @@ var notifying = []struct {
 	{property.ChartColumns.Declaration, Mail, true},
 }
 
-// Sets reports whether q gives a property a value that asks for something: one that is neither empty nor the default.
+// Sets reports whether q sets property d to a value that is neither empty nor the default.
 func (q *Query) Sets(d *settings.Declaration) bool {
 	value := strings.TrimSpace(q.Props[d.Key])
 	return value != "" && !strings.EqualFold(value, d.Default)
 }
 
-// Rows says which rows a run has for a notification.
+// Rows describes which rows of a run are available to a notification.
 type Rows int
 
 // The kinds of rows.
@@ -72,9 +72,9 @@ const (
 	Returned      // by a query
 )
 
-// Notifies reports whether the receivers of q are told of the outcome of a run.
+// Notifies reports whether the receivers of q are notified of the outcome of a run.
 //
-// Without notify.on they are told of failures and recoveries. They are also told of each success if the statement returns rows, or if a property
+// Without notify.on they are notified of failures and recoveries. They are also notified of each success if the statement returns rows, or if a property
 // describes that notification.
 func (q *Query) Notifies(outcome string, rows Rows) bool {
 	if len(q.Receivers()) == 0 {
@@ -97,7 +97,7 @@ type Ineffective struct {
 	Err *diag.Error
 }
 
-// NoEffect returns an Ineffective. why ends the sentence "the property has no effect", and hint says what to do.
+// NoEffect returns an Ineffective. why completes the sentence "the property has no effect", and hint says what to do.
 func NoEffect(d *settings.Declaration, why, hint string) Ineffective {
 	return Ineffective{d.Key, diag.Errorf(diag.BadValue, "the property %q has no effect: %s", d.Key, why).WithHint("%s", hint)}
 }

@@ -18,15 +18,15 @@ import (
 type Schedule struct {
 	spec *cron.SpecSchedule
 	zone *time.Location
-	// elapsed: it runs in every hour, so it follows elapsed time through a change of summer time. A schedule that does
-	// not follows the clock: a time that the clock skips is due when the gap ends, one that it shows twice is due once.
+	// elapsed is set if the schedule runs in every hour, and so follows elapsed time across a daylight saving change. Other schedules follow the wall
+	// clock: a skipped time is due when the gap ends, and a repeated time is due once.
 	elapsed bool
 }
 
 // fields are the parts of a cron expression. If both a day of the month and a day of the week are given, either matches, as in crontab.
 const fields = cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.DowNth | cron.DowLast | cron.DomL | cron.DomW | cron.DowOrDom
 
-// Parse parses a cron expression. One with five fields is crontab's. One with six or seven is Quartz's, which begins with the second.
+// Parse parses a cron expression. Five fields mean crontab syntax. Six or seven mean Quartz syntax, which begins with the seconds.
 func Parse(expr string, zone *time.Location) (*Schedule, error) {
 	words := strings.Fields(expr)
 	options := fields
@@ -59,7 +59,7 @@ func Parse(expr string, zone *time.Location) (*Schedule, error) {
 	}
 	const everyHour = 1<<24 - 1
 	s := &Schedule{spec: spec, zone: zone, elapsed: spec.Hour&everyHour == everyHour}
-	spec.Location = time.UTC // what it is asked about is what a clock shows
+	spec.Location = time.UTC // it is only given wall-clock times
 	if spec.Next(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)).IsZero() && len(spec.Year) == 0 {
 		return nil, diag.Errorf(diag.BadValue, "the schedule %q would never run: no month has such a day", expr)
 	}
@@ -103,11 +103,11 @@ func crontabWeekday(day string) string {
 // Time is the time of a run.
 type Time struct {
 	At time.Time // UTC
-	// Clock is the time that the schedule means, as the clock of its zone shows it. It differs from At if the clock skips that time.
+	// Clock is the scheduled wall-clock time in the schedule's zone. It differs from At if the clock skips that time.
 	Clock time.Time
 }
 
-// Next returns the first time after t, or the zero Time if there is none within five years.
+// Next returns the first scheduled time after t, or the zero Time if there is none within five years.
 func (s *Schedule) Next(t time.Time) Time {
 	if s.elapsed {
 		return s.nextElapsed(t)
@@ -171,8 +171,7 @@ func (s *Schedule) Daily() bool {
 	return one(s.spec.Second) && one(s.spec.Minute) && one(s.spec.Hour)
 }
 
-// Every returns the cron expression of Hive's EVERY n UNIT, which starts again with each minute, hour or day. offset is the time after AT
-// or OFFSET BY.
+// Every returns the cron expression of Hive's EVERY n UNIT, which restarts with each minute, hour or day. offset is the time after AT or OFFSET BY.
 func Every(n int, unit string, offset time.Duration) (string, error) {
 	s, m, h := int(offset/time.Second)%60, int(offset/time.Minute)%60, int(offset/time.Hour)
 	var units, whole int
@@ -203,10 +202,10 @@ func Every(n int, unit string, offset time.Duration) (string, error) {
 	return expr, nil
 }
 
-// mostTimes is the most times that Between returns.
+// mostTimes is the maximum number of times that Between returns.
 const mostTimes = 10_000
 
-// Between returns the times that the clock shows in [from, to].
+// Between returns the scheduled times whose wall-clock time is in [from, to].
 func (s *Schedule) Between(from, to time.Time) ([]Time, error) {
 	var out []Time
 	for t := s.Next(s.instant(from).Add(-time.Second)); !t.At.IsZero() && !t.Clock.After(to); t = s.Next(t.At) {
@@ -220,13 +219,13 @@ func (s *Schedule) Between(from, to time.Time) ([]Time, error) {
 	return out, nil
 }
 
-// At returns the moment at which the clock shows a time.
+// At returns the Time for a wall-clock time in the schedule's zone.
 func (s *Schedule) At(clock time.Time) Time { return Time{At: s.instant(clock), Clock: clock} }
 
 // includes reports whether t is a time of the schedule.
 func (s *Schedule) includes(t time.Time) bool { return s.Next(t.Add(-time.Second)).At.Equal(t) }
 
-// Before returns the time before t. If there is none within two years, it returns the time a year before t.
+// Before returns the last scheduled time before t. If there is none within two years, it returns the time a year before t.
 func (s *Schedule) Before(t Time) Time {
 	for back := time.Second; back < 3*366*24*time.Hour; back *= 4 {
 		var last Time

@@ -19,8 +19,8 @@ type Query struct {
 	Statement string            // as written, with ${run.…}
 	When      string            // a cron expression
 	Zone      string            // of its times
-	User      string            // EXECUTED AS, or who made it
-	Local     bool              `json:",omitempty"` // User is the account of a process without logins, and stands for no privileges
+	User      string            // EXECUTED AS, or the creator
+	Local     bool              `json:",omitempty"` // User is the account of a process without authentication, and implies no privileges
 	Settings  map[string]string // settings of the session in which Statement was checked
 	Props     map[string]string // PROPERTIES, by lower-case name
 	Disabled  bool
@@ -65,8 +65,8 @@ type Execution struct {
 	Query    uint64
 	Name     string    // of the query
 	Planned  time.Time // UTC; with Query and Repeat it is the key
-	Repeat   int       // number of the repetition by hand, or 0
-	Clock    time.Time // Planned as the schedule's clock shows it
+	Repeat   int       // number of the manual rerun, or 0
+	Clock    time.Time // Planned as wall-clock time in the schedule's zone
 	Previous time.Time // Clock of the run before
 	Extends  bool      `json:",omitempty"` // it was the latest run when it was created, and has set Query.Previous
 	Status   Status
@@ -92,13 +92,13 @@ func (e *Execution) Variables() Run {
 	return Run{ID: e.Run, Name: e.Name, Time: e.Clock, Previous: e.Previous}
 }
 
-// State has the scheduled queries of a warehouse and their executions in one transaction.
+// State gives access, within one transaction, to the scheduled queries of a warehouse and their executions.
 type State interface {
 	// Queries returns all queries, sorted by name.
 	Queries() ([]*Query, error)
 	// PutQuery adds q or replaces the query with its name. It sets the ID if there is none.
 	PutQuery(q *Query) error
-	// DropQuery removes a query, its spans and those of its executions that have not begun.
+	// DropQuery removes a query, its spans and its executions that have not begun.
 	DropQuery(q *Query) error
 	// Open returns the executions of a query that have not ended, oldest first.
 	Open(query uint64) ([]*Execution, error)
@@ -111,7 +111,7 @@ type State interface {
 	// Covered returns the spans of a query whose Until is not before since, sorted by Until. PutCovered replaces these spans.
 	Covered(query uint64, since time.Time) ([]Span, error)
 	PutCovered(query uint64, since time.Time, spans []Span) error
-	// Logins reports whether a server with logins has used the warehouse. SetLogins records that.
+	// Logins reports whether a server with authentication has used the warehouse. SetLogins records that.
 	Logins() bool
 	SetLogins() error
 	// Messages returns the notices that have not been delivered, oldest first.
@@ -129,13 +129,13 @@ type Message struct {
 	After    time.Time // earliest time of the next attempt
 	Notice   []byte    // JSON
 
-	// The key of the execution that it reports. Notices that earlier releases have queued have none.
+	// The key of the execution that the notice reports. It is unset in notices queued by earlier releases.
 	Query   uint64    `json:",omitempty"`
 	Planned time.Time `json:",omitzero"`
 	Repeat  int       `json:",omitempty"`
 }
 
-// Find returns the query called name. Case does not count.
+// Find returns the query called name. Names are case-insensitive.
 func Find(s State, name string) (*Query, error) {
 	all, err := s.Queries()
 	if err != nil {
@@ -150,7 +150,7 @@ func Find(s State, name string) (*Query, error) {
 	return nil, diag.Errorf(diag.Unknown, "no scheduled query %q", name).WithHint("%s", diag.DidYouMean(strings.ToLower(name), names))
 }
 
-// Check returns an error if the schedule of q is wrong.
+// Check returns an error if the schedule of q is invalid.
 func (q *Query) Check(now time.Time) error {
 	s, err := q.Schedule()
 	if err != nil {
@@ -162,8 +162,8 @@ func (q *Query) Check(now time.Time) error {
 	return nil
 }
 
-// CheckProperties returns an error for an unknown property of scheduled queries, and for a wrong value. It checks what a statement sets, so that
-// a stored query with an odd value still runs and can be altered.
+// CheckProperties returns an error for an unknown property of scheduled queries, and for an invalid value. It checks only the properties that a
+// statement sets, so that a stored query with an odd value still runs and can be altered.
 func CheckProperties(props map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(props)) {
 		d := property.Schedules.Find(name)
@@ -182,13 +182,12 @@ func (q *Query) After() []string {
 	return property.After.Get(q.Props)
 }
 
-// Run has the values from which the variables of a run are made. Times are as the clock of the schedule's zone shows them; see
-// Schedule.Clock.
+// Run holds the values of a run's variables. Times are wall-clock times in the schedule's zone; see Schedule.Clock.
 type Run struct {
 	ID, Name string
 	Time     time.Time // when it was planned
 	Previous time.Time // planned time of the last run before it that was not skipped
 }
 
-// HasVariables reports whether a statement has variables of a run.
+// HasVariables reports whether a statement contains ${run.…} variables.
 func HasVariables(sql string) bool { return strings.Contains(sql, "${run.") }

@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 )
 
-// addedBucket has, by the ID of a committed write, the hashes of the paths of its files. They tell these files from copies of them, and from
-// files that other programs have named after them.
+// addedBucket maps the ID of a committed write to the hashes of its files' paths. The hashes distinguish these files from copies, and from files that
+// other programs have given similar names.
 var addedBucket = []byte("added")
 
 // pathHasher returns a function that hashes the path of a file, whatever its spelling and wherever the warehouse is.

@@ -13,10 +13,10 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// The lock file has the tag and the version of the last change of tables or files. It is written after the commit, so a catalog with a lower
-// version is a copy that was put back over a newer one.
+// The lock file records the tag and the version of the last change to tables or files. It is written after the commit, so a catalog with a lower version
+// is an old copy that was restored over a newer catalog.
 
-// lastChangeAt is where that text begins: after the bytes that are locked, which Windows lets nobody else read.
+// lastChangeAt is the offset of that record in the lock file. It follows the locked bytes, which other processes cannot read on Windows.
 const lastChangeAt = 64
 
 func lastChange(tag string, version uint64) string { return fmt.Sprintf("%-8s %020d\n", tag, version) }
@@ -31,7 +31,7 @@ func (s *Store) older(tx *bbolt.Tx, now state) bool {
 	return len(last) == len(mine) && last[:8] == mine[:8] && last > mine
 }
 
-// present returns an error if the catalog file is empty, or has gone since this process read it. The error is fs.ErrNotExist if there has been none.
+// present returns an error if the catalog file is empty, or has disappeared since this process read it. The error is fs.ErrNotExist if it never existed.
 func (s *Store) present() error {
 	info, err := os.Stat(s.path)
 	switch {
@@ -74,8 +74,8 @@ func (s *Store) Ready(ctx context.Context) error {
 	return nil
 }
 
-// Adopt accepts the files that a newer state or another copy of the catalog has written. It gives the catalog a new tag, so that they count as
-// those of another warehouse.
+// Adopt accepts the files that a newer state or another copy of the catalog has written. It gives the catalog a new tag, so that they are treated as
+// files of another warehouse.
 func (s *Store) Adopt(context.Context) error { return s.updateExisting((*change).retag) }
 
 // updateExisting is update for a warehouse that must have a catalog already.

@@ -17,12 +17,12 @@ import (
 // Copy is a catalog file outside of its warehouse, which no other process uses. Its changes touch nothing in the warehouse.
 type Copy struct{ s *Store }
 
-// OpenCopy returns the catalog in file. Locations that it stores relative to a warehouse are those in warehouse, an absolute path.
+// OpenCopy returns the catalog in file. Locations that it stores relative to a warehouse are resolved against warehouse, an absolute path.
 func OpenCopy(file, warehouse string, m *sys.Machine) *Copy {
 	return &Copy{storedAt(file, warehouse, m)}
 }
 
-// Close closes the lock file, which lies beside the copy.
+// Close closes the lock file, which is stored next to the copy.
 func (c *Copy) Close() error {
 	if c.s.locks.file == nil {
 		return nil
@@ -44,8 +44,8 @@ func (s *Store) HoldCopy(file string) (snap *catalog.Snapshot, release func(), e
 	return snap, release, err
 }
 
-// Kept reports whether the files of snap, which HoldCopy has returned, have stayed in place. A user who may not create the lock file holds none
-// while it is missing.
+// Kept reports whether the files of snap, which HoldCopy has returned, have stayed in place. A user who may not create the lock file holds no lock while
+// that file is missing.
 func (s *Store) Kept(ctx context.Context, snap *catalog.Snapshot) (bool, error) {
 	s.locks.mu.Lock()
 	held := s.locks.held[firstVersion+int64(snap.Version)] > 0
@@ -57,7 +57,7 @@ func (s *Store) Kept(ctx context.Context, snap *catalog.Snapshot) (bool, error) 
 	return err == nil && now.Version == snap.Version, err
 }
 
-// Contents is what a catalog has at one version.
+// Contents is the content of a catalog at one version.
 type Contents struct {
 	Databases  map[string]*catalog.Database
 	Partitions map[uint64][]catalog.PartitionSpec // the registered ones, by the ID of their table
@@ -103,14 +103,14 @@ func (c *Copy) update(f func(*change) error) error {
 	return c.s.update(f)
 }
 
-// Relocation has the objects of a catalog whose locations change, each with its new ones.
+// Relocation lists the catalog objects whose locations change, each with its new locations.
 type Relocation struct {
 	Databases  []*catalog.Database
 	Tables     []*catalog.Table                   // partitions in the folder of a table follow it
 	Partitions map[uint64][]catalog.PartitionSpec // of those tables, by ID
 }
 
-// Relocate stores new locations. It moves no file, and leaves none to be moved.
+// Relocate stores new locations. It moves no file, and schedules no move.
 func (c *Copy) Relocate(r Relocation) error {
 	return c.update(func(c *change) error {
 		for _, db := range r.Databases {
@@ -134,8 +134,8 @@ func (c *Copy) Relocate(r Relocation) error {
 	})
 }
 
-// Detach makes the copy the catalog of a warehouse of its own, which has exactly the files that count. The catalog gets a new tag, and
-// forgets what was dropped or replaced, so that it never removes a file of the original. pause changes its scheduled queries.
+// Detach turns the copy into the catalog of an independent warehouse, which contains exactly the visible files. The catalog gets a new tag and forgets
+// dropped tables and replaced files, so that it never removes a file of the original. pause is called to change its scheduled queries.
 func (c *Copy) Detach(pause func(schedule.State) error) error {
 	return c.update(func(c *change) error {
 		for _, bucket := range [][]byte{replacedBucket, trashBucket} {

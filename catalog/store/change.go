@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// change is one transaction. It makes the next version of the catalog.
+// change is one transaction. It produces the next version of the catalog.
 type change struct {
 	s        *Store
 	tx       *bbolt.Tx
@@ -163,7 +163,7 @@ func (c *change) snapshot() (*catalog.Snapshot, error) {
 	return snap, err
 }
 
-// within has the tables of one database in a transaction.
+// within provides the tables of one database in a transaction.
 type within struct {
 	c        *change
 	database string
@@ -192,7 +192,7 @@ func (w within) Names() []string {
 // List implements catalog.Stored. It has nothing to read.
 func (w within) List() error { return nil }
 
-// apply makes one change. Changes of partitions and files are stored at once, those of databases and tables later by write.
+// apply applies one change. Changes to partitions and files are stored immediately; changes to databases and tables are stored later by write.
 func (c *change) apply(now *catalog.Snapshot, w *catalog.Write, ch catalog.Change) (*catalog.Snapshot, error) {
 	switch of := ch.(type) {
 	case catalog.CreateTable:
@@ -282,7 +282,7 @@ func (c *change) write(first, now *catalog.Snapshot, changes []catalog.Change) e
 			return err
 		}
 	}
-	// Removed tables come last, because a renamed table is still there under its new name and keeps its partitions.
+	// Removed tables come last, because a renamed table still exists under its new name and keeps its partitions.
 	for _, db := range first.Databases {
 		after := now.Databases[db.Name]
 		if after == nil {

@@ -14,7 +14,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ended is the record of a write in writesBucket: its number and, unless both are empty, a byte for export and then user.
+// ended is the record of a finished write in writesBucket. It is encoded as the number, followed by a byte for export and then user unless both are
+// empty.
 type ended struct {
 	number uint64 // of the commit; 0: the write was aborted
 	export bool   // as in catalog.Write
@@ -43,7 +44,7 @@ func keyOf(write string) []byte {
 	return []byte(w.ID)
 }
 
-// commit records that the files of w count, unless it conflicts with a write that has committed since its snapshot.
+// commit makes the files of w visible, unless w conflicts with a write that has committed since its snapshot.
 func (c *change) commit(w *catalog.Write) error {
 	b := c.tx.Bucket(writesBucket)
 	if b.Get(keyOf(w.Name)) != nil {
@@ -106,17 +107,17 @@ func (c *change) abort(write string) error {
 	return b.Put(key, ended{}.encode())
 }
 
-// blockDigits is the length of the common start of the IDs that are read together: those of 1,024 versions.
+// blockDigits is the length of the prefix shared by the write IDs that are read as one block. A block covers 1,024 versions.
 const blockDigits = 6
 
-// writes answers which writes count in one snapshot. It reads the records when they are needed, so that a statement does not pay for the age of
-// the warehouse.
+// writes determines which writes are visible in one snapshot. It reads the records on demand, so that the cost of a statement does not grow with the age
+// of the warehouse.
 type writes struct {
 	s    *Store
 	seen state
 	next uint64 // commits from this number on are after the snapshot
 
-	// Format 2 numbered its writes, and kept the names of those that had not committed.
+	// Format 2 numbered its writes, and stored the names of those that had not committed.
 	numberedTag  string
 	numberedNext uint64
 	open         map[string]bool
@@ -172,7 +173,8 @@ func (w *writes) Lookup(write, folder string) (catalog.Commit, error) {
 	return catalog.Commit{State: catalog.Unknown}, nil
 }
 
-// read reads the record of a write, at first with the others of its block. running: there is none, because the write has not ended.
+// read reads the record of a write; the first time, it reads the write's whole block. running means that there is no record because the write has not
+// ended.
 func (w *writes) read(write, id, folder string) (running bool, err error) {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
@@ -195,7 +197,7 @@ func (w *writes) read(write, id, folder string) (running bool, err error) {
 		case errors.Is(err, fs.ErrNotExist):
 			w.unknown[id] = true
 			return nil
-		case errors.Is(err, fs.ErrPermission): // of another user, so it is there
+		case errors.Is(err, fs.ErrPermission): // it belongs to another user, so it exists
 			running = true
 			return nil
 		}

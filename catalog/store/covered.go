@@ -10,10 +10,10 @@ import (
 	"github.com/winnowdb/winnow/catalog/schedule"
 )
 
-// loginsKey is in the meta bucket once a server with logins has used the warehouse.
+// loginsKey is in the meta bucket once a server with authentication has used the warehouse.
 var loginsKey = []byte("logins")
 
-// spanKey returns the key of a span. Keys of one query are ordered by the end of the span, also before 1970; n separates equal ends.
+// spanKey returns the key of a span. Keys of one query are ordered by the end of the span, even before 1970; n distinguishes spans with equal ends.
 func spanKey(query uint64, until time.Time, n int) []byte {
 	key := binary.BigEndian.AppendUint64(numberKey(query), uint64(until.Unix())^1<<63)
 	return binary.BigEndian.AppendUint32(key, uint32(n))
@@ -67,7 +67,7 @@ func (s scheduled) Logins() bool {
 // SetLogins implements schedule.State.
 func (s scheduled) SetLogins() error { return s.bucket(metaBucket).Put(loginsKey, []byte{1}) }
 
-// upgradeSchedules derives from an older catalog which times its scheduled queries have covered, and whether it has been used with logins.
+// upgradeSchedules derives from an older catalog which times its scheduled queries have covered, and whether it has been used with authentication.
 func (c *change) upgradeSchedules() error {
 	snap, err := c.snapshot()
 	if err != nil {

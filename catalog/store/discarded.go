@@ -28,7 +28,7 @@ type storedDiscarded struct {
 	Export   bool             `json:",omitempty"`
 }
 
-// discard stores d in the bucket of replaced files or in that of the trash.
+// discard stores d in the bucket of replaced files or in the trash bucket.
 func (c *change) discard(bucket []byte, d *catalog.Discarded) error {
 	if d.Version == 0 {
 		d.Version = c.version
@@ -56,7 +56,7 @@ func (c *change) discard(bucket []byte, d *catalog.Discarded) error {
 	return c.tx.Bucket(bucket).Put(numberKey(d.Number), b)
 }
 
-// discarded returns the entries of such a bucket, oldest first.
+// discarded returns the entries of a bucket of discarded items, oldest first.
 func (s *Store) discarded(tx *bbolt.Tx, bucket []byte) (all []*catalog.Discarded, err error) {
 	b := tx.Bucket(bucket)
 	if b == nil {
@@ -91,7 +91,7 @@ func (s *Store) decodeDiscarded(k, v []byte) (*catalog.Discarded, error) {
 	return d, nil
 }
 
-// stored returns the present record of d, and its bucket.
+// stored returns the current record of d, and its bucket.
 func (c *change) stored(d *catalog.Discarded) (_ *catalog.Discarded, bucket []byte, err error) {
 	key := numberKey(d.Number)
 	for _, bucket := range [][]byte{replacedBucket, trashBucket} {

@@ -10,7 +10,7 @@ import (
 // An earlier version cannot read the catalog once a change has upgraded its format. So while Store.Earlier names a node that still uses the
 // catalog, the changes of statements wait, Tidy does nothing, and other changes are refused.
 
-// earlierPause is the time between two looks at Store.Earlier.
+// earlierPause is the interval at which Store.Earlier is polled.
 const earlierPause = 50 * time.Millisecond
 
 // heldBack returns an error if a catalog of format f may not be upgraded yet.
@@ -26,7 +26,7 @@ func (s *Store) heldBack(f byte) error {
 		WithHint("stop or upgrade that node first")
 }
 
-// awaitUpgrade waits until the catalog may be changed, and reports whether it had to wait. Statements that only read go on meanwhile.
+// awaitUpgrade waits until the catalog may be changed, and reports whether it had to wait. Read-only statements continue meanwhile.
 func (s *Store) awaitUpgrade(ctx context.Context) (waited bool, err error) {
 	for ; ; waited = true {
 		s.mu.Lock()

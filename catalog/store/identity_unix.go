@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// identityOf returns an identity of the file at path. A copy of the file has another one. The device is no part of it, since its
-// number differs between machines and reboots.
+// identityOf returns an identity of the file at path. A copy of the file has a different identity. The device is not included, since its number differs
+// between machines and reboots.
 func identityOf(path string) (string, error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -14,15 +14,15 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// The index of locations changes in the same transaction as the definitions. An owner is entered under its folder as it is spelled, and also as it
-// is resolved if a symbolic link makes that differ. Folders in the warehouse are relative, so the index holds in a copy. Partitions in their default
-// folders have no entries: they are found through their table.
+// The location index is updated in the same transaction as the definitions. An owner is indexed under its folder as written, and also under the resolved
+// folder if a symbolic link makes the two differ. Folders in the warehouse are stored as relative paths, so the index stays valid in a copy. Partitions
+// in their default folders have no entries: they are found through their table.
 var (
 	ownersBucket  = []byte("owners")  // ownerKey: entry
 	foldersBucket = []byte("folders") // folderKey: ownerKey
 )
 
-// anywhere is the folder under which link tables are entered, since their lists change without the catalog.
+// anywhere is the pseudo-folder under which symlink tables are indexed, since their manifests change without the catalog's knowledge.
 const anywhere = "*"
 
 // ownerKey returns the key of an owner. id is that of its table, or 0. part is the key of a partition, or the name of a database.
@@ -34,15 +34,15 @@ func parseOwnerKey(key []byte) (id uint64, kind catalog.OwnerKind, part []byte) 
 	return number(key[:8]), catalog.OwnerKind(key[8]), key[9:]
 }
 
-// folderKey returns a key that sorts directly before those of the folders below.
+// folderKey returns an index key that sorts directly before the keys of the folder's subfolders.
 func folderKey(folder string, owner []byte) []byte {
 	return slices.Concat([]byte(folder+"/\x00"), owner)
 }
 
-// entry is what the index has of an owner.
+// entry is the index record of an owner.
 type entry struct {
 	since    uint64
-	table    string // for OfTable its key in tablesBucket, for OfDropped that in replacedBucket
+	table    string // its key in tablesBucket for OfTable, or in replacedBucket for OfDropped
 	location string // stored form
 	folders  []string
 }
@@ -80,7 +80,7 @@ func (s *Store) roots(r *catalog.Resolver) []string {
 	return spellings(r, filepath.ToSlash(s.warehouse))
 }
 
-// inRoots returns a folder relative to the warehouse if it lies there, else as it is.
+// inRoots returns folder relative to the warehouse if it is inside the warehouse, and unchanged otherwise.
 func inRoots(roots []string, folder string) string {
 	for _, root := range roots {
 		if connectors.Below(folder, root) {
@@ -90,7 +90,8 @@ func inRoots(roots []string, folder string) string {
 	return folder
 }
 
-// enter adds an owner to the index, or updates it. It keeps its age if it had the location before, there or in one of the entries was.
+// enter adds an owner to the index, or updates it. The owner keeps its age if it already had this location, either in its current entry or in one of the
+// entries in was.
 func (c *change) enter(key []byte, table, location string, was ...entry) error {
 	e := entry{since: c.version, table: table, location: c.s.relative(location), folders: []string{anywhere}}
 	old, _ := entryAt(c.tx, key)
@@ -116,7 +117,7 @@ func (c *change) enter(key []byte, table, location string, was ...entry) error {
 	return errors.Join(err, c.tx.Bucket(ownersBucket).Put(key, e.encode()))
 }
 
-// remove deletes an owner from the index, if it is there.
+// remove deletes an owner from the index, if it is present.
 func (c *change) remove(key []byte) (err error) {
 	e, _ := entryAt(c.tx, key)
 	for _, folder := range e.folders {
@@ -192,7 +193,7 @@ func (c *change) indexDatabase(name string, db *catalog.Database) error {
 	return c.enter(key, "", db.Location)
 }
 
-// buildIndex makes the index of a catalog in an older format.
+// buildIndex builds the index for a catalog in an older format.
 func (c *change) buildIndex() error {
 	for _, name := range [][]byte{ownersBucket, foldersBucket, []byte("places")} { // the second format had the folders of managed tables there
 		if c.tx.Bucket(name) != nil {

@@ -22,7 +22,7 @@ type locks struct {
 	held     map[int64]int // by byte: how many holders it has in this process, or alone
 }
 
-// locksSuffix is added to the name of the catalog file to get that of the lock file.
+// locksSuffix is added to the name of the catalog file to form the name of the lock file.
 const locksSuffix = ".running"
 
 // alone marks a byte that is locked exclusively.
@@ -67,7 +67,7 @@ func (l *locks) close() error {
 	return f.Close()
 }
 
-// share takes a shared lock of a byte. ok is false if another process has it exclusively.
+// share takes a shared lock of a byte. ok is false if another process holds it exclusively.
 func (l *locks) share(at int64) (ok bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -103,7 +103,7 @@ func (l *locks) take(at int64) (ok bool, err error) {
 	return true, nil
 }
 
-// drop releases a lock of share or take.
+// drop releases a lock acquired by share or take.
 func (l *locks) drop(at int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -171,7 +171,7 @@ func (l *locks) explain(err error) error {
 // pause is the time between two attempts to get a lock.
 const pause = 500 * time.Microsecond
 
-// wait repeats lock until it succeeds or lockWait is over. ok is false if there is no lock file.
+// wait repeats lock until it succeeds or lockWait has elapsed. ok is false if there is no lock file.
 func (l *locks) wait(at int64, lock func(int64) (bool, error)) (ok bool, err error) {
 	for left := lockWait; ; left -= pause {
 		ok, err := lock(at)

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lockByte locks one byte of f, shared or exclusively. ok is false if another process has it.
+// lockByte locks one byte of f, shared or exclusively. ok is false if another process holds a conflicting lock.
 func lockByte(f *os.File, at int64, alone bool) (ok bool, err error) {
 	l := unix.Flock_t{Type: unix.F_RDLCK, Whence: io.SeekStart, Start: at, Len: 1}
 	if alone {

@@ -11,7 +11,7 @@ func place(at int64) *windows.Overlapped {
 	return &windows.Overlapped{Offset: uint32(at), OffsetHigh: uint32(at >> 32)}
 }
 
-// lockByte locks one byte of f, shared or exclusively. ok is false if another process has it.
+// lockByte locks one byte of f, shared or exclusively. ok is false if another process holds a conflicting lock.
 func lockByte(f *os.File, at int64, alone bool) (ok bool, err error) {
 	return lockRange(f, at, at+1, alone)
 }
@@ -32,8 +32,7 @@ func unlockByte(f *os.File, at int64) {
 	windows.UnlockFileEx(windows.Handle(f.Fd()), 0, 1, 0, place(at))
 }
 
-// lockedByte returns a byte in [from, to) that is locked. The system only reports whether a range has locks, so the range is halved again
-// and again.
+// lockedByte returns a byte in [from, to) that is locked. The system only reports whether a range has locks, so it bisects the range.
 func lockedByte(f *os.File, from, to int64) (at int64, ok bool, err error) {
 	free := func(from, to int64) (bool, error) {
 		ok, err := lockRange(f, from, to, true)

@@ -118,7 +118,7 @@ func (s *Store) readFirst(tx *bbolt.Tx, snap *catalog.Snapshot) error {
 	return err
 }
 
-// upgrade adds what the newest format has to a catalog that is new or in the second format.
+// upgrade adds the structures of the newest format to a catalog that is new or in the second format.
 func (c *change) upgrade() error {
 	meta := c.tx.Bucket(metaBucket)
 	if c.tag != "" {
@@ -160,7 +160,7 @@ func (c *change) migrate() error {
 		if t.ID, err = c.next(); err != nil {
 			return err
 		}
-		if t.Damaged != nil { // kept as it is, since a later version may be able to read it
+		if t.Damaged != nil { // left unchanged, since a later version may be able to read it
 			err = c.tx.Bucket(tablesBucket).Put(tableKey(t.Database, t.Name), append(binary.BigEndian.AppendUint64(numberKey(t.ID), c.version), entry...))
 		} else {
 			err = c.putTable(t)

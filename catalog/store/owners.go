@@ -41,7 +41,7 @@ func (s *Store) Owners(ctx context.Context, q catalog.Question) (owners []catalo
 	return s.scanOwners(ctx, q, owners)
 }
 
-// scanOwners answers q for a catalog in an older format, which has no index before its first change.
+// scanOwners looks up q for a catalog in an older format, which has no index before its first change.
 func (s *Store) scanOwners(ctx context.Context, q catalog.Question, dropped []catalog.Owner) ([]catalog.Owner, error) {
 	snap, err := s.Load(ctx)
 	if err != nil {
@@ -66,7 +66,7 @@ func (s *Store) droppedInPlace(tx *bbolt.Tx) (owners []catalog.Owner, err error)
 	return owners, err
 }
 
-// search is one look into the index.
+// search is one lookup in the index.
 type search struct {
 	s      *Store
 	tx     *bbolt.Tx
@@ -77,7 +77,7 @@ type search struct {
 	tables map[uint64]*catalog.Table
 }
 
-// owners answers q from the index.
+// owners looks up q in the index.
 func (s *Store) owners(tx *bbolt.Tx, r *catalog.Resolver, q catalog.Question) ([]catalog.Owner, error) {
 	x := &search{s: s, tx: tx, r: r, roots: s.roots(r), found: map[string]bool{}, passed: map[string]bool{}, tables: map[uint64]*catalog.Table{}}
 	if q.Of != nil && q.Of.ID != 0 {
@@ -137,8 +137,8 @@ func (x *search) near(folder string) {
 	}
 }
 
-// relinked collects the tables whose folders lead to a local location of q now, although they did not when they were entered. Nothing tells the
-// catalog that a symbolic link was made or changed, so it looks at the folder of each table, but not at definitions or partitions.
+// relinked collects the tables whose folders now resolve to a local location of q, although they did not when they were indexed. The catalog is not
+// notified when a symbolic link is created or changed, so relinked checks the folder of every table, but reads no definitions or partitions.
 func (x *search) relinked(q catalog.Question) {
 	var asked []string
 	for _, location := range q.Locations {
@@ -252,7 +252,7 @@ func (c *change) eachDropped(location string, f func(d *catalog.Discarded, above
 	return err
 }
 
-// claimPause is the time between two tries of Claim to keep Tidy out.
+// claimPause is the delay between Claim's attempts to lock out Tidy.
 const claimPause = 5 * time.Millisecond
 
 // Claim implements catalog.Warehouse.

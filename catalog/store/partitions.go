@@ -125,8 +125,8 @@ type storedPartition struct {
 	Own      json.RawMessage `json:",omitempty"`
 }
 
-// keepPlaces keeps the partitions of a table in their folders when the table gets another location. If the table is renamed, its folder
-// moves with all partitions.
+// keepPlaces leaves the partitions of a table in their folders when the table gets another location. If the table is renamed, its folder moves with all
+// partitions.
 func (c *change) keepPlaces(old, t *catalog.Table) error {
 	all := c.tx.Bucket(partitionsBucket).Bucket(numberKey(old.ID))
 	if all == nil || old.Location == t.Location || old.FullName() != t.FullName() {
@@ -142,11 +142,12 @@ func (c *change) keepPlaces(old, t *catalog.Table) error {
 	return put(all, entries)
 }
 
-// inTable stands for the table's folder in the stored location of a partition. That folder moves when the table is renamed, dropped or restored.
+// inTable is a placeholder for the table's folder in the stored location of a partition. That folder moves when the table is renamed, dropped or
+// restored.
 const inTable = "\x01"
 
-// encodePartition returns the stored form of p without its values. It is empty for a partition in its default folder with the definition of the
-// table. Otherwise it is the location, or JSON, which no location begins like.
+// encodePartition returns the stored form of p without its values. It is empty for a partition in its default folder with the definition of the table.
+// Otherwise it is the location, or JSON, which cannot be mistaken for a location.
 func (s *Store) encodePartition(t *catalog.Table, p catalog.PartitionSpec) []byte {
 	location := ""
 	if p.Location != t.PartitionLocation(p.Values) {
@@ -182,8 +183,8 @@ func (s *Store) decodePartition(t *catalog.Table, values []catalog.Value, v []by
 	return p
 }
 
-// readPruned reads the partitions of t in b. The keys are sorted, so it skips everything below a folder that prune leaves out. whole: prune
-// has left out nothing.
+// readPruned reads the partitions of t in b. The keys are sorted, so it skips everything below a folder that prune leaves out. whole reports that
+// nothing was pruned.
 func (s *Store) readPruned(ctx context.Context, b *bbolt.Bucket, t *catalog.Table, prune catalog.Pruner) (out []catalog.PartitionSpec, whole bool, err error) {
 	if b == nil {
 		return nil, true, nil
@@ -226,8 +227,8 @@ func appendBelow(out []catalog.PartitionSpec, c *bbolt.Cursor, p catalog.Partiti
 	return out
 }
 
-// A key has the values in order. Each value has a tag byte before it and a NUL after it, so that the order of bytes is that of the values.
-// A NUL in a value, %00 in a path, is written as 1 1, and 1 as 1 2.
+// A key consists of the partition values in order. Each value has a tag byte before it and a NUL after it, so that the order of bytes is that of the
+// values. A NUL in a value, %00 in a path, is written as 1 1, and 1 as 1 2.
 const (
 	tagValue = 'v'
 	tagNull  = 'n'

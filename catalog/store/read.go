@@ -51,7 +51,7 @@ var (
 	formatKey       = []byte("format")
 )
 
-// format is the version of the file's layout. The first format had tables by database.name with absolute locations, and no numbers. The second
+// format is the version of the file's layout. The first format keyed tables by database.name with absolute locations, and no numbers. The second
 // numbered its writes and had no record of those that had committed.
 const (
 	firstFormat  = 1
@@ -59,14 +59,14 @@ const (
 	format       = 3
 )
 
-// state has the values that show whether the catalog has changed.
+// state holds the values that show whether the catalog has changed.
 type state struct {
 	format               byte
 	version, definitions uint64
 	tag                  string
 }
 
-// stateOf returns the state of the catalog. The error is for a file in a later format.
+// stateOf returns the state of the catalog. It returns an error if the file is in a later format.
 func stateOf(tx *bbolt.Tx) (state, error) {
 	b := tx.Bucket(metaBucket)
 	if b == nil {
@@ -181,8 +181,8 @@ func (s *Store) readDatabases(tx *bbolt.Tx, now state, snap *catalog.Snapshot) e
 	return nil
 }
 
-// stored has the tables of one database and reads each when it is first needed. A table that was created or altered since seen is returned
-// with ErrStale.
+// stored provides the tables of one database and reads each when it is first needed. A table that was created or altered since seen is returned with
+// ErrStale.
 type stored struct {
 	s        *Store
 	seen     state
@@ -272,8 +272,7 @@ var errShort = errors.New("it is truncated")
 // entryHead is the number of bytes before the JSON of a table's entry: its ID and the version that last changed it.
 const entryHead = 16
 
-// decode parses the entry of a table. If the entry is damaged, the table that it returns has the error, so that other tables can still be
-// read.
+// decode parses the entry of a table. If the entry is damaged, the table that it returns carries the error, so that other tables can still be read.
 func (s *Store) decode(database, name string, entry []byte) *catalog.Table {
 	if len(entry) < entryHead {
 		return &catalog.Table{Database: database, Name: name, Kind: catalog.External, Damaged: damagedEntry("table", []byte(database+"."+name), errShort)}
@@ -296,7 +295,7 @@ func (s *Store) decode(database, name string, entry []byte) *catalog.Table {
 	return t
 }
 
-// templateMark stands before a stored template that is relative to the warehouse. Earlier versions stored "./…" as the user wrote it.
+// templateMark is the prefix of a stored template that is relative to the warehouse. Earlier versions stored "./…" as the user wrote it.
 const templateMark = "\x00"
 
 // encode returns the entry of t. version is the version of the catalog that stores it.
@@ -320,7 +319,7 @@ func tableKey(database, name string) []byte {
 	return []byte(strings.ToLower(database) + "\x00" + strings.ToLower(name))
 }
 
-// below is the first part of stored locations in the warehouse. They are relative, so that the warehouse can be moved and copied.
+// below is the prefix of stored locations in the warehouse. They are relative, so that the warehouse can be moved and copied.
 const below = "./"
 
 // relative returns the stored form of a location.

@@ -25,7 +25,7 @@ func readPrincipals(tx *bbolt.Tx, snap *catalog.Snapshot) (err error) {
 	return err
 }
 
-// sweepTrash applies a sweep to the dropped tables, so that UNDROP brings back no right that has ended.
+// sweepTrash applies a sweep to the dropped tables, so that UNDROP does not restore revoked privileges.
 func (c *change) sweepTrash(now *catalog.Snapshot, sweep catalog.Sweep) error {
 	for _, bucket := range [][]byte{replacedBucket, trashBucket} {
 		all, err := c.s.discarded(c.tx, bucket)
@@ -69,7 +69,7 @@ func (c *change) writePrincipals(old, now *catalog.Snapshot) error {
 	return writeNamed(c.tx, quotasBucket, old.Quotas, now.Quotas)
 }
 
-// readNamed returns the entries of a bucket by name; a file that never had one has no bucket for them.
+// readNamed returns the entries of a bucket by name. The bucket does not exist until its first entry is written.
 func readNamed[T any](tx *bbolt.Tx, bucket []byte) (map[string]*T, error) {
 	b := tx.Bucket(bucket)
 	if b == nil {

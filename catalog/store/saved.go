@@ -14,8 +14,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// savedBucket has a bucket for each user, by savedKey, with the JSON of each SavedQuery by its name. A catalog without saved queries lacks it, and
-// earlier versions ignore it. Saved queries do not change the version of the catalog, because no statement reads them.
+// savedBucket contains one bucket per user, keyed by savedKey, which maps the name of each SavedQuery to its JSON. A catalog without saved queries lacks
+// it, and earlier versions ignore it. Saved queries do not change the version of the catalog, because no statement reads them.
 var savedBucket = []byte("saved")
 
 // Limits of the saved queries of one user.
@@ -25,7 +25,7 @@ const (
 	maxSavedBytes     = 64 << 10 // of the text and the chart of one query
 )
 
-// SavedQuery is a text that a user has saved by name in the web UI.
+// SavedQuery is SQL text that a user has saved by name in the web UI.
 type SavedQuery struct {
 	Name  string          `json:"name"`
 	SQL   string          `json:"sql"`
@@ -33,7 +33,7 @@ type SavedQuery struct {
 	Saved time.Time       `json:"saved"`
 }
 
-// savedKey has a prefix, because the name of the user can be empty and a key cannot.
+// savedKey returns the key of a user's bucket. It adds a prefix, because a user name can be empty and a key cannot.
 func savedKey(user string) []byte { return []byte("user " + strings.ToLower(user)) }
 
 // savedOf returns the bucket of a user, or nil.
@@ -76,7 +76,7 @@ func (s *Store) SavedQueries(user string) (list []SavedQuery, err error) {
 	return list, err
 }
 
-// SaveQuery stores q for a user. Without replace, it is an error of kind Exists if the user has a query of that name.
+// SaveQuery stores q for a user. Without replace, it fails with diag.Exists if the user has a query of that name.
 func (s *Store) SaveQuery(ctx context.Context, user string, q SavedQuery, replace bool) error {
 	switch size := len(q.SQL) + len(q.Chart); {
 	case strings.TrimSpace(q.Name) == "":
@@ -133,7 +133,7 @@ func (s *Store) changeSaved(ctx context.Context, user string, f func(*bbolt.Buck
 	})
 }
 
-// forgetSaved deletes what a removed user had saved, so that a new user with that name does not see it.
+// forgetSaved deletes the saved queries of a removed user, so that a new user with that name does not see them.
 func (c *change) forgetSaved(user *catalog.ReplaceUser) error {
 	list, err := readSaved(c.tx, user.Name)
 	for _, q := range list {

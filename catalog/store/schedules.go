@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/schedule"
 )
 
-// Scheduled queries and their executions are in the catalog file, so that the rows of a run and its end are committed together. They do not
+// Scheduled queries and their executions are in the catalog file, so that the rows of a run and its completion are committed together. They do not
 // change the version of the catalog, because other statements do not read them.
 
 var (
@@ -27,7 +27,7 @@ var (
 	noticesBucket   = []byte("notices")   // number: JSON of a schedule.Message
 )
 
-// The history of a query keeps the executions of the last keptFor, and at least the newest keptAtLeast.
+// The history of a query retains the executions of the last keptFor, and at least the newest keptAtLeast.
 const (
 	keptFor     = 90 * 24 * time.Hour
 	keptAtLeast = 100
@@ -71,7 +71,7 @@ func (c *change) schedules(f func(schedule.State) error) error {
 	return f(scheduled{tx: c.tx, c: c})
 }
 
-// Own returns a number for this process, as the owner of executions. The number is alive until release is called or the process ends.
+// Own returns a number that identifies this process as the owner of executions. Alive reports true for it until release is called or the process exits.
 func (s *Store) Own(context.Context) (owner uint64, release func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -15,19 +15,19 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// A catalog records the path and the identity of its own file. One that finds another identity is a copy, and its first change records the folders
-// that the original has too. This only keeps a copy from removing files, and never decides which files count.
+// A catalog records the path and the identity of its own file. A catalog that finds a different identity is a copy, and its first change records the
+// folders that it shares with the original. This only prevents a copy from removing files; it never decides which files are visible.
 
-// ancestry is what a catalog knows about those from which it was copied.
+// ancestry describes the catalogs from which this catalog was copied.
 type ancestry struct {
 	Folders   []string // as in catalog.Shared
 	Originals []catalogFile
 }
 
-// catalogFile is a catalog in one place.
+// catalogFile identifies a catalog file at one path.
 type catalogFile struct{ Path, Identity string }
 
-// is reports whether the file has an identity. Format 2 stored the device too.
+// is reports whether the file has the given identity. Format 2 stored the device too.
 func (f catalogFile) is(identity string) bool {
 	return f.Identity == identity || strings.HasSuffix(f.Identity, "-"+identity)
 }
@@ -77,8 +77,8 @@ func (s *Store) ancestry(tx *bbolt.Tx) (from ancestry, copied bool, err error) {
 	return from, true, err
 }
 
-// managedOutside returns the resolved folders outside the warehouse that managed tables and their partitions have. Dropped tables count while they
-// are in place.
+// managedOutside returns the resolved folders outside the warehouse that belong to managed tables and their partitions. Dropped tables are included
+// until they are moved to the trash.
 func (s *Store) managedOutside(tx *bbolt.Tx) (folders []string, err error) {
 	var tables []*catalog.Table
 	eachWith(tx.Bucket(tablesBucket), nil, func(_, entry []byte) { tables = append(tables, s.decode("", "", entry)) })

@@ -1,4 +1,4 @@
-// Package store keeps winnow's catalog in one bbolt file of a warehouse. A process locks the file only for the moment of a read or a
+// Package store stores winnow's catalog in one bbolt file of a warehouse. A process locks the file only for the moment of a read or a
 // change, so several shells and servers can share a warehouse.
 //
 // Read Store first, then writes.go and commits.go, which explain how files become visible.
@@ -40,13 +40,13 @@ type Store struct {
 	warehouse string
 	machine   *sys.Machine
 	locks     *locks
-	// metUnknown is the tag of the catalog when a statement of this process last met a write that it does not know.
+	// metUnknown is the tag of the catalog when a statement of this process last encountered an unknown write.
 	metUnknown atomic.Pointer[string]
 
 	mu    sync.Mutex
 	snap  *catalog.Snapshot
 	state state // of snap
-	// databases are those of snap, except for tables whose folder is being moved.
+	// databases are the databases of snap, except for tables whose folder is being moved.
 	databases map[string]*catalog.Database
 	parts     map[string]*cached // by the key of their bucket
 	// first finds the locations of a file in the first format.
@@ -87,7 +87,7 @@ func storedAt(path, warehouse string, m *sys.Machine) *Store {
 // Close releases the lock file. No statement may be using the catalog.
 func (s *Store) Close() error { return s.locks.close() }
 
-// Warehouse returns the folder, absolute.
+// Warehouse returns the absolute path of the warehouse folder.
 func (s *Store) Warehouse() string { return s.warehouse }
 
 // view calls f with the current catalog. No other process changes the catalog during the call. The error is fs.ErrNotExist if there is no catalog.
@@ -181,7 +181,7 @@ func (s *Store) with(readOnly bool, f func(*bbolt.DB) error) (err error) {
 	return s.explain(err)
 }
 
-// explain adds a hint to an error of the file.
+// explain adds a hint to an error from accessing the catalog file.
 func (s *Store) explain(err error) error {
 	var pathError *fs.PathError
 	switch {
@@ -238,7 +238,7 @@ func (s *Store) Hold(context.Context) (snap *catalog.Snapshot, release func(), e
 	return s.hold(func(*bbolt.Tx) error { return nil })
 }
 
-// hold is Hold, and calls also with the version of the snapshot, unless there is no catalog.
+// hold implements Hold. It also calls the function also in a transaction at the snapshot's version, unless there is no catalog.
 func (s *Store) hold(also func(*bbolt.Tx) error) (snap *catalog.Snapshot, release func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -27,7 +27,7 @@ func (s *Store) Tidy(ctx context.Context, k catalog.Keeper) error {
 		return nil
 	}
 	alone, err := s.locks.take(tidyByte)  // one process is enough
-	if exported && !alone && err == nil { // but the folder of an export is right when the statement ends
+	if exported && !alone && err == nil { // but an export's folder must be correct when the statement ends
 		alone, err = s.locks.wait(tidyByte, s.locks.take)
 	}
 	if !alone || err != nil {
@@ -128,8 +128,8 @@ func (s *Store) abandon(ctx context.Context, k catalog.Keeper, w *catalog.Write)
 	return k.Abandon(ctx, w, folders, func(folder string) bool { return !catalog.Vacant(owners, r.Folder(folder)) })
 }
 
-// errUnknown means that the catalog cannot tell whether a write has committed, since it was replaced meanwhile. The files and the folder of the write
-// stay, and the folder keeps the files hidden.
+// errUnknown means that the catalog cannot determine whether a write has committed, since it was replaced meanwhile. The files and the folder of the
+// write stay, and the folder keeps the files hidden.
 var errUnknown = errors.New("the write belongs to another catalog")
 
 // tidyDiscarded moves replaced files and dropped tables to the trash, unless a statement with an older snapshot is still running.
@@ -206,8 +206,8 @@ func (s *Store) tidyDiscarded(ctx context.Context, k catalog.Keeper) error {
 	}))...)
 }
 
-// tidyMoves moves the folders of renamed tables if no running statement can read them. The catalog is locked until it has the new
-// locations. If the process is killed in between, the next reader finds out by the folders that exist.
+// tidyMoves moves the folders of renamed tables if no running statement can read them. The catalog is locked until it has the new locations. If the
+// process is killed in between, the next reader detects this from the folders that exist.
 func (s *Store) tidyMoves(ctx context.Context, k catalog.Keeper) error {
 	var waiting []*catalog.Table
 	s.mu.Lock()
@@ -274,7 +274,7 @@ func (s *Store) moving(tx *bbolt.Tx) (tables []*catalog.Table) {
 	return tables
 }
 
-// moveFolder moves the folder of t to another location, and returns the one in which the table is then.
+// moveFolder moves the folder of t to another location, and returns the location at which the table ends up.
 func moveFolder(t *catalog.Table, location string) string {
 	switch {
 	case !exists(t.Location) && exists(t.Wanted): // it was moved before

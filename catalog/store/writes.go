@@ -15,17 +15,17 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// A write has a random ID, which is part of the names of its files. Its commit records the ID, and a reader counts the files whose ID is recorded
-// in its snapshot. Until its end is recorded, the write has a folder with its name in connectors.WritingFolder, with a list of the folders in which
-// it writes. Its process locks a byte, which shows others that it is alive.
+// A write has a random ID, which is part of the names of its files. Its commit records the ID, and a reader sees only the files whose ID is recorded in
+// its snapshot. Until its end is recorded, the write has a folder named after it in connectors.WritingFolder, which lists the folders that it writes to.
+// Its process locks a byte to show other processes that it is alive.
 
-// intentFile is a file in the folder of a write: its intent, as JSON.
+// intentFile is the file in a write's folder that contains its intent as JSON.
 const intentFile = "folders.json"
 
-// intent tells another process how to clean up after a write.
+// intent holds the information that another process needs to clean up after a write.
 type intent struct {
 	Folders []string // with its files or markers
-	// Identity is that of the write's own folder. A copy of the warehouse has another one, and must leave the original's write alone.
+	// Identity is the identity of the write's own folder. It differs in a copy of the warehouse, which must leave the original's write alone.
 	Identity string
 }
 
@@ -168,8 +168,8 @@ func (s *Store) intentOf(write string) (folders []string, copied bool, err error
 	return folders, in.Identity != identity, nil
 }
 
-// End ends w, and records it as aborted unless it has committed. With clean the caller has removed what w must not leave behind; otherwise Tidy
-// does that.
+// End finishes w, and records it as aborted unless it has committed. If clean is set, the caller has removed the leftovers of w; otherwise Tidy removes
+// them.
 func (s *Store) End(_ context.Context, w *catalog.Write, committed, clean bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

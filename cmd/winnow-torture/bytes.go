@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// splitBoundaries reads files with every kind of line end and header, with every size of splits from 1 byte to the whole file, and gzip files of many
+// splitBoundaries reads files with every kind of line break and header, with every split size from 1 byte to the whole file, and gzip files of many
 // members. The records depend on the seed.
 func splitBoundaries(out *fence, dir string, first, seeds uint64) (r result) {
 	for seed := first; seed < first+seeds; seed++ {
@@ -39,7 +39,7 @@ func splitBoundaries(out *fence, dir string, first, seeds uint64) (r result) {
 	return r
 }
 
-// lines draws the text of a file and returns it with its records.
+// lines generates the random text of a file and returns it with its records.
 func lines(rnd *rand.Rand, end string, header int, last bool) (string, []string) {
 	var b strings.Builder
 	var want []string
@@ -111,8 +111,7 @@ func splitTables(out *fence, home string, header, size int, want []string, r *re
 	return nil
 }
 
-// unreadableRows writes files with a known number of values and records that cannot be read; the counters
-// must be equal.
+// unreadableRows writes files with a known number of values and records that cannot be read; winnow's counters must match these numbers.
 func unreadableRows(out *fence, dir string, first, seeds uint64) (r result) {
 	for seed := first; seed < first+seeds; seed++ {
 		rnd := rand.New(rand.NewPCG(seed, 37))
@@ -205,7 +204,7 @@ var statements = []string{
 	"select * from (select id, k from t) pivot (sum(id) for k in (1, 2)) -- end",
 }
 
-// malformedStatements runs statements that are cut, joined and changed at random. Each must have a result or an error that is not INTERNAL.
+// malformedStatements runs statements that are truncated, joined and mutated at random. Each must return a result or an error that is not INTERNAL.
 func malformedStatements(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	if st.want == nil {

@@ -63,7 +63,8 @@ func unlessMissing(err error) error {
 // diskBlock is the unit in which files take space.
 const diskBlock = 4096
 
-// within returns the space of the entries, finished or not. It is an error if that exceeds the bound by more than the largest entry for each task.
+// within returns the disk space used by the entries, finished or not. It returns an error if the total exceeds bound by more than one largest entry per
+// task.
 func (c cacheFolder) within(bound int64, tasks int) (size int64, err error) {
 	files, err := c.files()
 	var largest int64
@@ -79,7 +80,7 @@ func (c cacheFolder) within(bound int64, tasks int) (size int64, err error) {
 	return size, err
 }
 
-// damage carries out a step that harms or repairs the folder.
+// damage performs a step that damages or repairs the folder.
 func (c cacheFolder) damage(step life.Step) error {
 	dir := string(c)
 	switch step.Action {

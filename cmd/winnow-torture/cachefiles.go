@@ -16,10 +16,10 @@ import (
 // settling is longer than the time after a change in which a local file is not cached.
 const settling = 22 * time.Millisecond
 
-// longAgo is the modification time of all old files, so that it tells nothing about their contents.
+// longAgo is the modification time of all old files, so that it reveals nothing about their contents.
 func longAgo() time.Time { return time.Date(2024, 4, 1, 0, 0, 0, 0, time.UTC) }
 
-// changeFile carries out a step that changes files. The file of the step can be missing, because INSERT OVERWRITE has removed it.
+// changeFile performs a step that changes files. The file of the step can be missing, because INSERT OVERWRITE has removed it.
 func (s *cacheSite) changeFile(step life.Step) error {
 	if key, ok := strings.CutPrefix(step.Path, life.Bucket+"/"); ok {
 		return s.changeObject(step, key)

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// outcome is all that a user learns from a query. Its texts are quoted, so that bytes of any kind pass through JSON.
+// outcome is everything that a user observes from a query. Its strings are quoted, so that arbitrary bytes survive JSON encoding.
 type outcome struct {
 	Rows     []string
 	Error    string
@@ -53,7 +53,7 @@ func (o *outcome) read(ctx context.Context, res *coord.Result) error {
 	rec, err := res.Next(ctx)
 	for ; err == nil; rec, err = res.Next(ctx) {
 		for i := range int(rec.NumRows()) {
-			// The two zeros are equal, so either of them can stand for a group or be the least value.
+			// 0.0 and -0.0 are equal, so either can represent a group or be the minimum.
 			o.Rows = append(o.Rows, fmt.Sprintf("%q", strings.ReplaceAll(line(rec, i), "-0.0", "0.0")))
 		}
 		rec.Release()
@@ -79,13 +79,13 @@ func (o *outcome) read(ctx context.Context, res *coord.Result) error {
 	return err
 }
 
-// comparable reports whether the query has read the same as without a cache, so that it must have found the same bad data.
+// comparable reports whether the query has read the same data as without a cache, so that it must have found the same bad data.
 func (o outcome) comparable(want outcome, q life.Query) bool {
 	return !q.Partial && !o.Kept && o.Skipped == want.Skipped
 }
 
-// raced reports whether timing can explain that the errors of two outcomes differ. A query with a LIMIT or a join need not reach bad data, and
-// of tasks that run at the same time any can fail first.
+// raced reports whether timing can explain that the errors of two outcomes differ. A query with a LIMIT or a join need not reach bad data, and any of
+// several concurrent tasks can fail first.
 func (o outcome) raced(want outcome, q life.Query, parallel bool) bool {
 	ofData := func(o outcome) bool { return o.Kind == diag.BadFile || o.Kind == diag.BadValue }
 	if o.Error == "" || want.Error == "" {
@@ -94,7 +94,7 @@ func (o outcome) raced(want outcome, q life.Query, parallel bool) bool {
 	return (parallel || q.Partial) && o.Error != want.Error && ofData(o) && ofData(want)
 }
 
-// differs returns the first difference between the outcome and that without a cache.
+// differs returns the first difference between the outcome and want, the outcome without a cache.
 func (o outcome) differs(want outcome, q life.Query) error {
 	var what string
 	switch {

@@ -29,14 +29,14 @@ const (
 	shorteningPeriod = 20 * time.Second
 )
 
-// The counts of queries that a layer has served.
+// Counters of the queries served by each cache layer.
 const (
 	hitStatistics = "hit: files skipped by statistics"
 	hitFragments  = "hit: fragment cache"
 	hitColumns    = "hit: column cache"
 )
 
-// archiveTrial is one life of an archive.
+// archiveTrial is one simulated lifetime of a log archive.
 type archiveTrial struct {
 	out   *fence
 	dir   string
@@ -63,7 +63,7 @@ func (t archiveTrial) play(steps []life.Step) (counts map[string]int, played []l
 	return s.counts, played, errors.Join(err, s.close())
 }
 
-// shorten returns the error and the script of steps that still fail, without those that make no difference.
+// shorten minimizes a failing run by removing steps that make no difference, and returns the error and the remaining script.
 func (t archiveTrial) shorten(steps []life.Step, err error) string {
 	start := time.Now()
 	for n := len(steps) / 2; n > 0; n /= 2 {
@@ -142,12 +142,12 @@ func cacheConsistency(out *fence, dir string, first, total uint64) (r result) {
 	return r
 }
 
-// controlCaches hides the versions of files from the engine with the cache, and wrong answers must show.
+// controlCaches is the control run: it hides file versions from the engine with the cache, and expects wrong results.
 func controlCaches(out *fence, dir string, r *result) {
 	hurt := 0
 	for seed := range uint64(controlArchives) {
 		t := archiveTrial{out: out, dir: filepath.Join(dir, "control"), seed: seed, stale: true}
-		// Damage would cure the cache, and other processes see the versions.
+		// Skip steps that would mask the fault: damage clears stale entries, and other processes see the real versions.
 		steps := slices.DeleteFunc(t.steps(10*stepsPerArchive), func(s life.Step) bool {
 			return s.Action >= life.FlipBits || s.Queries != nil && s.Action != life.Ask
 		})
@@ -160,8 +160,8 @@ func controlCaches(out *fence, dir string, r *result) {
 	r.control(hurt, controlArchives)
 }
 
-// unversioned is a store whose objects differ in nothing but their paths and sizes. It reads their present
-// bytes, so without a cache all answers are right.
+// unversioned is a store whose objects differ in nothing but their paths and sizes. It reads their current bytes, so without a cache all results are
+// correct.
 type unversioned struct{ connectors.Store }
 
 // List implements connectors.Store.

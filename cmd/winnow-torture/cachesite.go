@@ -24,7 +24,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Counts besides those of steps and hits.
+// Counters other than those for steps and cache hits.
 const (
 	killedWriting   = "killed while an entry was written"
 	boundReached    = "queries with a cache at least half full"
@@ -34,11 +34,11 @@ const (
 	findingsFromHit = "of these, from a cache and with bad data or warnings"
 )
 
-// cacheSetup is what a seed decides about the engines.
+// cacheSetup is the engine configuration derived from a seed.
 type cacheSetup struct {
 	Bound     int64
 	Slots     int
-	Workers   int // of the engine that is asked most; they share the folder
+	Workers   int // of the engine that runs most queries; they share the folder
 	BatchRows int64
 	Results   bool // the result cache is on
 	Copies    bool // objects of S3 are copied to the cache too
@@ -46,7 +46,7 @@ type cacheSetup struct {
 
 const (
 	ampleBound = 64 << 20
-	// The clock of the cache runs so many times as fast, so that its pauses and intervals end within an archive's life.
+	// The cache's clock runs faster by this factor, so that its pauses and intervals elapse within one trial.
 	cacheClockSpeed = 100
 )
 
@@ -67,7 +67,7 @@ type visit struct {
 	Writing bool // fault points count only while the process has an unfinished entry
 }
 
-// cacheSite has the files of an archive, and three engines with one warehouse.
+// cacheSite holds the files of an archive, and three engines with one warehouse.
 type cacheSite struct {
 	order
 	visit
@@ -82,7 +82,7 @@ type cacheSite struct {
 	excess  atomic.Pointer[error] // of the cache over its bound, seen while tasks ran
 }
 
-// engine opens an engine of the visit. change has the last word on its settings.
+// engine opens an engine of the visit. change is applied to its settings last.
 func (v visit) engine(out *fence, o order, policy func() *privileges.Policy, change func(*settings)) (*world, error) {
 	dir := filepath.Dir(o.Warehouse)
 	s := settings{warehouse: o.Warehouse, stores: o.stores(out.machine(dir)), memory: 64 << 20, batchRows: v.BatchRows, splitSize: 32 << 20}
@@ -149,7 +149,7 @@ func (v visit) carryOut(out *fence, o order, fault func(point string) error) err
 	return json.NewEncoder(os.Stdout).Encode(last)
 }
 
-// newCacheSite returns a site that must be closed, also after an error.
+// newCacheSite returns a site that must be closed, even after an error.
 func newCacheSite(t archiveTrial) (s *cacheSite, err error) {
 	s = &cacheSite{dir: t.dir, s3: s3test.New(), counts: map[string]int{}}
 	s.order = order{Warehouse: filepath.Join(t.dir, "warehouse"), S3: s.s3.URL}
@@ -189,7 +189,7 @@ func (s *cacheSite) setRules(text string) error {
 	return err
 }
 
-// play carries out a step, and counts it if it has succeeded.
+// play performs a step, and counts it if it has succeeded.
 func (s *cacheSite) play(step life.Step) (err error) {
 	if step.Queries != nil || strings.HasPrefix(step.Text, "analyze") {
 		time.Sleep(time.Until(s.settled))
@@ -235,7 +235,7 @@ func (s *cacheSite) execute(statements string) error {
 	return errors.Join(owner.do(s.resolve(statements)), owner.conn.Close(context.Background()))
 }
 
-// watchBound checks a small bound whenever a task has ended.
+// watchBound checks, whenever a task ends, that a cache with a small size limit stays within it.
 func (s *cacheSite) watchBound(_ int, point string) error {
 	if point == "task.commit" && s.Bound < ampleBound {
 		if _, err := s.Cache.within(s.Bound, max(s.Slots, s.Workers)); err != nil {
@@ -259,7 +259,7 @@ func (s *cacheSite) ask(q life.Query) error {
 	return s.check(q, got)
 }
 
-// check compares an outcome with that of the engine without a cache.
+// check compares an outcome with the outcome from the engine without a cache.
 func (s *cacheSite) check(q life.Query, got outcome) error {
 	want, err := s.plain.outcome(q, s.Root)
 	if err != nil {
@@ -279,7 +279,7 @@ func (s *cacheSite) check(q life.Query, got outcome) error {
 	return got.differs(want, q)
 }
 
-// apart runs the queries of a step in a process of their own, and returns the outcome of the last one unless the process was killed.
+// apart runs the queries of a step in a separate process, and returns the outcome of the last one unless the process was killed.
 func (s *cacheSite) apart(step life.Step) (got outcome, done bool, err error) {
 	o, v := s.order, s.visit
 	v.Queries, v.Writing, o.Visit, o.Kill = step.Queries, step.Action == life.KillWriter, &v, int(step.Choice)

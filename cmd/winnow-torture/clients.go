@@ -35,7 +35,7 @@ const manyRows = "select a.id, b.id, b.s from t a cross join t b"
 // fates are the ways in which the slow clients behave after their first batch.
 var fates = []struct {
 	name  string
-	asks  bool // only: it never fetches a row
+	asks  bool // it only submits the query, and never fetches a row
 	stays bool // it was only slow, and reads on
 	end   func(*client)
 }{
@@ -46,8 +46,8 @@ var fates = []struct {
 	{name: "never fetches", asks: true, end: func(*client) {}},
 }
 
-// slowClients starts seeds clients that ask for many rows and read one batch. Meanwhile other clients must get results, and little may be buffered
-// for each slow client. The work for clients that leave must stop, and clients that stay must get their next rows.
+// slowClients starts seeds clients that request many rows and read one batch. Meanwhile other clients must get results, and little may be buffered for
+// each slow client. The work for clients that leave must stop, and clients that stay must get their next rows.
 func slowClients(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	if st.want == nil {
@@ -116,7 +116,7 @@ func (st *stage) serveSlow(first, seeds uint64) error {
 	return nil
 }
 
-// partWays ends the clients that leave, and lets the others continue to read.
+// partWays disconnects the clients that leave, and lets the others continue to read.
 func (st *stage) partWays(w *world, clients []*client) {
 	stay := 0
 	for _, c := range clients {
@@ -197,7 +197,7 @@ func (c *client) close() {
 	c.link.reset()
 }
 
-// link hands the bytes of one client's connections on to the server and back.
+// link is a proxy between one client's connections and the server.
 type link struct {
 	net.Listener
 	silent atomic.Bool // what comes is swallowed, as by a network that is gone
@@ -232,7 +232,7 @@ func newLink(server string) (*link, error) {
 	return k, nil
 }
 
-// hand copies from one connection to the other until one ends, and then closes both.
+// hand copies data from one connection to the other until one ends, and then closes both.
 func (k *link) hand(to, from net.Conn) {
 	defer to.Close()
 	defer from.Close()

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// stage has the archive, the expected results, and the other data that all tests share.
+// stage holds the archive, the expected results, and the other data that all tests share.
 type stage struct {
 	out  *fence
 	dir  string
@@ -48,7 +48,7 @@ func (st *stage) judge(i int, got []string, err error, seed uint64, allowed func
 	st.compare(knownQueries[i].sql, st.want[i], got, err, seed, allowed)
 }
 
-// compare is judge for any query, which what describes.
+// compare is like judge for an arbitrary query. what describes the query.
 func (st *stage) compare(what string, want, got []string, err error, seed uint64, allowed func(error) bool) {
 	st.r.Runs++
 	switch {
@@ -137,8 +137,7 @@ func killedWorkers(out *fence, dir string, first, seeds uint64) result {
 	return st.r
 }
 
-// cancelledQueries ends the context at a call of a fault point that the seed draws; the query must end within a
-// second and leave no goroutine.
+// cancelledQueries cancels the context at a fault point call chosen by the seed; the query must end within a second and leave no goroutine.
 func cancelledQueries(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	for seed := first; st.want != nil && seed < first+seeds; seed++ {
@@ -187,8 +186,9 @@ func settle(before int) int {
 	return n
 }
 
-// faultPoints fails the n-th call of each named point for n = 1, 2, 3 …, until the query makes fewer calls. It does so once and for all later
-// calls, for one query per seed. A query may fail. It may not return other rows, hang, or leave a spill file, goroutine or hidden file.
+// faultPoints fails the n-th call of each named point for n = 1, 2, 3 …, until the query makes fewer calls. It tries both failing that call only and
+// failing all later calls too, for one query per seed. A query may fail. It must not return different rows, hang, or leave a spill file, goroutine or
+// hidden file.
 func faultPoints(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	for seed := first; st.want != nil && seed < first+seeds; seed++ {

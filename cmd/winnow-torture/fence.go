@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 )
 
-// fence is between a test and the network. It passes on connections to loopback, and refuses and counts all others. Broken messages contain broken
+// fence isolates a test from the network. It allows connections to loopback, and refuses and counts all others. Broken messages contain broken
 // addresses, and the product must not connect to any of them.
 type fence struct{ refused atomic.Int64 }
 

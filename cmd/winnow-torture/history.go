@@ -16,11 +16,11 @@ import (
 
 const (
 	eventsPerHistory = 20
-	// mostPoints is about the largest number of fault points of a step. Early points are drawn more often, since all steps have them.
+	// mostPoints is the approximate maximum number of fault points in a step. Early points are chosen more often, since all steps have them.
 	mostPoints = 14
 )
 
-// trial is what a seed decides besides the events.
+// trial holds the parameters, other than the events, that are derived from a seed.
 type trial struct {
 	out     *fence
 	dir     string
@@ -96,7 +96,7 @@ func (t trial) replay(events []event) (*history, error) {
 	})
 }
 
-// shorten returns the script and the error of a history that still fails, without the events and faults that make no difference.
+// shorten minimizes a failing history by removing events and faults that make no difference, and returns its script and error.
 func (t trial) shorten(h *history, events []event, err error) string {
 	adopt := func(fewer []event) bool {
 		again, failure := t.replay(fewer)
@@ -128,7 +128,7 @@ const (
 	seedsForAllKinds = 200 // in so many histories each kind of step must succeed
 )
 
-// randomHistories plays a history for each seed. Then it switches off one defence after the other, and each must be missed.
+// randomHistories plays a history for each seed. Then it disables each defence in turn and expects a history to fail without it.
 func randomHistories(out *fence, dir string, first, seeds uint64) (r result) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // little stays alive, so the collector would run all the time
 	r.Counts = map[string]int{}

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/cmd/winnow-torture/model"
 )
 
-// defence is a part of winnow that a control goes without.
+// defence is a safety mechanism of winnow that a control run disables.
 type defence string
 
 const (
@@ -24,7 +24,7 @@ const (
 	coverageDefence   defence = "the record of covered times"
 )
 
-// controls has each defence with the kinds of steps that its histories prefer, so that few seeds are needed.
+// controls lists each defence with the kinds of steps that its histories prefer, so that few seeds are needed.
 var controls = []struct {
 	without defence
 	prefer  []string
@@ -37,10 +37,10 @@ var controls = []struct {
 	{coverageDefence, []string{"schedule", "report"}},
 }
 
-// controlSeeds limits the histories that are played until a missing defence shows.
+// controlSeeds limits the histories that are played until a missing defence causes a failure.
 const controlSeeds = 300
 
-// controlHistories switches off one defence after the other. A history must then be wrong that is right with the defence.
+// controlHistories disables each defence in turn. Some history that passes with the defence must then fail.
 func controlHistories(out *fence, dir string, r *result) {
 	missed := 0
 	for _, c := range controls {
@@ -65,7 +65,7 @@ func controlHistories(out *fence, dir string, r *result) {
 	r.control(missed, len(controls))
 }
 
-// warehouse returns w without d.
+// warehouse returns w with defence d disabled.
 func (d defence) warehouse(w catalog.Warehouse) catalog.Warehouse {
 	switch d {
 	case ownersDefence:
@@ -111,13 +111,13 @@ func (u unvalidated) Apply(ctx context.Context, w *catalog.Write, changes ...cat
 	return u.Warehouse.Apply(ctx, w, changes...)
 }
 
-// laxSchedules are scheduled queries without a defence.
+// laxSchedules wraps the scheduled queries with one defence disabled.
 type laxSchedules struct {
 	schedules
 	without defence
 }
 
-// schedules names the embedded field, which would hide the method Schedules.
+// schedules is an alias that renames the embedded field, which would otherwise hide the method Schedules.
 type schedules = scheduler.Schedules
 
 // ChangeSchedules implements scheduler.Schedules.

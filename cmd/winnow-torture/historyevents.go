@@ -11,12 +11,12 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// event is a step with what happens to it.
+// event is a step together with the circumstances, such as a fault, under which it runs.
 type event struct {
 	step   *model.Step
 	beside *model.Step // runs while step waits; nil: none
 	at     int         // the fault point at which step waits for beside, or else is killed; 0: none
-	unseen bool        // nothing is read after the kill, so the next step meets what it has left
+	unseen bool        // nothing is read after the kill, so the next step encounters its leftovers
 	all    bool        // every table is read afterwards, not only those that the event could change
 }
 
@@ -36,11 +36,11 @@ type slowQuery struct {
 	query           model.Query
 	rows            []string
 	expectedResults []string // that the table has had since the query began
-	// disturbed: another warehouse or program has worked meanwhile, or an export has run, from which a query is not isolated.
+	// disturbed is set if another warehouse or program has been active meanwhile, or an export has run. A query is not isolated from these.
 	disturbed bool
 }
 
-// errWrong marks the errors that are wrong answers of winnow.
+// errWrong marks errors that report an incorrect result from winnow.
 var errWrong = errors.New("wrong")
 
 func wrong(format string, args ...any) error {
@@ -121,7 +121,7 @@ func withoutStatement(err error) error {
 	return err
 }
 
-// crashed returns err if it is never a correct answer.
+// crashed returns err if it is an error that winnow must never return.
 func crashed(err error) error {
 	var known *diag.Error
 	if errors.Is(err, errHung) || errors.As(err, &known) && known.Kind == diag.Internal {
@@ -182,7 +182,8 @@ func (h *history) kill(e event) (err error) {
 	return err
 }
 
-// cleanUp runs a query in the warehouse of a killed step, which finishes what that has left. Other warehouses see its commit only then.
+// cleanUp runs a query in the warehouse of a killed step, which completes the work that the step left unfinished. Other warehouses see the step's commit
+// only then.
 func (h *history) cleanUp() error {
 	if h.killed == nil {
 		return nil
@@ -192,7 +193,7 @@ func (h *history) cleanUp() error {
 	return errors.Join(err, refusal)
 }
 
-// lockedOut is how long a step may take beside a held one. After that it is taken to wait for a lock, and both go on.
+// lockedOut is how long a step may take while another step is held. After that it is assumed to be waiting for a lock, and both steps continue.
 const lockedOut = 300 * time.Millisecond
 
 // together runs one step while another one is held.
@@ -232,7 +233,7 @@ func (h *history) together(e event) error {
 	return errors.Join(err, crashA, crashB)
 }
 
-// glance checks that the warehouse of a held step shows all of it or nothing.
+// glance checks that the warehouse of a held step shows either all of the step's effects or none.
 func (h *history) glance(e event) error {
 	possible := h.states.After(e.step, model.Killed)
 	_, err := h.compare(possible, e.step.Warehouse, func(q model.Query) bool { return q.User == model.Admin && len(possible.Answers(q)) > 1 })
@@ -264,7 +265,7 @@ func (h *history) endSlowQuery() error {
 	return crashed(err)
 }
 
-// answerOf returns the result of a query in the model's terms. A table whose folder does not exist says so, and has no rows.
+// answerOf returns the result of a query in the model's terms. The error for a table whose folder does not exist is treated as an empty result.
 func answerOf(rows []string, err error) string {
 	if err != nil && diag.KindOf(err) != diag.NotFound {
 		return model.Failure
@@ -272,7 +273,7 @@ func answerOf(rows []string, err error) string {
 	return model.Answer(rows)
 }
 
-// compare runs the wanted queries of a warehouse, and returns the states that agree with their answers.
+// compare runs the wanted queries of a warehouse, and returns the states that agree with their results.
 func (h *history) compare(states model.States, warehouse int, wanted func(model.Query) bool) (model.States, error) {
 	for _, q := range states.Queries(warehouse) {
 		if !wanted(q) {

@@ -32,7 +32,7 @@ type server struct {
 	held    atomic.Pointer[held] // the last work that was held
 }
 
-// newServer opens the warehouse of o. Without a function for its fault points, work can be held at them.
+// newServer opens the warehouse of o. If fault is nil, work can be held at the server's fault points.
 func newServer(out *fence, o order, fault func(point string) error) (*server, error) {
 	rules, err := privileges.ParseRules([]byte(model.Rules))
 	if err != nil {
@@ -78,7 +78,7 @@ func (s *server) query(q model.Query) ([]string, error) {
 	return rows, errors.Join(err, w.conn.Close(context.Background()))
 }
 
-// run carries out a statement or a command of winnow.
+// run runs a statement or a winnow command.
 func (s *server) run(j *job) (err error) {
 	ctx, cancel := context.WithTimeoutCause(context.Background(), deadline, errHung)
 	defer cancel()

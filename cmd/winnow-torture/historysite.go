@@ -17,7 +17,7 @@ import (
 
 const sharedBucket = "s3://b"
 
-// The processes of a warehouse that live through a history.
+// The processes of a warehouse that run for the whole of a history.
 const (
 	mainProcess = iota
 	heldProcess
@@ -25,7 +25,7 @@ const (
 	processes
 )
 
-// site has the warehouses of a history and the folder that they share.
+// site holds the warehouses of a history and the folder that they share.
 type site struct {
 	out     *fence
 	dir     string
@@ -95,7 +95,7 @@ func (s *site) job(step *model.Step) (*job, error) {
 	return &job{&resolved, s.day}, nil
 }
 
-// run carries out a step without a fault. refusal is the error of winnow.
+// run performs a step without a fault. refusal is the error that winnow returned.
 func (s *site) run(step *model.Step) (refusal, err error) {
 	saved, current := filepath.Join(s.dir, "saved.db"), filepath.Join(s.folder(model.First), store.File)
 	switch step.Command {
@@ -141,7 +141,7 @@ func (s *site) restore(step *model.Step) (refusal, err error) {
 	return nil, errors.Join(s.remove(step.Warehouse), os.Rename(beside, s.folder(step.Warehouse)))
 }
 
-// remove ends the servers of a warehouse and deletes its folder.
+// remove stops the servers of a warehouse and deletes its folder.
 func (s *site) remove(warehouse int) error {
 	clear(s.servers[warehouse][:])
 	return os.RemoveAll(s.folder(warehouse))
@@ -164,7 +164,7 @@ func (s *site) putFile(path, text string) error {
 	return errors.Join(os.MkdirAll(filepath.Dir(file), 0o777), os.WriteFile(file, []byte(text), 0o666))
 }
 
-// held is work of a process that waits at a fault point.
+// held is work that is paused at a fault point.
 type held struct {
 	counts                func(point string) bool
 	left                  atomic.Int64 // calls of the points that count, until it waits
@@ -172,7 +172,8 @@ type held struct {
 	err                   error // of the work, when it is done
 }
 
-// hold starts work on srv, and returns when it has ended or has made its nth call of the fault points that count. From then on all points wait.
+// hold starts work on srv, and returns when the work has finished or has reached the nth fault point for which counts is true. From then on, all fault
+// points block.
 func hold(srv *server, n int, counts func(point string) bool, work func() error) *held {
 	h := &held{counts: counts, reached: make(chan struct{}), resume: make(chan struct{}), done: make(chan struct{})}
 	h.left.Store(int64(n))
@@ -197,7 +198,7 @@ func (h *held) pass(point string) {
 	}
 }
 
-// finish lets the work go on and returns its error.
+// finish resumes the work and returns its error.
 func (h *held) finish() error {
 	close(h.resume)
 	<-h.done

@@ -47,7 +47,7 @@ func resourceLeaks(out *fence, dir string, first, seeds uint64) result {
 		return st.r
 	}
 	defer w.close()
-	for i, q := range knownQueries { // connections are made and kept
+	for i, q := range knownQueries { // connections are opened and stay open
 		got, err := w.ask(context.Background(), q.sql)
 		st.judge(i, got, err, 0, never)
 	}
@@ -89,7 +89,7 @@ func resourceLeaks(out *fence, dir string, first, seeds uint64) result {
 
 var errGone = errors.New("the client is gone")
 
-// endEarly starts a query and ends it. failed reports whether it ended with an error of its own.
+// endEarly starts a query and ends it. failed reports whether it failed by itself.
 func (w *world) endEarly(r *rand.Rand, sql string, cancelled bool, batches int) (failed bool, err error) {
 	ctx, stop := context.WithTimeoutCause(context.Background(), deadline, errHung)
 	defer stop()

@@ -68,7 +68,7 @@ func selectTests(list string) ([]faultTest, error) {
 	return selected, nil
 }
 
-// testList returns one line for each test, with its name and what it checks.
+// testList returns one line for each test, with its name and a description.
 func testList() string {
 	lines := make([]string, len(faultTests))
 	for i, t := range faultTests {
@@ -86,8 +86,8 @@ func (t faultTest) runIn(dir string, first, seeds uint64) result {
 	return r
 }
 
-// result counts the outcomes of a test. Wrong: the rows differ from the reference. Failed: there was an error where a result was promised. Hung:
-// an operation exceeded its deadline, or left something behind.
+// result counts the outcomes of a test. Wrong counts results that differ from the reference. Failed counts errors where a result was guaranteed. Hung
+// counts operations that exceeded their deadline or leaked a resource.
 type result struct {
 	Test    string `json:"p"`
 	Runs    int    `json:"runs"`
@@ -124,7 +124,7 @@ func (r *result) control(hurt, runs int) {
 	r.Control, r.controls = &percent, runs
 }
 
-// A control is valid if at least this part of its runs, in percent, fails. With few runs, the limit is lower.
+// A control is valid if at least this percentage of its runs fails. With few runs, the limit is lower.
 const (
 	hurtPercent = 95
 	fewRuns     = 100

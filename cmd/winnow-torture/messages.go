@@ -54,8 +54,8 @@ func (s *tapped) RecvMsg(m any) error {
 	return err
 }
 
-// flightMessages returns messages that a client of Flight SQL sends, by method. Those of DoPut are parameters, schema and rows in turn, of a
-// statement that was prepared on c.
+// flightMessages returns messages that a client of Flight SQL sends, by method. The DoPut messages alternate between the schema and the rows of
+// parameters for a statement that was prepared on c.
 func flightMessages(c *grpc.ClientConn) (map[string][]proto.Message, error) {
 	query := &commands.CommandStatementQuery{Query: "select 1 as one"}
 	statement, err := command(query)
@@ -100,7 +100,7 @@ func flightMessages(c *grpc.ClientConn) (map[string][]proto.Message, error) {
 	return good, nil
 }
 
-// command returns a command of Flight SQL as descriptors, tickets and actions carry it.
+// command encodes a Flight SQL command in the form used in descriptors, tickets and actions.
 func command(m proto.Message) ([]byte, error) {
 	a, err := anypb.New(m)
 	if err != nil {
@@ -127,7 +127,8 @@ func prepared(c *grpc.ClientConn, action *flight.Action) ([]byte, error) {
 	return result.PreparedStatementHandle, nil
 }
 
-// parameters returns the two messages, schema and rows, of a value of a type, given as JSON, a NULL, and the value again.
+// parameters returns the schema message and the rows message for a parameter of type t. The rows are the value given as JSON, a NULL, and the value
+// again.
 func parameters(t arrow.DataType, json string, to *flight.FlightDescriptor) ([]proto.Message, error) {
 	schema := arrow.NewSchema([]arrow.Field{{Name: "0", Type: t, Nullable: true}}, nil)
 	rows := fmt.Sprintf(`[{"0":%s},{"0":null},{"0":%s}]`, json, json)
@@ -170,7 +171,7 @@ func gossipMessages(node, address string) [][]byte {
 	}
 }
 
-// packed returns a message of memberlist: names and values, which are small numbers or texts, in turn.
+// packed encodes a memberlist message in MessagePack. fields alternates between names and values, which are small numbers or strings.
 func packed(kind byte, fields ...any) []byte {
 	b := []byte{kind, 0x80 | byte(len(fields)/2)}
 	for _, f := range fields {

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// broken returns a message with one to three bytes changed, or cut.
+// broken returns a message with one to three bytes changed, or truncated.
 func broken(r *rand.Rand, good []byte) []byte {
 	b := bytes.Clone(good)
 	for range 1 + r.IntN(3) {
@@ -102,7 +102,7 @@ func twisted(r *rand.Rand, f protoreflect.FieldDescriptor, v protoreflect.Value)
 	}
 }
 
-// either is the codec of messages, and of such as are bytes already.
+// either is a codec that accepts both protobuf messages and raw bytes.
 type either struct{}
 
 // Name returns the name of the codec that this one replaces.

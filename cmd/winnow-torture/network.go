@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// network is between the nodes of a world. The way between two nodes can be cut, so that nothing arrives until it is mended, or broken, so that
-// connections fail at once.
+// network simulates the network between the nodes of a world. The link between two nodes can be cut, so that nothing arrives until it is restored, or
+// broken, so that connections fail immediately.
 type network struct {
 	written func() // is called before each write
 
@@ -18,7 +18,7 @@ type network struct {
 	conns   []*wayConn
 }
 
-// way is a pair of numbers of nodes, the lower one first.
+// way identifies the link between two nodes by their numbers, the lower one first.
 type way [2]int
 
 func wayOf(a, b int) way { return way{min(a, b), max(a, b)} }
@@ -37,7 +37,7 @@ func newNetwork(written func()) *network {
 	return n
 }
 
-// set changes the ways between the node a and the others.
+// set changes the state of the links between the node a and the others.
 func (n *network) set(state wayState, a int, others ...int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -54,7 +54,7 @@ func (n *network) set(state wayState, a int, others ...int) {
 
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
-// dialer returns how the node from connects to others. Each connection passes the network once, at the end that has opened it.
+// dialer returns the dial function of node from. Each connection passes through the simulated network once, at the end that opened it.
 func (n *network) dialer(from int, numberOf func(address string) int, dial dialFunc) dialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
@@ -81,7 +81,7 @@ type wayConn struct {
 	closed  bool // guarded by the network's mutex
 }
 
-// wait waits while the way is cut.
+// wait blocks while the link is cut.
 func (c *wayConn) wait() {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()

@@ -32,7 +32,7 @@ func storesOf(out *fence, srv *s3test.Server, defended bool) map[string]connecto
 	return map[string]connectors.Store{"s3": store}
 }
 
-// naive is a client without defences. It requests a range of the present version once, and takes every response as the data.
+// naive is a client without defences. It requests a range of the current version once, and trusts every response.
 type naive struct {
 	connectors.Store
 	url string
@@ -60,8 +60,8 @@ type script struct {
 	rnd      *rand.Rand // nil: nothing breaks
 	faults   int
 	unpinned string // a request that named no version
-	cut      int    // the byte at which the last read was cut, where there is one reader; 0 if it was not, or before a byte was sure to have come
-	again    string // a read that was cut, and not gone on with there
+	cut      int    // the offset at which the last read was cut, with a single reader; 0 if it was not cut, or before any byte was sure to have arrived
+	again    string // a read that was cut and not resumed at that offset
 }
 
 // isRead reports whether r is for the bytes of an object.
@@ -84,7 +84,7 @@ func (s *script) before(w http.ResponseWriter, r *http.Request) bool {
 	return true
 }
 
-// roll notes a request and draws the way in which it breaks, if it does, and where.
+// roll records a request and randomly decides whether, how and where its response breaks.
 func (s *script) roll(r *http.Request, length int) (kind, at int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -162,7 +162,7 @@ func send(w http.ResponseWriter, answer *httptest.ResponseRecorder, n int) {
 	http.NewResponseController(w).Flush()
 }
 
-// brokenS3Reads runs one query per seed over tables in a bucket, of whose reads one in four breaks; each fault is a run. Then it does the same
+// brokenS3Reads runs one query per seed over tables in a bucket, where one read in four breaks; each fault counts as a run. Then it does the same
 // without defences.
 func brokenS3Reads(out *fence, dir string, first, seeds uint64) (r result) {
 	all, err := archive(dir)
@@ -206,8 +206,8 @@ func brokenS3Reads(out *fence, dir string, first, seeds uint64) (r result) {
 	return st.r
 }
 
-// goesOn reads an object by one reader while its answers break. A read that was cut must go on at the first byte that did not come. A busy
-// machine may take too long for the bytes before it, but not three times.
+// goesOn reads an object with one reader while the responses break. An interrupted read must resume at the first byte that did not arrive. A busy
+// machine may time out on the preceding bytes, but not three times.
 func (st *stage) goesOn(out *fence, srv *s3test.Server, seed uint64) {
 	const path = "s3://b/t/part-0"
 	var s *script
@@ -269,7 +269,7 @@ func upload(srv *s3test.Server, dir string, folders ...string) error {
 type bucket struct {
 	srv      *s3test.Server
 	defended bool
-	before   func(http.ResponseWriter, *http.Request) bool // while the query is asked
+	before   func(http.ResponseWriter, *http.Request) bool // while the query runs
 	workers  int
 }
 

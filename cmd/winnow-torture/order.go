@@ -19,7 +19,8 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 )
 
-// writerEnv has an order, as JSON, if the process is a writer that may be killed and not a test.
+// writerEnv is the environment variable that holds an order as JSON. If it is set, the process acts as a writer that may be killed, instead of running
+// tests.
 const writerEnv = "WINNOW_TORTURE_WRITER"
 
 // order is a statement that a separate process runs.
@@ -31,11 +32,11 @@ type order struct {
 	Job       *job    // a step of a history, instead of SQL
 	Visit     *visit  // queries with a cache, instead of SQL; all their fault points count
 	Kill      int     // the process is killed at this call of a fault point that changes something; 0: never
-	Off       int     // the rule of commit that it does not keep; 0: it keeps all
-	Without   defence // that the process of Job goes without
+	Off       int     // the commit rule that it breaks; 0: none
+	Without   defence // the defence that is disabled in the process of Job
 }
 
-// onlyReads reports whether nothing changes at a fault point. A kill there leaves the same as one at the next point that changes something.
+// onlyReads reports whether nothing changes at a fault point. A kill there leaves the same state as a kill at the next point that changes something.
 func onlyReads(point string) bool {
 	return slices.ContainsFunc([]string{"scan.", "task.", "exchange.", ".read", ".list", ".get", ".body"}, func(part string) bool { return strings.Contains(point, part) })
 }

@@ -64,7 +64,7 @@ func heap() int64 {
 	return int64(m.HeapSys - m.HeapReleased)
 }
 
-// ports are a cluster with all its ports open.
+// ports is a cluster with all its ports open.
 type ports struct {
 	w       *world
 	flight  *front.Server
@@ -72,7 +72,7 @@ type ports struct {
 	conns   map[string]*grpc.ClientConn // by address
 	targets []target
 	addrs   []string // to be sent anything; the last one is that of gossip
-	gossips [][]byte // messages that gossip takes
+	gossips [][]byte // messages that gossip accepts
 }
 
 // target is a method with the messages that it accepts.
@@ -142,7 +142,7 @@ func (p *ports) close() {
 // answerTime is how long a sender of broken messages waits for a response.
 const answerTime = 2 * time.Second
 
-// attack sends one broken message and says to whom.
+// attack sends one broken message and returns a description of its target.
 func (p *ports) attack(r *rand.Rand) string {
 	switch gossip := p.addrs[3]; r.IntN(4) {
 	case 0:

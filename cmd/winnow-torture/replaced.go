@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// versions has the versions of the objects a, b and c of table v. Each row has the object, its version and a number.
+// versions holds the versions of the objects a, b and c of table v. Each row has the object, its version and a number.
 type versions [3]int
 
 const (
@@ -34,10 +34,10 @@ func (vs versions) text(i int) []byte {
 	return []byte(b.String())
 }
 
-// versionQuestions are asked of objects in known versions.
+// versionQuestions are the queries that are run on objects with known versions.
 var versionQuestions = []struct {
 	sql string
-	// streams: rows can be returned before an object turns out to have changed.
+	// streams is set if rows can be returned before an object turns out to have changed.
 	streams bool
 	want    func(versions) []string
 }{
@@ -102,9 +102,9 @@ func (o *overwriter) before(_ http.ResponseWriter, r *http.Request) bool {
 	return false
 }
 
-// replacedObjects replaces an object before the k-th read of itself or of another object, or before the k-th listing, once, or at every read of itself.
-// The result must be that of the bucket at some moment. CHANGED with the object's name is allowed if rows were already returned, or if the retry
-// also met a change.
+// replacedObjects replaces an object while a query runs: either once, before the k-th read of that or another object or before the k-th listing, or at
+// every read of that object. The result must match the bucket at some moment. A CHANGED error with the object's name is allowed if rows were already
+// returned, or if the retry also encountered a change.
 func replacedObjects(out *fence, dir string, first, seeds uint64) (r result) {
 	srv := s3test.New()
 	defer srv.Close()

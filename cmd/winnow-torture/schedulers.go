@@ -27,7 +27,7 @@ import (
 // runnerEnv is the environment variable with the folder of a process that runs scheduled queries for killedSchedulers. Such a process runs no test.
 const runnerEnv = "WINNOW_TORTURE_RUNNER"
 
-// clockFile has the current time for all processes of killedSchedulers, in seconds since 1970.
+// clockFile holds the current time for all processes of killedSchedulers, in seconds since 1970.
 const clockFile = "clock"
 
 // simulated returns the machine of a process whose clock is in dir.
@@ -44,7 +44,7 @@ func simulated(out *fence, dir string) *sys.Machine {
 	return m
 }
 
-// serviceFile has the URL of the Google Sheets that all processes write to.
+// serviceFile holds the URL of the Google Sheets service that all processes write to.
 const serviceFile = "sheets"
 
 func setClock(dir string, t time.Time) error {
@@ -74,7 +74,7 @@ func reporting(out *fence, dir string) (*world, *scheduler.Runner, error) {
 	}, nil
 }
 
-// carryOutReports runs the scheduled queries that are due until the process is killed, if runnerEnv is set.
+// carryOutReports does nothing unless runnerEnv is set. It then runs the due scheduled queries until the process is killed.
 func carryOutReports() {
 	dir, ok := os.LookupEnv(runnerEnv)
 	if !ok {
@@ -111,8 +111,8 @@ const (
 	outage    = 2 * time.Hour
 )
 
-// killedSchedulers lets two processes run reports for twice 60 days of a simulated clock, over both changes of summer time and an outage of two hours.
-// It kills them at random moments, seeds times. Each planned run must have its row once. With fewer than 60 seeds it simulates as many days,
+// killedSchedulers lets two processes run reports for two 60-day periods of a simulated clock, across both daylight saving changes and an outage of two
+// hours. It kills them at random moments, seeds times. Each planned run must have its row once. With fewer than 60 seeds it simulates as many days,
 // starting before the clocks change in Berlin.
 func killedSchedulers(out *fence, dir string, first, seeds uint64) (r result) {
 	starts, days := []time.Time{time.Date(2027, 3, 1, 0, 0, 0, 0, time.UTC), time.Date(2027, 9, 25, 0, 0, 0, 0, time.UTC)}, wholeDays
@@ -138,7 +138,7 @@ type timeline struct {
 	rnd    *rand.Rand
 }
 
-// process is one that carries out reports; nil: it was killed.
+// process is a child process that runs reports. It is nil once the process has been killed.
 type process struct {
 	cmd  *exec.Cmd
 	said bytes.Buffer
@@ -155,7 +155,7 @@ func (s *timeline) begin() (*process, error) {
 	return p, p.cmd.Start()
 }
 
-// kill ends p at once, and reports whether it was alive.
+// kill terminates p immediately, and reports whether it was alive.
 func (p *process) kill() (bool, error) {
 	err := p.cmd.Process.Kill()
 	p.cmd.Wait() // its error is the signal
@@ -258,7 +258,7 @@ func (s *timeline) run(out *fence, r *result) error {
 	return s.look(w, end, r)
 }
 
-// look compares the rows with the times that each query had.
+// look compares the rows with the scheduled times of each query.
 func (s *timeline) look(w *world, end time.Time, r *result) error {
 	for _, q := range timely {
 		zone, err := time.LoadLocation(q.zone)

@@ -17,8 +17,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// shuffleQueries have several exchanges, and return a row for each row of t, or for a known number of them. In the later ones a second run of a task
-// sends rows to other partitions than the first.
+// shuffleQueries have several exchanges, and return a row for each row of t, or for a known number of them. In the later queries, a retried task sends
+// rows to different partitions than its first attempt.
 var shuffleQueries = []knownQuery{
 	{"select a.id, b.k from t a join (select id, max(k) k from t group by id) b on a.id = b.id", idsAndKeys},
 	{"select id, sum(k) from (select id, s, k, count(*) n from t group by id, s, k) x group by id, n", idsAndKeys},
@@ -142,7 +142,7 @@ func (c forwardCounter) RecvMsg(m any) error {
 	return err
 }
 
-// shuffleOutcome is what one seed has shown.
+// shuffleOutcome is the result for one seed.
 type shuffleOutcome struct {
 	query                 int
 	fault                 string
@@ -214,7 +214,7 @@ func runShuffle(out *fence, dir string, seed uint64) (o shuffleOutcome) {
 	return result
 }
 
-// shufflesAtOnce is the number of seeds that run at the same time. Most of them wait until a silent worker counts as lost.
+// shufflesAtOnce is the number of seeds that run concurrently. Most of them wait until a silent worker counts as lost.
 const shufflesAtOnce = 12
 
 // brokenShuffles runs queries with shuffles while workers are killed, frozen, cut off or drained, or have a full disk. Gossip never notices.

@@ -44,7 +44,7 @@ const deadline = 60 * time.Second
 // settings configure a world. The zero value is one process with the defaults.
 type settings struct {
 	warehouse string // "": one of its own
-	off       int    // the rule of commit that is not kept; 0: all are
+	off       int    // the commit rule that is disabled; 0: none
 	workers   int    // 0: no cluster, tasks run in the coordinator
 	splitSize int64
 	batchRows int64
@@ -53,10 +53,10 @@ type settings struct {
 	stores    map[string]connectors.Store  // besides the local files, by scheme
 	machine   *sys.Machine                 // of the coordinator; nil: the usual one
 	cache     func() *diskcache.Cache      // opens the cache of each node; nil: there is none
-	configure func(*coord.Config)          // has the last word on the coordinator; may be nil
+	configure func(*coord.Config)          // applies final changes to the coordinator's configuration; may be nil
 	// fault sees every named fault point; node is 0 for the coordinator, then the workers from 1.
 	fault func(node int, point string) error
-	// network carries the connections between the nodes, and can fail; nil: they are direct.
+	// network carries the connections between the nodes, and can fail; if it is nil, they are direct.
 	network *network
 }
 
@@ -76,7 +76,7 @@ type world struct {
 	memory   *op.Budget // of all queries on all nodes
 }
 
-// node is a worker that can be killed like by SIGKILL: its connections break and it no longer responds.
+// node is a worker that can be killed as if by SIGKILL: its connections break and it no longer responds.
 type node struct {
 	server *grpc.Server
 	worker *worker.Server
@@ -111,7 +111,7 @@ func (n *node) kill() {
 	breakOff(conns)
 }
 
-// breakOff ends connections as a process does that is gone: by a reset.
+// breakOff resets connections, as happens when a process dies.
 func breakOff(conns []net.Conn) {
 	for _, c := range conns {
 		if t, ok := c.(*net.TCPConn); ok {
@@ -268,7 +268,7 @@ func (w *world) close() {
 	}
 }
 
-// do carries out statements without rows.
+// do runs statements that return no rows.
 func (w *world) do(sql string) error {
 	statements, rest := parse.Split(dialect.Hive, sql)
 	for _, s := range append(statements, rest) {

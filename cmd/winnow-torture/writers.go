@@ -23,15 +23,15 @@ type lax struct {
 	off int
 }
 
-// The rules of commit, as docs/writes.md has them.
+// The commit rules, as described in docs/writes.md.
 const (
-	numbersRule  = 1 + iota // files of writes under way do not count
-	replacedRule            // replaced files do not count
+	numbersRule  = 1 + iota // files of uncommitted writes are invisible
+	replacedRule            // replaced files are invisible
 	holdRule                // nothing moves under a reader
 	commitRule              // all that a statement changes is one commit
 )
 
-// allCommitted takes every write for committed.
+// allCommitted treats every write as committed.
 type allCommitted struct{ catalog.Writes }
 
 func (allCommitted) Lookup(string, string) (catalog.Commit, error) {
@@ -97,7 +97,7 @@ type writing struct {
 	calls  map[string]int  // most fault points that a kind of statement has had
 	logged map[int]bool    // inserts by their number; true: acknowledged
 	last   int             // generation of the table that is overwritten
-	tables map[string]bool // made by the writers: whether each must be there; one that is not listed may not be
+	tables map[string]bool // tables created by the writers: whether each must exist; an unlisted table must not exist
 	next   int
 	killed int
 	wrong  []string
@@ -197,7 +197,7 @@ func (w *writing) run(a *attempt, kill int) error {
 	return err
 }
 
-// round runs some writers at the same time, with readers beside them, and then checks the result.
+// round runs some writers and readers concurrently, and then checks the result.
 func (w *writing) round() error {
 	busy := map[string]bool{}
 	var all []*attempt
@@ -396,7 +396,7 @@ func (w *writing) leftOver() error {
 // perLook is the number of rounds between two searches for left-over files.
 const perLook = 8
 
-// killWriters kills writers until kills of them have been killed. If off is set, it stops at the first wrong answer.
+// killWriters kills writers until kills of them have been killed. If off is set, it stops at the first wrong result.
 func killWriters(out *fence, dir, scheme string, seed uint64, kills, off int) (w *writing, err error) {
 	w, err = newWriting(out, dir, scheme, seed, off)
 	defer w.close()
@@ -414,8 +414,8 @@ func killWriters(out *fence, dir, scheme string, seed uint64, kills, off int) (w
 // controlKills limits the number of writers that are killed until a rule that is off causes an error.
 const controlKills = 200
 
-// killedWrites kills processes that insert, overwrite, create, drop and rename, at each of their steps, on three stores. Each rule of
-// commit is then left out, and that must show.
+// killedWrites kills processes that insert, overwrite, create, drop and rename, at each of their steps, on three stores. It then disables each commit
+// rule in turn, which must cause a failure.
 func killedWrites(out *fence, dir string, first, seeds uint64) (r result) {
 	for i, scheme := range []string{"", "s3", "hdfs"} {
 		kills := int(seeds)/3 + 1

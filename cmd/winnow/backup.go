@@ -116,7 +116,7 @@ func takeOverFolders(cmd *cobra.Command, e *instance.Engine) error {
 	return printFolders(cmd, e.Warehouse+" now shares no managed table with an original", "taken over", folders)
 }
 
-// printFolders prints a line, and then one with a label for each folder.
+// printFolders prints the line first, and then a labelled line for each folder.
 func printFolders(cmd *cobra.Command, first, label string, folders []string) error {
 	lines := []string{first}
 	for _, folder := range folders {

@@ -67,7 +67,8 @@ func inferCommand() *cobra.Command {
 	return cmd
 }
 
-// askingFiles replaces winnow PATH… by winnow sql with --files for each PATH. An argument that is not the name of a command is taken as a file or folder.
+// askingFiles rewrites winnow PATH… as winnow sql with --files for each PATH. An argument that is not the name of a command is taken as a file or
+// folder.
 func askingFiles(root *cobra.Command, args []string) []string {
 	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
 		return args
@@ -87,8 +88,8 @@ func askingFiles(root *cobra.Command, args []string) []string {
 	return append(out, args...)
 }
 
-// makeTables makes a temporary table for each kind of file at paths, by passing its statement to run, and tells of them. set is nil if the
-// files are those of a server. A kind whose table cannot be made is left out, unless it is all of a path; run shows the error.
+// makeTables creates a temporary table for each kind of file at paths by passing its statement to run, and lists the tables on tell. set is nil if the
+// files are on a server. A kind whose table cannot be created is skipped, unless it is the only kind at its path; run shows the error.
 func makeTables(ctx context.Context, set *connectors.Set, paths []string, tell io.Writer, run func(sample.Named) error) error {
 	tables, notes := sample.Unsorted(paths), []string(nil)
 	if set != nil {

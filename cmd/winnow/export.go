@@ -66,7 +66,7 @@ func exportDDLCommand() *cobra.Command {
 	return cmd
 }
 
-// dump writes the script for another warehouse. Objects that cannot be made again are left out, with an error each.
+// dump writes a script that recreates the objects in another warehouse. Objects that cannot be recreated are skipped, with an error each.
 func dump(cmd *cobra.Command, e *instance.Engine, conn *coord.Conn, names []string, secrets bool) error {
 	script, err := ddlexport.Warehouse(cmd.Context(), e, conn, names, secrets)
 	if err != nil {

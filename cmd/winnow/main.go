@@ -1,4 +1,4 @@
-// Command winnow runs SQL on text files where they are, in Hive's layout and dialect: in a shell, as a server, or once from a script.
+// Command winnow runs SQL on text files in place, in Hive's layout and dialect: in a shell, as a server, or once from a script.
 package main
 
 import (
@@ -24,7 +24,7 @@ func main() {
 	os.Exit(run(ctx, os.Args[1:]))
 }
 
-// run carries out one command line and returns the exit code.
+// run executes one command line and returns the exit code.
 func run(ctx context.Context, args []string) int {
 	root := rootCommand()
 	root.SetArgs(askingFiles(root, args))
@@ -45,7 +45,7 @@ type toldError struct{ err error }
 func (e *toldError) Error() string { return e.err.Error() }
 func (e *toldError) Unwrap() error { return e.err }
 
-// usageError is a wrong call: exit code 2.
+// usageError is an error in the command line. It causes exit code 2.
 type usageError struct{ err error }
 
 func (e *usageError) Error() string { return e.err.Error() }

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/docs"
 )
 
-// manCommand writes the manual pages that packages bring along, from the same texts as --help.
+// manCommand writes the man pages that are shipped in packages, from the same text as --help.
 func manCommand(root *cobra.Command) *cobra.Command {
 	return &cobra.Command{
 		Use: "man FOLDER", Short: "write man pages for all commands to a folder", Hidden: true,
@@ -92,7 +92,7 @@ func hasDefault(f *pflag.Flag) bool {
 	return !slices.Contains([]string{"", "false", "[]", "0", "0s"}, f.DefValue) && !strings.Contains(f.Usage, "(default")
 }
 
-// roff escapes text for troff: backslashes, hyphens that are typed, and lines that would be requests.
+// roff escapes text for troff: backslashes, literal hyphens, and lines that troff would treat as requests.
 func roff(text string) string {
 	text = strings.NewReplacer(`\`, `\e`, "-", `\-`).Replace(text)
 	lines := strings.Split(text, "\n")

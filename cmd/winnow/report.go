@@ -141,7 +141,7 @@ func reportRunCommand() *cobra.Command {
 	return cmd
 }
 
-// byHand substitutes the variables of a run in a file that is run without a schedule.
+// byHand substitutes the ${run.…} variables in a file that is run without a schedule.
 func byHand(sql, path, at string, zone *time.Location, now time.Time) (string, error) {
 	if !schedule.HasVariables(sql) {
 		return sql, nil
@@ -162,7 +162,7 @@ func byHand(sql, path, at string, zone *time.Location, now time.Time) (string, e
 	return text, err
 }
 
-// parseClock reads a day, or a day and a time, as a clock shows them.
+// parseClock parses a date, or a date and a time, as wall-clock time.
 func parseClock(text string) (time.Time, error) {
 	for _, layout := range []string{time.DateOnly, "2006-01-02 15:04", time.DateTime, "2006-01-02T15:04", "2006-01-02T15:04:05"} {
 		if t, err := time.Parse(layout, text); err == nil {
@@ -272,7 +272,7 @@ func reportBackfillCommand() *cobra.Command {
 	return cmd
 }
 
-// backfill enters runs for the times from … to, now if they are "", and runs them.
+// backfill creates and executes the runs scheduled between from and to. A bound that is "" means now.
 func backfill(ctx context.Context, f *engineflags.Flags, name, from, to string, again bool) error {
 	e, err := f.Open(version, instance.Cluster{})
 	if err != nil {

@@ -110,7 +110,7 @@ func (f *serveFlags) registerSecurity(fs *pflag.FlagSet) {
 	fs.StringVar(&s.ClusterKeyFile, "cluster-key-file", "", "file with the cluster's shared key, created by winnow key new; a node without it can neither join nor read messages")
 }
 
-// check completes f.cfg, and returns an error with all values that a node does not start with.
+// check completes f.cfg, and returns an error that lists all values that prevent the node from starting.
 func (f *serveFlags) check(s *configfile.Settings) error {
 	if f.host != "" {
 		if _, _, err := net.SplitHostPort(f.host); err == nil {

@@ -39,7 +39,7 @@ type sqlFlags struct {
 	user      string
 	password  string // file
 	ca        string
-	cert, key string // files, to log in with
+	cert, key string // files for client certificate authentication
 	output    string
 	format    string
 	noHeader  bool
@@ -93,7 +93,8 @@ func sqlCommand() *cobra.Command {
 	return cmd
 }
 
-// registerSession adds the flags that winnow sql shares with grep and tail. These two get no short forms, whose letters mean other things to their users.
+// registerSession adds the flags that winnow sql shares with grep and tail. grep and tail get no short forms of these flags, because those letters have
+// other meanings in the Unix tools.
 func (f *sqlFlags) registerSession(fs *pflag.FlagSet) {
 	short := func(letter string) string {
 		if !f.statements {
@@ -116,7 +117,7 @@ func (f *sqlFlags) registerSession(fs *pflag.FlagSet) {
 	fs.StringVar(&f.profile, "cpuprofile", "", "write a CPU profile of this process to a file, for go tool pprof")
 }
 
-// withShell opens a session, prepares it by the flags, and calls use with its shell.
+// withShell opens a session, configures it from the flags, and calls use with its shell.
 func (f *sqlFlags) withShell(ctx context.Context, use func(context.Context, *shell.Shell) error) (err error) {
 	if f.profile != "" {
 		stop, err := startProfile(f.profile)
@@ -234,7 +235,7 @@ func (f *sqlFlags) run(ctx context.Context, sh *shell.Shell) error {
 	return told(sh.Interactive(ctx))
 }
 
-// told marks err as already shown: the shell has printed it with its place in the statement.
+// told marks err as already shown: the shell has printed it with its position in the statement.
 func told(err error) error {
 	if err == nil {
 		return nil
@@ -268,7 +269,7 @@ func (f *sqlFlags) shell(cl client.Client) (*shell.Shell, error) {
 		opts.Out, opts.CloseOut = file, file
 	}
 	if f.stdioJSON {
-		opts.Out = os.Stderr // standard output holds the answers, nothing of --init
+		opts.Out = os.Stderr // standard output is for the responses, not for the output of --init
 	}
 	sh, err := shell.New(opts)
 	if err != nil {
@@ -277,7 +278,7 @@ func (f *sqlFlags) shell(cl client.Client) (*shell.Shell, error) {
 	return sh, nil
 }
 
-// prepare carries out --database, --set, --hivevar and --init.
+// prepare applies --database, --set, --hivevar and --init.
 func (f *sqlFlags) prepare(ctx context.Context, cl client.Client, sh *shell.Shell) error {
 	for _, kv := range f.vars {
 		k, v, ok := strings.Cut(kv, "=")

@@ -54,7 +54,7 @@ func uiCommand() *cobra.Command {
 	return cmd
 }
 
-// tablesOf returns the statements that make the temporary tables of the files at paths, without looking at these again.
+// tablesOf returns the statements that create the temporary tables for the files at paths without examining the files again.
 func tablesOf(cmd *cobra.Command, e *instance.Engine, paths []string) (statements []string, err error) {
 	ctx, conn := cmd.Context(), e.Connect()
 	conn.SetQuiet()
@@ -71,7 +71,7 @@ func tablesOf(cmd *cobra.Command, e *instance.Engine, paths []string) (statement
 	return statements, err
 }
 
-// definitionOf makes a table on conn, writes the warnings to w, and returns its CREATE TABLE.
+// definitionOf creates a table on conn, writes the warnings to w, and returns its CREATE TABLE.
 func definitionOf(ctx context.Context, conn *coord.Conn, t sample.Named, w io.Writer) (string, error) {
 	res, err := conn.Query(ctx, t.Statement())
 	if err != nil {

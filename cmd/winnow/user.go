@@ -116,7 +116,7 @@ func givenPassword(file string) (string, error) {
 	return engineflags.Password("--password-file", file, "WINNOW_PASSWORD")
 }
 
-// askPassword reads a password from the terminal, which does not show it.
+// askPassword reads a password from the terminal, without echoing it.
 func askPassword(prompt string) (string, error) {
 	in := int(os.Stdin.Fd())
 	if !term.IsTerminal(in) {

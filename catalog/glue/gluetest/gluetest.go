@@ -1,4 +1,4 @@
-// Package gluetest is a Glue Data Catalog in memory, for tests. It speaks the JSON protocol with Glue's limits, and keeps definitions as they come.
+// Package gluetest is a Glue Data Catalog in memory, for tests. It speaks the JSON protocol with Glue's limits, and stores definitions unchanged.
 package gluetest
 
 import (
@@ -20,13 +20,13 @@ import (
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
-// page is how many items an answer has at most. Glue's own pages are longer.
+// page is the maximum number of items in a response. Glue's own pages are longer.
 const page = 100
 
 // Server is a catalog on loopback.
 type Server struct {
-	// Before may refuse a call with the code of an error; "lost" ends the connection after the call was carried out, and "later" puts off all
-	// partitions of a batch. nil: none is refused.
+	// Before, if not nil, can fail a call by returning an error code. The code "lost" closes the connection after the call has been executed, and
+	// "later" defers all partitions of a batch.
 	Before func(operation string) (code string)
 
 	t       testing.TB
@@ -42,7 +42,7 @@ type Server struct {
 // object is a JSON object.
 type object = map[string]any
 
-// fault is an error that Glue answers with.
+// fault is an error code in a Glue response.
 type fault string
 
 // Start returns a running catalog with an empty database "default", and points the AWS configuration of this process to it.
@@ -65,13 +65,13 @@ func Start(t testing.TB) *Server {
 	return s
 }
 
-// URI returns the address in the form that --metastore takes.
+// URI returns the address in the form that --metastore accepts.
 func (s *Server) URI() string { return "glue://eu-central-1" }
 
 // Address returns the host and port.
 func (s *Server) Address() string { return s.address }
 
-// Up makes the server answer, at the same address as before.
+// Up starts the server at the same address as before.
 func (s *Server) Up(t testing.TB) {
 	t.Helper()
 	l, err := net.Listen("tcp", s.address)
@@ -85,7 +85,7 @@ func (s *Server) Up(t testing.TB) {
 	s.http.Start()
 }
 
-// Down ends the server and all its connections. What it knows stays.
+// Down stops the server and closes all its connections. Its data is retained.
 func (s *Server) Down() {
 	s.http.CloseClientConnections()
 	s.http.Close()
@@ -174,7 +174,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// putOff returns the answer to a batch of which nothing is done.
+// putOff returns the response to a batch in which every partition is deferred.
 func putOff(in object) object {
 	errs := []object{}
 	for _, p := range append(list(in, "PartitionInputList", 100), list(in, "PartitionsToDelete", 25)...) {
@@ -224,7 +224,7 @@ func (s *Server) remove(prefix string) {
 	}
 }
 
-// below returns the things directly below a key, from the one after token on.
+// below returns the entries directly below a key prefix, starting after the request's pagination token.
 func (s *Server) below(in object, prefix, field string) object {
 	var keys []string
 	segment, _ := in["Segment"].(object)

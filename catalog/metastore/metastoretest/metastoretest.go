@@ -1,4 +1,4 @@
-// Package metastoretest is a Hive metastore in memory, for tests. It answers the calls that winnow makes, like Hive 4 or, if told so, Hive 2.
+// Package metastoretest is a Hive metastore in memory, for tests. It serves the calls that winnow makes, behaving like Hive 4 or, optionally, Hive 2.
 package metastoretest
 
 import (
@@ -29,7 +29,7 @@ type Server struct {
 	partitions map[string][]*hmspb.Partition // by db.table
 	calls      map[string]int
 	closed     string                   // a database that may not be read
-	held       map[string]chan struct{} // by call: it is answered when the channel is closed
+	held       map[string]chan struct{} // by call: the response is sent when the channel is closed
 	answers    sync.WaitGroup
 }
 
@@ -39,7 +39,7 @@ var (
 	older = []string{"get_table", "get_table_objects_by_name", "get_partitions_by_names"}
 )
 
-// Start returns a running metastore with an empty database "default". hive2: it knows the calls of Hive 2, not those of Hive 4.
+// Start returns a running metastore with an empty database "default". If hive2 is set, it supports the calls of Hive 2 instead of Hive 4.
 func Start(t testing.TB, hive2 bool) *Server {
 	t.Helper()
 	s := &Server{
@@ -60,13 +60,13 @@ func Start(t testing.TB, hive2 bool) *Server {
 	return s
 }
 
-// URI returns the address in the form that --metastore takes.
+// URI returns the address in the form that --metastore accepts.
 func (s *Server) URI() string { return "thrift://" + s.address }
 
 // Address returns the host and port.
 func (s *Server) Address() string { return s.address }
 
-// Up makes the server answer, at the same address as before.
+// Up starts the server at the same address as before.
 func (s *Server) Up(t testing.TB) {
 	t.Helper()
 	l, err := net.Listen("tcp", s.address)
@@ -93,7 +93,7 @@ func (s *Server) Up(t testing.TB) {
 	})
 }
 
-// Down ends the server and all its connections, as a kill does. What it knows stays.
+// Down stops the server and closes all its connections, as if it were killed. Its data is retained.
 func (s *Server) Down() {
 	s.mu.Lock()
 	s.down = true
@@ -117,7 +117,7 @@ func (s *Server) serve(conn net.Conn) {
 	}
 }
 
-// Hold makes the server accept the calls with these names, and answer them only after release. The end of the test releases them too.
+// Hold makes the server accept the calls with these names, and respond to them only after release. The end of the test releases them too.
 func (s *Server) Hold(t testing.TB, calls ...string) (release func()) {
 	released := make(chan struct{})
 	s.mu.Lock()
@@ -144,7 +144,7 @@ func (s *Server) AddDatabase(name, location string) {
 	s.databases[name] = &hmspb.Database{Name: name, LocationUri: &location}
 }
 
-// Deny refuses to tell the details and the tables of a database.
+// Deny makes the server deny access to the details and the tables of a database.
 func (s *Server) Deny(db string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -202,7 +202,7 @@ func nameOf(t *hmspb.Table, p *hmspb.Partition) string {
 	return strings.Join(parts, "/")
 }
 
-// handler answers the calls.
+// handler serves the calls.
 type handler struct{ s *Server }
 
 func (h handler) enter(call string) func() {
@@ -367,7 +367,7 @@ func (h handler) GetPartitionsByNames(_ context.Context, db, table string, names
 	return out, nil
 }
 
-// GetPartitionsByFilter knows comparisons of a column with a text, joined by "or" in parentheses, and those by "and".
+// GetPartitionsByFilter supports comparisons of a column with a string, joined by "or" inside parentheses, with the groups joined by "and".
 func (h handler) GetPartitionsByFilter(_ context.Context, db, table, filter string, most int16) ([]*hmspb.Partition, error) {
 	defer h.enter("get_partitions_by_filter")()
 	t := h.s.tables[db+"."+table]

@@ -1,4 +1,4 @@
-// Package bom writes the bill of materials of the running program.
+// Package bom writes the bill of materials of the running binary.
 //
 // Read Write first.
 package bom
@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// bom is a bill of materials in the form of CycloneDX 1.6. It has neither a time nor a serial number: the same program has the same one.
+// bom is a bill of materials in CycloneDX 1.6 format. It has no timestamp or serial number, so the same binary always produces the same document.
 type bom struct {
 	Format     string         `json:"bomFormat"`
 	Spec       string         `json:"specVersion"`
@@ -50,8 +50,8 @@ func library(kind, name, version string) bomComponent {
 	return bomComponent{Type: "library", Ref: purl, Name: name, Version: version, Purl: purl}
 }
 
-// Write writes what this program was built from: its modules of Go with their hashes, Go's own library, and the packages of the page.
-// version and commit are those of the program; commit may be "".
+// Write writes the components of this binary: its Go modules with their hashes, the Go standard library, and the packages of the web UI. version and
+// commit identify the binary; commit may be "".
 func Write(w io.Writer, version, commit string) error {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

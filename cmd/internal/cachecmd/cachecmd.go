@@ -1,4 +1,4 @@
-// Package cachecmd is the command winnow cache, which shows and empties the cache of this machine. It needs no warehouse: the entries know the
+// Package cachecmd is the command winnow cache, which shows and empties the cache of this machine. It needs no warehouse: the entries record the
 // names of their tables.
 //
 // Read Command first.
@@ -24,7 +24,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// Command returns the command. usage marks an error as a wrong call.
+// Command returns the command. usage marks an error as a usage error.
 func Command(usage func(error) error) *cobra.Command {
 	var f instance.CacheConfig
 	cmd := &cobra.Command{
@@ -73,7 +73,7 @@ func Command(usage func(error) error) *cobra.Command {
 	return cmd
 }
 
-// open returns the cache and what it holds.
+// open returns the cache and its usage statistics.
 func open(f *instance.CacheConfig) (*diskcache.Cache, []diskcache.Usage, error) {
 	c, err := f.Open(time.Now)
 	if err != nil {
@@ -114,7 +114,7 @@ func show(out io.Writer, c *diskcache.Cache, held []diskcache.Usage) error {
 	return w.Flush()
 }
 
-// clearNamed clears the tables that name means. It is no error if there are none: the cache is then as it was asked to be.
+// clearNamed clears the tables that match name. It is not an error if none match, since the cache is then already in the requested state.
 func clearNamed(out io.Writer, c *diskcache.Cache, held []diskcache.Usage, name string) error {
 	var all []string
 	for _, u := range held {
@@ -133,8 +133,8 @@ func clearNamed(out io.Writer, c *diskcache.Cache, held []diskcache.Usage, name 
 	return err
 }
 
-// meant returns the tables that name means: the one with this full name, else those with this name in any database, else the queried paths at or
-// below this path.
+// meant returns the tables that match name: the table with this full name, or else the tables with this name in any database, or else the queried paths
+// at or below this path.
 func meant(tables []string, name string) []string {
 	among := func(is func(table string) bool) []string {
 		return slices.DeleteFunc(slices.Clone(tables), func(table string) bool { return !is(table) })
@@ -150,7 +150,7 @@ func meant(tables []string, name string) []string {
 	return among(func(t string) bool { return err == nil && connectors.Below(t, redact.Text(path)) })
 }
 
-// clearTables clears some tables, or all of the cache if there are none.
+// clearTables clears the given tables, or the whole cache if tables is empty.
 func clearTables(out io.Writer, c *diskcache.Cache, tables []string) error {
 	freed, err := c.Clear(tables...)
 	if err != nil {

@@ -20,8 +20,8 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// Settings are the flags of a command with the source of each value: the command line, else the environment (WINNOW_ and the flag's name), else the
-// configuration file, else the defaults.
+// Settings are the flags of a command with the source of each value: in order of precedence, the command line, the environment (WINNOW_ and the flag's
+// name), the configuration file, and the defaults.
 type Settings struct {
 	flags    *pflag.FlagSet
 	origin   map[string]string // by flag; none for a default
@@ -52,7 +52,7 @@ func (s *Settings) Err() error {
 	return errors.Join(errs...)
 }
 
-// notInFile are the flags that a configuration file cannot have, because they say how to use it.
+// notInFile are the flags that a configuration file cannot set, because they control how the file is used.
 var notInFile = []string{"config", "print-config", "help"}
 
 func newSettings(fs *pflag.FlagSet) *Settings {
@@ -142,7 +142,7 @@ func (s *Settings) apply(file string, key, value *yaml.Node) {
 	}
 }
 
-// yamlError returns the error, with its place, for a file that is not YAML.
+// yamlError returns the error, with its position, for a file that is not valid YAML.
 func yamlError(file string, err error) error {
 	text := strings.TrimPrefix(err.Error(), "yaml: ")
 	hint := ""
@@ -155,7 +155,7 @@ func yamlError(file string, err error) error {
 	return fmt.Errorf("%s: %s%s", file, text, hint)
 }
 
-// nearest names the settings that name may mean.
+// nearest suggests settings with names similar to name.
 func (s *Settings) nearest(name string) string {
 	var names []string
 	s.flags.VisitAll(func(f *pflag.Flag) {

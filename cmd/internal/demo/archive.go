@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// archiveVersion is the version of the files that writeArchive writes. If a folder has another version, a new folder is made beside it.
+// archiveVersion is the version of the files that writeArchive writes. If a folder has another version, a new folder is created next to it.
 const archiveVersion = "1"
 
 // The size of the archive.
@@ -80,7 +80,7 @@ func writeArchive(ctx context.Context, dir string) (bool, error) {
 
 func demoRand(stream uint64) *rand.Rand { return rand.New(rand.NewPCG(20111206, stream)) }
 
-// writeFile writes a complete file: first under another name, then it renames it.
+// writeFile writes a file atomically, by writing it under another name and then renaming it.
 func writeFile(name string, fill func(*bufio.Writer)) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return diag.Errorf(diag.Config, "archive: %w", err)
@@ -118,7 +118,7 @@ func writeFile(name string, fill func(*bufio.Writer)) error {
 	return nil
 }
 
-// zipf picks small numbers more often: the square of a uniform one.
+// zipf returns a random number that is skewed toward small values, by squaring a uniform variable.
 func zipf(r *rand.Rand, n int) int {
 	f := r.Float64()
 	return int(f * f * float64(n))
@@ -152,7 +152,7 @@ func demoStatus(r *rand.Rand) int {
 }
 
 func writeEvents(w *bufio.Writer, t time.Time, r *rand.Rand) {
-	// Traffic has a day curve: least at 3 in the morning, most at 15.
+	// Traffic follows a daily curve: lowest at 03:00, highest at 15:00.
 	hour := t.Hour()
 	rows := demoRowsPerHour * (4 + min((hour+21)%24, 24-(hour+21)%24)) / 9
 	for i := range rows {

@@ -24,7 +24,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Run writes the archive to dir unless it is there, starts a cluster, and prints each query with its result.
+// Run writes the archive to dir unless it exists, starts a cluster, and prints each query with its result.
 func Run(ctx context.Context, out io.Writer, dir string) error {
 	made, err := writeArchive(ctx, dir)
 	if err != nil {
@@ -35,7 +35,7 @@ func Run(ctx context.Context, out io.Writer, dir string) error {
 	} else {
 		fmt.Fprintf(out, "the archive is at %s\n", dir)
 	}
-	// Each run begins with an empty cache, so that a first query is one.
+	// Each run begins with an empty cache, so that the first query really runs cold.
 	cache, err := os.MkdirTemp("", "winnow-demo-")
 	if err != nil {
 		return diag.Errorf(diag.Config, "cache of the demo: %w", err)
@@ -75,7 +75,7 @@ func Run(ctx context.Context, out io.Writer, dir string) error {
 	return err
 }
 
-// ownFiles is the text after the demo.
+// ownFiles is the text printed after the demo.
 const ownFiles = `
 Now your own files, by three commands:
   winnow /var/log/nginx                                opens a shell on a file or folder

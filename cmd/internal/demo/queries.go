@@ -18,7 +18,7 @@ var tables = []string{
   stored as textfile location '%s/access'`,
 }
 
-// query is one query of the demo, and what it demonstrates.
+// query is one query of the demo, with a description of the feature that it shows.
 type query struct{ what, sql string }
 
 var queries = []query{

@@ -29,7 +29,7 @@ func (f *Flags) registerCache(fs *pflag.FlagSet) {
 	flag.NoOptDefVal = "true"
 }
 
-// switchText is a flag that is true or false. It is text, because a wrong value in the environment is reported only when the flag is used.
+// switchText is a boolean flag stored as a string, so that an invalid value in the environment is reported only when the flag is used.
 type switchText string
 
 func (s *switchText) String() string { return string(*s) }

@@ -1,4 +1,4 @@
-// Package engineflags has the flags and environment variables that all commands with an engine share, and turns them into the engine's
+// Package engineflags defines the flags and environment variables that all commands with an engine share, and turns them into the engine's
 // configuration.
 //
 // Read Flags first.
@@ -53,7 +53,7 @@ func (f *Flags) WithDefaults() instance.Config {
 	return c
 }
 
-// Resolve returns the complete configuration: that of WithDefaults, with the switch of the caches and the passwords.
+// Resolve returns the complete configuration: the result of WithDefaults, plus the on/off setting of the caches and the passwords.
 func (f *Flags) Resolve() (instance.Config, error) {
 	c := f.WithDefaults()
 	on, err := strconv.ParseBool(cmp.Or(f.cacheOn, "true"))

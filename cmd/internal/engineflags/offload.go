@@ -16,7 +16,7 @@ type remoteFlags struct {
 	passwordFile string
 }
 
-// variable returns the name of the environment variable that stands for a flag, such as WINNOW_SPARK_PASSWORD for _PASSWORD.
+// variable returns the name of the environment variable that corresponds to a flag, such as WINNOW_SPARK_PASSWORD for _PASSWORD.
 func (f *remoteFlags) variable(suffix string) string {
 	return "WINNOW_" + strings.ToUpper(f.name) + suffix
 }

@@ -4,5 +4,5 @@ package engineflags
 
 import "io/fs"
 
-// ownFile returns true, because files have no owner here.
+// ownFile returns true, because files have no owner on this platform.
 func ownFile(fs.FileInfo) bool { return true }

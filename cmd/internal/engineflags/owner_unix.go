@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// ownFile reports whether a file is this user's.
+// ownFile reports whether a file is owned by the current user.
 func ownFile(st fs.FileInfo) bool {
 	s, ok := st.Sys().(*syscall.Stat_t)
 	return ok && int(s.Uid) == os.Getuid()

@@ -1,4 +1,4 @@
-// Package heap tunes the garbage collector of the winnow program. The engine leaves the collector alone, because other programs embed it.
+// Package heap tunes the garbage collector of the winnow binary. The engine leaves the collector alone, because other programs embed it.
 package heap
 
 import (
@@ -27,11 +27,11 @@ const (
 	ballastAfter = 50 * time.Millisecond
 )
 
-// hasBallast: there is a ballast, or there will be one soon.
+// hasBallast is set if the ballast has been allocated or soon will be.
 var hasBallast bool
 
-// Pace sets when this process collects garbage. If GOGC is set, it decides instead. So does the runtime on systems that count memory before it
-// is touched.
+// Pace configures when this process collects garbage. It leaves that to the runtime if GOGC is set, or on systems that account for memory before it is
+// touched.
 func Pace() {
 	if os.Getenv("GOGC") != "" {
 		return
@@ -45,7 +45,7 @@ func Pace() {
 		ballast := make([]byte, ballastBytes)
 		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 		type cycle struct{ _ *byte } // with a pointer, as the runtime may keep tiny objects without one
-		var after func(*cycle)       // each collection, sooner or later
+		var after func(*cycle)       // runs some time after each collection
 		after = func(*cycle) {
 			metrics.Read(live)
 			debug.SetGCPercent(percentOver(live[0].Value.Uint64()))
@@ -56,7 +56,7 @@ func Pace() {
 	})
 }
 
-// percentOver returns by how many percent a heap of live bytes, including the ballast, may grow.
+// percentOver returns the percentage by which a heap of live bytes, including the ballast, may grow.
 func percentOver(live uint64) int {
 	live = max(live, ballastBytes)
 	return max(leastPercent, int(largePercent*(live-ballastBytes)/live))

@@ -2,5 +2,5 @@
 
 package heap
 
-// reservable reports that memory counts from when it is taken.
+// reservable returns false, because this system accounts for memory as soon as it is allocated.
 func reservable() bool { return false }

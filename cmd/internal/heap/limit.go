@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	// processBytes is the memory of a process without the rows of its query.
+	// processBytes is the memory that a process needs apart from the rows of its query.
 	processBytes = 64 << 20
 	// leastSpare is the memory left for data that the collector does not count, and for allocations during a collection.
 	leastSpare = 128 << 20

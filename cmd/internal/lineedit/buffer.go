@@ -8,13 +8,13 @@ import (
 	"github.com/rivo/uniseg"
 )
 
-// maxUndo is how many changes can be taken back.
+// maxUndo is the number of changes that can be undone.
 const maxUndo = 200
 
-// buffer is a text with a cursor.
+// buffer is editable text with a cursor.
 type buffer struct {
 	text string
-	at   int // byte offset, between characters as people see them
+	at   int // byte offset, at a boundary between user-perceived characters
 	undo []state
 }
 
@@ -42,7 +42,7 @@ func (b *buffer) replace(from, to int, text string) {
 	b.at = from + len(text)
 }
 
-// move carries out the keys that only move the cursor or change a character, and reports whether k is one.
+// move handles the keys that only move the cursor or change a character, and reports whether k is such a key.
 func (b *buffer) move(k string) bool {
 	switch k {
 	case "\x1b[D", "\x1bOD", "\x02":

@@ -8,7 +8,7 @@ import (
 	"github.com/rivo/uniseg"
 )
 
-// Completion is a list of texts that can replace the text from Start to the cursor, the most likely first.
+// Completion is a list of strings that can replace the text from Start to the cursor, the most likely first.
 type Completion struct {
 	Start int
 	Items []string
@@ -40,7 +40,7 @@ func (e *Editor) complete() {
 	}
 }
 
-// common returns the beginning that all items share, whatever its case.
+// common returns the common prefix of items, ignoring case.
 func common(items []string) string {
 	same := items[0]
 	for _, item := range items[1:] {

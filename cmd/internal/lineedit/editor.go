@@ -1,4 +1,4 @@
-// Package lineedit reads texts of several lines from a terminal, with history, completion and colours.
+// Package lineedit reads multi-line input from a terminal, with history, completion and colours.
 //
 // It never sends queries to the terminal, so responses of the terminal cannot be mixed with typed text. Text that arrives faster than it is drawn,
 // or while the program is busy, is buffered and read in order.
@@ -21,10 +21,10 @@ import (
 	"golang.org/x/term"
 )
 
-// ErrInterrupt is Ctrl-C.
+// ErrInterrupt is returned when the user presses Ctrl-C.
 var ErrInterrupt = errors.New("interrupt")
 
-// Editor reads texts from a terminal. Functions that are nil are not called.
+// Editor reads input from a terminal. Functions that are nil are not called.
 type Editor struct {
 	In        io.Reader
 	Out       io.Writer
@@ -34,20 +34,20 @@ type Editor struct {
 	Highlight func(text string) string                 // text with SGR sequences added, nothing else
 	Complete  func(text string, cursor int) Completion
 	More      string                                        // prompt of the lines after the first
-	Hint      func(ctx context.Context, text string) string // a line below a text that Enter ends; called beside the typing
+	Hint      func(ctx context.Context, text string) string // a line shown below complete input; called concurrently with typing
 	History   *History
 
-	mu      sync.Mutex // of all below; free while a key is awaited
+	mu      sync.Mutex // guards all fields below; unlocked while waiting for a key
 	hints   sync.WaitGroup
-	hinted  string // the text that hint is of
+	hinted  string // the input that hint was computed for
 	hint    string
-	forget  context.CancelFunc // of the hint under way
+	forget  context.CancelFunc // cancels the hint being computed
 	pending []byte             // read from In, not yet used
 	prompt  string
 	buffer
 	killed string // for Ctrl-Y
 	past   int    // the entry of History that is shown; its length: none
-	draft  string // the text before the first step into the past
+	draft  string // the input before the user began browsing the history
 	recall string // text as the history gave it
 	menu   menu
 	row    int // of the cursor, from the first row drawn
@@ -74,15 +74,15 @@ func New(in, out *os.File) *Editor {
 	}
 }
 
-// Read shows prompt with text to edit and returns the text that was entered. The error is io.EOF for Ctrl-D on an empty text, and ErrInterrupt for
-// Ctrl-C, with which Read returns the discarded text.
+// Read shows prompt with text to edit and returns the text that was entered. The error is io.EOF for Ctrl-D on empty input, and ErrInterrupt for Ctrl-C,
+// with which Read returns the discarded text.
 func (e *Editor) Read(prompt, text string) (_ string, err error) {
 	restore, err := e.Raw()
 	if err != nil {
 		return "", err
 	}
 	defer func() {
-		io.WriteString(e.Out, "\x1b[?2004l") // a terminal that has gone shows in the next read
+		io.WriteString(e.Out, "\x1b[?2004l") // a closed terminal is detected by the next read
 		err = errors.Join(err, restore())
 	}()
 	io.WriteString(e.Out, "\x1b[?2004h") // pasted text comes in brackets
@@ -185,7 +185,7 @@ func keyLength(b []byte) int {
 
 var endOfPaste = []byte("\x1b[201~")
 
-// pasted reads the text of a paste whose begin has been read.
+// pasted reads the rest of a bracketed paste, after its start sequence.
 func (e *Editor) pasted() (string, error) {
 	for from := 0; ; {
 		if i := bytes.Index(e.pending[from:], endOfPaste); i >= 0 {
@@ -200,7 +200,7 @@ func (e *Editor) pasted() (string, error) {
 	}
 }
 
-// printable changes all line ends of text to newlines and removes control characters.
+// printable changes all line breaks in text to newlines and removes control characters.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) && r != '\n' && r != '\t' {
@@ -210,7 +210,7 @@ func printable(text string) string {
 	}, strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n"))
 }
 
-// press carries out a key and reports whether the text has ended.
+// press handles a key and reports whether the input is complete.
 func (e *Editor) press(k string) (ended bool, err error) {
 	if e.menu.press(e, k) {
 		return false, nil
@@ -276,7 +276,7 @@ func (e *Editor) kill(from, to int) {
 	}
 }
 
-// step shows an older or younger entry of the history.
+// step shows an older or newer entry of the history.
 func (e *Editor) step(by int) {
 	to := e.past + by
 	if to < 0 || to > e.History.Len() {

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// hintAfter is how long a text must be unchanged before its hint is computed.
+// hintAfter is how long the input must be unchanged before its hint is computed.
 const hintAfter = 150 * time.Millisecond
 
-// ponder calls Hint for the text, and drops the result for an earlier text.
+// ponder calls Hint for the current input, and discards the result for any earlier input.
 func (e *Editor) ponder() {
 	if e.Hint == nil || e.hinted == e.text {
 		return
@@ -39,7 +39,7 @@ func (e *Editor) ponder() {
 	}()
 }
 
-// drop ends the hint under way and forgets the last one.
+// drop cancels the hint that is being computed and clears the last hint.
 func (e *Editor) drop() {
 	if e.forget != nil {
 		e.forget()
@@ -47,14 +47,14 @@ func (e *Editor) drop() {
 	e.forget, e.hinted, e.hint = nil, "", ""
 }
 
-// Ask shows a question and returns the key among keys that the user types, or the first of them for Ctrl-C. It accepts only a key that arrives
-// alone: text that was typed before the question, or is pasted, is kept for Read.
+// Ask shows a prompt and returns the key in keys that the user types, or the first of keys on Ctrl-C. It accepts only a key that arrives alone: text
+// that was typed before the prompt, or is pasted, is left for Read.
 func (e *Editor) Ask(question, keys string) (byte, error) {
 	restore, err := e.Raw()
 	if err != nil {
 		return 0, err
 	}
-	defer restore() // what is asked next tells of a terminal that has gone
+	defer restore() // a closed terminal is detected by the next read
 	if _, err := e.Out.Write([]byte(question)); err != nil {
 		return 0, err
 	}

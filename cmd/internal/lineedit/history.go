@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// History has the texts that were entered before, oldest first. A nil History stores nothing.
+// History holds previously entered input, oldest first. A nil History stores nothing.
 type History struct {
 	file    string
 	entries []string
@@ -65,7 +65,7 @@ func (h *History) Len() int {
 	return len(h.entries)
 }
 
-// remember reports whether text is another than the last one.
+// remember adds text to the in-memory history unless it repeats the last entry, and reports whether it did.
 func (h *History) remember(text string) bool {
 	if n := len(h.entries); n > 0 && h.entries[n-1] == text {
 		return false
@@ -74,7 +74,8 @@ func (h *History) remember(text string) bool {
 	return true
 }
 
-// Add stores a text, and writes it to the file without its secrets. It ignores a text that is blank, begins with a blank, or repeats the last entry.
+// Add stores text, and writes it to the file with secrets removed. It ignores text that is empty or all whitespace, begins with a space, or repeats the
+// last entry.
 func (h *History) Add(text string) error {
 	if h == nil || strings.TrimSpace(text) == "" || text[0] == ' ' || !h.remember(strings.TrimSpace(text)) || h.file == "" {
 		return nil
@@ -85,7 +86,7 @@ func (h *History) Add(text string) error {
 	}
 	f, err := os.OpenFile(h.file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
-		h.file = "" // told once
+		h.file = "" // report the error only once
 		return fmt.Errorf("history: %w", err)
 	}
 	_, err = f.Write(append(line, '\n'))
@@ -95,7 +96,8 @@ func (h *History) Add(text string) error {
 	return err
 }
 
-// withoutSecrets returns a text as it may be kept. The history knows neither the dialect of the session nor its variables, so any will do.
+// withoutSecrets returns text with secrets removed, so that it is safe to store. The history knows neither the session's dialect nor its variables, so
+// the text counts as parsable if it parses in any dialect with placeholder values.
 func withoutSecrets(text string) string {
 	if plain, err := parse.Substitute(text, func(_, _ string) (string, bool) { return "x", true }); err == nil {
 		for _, d := range []dialect.Dialect{dialect.Hive, dialect.Athena} {

@@ -11,13 +11,13 @@ import (
 // tabWidth is the width of a tab in cells.
 const tabWidth = 4
 
-// screen is a text cut into the rows of a terminal.
+// screen is text wrapped into the rows of a terminal.
 type screen struct {
 	columns int
 	rows    []string
 	line    strings.Builder
 	col     int
-	sgr     string // the colour under way, which each row sets again
+	sgr     string // the current colour, which each row sets again
 	row, at int    // where the cursor is
 }
 
@@ -31,8 +31,8 @@ func (s *screen) newRow() {
 	s.col = 0
 }
 
-// add adds a character to the row, or to a new one if it does not fit. It ends a full row at once, because terminals differ in the position of the
-// cursor after one.
+// add adds a character to the row, or to a new one if it does not fit. It ends a full row immediately, because terminals differ in where they put the
+// cursor after a full row.
 func (s *screen) add(char string, cells int) {
 	if s.col+cells > s.columns && s.col > 0 {
 		s.newRow()
@@ -43,7 +43,8 @@ func (s *screen) add(char string, cells int) {
 	}
 }
 
-// write adds text, whose colours take no cells; cursor is an offset in it without them, -1 for none. more begins each further line.
+// write adds text, whose colour codes occupy no cells. cursor is an offset in text without those codes, or -1 for none. more is the prefix of each
+// continuation line.
 func (s *screen) write(text, more string, cursor int) {
 	plain := 0
 	state := -1
@@ -81,8 +82,7 @@ func (s *screen) write(text, more string, cursor int) {
 	}
 }
 
-// draw shows the prompt, the text and the menu over the previous drawing. last: it is the final drawing, which shows the whole text even if that is
-// long.
+// draw shows the prompt, the text and the menu over the previous drawing. last marks the final drawing, which shows the whole text even if that is long.
 func (e *Editor) draw(last bool) {
 	columns, height := e.Size()
 	s := &screen{columns: columns}
@@ -124,5 +124,5 @@ func (e *Editor) draw(last bool) {
 	}
 	b.WriteString("\x1b[?25h")
 	e.row = row
-	io.WriteString(e.Out, b.String()) // a terminal that has gone shows in the next read
+	io.WriteString(e.Out, b.String()) // a closed terminal is detected by the next read
 }

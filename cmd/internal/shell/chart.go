@@ -18,11 +18,11 @@ import (
 	"github.com/winnowdb/winnow/proto/chart"
 )
 
-// maxKept is the number of rows of a result that \chart can draw. Keeping them takes time, so a script that does not mention \chart keeps only
+// maxKept is the number of rows of a result that \chart can draw. Retaining rows takes time, so a script that does not mention \chart retains only
 // fewKept, in case a later script draws its result.
 const maxKept, fewKept = 50_000, 1000
 
-// kept has the last result, for \chart.
+// kept holds the last result, for \chart.
 type kept struct {
 	query  string
 	schema *arrow.Schema

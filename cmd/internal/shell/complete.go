@@ -21,7 +21,7 @@ import (
 // completionWait is how long Tab may wait for the names of tables and columns.
 const completionWait = 2 * time.Second
 
-// The kinds of text that can be at a position of a statement.
+// The kinds of item that can be completed at a position in a statement.
 const (
 	anything = iota
 	aTable
@@ -35,7 +35,7 @@ type cursorPlace struct {
 	kind      int
 	start     int      // of the word under the cursor
 	word      string   // from there to the cursor, without quotes
-	qualifier string   // what stands before its last dot
+	qualifier string   // the part before its last dot
 	first     bool     // the word begins the statement
 	sources   []source // of its FROM
 	choices   []string
@@ -44,7 +44,7 @@ type cursorPlace struct {
 // source is a table, view or file that a statement reads.
 type source struct{ name, alias string }
 
-// completion returns the texts that can be at the cursor.
+// completion returns the candidate completions at the cursor.
 func (s *Shell) completion(ctx context.Context, text string, cursor int) lineedit.Completion {
 	ctx, cancel := context.WithTimeout(ctx, completionWait)
 	defer cancel()
@@ -160,7 +160,7 @@ func (s *Shell) placeOf(text string, cursor int) cursorPlace {
 	return p
 }
 
-// clauses end the list of tables that FROM begins.
+// clauses are the keywords that end the list of tables that FROM begins.
 var clauses = map[string]bool{"select": true, "where": true, "group": true, "order": true, "having": true, "limit": true, "on": true, "using": true, "by": true}
 
 // inFrom reports whether the next token after tokens is part of a FROM clause.

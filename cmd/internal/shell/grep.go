@@ -23,7 +23,7 @@ import (
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 
-// Grep has the flags of winnow grep and \grep.
+// Grep holds the flags of winnow grep and \grep.
 type Grep struct {
 	search          logsearch.Search
 	extended, fixed bool
@@ -57,7 +57,7 @@ func (g *Grep) Register(fs *pflag.FlagSet) {
 	g.labels.register(fs)
 }
 
-// Sources returns those of the arguments that name tables and paths.
+// Sources returns the arguments that name tables and paths.
 func (g *Grep) Sources(args []string) []string {
 	if len(g.patterns) > 0 || len(args) == 0 {
 		return args
@@ -99,7 +99,8 @@ func (g *Grep) resolve(args []string, now time.Time) (err error) {
 
 const mostContext = 1_000_000
 
-// Grep prints the records that match. args are a pattern, unless the flags have it, and the tables and paths. The error has been shown.
+// Grep prints the records that match. args contains the pattern, unless a flag supplies it, followed by the tables and paths. A returned error has
+// already been shown.
 func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, err error) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
@@ -176,7 +177,7 @@ func (r *grepRun) run(ctx context.Context) error {
 	})
 }
 
-// write writes row i of a result with the columns of Search.Records, unless a person at a terminal has got enough rows.
+// write writes row i of a result with the columns of Search.Records, unless the row limit for terminal output has been reached.
 func (r *grepRun) write(c cells, i int, match bool) error {
 	if r.lines++; r.isCut(r.lines) {
 		return nil
@@ -184,7 +185,7 @@ func (r *grepRun) write(c cells, i int, match bool) error {
 	return r.out.record(c.text(1, i), c.text(2, i), c.text(4, i), match)
 }
 
-// isCut reports whether row n of a result, counted from 1, is beyond what the shell shows.
+// isCut reports whether row n of a result, counted from 1, is beyond the shell's display limit.
 func (r *grepRun) isCut(n int) bool { return r.most > 0 && n > r.most }
 
 func (r *grepRun) counts(ctx context.Context) error {
@@ -210,7 +211,7 @@ func (r *grepRun) counts(ctx context.Context) error {
 	return r.shell.out.Flush()
 }
 
-// warnOfTimeless tells of the matches that the range has left out because their times cannot be read.
+// warnOfTimeless warns about matches that the time range excluded because their timestamps cannot be parsed.
 func (r *grepRun) warnOfTimeless(ctx context.Context, tables []*logsearch.Table) error {
 	s := r.shell
 	sql, err := r.search.Timeless(tables)
@@ -268,7 +269,7 @@ func (r *grepRun) withContext(ctx context.Context) error {
 	return err
 }
 
-// query runs sql and calls each with its rows, unless unwritten says why there is no such query.
+// query runs sql and calls each for every row, unless unwritten, the error from generating sql, is not nil.
 func (r *grepRun) query(ctx context.Context, sql string, unwritten error, each func(c cells, i int) error) error {
 	s := r.shell
 	if unwritten != nil {
@@ -291,7 +292,7 @@ func (r *grepRun) query(ctx context.Context, sql string, unwritten error, each f
 	})
 }
 
-// grep is \grep.
+// grep implements \grep.
 func (s *Shell) grep(ctx context.Context, line string) error {
 	var g Grep
 	fs := pflag.NewFlagSet(`\grep`, pflag.ContinueOnError)
@@ -312,7 +313,7 @@ func (s *Shell) grep(ctx context.Context, line string) error {
 	return err
 }
 
-// splitArguments splits a line at blanks outside of single and double quotes. A backslash is a character, as patterns need it.
+// splitArguments splits a line at spaces outside single and double quotes. A backslash is an ordinary character, because patterns need it.
 func splitArguments(line string) (args []string, err error) {
 	for line = strings.TrimSpace(line); line != ""; line = strings.TrimSpace(line) {
 		var arg strings.Builder

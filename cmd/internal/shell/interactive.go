@@ -14,19 +14,19 @@ import (
 	"github.com/winnowdb/winnow/planner/parse"
 )
 
-// editor reads one statement or command from a person.
+// editor reads one statement or command from an interactive user.
 type editor interface {
 	// Read shows text to edit and returns the text that was entered. The error is io.EOF for Ctrl-D, and lineedit.ErrInterrupt for Ctrl-C, with
 	// which Read returns the discarded text.
 	Read(prompt, text string) (string, error)
-	// Ask shows question and returns one of keys; the first one if there is no answer.
+	// Ask shows a prompt and returns the key in keys that the user chooses, or the first key if there is no reply.
 	Ask(question, keys string) (byte, error)
 }
 
-// more is the prompt of the second line of a statement and those after it.
+// more is the continuation prompt, shown from the second line of a statement on.
 const more = "    -> "
 
-// plainEditor reads lines where the terminal can do no more.
+// plainEditor reads plain lines, for terminals that do not support line editing.
 type plainEditor struct {
 	in       *bufio.Reader
 	out      io.Writer
@@ -60,7 +60,7 @@ func (p *plainEditor) Ask(question, keys string) (byte, error) {
 	return keys[0], err
 }
 
-// complete reports whether text is blank, or ends its statements, by ; or by a command of the shell.
+// complete reports whether text is ready to run: it is empty or all whitespace, or it ends with ; or a shell command.
 func (s *Shell) complete(text string) bool {
 	trimmed := strings.TrimSpace(text)
 	if trimmed == "" || isWordCommand(trimmed) || strings.HasPrefix(trimmed, "!") || strings.HasPrefix(trimmed, `\!`) { // a ; is the command's own
@@ -101,9 +101,9 @@ func (s *Shell) color() bool {
 	return os.Getenv("NO_COLOR") == "" && isTerminal(s.opts.Out)
 }
 
-// Interactive reads and carries out statements until the end of input or quit. Errors do not end it, nor does Ctrl-C.
+// Interactive reads and runs statements until the end of input or quit. Errors and Ctrl-C do not end the session.
 func (s *Shell) Interactive(ctx context.Context) error {
-	interrupts := make(chan os.Signal, 1) // nobody reads it: what Ctrl-C ends listens for itself
+	interrupts := make(chan os.Signal, 1) // never read: work that Ctrl-C cancels listens for the signal itself
 	signal.Notify(interrupts, os.Interrupt)
 	defer signal.Stop(interrupts)
 	s.person = s.newEditor(ctx)

@@ -24,12 +24,12 @@ import (
 type logTables struct {
 	shell       *Shell
 	tables      []*logsearch.Table
-	temporary   []*logsearch.Table // those of tables that stand for a path
-	pruned      []*logsearch.Table // those of temporary whose time prunes folders
+	temporary   []*logsearch.Table // the tables that were created for a path
+	pruned      []*logsearch.Table // the temporary tables whose folders can be pruned by time
 	made        []string           // names of the temporary tables
 	follows     bool               // the tables are followed
 	timed       bool               // the time of records is needed
-	needsFormat bool               // columns are needed, so lines of text cannot stand in for them
+	needsFormat bool               // columns are needed, so plain lines of text are not enough
 	lines       bool               // a path is read as lines of text, without inferring its formats
 }
 
@@ -144,7 +144,7 @@ func (src *logTables) addPaths(ctx context.Context, paths []string) error {
 	return nil
 }
 
-// distinct returns paths without those that another one includes, so that no record comes twice.
+// distinct returns paths without any path that another path includes, so that no record is read twice.
 func (src *logTables) distinct(paths []string) (kept []string) {
 	given, seen := map[string]bool{}, map[string]bool{}
 	for _, p := range paths {
@@ -165,7 +165,7 @@ func (src *logTables) distinct(paths []string) (kept []string) {
 
 var errNoFormat = errors.New("the format of the files is not known")
 
-// create makes the temporary table for some files: one of their format if that serves, or else one of lines.
+// create creates the temporary table for a group of files. It uses their inferred format if that is suitable, and plain lines otherwise.
 func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 	if !src.lines || strings.HasSuffix(kind.Location, ".parquet") {
 		if made, err := src.infer(ctx, kind); made || err != nil {
@@ -177,8 +177,8 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 	return err
 }
 
-// infer makes the table of the format of some files. It makes none if that is not known, as of empty files, or if the table would hide some of their
-// text. That is an error if columns are needed.
+// infer creates a table with the inferred format of a group of files. It creates no table if the format is unknown, as for empty files, or if the table
+// would hide some of their text. That is an error if columns are needed.
 func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, err error) {
 	warnings, err := src.shell.do(ctx, kind.Statement())
 	if k := diag.KindOf(err); (k == diag.NotFound || k == diag.BadFile) && src.needsFormat {
@@ -205,7 +205,8 @@ func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, 
 	return false, cmp.Or(err, refusal)
 }
 
-// keep leaves out the tables that lack a time or a column which the search needs. If all do, they stay, and the query reports it.
+// keep removes the tables that lack a time column or another column that the search needs. If every table lacks one, all are retained and the query
+// reports the error.
 func (src *logTables) keep(ctx context.Context, search logsearch.Search) {
 	if len(src.tables) < 2 {
 		return
@@ -220,7 +221,7 @@ func (src *logTables) keep(ctx context.Context, search logsearch.Search) {
 		if diag.KindOf(err) == diag.Unknown {
 			refusals = append(refusals, func() { src.leaveOut(t.Name, err) })
 		} else {
-			kept = append(kept, t) // the query reports other errors, with their places
+			kept = append(kept, t) // the query reports other errors, with their positions
 		}
 	}
 	if len(kept) > 0 {
@@ -231,8 +232,8 @@ func (src *logTables) keep(ctx context.Context, search logsearch.Search) {
 	}
 }
 
-// pruneByTime declares the time columns of the tables that stand for paths, where their folders are dates that the first records agree with. The
-// slack of a day covers every time zone.
+// pruneByTime declares the time columns of the tables created for paths, if their folder names are dates that agree with the first records. One day of
+// slack covers every time zone.
 func (src *logTables) pruneByTime(ctx context.Context) error {
 	for _, t := range src.temporary {
 		if t.TimeColumn == "" {
@@ -252,12 +253,12 @@ func (src *logTables) pruneByTime(ctx context.Context) error {
 	return nil
 }
 
-// unpruned returns the tables of which a range of time prunes no folders.
+// unpruned returns the tables whose folders cannot be pruned by a time range.
 func (src *logTables) unpruned() []*logsearch.Table {
 	return slices.DeleteFunc(slices.Clone(src.tables), func(t *logsearch.Table) bool { return t.DeclaresTime() || slices.Contains(src.pruned, t) })
 }
 
-// salvage makes the tables that stand for paths read what they can of damaged files.
+// salvage makes the tables created for paths read as much as possible of damaged files.
 func (src *logTables) salvage(ctx context.Context) error {
 	for _, t := range src.temporary {
 		if _, err := src.shell.do(ctx, fmt.Sprintf("alter table %s set tblproperties ('%s'='salvage')", t.From, property.OnBadFile.Key)); err != nil {
@@ -278,7 +279,7 @@ func (src *logTables) close(ctx context.Context) (err error) {
 	return err
 }
 
-// do runs a statement that the user has not written, and shows nothing of it.
+// do runs an internal statement without showing its output.
 func (s *Shell) do(ctx context.Context, sql string) (warnings []string, err error) {
 	rows, err := s.opts.Client.Query(ctx, sql)
 	if err != nil {

@@ -22,12 +22,12 @@ import (
 	"github.com/winnowdb/winnow/planner/parse"
 )
 
-// command is a command of the shell itself. It ends with its line and needs no semicolon.
+// command is a command of the shell itself. It ends at the end of the line and needs no semicolon.
 type command struct {
 	name, help string
-	sql        string                                                // the statement it stands for, %s for its argument
-	run        func(s *Shell, ctx context.Context, arg string) error // what it does otherwise; it shows its errors
-	takes      int                                                   // what completes its argument
+	sql        string                                                // the statement it expands to, with %s for its argument
+	run        func(s *Shell, ctx context.Context, arg string) error // runs the command if there is no sql; shows its own errors
+	takes      int                                                   // the kind of completion for its argument
 	choices    []string
 }
 
@@ -63,12 +63,12 @@ func commands() []command {
 	}
 }
 
-// isWordCommand reports whether text is one of the commands that are words.
+// isWordCommand reports whether text is a command that is spelled as a plain word, without a backslash.
 func isWordCommand(text string) bool {
 	return slices.Contains([]string{"help", "quit", "exit"}, strings.ToLower(strings.TrimRight(text, "; \n")))
 }
 
-// command runs a command of the shell. Before it there can be an unfinished statement.
+// command runs a shell command. statement is the unfinished statement that precedes it, if any.
 func (s *Shell) command(ctx context.Context, statement, line string) error {
 	name, arg, _ := strings.Cut(strings.TrimSpace(line), " ")
 	arg = strings.TrimSpace(arg)
@@ -160,7 +160,7 @@ func words(text string) []string {
 	return strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return !isWord(r) })
 }
 
-// hasWords reports whether form has the words of topic in their order.
+// hasWords reports whether form contains the words of topic in order.
 func hasWords(form, topic string) bool {
 	want := words(topic)
 	for _, word := range words(form) {
@@ -171,7 +171,7 @@ func hasWords(form, topic string) bool {
 	return len(want) == 0
 }
 
-// choose returns the value of the argument on or off. Without an argument it returns the opposite of now.
+// choose parses the argument "on" or "off". Without an argument it toggles now, the current value.
 func choose(arg string, now bool) (bool, error) {
 	switch strings.ToLower(arg) {
 	case "":
@@ -227,7 +227,7 @@ func unquote(arg string) string {
 	return arg
 }
 
-// formatOf returns the format for a file by its name if the user has chosen none: a table, but csv for x.csv.
+// formatOf returns the output format implied by a file name, for use if the user has chosen none: csv for x.csv, for example, and a table by default.
 func formatOf(file string) string {
 	name := strings.TrimPrefix(filepath.Ext(unquote(file)), ".")
 	if name == "md" {
@@ -259,7 +259,7 @@ func (s *Shell) redirect(_ context.Context, file string) error {
 	return nil
 }
 
-// again runs the last statement and sends its rows to target: a file, "| command", or the usual output.
+// again reruns the last statement and sends its rows to target: a file, "| command", or the usual output.
 func (s *Shell) again(ctx context.Context, target string) error {
 	if s.last == "" {
 		return s.fail(errors.New("no statement has run yet"))
@@ -360,11 +360,11 @@ func (s *Shell) child(cmd *exec.Cmd) error {
 	return nil
 }
 
-// system runs a command. One that fails ends no script.
+// system runs an operating system command. Its failure does not abort a script.
 func (s *Shell) system(ctx context.Context, arg string) error {
 	_ = s.child(exec.CommandContext(ctx, "sh", "-c", arg)) // it has been shown
 	if columns := TerminalWidth(s.opts.Err); columns > 0 && s.person != nil {
-		// The prompt needs a whole line. Output without a line end stays visible, because these blanks fill its row.
+		// The prompt needs a whole line. Output without a trailing newline stays visible, because these spaces fill its row.
 		fmt.Fprint(s.opts.Err, "\x1b[2m⏎\x1b[0m"+strings.Repeat(" ", columns-1)+"\r\x1b[K")
 	}
 	return nil
@@ -412,10 +412,10 @@ func (s *Shell) describe(ctx context.Context, table string) error {
 	return quiet(s.out.Flush())
 }
 
-// watchEvery is how long \watch waits without a number.
+// watchEvery is the default interval of \watch.
 const watchEvery = 2 * time.Second
 
-// watch runs a statement, or the last one, again and again until Ctrl-C or an error.
+// watch runs a statement, or the last one, repeatedly until Ctrl-C or an error.
 func (s *Shell) watch(ctx context.Context, arg string) error {
 	every := watchEvery
 	number, sql, _ := strings.Cut(arg, " ")

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// parseMoment reads the value of --since or --until. The result is in UTC and shows what the clock of now's zone shows then; it is zero for "".
+// parseMoment parses the value of --since or --until. The result is the wall-clock time in now's zone, expressed as a UTC time; it is zero for "".
 func parseMoment(text string, now time.Time) (time.Time, error) {
 	clock := func(t time.Time) time.Time {
 		_, offset := t.In(now.Location()).Zone()
@@ -44,7 +44,7 @@ func parseMoment(text string, now time.Time) (time.Time, error) {
 	return time.Time{}, fmt.Errorf("%q is not a time: write 2024-05-01, '2024-05-01 10:30', 10:30, yesterday, or how long ago it was: 15m, 2h, 3d", text)
 }
 
-// parseAge reads a length of time such as 90s, 1h30m, 3d or 2w.
+// parseAge parses a duration such as 90s, 1h30m, 3d or 2w.
 func parseAge(text string) (time.Duration, bool) {
 	for unit, days := range map[string]time.Duration{"d": 1, "w": 7} {
 		if n, err := strconv.ParseUint(strings.TrimSuffix(text, unit), 10, 13); err == nil && strings.HasSuffix(text, unit) {

@@ -33,7 +33,7 @@ type planWriter struct {
 	format func() (render.Writer, error)
 	other  render.Writer // the format's, if the text is not written as it is
 	price  price
-	cost   func(price) string // nil: nobody is there to read it
+	cost   func(price) string // nil: the output is not for an interactive user
 }
 
 func (p *planWriter) Write(rec arrow.Record) (err error) {

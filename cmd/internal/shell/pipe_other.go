@@ -4,5 +4,5 @@ package shell
 
 import "os"
 
-// growPipe does nothing: the size of a pipe cannot be changed here.
+// growPipe does nothing: the size of a pipe cannot be changed on this platform.
 func growPipe(*os.File, int) {}

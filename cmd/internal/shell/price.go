@@ -19,15 +19,15 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// price is the amount of data that a statement would read.
+// price is a scan estimate: the amount of data that a statement would read.
 type price struct {
 	scans, partitions, files, bytes int64
 	requests                        int64 // to an object store
 	total                           int64 // partitions that the tables have
-	unknown                         bool  // nobody knows how many they have
+	unknown                         bool  // the total number of partitions is unknown
 }
 
-// priced has the last statement whose price was computed, and the last one that the user confirmed.
+// priced remembers the last statement whose scan was estimated, and the last statement that the user confirmed.
 type priced struct {
 	sql     string
 	price   price
@@ -37,19 +37,19 @@ type priced struct {
 // readLine matches the lines of EXPLAIN about scans.
 var readLine = lazyregexp.New(`^read \S.*: partitions (\d+)/(\d+|\?), files (\d+), bytes (\d+)(?:, requests (\d+))?$`)
 
-// hasPrice reports whether sql begins like a statement that explain can take and that reads tables.
+// hasPrice reports whether sql begins like a statement that EXPLAIN accepts and that reads tables.
 func hasPrice(sql string) bool {
 	word, _, _ := strings.Cut(strings.ToLower(strings.TrimLeft(sql, "( \t\r\n")), " ")
 	word, _, _ = strings.Cut(word, "\n")
 	return word == "select" || word == "with" || word == "from" || word == "insert" || word == "create"
 }
 
-// pricer is a Client that computes prices without EXPLAIN.
+// pricer is a Client that computes scan estimates without EXPLAIN.
 type pricer interface {
 	Price(ctx context.Context, sql string) ([]scans.Estimate, error)
 }
 
-// priceOf returns the price of sql. ok is false if sql reads nothing or cannot run.
+// priceOf returns the scan estimate of sql. ok is false if sql reads nothing or cannot run.
 func (s *Shell) priceOf(ctx context.Context, sql string) (price, bool) {
 	if !hasPrice(sql) {
 		return price{}, false
@@ -74,7 +74,7 @@ func (s *Shell) priceOf(ctx context.Context, sql string) (price, bool) {
 	return p, err == nil && p.scans > 0
 }
 
-// add adds the scan in a line of EXPLAIN, if it has one.
+// add adds the scan that a line of EXPLAIN output describes, if any.
 func (p *price) add(line string) {
 	m := readLine().FindStringSubmatch(line)
 	if m == nil {
@@ -89,7 +89,7 @@ func (p *price) add(line string) {
 	p.total, p.unknown = p.total+number(2), p.unknown || m[2] == "?"
 }
 
-// String returns the price in words, without its time.
+// String returns the scan estimate in words, without the expected time.
 func (p price) String() string {
 	var parts []string
 	switch {
@@ -109,7 +109,7 @@ func (p price) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// hint returns the price of a text that was typed and not yet entered.
+// hint returns the scan estimate for input that has been typed but not yet submitted.
 func (s *Shell) hint(ctx context.Context, text string) string {
 	list, _ := parse.Split(s.dialect, text)
 	if len(list) != 1 {
@@ -125,7 +125,7 @@ func (s *Shell) hint(ctx context.Context, text string) string {
 	return "reads " + s.cost(p)
 }
 
-// cost returns a price as text, with the expected time if the speed has been measured.
+// cost formats a scan estimate, with the expected time if the speed has been measured.
 func (s *Shell) cost(p price) string {
 	if s.speed.rate == 0 {
 		return p.String()
@@ -136,10 +136,10 @@ func (s *Shell) cost(p price) string {
 	return p.String() + ", less than 1s"
 }
 
-// priceWait is how long a statement waits for its price. A listing that takes longer is not repeated.
+// priceWait is how long a statement waits for its scan estimate. A listing that takes longer is not repeated.
 const priceWait = 5 * time.Second
 
-// agreed asks the user once before a statement that will take long, and reports whether to run it.
+// agreed asks the user to confirm a statement that is expected to take long, and reports whether to run it. It asks only once.
 func (s *Shell) agreed(ctx context.Context, sql string) bool {
 	if s.person == nil || s.opts.Ask == 0 || !isTerminal(s.opts.Err) || s.priced.allowed == sql {
 		return true
@@ -152,7 +152,7 @@ func (s *Shell) agreed(ctx context.Context, sql string) bool {
 		defer cancel()
 		var ok bool
 		if p, ok = s.priceOf(waiting, sql); !ok {
-			return ctx.Err() == nil // the statement itself tells what is wrong with it
+			return ctx.Err() == nil // running the statement reports its error
 		}
 	}
 	if s.speed.takes(p.bytes) < s.opts.Ask {
@@ -167,16 +167,16 @@ func (s *Shell) agreed(ctx context.Context, sql string) bool {
 	return true
 }
 
-// speed is how fast statements have read here.
+// speed is the measured read throughput of earlier statements.
 type speed struct {
-	file string  // that keeps it; "" none
+	file string  // where it is stored; "": nowhere
 	rate float64 // bytes of files per second; 0: not measured
 }
 
 const (
 	guessedRate = 200e6    // bytes per second, where nothing has been measured
-	leastRead   = 16 << 20 // bytes; less tells of the start of a statement only
-	newShare    = 0.3      // of the last statement in the rate
+	leastRead   = 16 << 20 // bytes; a smaller scan measures only the start-up time of a statement
+	newShare    = 0.3      // weight of the last statement in the rate
 )
 
 // readSpeed reads the speed that was measured before from a file. It is zero if the file cannot be read.
@@ -206,7 +206,7 @@ func (s *speed) learn(bytes int64, took time.Duration) {
 	if s.file == "" || os.MkdirAll(filepath.Dir(s.file), 0o700) != nil {
 		return
 	}
-	// A figure that is lost is measured again.
+	// The error is ignored: a lost measurement is simply taken again.
 	_ = os.WriteFile(s.file, fmt.Appendf(nil, "{\"bytes_per_second\": %.0f}\n", rate), 0o600)
 }
 

@@ -36,13 +36,13 @@ func (s *Shell) startProgress(ctx context.Context) *progress {
 	return p
 }
 
-// stop clears the line and waits for the drawer.
+// stop clears the line and waits for the drawing goroutine.
 func (p *progress) stop() {
 	p.cancel()
 	<-p.done
 }
 
-// drawProgress shows how far the statement of c is until ctx ends.
+// drawProgress shows the progress of c's statement until ctx is done.
 func drawProgress(ctx context.Context, w io.Writer, c client.Client) {
 	start := time.Now()
 	select {
@@ -67,11 +67,11 @@ func drawProgress(ctx context.Context, w io.Writer, c client.Client) {
 	}
 }
 
-// progressLine has the last progress that is known of a statement.
+// progressLine holds the last known progress of a statement.
 type progressLine struct {
 	tracker.Progress
 	left time.Duration // the last estimate; 0: there has been none
-	// The estimate counts from the last moment at which the fraction was provisional.
+	// The estimate is measured from the last moment at which the fraction was provisional.
 	since time.Duration
 	from  float64
 }
@@ -113,10 +113,10 @@ func (l *progressLine) text(elapsed time.Duration) string {
 	return line
 }
 
-// leastForEstimate is the gain of the fraction after which the time left is shown. Before it, what was read ahead makes the estimate too short.
+// leastForEstimate is how much the completed fraction must grow before the remaining time is shown. Until then, read-ahead makes the estimate too short.
 const leastForEstimate = 0.01
 
-// BytesText writes a number of bytes for people: 1.5 GB.
+// BytesText formats a byte count in human-readable form, such as 1.5 GB.
 func BytesText(n int64) string {
 	units := []string{"B", "kB", "MB", "GB", "TB"}
 	f := float64(n)

@@ -20,7 +20,7 @@ import (
 	"github.com/winnowdb/winnow/exec/render"
 )
 
-// labelFlags says what grep and tail write before a record.
+// labelFlags selects the label that grep and tail write before a record.
 type labelFlags struct{ paths, none bool }
 
 func (l *labelFlags) register(fs *pflag.FlagSet) {
@@ -68,7 +68,7 @@ func (c cells) number(column, i int) int64 {
 	return c.Column(column).(*array.Int64).Value(i)
 }
 
-// eachRow runs a query, calls each with its rows and then end, and flushes the output after each batch. The error has been shown.
+// eachRow runs a query, calls each for every row and then calls end. It flushes the output after each batch. A returned error has already been shown.
 func (s *Shell) eachRow(ctx context.Context, sql string, each func(c cells, i int) error, end func(coord.Summary) error) error {
 	return s.statement(ctx, sql, func(ctx context.Context, rows client.Rows, bar *progress) error {
 		for rec, err := range render.Batches(ctx, rows.Next) {
@@ -86,8 +86,8 @@ func (s *Shell) eachRow(ctx context.Context, sql string, each func(c cells, i in
 	})
 }
 
-// record writes each line of a record with its label, which ends in : for a match and in - for a neighbour. path may be "". The error is that of
-// the output.
+// record writes each line of a record with its label, which ends in : for a match and in - for a context record. path may be "". It returns any error
+// from writing the output.
 func (w *recordWriter) record(source, path, text string, match bool) error {
 	label, separator := "", "-"
 	switch {
@@ -116,7 +116,7 @@ func (w *recordWriter) record(source, path, text string, match bool) error {
 	return nil
 }
 
-// gap writes the line between runs of records that do not follow each other.
+// gap writes the separator line between non-adjacent groups of records.
 func (w *recordWriter) gap() {
 	w.write(separatorColor, "--")
 	_ = w.out.WriteByte('\n') // the next record reports an error
@@ -135,7 +135,7 @@ func (w *recordWriter) line(text string, match bool) {
 	w.write("", text[done:])
 }
 
-// write writes text in a colour, or without one if color is "". The writer keeps errors for the end of the line.
+// write writes text in a colour, or without one if color is "". Write errors are deferred until the end of the line.
 func (w *recordWriter) write(color, text string) {
 	if w.escape {
 		text = escapeControls(text)
@@ -146,7 +146,7 @@ func (w *recordWriter) write(color, text string) {
 	_, _ = w.out.WriteString(text)
 }
 
-// escapeControls writes the characters that a terminal would obey, and bytes that are not UTF-8, as \x1b and the like. Tabs stay.
+// escapeControls replaces terminal control characters and invalid UTF-8 bytes with escapes such as \x1b. Tabs are left unchanged.
 func escapeControls(text string) string {
 	unsafe := func(r rune) bool { return r != '\t' && unicode.IsControl(r) || r == utf8.RuneError }
 	if !strings.ContainsFunc(text, unsafe) {

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// errQuit is \q, quit and exit.
+// errQuit is returned by \q, quit and exit.
 var errQuit = errors.New("quit")
 
 // maxSources limits how deeply files can run other files.
@@ -28,10 +28,10 @@ type place struct {
 	at   int    // offset of the statement
 }
 
-// Run executes the statements of text and shows errors as they occur. It returns the first error, or nil if the reader of the output has gone.
+// Run executes the statements of text and shows errors as they occur. It returns the first error, or nil if the reader of the output has closed it.
 func (s *Shell) Run(ctx context.Context, text string) error { return s.run(ctx, "", text) }
 
-// RunFile carries out the statements of a file, or of text that came under a name; errors name it and their line.
+// RunFile runs text, the statements of a file or another named source. Errors include the name and the line number.
 func (s *Shell) RunFile(ctx context.Context, name, text string) error {
 	err := s.run(ctx, name, text)
 	if errors.Is(err, errQuit) {
@@ -87,7 +87,7 @@ func (s *Shell) run(ctx context.Context, file, text string) error {
 	return first
 }
 
-// one runs a statement, or a command that only the shell has: SOURCE file and !command.
+// one runs a statement, or a command that only the shell supports: SOURCE file and !command.
 func (s *Shell) one(ctx context.Context, sql string) error {
 	if command, ok := strings.CutPrefix(sql, "!"); ok {
 		return s.command(ctx, "", `\! `+command)

@@ -1,4 +1,4 @@
-// Package shell is the interactive shell, with its progress line and the machine mode. It runs statements through a client.Client, so it works with
+// Package shell is the interactive shell, with its progress line and the JSON mode for programs. It runs statements through a client.Client, so it works with
 // an engine in this process and with a server.
 //
 // Read Shell first.
@@ -29,7 +29,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// Options are how a shell behaves.
+// Options configures a Shell.
 type Options struct {
 	Client    client.Client
 	Stores    *connectors.Set // of the engine, if it runs in this process
@@ -39,7 +39,7 @@ type Options struct {
 	Format    string // "" chooses by where Out goes
 	Header    bool
 	Null      string
-	Guard     bool // texts that a spreadsheet program would compute get an apostrophe in front in csv and tsv
+	Guard     bool // in csv and tsv, prefix an apostrophe to strings that a spreadsheet would evaluate as formulas
 	Quiet     bool
 	NoSummary bool // warnings are shown, but not the last line with the metrics of a statement
 	Verbose   bool
@@ -48,8 +48,8 @@ type Options struct {
 	Progress  string        // auto, always, never
 	Color     string        // auto, always, never
 	History   string        // file, or ""
-	Speed     string        // file that keeps how fast this machine reads, or ""
-	Ask       time.Duration // a person is asked before a question that will take longer; 0: never
+	Speed     string        // file that stores this machine's read throughput, or ""
+	Ask       time.Duration // ask for confirmation before a query that is expected to take longer; 0: never
 
 	byDefault bool // Format was chosen by where Out goes
 }
@@ -60,17 +60,17 @@ type Shell struct {
 	out      *bufio.Writer
 	timing   bool
 	warnings []string        // of the last statement
-	sources  int             // files of statements under way, each named by the one before
-	dialect  dialect.Dialect // of the session, which says where a text ends
-	place    place           // of the statement under way in its file
+	sources  int             // nesting depth of the script files being run
+	dialect  dialect.Dialect // of the session; determines where a string ends
+	place    place           // position of the running statement in its file
 
 	person editor     // nil: a script
-	last   string     // the last statement, which \g, \watch and \e take up
+	last   string     // the last statement, which \g, \watch and \e reuse
 	draft  string     // what the next prompt begins with
 	most   int        // rows that a table shows; 0: all
 	kept   kept       // for \chart
 	draws  bool       // a script has mentioned \chart
-	aside  sync.Mutex // held by what asks beside the statements: completion and prices
+	aside  sync.Mutex // held by background queries: completion and scan estimates
 	priced priced
 	speed  speed
 }
@@ -78,7 +78,7 @@ type Shell struct {
 // shownRows is the number of rows that a terminal shows of a longer result.
 const shownRows = 40
 
-// New checks opts.
+// New validates opts and returns a Shell.
 func New(opts Options) (*Shell, error) {
 	if opts.Format == "" {
 		opts.byDefault = true
@@ -126,7 +126,7 @@ func quiet(err error) error {
 	return err
 }
 
-// Statement carries out one statement; Ctrl-C cancels it. The error has been shown.
+// Statement runs one statement; Ctrl-C cancels it. A returned error has already been shown.
 func (s *Shell) Statement(ctx context.Context, sql string) error {
 	return s.statement(ctx, sql, s.print)
 }
@@ -137,7 +137,7 @@ var errInterrupted = fmt.Errorf("interrupted: %w", context.Canceled)
 // printer shows the rows of a statement. It stops the progress line before it writes.
 type printer func(ctx context.Context, rows client.Rows, bar *progress) error
 
-// statement is Statement with another way to show the rows.
+// statement is like Statement, but shows the rows with show.
 func (s *Shell) statement(ctx context.Context, sql string, show printer) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
@@ -251,7 +251,7 @@ func (s *Shell) writer(schema *arrow.Schema) (render.Writer, error) {
 	return format()
 }
 
-// summary writes the warnings, and the last line with the figures of the statement.
+// summary writes the warnings, and the last line with the statistics of the statement.
 func (s *Shell) summary(sum coord.Summary) {
 	// Time spent on cached columns would count as time spent on the files that were read.
 	if sum.Stats != nil && !sum.Cached && sum.Engine == "" && sum.Stats.BytesCached == 0 {
@@ -270,7 +270,7 @@ func (s *Shell) summary(sum coord.Summary) {
 	}
 }
 
-// warn writes the first kinds of warnings of the last statement, or all of them.
+// warn writes the last statement's warnings: only the first few kinds, unless all is set.
 func (s *Shell) warn(all bool) {
 	for i, text := range s.warnings {
 		if i == render.MaxWarnings && !all {

@@ -20,14 +20,14 @@ import (
 	"github.com/winnowdb/winnow/exec/render"
 )
 
-// maxLine bounds a statement of the machine mode, in bytes.
+// maxLine is the maximum size in bytes of a statement that StdioJSON reads.
 const maxLine = 64 << 20
 
 // pipeSize is the number of bytes of a result that can wait for its reader. A reader then needs only a few reads for each megabyte.
 const pipeSize = 1 << 20
 
-// StdioJSON reads one {"sql": "…"} per line and writes one answer per line: {"columns", "types", "rows"}
-// with values as Hive prints them and with "warnings" if there are any, or {"error"}. It ends at the end of in.
+// StdioJSON reads one {"sql": "…"} per line and writes one response per line. A response is either {"error"} or {"columns", "types", "rows"}, with
+// values formatted as in Hive and with "warnings" if there are any. It returns when in is exhausted.
 func StdioJSON(ctx context.Context, c client.Client, in io.Reader, out io.Writer) error {
 	if f, ok := out.(*os.File); ok {
 		growPipe(f, pipeSize)
@@ -44,7 +44,7 @@ func StdioJSON(ctx context.Context, c client.Client, in io.Reader, out io.Writer
 			return fmt.Errorf("write a response: %w", err)
 		}
 		if cap(line) > pipeSize {
-			line = nil // the next answer is rarely as large
+			line = nil // the next response is rarely as large
 		}
 	}
 	return lines.Err()
@@ -68,7 +68,7 @@ func appendAnswer(ctx context.Context, dst []byte, c client.Client, request []by
 	return append(dst, '\n')
 }
 
-// appendResult carries out sql and appends its rows.
+// appendResult runs sql and appends its rows.
 func appendResult(ctx context.Context, dst []byte, c client.Client, sql string) (_ []byte, err error) {
 	rows, err := c.Query(ctx, sql)
 	if err != nil {

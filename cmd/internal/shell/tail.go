@@ -21,7 +21,7 @@ import (
 	"github.com/winnowdb/winnow/exec/render"
 )
 
-// Tail has the flags of winnow tail.
+// Tail holds the flags of winnow tail.
 type Tail struct {
 	follow bool
 	lines  string
@@ -37,7 +37,7 @@ func (t *Tail) Register(fs *pflag.FlagSet) {
 	t.labels.register(fs)
 }
 
-// Check returns an error if the flags or the arguments are wrong.
+// Check returns an error if the flags or the arguments are invalid.
 func (t *Tail) Check(args []string) error {
 	_, err := strconv.ParseUint(t.lines, 10, 31)
 	switch {
@@ -51,7 +51,7 @@ func (t *Tail) Check(args []string) error {
 	return nil
 }
 
-// Tail prints the last records of tables and paths, and with -f the new ones. The error has been shown.
+// Tail prints the last records of tables and paths, and with -f the new ones. A returned error has already been shown.
 func (s *Shell) Tail(ctx context.Context, t Tail, args []string) (err error) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
@@ -93,7 +93,7 @@ func (s *Shell) Tail(ctx context.Context, t Tail, args []string) (err error) {
 	return err
 }
 
-// watchWarnings shows the warnings of the running statement as they come, each kind once, until the returned function is called.
+// watchWarnings shows the warnings of the running statement as they arrive, each kind once, until the returned function is called.
 func (s *Shell) watchWarnings(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})

@@ -1,3 +1,3 @@
-// Package sourcetest tests the source code as text: the direction of imports, comments, complete switches, the wording of errors, and the size of
-// packages. It has no code but tests.
+// Package sourcetest tests the source code as text: the direction of imports, comments, exhaustive switches, the wording of errors, and the size of
+// packages. It contains only tests.
 package sourcetest

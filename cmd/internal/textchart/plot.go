@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// blank is the braille character without dots. Each has two columns of four dots.
+// blank is the braille character without dots. A braille character has two columns of four dots.
 const blank = '⠀'
 
 type cell struct {
@@ -19,7 +19,7 @@ type cell struct {
 	colour string
 }
 
-// plot is the cells of a panel, by row from the bottom.
+// plot holds the cells of a panel, by row from the bottom.
 type plot struct {
 	cells [][]cell
 	axis  *chart.Axis
@@ -132,7 +132,7 @@ func (p *plot) lines() {
 		}
 	}
 	for n := 0; n < len(heights) && len(heights) > 1; n++ {
-		// The marks of the series take turns, so that those of equal lines are all seen. One is at the peak.
+		// The series' marks are staggered, so that all stay visible where lines coincide. One mark is at the peak.
 		every, peak := max(12, 3*len(heights)), slices.Index(heights[n], slices.Max(heights[n]))
 		for x, y := range heights[n] {
 			if y > 0 && (x%every == n*every/len(heights) || x == peak) {
@@ -142,7 +142,7 @@ func (p *plot) lines() {
 	}
 }
 
-// columns draws upright bars. Where several fall on one column of cells, the tallest is drawn, and low bars stand in front of high ones.
+// columns draws upright bars. Where several fall on one column of cells, the tallest is drawn, and low bars are drawn in front of high ones.
 func (p *plot) columns() {
 	width, rows := len(p.cells[0]), float64(len(p.cells)-1)
 	reach := make([]float64, width)

@@ -1,4 +1,4 @@
-// Package textchart draws the description of a chart as text for a terminal. What is drawn is decided in proto/chart.
+// Package textchart draws the description of a chart as text for a terminal. Package proto/chart decides the content of the chart.
 //
 // Read Draw first.
 package textchart
@@ -13,19 +13,19 @@ import (
 	"github.com/winnowdb/winnow/proto/chart"
 )
 
-// MinWidth is the least width of a chart, in cells.
+// MinWidth is the minimum width of a chart, in cells.
 const MinWidth = 40
 
 const (
 	maxBarRows = 40 // more bars of a time or number axis stand upright
 	labelWidth = 40
 
-	// Series differ in these too, so that they can be told apart without colour.
+	// Series also differ in these symbols, so that they can be distinguished without colour.
 	marks = "●▲■◆○△□◇" // on lines
 	fills = "█░▓▒#=+:" // of bars
 )
 
-// Draw returns a chart whose lines are at most width cells long. With colour, it has the escape codes of 256 colours.
+// Draw returns a chart whose lines are at most width cells long. If colour is set, it uses 256-colour escape codes.
 func Draw(c *chart.Chart, width int, colour bool) string {
 	d := &drawing{chart: c, width: width - 1, colour: colour} // some terminals wrap a line that fills them
 	d.wrap(strings.Fields(c.Title), " ")
@@ -50,7 +50,7 @@ type drawing struct {
 
 func (d *drawing) println(line string) { d.out.WriteString(strings.TrimRight(line, " ") + "\n") }
 
-// paint returns text in the nearest colour to #rrggbb of the terminal's cube of 6 × 6 × 6.
+// paint returns text in the colour of the terminal's 6 × 6 × 6 colour cube that is nearest to #rrggbb.
 func (d *drawing) paint(text, colour string) string {
 	rgb, err := strconv.ParseUint(strings.TrimPrefix(colour, "#"), 16, 24)
 	if !d.colour || err != nil || text == "" {
@@ -60,7 +60,7 @@ func (d *drawing) paint(text, colour string) string {
 	return fmt.Sprintf("\x1b[38;5;%dm%s\x1b[0m", 16+36*level(16)+6*level(8)+level(0), text)
 }
 
-// wrap writes items in as many lines as they need. The first character of the i-th is painted in colours[i], if there is one.
+// wrap writes items in as many lines as they need. The first character of item i is painted in colours[i], if there is one.
 func (d *drawing) wrap(items []string, separator string, colours ...string) {
 	line, used := "", 0
 	for i, item := range items {

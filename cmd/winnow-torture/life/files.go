@@ -13,7 +13,7 @@ import (
 // hours is the number of hours that an archive covers.
 const hours = 8
 
-// timeOf returns the start of an hour of the archive. The hours include a midnight and the start of summer time in Europe.
+// timeOf returns the start of an hour of the archive. The hours include a midnight and the start of daylight saving time in Europe.
 func timeOf(hour int) time.Time { return time.Date(2024, 3, 30, 21+hour, 0, 0, 0, time.UTC) }
 
 // ids is the number of different ids. Most of them are in few files.
@@ -86,7 +86,7 @@ func (g *Generator) lines(t *table, hour, n int) string {
 
 const null = `\N`
 
-// values returns the values of a line. Each of the last three is a list with commas.
+// values returns the values of a line. Each of the last three is a comma-separated list.
 func (g *Generator) values(t *table, at time.Time, hour int) []string {
 	value := func(clean string, dirty ...string) string {
 		switch {
@@ -233,7 +233,7 @@ func (g *Generator) addFile() Step {
 	return g.write(Replace, f)
 }
 
-// renameFile gives a file a new name or that of another file, as the rotation of logs does.
+// renameFile gives a file a new name or the name of another file, as log rotation does.
 func (g *Generator) renameFile() Step {
 	f, other := g.anyFile(), g.anyFile()
 	from := f.path
@@ -258,7 +258,7 @@ func (g *Generator) forget(f *file) {
 	g.table.files = slices.DeleteFunc(g.table.files, func(other *file) bool { return other == f })
 }
 
-// breakFile replaces a file by a compressed one without its end, for some queries.
+// breakFile replaces a file with a truncated compressed file for the next few queries.
 func (g *Generator) breakFile() Step {
 	f := g.anyFile()
 	whole := g.write(Replace, f)

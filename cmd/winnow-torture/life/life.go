@@ -1,4 +1,4 @@
-// Package life draws random steps in the life of a small archive of dirty logs: queries, and changes of files, tables, rules and the cache.
+// Package life generates random steps in the life of a small archive of dirty logs: queries, and changes of files, tables, rules and the cache.
 // The queries repeat, so that they find what earlier ones have cached. The package knows no results; its caller compares two engines.
 //
 // Read Generator first, then Step.
@@ -11,13 +11,13 @@ import (
 	"strings"
 )
 
-// Root stands for the local folder of the archive in statements and paths.
+// Root is the placeholder for the local folder of the archive in statements and paths.
 const Root = "$ROOT"
 
-// Bucket has the tables that are not local.
+// Bucket contains the tables that are not local.
 const Bucket = "s3://b"
 
-// Admin is the user who owns the tables. No rule limits this user.
+// Admin is the user who owns the tables. No access rule applies to this user.
 const Admin = "root"
 
 // Action says what to do in a step.
@@ -26,9 +26,9 @@ type Action int
 // The actions.
 const (
 	Ask        Action = iota // run Queries, one after the other
-	Kill                     // run Queries in a process that is killed at its fault point number Choice, and then ask them again
+	Kill                     // run Queries in a process that is killed at its fault point number Choice, and then run them again
 	KillWriter               // the same, but only the fault points count at which an entry of the cache is half written
-	Crowd                    // run each of Queries in a process of its own, all at once
+	Crowd                    // run each of Queries in its own process, all concurrently
 	Execute                  // run the statements in Text as Admin; they may be refused
 	SetRules                 // replace the rules file by Text
 	Replace                  // put a new file with Data at Path
@@ -163,7 +163,7 @@ func New(seed uint64) (g *Generator, prepare []Step) {
 		}
 		prepare = append(prepare, g.recreate())
 	}
-	// The first queries reach all layers of the cache, so that even a short run does.
+	// The first queries reach all layers of the cache, so that even a short run covers them.
 	for _, result := range []string{"count(*)", "count(*)", "count(*)", "max(n)", "min(n)"} {
 		q := Query{User: Admin, SQL: fmt.Sprintf("select %s from %s where n > 40", result, g.table.name)}
 		g.pending = append(g.pending, Step{Kind: "query", Action: Ask, Queries: []Query{q}})
@@ -207,7 +207,7 @@ func (g *Generator) Next() (s Step) {
 	return q
 }
 
-// follow makes some queries and then s the next steps. It ends states in which little can be cached.
+// follow schedules the given number of queries and then s as the next steps. It is used to leave states in which little can be cached.
 func (g *Generator) follow(queries int, s Step) {
 	for range queries {
 		g.pending = append(g.pending, g.ask())

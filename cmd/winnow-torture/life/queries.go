@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// recipe has the seeds of a query. Queries with the same shape read the same columns in the same way.
+// recipe holds the seeds of a query. Queries with the same shape read the same columns in the same way.
 type recipe struct {
 	shape   uint64 // columns, operators and clauses
 	values  uint64 // literals
@@ -43,7 +43,7 @@ func (g *Generator) query() Query {
 	return g.build(*r)
 }
 
-// draft is a query that is being drawn. No choice of shape depends on the other dice.
+// draft is a query under construction. Choices of its shape do not depend on the other random sources.
 type draft struct {
 	*table
 	shape, values, window dice
@@ -60,7 +60,7 @@ func (g *Generator) build(r recipe) Query {
 	}
 	q.SQL, q.Ordered = d.statement(from, pick(d.shape, g.tables...).name)
 	q.Partial = d.partial
-	// Both dialects read a name in the quotes of its own.
+	// Each dialect has its own quotes for identifiers.
 	if slices.Contains(q.Settings, athena) {
 		q.SQL = strings.ReplaceAll(q.SQL, "`", `"`)
 	}
@@ -97,7 +97,7 @@ func newSession(d dice) Query {
 // CacheOff is the setting of a query that must not use the cache.
 const CacheOff = "set winnow.cache=false"
 
-// statement returns a query whose rows are defined, and whether their order is.
+// statement returns a query with a deterministic set of rows, and reports whether their order is deterministic too.
 func (d *draft) statement(from, other string) (sql string, ordered bool) {
 	where := d.where()
 	switch d.shape.IntN(20) {

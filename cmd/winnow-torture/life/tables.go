@@ -120,7 +120,7 @@ func (t *table) column(name string) *column {
 	return &t.columns[slices.IndexFunc(t.columns, func(c column) bool { return c.name == name })]
 }
 
-// changeType prefers a column that a recent query has read.
+// changeType returns a step that changes the type of a column. It prefers a column that a recent query has read.
 func (g *Generator) changeType() Step {
 	t, recent := g.table, g.query().SQL
 	c := pick(g.dice, columnsOf(t.format)...)
@@ -210,7 +210,7 @@ func (g *Generator) setProperty() Step {
 	return set(pick(g.dice, p.values...))
 }
 
-// setLocation lets the table read the files of another one for some queries.
+// setLocation points the table at another table's files for the next few queries.
 func (g *Generator) setLocation() Step {
 	set := func(folder string) Step {
 		s := execute("alter table %s set location '%s'", g.table.name, folder)

@@ -68,8 +68,8 @@ type Generator struct {
 	lastBackup string // its path
 }
 
-// NewGenerator returns a generator that leaves out about half of the kinds. The others then meet more often. If some kinds are preferred, it
-// leaves out nearly all others.
+// NewGenerator returns a generator that leaves out about half of the kinds. The others then interact more often. If some kinds are preferred, it leaves
+// out nearly all others.
 func NewGenerator(rnd *rand.Rand, prefer []string) *Generator {
 	g := &Generator{rnd: rnd}
 	for _, k := range kinds {
@@ -83,7 +83,8 @@ func NewGenerator(rnd *rand.Rand, prefer []string) *Generator {
 // firstTables is the number of tables that a warehouse gets before anything else happens in it.
 const firstTables = 2
 
-// Draw returns a step of a warehouse whose outcome is specified, also beside other unless that is nil. Most steps that must fail are drawn again.
+// Draw returns a random step for a warehouse. The step's outcome is specified, even when it runs concurrently with other, which may be nil. Most steps
+// that must fail are redrawn.
 func (g *Generator) Draw(all States, warehouse int, other *Step) *Step {
 	for {
 		d := &draft{Generator: g, scope: all[0].scope(warehouse, Admin), other: other}
@@ -103,7 +104,7 @@ func (g *Generator) Draw(all States, warehouse int, other *Step) *Step {
 	}
 }
 
-// draft is a step that is being drawn. It looks at one possible state to make sense; what the step does is decided by its apply alone.
+// draft is a step under construction. It consults one possible state to produce a plausible step; only the step's apply function determines its effect.
 type draft struct {
 	*Generator
 	scope
@@ -136,7 +137,7 @@ func (d *draft) use(name string) string {
 	return name
 }
 
-// table draws a table that fits, preferably one that the concurrent step uses. The name is "" if there is none.
+// table draws a table for which fits is true, preferably one that the concurrent step uses. The name is "" if there is none.
 func (d *draft) table(fits func(table) bool) (string, table) {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(d.tables)), func(name string) bool { return !fits(d.tables[name]) })
 	if i := slices.IndexFunc(names, inDatabase); i >= 0 && d.borrows && d.oneIn(2) {
@@ -173,7 +174,7 @@ func (d *draft) partitionOf(t table) int {
 
 func partitionClause(p int) string { return fmt.Sprintf("partition (p = '%c')", partitionValues[p]) }
 
-// statement returns a step of one commit.
+// statement returns a step that consists of one commit.
 func statement(text string, apply func(*effect) verdict) *Step {
 	return &Step{Text: text, Killable: true, Concurrent: true, apply: apply}
 }

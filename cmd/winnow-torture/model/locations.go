@@ -54,7 +54,7 @@ func (l location) path() string {
 
 func (l location) clause() string { return fmt.Sprintf(" location '%s'", l.path()) }
 
-// resolve returns the folder that l means. The path of a managed table is unspecified while its folder may be waiting to move.
+// resolve returns the folder that l refers to. The path of a managed table is unspecified while its folder may be waiting to move.
 func (e *effect) resolve(l location) (string, verdict) {
 	if l.table == "" {
 		return l.shared, succeeds

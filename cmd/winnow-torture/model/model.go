@@ -1,8 +1,8 @@
-// Package model predicts the rows of tables after a history of statements, without any code of winnow. It also draws the statements.
+// Package model predicts the rows of tables after a history of statements, without using any of winnow's code. It also generates the statements.
 //
-// Rows lie in folders, and tables point to folders. A kill or two concurrent statements can have several correct outcomes, so the model is a set of
-// possible states, which each answer of a query narrows. The history is wrong when none is left. Steps whose outcome the manual leaves open are not
-// run.
+// Rows are stored in folders, and tables point to folders. A kill or two concurrent statements can have several correct outcomes, so the model is a set
+// of possible states, which each query result narrows. The history is incorrect when no state is left. Steps whose outcome the manual leaves unspecified
+// are not run.
 //
 // Read States first, then Step.
 package model
@@ -22,7 +22,7 @@ const (
 	Warehouses
 )
 
-// Command is what a step does.
+// Command is the action that a step performs.
 type Command string
 
 // The commands. Those from PutFile on are done to the warehouse from outside.
@@ -51,7 +51,7 @@ type Step struct {
 	User      string
 	Kind      string // one of Kinds
 	Command   Command
-	// Text has the statements, with SharedRoot and FolderOf for paths. For PutFile it is the content, for BeginRead the table.
+	// Text holds the statements, with SharedRoot and FolderOf for paths. For PutFile it is the content, for BeginRead the table.
 	Text     string
 	Path     string // of PutFile, Backup and Restore, below SharedRoot
 	From, To int    // days of Backfill, counted from the beginning of the history
@@ -81,7 +81,7 @@ func (s *Step) Exports() bool {
 	return s.Kind == "unload" || strings.Contains(s.Text, "overwrite directory")
 }
 
-// Resumption returns the step that completes s after a kill; nil if s is whole or not there.
+// Resumption returns the step that completes s after a kill, or nil if s is atomic.
 func (s *Step) Resumption() *Step {
 	if s.Command != RunNow && s.Command != RunDue && s.Command != Backfill {
 		return nil
@@ -91,20 +91,20 @@ func (s *Step) Resumption() *Step {
 	return &next
 }
 
-// FollowsDirectly reports whether the model holds for s although nothing has cleaned up after a killed step.
+// FollowsDirectly reports whether the model holds for s even if nothing has cleaned up after a killed step.
 func (s *Step) FollowsDirectly(killed *Step) bool {
 	return s.Warehouse == killed.Warehouse && s.Killable && !strings.Contains(s.Text, folderMark)
 }
 
-// SharedRoot stands in Step.Text for the folder that all warehouses share.
+// SharedRoot is the placeholder in Step.Text for the folder that all warehouses share.
 const SharedRoot = "$SHARED"
 
-// FolderOf returns what stands in Step.Text for the present location of a table.
+// FolderOf returns the placeholder in Step.Text for the current location of a table.
 func FolderOf(table string) string { return folderMark + "(" + table + ")" }
 
 const folderMark = "$FOLDER"
 
-// verdict says what must become of a step. Of two verdicts on its parts, the greater one holds.
+// verdict is the required outcome of a step. When verdicts on parts of a step are combined, the greater one wins.
 type verdict int
 
 const (
@@ -122,7 +122,7 @@ func when(condition bool, v verdict) verdict {
 	return succeeds
 }
 
-// effect is a step that changes a state.
+// effect is the application of a step to a state.
 type effect struct {
 	scope
 	number         int
@@ -132,13 +132,13 @@ type effect struct {
 	choices, asked uint
 }
 
-// either is a point at which both answers are correct. The step is applied once for each combination.
+// either marks a choice point at which both outcomes are correct. The step is applied once for each combination of choices.
 func (e *effect) either() bool {
 	e.asked++
 	return e.choices>>(e.asked-1)&1 == 1
 }
 
-// outcomes calls f with each state that the step can lead to. After the verdict fails that state means nothing.
+// outcomes calls f with each state that the step can lead to. The state is meaningless if the verdict is fails.
 func (s *state) outcomes(step *Step, killed bool, f func(*state, verdict)) {
 	for choices, asked := uint(0), uint(0); choices < 1<<asked; choices++ {
 		e := &effect{scope: s.clone().scope(step.Warehouse, step.User), number: step.number, killed: killed, choices: choices}
@@ -170,10 +170,10 @@ func (s *state) without(next *state) *state {
 	return out
 }
 
-// States are the states that agree with all answers so far.
+// States are the states that agree with all query results so far.
 type States []*state
 
-// Or returns the states of both sets.
+// Or returns the union of all and more.
 func (all States) Or(more ...*state) States {
 	for _, s := range more {
 		if !slices.ContainsFunc(all, func(have *state) bool { return reflect.DeepEqual(have, s) }) {
@@ -194,7 +194,7 @@ const (
 	Killed
 )
 
-// After returns the states in which step can have ended in that way.
+// After returns the states that are possible after step has finished with the given outcome.
 func (all States) After(step *Step, outcome Outcome) (out States) {
 	for _, s := range all {
 		s.outcomes(step, outcome == Killed, func(next *state, v verdict) {
@@ -209,8 +209,8 @@ func (all States) After(step *Step, outcome Outcome) (out States) {
 	return out
 }
 
-// AfterBoth returns the states after two concurrent steps, which are those after one and then the other. A step may lose a conflict only to a step that
-// succeeds and uses the same rows.
+// AfterBoth returns the states after two concurrent steps, which are the states after running them serially. A step may lose a conflict only to a step
+// that succeeds and uses the same rows.
 func (all States) AfterBoth(a, b *Step, ofA, ofB Outcome) States {
 	if ofA == Conflicted && (ofB != Succeeded || !all.meet(a, b)) {
 		ofA = Refused
@@ -240,7 +240,7 @@ func (all States) meet(a, b *Step) bool {
 	})
 }
 
-// Specifies reports whether the manual says what the step does; with other also if the two run in any order.
+// Specifies reports whether the manual specifies the outcome of step. If other is not nil, that must hold whichever of the two runs first.
 func (all States) Specifies(step, other *Step) bool {
 	if other != nil {
 		return all.Specifies(step, nil) && all.Specifies(other, nil) &&
@@ -265,10 +265,10 @@ type Query struct {
 	User, Table string
 }
 
-// Failure is the answer of a query that fails.
+// Failure is the result of a query that fails.
 const Failure = "an error"
 
-// Answer returns the answer that has these rows, each with | between its values.
+// Answer returns the result that consists of these rows, each with | between its values.
 func Answer(rows []string) string { return fmt.Sprintf("%q", slices.Sorted(slices.Values(rows))) }
 
 func (s *state) answer(q Query) string {
@@ -291,7 +291,7 @@ func (s *state) answer(q Query) string {
 	return Answer(lines)
 }
 
-// Answers returns the possible answers of q.
+// Answers returns the possible results of q.
 func (all States) Answers(q Query) (answers []string) {
 	for _, s := range all {
 		answers = append(answers, s.answer(q))
@@ -300,12 +300,12 @@ func (all States) Answers(q Query) (answers []string) {
 	return slices.Compact(answers)
 }
 
-// Answering returns the states in which q has that answer.
+// Answering returns the states in which q returns the given result.
 func (all States) Answering(q Query, answer string) States {
 	return slices.DeleteFunc(slices.Clone(all), func(s *state) bool { return s.answer(q) != answer })
 }
 
-// Queries returns the queries of all tables, by the administrator first.
+// Queries returns a query for each table, with the administrator's queries first.
 func (all States) Queries(warehouse int) (queries []Query) {
 	names, users := tableNames[:], []string{Admin, ann, bob}
 	if warehouse == Observer {

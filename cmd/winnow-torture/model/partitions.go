@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// exists reports whether a folder exists. One without files may.
+// exists reports whether a folder exists. A folder without files may or may not exist.
 func (e *effect) exists(folder string) bool {
 	files, used := e.foldersOf(folder)[folder]
 	return len(files) > 0 || used && e.either()
@@ -159,7 +159,7 @@ func (d *draft) exchangePartition() *Step {
 	})
 }
 
-// repair registers the folders that no partition has. Discovery goes on if there is none.
+// repair registers the folders that no partition has. If there is no such folder, partition discovery stays on.
 func (d *draft) repair() *Step {
 	name, _ := d.table(partitionedTable)
 	return alteration(name, "msck repair table "+name, func(e *effect, t *table) verdict {

@@ -57,7 +57,7 @@ func (s scope) may(t table, wanted privileges) bool {
 
 func (s scope) masked(name string) bool { return s.user == bob && name == maskedTable }
 
-// removes says whether the user can remove rows of t. Nobody removes values that they cannot see.
+// removes returns the verdict on the user removing rows of t. Users may not remove values that they cannot see.
 func (s scope) removes(name string, t table) verdict {
 	v := max(when(!s.may(t, deleting) || s.masked(name), fails), when(!s.may(t, selecting), mayFail))
 	for _, folder := range t.folders() {
@@ -66,7 +66,7 @@ func (s scope) removes(name string, t table) verdict {
 	return v
 }
 
-// reaches says whether the user can replace the files at a path. That needs all privileges on each table that reads there.
+// reaches returns the verdict on the user replacing the files at a path. That requires all privileges on each table that reads the path.
 func (s scope) reaches(folder string) (v verdict) {
 	for name, t := range s.tables {
 		if t.near(folder) && (!s.may(t, allPrivileges) || s.masked(name)) {
@@ -79,7 +79,7 @@ func (s scope) reaches(folder string) (v verdict) {
 	return v
 }
 
-// drawUser sometimes lets another user than the administrator run the step, more often one who has privileges on the table.
+// drawUser sometimes lets a user other than the administrator run the step, more often one who has privileges on the table.
 func (d *draft) drawUser(name string) {
 	d.user = pick(d, ann, bob)
 	if privileged := d.may(d.tables[name], inserting) || d.may(d.tables[name], deleting); d.oneIn(4) == privileged {

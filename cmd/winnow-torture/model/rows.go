@@ -7,9 +7,9 @@ import (
 )
 
 var (
-	// awkwardTexts fit into every format.
+	// awkwardTexts are unusual strings that every format can store.
 	awkwardTexts = []string{"", " ", "a,b", "tab\there", "it's", `"quoted"`, "ORC", "PAR1", "NULL", "größe 語", "semi;colon", "p=x/y"}
-	// harshTexts need escapes in text files.
+	// harshTexts are strings that need escapes in text files.
 	harshTexts = []string{`\N`, "a\x01b", `back\slash`, "two\nlines", "return\r"}
 )
 
@@ -17,7 +17,7 @@ func literal(text string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, "'", `\'`, "\n", `\n`, "\r", `\r`, "\t", `\t`, "\x01", `\001`).Replace(text) + "'"
 }
 
-// holds says whether files of the format can have the rows. A line end is refused; other harsh texts change, with a warning.
+// holds returns the verdict on storing the rows in this format. A line break is rejected; other harsh strings are altered, with a warning.
 func (f format) holds(rows []row) (v verdict) {
 	for _, r := range rows {
 		if f == plainText && slices.Contains(harshTexts, r.text) {
@@ -53,7 +53,7 @@ type source struct {
 	even   bool // it leaves out odd ids
 }
 
-// idRange is above the number of new rows in a history.
+// idRange exceeds the number of new rows in a history.
 const idRange = 10000
 
 func (d *draft) source() source {

@@ -15,7 +15,7 @@ const pastDays = 4
 // Noon returns the time at which the steps of a day run. That day's run of the scheduled query is due by then.
 func Noon(day int) time.Time { return time.Date(2040, 3, 10+day, 12, 0, 0, 0, time.UTC) }
 
-// schedule is a daily INSERT. Its rows have the planned day as their text, or are those of a table. Each run looks its tables up by name.
+// schedule is a daily INSERT. Its rows have the planned day as their string value, or are those of a table. Each run looks its tables up by name.
 type schedule struct {
 	defined    bool
 	paused     bool
@@ -98,7 +98,7 @@ func (e *effect) try(day int) (*state, verdict) {
 	return next, max(v, run.write(q.to, rows))
 }
 
-// runFor runs the scheduled query. A run that fails changes nothing, and is no failure of the command.
+// runFor runs the scheduled query. A run that fails changes nothing, and does not fail the command.
 func (e *effect) runFor(day int, planned bool) verdict {
 	q := e.schedule
 	next, v := e.try(day)
@@ -110,7 +110,7 @@ func (e *effect) runFor(day int, planned bool) verdict {
 	return when(v == mayFail || v == unspecified || q.paused || e.borrows && (inDatabase(q.to.name) || inDatabase(q.from.table)), unspecified)
 }
 
-// runDue makes the planned runs up to today.
+// runDue performs the planned runs up to today.
 func (e *effect) runDue() (v verdict) {
 	for e.schedule.defined && !e.schedule.paused && e.schedule.entered < e.day {
 		e.schedule.entered++
@@ -119,8 +119,8 @@ func (e *effect) runDue() (v verdict) {
 	return v
 }
 
-// report draws a command that runs the scheduled query. A killed one is followed by RunDue. So that this has nothing else to do, RunNow and
-// Backfill wait until no run is due.
+// report draws a command that runs the scheduled query. A killed command is followed by RunDue. RunNow and Backfill wait until no run is due, so that
+// this RunDue has nothing else to do.
 func (d *draft) report() *Step {
 	if !d.schedule.defined {
 		return nil

@@ -21,12 +21,12 @@ const (
 type format int
 
 const (
-	plainText   format = iota // cannot hold a line end
+	plainText   format = iota // cannot hold a line break
 	escapedText               // of CREATE TABLE AS without a format
 	parquet
 )
 
-// file has the rows that one step has added to a folder.
+// file holds the rows that one step has added to a folder.
 type file struct {
 	rows     []row
 	format   format
@@ -35,7 +35,7 @@ type file struct {
 	exporter string // the user who wrote it by path; "": it was written to a table
 }
 
-// folders has the files that count, by folder. A folder that has an entry without files may or may not exist.
+// folders maps each folder to its visible files. A folder that has an entry without files may or may not exist.
 //
 // The folders of managed tables are named after the step that created the table: "#7" in the warehouse's folder, "d#7" outside of it. The other
 // names are paths below SharedRoot.
@@ -47,13 +47,13 @@ func below(folder, top string) bool { return folder == top || strings.HasPrefix(
 
 func overlap(a, b string) bool { return below(a, b) || below(b, a) }
 
-// partition is registered if it has a folder.
+// partition is a partition of a table. It is registered if it has a folder.
 type partition struct {
 	folder string
 	format format
 }
 
-// shape is what the text of a statement depends on.
+// shape holds the properties that the text of a statement depends on.
 type shape struct {
 	partitioned bool
 	renamed     bool // the text column is called note, not s
@@ -100,7 +100,7 @@ func (t *table) folders() []string {
 	return all
 }
 
-// owns reports whether the files in folder go with t.
+// owns reports whether the files in folder belong to t.
 func (t *table) owns(folder string) bool { return !t.external && below(folder, t.folder) }
 
 func (t *table) reads(folder string) bool {
@@ -130,11 +130,11 @@ func (c catalog) clone() catalog {
 type warehouse struct {
 	catalog
 	inside folders
-	// borrows: it is a copy, and the folders of its database d belong to the original.
+	// borrows is set if the warehouse is a copy, and the folders of its database d belong to the original.
 	borrows bool
-	// derived: it is a copy of the first warehouse, or was restored from it, and that one had managed tables or partitions outside.
+	// derived is set if the warehouse was copied or restored from the first warehouse while that had managed tables or partitions outside its folder.
 	derived bool
-	// copied: the catalog was copied or put back, so it may meet files of its own that it does not know. Then it deletes nothing.
+	// copied is set if the catalog was copied or restored, so it may encounter files of its own that it does not know. It then deletes nothing.
 	copied bool
 }
 
@@ -162,7 +162,7 @@ func (s *state) clone() *state {
 	return &out
 }
 
-// scope is a state as one user of one warehouse meets it.
+// scope is a state as one user of one warehouse sees it.
 type scope struct {
 	*state
 	*warehouse

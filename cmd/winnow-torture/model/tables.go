@@ -32,13 +32,13 @@ func (d *draft) newName() string {
 	return d.use(name)
 }
 
-// free says whether a table can get the name.
+// free returns the verdict on giving a table this name.
 func (e *effect) free(name string) verdict {
 	_, taken := e.tables[name]
 	return when(taken || inDatabase(name) && !e.database, fails)
 }
 
-// create adds t. A managed table gets a new folder; an external one that of at.
+// create adds t. A managed table gets a new folder; an external table gets the folder of at.
 func (e *effect) create(name string, t table, at location) (v verdict) {
 	if v = e.free(name); v != succeeds {
 		return v
@@ -226,7 +226,7 @@ func (d *draft) setLocation() *Step {
 	return step
 }
 
-// setFormat turns a table to Parquet. Registered partitions keep their format. A table without partitions must be empty.
+// setFormat changes a table's format to Parquet. Registered partitions keep their format. A table without partitions must be empty.
 func (d *draft) setFormat() *Step {
 	name, _ := d.table(func(t table) bool { return t.format != parquet })
 	return alteration(name, "alter table "+name+" set fileformat parquet", func(e *effect, t *table) verdict {

@@ -41,7 +41,7 @@ func (d *draft) copyWarehouse() *Step {
 	}}
 }
 
-// managesOutside reports whether a managed table, also a dropped one, has a folder outside the warehouse.
+// managesOutside reports whether a managed table, even a dropped one, has a folder outside the warehouse.
 func (s scope) managesOutside() bool {
 	tables := slices.Collect(maps.Values(s.tables))
 	for _, old := range s.dropped {
@@ -113,7 +113,7 @@ func (d *draft) backUpOrRestore() *Step {
 	}}
 }
 
-// gather gives all that the warehouse manages a place inside it, and forgets the trash.
+// gather moves all managed data into the warehouse's folder, and forgets the trash.
 func (s scope) gather() {
 	s.derived = s.managesOutside()
 	s.dropped, s.remote, s.copied = nil, false, false
@@ -153,7 +153,7 @@ func (s scope) gather() {
 	}
 }
 
-// adopt gives the catalog a new tag, so that unknown files count as those of another warehouse.
+// adopt gives the catalog a new tag, so that unknown files are treated as files of another warehouse.
 func (d *draft) adopt() *Step {
 	if name, _ := d.table(d.stranded); name == "" && (!d.copied || !d.oneIn(4)) {
 		return nil

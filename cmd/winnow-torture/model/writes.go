@@ -80,7 +80,7 @@ func (e *effect) prepare(t *table, p int, to target) (v verdict) {
 	return max(v, when(e.readByOthers(*t, part.folder) && to.overwrite, mayFail))
 }
 
-// newPartition registers a partition in its default folder. If another partition lies there, the statement may fail or take a new folder.
+// newPartition registers a partition in its default folder. If another partition is stored there, the statement may fail or take a new folder.
 func (e *effect) newPartition(t *table, p int) verdict {
 	folder := t.defaultFolder(p)
 	taken := t.reads(folder)
@@ -294,7 +294,7 @@ func (d *draft) delete() *Step {
 	})
 }
 
-// putFile is a text file that another program puts into a shared folder.
+// putFile draws a step in which another program puts a text file into a shared folder.
 func (d *draft) putFile() *Step {
 	folder, rows := d.sharedLocation(plainText, false).shared, d.newRows(awkwardTexts)
 	var text strings.Builder
