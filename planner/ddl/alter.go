@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // Alter checks the forms of ALTER TABLE that change the definition of the table. The forms that change partitions are in partition.go. ok
@@ -37,6 +38,9 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 	case *ast.SetProps:
 		if !a.SerDe {
 			setProps(next, a)
+			if among(a.Props)(property.Partitions.Key) && property.Partitions.Get(next.Props) == property.ListPartitions {
+				next.Found = false
+			}
 		}
 	case *ast.UnsetProps:
 		if !a.SerDe {

@@ -31,7 +31,7 @@ func (d *dump) table(t *catalog.Table) error {
 			return err
 		}
 		if len(parts) == 0 && t.Kind == catalog.External && t.Handler == "" { // a new table would read all its folders
-			written.Props = withProperty(written.Props, property.Partitions.Key, "list")
+			written.Props = withProperty(written.Props, property.Partitions.Key, property.ListPartitions)
 		}
 	}
 	d.add("%s", ddl.Definition(written))

@@ -63,8 +63,11 @@ func PathName(name string) string { return strings.ReplaceAll(StatedName(name), 
 // TimePrefix is the key prefix of the time column properties.
 const TimePrefix = "winnow.time."
 
-// PathPartitions is the value of Partitions with which the partitions are the folders in the table's location.
-const PathPartitions = "path"
+// The values of Partitions.
+const (
+	PathPartitions = "path" // the partitions are the folders in the table's location
+	ListPartitions = "list" // the partitions are registered in the catalog
+)
 
 // The values of Detect.
 const (
@@ -82,7 +85,7 @@ const (
 // The properties that determine which files belong to a table.
 var (
 	Recursive  = settings.Bool("recursive", "false", "also read the subfolders of the table's location")
-	Partitions = settings.Enum("winnow.partitions", "", []string{PathPartitions, "list"},
+	Partitions = settings.Enum("winnow.partitions", "", []string{PathPartitions, ListPartitions},
 		"how partitions are found: by listing the folders (path), or from the partitions registered in the catalog (list)")
 	PartitionFilter = settings.Bool(settings.PartitionFilter.Key, "false", "reject queries that read the table without a filter on its partition columns")
 
