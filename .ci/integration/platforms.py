@@ -19,7 +19,7 @@ VERSION = "0.0.1"
 MACH_O_CPUS = {"amd64": 0x01000007, "arm64": 0x0100000C}
 LC_LOAD_DYLIB, LC_CODE_SIGNATURE, LC_BUILD_VERSION = 0x0C, 0x1D, 0x32
 OLDEST_MACOS = 12  # as docs/install.md says
-CONTENTS = ["winnow", "README.md", "CHANGELOG.md", "LICENSE", "NOTICE", "man/winnow.1.gz", "completions/winnow.zsh"]
+CONTENTS = ["winnow", "README.md", "CHANGELOG.md", "LICENSE", "NOTICE", "man/winnow.1.gz", "completions/winnow.zsh", "deploy/systemd/winnow.service"]
 
 failures: list[str] = []
 
