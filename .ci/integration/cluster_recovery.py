@@ -102,11 +102,17 @@ class Cluster(Hosts):
 
 
 def whole(cluster: Cluster, start: float) -> tuple[float, list[str]]:
-    """Waits until the coordinator has its workers, asks the first query, and returns its seconds and the nodes it used."""
+    """Waits until the coordinator has its workers, then runs a query. Returns the seconds since start and the nodes that the query used.
+
+    After a network partition, an open TCP connection can be in its retransmission backoff for a few seconds, and meanwhile the other worker takes
+    all tasks. So the query is repeated if it used one worker, but not if it failed.
+    """
     while cluster.workers() != {"w1", "w2"} and time.time() < start + 3 * WITHIN:
         cluster.supervise()
         time.sleep(0.1)
     used = cluster.ask(SAY_NODE)
+    while used in (["w1"], ["w2"]) and time.time() < start + WITHIN:
+        used = cluster.ask(SAY_NODE)
     return time.time() - start, used
 
 

@@ -12,7 +12,8 @@ import (
 
 // TestRandomValues checks that the values which happen to look like words make no templates of their own.
 func TestRandomValues(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
+	source := rand.NewPCG(1, 2)
+	r := rand.New(source)
 	of := func(alphabet string, n int) string {
 		b := make([]byte, n)
 		for i := range b {
@@ -42,6 +43,7 @@ func TestRandomValues(t *testing.T) {
 		"apache": {value: at("02/Jan/2006:15:04:05 -0700")},
 		"base62": {value: func() string { return of(base62, 20) }, misses: runs / 80},
 	} {
+		source.Seed(1, 2) // so that the values do not depend on the order of the cases
 		misses, example := 0, ""
 		for range runs {
 			if message := "got " + c.value() + " again"; string(Append(nil, []byte(message))) != "got <*> again" {
