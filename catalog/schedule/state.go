@@ -34,7 +34,7 @@ type Query struct {
 func (q *Query) Schedule() (*Schedule, error) {
 	zone, err := timezone.Load(q.Zone)
 	if err != nil || q.Zone == "Local" {
-		return nil, diag.Errorf(diag.Unknown, "no time zone %q", q.Zone).WithHint("use a name such as Europe/Berlin or UTC")
+		return nil, diag.Errorf(diag.Unknown, "unknown time zone %q", q.Zone).WithHint("use a name such as Europe/Berlin or UTC")
 	}
 	return Parse(q.When, zone)
 }

@@ -63,7 +63,7 @@ func (c Config) Zone() (*time.Location, error) {
 	}
 	z, err := timezone.Load(c.TimeZone)
 	if err != nil {
-		return nil, diag.Errorf(diag.Config, "no time zone %q", c.TimeZone).WithHint("use a region such as Europe/Berlin, or UTC")
+		return nil, diag.Errorf(diag.Config, "unknown time zone %q", c.TimeZone).WithHint("use a region such as Europe/Berlin, or UTC")
 	}
 	return z, nil
 }

@@ -87,7 +87,7 @@ func TestRights(t *testing.T) {
 			t.Errorf("%s> %s: got %s, %v, and the engine %q", step.user, step.sql, got, err, sent)
 		}
 	}
-	if _, err := run("root", "create table t (a int) stored by 'question'"); !strings.Contains(fmt.Sprint(err), "no storage handler") {
+	if _, err := run("root", "create table t (a int) stored by 'question'"); !strings.Contains(fmt.Sprint(err), "unsupported storage handler") {
 		t.Errorf("a table of the handler of remote queries gives %v", err)
 	}
 }

@@ -244,7 +244,7 @@ func (s *Session) listSettings() Outcome {
 func (s *Session) setZone(name string, at ast.Node) (Outcome, error) {
 	zone, ok := settings.TimeZone.Lookup(map[string]string{settings.TimeZone.Key: name})
 	if !ok {
-		return Outcome{}, diag.At(at.Span(), diag.Config, "no time zone %q", name).WithHint("use a region such as Europe/Berlin, or UTC")
+		return Outcome{}, diag.At(at.Span(), diag.Config, "unknown time zone %q", name).WithHint("use a region such as Europe/Berlin, or UTC")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

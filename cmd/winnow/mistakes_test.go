@@ -164,7 +164,7 @@ func TestMistakenRequests(t *testing.T) {
 		{"?colour=red", "select 1", true, `the parameter "colour" has no effect`},
 		{"", "set mapred.output.compression.codec=abc", false, "must be a codec"},
 		{"", "set mapred.output.compression.codec=org.apache.hadoop.io.compress.SnappyCodec", true, ""},
-		{"", "create table a (n int) tblproperties ('compression'='foo')", false, "want a codec"},
+		{"", "create table a (n int) tblproperties ('compression'='foo')", false, "must be a codec"},
 		{"", "create table a (n int) tblproperties ('compression'='com.hadoop.compression.lzo.LzopCodec', 'write.compression'='BZIP2')", true, ""},
 		{"", "!echo hello", false, "works in the shell only"},
 		{"", `\! echo hello`, false, "SYNTAX"},

@@ -92,7 +92,7 @@ func bindLambda(f *funcs.Scalar, args []funcs.Arg, src LambdaSource) (openLambda
 
 func openWith(types []arrow.DataType, name string, src LambdaSource) (openLambda, error) {
 	if len(types) != len(src.Params) {
-		return openLambda{}, diag.At(src.At, diag.Type, "the lambda of %s must have %d parameters, not %d", name, len(types), len(src.Params))
+		return openLambda{}, diag.At(src.At, diag.Type, "the lambda of %s has %d parameters, but must have %d", name, len(src.Params), len(types))
 	}
 	var l openLambda
 	for i, t := range types {

@@ -89,7 +89,7 @@ func (s *source) set(key, value string) error {
 		return s.set(settings.Dialect.Key, value)
 	case key == "time-zone":
 		if _, err := timezone.Load(value); err != nil {
-			return fmt.Errorf("no time zone %q", value)
+			return fmt.Errorf("unknown time zone %q", value)
 		}
 		s.setup = append(s.setup, "set time zone "+ast.Quote(value))
 	case strings.Contains(key, "."):

@@ -89,7 +89,7 @@ func (s *server) identify(ctx context.Context, md metadata.MD) (callerInfo, erro
 	w := callerInfo{token: token{user: anonymous, users: s.users}}
 	w.Database, w.Zone = strings.ToLower(first(md, "schema")), first(md, "zone")
 	if _, err := timezone.Load(w.Zone); err != nil {
-		return w, status.Errorf(codes.InvalidArgument, "no time zone %q: use a region such as Europe/Berlin, or UTC", w.Zone)
+		return w, status.Errorf(codes.InvalidArgument, "unknown time zone %q: use a region such as Europe/Berlin, or UTC", w.Zone)
 	}
 	named := false
 	adoptToken := func(text string) bool {

@@ -20,7 +20,7 @@ var kinds = regexp.MustCompile(`^(SYNTAX|UNKNOWN|TYPE|UNSUPPORTED|NOT_FOUND|EXIS
 var program = regexp.MustCompile(`\*?\b(ast|logical|expr|arrow|array|bind|diag|winnowpb|op|serde)\.[A-Z]|\.go:\d|goroutine \d|0x[0-9a-f]{8}|<nil>|%!`)
 
 // wanted matches a message that says itself what to write.
-var wanted = regexp.MustCompile(`expected |must be |needs |wants? |takes |which is no |is no number from|does not fit`)
+var wanted = regexp.MustCompile(`expected |must be |needs |requires |wants? |takes |which is no |is no number from|does not fit`)
 
 // TestErrorShape holds the error of every golden of bad input and of errors to its form: a code, where or of what it is, and what to do.
 func TestErrorShape(t *testing.T) {
