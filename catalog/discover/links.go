@@ -23,7 +23,7 @@ func (s Source) Owners(ctx context.Context, q catalog.Question) ([]catalog.Owner
 		}
 		paths, err := s.linked(ctx, o.Table)
 		if err != nil {
-			return nil, fmt.Errorf("find the files that a link table reads: %w", err)
+			return nil, fmt.Errorf("cannot find the files that a link table reads: %w", err)
 		}
 		for _, p := range paths {
 			linked = append(linked, catalog.Owner{Kind: catalog.OfLinked, Location: p, Table: o.Table, Since: o.Since})

@@ -292,7 +292,7 @@ func (c *client) login(ctx context.Context, conn *connection, mechanism thriftsa
 				WithHint("see the metastore's log: the clocks may differ, or its keytab may be out of date")
 		}
 		if refused != "" {
-			return diag.Errorf(diag.Auth, "the metastore at %s refuses the login of %q: %s", c.servers[conn.server], c.cfg.User, refused)
+			return diag.Errorf(diag.Auth, "the metastore at %s refuses to authenticate %q: %s", c.servers[conn.server], c.cfg.User, refused)
 		}
 		return err
 	})

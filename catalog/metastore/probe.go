@@ -21,7 +21,7 @@ const (
 )
 
 // errHangs is the error of a call whose server does not respond to a probe either.
-var errHangs = errors.New("neither a call nor a connection test got a response")
+var errHangs = errors.New("the metastore responded neither to the request nor to a connection test")
 
 // failure returns err, the reason why a call got no response, if it counts toward the circuit breaker. Authentication failures and malformed responses
 // do not count: they arrive immediately, and their messages say what to fix.

@@ -48,7 +48,7 @@ func keyOf(write string) []byte {
 func (c *change) commit(w *catalog.Write) error {
 	b := c.tx.Bucket(writesBucket)
 	if b.Get(keyOf(w.Name)) != nil {
-		return diag.Errorf(diag.Conflict, "another process assumed that this statement was dead and removed its files").
+		return diag.Errorf(diag.Conflict, "another process removed the files of this write, because the write appeared to have crashed").
 			WithHint("run it again, and check that the file system supports locks")
 	}
 	if c.version <= w.Seen {

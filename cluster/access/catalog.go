@@ -69,7 +69,7 @@ func (s *visibleCatalog) replaceUsers(ctx context.Context) error {
 		}
 		// A read-only catalog keeps the old privileges. Only that user is refused then.
 		if err := s.Warehouse.Apply(ctx, nil, change); err != nil && (diag.KindOf(err) != diag.Denied || strings.EqualFold(name, s.user)) {
-			return fmt.Errorf("revoke the privileges of the earlier user %s: %w", name, err)
+			return fmt.Errorf("cannot revoke the privileges of a former user named %s: %w", name, err)
 		}
 	}
 	return nil

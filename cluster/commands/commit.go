@@ -173,7 +173,7 @@ func (t *transaction) place(ctx context.Context) error {
 			done += copied
 		}
 		if err != nil {
-			return fmt.Errorf("move %s into place: %w", t.moves[min(done, n-1)].To, err)
+			return fmt.Errorf("cannot move %s into place: %w", t.moves[min(done, n-1)].To, err)
 		}
 		t.moves = t.moves[n:]
 	}

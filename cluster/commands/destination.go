@@ -82,7 +82,7 @@ func (s *Statement) dynamicDestinations(ctx context.Context, tx *transaction, t 
 			return nil, err
 		}
 		if found[i].Own != "" {
-			return nil, diag.Errorf(diag.Unsupported, "cannot insert dynamically: partition %s of %s has a format of its own", t.seen.PartitionName(found[i].Values), t.seen.FullName()).
+			return nil, diag.Errorf(diag.Unsupported, "cannot insert with dynamic partitioning: the format of partition %s of %s differs from that of the table", t.seen.PartitionName(found[i].Values), t.seen.FullName()).
 				WithHint("specify the partition in the INSERT: partition (%s = …)", t.seen.Partition[0].Name)
 		}
 	}

@@ -174,5 +174,5 @@ func (s *statement) measure(ctx context.Context, p *planner.Planned) (Summary, e
 
 // planHidden returns the error of EXPLAIN for a plan with data that the user may only see in part.
 func planHidden(at ast.Node) error {
-	return diag.At(at.Span(), diag.Denied, "cannot show the plan: it reads tables that you may not see all of")
+	return diag.At(at.Span(), diag.Denied, "cannot show the plan: the query reads a table that you may see only in part")
 }

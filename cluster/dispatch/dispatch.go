@@ -199,7 +199,7 @@ func (q *Query) fail(err error) {
 // root runs the last stage in this process, while its inputs are still being produced.
 func (q *Query) root(ctx context.Context, s *winnowpb.Stage, emit worker.Emit) error {
 	if len(s.Scans) > 0 {
-		return diag.Errorf(diag.Internal, "the root stage reads files")
+		return diag.Errorf(diag.Internal, "invalid plan: the root stage must not read files")
 	}
 	local := &Local{Inputs: q.x, Shared: q.shared, Budget: q.budget, Counters: op.NewCounters(), Root: true}
 	err := q.cfg.Runner.Run(ctx, worker.NewTask(q.common, s, &winnowpb.Assignment{}), local, emit)

@@ -20,7 +20,7 @@ func (l *link) handOver() {
 			err := l.q.cfg.Remote.exchange.Read(l.ctx, l.taker.Address, &winnowpb.FetchRequest{Store: l.store, Outputs: []uint32{id}}, out.AddEncoded)
 			if err != nil {
 				out.Release()
-				l.end(diag.Errorf(diag.Lost, "take over the outputs of worker %s: %s", l.taker.Name, messageOf(err)))
+				l.end(diag.Errorf(diag.Lost, "cannot take over the task outputs of worker %s: %s", l.taker.Name, messageOf(err)))
 				return
 			}
 			l.q.store.Publish(id, out)

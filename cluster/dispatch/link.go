@@ -217,7 +217,7 @@ func (l *link) send(stream winnowpb.WorkerService_WorkClient) {
 			if err := stream.Send(req); errors.Is(err, io.EOF) {
 				return // Recv returns the cause
 			} else if err != nil {
-				l.end(diag.Errorf(diag.Protocol, "send a task to worker %s: %w", l.taker.Name, err))
+				l.end(diag.Errorf(diag.Protocol, "cannot send a task to worker %s: %w", l.taker.Name, err))
 				return
 			}
 		}

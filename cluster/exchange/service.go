@@ -162,7 +162,7 @@ func (s *Service) read(outer context.Context, address string, req *winnowpb.Fetc
 		case ctx.Err() != nil:
 			err = errSilent
 		}
-		return diag.Errorf(diag.Lost, "fetch the output of a task from %s: %w", address, unreachable{err})
+		return diag.Errorf(diag.Lost, "cannot fetch the output of a task from %s: %w", address, unreachable{err})
 	}
 	conn, err := s.conn(address)
 	if err != nil {

@@ -26,7 +26,7 @@ import (
 const maxRowsFirst = 1_000_000
 
 // ErrMustRun is the cause of the binder's error if a statement that is only bound or planned needs rows for that, as WITH RECURSIVE and PIVOT do.
-var ErrMustRun = errors.New("the query cannot be planned in advance, because parts of it have to run first")
+var ErrMustRun = errors.New("the query cannot be planned without running it, because its plan depends on the data")
 
 // rowsFirst runs n and returns its rows as one value, an array of structs.
 func (s *Statement) rowsFirst(ctx context.Context, n logical.Node) (*expr.Literal, error) {

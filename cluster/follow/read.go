@@ -174,7 +174,7 @@ func (t *Table) readWhole(text *text, own *stream, quiet time.Duration, emit Emi
 	case f.outside:
 	case own != nil && own.cold && f.grows():
 		t.note(f, own)
-		return fmt.Errorf("it has changed, but in this format only new files can be followed")
+		return fmt.Errorf("the file has changed, but files of this format cannot be followed as they grow; only new files are read")
 	case f.grows() && quiet < wait:
 		t.note(f, nil).waiting = true
 		return nil

@@ -112,7 +112,7 @@ func networkAddress() (netip.Addr, error) {
 	}
 	all, err := net.InterfaceAddrs()
 	if err != nil {
-		return netip.Addr{}, diag.Errorf(diag.Config, "addresses of this machine: %w", err)
+		return netip.Addr{}, diag.Errorf(diag.Config, "cannot list the addresses of this machine: %w", err)
 	}
 	for _, a := range all {
 		if n, ok := a.(*net.IPNet); ok && n.IP.IsGlobalUnicast() {

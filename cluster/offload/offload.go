@@ -150,7 +150,7 @@ func (e *Engines) Read(ctx context.Context, props map[string]string) (array.Reco
 	q := e.queries[props["question"]]
 	e.mu.Unlock()
 	if q == nil {
-		return nil, diag.Errorf(diag.Lost, "cannot read the result of the remote query: this process does not know it")
+		return nil, diag.Errorf(diag.Lost, "cannot read the result of the remote query: it was not started by this process")
 	}
 	a, err := q.engine.Run(ctx, q.SQL)
 	if err != nil {

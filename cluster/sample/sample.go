@@ -139,7 +139,7 @@ func inferAs(ctx context.Context, set *connectors.Set, location string, o infer.
 func (t *Table) Create() (*ast.CreateTable, error) {
 	list, err := parse.Parse(dialect.Hive, t.DDL(ast.QuoteName(t.Name), t.Location, false))
 	if err != nil {
-		return nil, diag.Errorf(diag.Internal, "the table of %s: %w", t.Location, err)
+		return nil, diag.Errorf(diag.Internal, "cannot infer a table from %s: %w", t.Location, err)
 	}
 	return list[0].(*ast.CreateTable), nil
 }

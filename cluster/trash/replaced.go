@@ -57,7 +57,7 @@ func (t *Trash) discardFiles(ctx context.Context, visible *visibility.Filter, d 
 		d.Stays = true
 		return nil
 	} else if err != nil {
-		return fmt.Errorf("move files of %s to the trash: %w", f.Path, err)
+		return fmt.Errorf("cannot move files of %s to the trash: %w", f.Path, err)
 	}
 	for _, p := range t.tombstones(d, f) {
 		if err := t.Set.Remove(ctx, p); err != nil {

@@ -103,7 +103,7 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 			return err
 		}
 	case err != nil:
-		return fmt.Errorf("move %s to the trash: %w", from, err)
+		return fmt.Errorf("cannot move %s to the trash: %w", from, err)
 	}
 	d.Trash = []string{to}
 	return nil

@@ -251,7 +251,7 @@ func (q *query) send(reply *winnowpb.WorkReply) error {
 	defer q.sending.Unlock()
 	if err := q.stream.Send(reply); err != nil {
 		q.cancel()
-		return fmt.Errorf("send to the coordinator: %w", err)
+		return fmt.Errorf("cannot send to the coordinator: %w", err)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func helpCommand(root *cobra.Command) *cobra.Command {
 			}
 			if !isPage {
 				topic := strings.ToLower(strings.Join(args, " "))
-				return &usageError{fmt.Errorf("no command and no page %q: %s", topic, pagesHint(topic))}
+				return &usageError{fmt.Errorf("there is no command or manual page %q: %s", topic, pagesHint(topic))}
 			}
 			_, err := io.WriteString(cmd.OutOrStdout(), page)
 			return err

@@ -285,7 +285,7 @@ func AppendOddities(dst []byte, oddities []Oddity) []byte {
 	return dst
 }
 
-var errOddities = errors.New("malformed list of odd values")
+var errOddities = errors.New("malformed list of unparsed values")
 
 // ReadOddities appends the oddities at the start of b to dst, and returns the rest of b. Their texts point into b.
 func ReadOddities(dst []Oddity, b []byte) ([]Oddity, []byte, error) {

@@ -259,7 +259,7 @@ func inBloom(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		if !bloomWhole(filter) {
 			out.release()
 			out.data.Release()
-			return nil, diag.Errorf(diag.BadValue, "in_bloom_filter: argument 2 has %d bytes that are not a bloom_filter", len(filter))
+			return nil, diag.Errorf(diag.BadValue, "in_bloom_filter: argument 2 (%d bytes) is not a result of bloom_filter", len(filter))
 		}
 		found := true
 		bloomBits(filter, hash(i), func(at int, mask byte) bool { found = filter[at]&mask != 0; return found })

@@ -75,7 +75,7 @@ func contextArg(args []Arg) (words []string, open []bool, err error) {
 		words, open = append(words, word), append(open, null)
 	}
 	if !slices.Contains(open, true) {
-		return nil, nil, diag.Errorf(diag.BadValue, "context_ngrams takes at least one NULL in argument 2, for the word it looks for")
+		return nil, nil, diag.Errorf(diag.BadValue, "argument 2 of context_ngrams must contain at least one NULL, which marks the position of the word to find")
 	}
 	return words, open, nil
 }

@@ -65,7 +65,7 @@ func readJSON(t arrow.DataType, trino, parse bool) Kernel {
 			case parse && !(ok && r.tree.isAll()):
 				return nil, diag.Errorf(diag.BadValue, `"%s" is not JSON`, doc).WithHint("TRY(…) returns NULL instead")
 			case !ok && trino:
-				return nil, diag.Errorf(diag.BadValue, "%q is not JSON, cast to %s", doc, athenaName(t))
+				return nil, diag.Errorf(diag.BadValue, "%q is not valid JSON, so it cannot be cast to %s", doc, athenaName(t))
 			case !ok:
 				b.AppendNull()
 				continue

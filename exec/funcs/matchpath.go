@@ -29,7 +29,7 @@ type symbol struct {
 
 func bindMatchPath(args []Arg) (WindowBound, error) {
 	if len(args) < 4 || len(args)%2 != 0 {
-		return WindowBound{}, diag.Errorf(diag.Type, "matchpath takes a pattern, names each with a condition, and a value, not %d arguments", len(args))
+		return WindowBound{}, diag.Errorf(diag.Type, "matchpath takes a pattern, pairs of a symbol and a condition, and a result expression, but got %d arguments", len(args))
 	}
 	pattern, ok := constText(args, 0)
 	if !ok {

@@ -94,7 +94,7 @@ func (c *compiler) expand(text string, depth int) error {
 		}
 		ref, after, ok := strings.Cut(rest, "}")
 		if !ok {
-			return diag.Errorf(diag.Syntax, "grok expression: %%{ without }")
+			return diag.Errorf(diag.Syntax, "the grok expression has a %%{ without a closing }")
 		}
 		pattern, name, _ := strings.Cut(ref, ":")
 		body, ok := c.patterns[pattern]

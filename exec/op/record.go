@@ -14,7 +14,7 @@ import (
 func NewRecord(s *arrow.Schema, cols []arrow.Array, n int) (arrow.Record, error) {
 	defer vec.ReleaseAll(cols)
 	if len(cols) != len(s.Fields()) {
-		return nil, diag.Errorf(diag.Internal, "a batch has %d columns, its schema %d", len(cols), len(s.Fields()))
+		return nil, diag.Errorf(diag.Internal, "a batch has %d columns, but its schema has %d", len(cols), len(s.Fields()))
 	}
 	for i, c := range cols {
 		want := s.Field(i).Type

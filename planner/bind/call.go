@@ -208,7 +208,7 @@ func (p *exprContext) expand(m *catalog.Macro, e *ast.Call) (expr.Expr, error) {
 		}
 	}
 	if p.b.macros++; p.b.macros > maxMacros {
-		return nil, diag.At(e.Span(), diag.Limit, "macros call each other more than %d deep", maxMacros)
+		return nil, diag.At(e.Span(), diag.Limit, "macro calls are nested more than %d levels deep", maxMacros)
 	}
 	defer func() { p.b.macros-- }()
 	body, err := p.macroBody(m)

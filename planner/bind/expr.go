@@ -319,7 +319,7 @@ func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, e
 // tuples binds (a, b) = (c, d).
 func (p *exprContext) tuples(l, r *ast.Tuple, not bool, at diag.Span) (expr.Expr, error) {
 	if len(l.Items) != len(r.Items) {
-		return nil, diag.At(at, diag.Type, "%d values cannot be compared with %d", len(l.Items), len(r.Items))
+		return nil, diag.At(at, diag.Type, "a row of %d values cannot be compared with a row of %d", len(l.Items), len(r.Items))
 	}
 	x, err := p.exprs(l.Items)
 	if err != nil {

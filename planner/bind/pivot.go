@@ -98,7 +98,7 @@ func equals(by []ast.Expr, v ast.Expr) (ast.Expr, error) {
 		values = t.Items
 	}
 	if len(values) != len(by) {
-		return nil, diag.At(v.Span(), diag.Syntax, "PIVOT needs %d values at a time, one per column after FOR, not %d", len(by), len(values))
+		return nil, diag.At(v.Span(), diag.Syntax, "each item in the IN list of PIVOT needs %d values, one per column after FOR, not %d", len(by), len(values))
 	}
 	all := make([]ast.Expr, len(by))
 	for i, e := range by {

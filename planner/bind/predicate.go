@@ -62,7 +62,7 @@ func (m *exprBuilder) order(op string, x, y expr.Expr) expr.Expr {
 		return m.Call(op, m.Call("compare_parts", x, y), expr.Int(0))
 	}
 	if a.NumFields() != b.NumFields() {
-		m.Err = diag.At(m.At, diag.Type, "%d values cannot be compared with %d", a.NumFields(), b.NumFields())
+		m.Err = diag.At(m.At, diag.Type, "a row of %d values cannot be compared with a row of %d", a.NumFields(), b.NumFields())
 		return nil
 	}
 	xs, ys := m.fields(x), m.fields(y)

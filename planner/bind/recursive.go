@@ -116,7 +116,7 @@ func (b *binder) renewed(fields []logical.Field) []logical.Field {
 // rows runs n, whose rows are needed for binding. They are returned as one value, an array of structs.
 func (b *binder) rows(n logical.Node, at diag.Span) (*expr.Literal, error) {
 	if b.env.Rows == nil {
-		return nil, diag.At(at, diag.Unsupported, "this query is not allowed here, because parts of it run before it is planned")
+		return nil, diag.At(at, diag.Unsupported, "a query whose plan depends on the data, such as WITH RECURSIVE or a PIVOT without a list of values, is not allowed here")
 	}
 	n, err := b.finish(n)
 	if err != nil {

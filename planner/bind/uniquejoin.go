@@ -25,7 +25,7 @@ func (b *binder) uniqueJoin(u *ast.UniqueJoin, c fromCtx) (relation, error) {
 			return relation{}, err
 		}
 		if len(src.keys) != len(u.Sources[0].Keys) {
-			return relation{}, diag.At(s.Span(), diag.Type, "UNIQUEJOIN needs the same number of keys for each table: %d, not %d", len(u.Sources[0].Keys), len(src.keys))
+			return relation{}, diag.At(s.Span(), diag.Type, "all tables of a UNIQUEJOIN must have the same number of keys, but one has %d and another %d", len(u.Sources[0].Keys), len(src.keys))
 		}
 		all = append(all, src)
 	}

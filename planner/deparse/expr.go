@@ -243,7 +243,7 @@ func (p *printer) write(h how, u use) (string, error) {
 		if k, _ := number(template[i+1:]); k > 0 {
 			switch {
 			case n == 1:
-				return "", diag.At(u.at, diag.Internal, "the template %q of %s reads an argument that the call has not", template, u.what)
+				return "", diag.At(u.at, diag.Internal, "the template %q of %s refers to an argument that the call does not have", template, u.what)
 			case template[i+n-1] != '*' && !standsAlone(template[:i], template[i+n:]):
 				text = enclosed(text, atom)
 			}

@@ -94,7 +94,7 @@ func (g *Guess) rename(o Options) error {
 	}
 	for i, name := range names {
 		if slices.ContainsFunc(slices.Concat(g.Columns[len(names):], g.Partition), func(c Column) bool { return c.Name == name }) {
-			return diag.At(at, diag.Config, "a later column is called %s too", name).WithHint("choose another name, or name that column too")
+			return diag.At(at, diag.Config, "the name %s is already used by a later column", name).WithHint("choose another name, or name that column too")
 		}
 		if c := &g.Columns[i]; c.Name != name {
 			c.Name, c.Header = name, cmp.Or(c.Header, c.Name)

@@ -86,7 +86,7 @@ func (cols columns) produces(exprs []expr.Expr, out []Field) error {
 	}
 	for i, e := range exprs {
 		if !datatype.Equal(e.Type(), out[i].T) {
-			return fmt.Errorf("%s is %s, its column %s", expr.Print(e), datatype.Name(e.Type()), datatype.Name(out[i].T))
+			return fmt.Errorf("%s is %s, but its column is %s", expr.Print(e), datatype.Name(e.Type()), datatype.Name(out[i].T))
 		}
 	}
 	return cols.check(exprs...)
@@ -173,7 +173,7 @@ func checkSets(n *GroupingSets, cols columns) error {
 	for _, set := range n.Sets {
 		for _, k := range set {
 			if k < 0 || k >= len(n.Keys) {
-				return fmt.Errorf("a set names key %d of %d", k, len(n.Keys))
+				return fmt.Errorf("a grouping set refers to key %d, but there are %d keys", k, len(n.Keys))
 			}
 		}
 	}
@@ -196,11 +196,11 @@ func sameTypes(in []Node, out []Field) error {
 	for _, n := range in {
 		fields := n.Fields()
 		if len(fields) != len(out) {
-			return fmt.Errorf("an input has %d columns, the node %d", len(fields), len(out))
+			return fmt.Errorf("an input has %d columns, but the node has %d", len(fields), len(out))
 		}
 		for i, f := range fields {
 			if !datatype.Equal(f.T, out[i].T) {
-				return fmt.Errorf("column %s is %s in an input, %s in the node", out[i].Name, datatype.Name(f.T), datatype.Name(out[i].T))
+				return fmt.Errorf("column %s is %s in an input, but %s in the node", out[i].Name, datatype.Name(f.T), datatype.Name(out[i].T))
 			}
 		}
 	}

@@ -24,7 +24,7 @@ func Packages() ([]Package, error) {
 		}
 	}
 	if err := json.Unmarshal(lock, &list); err != nil {
-		return nil, fmt.Errorf("packages of the web UI: %w", err)
+		return nil, fmt.Errorf("cannot list the packages of the web UI: %w", err)
 	}
 	var out []Package
 	for path, p := range list.Packages {

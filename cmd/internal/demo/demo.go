@@ -38,7 +38,7 @@ func Run(ctx context.Context, out io.Writer, dir string) error {
 	// Each run begins with an empty cache, so that the first query really runs cold.
 	cache, err := os.MkdirTemp("", "winnow-demo-")
 	if err != nil {
-		return diag.Errorf(diag.Config, "cache of the demo: %w", err)
+		return diag.Errorf(diag.Config, "cannot create the cache of the demo: %w", err)
 	}
 	defer os.RemoveAll(cache)
 	heap.Limit(instance.AvailableMemory(), 0)

@@ -172,7 +172,7 @@ func (s *Service) Insist(ctx context.Context, subject string, batch func() (left
 		if left, failed = batch(); failed != nil || left == 0 {
 			return nil
 		}
-		f := &Failure{Class: Throttled, Err: fmt.Errorf("it keeps leaving %d items unprocessed", left)}
+		f := &Failure{Class: Throttled, Err: fmt.Errorf("the service left %d items unprocessed after repeated attempts", left)}
 		f.Stop = s.retry.Enough(exec, f)
 		return f
 	})

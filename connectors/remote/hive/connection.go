@@ -141,7 +141,7 @@ func (e *Engine) login(in io.Reader, out io.Writer) error {
 	case diag.KindOf(err) == diag.Protocol:
 		return e.garbage("it did not respond to the authentication request")
 	case refused != "":
-		return diag.Errorf(diag.Auth, "the server at %s refuses the login of %q: %s", e.at.host, user, words(refused))
+		return diag.Errorf(diag.Auth, "the server at %s refuses to authenticate %q: %s", e.at.host, user, words(refused))
 	}
 	return err
 }

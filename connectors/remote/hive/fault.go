@@ -36,7 +36,7 @@ func (e *Engine) lost(ctx context.Context, err error) error {
 	case errors.As(err, &other):
 		return e.garbage(words(other.Error()))
 	case strings.HasSuffix(err.Error(), "code: 401") || strings.HasSuffix(err.Error(), "code: 403"): // Thrift has no other sign of it
-		return diag.Errorf(diag.Auth, "the server at %s refuses the login of %q: %w", e.at.host, e.cfg.User, err)
+		return diag.Errorf(diag.Auth, "the server at %s refuses to authenticate %q: %w", e.at.host, e.cfg.User, err)
 	case errors.As(err, &protocol) && protocol.TypeId() != thrift.UNKNOWN_PROTOCOL_EXCEPTION, strings.Contains(err.Error(), "code: 4"), strings.Contains(err.Error(), "frame size"):
 		return e.garbage(err.Error())
 	}

@@ -221,7 +221,7 @@ func (e *Engine) garbage(res *response) error {
 func (e *Engine) read(res *response) (*page, error) {
 	switch {
 	case res.status == http.StatusUnauthorized || res.status == http.StatusForbidden:
-		return nil, diag.Errorf(diag.Auth, "trino at %s refuses the login of %q: HTTP %d", e.base.Host, e.cfg.User, res.status)
+		return nil, diag.Errorf(diag.Auth, "trino at %s refuses to authenticate %q: HTTP %d", e.base.Host, e.cfg.User, res.status)
 	case res.status == http.StatusNotFound || res.status == http.StatusGone:
 		return nil, diag.Errorf(diag.Unavailable, "trino at %s no longer knows the query: it may have restarted", e.base.Host)
 	case res.status >= 300 && res.status < 400:

@@ -165,7 +165,7 @@ func TestFaults(t *testing.T) {
 	}{
 		"queue full":      {posts: []func(http.ResponseWriter){says(`{"id":"q1","error":{"message":"Too many queued queries","errorName":"QUERY_QUEUE_FULL","errorType":"INSUFFICIENT_RESOURCES"}}`)}, kind: diag.Throttled, text: "Too many queued queries"},
 		"busy":            {posts: []func(http.ResponseWriter){status(503)}, kind: diag.Unavailable, text: "is not accepting queries"},
-		"login":           {posts: []func(http.ResponseWriter){status(401)}, kind: diag.Auth, text: `refuses the login of "ann"`},
+		"login":           {posts: []func(http.ResponseWriter){status(401)}, kind: diag.Auth, text: `refuses to authenticate "ann"`},
 		"redirect":        {posts: []func(http.ResponseWriter){status(307)}, kind: diag.Protocol, text: "redirects queries"},
 		"a page":          {posts: []func(http.ResponseWriter){says("<html>login</html>")}, kind: diag.Protocol, text: "does not respond like Trino"},
 		"an empty answer": {posts: []func(http.ResponseWriter){says("")}, kind: diag.Protocol, text: "does not respond like Trino"},

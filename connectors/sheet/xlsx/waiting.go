@@ -160,7 +160,7 @@ func (h *Handler) deliverOnce(ctx context.Context, t *target) error {
 		}
 		rows.Release()
 		if err != nil {
-			return fmt.Errorf("add the pending rows in %s: %w", o.Path, err)
+			return fmt.Errorf("cannot add the pending rows in %s: %w", o.Path, err)
 		}
 		if err := remover.Remove(ctx, o.Path); err != nil {
 			return err

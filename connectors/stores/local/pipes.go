@@ -109,10 +109,10 @@ func (p *Pipes) fill(c *pipeCopy, m *sys.Machine, file string) (err error) {
 	}
 	close(c.opened)
 	if c.file, err = m.Spill(); err != nil {
-		return fault(fmt.Errorf("store a copy of %s: %w", file, err))
+		return fault(fmt.Errorf("cannot store a copy of %s: %w", file, err))
 	}
 	if c.size, err = io.Copy(c.file, r); err != nil {
-		return fault(fmt.Errorf("store a copy of %s: %w", file, errors.Join(err, c.file.Close())))
+		return fault(fmt.Errorf("cannot store a copy of %s: %w", file, errors.Join(err, c.file.Close())))
 	}
 	c.ended = m.Now()
 	return nil

@@ -96,7 +96,7 @@ func baseLookupOf(pb *winnowpb.Join) (l lookup, err error) {
 		return l, err
 	}
 	if len(k.left) != len(k.right) || len(pb.NullSafe) > len(k.left) || len(pb.Reduce) > len(k.left) {
-		return l, diag.Errorf(diag.Internal, "plan: a join has %d and %d keys", len(k.left), len(k.right))
+		return l, diag.Errorf(diag.Internal, "plan: a join has %d keys on one side and %d on the other", len(k.left), len(k.right))
 	}
 	for i := range k.left {
 		if a, b := k.left[i].Type(), k.right[i].Type(); !op.StoredAlike(a, b) {
