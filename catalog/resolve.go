@@ -89,7 +89,7 @@ func Spelled(location string) (string, error) {
 	_, rest, _ := strings.Cut(folder, ":/")
 	host, key, _ := strings.Cut(strings.TrimPrefix(rest, "/"), "/")
 	if slices.Contains(strings.Split(rest, "/"), "..") {
-		err = errors.New("it contains the folder name ..")
+		err = errors.New(`it contains ".." as a folder name`)
 	}
 	if scheme == "s3a" || scheme == "s3n" {
 		scheme = "s3"

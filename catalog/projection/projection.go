@@ -111,7 +111,7 @@ func (p *Projection) Location(of []catalog.Value) (string, error) {
 		out = strings.ReplaceAll(out, "${"+c.Name+"}", of[i].Text)
 	}
 	if below := strings.TrimPrefix(out, Folder(p.template)); strings.Contains("/"+below+"/", "/../") {
-		return "", diag.Errorf(diag.Denied, "the location of a partition of %s must not contain the folder name ..: %s", p.table.FullName(), below)
+		return "", diag.Errorf(diag.Denied, `the location of a partition of %s must not contain ".." as a folder name: %s`, p.table.FullName(), below)
 	}
 	return strings.TrimPrefix(out, "file://"), nil
 }
