@@ -13,7 +13,7 @@ import (
 // DefaultDatabase is the database that always exists.
 const DefaultDatabase = "default"
 
-// Empty returns a snapshot with the default database at location.
+// Empty returns a snapshot that contains only the default database, whose folder is location.
 func Empty(location string) *Snapshot {
 	return &Snapshot{Databases: map[string]*Database{
 		DefaultDatabase: {Name: DefaultDatabase, Comment: "Default Hive database", Location: location},
@@ -133,7 +133,7 @@ func (s *Snapshot) NoTable(database, name string) *diag.Error {
 	return err
 }
 
-// catalogOf returns the attached catalog that the name of a database points to, or "".
+// catalogOf returns the name of the attached catalog that a database name refers to, such as hive for hive.sales. It returns "" if there is none.
 func (s *Snapshot) catalogOf(database string) string {
 	if within, _, ok := strings.Cut(database, "."); ok && s.Only == "" {
 		return within
@@ -155,7 +155,8 @@ func (s *Snapshot) Attached(database string) bool {
 	return false
 }
 
-// List reads the names of all tables; see Tables.List. A database that its metastore does not let this process read counts as empty.
+// List reads the table names of all databases; see Tables.List. A database in an attached catalog is treated as empty if the metastore denies access to
+// it.
 func (s *Snapshot) List() error {
 	for _, db := range s.Databases {
 		if err := db.Tables.List(); err != nil && (db.Catalog == "" || diag.KindOf(err) != diag.Denied) {
@@ -172,7 +173,7 @@ func (s *Snapshot) withDatabase(db *Database) *Snapshot {
 	return &out
 }
 
-// withTable replaces the table database.name by t; nil removes it.
+// withTable returns a copy of s in which t replaces the named table. If t is nil, the table is removed.
 func (s *Snapshot) withTable(database, name string, t *Table) *Snapshot {
 	db := *s.Database(database)
 	db.Tables = db.Tables.with(name, t)
@@ -272,7 +273,8 @@ func (t *Table) same(u *Table) bool {
 	return t == u || t.ID != 0 && t.ID == u.ID && t.Changed == u.Changed
 }
 
-// into returns an error if the format of c.Table has changed so that it can no longer read the files that were written for it.
+// into checks that files written for c.Table can still be added to it. It returns an error if the table has since been dropped, or altered in a way that
+// affects how its files are read.
 func (s *Snapshot) into(c Into) error {
 	t := s.Table(c.Table.Database, c.Table.Name)
 	if t == nil || t.ID != c.Table.ID {
@@ -284,7 +286,7 @@ func (s *Snapshot) into(c Into) error {
 	return nil
 }
 
-// written returns t with only those properties that decide how its files are read.
+// written returns a copy of t that contains only the fields that determine how its files are read.
 func (t *Table) written() *Table {
 	return &Table{Kind: t.Kind, Columns: t.Columns, Partition: t.Partition, Format: t.Format, Location: t.Location, Handler: t.Handler, Found: t.Found}
 }

@@ -106,10 +106,10 @@ type Format struct {
 	Props        map[string]string // SERDEPROPERTIES, keys in lower case; also those of ROW FORMAT DELIMITED, such as field.delim
 }
 
-// Links reports whether the files of the table are lists of the files to read, one path per line: Hive's SymlinkTextInputFormat.
+// Links reports whether the format is Hive's SymlinkTextInputFormat. The files of such a table list the paths of the data files, one per line.
 func (f Format) Links() bool { return strings.HasSuffix(f.InputFormat, ".SymlinkTextInputFormat") }
 
-// Reader returns the SerDe that reads the files. Some input formats have one of their own.
+// Reader returns the class name of the SerDe that reads the files. This is f.SerDe unless the input format implies a different SerDe.
 func (f Format) Reader() string {
 	if strings.HasSuffix(f.InputFormat, ".CloudTrailInputFormat") {
 		return "com.amazon.emr.hive.serde.CloudTrailSerde"
@@ -117,7 +117,7 @@ func (f Format) Reader() string {
 	return f.SerDe
 }
 
-// Bucketing holds CLUSTERED BY … SORTED BY … INTO n BUCKETS and SKEWED BY. SHOW CREATE TABLE and the sampling of buckets use it.
+// Bucketing holds a table's CLUSTERED BY … SORTED BY … INTO n BUCKETS and SKEWED BY clauses. It is used by SHOW CREATE TABLE and for bucket sampling.
 type Bucketing struct {
 	Columns []string
 	Sorted  []string // "col" or "col DESC"
@@ -158,7 +158,8 @@ func (t *Table) InFiles() bool {
 	return t.Kind != View && slices.Contains([]string{"", "xlsx", "csv", "html"}, t.Handler)
 }
 
-// TemporaryFolder returns the folder that contains the default folder of the temporary table t. It is deleted with the table.
+// TemporaryFolder returns the folder that is reserved for the temporary table t. The table's default location is inside this folder, which is deleted
+// when the table is dropped.
 func (t *Table) TemporaryFolder(warehouse string) string {
 	return strings.TrimSuffix(warehouse, "/") + "/.temporary/" + t.Created.UTC().Format("20060102T150405.000000000")
 }
@@ -187,8 +188,8 @@ func (t *Table) Has(name string) bool {
 	return slices.ContainsFunc(t.Columns, is) || slices.ContainsFunc(t.Partition, is)
 }
 
-// PathPartitioned reports whether the partitions of t are its folders and not a registered list. That is the case if no partition has been registered,
-// with 'winnow.partitions'='path', and with Athena's 'projection.enabled'='true'.
+// PathPartitioned reports whether the partitions of t are discovered from its folders instead of being registered in the catalog. That is the case if no
+// partition has been registered, if 'winnow.partitions' is 'path', or if Athena's 'projection.enabled' is 'true'.
 func (t *Table) PathPartitioned() bool {
 	return t.IsPartitioned() && (t.Found || property.Partitions.Get(t.Props) == property.PathPartitions || property.Projection.Get(t.Props))
 }
@@ -235,7 +236,8 @@ type PartitionSpec struct {
 	Own      Own     // its own definition; "": it uses the table's
 }
 
-// Own is the serialized definition with which a partition overrides that of its table, or "" if it has none. The Definition method parses it.
+// Own is a serialized format and column list that a partition uses instead of its table's. It is "" if the partition uses the table's definition. The
+// Definition method parses it.
 type Own string
 
 // Definition describes how the files of a partition are read.
@@ -244,9 +246,10 @@ type Definition struct {
 	Columns []Column // data columns; column i has the values of column i of the table
 }
 
-// Pruner decides which partitions a query may need. keys has one row per candidate, and a string column for each of the first partition columns; a
-// column whose values are not known yet has no type, and NULL stands for the default partition. If keep[i] is false, candidate i is left out with all
-// partitions below it.
+// Pruner decides which partitions a query may need (partition pruning).
+//
+// keys has one row per candidate, and one string column for each of the leading partition columns. NULL stands for the default partition. A column whose
+// values are not known yet has the Arrow null type. If keep[i] is false, candidate i and all partitions below it are skipped.
 type Pruner func(ctx context.Context, keys arrow.Record) (keep []bool, err error)
 
 // KeyCondition is a query's condition on a partition column. A Source may omit partitions that do not satisfy it, but is not required to.

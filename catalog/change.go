@@ -15,7 +15,7 @@ type CreateDatabase struct {
 	IfNotExists bool
 }
 
-// DropDatabase removes a database. Without Cascade it must be empty. Its managed tables become Discarded.
+// DropDatabase removes a database, which must be empty unless Cascade is set. Each of its managed tables is recorded as a Discarded entry.
 type DropDatabase struct {
 	At       time.Time
 	Name     string
@@ -23,18 +23,20 @@ type DropDatabase struct {
 	Cascade  bool
 }
 
-// AlterDatabase replaces comment, location and properties.
+// AlterDatabase replaces the comment, location, properties and owner of a database.
 type AlterDatabase struct{ Database *Database }
 
-// CreateTable adds a table or view. With Replace, it replaces an existing view or table of the same name and kind, and inherits its owner and the grants
-// that keepRights copies. A replaced managed table becomes Discarded, without grants.
+// CreateTable adds a table or view.
+//
+// If Replace is set, the new object replaces an existing one of the same name and kind, and inherits its owner and grants as described at keepRights. A
+// replaced managed table is recorded as a Discarded entry, without its grants.
 type CreateTable struct {
 	Table       *Table
 	IfNotExists bool
 	Replace     bool
 }
 
-// DropTable removes a table or view and its partitions. A managed table becomes Discarded.
+// DropTable removes a table or view and its partitions. A managed table is recorded as a Discarded entry.
 type DropTable struct {
 	At             time.Time
 	Database, Name string
@@ -53,7 +55,7 @@ type AddPartitions struct {
 	Written        bool // files were written for them, so it is a CONFLICT if one exists with another location or format
 }
 
-// DropPartitions removes partitions by their values. It ignores values without a partition.
+// DropPartitions removes the partitions with the given values. Partitions that do not exist are ignored.
 type DropPartitions struct {
 	Database, Name string
 	Values         [][]Value
@@ -66,10 +68,10 @@ type ReplacePartition struct {
 	New            PartitionSpec
 }
 
-// Into makes a commit fail if Table no longer reads files in the format in which they were written.
+// Into is a check that accompanies a write to Table. It makes the commit fail if the table's format has changed since the files were written.
 type Into struct{ Table *Table }
 
-// Replace removes files in one folder from their table.
+// Replace records that some files in one folder have been replaced and no longer belong to their table.
 type Replace struct {
 	At    time.Time
 	Table string // db.table, or another name for their origin
@@ -77,13 +79,14 @@ type Replace struct {
 	Folder
 }
 
-// CheckOwners makes a commit fail if Check rejects the owners of Locations at commit time. Check must not use the catalog.
+// CheckOwners is a check that runs at commit time. Check receives the owners (tables, partitions and databases) of Locations, and the commit fails if it
+// returns an error. Check must not use the catalog.
 type CheckOwners struct {
 	Locations []string
 	Check     func([]Owner) error
 }
 
-// Undrop restores Of, a dropped table, as Table, with its partitions.
+// Undrop restores the dropped table Of, including its partitions. Table is the definition of the restored table.
 type Undrop struct {
 	Of    *Discarded
 	Table *Table

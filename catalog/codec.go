@@ -60,7 +60,7 @@ type storedDefinition struct {
 	Columns []storedColumn
 }
 
-// Own returns the format and the columns of t in the form that a partition stores.
+// Own serializes the format and the columns of t, so that a partition can store them as its own definition.
 func (t *Table) Own() (Own, error) {
 	b, err := json.Marshal(storedDefinition{t.Format, encodeColumns(t.Columns)})
 	return Own(b), err
@@ -76,7 +76,7 @@ func (o Own) Definition() (*Definition, error) {
 	return &Definition{Format: s.Format, Columns: columns}, err
 }
 
-// Defined returns t with partition p's own definition applied, if p has one.
+// Defined returns a copy of t with the format and columns of partition p, if p overrides them.
 func (p PartitionSpec) Defined(t *Table) (*Table, error) {
 	out := t.Clone()
 	if p.Own == "" {
@@ -121,7 +121,7 @@ func encodeColumns(cols []Column) []storedColumn {
 	return out
 }
 
-// DecodeTable parses the result of EncodeTable. It keeps unknown fields, so that they are stored again.
+// DecodeTable parses the result of EncodeTable. Unknown JSON fields are preserved, so that they are written back when the table is encoded again.
 func DecodeTable(b []byte) (*Table, error) {
 	var s storedTable
 	d := json.NewDecoder(bytes.NewReader(b))
@@ -157,7 +157,8 @@ func DecodeTable(b []byte) (*Table, error) {
 	return t, nil
 }
 
-// difference returns the fields of all that are missing from known, recursing into objects that both contain. A list is treated as a single value.
+// difference returns the fields that the JSON object all has and the JSON object known lacks. It recurses into nested objects that both contain. An
+// array is treated as a single value.
 func difference(all, known map[string]any) map[string]any {
 	out := map[string]any{}
 	for k, v := range all {
@@ -177,7 +178,8 @@ func difference(all, known map[string]any) map[string]any {
 	return out
 }
 
-// union adds to known the fields of more that it lacks.
+// union copies each field of the JSON object more into the JSON object known, unless known already has the field. It recurses into nested objects and
+// returns known.
 func union(known, more map[string]any) map[string]any {
 	for k, v := range more {
 		old, ok := known[k]

@@ -15,7 +15,7 @@ import (
 // ErrStale means that a table was altered or has lost partitions since its snapshot was taken. The statement is planned again.
 var ErrStale = errors.New("the catalog has changed since the statement began")
 
-// State is the status, as known to a catalog, of the write that created a file.
+// State is the commit status of the write that created a file, as far as the catalog knows it.
 type State int
 
 // The states of writes.
@@ -26,7 +26,7 @@ const (
 	Unknown                  // it has the catalog's tag but no record: the catalog is an older state, or a copy, of the one that committed it
 )
 
-// Commit is the record of a write.
+// Commit is the catalog's record of a write statement and its outcome.
 type Commit struct {
 	State  State
 	Number uint64 // of a Committed write: later commits and entries of the trash have higher ones
@@ -34,7 +34,7 @@ type Commit struct {
 	User   string // as in Write
 }
 
-// Writes provides the records of the writes in a snapshot.
+// Writes looks up the commit records of write statements, as of one snapshot.
 type Writes interface {
 	// Lookup returns the record of a write that has a file at p.
 	Lookup(write, p string) (Commit, error)
@@ -42,7 +42,8 @@ type Writes interface {
 	Added(paths []string) (bool, error)
 }
 
-// Files is a snapshot's information about the files of tables. Package cluster/visibility applies it to listings.
+// Files holds what a snapshot knows about data files: which writes have committed, and which files have been replaced. Package cluster/visibility uses
+// it to filter file listings.
 type Files struct {
 	Tag      string // the catalog's tag, which its copies share
 	Writes   Writes
@@ -50,7 +51,7 @@ type Files struct {
 	Older    bool            // an old copy of the catalog was restored over a newer one
 }
 
-// Commit returns the record of a write that has a file at p. f may be nil, and write may be "".
+// Commit returns the commit record of the named write, which created the file at path p. If f is nil or write is "", it returns the zero Commit.
 func (f *Files) Commit(write, p string) (Commit, error) {
 	if f == nil || write == "" {
 		return Commit{}, nil
@@ -64,7 +65,8 @@ func (f *Files) Wrote(p string) (bool, error) {
 	return commit.State == Committed, err
 }
 
-// OlderError returns the error for a catalog that is missing some of the writes to its tables.
+// OlderError returns the error for an outdated catalog, which has no record of some of the writes to its tables. The parameter what is the error
+// message.
 func OlderError(what string) *diag.Error {
 	return diag.Errorf(diag.Conflict, "%s", what).
 		WithHint("use the newest catalog, or accept the files as they are with winnow restore --adopt, and then check the partitions with MSCK")
@@ -78,7 +80,7 @@ type File struct {
 	Sum      string `json:",omitempty"` // checksum of its ends; "": none was taken
 }
 
-// FileOf returns the File of o.
+// FileOf returns the name, size and modification time of o as a File.
 func FileOf(o connectors.Object) File {
 	return File{Name: path.Base(o.Path), Size: o.Size, Modified: o.ModTime.UnixNano()}
 }
@@ -93,7 +95,7 @@ type Folder struct {
 	Copy bool `json:",omitempty"`
 }
 
-// Canonical returns the normal form of a location, which can be written in several ways.
+// Canonical normalizes a location, so that different spellings of the same location compare equal.
 func Canonical(location string) string {
 	switch connectors.Scheme(location) {
 	case "file":
@@ -108,8 +110,8 @@ func Canonical(location string) string {
 	return strings.TrimSuffix(location, "/")
 }
 
-// Discarded is a dropped table, or a set of replaced files. The files are in the trash, or still in their place while a statement may read
-// them.
+// Discarded is a dropped table, or a set of replaced files. The files are either in the trash, or still at their original location because a running
+// statement may read them.
 type Discarded struct {
 	Number   uint64 // its key in the catalog
 	Name     string // db.table
@@ -124,8 +126,8 @@ type Discarded struct {
 	Stays    bool     // its store cannot move files, so they stay in their original place
 }
 
-// Had reports whether o, a file in the folder of a dropped table, existed when the table was dropped. Comparing commit numbers does not require
-// synchronized clocks.
+// Had reports whether the file o in the folder of the dropped table d already existed when the table was dropped. For files written through this catalog
+// it compares commit numbers, which does not require synchronized clocks.
 func (d *Discarded) Had(files *Files, o connectors.Object) (bool, error) {
 	commit, err := files.Commit(WriteOf(o.Path), o.Path)
 	if commit.State == Foreign {
@@ -147,8 +149,10 @@ type Keeper interface {
 	Finish(ctx context.Context, w *Write, folders []string) error
 }
 
-// Displaced returns the managed table whose default folder contains location, if that table is stored elsewhere. This happens when a table is recreated
-// or swapped by a rename while its old folder remains, so anyone who reads the location would keep getting the old rows.
+// Displaced returns the managed table whose default folder contains location, if that table is actually stored elsewhere. Otherwise it returns nil.
+//
+// This happens when a table is recreated or swapped by a rename while its old folder remains. Anyone who reads the location would keep getting the old
+// rows.
 func (s *Snapshot) Displaced(location string) *Table {
 	location = Canonical(location)
 	for _, db := range s.Databases {
@@ -164,13 +168,13 @@ func (s *Snapshot) Displaced(location string) *Table {
 	return nil
 }
 
-// DisplacedWarning returns the warning for a statement that uses the default folder of t, which Displaced has returned.
+// DisplacedWarning returns the warning for a statement that uses the default folder of t although t is stored elsewhere; see Displaced.
 func DisplacedWarning(t *Table) string {
 	return "the statement uses a folder that is named after " + t.FullName() + " but does not belong to it and may contain old rows: that table is stored in " + t.Location
 }
 
-// NamedFolder returns the default folder in parent for a table or database. Names may contain any character, so it escapes characters that would lead to
-// another folder or match one as a pattern.
+// NamedFolder returns the default folder, inside parent, of the table or database called name. Names may contain any character, so it escapes those that
+// act as path syntax or as wildcards.
 func NamedFolder(parent, name string) string {
 	return strings.TrimSuffix(parent, "/") + "/" + strings.ReplaceAll(datatype.EscapePartition(name), ".", "%2E")
 }

@@ -20,7 +20,7 @@ func NewLayered(base Warehouse) *Layered {
 	return &Layered{Warehouse: base, Temp: NewMemory(Empty(""))}
 }
 
-// Load merges both layers.
+// Load returns a snapshot that combines the shared catalog with the connection's temporary objects.
 func (l *Layered) Load(ctx context.Context) (*Snapshot, error) {
 	base, err := l.Warehouse.Load(ctx)
 	if err != nil {
@@ -29,7 +29,8 @@ func (l *Layered) Load(ctx context.Context) (*Snapshot, error) {
 	return l.merged(ctx, base)
 }
 
-// Hold merges both layers. The files of temporary tables are private to the connection.
+// Hold is like Load, but also protects the files of the shared catalog from removal until the returned function is called. The files of temporary tables
+// need no protection, because they are private to the connection.
 func (l *Layered) Hold(ctx context.Context) (*Snapshot, func(), error) {
 	base, release, err := l.Warehouse.Hold(ctx)
 	if err != nil {
@@ -81,7 +82,7 @@ func (l *Layered) Partition(ctx context.Context, t *Table, values []Value) (*Par
 	return l.Warehouse.Partition(ctx, t, values)
 }
 
-// Owners returns the owners in the shared catalog and those among the temporary tables.
+// Owners looks up q in both the shared catalog and the temporary tables.
 func (l *Layered) Owners(ctx context.Context, q Question) ([]Owner, error) {
 	snap, err := l.Temp.Load(ctx)
 	if err != nil {
@@ -138,7 +139,8 @@ func (l *Layered) Apply(ctx context.Context, w *Write, changes ...Change) error 
 	return l.Temp.Apply(ctx, local...)
 }
 
-// temporary reports whether c changes a temporary table or macro. database is the database in which c puts a temporary object.
+// temporary reports whether c changes a temporary table or macro. If c puts a temporary object into a database, it also returns the name of that
+// database.
 func temporary(temp *Snapshot, c Change) (database string, is bool) {
 	has := func(database, name string) bool { return temp.Table(database, name) != nil }
 	switch c := c.(type) {

@@ -93,7 +93,7 @@ func (m *Memory) apply(c Change) error {
 	return nil
 }
 
-// TableOf returns the table whose partitions c changes, or nil if c is of another kind.
+// TableOf returns the table whose partitions c changes, or nil if c is not a change to partitions.
 func TableOf(s *Snapshot, c Change) *Table {
 	switch c := c.(type) {
 	case AddPartitions:
@@ -106,8 +106,8 @@ func TableOf(s *Snapshot, c Change) *Table {
 	return nil
 }
 
-// Relocate returns the partitions r of a table that was renamed together with its folder. Partitions in their default folders under old are given the
-// default folders under t.
+// Relocate updates the partitions in r after a table was renamed and its folder was moved. old and t are the table before and after the rename. A
+// partition that was in its default folder under old gets the default folder under t.
 func Relocate(old, t *Table, r *Registry) *Registry {
 	if old.Location == t.Location {
 		return r

@@ -27,7 +27,7 @@ const (
 	OfDefaultPartition OwnerKind = 'q'
 )
 
-// Owner is a table, partition or database that has a location.
+// Owner is a table, partition or database, together with a storage location that it uses.
 type Owner struct {
 	Kind     OwnerKind
 	Location string  // as in the definition; a template is a pattern
@@ -37,7 +37,8 @@ type Owner struct {
 	Since    uint64  // the version of the catalog since which it has the location
 }
 
-// Depth selects which owners a Question covers besides those in the warehouse's index and temporary tables. Each level is more expensive than the last.
+// Depth selects how thoroughly a Question searches for owners. The warehouse's location index and the temporary tables are always searched. Each further
+// level adds more sources and is more expensive.
 type Depth int
 
 // The depths of a Question.
@@ -51,17 +52,17 @@ const (
 	Exhaustive
 )
 
-// Question is a lookup of the owners at, above and below some locations.
+// Question is a request to find the owners (tables, partitions and databases) whose folders equal, contain or are inside the given locations.
 type Question struct {
 	Locations []string
 	Of        *Table // adds the locations of this table and its partitions; may be nil
 	Depth     Depth
 }
 
-// At returns the Question for the indexed owners of locations.
+// At returns a Question for locations with the cheapest depth, Indexed.
 func At(locations ...string) Question { return Question{Locations: locations} }
 
-// Overlaps reports whether one of two resolved folders is the other or contains it.
+// Overlaps reports whether the resolved folders a and b are equal, or one contains the other.
 func Overlaps(a, b string) bool { return connectors.Below(a, b) || connectors.Below(b, a) }
 
 // Shared describes the folders that a copy of a warehouse has in common with its original. A warehouse that was moved to another file system looks like
@@ -71,27 +72,27 @@ type Shared struct {
 	Original string   // the folder of the original; "" if it is gone or on another machine
 }
 
-// Overlaps reports whether a resolved folder is at, above or below a shared one.
+// Overlaps reports whether a resolved folder equals, contains or is inside one of the shared folders.
 func (s Shared) Overlaps(folder string) bool {
 	return slices.ContainsFunc(s.Folders, func(shared string) bool { return Overlaps(folder, shared) })
 }
 
-// Live reports whether the owner is a table that can be queried, or a part of one.
+// Live reports whether the owner belongs to an existing table. It is false for databases and dropped tables.
 func (o Owner) Live() bool { return o.Table != nil && o.Kind != OfDropped }
 
-// Is reports whether the owner is t, or a part of it.
+// Is reports whether the owner is the table t or belongs to it, as a partition does.
 func (o Owner) Is(t *Table) bool {
 	return o.Table != nil && t != nil && o.Table.ID == t.ID && o.Table.Temporary == t.Temporary && (t.ID != 0 || o.Table.FullName() == t.FullName())
 }
 
-// Pattern returns the part of the location after its folder; "" if it is not a pattern.
+// Pattern returns the wildcard part of the owner's location, which follows the fixed folder. It returns "" if the location has no wildcards.
 func (o Owner) Pattern() string {
 	folder, _ := connectors.Glob(o.Location)
 	return o.Location[len(folder):]
 }
 
-// Needs reports whether a resolved folder must stay in its place because of the owner. A table over the whole warehouse, whose resolved folder is
-// given too, does not keep the folders in it from being moved.
+// Needs reports whether the owner depends on folder, so that the folder must not be moved. A table whose location covers the whole warehouse does not
+// prevent the folders inside the warehouse from being moved. Both arguments are resolved folders.
 func (o Owner) Needs(folder, warehouse string) bool {
 	if connectors.Below(o.Folder, folder) {
 		return true
@@ -100,7 +101,7 @@ func (o Owner) Needs(folder, warehouse string) bool {
 	return o.Live() && connectors.Below(folder, o.Folder) && !overAll
 }
 
-// Vacant reports whether none of owners is at a resolved folder or below it.
+// Vacant reports whether no owner is located at or below folder, which must be resolved.
 func Vacant(owners []Owner, folder string) bool {
 	return !slices.ContainsFunc(owners, func(o Owner) bool { return connectors.Below(o.Folder, folder) })
 }
@@ -108,8 +109,8 @@ func Vacant(owners []Owner, folder string) bool {
 // Numbered returns folder with the suffix -n, for use when the plain name is taken.
 func Numbered(folder string, n uint64) string { return folder + "-" + strconv.FormatUint(n, 10) }
 
-// Reader returns a function that reports whether queries read a file, given by its resolved path, through this owner. recursive means that the session
-// reads subfolders.
+// Reader returns a predicate that reports whether queries on the owner's table or partition read a file, given by its resolved path. If recursive is
+// set, the session also reads subfolders.
 func (o Owner) Reader(recursive bool) func(file string) bool {
 	if !o.Live() || o.Kind == OfTable && o.Table.IsPartitioned() && !o.Table.PathPartitioned() { // registered partitions are owners themselves
 		return func(string) bool { return false }
@@ -148,7 +149,7 @@ func (o Owner) Reader(recursive bool) func(file string) bool {
 	}
 }
 
-// Owners returns the owners that follow from the definition of t, excluding partitions. Their folders are not resolved yet.
+// Owners returns an Owner for each location in the definition of t, excluding the locations of partitions. The Folder fields are not resolved yet.
 func (t *Table) Owners() (all []Owner) {
 	if t.Location == "" {
 		return nil
@@ -175,8 +176,8 @@ func (p PartitionSpec) Owner(t *Table) Owner {
 	return o
 }
 
-// Scan returns the owners of tables that are not indexed, by reading all their definitions and, if parts is not nil, their partitions. They count as
-// newer than any others.
+// Scan returns the owners for tables that are not in the location index. It reads the definition of each table and, if parts is not nil, its partitions.
+// Since is set to the maximum, so these owners count as newer than all others.
 func Scan(ctx context.Context, tables []*Table, parts Source) (all []Owner, err error) {
 	for _, t := range tables {
 		all = append(all, t.Owners()...)
@@ -198,7 +199,7 @@ func Scan(ctx context.Context, tables []*Table, parts Source) (all []Owner, err 
 	return all, nil
 }
 
-// With returns q with the locations of those owners that belong to q.Of.
+// With returns a copy of q that also searches the locations of the given owners, as far as they belong to the table q.Of.
 func (q Question) With(owners []Owner) Question {
 	q.Locations = slices.Clip(q.Locations)
 	for _, o := range owners {

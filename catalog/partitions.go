@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// PartitionRecord returns parts as the record that Source.Partitions returns.
+// PartitionRecord converts parts to an Arrow record with the layout that Source.Partitions returns.
 func PartitionRecord(t *Table, parts []PartitionSpec) arrow.Record {
 	keys := len(t.Partition)
 	b := newRecordBuilder(t, keys, arrow.Field{Name: "location", Type: datatype.String}, arrow.Field{Name: "own", Type: datatype.String, Nullable: true})
@@ -31,7 +31,8 @@ func PartitionRecord(t *Table, parts []PartitionSpec) arrow.Record {
 	return b.NewRecord()
 }
 
-// PartitionKeys returns the first values of parts as the record that a Pruner gets. keys is their number.
+// PartitionKeys converts the leading partition values of parts to the Arrow record that a Pruner receives. keys is the number of partition columns to
+// include.
 func PartitionKeys(t *Table, parts []PartitionSpec, keys int) arrow.Record {
 	b := newRecordBuilder(t, keys)
 	defer b.Release()
@@ -41,8 +42,8 @@ func PartitionKeys(t *Table, parts []PartitionSpec, keys int) arrow.Record {
 	return b.NewRecord()
 }
 
-// Prune returns the partitions of level that prune keeps; all if prune is nil. The partitions of level have values for the first partition
-// columns of t.
+// Prune returns the partitions in level that prune keeps, or all of them if prune is nil. Each partition has values for only the leading partition
+// columns of t; keys is the number of those columns.
 func Prune(ctx context.Context, prune Pruner, t *Table, level []PartitionSpec, keys int) ([]PartitionSpec, error) {
 	if prune == nil || len(level) == 0 {
 		return level, nil
@@ -62,8 +63,8 @@ func Prune(ctx context.Context, prune Pruner, t *Table, level []PartitionSpec, k
 	return out, nil
 }
 
-// PruneColumn returns the values of partition column i that prune keeps; all if prune is nil. prune gets a record whose columns before i
-// have no type, so conditions on them are ignored.
+// PruneColumn filters list, which holds candidate values of partition column i, and returns the values that prune keeps. If prune is nil, it returns
+// list. The columns before i are passed to prune with the Arrow null type, so conditions on them are ignored.
 func PruneColumn(ctx context.Context, prune Pruner, t *Table, i int, list []string) ([]string, error) {
 	if prune == nil || len(list) == 0 {
 		return list, nil
@@ -113,7 +114,7 @@ func appendKeys(b *array.RecordBuilder, p PartitionSpec, keys int) {
 	}
 }
 
-// Specs returns the partitions of a record of Source.Partitions.
+// Specs converts an Arrow record returned by Source.Partitions to a slice of partitions.
 func Specs(t *Table, rec arrow.Record) []PartitionSpec {
 	out := make([]PartitionSpec, rec.NumRows())
 	loc, own := rec.Column(len(t.Partition)).(*array.String), rec.Column(len(t.Partition)+1).(*array.String)
@@ -141,13 +142,13 @@ func EscapeValue(v Value) string {
 	return datatype.EscapePartition(v.Text)
 }
 
-// UnescapeValue returns the value of s, a part of a partition's path.
+// UnescapeValue parses a partition value as it is written in a partition's path.
 func UnescapeValue(s string) Value {
 	text, null := datatype.UnescapePartition(s)
 	return Value{Text: text, Null: null}
 }
 
-// PartitionName returns year=2011/month=12 for the values, escaped as in paths.
+// PartitionName returns the name of the partition with these values, such as year=2011/month=12. The name is escaped as in paths.
 func (t *Table) PartitionName(values []Value) string {
 	var b strings.Builder
 	for i, v := range values {
@@ -159,7 +160,7 @@ func (t *Table) PartitionName(values []Value) string {
 	return b.String()
 }
 
-// ParsePartitionName returns the values in a name of PartitionName or in its beginning.
+// ParsePartitionName returns the values in a partition name such as year=2011/month=12. The name may omit trailing partition columns.
 func ParsePartitionName(name string) (values []Value) {
 	for part := range strings.SplitSeq(name, "/") {
 		if _, value, ok := strings.Cut(part, "="); ok {
@@ -169,7 +170,7 @@ func ParsePartitionName(name string) (values []Value) {
 	return values
 }
 
-// Within returns a Pruner that keeps the partitions whose first values equal values.
+// Within returns a Pruner that keeps the partitions whose leading partition columns have the given values.
 func Within(values []Value) Pruner {
 	return func(_ context.Context, keys arrow.Record) ([]bool, error) {
 		keep := make([]bool, keys.NumRows())
@@ -180,7 +181,7 @@ func Within(values []Value) Pruner {
 	}
 }
 
-// within reports whether row i begins with values. It ignores columns that have no values yet.
+// within reports whether the leading columns of row i have the given values. It ignores columns whose values are not known yet.
 func within(keys arrow.Record, i int, values []Value) bool {
 	for j, want := range values[:min(len(values), int(keys.NumCols()))] {
 		c, ok := keys.Column(j).(*array.String)
@@ -191,7 +192,8 @@ func within(keys arrow.Record, i int, values []Value) bool {
 	return true
 }
 
-// PartitionsWithin returns the rows of a record of Source.Partitions whose first values equal values. The caller releases it.
+// PartitionsWithin returns the rows of rec whose leading partition columns have the given values. rec must come from Source.Partitions. The caller
+// releases the result.
 func PartitionsWithin(rec arrow.Record, values []Value) arrow.Record {
 	from, n := 0, int(rec.NumRows())
 	for from < n && !within(rec, from, values) {
@@ -216,7 +218,7 @@ func PartitionFolders(rec arrow.Record, i int) (rows []int) {
 	return rows
 }
 
-// FolderName returns the name of the folder of partition column i, such as month=12, for a row of partitions.
+// FolderName returns the folder name, such as month=12, for partition column i in the given row of rec. rec must come from Source.Partitions.
 func (t *Table) FolderName(rec arrow.Record, row, i int) string {
 	c := rec.Column(i).(*array.String)
 	v := Value{Null: c.IsNull(row)}
@@ -244,7 +246,7 @@ func NewRegistry(parts []PartitionSpec) *Registry {
 // Parts returns the partitions in order; the caller must not modify them.
 func (r *Registry) Parts() []PartitionSpec { return r.parts }
 
-// CompareValues compares the values of partitions as text. NULL compares as its text in paths.
+// CompareValues compares two lists of partition values as strings. NULL is compared as __HIVE_DEFAULT_PARTITION__, its spelling in paths.
 func CompareValues(a, b []Value) int {
 	return slices.CompareFunc(a, b, func(x, y Value) int { return strings.Compare(x.key(), y.key()) })
 }
@@ -268,7 +270,8 @@ func (r *Registry) Get(values []Value) *PartitionSpec {
 	return nil
 }
 
-// with returns r without the partitions in drop, and with those in put, which replace partitions with the same values.
+// with returns a copy of r from which the partitions in drop are removed and to which the partitions in put are added. An added partition replaces an
+// existing one with the same values.
 func (r *Registry) with(put []PartitionSpec, drop [][]Value) *Registry {
 	gone := &Registry{}
 	for _, v := range drop {
@@ -280,8 +283,8 @@ func (r *Registry) with(put []PartitionSpec, drop [][]Value) *Registry {
 	return out
 }
 
-// ChangePartitions returns the partitions to store and to remove for c, a change to table t. get returns the partition of t with the given values, or
-// nil. Errors have the code EXISTS, CONFLICT or UNKNOWN.
+// ChangePartitions works out which partitions of t must be stored and which must be removed to apply the change c. get must return the existing
+// partition with the given values, or nil. Errors have the code EXISTS, CONFLICT or UNKNOWN.
 func ChangePartitions(t *Table, get func([]Value) *PartitionSpec, c Change) (put []PartitionSpec, drop [][]Value, err error) {
 	switch c := c.(type) {
 	case AddPartitions:

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// Resolver finds the folders that locations lead to. It caches what it has seen on disk, so it must not outlive one statement.
+// Resolver converts locations to canonical folder paths, following symbolic links. It caches file system lookups, so it must not outlive one statement.
 type Resolver struct{ seen map[string]resolved }
 
 type resolved struct {
@@ -21,8 +21,8 @@ type resolved struct {
 	err  error
 }
 
-// Resolve returns the folder of a location in the form in which folders are compared: absolute, without ., .., a pattern, symbolic links and a slash
-// at the end. The folder need not exist. After an error the result is resolved as far as that was possible.
+// Resolve returns the folder of a location in the canonical form that is used for comparisons. That form is an absolute path with no "." or ".."
+// elements, wildcards, symbolic links or trailing slash. The folder need not exist. On error, the returned path is resolved as far as possible.
 func (r *Resolver) Resolve(location string) (string, error) {
 	folder, err := Spelled(location)
 	if err != nil || connectors.Scheme(location) != "" && connectors.Scheme(location) != "file" {
@@ -38,7 +38,7 @@ func (r *Resolver) Folder(location string) string {
 	return folder
 }
 
-// follow replaces the symbolic links in a clean local path.
+// follow resolves the symbolic links in a clean local path.
 func (r *Resolver) follow(local string) resolved {
 	slash := strings.LastIndexByte(local, '/')
 	if slash < 0 {
@@ -69,7 +69,7 @@ func (r *Resolver) follow(local string) resolved {
 	return found
 }
 
-// Spelled is Resolve without following symbolic links.
+// Spelled is like Resolve, but does not follow symbolic links.
 func Spelled(location string) (string, error) {
 	if strings.ContainsRune(location, 0) {
 		return strings.ReplaceAll(location, "\x00", "%00"), errors.New("it contains a NUL byte")

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Principal is a user or role that can be granted a privilege. A role passes it on to its members. Names are in lower case.
+// Principal is a user or role that can be granted privileges. The members of a role inherit its privileges. Names are in lower case.
 type Principal struct {
 	Role bool `json:",omitempty"`
 	Name string
@@ -27,7 +27,7 @@ type Grant struct {
 	At     time.Time
 }
 
-// Role is a set of users and of other roles, whose members are its members too.
+// Role is a named set of users and other roles. Membership is transitive.
 type Role struct {
 	Name    string
 	Members []Principal `json:",omitempty"`
@@ -46,7 +46,7 @@ type Groups struct {
 	At    time.Time
 }
 
-// ChangeGroups sets the groups of a user, unless a later login has set them.
+// ChangeGroups sets the groups of a user, unless the stored groups come from a more recent authentication.
 type ChangeGroups struct {
 	User string
 	Groups
@@ -75,7 +75,7 @@ func (ChangeRole) sealed()   {}
 func (ChangeQuota) sealed()  {}
 func (ChangeGroups) sealed() {}
 
-// Key returns the name of p among users and roles.
+// Key returns a string that is unique among both users and roles, such as "user ann" or "role sales".
 func (p Principal) Key() string {
 	if p.Role {
 		return "role " + p.Name
@@ -119,7 +119,7 @@ func (s *Snapshot) changeGroups(c ChangeGroups) *Snapshot {
 	return &out
 }
 
-// NewGroups reports whether c would change anything.
+// NewGroups reports whether applying c would change the stored groups of the user.
 func (s *Snapshot) NewGroups(c ChangeGroups) bool {
 	old := s.Groups[c.User]
 	if old == nil {
@@ -174,8 +174,8 @@ func (s *Snapshot) changeRole(c ChangeRole) (*Snapshot, error) {
 	return &out, nil
 }
 
-// keepRights copies the owner and the grants of old to t, which replaces it. Column grants on a table are dropped, because the same names may stand for
-// other values now.
+// keepRights returns a copy of t with the owner and the grants of old, which t replaces. If t is a table and not a view, column-level grants are
+// dropped, because the same column names may now hold different data.
 func keepRights(old, t *Table) *Table {
 	out := *t
 	out.Grants = ColumnGrants(old.Grants, func(column string) string {
@@ -224,7 +224,7 @@ func keysOf[V any](m map[string]V) []string {
 	return out
 }
 
-// HasUsers reports whether s has an owner, grant, role, quota or group, which only authenticated users can create.
+// HasUsers reports whether s contains an object owner, grant, role, quota or group. Only authenticated users can create these.
 func (s *Snapshot) HasUsers() bool {
 	for _, db := range s.Databases {
 		if len(db.Grants) > 0 {

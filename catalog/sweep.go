@@ -14,7 +14,7 @@ type Sweep interface {
 	database(s *Snapshot, db *Database) *Database
 }
 
-// KeepGrants removes all grants but those that Keep returns.
+// KeepGrants is a Sweep that removes all grants except those that Keep returns.
 type KeepGrants struct {
 	// Keep receives the grants on a table of db, or on a database if db is nil. It must not modify the list.
 	Keep func(s *Snapshot, db *Database, grants []Grant) []Grant
@@ -56,7 +56,7 @@ func (c ReplaceUser) Applied(s *Snapshot) bool {
 	return last != nil && !last.Removed.Before(c.Removed)
 }
 
-// keep returns grants without those that the removed user got or passed on.
+// keep returns a copy of grants without the grants that the removed user received or gave to others through a grant option.
 func (c ReplaceUser) keep(grants []Grant) []Grant {
 	return slices.DeleteFunc(slices.Clone(grants), func(g Grant) bool {
 		return (g.To == Principal{Name: c.Name} || g.Passed && g.By == c.Name) && !g.At.After(c.Removed)

@@ -13,14 +13,15 @@ type Tables struct {
 	changed map[string]*Table // by lower-case name; nil: removed
 }
 
-// Stored reads the tables of one database from their store, each when it is first needed. Names are in lower case.
+// Stored lazily reads the tables of one database from the catalog's storage. Names are in lower case.
 type Stored interface {
 	Table(name string) *Table // nil if there is none
 	Names() []string          // in order; the caller does not change them
 	List() error              // reads the names; see Tables.List
 }
 
-// NewTables returns the tables of stored, which may be nil, and those in more, which replace stored tables with the same names.
+// NewTables returns a Tables that contains the tables in stored, which may be nil, plus the additional tables given. An additional table replaces a
+// stored table of the same name.
 func NewTables(stored Stored, more ...*Table) *Tables {
 	t := &Tables{stored: stored, changed: map[string]*Table{}}
 	for _, m := range more {
@@ -82,7 +83,8 @@ func (t *Tables) All() iter.Seq[*Table] {
 	}
 }
 
-// Changed yields the tables that were changed since they were read from the store, by name; nil is a removed table.
+// Changed yields the name and the new definition of each table that was changed since it was read from the store. The definition is nil for a removed
+// table.
 func (t *Tables) Changed() iter.Seq2[string, *Table] {
 	if t == nil {
 		return func(func(string, *Table) bool) {}
@@ -90,7 +92,7 @@ func (t *Tables) Changed() iter.Seq2[string, *Table] {
 	return maps.All(t.changed)
 }
 
-// with returns t with tab as the table called name; nil removes the table.
+// with returns a copy of t in which tab replaces the table called name. If tab is nil, the table is removed.
 func (t *Tables) with(name string, tab *Table) *Tables {
 	out := &Tables{changed: map[string]*Table{}}
 	if t != nil {

@@ -26,8 +26,8 @@ func (t *Table) ChangeTemplate(f func(string) string) {
 	}
 }
 
-// Moved notes that the folder of t is now at location, and will be moved to wanted unless that is "". A location template inside the folder moves with
-// it.
+// Moved updates t after its folder has been moved to location. wanted is the destination of a further pending move, or "". A location template that
+// points inside the folder is updated too.
 func (t *Table) Moved(location, wanted string) {
 	from := Canonical(t.Location) + "/"
 	t.ChangeTemplate(func(template string) string {
@@ -39,8 +39,9 @@ func (t *Table) Moved(location, wanted string) {
 	t.Location, t.Wanted = location, wanted
 }
 
-// templateValues returns an expression that matches the paths, after the folder of o, in which the variables of its template have values of their types.
-// It is nil if o is not a template, or if the template has wildcards or an unusual spelling.
+// templateValues returns a regular expression for the part of a file path that follows the folder of o. It matches if each variable in the location
+// template has a value that is valid for its projection type. The result is nil if o is not a template, or if the template has wildcards or is not a
+// clean path.
 func (o Owner) templateValues() *regexp.Regexp {
 	if o.Kind != OfTemplate {
 		return nil
@@ -61,7 +62,8 @@ func (o Owner) templateValues() *regexp.Regexp {
 	return regexp.MustCompile(pattern + regexp.QuoteMeta(rest[end:]) + "(/|$)")
 }
 
-// valuePattern returns an expression that matches at least the values of a projected column with these properties.
+// valuePattern returns a regular expression that matches all values of a projected column, and possibly other strings. property looks up the column's
+// projection properties.
 func valuePattern(property func(what string) string) string {
 	switch strings.ToLower(property("type")) {
 	case "integer":

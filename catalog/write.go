@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Write is a statement that writes, replaces or moves files. The names of its files contain its name, and they become visible when Apply has
-// committed it.
+// Write represents a statement that writes, replaces or moves files. Each file that it creates has the write's Name in its file name. The files become
+// visible when Apply commits the write.
 type Write struct {
 	Name   string // the tag of the catalog and a random ID; see NewWrite
 	Seen   uint64 // version of the snapshot that the statement uses
@@ -28,8 +28,9 @@ type Write struct {
 // FilePrefix is the first part of the names of files that winnow writes.
 const FilePrefix = "part-"
 
-// An ID consists of idMark, the catalog version that the write has seen, and random bits; the last two are in base 32. The version sorts files in the
-// order in which they were written. The random bits distinguish the writes of a catalog from those of its copies.
+// A write ID consists of idMark, the catalog version of the write's snapshot, and random bits. The version and the random bits are written in base 32.
+// The version makes files sort in the order in which they were written. The random bits distinguish the writes of a catalog from the writes of its
+// copies.
 const (
 	idMark        = "w"
 	versionDigits = 7
@@ -37,7 +38,8 @@ const (
 	idLength      = len(idMark) + versionDigits + randomDigits
 )
 
-// NewWrite returns a write of the catalog with this tag.
+// NewWrite returns a Write with a new name. tag identifies the catalog, seen is the version of the statement's snapshot, and random supplies the random
+// bits of the ID.
 func NewWrite(tag string, seen, random uint64) *Write {
 	digits := func(n uint64, width int) string {
 		return fmt.Sprintf("%0*s", width, strconv.FormatUint(n%(1<<(5*width)), 32))
@@ -73,7 +75,8 @@ func WriteOf(p string) string {
 	return name
 }
 
-// CutWrite cuts the name of a write and a hyphen from the start of s. name is "" if s has no such prefix.
+// CutWrite splits s into a leading write name and the text after the hyphen that follows the name. If s does not begin with a write name, it returns ""
+// and s.
 func CutWrite(s string) (name, rest string) {
 	tag, rest, _ := strings.Cut(s, "-")
 	id, rest, ok := strings.Cut(rest, "-")
@@ -104,7 +107,8 @@ type Access struct {
 	Moved    []string `json:",omitempty"` // it drops, renames or reformats what is in these and below
 }
 
-// Conflict returns an error if a cannot commit after earlier, which has committed since the snapshot of a.
+// Conflict returns an error if the write with the access a conflicts with another write. earlier is the access of that other write, which committed
+// after the first write took its snapshot.
 func (a Access) Conflict(earlier Access) error {
 	mine, theirs := slices.Concat(a.Added, a.Replaced, a.Moved), slices.Concat(earlier.Added, earlier.Replaced, earlier.Moved)
 	conflict := func(what, folder string) error {
@@ -129,7 +133,8 @@ func (a Access) Conflict(earlier Access) error {
 	return nil
 }
 
-// common returns an element of folders that is in set or, if below is true, below a folder in set. It returns "" if there is none.
+// common returns an element of folders that is also in set. If below is true, a descendant of a folder in set also matches. It returns "" if there is no
+// match.
 func common(set, folders []string, below bool) string {
 	if len(set) == 0 {
 		return ""

@@ -73,7 +73,7 @@ type walker struct {
 	skipped string // a folder of the current level that is not a partition, preferably one named key=value
 }
 
-// down lists the folders of one level.
+// down lists the folder of each partition in level, and returns the partitions that it finds one level deeper.
 func (w *walker) down(ctx context.Context, level []catalog.PartitionSpec, depth int) ([]catalog.PartitionSpec, error) {
 	below := make([][]catalog.PartitionSpec, len(level))
 	w.skipped = ""
@@ -131,7 +131,8 @@ func (w *walker) skip(name string) {
 	}
 }
 
-// mismatch explains why a folder is not a partition of column. It omits the folder's value, which the user may not be allowed to see.
+// mismatch returns a warning that the folders of t are not named after its partition column. The warning omits the value in the folder's name, which the
+// user may not be allowed to see.
 func mismatch(t *catalog.Table, column, folder string) string {
 	if key, _, ok := strings.Cut(folder, "="); ok {
 		return fmt.Sprintf("no partitions of %s were found: its partition column is %s, but its folders are named %s=…", t.FullName(), column, key)
@@ -156,8 +157,8 @@ type Source struct {
 	Warn func(string)     // receives Found.Mismatch; may be nil
 }
 
-// Partitions lists the folders of a path-partitioned table that prune keeps; the total is then unknown. If the table uses partition projection, it
-// returns only the projected partitions.
+// Partitions implements catalog.Source. For a path-partitioned table it lists the folders and returns the partitions that prune keeps; the total number
+// of partitions is then unknown. If the table uses partition projection, it returns only projected partitions.
 func (s Source) Partitions(ctx context.Context, t *catalog.Table, prune catalog.Pruner) (arrow.Record, int, error) {
 	if !t.PathPartitioned() {
 		return s.Warehouse.Partitions(ctx, t, prune)

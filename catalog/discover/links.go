@@ -10,7 +10,8 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// Owners implements catalog.Warehouse. It reads the manifests of symlink tables and returns the files that they name instead.
+// Owners implements catalog.Warehouse. It replaces the placeholder owner of each symlink table (OfLinks) with owners for the files that the table's
+// manifests list.
 func (s Source) Owners(ctx context.Context, q catalog.Question) ([]catalog.Owner, error) {
 	owners, err := s.Warehouse.Owners(ctx, q)
 	if err != nil {

@@ -57,15 +57,15 @@ func (s Source) projected(ctx context.Context, t *catalog.Table, p *projection.P
 	return catalog.NewRegistry(parts).Parts(), err
 }
 
-// folder is a folder in the locations of partitions.
+// folder is a node in the folder tree that is built from partition locations.
 type folder struct {
 	path  string
 	below map[string]*folder // by name
 	parts []catalog.PartitionSpec
 }
 
-// there returns the partitions whose folders exist. If several partitions share a parent folder, it lists that folder once. It does not check a lone
-// partition; the reader does that.
+// there returns the partitions whose folders exist. If several partitions share a parent folder, it lists that folder once. A partition without siblings
+// is returned unchecked, because the scan finds out whether it exists.
 func (s Source) there(ctx context.Context, parts []catalog.PartitionSpec) ([]catalog.PartitionSpec, error) {
 	root := &folder{below: map[string]*folder{}}
 	for _, p := range parts {
@@ -108,7 +108,7 @@ func (s Source) there(ctx context.Context, parts []catalog.PartitionSpec) ([]cat
 	return out, nil
 }
 
-// keepThere removes the partitions below f that have no folder.
+// keepThere lists the folder f in storage, and removes from the tree the subfolders of f that do not exist.
 func (s Source) keepThere(ctx context.Context, f *folder) error {
 	store, err := s.Set.Store(f.path)
 	lister, ok := store.(connectors.DirLister)
@@ -130,7 +130,7 @@ func (s Source) keepThere(ctx context.Context, f *folder) error {
 	return nil
 }
 
-// record returns the result of Partitions, with an unknown total.
+// record converts parts and err to the return values of Partitions. The total number of partitions is -1, which means unknown.
 func record(t *catalog.Table, parts []catalog.PartitionSpec, err error) (arrow.Record, int, error) {
 	if err != nil {
 		return nil, 0, err

@@ -19,7 +19,8 @@ func (s *Service) CreateDatabase(ctx context.Context, db *hmspb.Database) error 
 	return err
 }
 
-// DropDatabase implements metastore.Service. Glue itself drops a database with all its tables.
+// DropDatabase implements metastore.Service. Glue always drops a database together with its tables, so without cascade this method first checks that the
+// database is empty.
 func (s *Service) DropDatabase(ctx context.Context, name string, cascade bool) error {
 	if !cascade {
 		tables, err := s.TableNames(ctx, name)
@@ -62,8 +63,8 @@ func (s *Service) AddPartitions(ctx context.Context, t *hmspb.Table, parts []*hm
 	return added, nil
 }
 
-// addPage adds as many partitions as one call allows, and also returns the partitions that Glue deferred. If the response is lost, it looks up which
-// partitions were created.
+// addPage adds one batch of partitions in a single call. It returns the partitions that were added and the partitions that Glue deferred, which must be
+// retried. If the response is lost, it queries Glue to find out which partitions were created.
 func (s *Service) addPage(ctx context.Context, t *hmspb.Table, page []*hmspb.Partition, ifNotExists bool) (added, later []*hmspb.Partition, err error) {
 	in, subject := of(t), "partitions of "+t.DbName+"."+t.TableName
 	for _, p := range page {
@@ -104,7 +105,7 @@ func (s *Service) addPage(ctx context.Context, t *hmspb.Table, page []*hmspb.Par
 	return added, later, err
 }
 
-// class returns how to react to the error of one partition.
+// class classifies the error that Glue reported for one partition of a batch. The class determines how the error is handled.
 func (e partitionError) class() awsclient.Class { return awsclient.ClassOf(0, e.ErrorDetail.ErrorCode) }
 
 // made returns the partitions of page that exist in Glue with the locations given in page.

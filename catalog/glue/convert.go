@@ -27,7 +27,7 @@ func nameOf(t *hmspb.Table, values []string) string {
 	return b.String()
 }
 
-// valuesOf is the inverse of nameOf.
+// valuesOf parses partition names into their values. It is the inverse of nameOf.
 func valuesOf(names []string) []values {
 	out := make([]values, len(names))
 	for i, name := range names {
@@ -43,7 +43,7 @@ func valuesOf(names []string) []values {
 	return out
 }
 
-// fromTable returns the definition of a table or view. Athena treats a table without a type as external.
+// fromTable converts a Glue table or view to a Hive metastore definition. A table without a type is treated as external, as in Athena.
 func fromTable(t *table, db, name string) *hmspb.Table {
 	out := &hmspb.Table{
 		TableName: name, DbName: db, Owner: t.Owner, CreateTime: int32(t.CreateTime), TableType: cmp.Or(t.TableType, "EXTERNAL_TABLE"),

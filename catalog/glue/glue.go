@@ -27,7 +27,7 @@ import (
 // Scheme is the prefix of a Glue catalog's address.
 const Scheme = "glue://"
 
-// Limits of Glue, in partitions.
+// The maximum numbers of partitions that Glue handles in one call.
 const (
 	listPage   = 1000 // of a list
 	createPage = 100
@@ -41,14 +41,14 @@ const (
 	stall = 30 * time.Second
 )
 
-// Service is a Data Catalog. It implements metastore.Service.
+// Service is a client for an AWS Glue Data Catalog. It implements metastore.Service.
 type Service struct {
 	calls   *awsclient.Service
 	account *string // whose catalog it is; nil: that of the credentials
 }
 
-// New returns the catalog at an address: glue://REGION, or glue://ACCOUNT@REGION for another account's catalog. The region may be omitted if the
-// environment or the shared AWS configuration files set one; the endpoint comes from there too. New sends no request.
+// New returns a client for the catalog at address, which is glue://REGION, or glue://ACCOUNT@REGION for another account's catalog. The region may be
+// omitted if it is set in the environment or in the shared AWS configuration files. The endpoint is also read from those sources. New sends no request.
 func New(address string, m *sys.Machine) (*Service, error) {
 	account, region, err := parse(address)
 	if err != nil {
@@ -93,7 +93,8 @@ func parse(address string) (account, region string, err error) {
 	return account, region, nil
 }
 
-// call invokes a Glue operation on subject. again means that the operation is safe to execute twice.
+// call invokes a Glue operation. subject describes the affected object in error messages. If again is set, the operation is idempotent and may be
+// retried.
 func (s *Service) call(ctx context.Context, operation, subject string, again bool, in request) (response, error) {
 	in.CatalogId = s.account
 	var out response
@@ -137,7 +138,7 @@ func (s *Service) list(ctx context.Context, operation, subject string, in reques
 	}
 }
 
-// of returns a request about a table.
+// of returns a request in which the database name and the table name of t are set.
 func of(t *hmspb.Table) request {
 	return request{DatabaseName: t.DbName, TableName: t.TableName}
 }

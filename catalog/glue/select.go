@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
-// longestExpression is Glue's limit in characters.
+// longestExpression is the maximum length, in characters, of a partition filter expression in Glue.
 const longestExpression = 2048
 
 // Select implements metastore.Selector.
@@ -32,7 +32,8 @@ func (s *Service) Select(ctx context.Context, t *hmspb.Table, conditions []catal
 	return out, err == nil, err
 }
 
-// expression returns the conditions that Glue evaluates the same way as winnow, joined by AND; "" if there are none.
+// expression builds a Glue partition filter by joining conditions with AND. It includes only conditions that Glue evaluates the same way as winnow, and
+// returns "" if there are none.
 func expression(t *hmspb.Table, conditions []catalog.KeyCondition) string {
 	types := make([]string, len(t.PartitionKeys))
 	for i, c := range t.PartitionKeys {

@@ -171,7 +171,7 @@ func (s *Source) createTable(ctx context.Context, c catalog.CreateTable) (func(c
 	}, err
 }
 
-// changed invalidates the cached metadata that this process has just changed, so that the next statement fetches it again.
+// changed invalidates the cached metadata of a table that this process has just changed, so that the next statement fetches it again.
 func (s *Source) changed(db, name string) {
 	s.namesOf(db).change()
 	t := s.table(db, name)
@@ -179,7 +179,7 @@ func (s *Source) changed(db, name string) {
 	t.partitions.change()
 }
 
-// dropTable removes a table from the metastore. Its files stay, also those of a table that Hive manages.
+// dropTable removes a table from the metastore. It never deletes the table's files, even for a Hive managed table.
 func (s *Source) dropTable(ctx context.Context, c catalog.DropTable) error {
 	db, _ := s.within(c.Database)
 	err := s.service.DropTable(ctx, db, c.Name)
@@ -193,7 +193,7 @@ func (s *Source) dropTable(ctx context.Context, c catalog.DropTable) error {
 	return err
 }
 
-// into returns an error if files that were written for a table no longer fit it.
+// into returns an error if c.Table was dropped or altered in the metastore while files were being written for it.
 func (s *Source) into(ctx context.Context, c catalog.Into) error {
 	t := s.table(c.Table.Database, c.Table.Name)
 	t.definition.change()
@@ -242,8 +242,8 @@ func (s *Source) addPartitions(ctx context.Context, c catalog.AddPartitions) (fu
 	return undo, nil
 }
 
-// current returns, by name, the partitions in parts that exist in the metastore now. It bypasses the cache, because rows written to a partition that
-// someone else has since moved or dropped would be lost.
+// current fetches the given partitions from the metastore, and returns the ones that exist, keyed by name. It bypasses the cache, because rows would be
+// lost if they were written to a partition that someone else has since moved or dropped.
 func (s *Source) current(ctx context.Context, d *definition, parts []catalog.PartitionSpec) (map[string]*catalog.PartitionSpec, error) {
 	have := map[string]*catalog.PartitionSpec{}
 	for page := range slices.Chunk(parts, partitionsPage) {
@@ -298,7 +298,7 @@ func toPartition(t *hmspb.Table, p catalog.PartitionSpec) *hmspb.Partition {
 	return &hmspb.Partition{Values: textsOf(p.Values), DbName: t.DbName, TableName: t.TableName, Sd: &sd, Parameters: map[string]string{}}
 }
 
-// jsonSerDe is the class for JSON that most engines know.
+// jsonSerDe is the JSON SerDe class that most engines support.
 const jsonSerDe = "org.apache.hive.hcatalog.data.JsonSerDe"
 
 // mixedCase are the SerDe properties that Hive recognizes only with exactly this capitalization.

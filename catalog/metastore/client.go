@@ -38,7 +38,7 @@ const (
 	mostBytes = 1 << 30
 )
 
-// client calls a metastore through whichever of its servers responds.
+// client is a Hive metastore client that fails over between the metastore's servers.
 type client struct {
 	servers []string // HOST:PORT
 	machine *sys.Machine
@@ -56,7 +56,7 @@ type client struct {
 	lacks     map[string]bool // names of calls that the servers do not support
 }
 
-// connection is one connection. It is used by one call at a time.
+// connection is a Thrift connection to one metastore server. It is used by one call at a time.
 type connection struct {
 	net.Conn
 	server int
@@ -127,7 +127,8 @@ func (c *client) call(ctx context.Context, reads bool, do func(context.Context, 
 	return c.unavailable(err)
 }
 
-// attempts retries a call until a server responds. It returns the error in that response, or the reason why no server responded.
+// attempts retries a call until a server responds. If a server responds, ok is true and err is the error in the response, if any. Otherwise err is the
+// reason why no server responded.
 func (c *client) attempts(ctx context.Context, reads bool, do func(context.Context, *hmspb.ThriftHiveMetastoreClient) error) (ok bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTime)
 	defer cancel()
@@ -195,7 +196,8 @@ func timedOut(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-// connect returns an idle connection if idle is set and one is available, or else a new one to the first server that accepts it.
+// connect returns a connection to the metastore. If idle is true, it reuses an idle connection when one is available. Otherwise it dials the servers in
+// turn until one accepts.
 func (c *client) connect(ctx context.Context, idle bool) (*connection, error) {
 	c.mu.Lock()
 	if n := len(c.idle); idle && n > 0 {
@@ -312,7 +314,7 @@ func (c *connection) run(ctx context.Context, do func(context.Context, *hmspb.Th
 	return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 }
 
-// next fails over to the server after failed, and closes the idle connections to the failed server.
+// next fails over from the server with the index failed to the following server. It closes the idle connections to the failed server.
 func (c *client) next(failed int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -342,7 +344,7 @@ func answered(err error) bool {
 	return unknownCall(err) || isApplication(err, thrift.INTERNAL_ERROR)
 }
 
-// unknownCall reports whether the server does not know the call.
+// unknownCall reports whether err means that the server does not implement the Thrift method.
 func unknownCall(err error) bool { return isApplication(err, thrift.UNKNOWN_METHOD) }
 
 func isApplication(err error, kind int32) bool {
@@ -383,7 +385,8 @@ func (c *client) explain(err error) error {
 // refusals are substrings of the messages with which metastore authorizers deny a call. The protocol has no dedicated exception for that.
 var refusals = []string{"Permission denied", "AccessControlException", "AuthorizationException", "does not have privileges"}
 
-// either makes a call in the form that newer servers support, and falls back to the older form.
+// either makes a call that has two variants. It tries the function newer first, and falls back to the function older if the server does not implement
+// the newer Thrift method.
 func either[T any](ctx context.Context, c *client, reads bool, name string, newer, older func(context.Context, *hmspb.ThriftHiveMetastoreClient) (T, error)) (out T, err error) {
 	c.mu.Lock()
 	old := c.lacks[name]

@@ -29,7 +29,7 @@ func sortedNames(names []string) []string {
 	return slices.Compact(out)
 }
 
-// fromDatabase returns the definition of a database, with prefix before its name.
+// fromDatabase converts a metastore database to a catalog.Database, and prepends prefix to its name.
 func fromDatabase(prefix string, db *hmspb.Database) *catalog.Database {
 	return &catalog.Database{
 		Name: prefix + strings.ToLower(db.Name), Catalog: Catalog, Comment: db.GetDescription(),
@@ -45,7 +45,8 @@ func fromLocation(l string) string {
 	return strings.TrimSuffix(l, "/")
 }
 
-// toLocation is the inverse of fromLocation. Without a scheme, other engines would look in their own default file system.
+// toLocation is the inverse of fromLocation. It adds the file: scheme to a local path, because other engines would otherwise look for the path in their
+// own default file system.
 func toLocation(l string) string {
 	if strings.HasPrefix(l, "/") {
 		return "file:" + l
@@ -53,7 +54,7 @@ func toLocation(l string) string {
 	return l
 }
 
-// valueOf returns the value of a partition column.
+// valueOf converts a partition value from the metastore to a catalog.Value. The name of the default partition becomes NULL.
 func valueOf(text string) catalog.Value {
 	if text == datatype.DefaultPartition {
 		return catalog.Value{Null: true}
@@ -69,8 +70,10 @@ func valuesOf(texts []string) []catalog.Value {
 	return out
 }
 
-// fromTable converts the metastore definition of a table or view. If its files cannot be read, the result records the reason. If the definition cannot
-// be parsed, only the names, the location and the error are set. prefix is prepended to database names.
+// fromTable converts the metastore definition of a table or view to a catalog.Table, and prepends prefix to database names.
+//
+// If winnow cannot read the table's files, the result records the reason. If the definition cannot be parsed, only the names, the location and the error
+// are set.
 func fromTable(prefix string, t *hmspb.Table, check func(*catalog.Table) error) *catalog.Table {
 	out := &catalog.Table{
 		Database: prefix + strings.ToLower(t.DbName), Catalog: Catalog, Name: strings.ToLower(t.TableName), Kind: catalog.Kind(t.TableType),
@@ -169,7 +172,8 @@ func fromFormat(sd *hmspb.StorageDescriptor) catalog.Format {
 	return f
 }
 
-// refused returns an error if the format of a table is not enough to read its files correctly, or nil if the definition shows no such obstacle.
+// refused returns an error if the definition of t shows that reading its files in the declared format would not give the correct rows. Otherwise it
+// returns nil.
 func refused(t *hmspb.Table) error {
 	params := map[string]string{}
 	for key, value := range t.Parameters {

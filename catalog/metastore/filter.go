@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
-// mostChoices is the maximum length of an IN list in a filter. The metastore parses the resulting ORs recursively.
+// mostChoices is the maximum length of an IN list in a partition filter. The list is sent as a chain of ORs, which the metastore parses recursively.
 const mostChoices = 100
 
 // Select implements Selector with the metastore's partition filter. It gives up if more than one page of partitions matches, because the call is not
@@ -30,7 +30,8 @@ func (h hive) Select(ctx context.Context, t *hmspb.Table, conditions []catalog.K
 	return found, ok, err
 }
 
-// filter returns, in the metastore's filter syntax, the conditions that it evaluates the same way as winnow, or "" if there are none.
+// filter translates conditions to the metastore's filter syntax. It includes only conditions that the metastore evaluates the same way as winnow, and
+// returns "" if there are none.
 func filter(t *hmspb.Table, conditions []catalog.KeyCondition) string {
 	var all []string
 	for _, c := range conditions {
@@ -45,7 +46,8 @@ func filter(t *hmspb.Table, conditions []catalog.KeyCondition) string {
 	return strings.Join(all, " and ")
 }
 
-// comparison returns a comparison of a partition column with a value, or "" if the metastore might leave out a partition that satisfies it.
+// comparison returns the filter text that compares a partition column with a value. It returns "" if the metastore might wrongly omit a partition that
+// satisfies the comparison.
 func comparison(key *hmspb.FieldSchema, op, value string) string {
 	const digits, letters = "0123456789", "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	madeOf := func(text, characters string) bool { return text != "" && strings.Trim(text, characters) == "" }

@@ -17,10 +17,11 @@ import (
 // addPage is how many partitions are added by one call. Such a call takes several seconds on a small metastore.
 const addPage = 250
 
-// readable declares to the metastore that this client can read the definition of any table. Whether it can read the rows is checked by refused.
+// readable is the set of client capabilities that is sent to the metastore, so that it returns the definition of any table. The function refused checks
+// separately whether winnow can read the rows.
 var readable = hmspb.ClientCapabilities{Values: []hmspb.ClientCapability{hmspb.ClientCapability_INSERT_ONLY_TABLES}}
 
-// hive is a metastore of Hive 2, 3 or 4.
+// hive implements Service for a Hive 2, 3 or 4 metastore.
 type hive struct{ *client }
 
 // HiveConfig holds the address of a Hive metastore and the identity used to connect to it.
@@ -44,7 +45,7 @@ func Hive(cfg HiveConfig, m *sys.Machine) (Service, error) {
 	return hive{newClient(at, cfg, m)}, nil
 }
 
-// read makes a call that changes nothing.
+// read makes a read-only metastore call.
 func (h hive) read(ctx context.Context, do func(context.Context, *hmspb.ThriftHiveMetastoreClient) error) error {
 	return h.call(ctx, true, do)
 }

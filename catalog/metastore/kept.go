@@ -43,7 +43,7 @@ type asking[T any] struct {
 	slow  bool // a caller has already waited for the duration of patience
 }
 
-// age returns how old the value may become.
+// age returns the maximum age of the cached value.
 func (k *kept[T]) age() time.Duration { return max(minAge, loadPart*k.took) }
 
 // get returns the cached response if it is fresh enough, and otherwise calls ask. The error is ErrNone if the object no longer exists in the metastore.
@@ -88,8 +88,10 @@ func (k *kept[T]) get(ctx context.Context, now func() time.Time, ask func(contex
 	return k.value, nil
 }
 
-// getUnlessHung is like get, for a caller that may not need the response. Once a call to the metastore has hung, only the caller that starts a new call
-// waits for it, and only briefly. Until the metastore responds again, the result is the last response or the error of the hung call.
+// getUnlessHung is like get, but avoids blocking a caller that may not need the response.
+//
+// Once a call to the metastore has hung, only the caller that starts a new call waits for it, and only briefly. Until the metastore responds again,
+// getUnlessHung returns the last response or, if there is none, the error of the hung call.
 func (k *kept[T]) getUnlessHung(ctx context.Context, now func() time.Time, ask func(context.Context) (T, error)) (T, error) {
 	k.mu.Lock()
 	why := k.hung
@@ -148,7 +150,7 @@ func (k *kept[T]) ask(ctx context.Context, a *asking[T], now func() time.Time, a
 }
 
 // change invalidates the cached response after this process has changed the object. The next statement waits for a fresh response even if the metastore
-// failed shortly before, since it was available for the change.
+// failed recently, because the change shows that the metastore is available again.
 func (k *kept[T]) change() {
 	k.mu.Lock()
 	defer k.mu.Unlock()

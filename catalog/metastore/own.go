@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// ownOf returns a partition's own definition, or nil if it matches the table's.
+// ownOf returns the format and columns of a partition with the storage descriptor sd, or nil if they match the table's.
 func (d *definition) ownOf(sd *hmspb.StorageDescriptor, check func(*catalog.Table) error) (*foreign, error) {
 	if d.Refused != nil || d.SparkProvider() != "" { // Spark reads all partitions of a data source as the table says
 		return nil, nil
@@ -54,8 +54,8 @@ func (d *definition) ownOf(sd *hmspb.StorageDescriptor, check func(*catalog.Tabl
 	return &foreign{own: own}, err
 }
 
-// withTypes returns the table's columns with the types of the partition's columns of the same names, which may be in a different order. Nested types are
-// taken from the table, since their fields are also matched by name.
+// withTypes returns a copy of the table's columns in which each column has the type of the partition's column of the same name. The two lists may be in
+// a different order. Nested columns keep the table's type, since their fields are also matched by name.
 func withTypes(table, partition []catalog.Column) []catalog.Column {
 	out := slices.Clone(table)
 	for _, c := range partition {
@@ -66,7 +66,7 @@ func withTypes(table, partition []catalog.Column) []catalog.Column {
 	return out
 }
 
-// effective returns the SerDe properties without those that engines and Glue's crawlers add to no effect.
+// effective returns the SerDe properties of f that affect how files are read. It omits irrelevant properties that engines and Glue's crawlers add.
 func effective(f catalog.Format) map[string]string {
 	props := maps.Clone(f.Props)
 	delete(props, "paths")

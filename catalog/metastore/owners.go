@@ -7,8 +7,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Owners implements catalog.Warehouse. A metastore cannot be searched by location, so its tables are read, from memory if they are recent. The error is
-// UNAVAILABLE if a table may be anywhere because the metastore does not respond.
+// Owners implements catalog.Warehouse. A metastore cannot be searched by location, so Owners examines all its tables, using cached definitions if they
+// are recent. It fails with UNAVAILABLE if the location of a table is unknown because the metastore does not respond.
 func (s *Source) Owners(ctx context.Context, q catalog.Question) ([]catalog.Owner, error) {
 	if q.Of != nil && q.Of.Catalog != "" {
 		q = q.With(q.Of.Owners())

@@ -44,7 +44,7 @@ type partitions struct {
 	own    map[int]foreign // definitions that differ from the table's, by row
 }
 
-// foreign is a partition's own definition, which differs from its table's.
+// foreign is the format and column list of a partition that does not use those of its table.
 type foreign struct {
 	own     catalog.Own
 	refused error // why it cannot be read
@@ -73,8 +73,8 @@ func (s *Source) Partitions(ctx context.Context, t *catalog.Table, prune catalog
 	return catalog.PartitionRecord(t, found), int(p.keys.NumRows()), nil
 }
 
-// selected returns the partitions that satisfy the conditions of a query, if the full list is not cached and the service can filter. The full list is
-// read in the background, for the next query.
+// selected asks the metastore for only the partitions that satisfy a query's conditions. It returns false if the full partition list is cached or the
+// service cannot filter. The full list is read in the background for the next query.
 func (s *Source) selected(ctx context.Context, t *catalog.Table) ([]catalog.PartitionSpec, bool, error) {
 	by, can := s.service.(Selector)
 	kept := s.table(t.Database, t.Name)
@@ -167,7 +167,7 @@ func (s *Source) partitions(ctx context.Context, t *catalog.Table) (*partitions,
 	return p, nil
 }
 
-// readNames reads the values of all partitions. It reuses the places cached in old, which may be nil.
+// readNames fetches the values of all partitions of a table. It reuses the partition locations and formats cached in old, which may be nil.
 func (s *Source) readNames(ctx context.Context, d *definition, old *partitions) (*partitions, error) {
 	names, err := s.service.PartitionNames(ctx, d.there)
 	if err != nil {
@@ -202,7 +202,7 @@ func (s *Source) readNames(ctx context.Context, d *definition, old *partitions) 
 	return p, nil
 }
 
-// takePlaces copies from old the cached places of partitions that still exist. Both lists are sorted.
+// takePlaces copies the cached locations and formats from old to p, for the partitions that still exist. Both partition lists are sorted.
 func (p *partitions) takePlaces(old *partitions) {
 	old.mu.Lock()
 	defer old.mu.Unlock()
@@ -224,7 +224,7 @@ func (p *partitions) takePlaces(old *partitions) {
 	}
 }
 
-// values returns the values of a partition. They share the memory of the list.
+// values returns the values of the partition in the given row. The strings share memory with p.keys.
 func (p *partitions) values(row int) []catalog.Value {
 	out := make([]catalog.Value, p.keys.NumCols())
 	for i, c := range p.keys.Columns() {
@@ -242,7 +242,7 @@ func (p *partitions) find(values []catalog.Value) (row int, ok bool) {
 	return sort.Find(len(p.places), func(i int) int { return catalog.CompareValues(values, p.values(i)) })
 }
 
-// pruned returns the rows that prune keeps; all if it is nil.
+// pruned returns the row numbers of the partitions that prune keeps. If prune is nil, it returns all row numbers.
 func (p *partitions) pruned(ctx context.Context, prune catalog.Pruner) ([]int, error) {
 	rows := make([]int, 0, len(p.places))
 	var keep []bool
@@ -260,7 +260,8 @@ func (p *partitions) pruned(ctx context.Context, prune catalog.Pruner) ([]int, e
 	return rows, nil
 }
 
-// specs returns the partitions in rows. It waits for places that have never been read, and waits briefly for stale places to be refreshed.
+// specs returns the partitions in the given rows, with their locations and formats. It waits for locations and formats that have never been fetched, but
+// waits only briefly for stale ones to be refreshed.
 func (s *Source) specs(ctx context.Context, p *partitions, rows []int) ([]catalog.PartitionSpec, error) {
 	missing, old := p.due(rows, s.cfg.Machine.Now())
 	if err := s.readPlaces(ctx, p, missing); err != nil {
@@ -297,8 +298,8 @@ func (s *Source) specs(ctx context.Context, p *partitions, rows []int) ([]catalo
 	return out, nil
 }
 
-// due returns the rows whose places have never been read, and the rows whose places are stale. For a while, it does not return the same stale rows to
-// other callers.
+// due selects the rows whose location and format must be fetched. missing holds the rows that have never been fetched, and old holds the rows whose
+// cached data is stale. A stale row is not returned to other callers for the next minAge.
 func (p *partitions) due(rows []int, now time.Time) (missing, old []int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -348,7 +349,7 @@ type place struct {
 	own      *foreign // nil: as the table
 }
 
-// placeOf extracts the values and the place of a partition from its metastore definition.
+// placeOf extracts the values, location and format of a partition from its metastore definition.
 func (d *definition) placeOf(f *hmspb.Partition, check func(*catalog.Table) error) ([]catalog.Value, place, error) {
 	if f == nil || len(f.Values) != len(d.Partition) {
 		return nil, place{}, diag.Errorf(diag.Protocol, "the metastore's definition of a partition of %s is not complete", d.FullName())
@@ -370,7 +371,7 @@ func (d *definition) placeOf(f *hmspb.Partition, check func(*catalog.Table) erro
 	return values, to, err
 }
 
-// keep caches the metastore's response for the partitions in rows. Partitions that no longer exist get no place.
+// keep caches the locations and formats that the metastore has returned for the partitions in rows. A partition that no longer exists gets no location.
 func (p *partitions) keep(rows []int, found []*hmspb.Partition, at time.Time, check func(*catalog.Table) error) error {
 	places := make(map[int]place, len(found))
 	for _, f := range found {
@@ -398,8 +399,8 @@ func (p *partitions) keep(rows []int, found []*hmspb.Partition, at time.Time, ch
 	return nil
 }
 
-// fill prefetches the places that no query has needed yet, so that the table stays readable while the metastore is down. After each call it pauses for
-// as long as the call took.
+// fill prefetches the partition locations and formats that no query has needed yet, so that the table stays readable while the metastore is down. After
+// each call it pauses for as long as the call took.
 func (s *Source) fill(ctx context.Context, of *table, p *partitions) {
 	s.filling.Lock()
 	defer s.filling.Unlock()

@@ -20,10 +20,10 @@ const (
 	probeTime = 10 * time.Second
 )
 
-// errHangs is the error of a call whose server does not respond to a probe either.
+// errHangs is the error for a call that gets no response from a server that does not respond to a probe either.
 var errHangs = errors.New("the metastore responded neither to the request nor to a connection test")
 
-// failure returns err, the reason why a call got no response, if it counts toward the circuit breaker. Authentication failures and malformed responses
+// failure returns err if the failed call counts toward opening the circuit breaker, and nil otherwise. Authentication failures and malformed responses
 // do not count: they arrive immediately, and their messages say what to fix.
 func failure(err error) error {
 	if d := (*diag.Error)(nil); errors.As(err, &d) && d.Kind != diag.Unavailable || garbage(err) && !errors.Is(err, io.EOF) {
@@ -32,8 +32,10 @@ func failure(err error) error {
 	return err
 }
 
-// enter begins a call, unless the circuit breaker rejects it. After the breaker's pause, the trial call is a probe, for which callers wait only briefly.
-// A metastore that has refused connections is probed without a pause, so that it is used as soon as it has restarted.
+// enter asks the circuit breaker for permission to make a call, and returns an error if the call is rejected.
+//
+// When the breaker is half-open, enter sends a probe as the trial call, and callers wait for it only briefly. A metastore that has refused connections
+// is probed without the breaker's usual pause, so that it is used as soon as it has restarted.
 func (c *client) enter(ctx context.Context) error {
 	c.mu.Lock()
 	c.service.EndPauseAfter(syscall.ECONNREFUSED)
@@ -73,7 +75,8 @@ func (c *client) probeAny(ctx context.Context) (err error) {
 	return err
 }
 
-// probe makes a small call that needs the server's database, on a new connection. The error is errHangs if that takes longer than probeTime.
+// probe checks the health of a server. It opens a new connection and makes a small call that the server must answer from its backing database. It
+// returns errHangs if that takes longer than probeTime.
 func (c *client) probe(ctx context.Context, server int) error {
 	ctx, cancel := context.WithTimeout(ctx, c.probeTime)
 	defer cancel()
@@ -95,8 +98,8 @@ func (c *client) probe(ctx context.Context, server int) error {
 	return fmt.Errorf("%w in %s", errHangs, c.probeTime)
 }
 
-// watch is like conn.run, for a call that may be abandoned. A large response can take minutes, so elapsed time alone does not show that a server hangs.
-// The call continues as long as the server responds to probes.
+// watch is like conn.run, but abandons the call if the server hangs. A large response can take minutes, so elapsed time alone does not indicate a hang.
+// The call therefore continues as long as the server responds to probes.
 func (c *client) watch(ctx context.Context, conn *connection, do func(context.Context, *hmspb.ThriftHiveMetastoreClient) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -21,10 +21,10 @@ import (
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
-// Catalog is the name of the catalog: table t of the metastore's database d is hive.d.t.
+// Catalog is the name under which the metastore is attached. Table t in the metastore's database d is called hive.d.t.
 const Catalog = "hive"
 
-// viewTime is how long statements share a snapshot.
+// viewTime is how long a snapshot is reused by later statements.
 const viewTime = 2 * time.Second
 
 // Config configures a Source.
@@ -56,7 +56,7 @@ type Source struct {
 	view   view
 }
 
-// view is the last snapshot that was returned.
+// view caches the snapshot that Source returned most recently.
 type view struct {
 	own   *catalog.Snapshot // the warehouse's part
 	whole *catalog.Snapshot
@@ -135,7 +135,8 @@ func (s *Source) with(ctx context.Context, own *catalog.Snapshot) (*catalog.Snap
 	return &whole, nil
 }
 
-// empty returns an error if a warehouse has a table. If it were hidden, nothing would keep others from reading or deleting its files.
+// empty returns an error if the warehouse snapshot own contains a table. Making the metastore the only catalog would hide such a table, and nothing
+// would then prevent other users from reading or deleting its files.
 func empty(own *catalog.Snapshot) error {
 	if err := own.List(); err != nil {
 		return err
@@ -149,7 +150,7 @@ func empty(own *catalog.Snapshot) error {
 	return nil
 }
 
-// forgetView makes the next statement see what has changed.
+// forgetView discards the cached snapshot, so that the next statement sees the latest changes.
 func (s *Source) forgetView() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -179,7 +180,8 @@ func (s *Source) prefix() string {
 	return Catalog + "."
 }
 
-// within returns the name of a database in the metastore; ok is false if the database does not belong to the metastore.
+// within returns the name that a database has inside the metastore, without the catalog prefix. ok is false if the database does not belong to the
+// metastore.
 func (s *Source) within(database string) (name string, ok bool) {
 	name, ok = strings.CutPrefix(strings.ToLower(database), s.prefix())
 	return name, ok && name != ""
@@ -195,13 +197,13 @@ type tables struct {
 	last int                       // index of the name that was requested last
 }
 
-// List reads the names.
+// List fetches the table names of the database.
 func (t *tables) List() error {
 	_, err := t.s.tableNames(t.db)
 	return err
 }
 
-// Names returns the names in order; none if they cannot be read.
+// Names returns the sorted table names, or nil if they cannot be fetched.
 func (t *tables) Names() []string {
 	names, err := t.s.tableNames(t.db)
 	if err != nil {
@@ -297,7 +299,7 @@ func (s *Source) table(db, name string) *table {
 	return s.tables[full]
 }
 
-// definition returns the definition of a table. It is the same pointer while nothing has changed.
+// definition returns the definition of a table. It returns the same pointer as long as the definition has not changed.
 func (s *Source) definition(db, name string) (*catalog.Table, error) {
 	d, err := s.defined(context.Background(), db, name)
 	if err != nil {
@@ -323,7 +325,7 @@ func (s *Source) defined(ctx context.Context, db, name string) (*definition, err
 	return d, err
 }
 
-// whole is like defined, but returns an error if the definition is damaged. It is for callers that need more than names.
+// whole is like defined, but returns an error if the definition cannot be parsed. It is for callers that need more than the table's name.
 func (s *Source) whole(ctx context.Context, db, name string) (*definition, error) {
 	d, err := s.defined(ctx, db, name)
 	if err == nil && d.Damaged != nil {
@@ -332,7 +334,7 @@ func (s *Source) whole(ctx context.Context, db, name string) (*definition, error
 	return d, err
 }
 
-// define returns the definition for the metastore table there. It reuses the definition cached in t if nothing has changed.
+// define converts a table fetched from the metastore to a definition. It reuses the definition cached in t if nothing has changed.
 func (s *Source) define(t *table, there *hmspb.Table) *definition {
 	old, _, ok := t.definition.last(s.cfg.Machine.Now)
 	if ok && reflect.DeepEqual(old.there, there) {

@@ -18,10 +18,10 @@ import (
 // A table that Spark has created with CREATE TABLE … USING or saveAsTable is a data source table. Its true definition is in its properties. Where Hive
 // could not read it, the storage descriptor is a placeholder: a sequence file with one column.
 
-// sparkSchema is the property with the columns as JSON, and the prefix of the properties for partitions and buckets.
+// sparkSchema is the table property in which Spark stores the columns as JSON. It is also the prefix of Spark's properties for partitions and buckets.
 const sparkSchema = "spark.sql.sources.schema"
 
-// sparkFormat says how winnow reads the files of a data source.
+// sparkFormat describes how winnow reads the files of a Spark data source, such as csv.
 type sparkFormat struct {
 	serde   string
 	props   map[string]string // properties that every table of this format gets
@@ -73,7 +73,7 @@ func numbered(props map[string]string, prefix string) (values []string) {
 	}
 }
 
-// sparkColumns sets the data and partition columns of t, if its properties have them.
+// sparkColumns sets the data and partition columns of t from the Spark schema in its properties, if there is one.
 func sparkColumns(t *catalog.Table) error {
 	text := cmp.Or(t.Props[sparkSchema], strings.Join(numbered(t.Props, sparkSchema+".part."), ""))
 	if text == "" {

@@ -29,7 +29,8 @@ type prestoView struct {
 	} `json:"columns"`
 }
 
-// fromView sets the query of a view and its columns. The query's default database has its name in the metastore; "" means the view's database.
+// fromView sets the query and the columns of the view out from its metastore definition t. The query's default database is set to its name inside the
+// metastore, without the catalog prefix; "" means the database of the view.
 func fromView(out *catalog.Table, t *hmspb.Table) (err error) {
 	out.View = catalog.ViewDef{Original: t.GetViewOriginalText(), Text: t.GetViewExpandedText()}
 	if text, ok := strings.CutPrefix(out.View.Original, prestoBegin); ok {
@@ -83,7 +84,7 @@ func fromPresto(out *catalog.Table, text string) error {
 	return nil
 }
 
-// hiveType returns the Hive name of a type of Trino, such as array<struct<a:int>> for array(row(a integer)).
+// hiveType converts a Trino type name to a Hive type name. For example, array(row(a integer)) becomes array<struct<a:int>>.
 func hiveType(t string) string {
 	t = strings.TrimSpace(t)
 	name, args := t, ""
@@ -124,7 +125,7 @@ func hiveType(t string) string {
 	return t
 }
 
-// hiveField returns a field of a struct as it appears in the name of the type.
+// hiveField formats a struct field for use in a Hive type name: the name in backticks, a colon and the type.
 func hiveField(name, typ string) string {
 	return "`" + strings.ReplaceAll(name, "`", "``") + "`:" + typ
 }

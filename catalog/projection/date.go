@@ -11,17 +11,17 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Layout is a parsed date pattern of Java, such as yyyy/MM/dd.
+// Layout is a parsed Java date pattern, such as yyyy/MM/dd.
 type Layout []part
 
-// part is a run of equal letters, or literal text.
+// part is one element of a date pattern: a run of the same pattern letter, such as yyyy, or literal text.
 type part struct {
 	letter byte // 0: text
 	width  int
 	text   string
 }
 
-// letters are the pattern letters of times, from the largest unit to the smallest.
+// letters are the supported date and time pattern letters, from the largest unit to the smallest.
 const letters = "yMdHmsS"
 
 // ParseLayout parses a pattern. ok is false if it has a letter that is not supported.
@@ -83,7 +83,7 @@ func (l Layout) format(t time.Time) string {
 	return b.String()
 }
 
-// of returns the part p of t.
+// of returns the field of t that p stands for, such as the year or the month.
 func (p part) of(t time.Time) int {
 	switch p.letter {
 	case 'y':
@@ -100,7 +100,7 @@ func (p part) of(t time.Time) int {
 	return t.Second()
 }
 
-// Parse parses a string in the layout. Parts that the layout lacks are those of 1970-01-01 00:00:00.
+// Parse parses text according to the layout. Fields that the layout omits are taken from 1970-01-01 00:00:00.
 func (l Layout) Parse(text string) (time.Time, bool) {
 	year, rest := 1970, map[byte]int{'M': 1, 'd': 1}
 	for i, p := range l {
@@ -150,8 +150,8 @@ func (l Layout) Parse(text string) (time.Time, bool) {
 	return t, text == "" && int(t.Month()) == rest['M'] && t.Day() == rest['d'] && t.Hour() == rest['H'] && t.Minute() == rest['m']
 }
 
-// later returns t plus n units. The unit is one of letters, or 'w' for weeks. If the month has no such day, it returns the last day of the
-// month.
+// later returns t plus n units. unit is a pattern letter from the constant letters, or 'w' for weeks. If the resulting month is too short for the day of
+// t, the result is the last day of that month.
 func later(t time.Time, n int, unit byte) time.Time {
 	switch unit {
 	case 'y':
@@ -172,7 +172,7 @@ func later(t time.Time, n int, unit byte) time.Time {
 	return t.Add(time.Duration(n) * time.Second)
 }
 
-// unitOf returns the unit called name, such as DAYS or HOUR; 0 if there is none.
+// unitOf returns the pattern letter for a unit name such as DAYS or HOUR, or 0 if the name is unknown.
 func unitOf(name string) byte {
 	switch strings.TrimSuffix(strings.ToUpper(strings.TrimSpace(name)), "S") {
 	case "YEAR":

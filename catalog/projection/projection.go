@@ -28,7 +28,7 @@ type Projection struct {
 	respelled []respelling
 }
 
-// respelling is a partition column whose values are spelled differently in the names of folders.
+// respelling describes a projected date column whose values have a different format in folder names than in SQL.
 type respelling struct {
 	index         int
 	value, folder Layout
@@ -38,14 +38,14 @@ func (p *Projection) column(i int) column {
 	return column{name: p.table.Partition[i].Name, typ: p.table.Partition[i].Type, props: p.props}
 }
 
-// values returns the values of a partition column, in order. The error has the code LIMIT if there are too many.
+// values is a function that returns the values of a projected partition column, in order. It fails with LIMIT if there are too many.
 type values func(now time.Time) ([]string, error)
 
-// most is the maximum number of values of a column.
+// most is the maximum number of values of a projected partition column.
 const most = 1_000_000
 
-// Of returns the projection of t. It is nil if projection is off, or if it describes no column, in which case the folders are the partitions. Errors
-// have the code CONFIG and name the property.
+// Of returns the partition projection of t. It returns nil if projection is disabled or the properties describe no column; the partitions are then
+// discovered from the table's folders. Errors have the code CONFIG and name the invalid property.
 func Of(t *catalog.Table) (*Projection, error) {
 	props := make(map[string]string, len(t.Props))
 	for k, v := range t.Props {
@@ -81,8 +81,8 @@ func Of(t *catalog.Table) (*Projection, error) {
 // Values returns the possible values of partition column i.
 func (p *Projection) Values(i int, now time.Time) ([]string, error) { return p.columns[i](now.UTC()) }
 
-// Steps returns the interval between the values of partition column i: n units. For dates it also returns their layout, and the unit as a pattern letter
-// or 'w' for weeks.
+// Steps returns the interval n between consecutive values of partition column i. For a date column it also returns the layout of the values and the unit
+// of n, which is a pattern letter or 'w' for weeks.
 func (p *Projection) Steps(i int) (l Layout, n int64, unit byte) {
 	c := p.column(i)
 	n = property.ProjectionInterval.For(c.name).Get(c.props)
@@ -122,7 +122,8 @@ func Folder(template string) string {
 	return cmp.Or(fixed[:strings.LastIndexByte(fixed, '/')+1], "/")
 }
 
-// Writable reports whether new partitions are in key=value folders, into which INSERT writes.
+// Writable reports whether INSERT can write to the table. That requires the projected locations to be the default key=value folders, which INSERT
+// creates.
 func (p *Projection) Writable() bool {
 	if len(p.respelled) > 0 {
 		return false
@@ -148,7 +149,7 @@ func (c column) prop(p settings.Setting[string]) string { return c.props[p.For(c
 
 func (c column) isDate() bool { return property.ProjectionType.For(c.name).Get(c.props) == "date" }
 
-// wrong returns the error for a property with a wrong value.
+// wrong returns the error for a projection property of the column that is missing or invalid. want describes the valid values.
 func (c column) wrong(p settings.Setting[string], want string) *diag.Error {
 	if c.prop(p) == "" {
 		return diag.Errorf(diag.Config, "the table lacks the property %q: %s", p.For(c.name).Key, want)
@@ -174,7 +175,7 @@ func (c column) values() (values, error) {
 	return nil, c.wrong(property.ProjectionType, "enum, integer, date or injected")
 }
 
-// ends returns the two bounds in the range property.
+// ends returns the lower and upper bounds from the column's range property. want describes the valid values for the error message.
 func (c column) ends(want string) (from, to string, err error) {
 	from, to, ok := strings.Cut(c.prop(property.ProjectionRange), ",")
 	if !ok || strings.Contains(to, ",") {
@@ -219,7 +220,7 @@ func (c column) tooMany() error {
 		WithHint("narrow %q, or increase %q", property.ProjectionRange.For(c.name).Key, property.ProjectionInterval.For(c.name).Key)
 }
 
-// padded returns v with at least the given number of digits.
+// padded formats v in decimal, padded with leading zeros to the given number of digits.
 func padded(v int64, digits int) string {
 	text := strconv.FormatInt(v, 10)
 	sign := ""
@@ -229,13 +230,13 @@ func padded(v int64, digits int) string {
 	return sign + strings.Repeat("0", max(0, digits-len(text))) + text
 }
 
-// wantedKey returns the key of the property that Inject sets in a copy of a table.
+// wantedKey returns the key of the internal table property in which Inject stores a query's values for an injected column.
 func wantedKey(column string) string { return "projection." + column + ".wanted" }
 
 // injectedSeparator separates values in the property that Inject sets.
 const injectedSeparator = "\x00"
 
-// injected returns the values that the conditions of a query name.
+// injected returns the value generator for a column of projection type "injected". Its values are the ones given in the query's filter; see Inject.
 func (c column) injected() values {
 	return func(time.Time) ([]string, error) {
 		if list := c.props[wantedKey(c.name)]; list != "" {
@@ -259,7 +260,7 @@ func Injected(t *catalog.Table) (names []string) {
 	return names
 }
 
-// Inject returns t with the values that a query names for an injected column.
+// Inject returns a copy of t in which the injected partition column called name has the values in list. The values come from a query's filter.
 func Inject(t *catalog.Table, name string, list []string) *catalog.Table {
 	t = t.Clone()
 	t.Props[wantedKey(name)] = injectedSeparator + strings.Join(list, injectedSeparator)

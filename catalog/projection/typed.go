@@ -10,8 +10,10 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// valueLayout returns the layout of the values of a projected date column whose folders have the layout l. It differs from l if the column is a
-// date or timestamp and a cast cannot read the names of the folders, such as 2021/05/01. It is then the ISO form with the same parts as l.
+// valueLayout returns the layout of the SQL values of a projected date column whose folder names have the layout l.
+//
+// The result is normally l. If the column is a date or timestamp and a cast cannot parse the folder names, such as 2021/05/01, the result is the ISO
+// layout with the same fields as l.
 func valueLayout(l Layout, t arrow.DataType) Layout {
 	name := l.format(time.Date(2021, 11, 23, 14, 15, 16, 0, time.UTC))
 	meant, _ := l.Parse(name)

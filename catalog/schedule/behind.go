@@ -2,8 +2,8 @@ package schedule
 
 import "time"
 
-// Behind counts the scheduled queries that need attention: failed is the number whose last run has failed, and late the number with a run that
-// should have begun some minutes ago. Disabled queries are not counted.
+// Behind counts the scheduled queries that need attention. failed is the number of queries whose last run failed. late is the number of queries with a
+// run that is overdue by more than the grace period. Disabled queries are not counted.
 func Behind(s State, now time.Time) (failed, late int, err error) {
 	all, err := s.Queries()
 	if err != nil {
@@ -31,7 +31,8 @@ func Behind(s State, now time.Time) (failed, late int, err error) {
 	return failed, late, nil
 }
 
-// Left returns the names of the queries with a due run that a process without authentication must leave to the server.
+// Left returns the names of the scheduled queries that have a due run but can only be run by a server with authentication. A process without
+// authentication must skip them.
 func Left(s State, now time.Time) (names []string, err error) {
 	all, err := s.Queries()
 	for _, q := range all {

@@ -8,7 +8,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Change changes the schedule of q. If both the old and the new schedule run at most once a day, there is one run today.
+// Change sets the cron expression and the time zone of q. If both the old and the new schedule run at most once a day, the change neither repeats nor
+// skips today's run.
 func (q *Query) Change(when, zone string, now time.Time) error {
 	old, err := q.Schedule()
 	if err != nil {
@@ -37,7 +38,8 @@ func (q *Query) Change(when, zone string, now time.Time) error {
 	return nil
 }
 
-// Order returns an error if a query depends on itself, directly or indirectly.
+// Order checks the dependencies of q on other scheduled queries. It returns an error if a dependency does not exist, or if a query depends on itself,
+// directly or indirectly.
 func Order(s State, q *Query) error {
 	all, err := s.Queries()
 	if err != nil {
@@ -100,7 +102,8 @@ func SetDisabled(s State, q *Query, disabled bool, now time.Time) error {
 	return nil
 }
 
-// Now creates an execution for the current time, as EXECUTE does. It follows the runs that are due, and the next run begins where it ends.
+// Now creates an execution of q for the current time, as EXECUTE does. The execution is queued after the runs that are already due. The time range of
+// the next scheduled run starts where this execution's range ends.
 func Now(s State, q *Query, now time.Time) (*Execution, error) {
 	when, err := q.Schedule()
 	if err != nil {

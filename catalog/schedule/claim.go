@@ -15,7 +15,7 @@ const (
 	maxLost  = 10
 )
 
-// Enter creates an Execution for each run that was due after the last call and not after now.
+// Enter creates an Execution for each run of q that has become due since the previous call, up to and including now.
 func Enter(s State, q *Query, now time.Time) error {
 	if q.Disabled {
 		return nil
@@ -74,7 +74,7 @@ func Enter(s State, q *Query, now time.Time) error {
 // grace is the delay after which a run counts as missed. Processes look for due runs every 30 seconds.
 const grace = 5 * time.Minute
 
-// wanted returns the index of the first due run that is executed. Those before it are skipped.
+// wanted applies the catch-up policy of q to the due runs. It returns the index of the first run to execute; earlier runs are skipped.
 func (q *Query) wanted(due []Time, now time.Time) int {
 	mode := property.CatchUp.Get(q.Props)
 	if mode == "" && HasVariables(q.Statement) {
@@ -92,13 +92,15 @@ func (q *Query) wanted(due []Time, now time.Time) int {
 	return len(due) - 1
 }
 
-// Owners reports which of the processes that run executions are alive.
+// Owners reports whether the process that owns an execution is still alive.
 type Owners interface {
 	Alive(owner uint64) (bool, error)
 }
 
-// Claim creates the due executions of all queries and assigns the oldest ready one to owner. It returns nil if none is ready. A query has at most one
-// running execution. If its owner has died, the execution is ready again. logins says whether the process knows the privileges of users.
+// Claim creates the due executions of all queries and assigns the oldest ready execution to the process owner. It returns nil if none is ready.
+//
+// A query has at most one running execution. An execution whose owner has died becomes ready again. logins must be true if the process authenticates
+// users and therefore knows their privileges.
 func Claim(s State, now time.Time, owner uint64, owners Owners, logins bool) (*Query, *Execution, error) {
 	queries, err := s.Queries()
 	if err == nil && logins {
@@ -135,7 +137,7 @@ func Claim(s State, now time.Time, owner uint64, owners Owners, logins bool) (*Q
 	return of, mine, s.Put(mine)
 }
 
-// ready returns the next execution of q, if it can begin.
+// ready returns the next execution of q if that execution can start now, and nil otherwise.
 func ready(s State, queries []*Query, q *Query, now time.Time, owners Owners) (*Execution, error) {
 	open, err := s.Open(q.ID)
 	if err != nil {
@@ -178,7 +180,7 @@ func ready(s State, queries []*Query, q *Query, now time.Time, owners Owners) (*
 	return nil, nil
 }
 
-// lose makes an execution whose owner has died ready again.
+// lose requeues an execution whose owner process has died. If that has happened more than maxLost times, the execution fails instead.
 func (e *Execution) lose(s State, now time.Time) error {
 	e.Owner = 0
 	e.Lost++
@@ -191,8 +193,10 @@ func (e *Execution) lose(s State, now time.Time) error {
 	return s.Put(e)
 }
 
-// waits returns the name of a query that e still waits for, or "". For each query listed in the "after" property, all runs since the previous run of q
-// must have succeeded. If there were none, the latest earlier run must have succeeded.
+// waits checks the dependencies of e, an execution of q. It returns a description of the dependency that still blocks e, or "" if there is none.
+//
+// For each query listed in the "after" property, all its runs since the previous run of q must have succeeded. If there were no such runs, its latest
+// earlier run must have succeeded.
 func waits(s State, queries []*Query, q *Query, e *Execution) (string, error) {
 	when, err := q.Schedule()
 	if err != nil {
@@ -243,7 +247,8 @@ func waits(s State, queries []*Query, q *Query, e *Execution) (string, error) {
 	return "", nil
 }
 
-// Fail records a failed attempt. After a transient error the execution is retried, with a delay that doubles from a minute up to an hour.
+// Fail records a failed attempt. If passing is true, the error is transient and the execution is retried, with a delay that doubles from a minute up to
+// an hour.
 func (e *Execution) Fail(q *Query, now time.Time, reason string, passing bool) {
 	e.Owner, e.Reason = 0, reason
 	retries := int(property.Retries.Get(q.Props))

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Span is a set of times for which the runs of a query have succeeded. Consecutive runs share one span, so the record stays small and is retained for as
-// long as the query exists.
+// Span is a time range that is covered by successful runs of a scheduled query. Consecutive runs are merged into one span, so the spans take little
+// space and are retained for as long as the query exists.
 type Span struct {
 	After, Until time.Time // the times in (After, Until]; if both are equal, only that time
 	// When and Zone limit the span to the times of that schedule. They are empty for a statement with ${run.previous}, which has read everything
@@ -25,7 +25,8 @@ func (p Span) contains(t time.Time) bool {
 // sameDay is an upper bound on the distance between two times on the same calendar day, in any two time zones.
 const sameDay = 50 * time.Hour
 
-// has reports whether p includes the run at t of the schedule when. A daily report that has moved to another hour has still run on its days.
+// has reports whether p covers the run that the schedule when plans for time t. Daily schedules are compared by day, so past days stay covered after a
+// daily query is moved to another hour.
 func (p Span) has(t Time, when *Schedule) (bool, error) {
 	if p.When == "" || t.At.Before(p.After.Add(-sameDay)) || t.At.After(p.Until.Add(sameDay)) {
 		return p.contains(t.At), nil
@@ -42,7 +43,7 @@ func (p Span) has(t Time, when *Schedule) (bool, error) {
 	return ran.Clock.Truncate(24*time.Hour).Equal(day) && p.contains(ran.At), nil
 }
 
-// readsRange reports whether the statement of q reads everything since the previous run.
+// readsRange reports whether the statement of q uses ${run.previous}, and therefore processes the whole time range since the previous run.
 func (q *Query) readsRange() bool {
 	return strings.Contains(strings.ToLower(q.Statement), "${run.previous")
 }
@@ -115,7 +116,7 @@ func CoverHistory(s State, q *Query) error {
 	return s.PutQuery(q)
 }
 
-// taken returns the spans, starting at about since, that q has covered or that its unfinished runs will cover.
+// taken returns the spans that q has already covered or that its unfinished runs will cover. It omits spans that end well before the time since.
 func taken(s State, q *Query, when *Schedule, since time.Time) ([]Span, error) {
 	spans, err := s.Covered(q.ID, since.Add(-sameDay))
 	if err != nil {
@@ -143,7 +144,8 @@ func covers(spans []Span, t Time, when *Schedule) (bool, error) {
 // run holds the previous and the scheduled time of an execution.
 type run struct{ previous, time Time }
 
-// missing returns the runs that cover the part of r that spans leave open. A statement with ${run.previous} gets one for each gap.
+// missing returns the runs that are needed for the part of r that spans do not cover. For a statement that uses ${run.previous}, it returns one run per
+// gap.
 func missing(spans []Span, q *Query, when *Schedule, r run) ([]run, error) {
 	var ranges, others []Span
 	for _, p := range spans {
@@ -172,8 +174,8 @@ func missing(spans []Span, q *Query, when *Schedule, r run) ([]run, error) {
 	return gaps, nil
 }
 
-// Backfill creates executions for times, which must be sorted and in the past, and returns their number. Unless again is set, it skips times that other
-// runs cover, because those rows would be added twice.
+// Backfill creates executions of q for the given times, which must be sorted and in the past. It returns the number of executions created. Unless again
+// is set, it skips times that other runs cover, because their rows would otherwise be added twice.
 func Backfill(s State, q *Query, times []Time, now time.Time, again bool) (added int, err error) {
 	when, err := q.Schedule()
 	if err != nil {

@@ -16,7 +16,7 @@ const (
 	Recovery = "recovery"
 )
 
-// Channel is a kind of receiver. Each channel can display everything that the preceding channels can.
+// Channel is a kind of notification receiver. Channels are ordered by capability: each can display everything that the preceding ones can.
 type Channel int
 
 // The channels.
@@ -26,7 +26,7 @@ const (
 	Mail
 )
 
-// ChannelOf returns the kind of a receiver in the property notify.
+// ChannelOf returns the channel of a receiver address from the "notify" property.
 func ChannelOf(to string) Channel {
 	switch {
 	case !strings.Contains(to, "://"):
@@ -62,7 +62,7 @@ func (q *Query) Sets(d *settings.Declaration) bool {
 	return value != "" && !strings.EqualFold(value, d.Default)
 }
 
-// Rows describes which rows of a run are available to a notification.
+// Rows describes whether a run produces rows that a notification can include, and where those rows go.
 type Rows int
 
 // The kinds of rows.
@@ -72,10 +72,10 @@ const (
 	Returned      // by a query
 )
 
-// Notifies reports whether the receivers of q are notified of the outcome of a run.
+// Notifies reports whether the receivers of q are notified of the given outcome of a run.
 //
-// Without notify.on they are notified of failures and recoveries. They are also notified of each success if the statement returns rows, or if a property
-// describes that notification.
+// If the property notify.on is not set, they are notified of failures and recoveries. They are then also notified of each success if the statement
+// returns rows, or if q sets a property that configures success notifications.
 func (q *Query) Notifies(outcome string, rows Rows) bool {
 	if len(q.Receivers()) == 0 {
 		return false
@@ -91,7 +91,7 @@ func (q *Query) Notifies(outcome string, rows Rows) bool {
 	return outcome != Success || rows == Returned
 }
 
-// Ineffective is a property that cannot take effect, with the reason.
+// Ineffective is a property of a scheduled query that has no effect, together with an error that explains why.
 type Ineffective struct {
 	Key string
 	Err *diag.Error
@@ -102,7 +102,7 @@ func NoEffect(d *settings.Declaration, why, hint string) Ineffective {
 	return Ineffective{d.Key, diag.Errorf(diag.BadValue, "the property %q has no effect: %s", d.Key, why).WithHint("%s", hint)}
 }
 
-// Ineffective returns the properties of q that cannot take effect whatever its statement is.
+// Ineffective returns the properties of q that have no effect regardless of its SQL statement.
 func (q *Query) Ineffective() (found []Ineffective) {
 	best := Channel(0)
 	for _, to := range q.Receivers() {

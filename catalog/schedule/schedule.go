@@ -23,7 +23,8 @@ type Schedule struct {
 	elapsed bool
 }
 
-// fields are the parts of a cron expression. If both a day of the month and a day of the week are given, either matches, as in crontab.
+// fields holds the parser options for the fields of a cron expression. If both a day of the month and a day of the week are given, a day that matches
+// either one is selected, as in crontab.
 const fields = cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.DowNth | cron.DowLast | cron.DomL | cron.DomW | cron.DowOrDom
 
 // Parse parses a cron expression. Five fields mean crontab syntax. Six or seven mean Quartz syntax, which begins with the seconds.
@@ -120,7 +121,8 @@ func (s *Schedule) Next(t time.Time) Time {
 	return Time{}
 }
 
-// nextElapsed is Next for schedules that follow elapsed time. It uses one offset from UTC at a time.
+// nextElapsed implements Next for schedules that follow elapsed time rather than the wall clock. It searches one period with a constant UTC offset at a
+// time.
 func (s *Schedule) nextElapsed(t time.Time) Time {
 	for range 12 { // for five years, with two changes of the offset per year
 		_, offset := t.In(s.zone).Zone()
@@ -140,13 +142,14 @@ func (s *Schedule) nextElapsed(t time.Time) Time {
 	return Time{}
 }
 
-// Clock returns the local time of the schedule's zone at t, as a time in UTC.
+// Clock returns the wall-clock time at t in the schedule's time zone. The result is represented as a UTC time with the same date and time fields.
 func (s *Schedule) Clock(t time.Time) time.Time {
 	_, offset := t.In(s.zone).Zone()
 	return t.UTC().Add(time.Duration(offset) * time.Second)
 }
 
-// instant returns the moment at which the clock first shows a time. If the clock skips the time, it is the end of the gap.
+// instant converts a wall-clock time in the schedule's zone to the first instant at which it occurs. If a clock change skips that time, it returns the
+// end of the gap.
 func (s *Schedule) instant(clock time.Time) time.Time {
 	// An offset is less than a day, so the right one is valid a day before or a day after.
 	at := time.Time{}
@@ -171,7 +174,8 @@ func (s *Schedule) Daily() bool {
 	return one(s.spec.Second) && one(s.spec.Minute) && one(s.spec.Hour)
 }
 
-// Every returns the cron expression of Hive's EVERY n UNIT, which restarts with each minute, hour or day. offset is the time after AT or OFFSET BY.
+// Every converts Hive's EVERY n UNIT clause to a cron expression. The interval restarts at the beginning of each minute, hour or day. offset is the time
+// given after AT or OFFSET BY.
 func Every(n int, unit string, offset time.Duration) (string, error) {
 	s, m, h := int(offset/time.Second)%60, int(offset/time.Minute)%60, int(offset/time.Hour)
 	var units, whole int
@@ -222,7 +226,7 @@ func (s *Schedule) Between(from, to time.Time) ([]Time, error) {
 // At returns the Time for a wall-clock time in the schedule's zone.
 func (s *Schedule) At(clock time.Time) Time { return Time{At: s.instant(clock), Clock: clock} }
 
-// includes reports whether t is a time of the schedule.
+// includes reports whether the schedule has a run at exactly t.
 func (s *Schedule) includes(t time.Time) bool { return s.Next(t.Add(-time.Second)).At.Equal(t) }
 
 // Before returns the last scheduled time before t. If there is none within two years, it returns the time a year before t.
@@ -239,10 +243,12 @@ func (s *Schedule) Before(t Time) Time {
 	return s.At(t.Clock.AddDate(-1, 0, 0))
 }
 
-// The property row.count compares a run with at least ComparedRuns earlier ones of the same weekday and hour, in the last ComparedWeeks.
+// The property row.count compares a run with earlier runs on the same weekday and in the same hour. It needs at least ComparedRuns such runs within the
+// last ComparedWeeks weeks.
 const ComparedRuns, ComparedWeeks = 4, 8
 
-// Comparable reports whether some run in the two years after now has enough earlier runs for the property row.count.
+// Comparable reports whether the schedule runs often enough for the property row.count. That is the case if some run in the two years after now has
+// enough earlier runs to be compared with.
 func (s *Schedule) Comparable(now time.Time) bool {
 	runs := map[[2]int][]time.Time{}
 	for t := s.Next(now); !t.At.IsZero() && t.At.Before(now.AddDate(2, 0, 0)); t = s.Next(t.At) {

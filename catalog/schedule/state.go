@@ -39,7 +39,7 @@ func (q *Query) Schedule() (*Schedule, error) {
 	return Parse(q.When, zone)
 }
 
-// NeedsLogins reports whether only a process that knows the privileges and rules of users may run q.
+// NeedsLogins reports whether q may only be run by a process that authenticates users and therefore knows their privileges and access rules.
 func (q *Query) NeedsLogins(s State) bool { return !q.Local && s.Logins() }
 
 // Status is the state of an Execution.
@@ -121,7 +121,7 @@ type State interface {
 	DropMessage(id uint64) error
 }
 
-// Message is a notice that has not been delivered to a receiver yet.
+// Message is a queued notification that has not been delivered to its receiver yet.
 type Message struct {
 	ID       uint64
 	To       string
@@ -162,8 +162,8 @@ func (q *Query) Check(now time.Time) error {
 	return nil
 }
 
-// CheckProperties returns an error for an unknown property of scheduled queries, and for an invalid value. It checks only the properties that a
-// statement sets, so that a stored query with an odd value still runs and can be altered.
+// CheckProperties returns an error if props contains an unknown scheduled query property or an invalid value. Only the properties that a statement sets
+// are checked, so that a stored query with an invalid value still runs and can be altered.
 func CheckProperties(props map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(props)) {
 		d := property.Schedules.Find(name)

@@ -15,7 +15,7 @@ import (
 // other programs have given similar names.
 var addedBucket = []byte("added")
 
-// pathHasher returns a function that hashes the path of a file, whatever its spelling and wherever the warehouse is.
+// pathHasher returns a function that hashes a file path. The hash does not depend on how the path is spelled or on where the warehouse is located.
 func (s *Store) pathHasher(r *catalog.Resolver) func(p string) uint64 {
 	roots := s.roots(r)
 	return func(p string) uint64 {
@@ -26,7 +26,7 @@ func (s *Store) pathHasher(r *catalog.Resolver) func(p string) uint64 {
 	}
 }
 
-// recordFiles stores which files w adds.
+// recordFiles stores the path hashes of the files that w adds.
 func (c *change) recordFiles(w *catalog.Write) error {
 	if len(w.Files) == 0 {
 		return nil

@@ -16,7 +16,8 @@ import (
 // The lock file records the tag and the version of the last change to tables or files. It is written after the commit, so a catalog with a lower version
 // is an old copy that was restored over a newer catalog.
 
-// lastChangeAt is the offset of that record in the lock file. It follows the locked bytes, which other processes cannot read on Windows.
+// lastChangeAt is the offset of the last-change record in the lock file. The record comes after the bytes that are used as locks, because on Windows
+// other processes cannot read locked bytes.
 const lastChangeAt = 64
 
 func lastChange(tag string, version uint64) string { return fmt.Sprintf("%-8s %020d\n", tag, version) }
@@ -31,7 +32,8 @@ func (s *Store) older(tx *bbolt.Tx, now state) bool {
 	return len(last) == len(mine) && last[:8] == mine[:8] && last > mine
 }
 
-// present returns an error if the catalog file is empty, or has disappeared since this process read it. The error is fs.ErrNotExist if it never existed.
+// present returns an error if the catalog file is empty, or has disappeared since this process read it. If the file never existed, the error is
+// fs.ErrNotExist.
 func (s *Store) present() error {
 	info, err := os.Stat(s.path)
 	switch {
@@ -46,7 +48,8 @@ func (s *Store) present() error {
 	return nil // opening the file reports other errors
 }
 
-// create creates the catalog file under another name first, so that a kill cannot leave an empty one. The caller has locked the catalog.
+// create creates the catalog file. It writes the file under a temporary name and then renames it, so that a killed process cannot leave an empty catalog
+// file behind. The caller must have locked the catalog.
 func (s *Store) create() error {
 	name := s.path + ".new"
 	if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -74,11 +77,11 @@ func (s *Store) Ready(ctx context.Context) error {
 	return nil
 }
 
-// Adopt accepts the files that a newer state or another copy of the catalog has written. It gives the catalog a new tag, so that they are treated as
-// files of another warehouse.
+// Adopt makes the catalog accept data files that were written through a newer version or another copy of the catalog. It gives the catalog a new tag, so
+// that those files are treated like the files of another warehouse.
 func (s *Store) Adopt(context.Context) error { return s.updateExisting((*change).retag) }
 
-// updateExisting is update for a warehouse that must have a catalog already.
+// updateExisting is like update, but fails if the warehouse has no catalog yet.
 func (s *Store) updateExisting(f func(*change) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,7 +91,8 @@ func (s *Store) updateExisting(f func(*change) error) error {
 	return s.update(f)
 }
 
-// retag gives the catalog a new tag. No file with that tag is newer than the catalog.
+// retag gives the catalog a new tag, the identifier that appears in the names of the files it writes. No file has the new tag yet, so the catalog no
+// longer counts as older than its files.
 func (c *change) retag() error {
 	c.tag, c.wrote = newTag(c.s.machine.Rand()), true
 	meta := c.tx.Bucket(metaBucket)

@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Copy is a catalog file outside of its warehouse, which no other process uses. Its changes touch nothing in the warehouse.
+// Copy is a private copy of a catalog file, stored outside its warehouse. No other process uses it, and changing it does not affect the warehouse.
 type Copy struct{ s *Store }
 
 // OpenCopy returns the catalog in file. Locations that it stores relative to a warehouse are resolved against warehouse, an absolute path.
@@ -30,7 +30,7 @@ func (c *Copy) Close() error {
 	return c.s.locks.file.Close()
 }
 
-// HoldCopy is Hold, and also writes the catalog to file at exactly the version of the snapshot.
+// HoldCopy is like Hold, but also copies the catalog to file. The copy has exactly the version of the returned snapshot.
 func (s *Store) HoldCopy(file string) (snap *catalog.Snapshot, release func(), err error) {
 	copied := false
 	snap, release, err = s.hold(func(tx *bbolt.Tx) error {
@@ -44,8 +44,8 @@ func (s *Store) HoldCopy(file string) (snap *catalog.Snapshot, release func(), e
 	return snap, release, err
 }
 
-// Kept reports whether the files of snap, which HoldCopy has returned, have stayed in place. A user who may not create the lock file holds no lock while
-// that file is missing.
+// Kept reports whether the files of snap are known not to have been moved since HoldCopy returned snap. The check is needed because HoldCopy takes no
+// lock if the lock file is missing and the user may not create it.
 func (s *Store) Kept(ctx context.Context, snap *catalog.Snapshot) (bool, error) {
 	s.locks.mu.Lock()
 	held := s.locks.held[firstVersion+int64(snap.Version)] > 0
@@ -110,7 +110,7 @@ type Relocation struct {
 	Partitions map[uint64][]catalog.PartitionSpec // of those tables, by ID
 }
 
-// Relocate stores new locations. It moves no file, and schedules no move.
+// Relocate stores the new locations in the catalog copy. It neither moves files nor schedules them to be moved.
 func (c *Copy) Relocate(r Relocation) error {
 	return c.update(func(c *change) error {
 		for _, db := range r.Databases {
@@ -135,7 +135,8 @@ func (c *Copy) Relocate(r Relocation) error {
 }
 
 // Detach turns the copy into the catalog of an independent warehouse, which contains exactly the visible files. The catalog gets a new tag and forgets
-// dropped tables and replaced files, so that it never removes a file of the original. pause is called to change its scheduled queries.
+// dropped tables and replaced files, so that it never removes a file of the original warehouse. Detach calls pause to let the caller change the
+// scheduled queries.
 func (c *Copy) Detach(pause func(schedule.State) error) error {
 	return c.update(func(c *change) error {
 		for _, bucket := range [][]byte{replacedBucket, trashBucket} {
@@ -157,7 +158,8 @@ func (c *Copy) Detach(pause func(schedule.State) error) error {
 	})
 }
 
-// keepHidden remembers the replaced files of d that are still in place outside of the warehouse, if no marker hides them there.
+// keepHidden records the replaced files of d in hiddenBucket, so that they stay invisible. This applies only to files that are still at their original
+// location outside the warehouse and that no tombstone hides.
 func (c *change) keepHidden(d *catalog.Discarded) error {
 	outside := slices.DeleteFunc(slices.Clone(d.Folders), func(f catalog.Folder) bool { return c.s.inside(f.Path) })
 	if len(outside) == 0 || d.Write != "" || len(d.Trash) > 0 && !d.Stays {

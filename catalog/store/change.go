@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// change is one transaction. It produces the next version of the catalog.
+// change is a write transaction on the catalog. It produces the next catalog version.
 type change struct {
 	s        *Store
 	tx       *bbolt.Tx
@@ -27,7 +27,7 @@ type change struct {
 	wrote    bool               // it commits a write
 }
 
-// change begins the next version. It writes the newest format.
+// change starts a change in tx that will produce the next catalog version. The change always writes the newest file format.
 func (s *Store) change(tx *bbolt.Tx) (*change, error) {
 	now, err := stateOf(tx)
 	if err != nil {
@@ -79,7 +79,7 @@ func put(b *bbolt.Bucket, values map[string][]byte) error {
 	return nil
 }
 
-// newTag returns six letters and digits made from r.
+// newTag returns a catalog tag of six letters and digits, derived from the random number r.
 func newTag(r uint64) string {
 	const letters = "abcdefghijkmnpqrstuvwxyz23456789"
 	tag := make([]byte, 6)
@@ -142,7 +142,7 @@ func (s *Store) Apply(ctx context.Context, w *catalog.Write, changes ...catalog.
 	})
 }
 
-// snapshot returns the catalog as the transaction sees it. It reads tables when they are needed.
+// snapshot returns the catalog as the transaction sees it. Tables are read lazily.
 func (c *change) snapshot() (*catalog.Snapshot, error) {
 	snap := catalog.Empty(c.s.warehouse)
 	err := c.tx.Bucket(databasesBucket).ForEach(func(k, v []byte) error {
@@ -163,7 +163,7 @@ func (c *change) snapshot() (*catalog.Snapshot, error) {
 	return snap, err
 }
 
-// within provides the tables of one database in a transaction.
+// within implements catalog.Stored for the tables of one database, as a write transaction sees them.
 type within struct {
 	c        *change
 	database string
@@ -245,7 +245,8 @@ func (c *change) apply(now *catalog.Snapshot, w *catalog.Write, ch catalog.Chang
 	return next, nil
 }
 
-// write stores the databases and tables in now that differ from those in first.
+// write stores the databases and tables that differ between first, the snapshot at the start of the transaction, and now, the snapshot after its
+// changes.
 func (c *change) write(first, now *catalog.Snapshot, changes []catalog.Change) error {
 	if err := c.writePrincipals(first, now); err != nil {
 		return err
@@ -346,7 +347,8 @@ func (c *change) putTable(t *catalog.Table) error {
 	return c.tx.Bucket(movesBucket).Delete(key)
 }
 
-// forget deletes the entry of t, unless another table has taken its name. If t was not merely renamed, its folder is discarded.
+// forget deletes the catalog entry of t. If t is a managed table that was dropped or replaced, and not merely renamed, its folder is recorded as
+// discarded.
 func (c *change) forget(t *catalog.Table, changes []catalog.Change) error {
 	c.defined = true
 	key := tableKey(t.Database, t.Name)

@@ -14,8 +14,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ended is the record of a finished write in writesBucket. It is encoded as the number, followed by a byte for export and then user unless both are
-// empty.
+// ended is the record of a finished write in writesBucket. It is encoded as the commit number, a byte for the export flag, and the user name. The last
+// two are omitted if export is false and user is empty.
 type ended struct {
 	number uint64 // of the commit; 0: the write was aborted
 	export bool   // as in catalog.Write
@@ -69,7 +69,8 @@ func (c *change) commit(w *catalog.Write) error {
 	return b.Put(keyOf(w.Name), ended{n, w.Export, w.User}.encode())
 }
 
-// validate checks w against the commits since its snapshot, and records its folders for the statements that still run.
+// validate checks w for conflicts with the writes that have committed since its snapshot. It then records the folders of w, so that statements that are
+// still running can be checked against w.
 func (c *change) validate(w *catalog.Write) error {
 	b := c.tx.Bucket(recentBucket)
 	cur := b.Cursor()
@@ -98,7 +99,8 @@ func (c *change) validate(w *catalog.Write) error {
 	return b.Put(numberKey(c.version), v)
 }
 
-// abort records that a write can no longer commit. The record stays: a worker that has lost its coordinator can still finish a file.
+// abort records that a write can no longer commit. The record is permanent, because a worker that has lost its coordinator can still finish writing a
+// file.
 func (c *change) abort(write string) error {
 	b, key := c.tx.Bucket(writesBucket), keyOf(write)
 	if len(key) == 0 || b.Get(key) != nil { // a write of format 2 stays in openBucket
@@ -107,7 +109,8 @@ func (c *change) abort(write string) error {
 	return b.Put(key, ended{}.encode())
 }
 
-// blockDigits is the length of the prefix shared by the write IDs that are read as one block. A block covers 1,024 versions.
+// blockDigits is the length of the write ID prefix that identifies a block. The records of all writes in a block are read together. A block covers 1,024
+// catalog versions.
 const blockDigits = 6
 
 // writes determines which writes are visible in one snapshot. It reads the records on demand, so that the cost of a statement does not grow with the age
@@ -128,7 +131,7 @@ type writes struct {
 	unknown map[string]bool  // by ID
 }
 
-// writesOf returns the writes of the snapshot of tx.
+// writesOf returns the lookup of write records for the snapshot that tx sees.
 func (s *Store) writesOf(tx *bbolt.Tx, now state) (*writes, error) {
 	meta := tx.Bucket(metaBucket)
 	w := &writes{
@@ -173,8 +176,8 @@ func (w *writes) Lookup(write, folder string) (catalog.Commit, error) {
 	return catalog.Commit{State: catalog.Unknown}, nil
 }
 
-// read reads the record of a write; the first time, it reads the write's whole block. running means that there is no record because the write has not
-// ended.
+// read loads the record of a write. The first lookup in a block loads the records of the whole block; see blockDigits. running is true if there is no
+// record because the write has not ended.
 func (w *writes) read(write, id, folder string) (running bool, err error) {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
@@ -207,7 +210,7 @@ func (w *writes) read(write, id, folder string) (running bool, err error) {
 	return running, err
 }
 
-// numbered is Lookup for a write of format 2.
+// numbered implements Lookup for writes made with catalog format 2, which identified writes by a sequence number.
 func (w *writes) numbered(write string, name catalog.WriteName) catalog.Commit {
 	switch {
 	case w.open[write]:
@@ -224,7 +227,7 @@ func (w *writes) numbered(write string, name catalog.WriteName) catalog.Commit {
 	return catalog.Commit{State: catalog.Foreign}
 }
 
-// replace records replaced files.
+// replace adds the files in r to the set of files that the transaction replaces.
 func (c *change) replace(w *catalog.Write, r catalog.Replace) error {
 	if len(r.Files) == 0 && !r.Gone {
 		return nil
@@ -243,7 +246,7 @@ func (c *change) replace(w *catalog.Write, r catalog.Replace) error {
 	return nil
 }
 
-// marked reports whether markers beside the files of d hide them, so that snapshots need no list of them.
+// marked reports whether the replaced files of d are hidden by tombstone files stored next to them. Snapshots then do not need to list those files.
 func (s *Store) marked(d *catalog.Discarded) bool {
 	return d.Write != "" && !slices.ContainsFunc(d.Folders, func(f catalog.Folder) bool { return s.inside(f.Path) })
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/schedule"
 )
 
-// loginsKey is in the meta bucket once a server with authentication has used the warehouse.
+// loginsKey is a key in the meta bucket. It is present once a server with authentication has used the warehouse.
 var loginsKey = []byte("logins")
 
 // spanKey returns the key of a span. Keys of one query are ordered by the end of the span, even before 1970; n distinguishes spans with equal ends.
@@ -67,7 +67,8 @@ func (s scheduled) Logins() bool {
 // SetLogins implements schedule.State.
 func (s scheduled) SetLogins() error { return s.bucket(metaBucket).Put(loginsKey, []byte{1}) }
 
-// upgradeSchedules derives from an older catalog which times its scheduled queries have covered, and whether it has been used with authentication.
+// upgradeSchedules adds the scheduling data that an older catalog format lacks: the time spans that each scheduled query has covered, and whether the
+// catalog has been used with authentication.
 func (c *change) upgradeSchedules() error {
 	snap, err := c.snapshot()
 	if err != nil {

@@ -56,7 +56,7 @@ func (c *change) discard(bucket []byte, d *catalog.Discarded) error {
 	return c.tx.Bucket(bucket).Put(numberKey(d.Number), b)
 }
 
-// discarded returns the entries of a bucket of discarded items, oldest first.
+// discarded returns the dropped tables and replaced files that are recorded in bucket, oldest first.
 func (s *Store) discarded(tx *bbolt.Tx, bucket []byte) (all []*catalog.Discarded, err error) {
 	b := tx.Bucket(bucket)
 	if b == nil {
@@ -91,7 +91,7 @@ func (s *Store) decodeDiscarded(k, v []byte) (*catalog.Discarded, error) {
 	return d, nil
 }
 
-// stored returns the current record of d, and its bucket.
+// stored returns the current record of d and the name of the bucket that contains it.
 func (c *change) stored(d *catalog.Discarded) (_ *catalog.Discarded, bucket []byte, err error) {
 	key := numberKey(d.Number)
 	for _, bucket := range [][]byte{replacedBucket, trashBucket} {
@@ -103,7 +103,7 @@ func (c *change) stored(d *catalog.Discarded) (_ *catalog.Discarded, bucket []by
 	return nil, nil, diag.Errorf(diag.Conflict, "%s is no longer in the trash", d.Name)
 }
 
-// undiscard removes d from its bucket. A dropped table keeps its partitions.
+// undiscard deletes the record of d from its bucket. If d is a dropped table, its partitions remain in the catalog.
 func (c *change) undiscard(d *catalog.Discarded) error {
 	_, bucket, err := c.stored(d)
 	if err != nil {
@@ -112,7 +112,7 @@ func (c *change) undiscard(d *catalog.Discarded) error {
 	return c.tx.Bucket(bucket).Delete(numberKey(d.Number))
 }
 
-// undrop is undiscard for a table that vacuum has not begun to delete.
+// undrop is like undiscard, but fails if winnow vacuum has begun to delete the table.
 func (c *change) undrop(d *catalog.Discarded) error {
 	if now, _, err := c.stored(d); err == nil && now.Deleting {
 		return diag.Errorf(diag.Conflict, "winnow vacuum has begun to delete %s", d.Name)

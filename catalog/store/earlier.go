@@ -13,7 +13,7 @@ import (
 // earlierPause is the interval at which Store.Earlier is polled.
 const earlierPause = 50 * time.Millisecond
 
-// heldBack returns an error if a catalog of format f may not be upgraded yet.
+// heldBack returns an error if a catalog in format f must not be upgraded yet, because a node with an earlier winnow version is still running.
 func (s *Store) heldBack(f byte) error {
 	if f == 0 || f == format || s.Earlier == nil {
 		return nil
@@ -26,7 +26,8 @@ func (s *Store) heldBack(f byte) error {
 		WithHint("stop or upgrade that node first")
 }
 
-// awaitUpgrade waits until the catalog may be changed, and reports whether it had to wait. Read-only statements continue meanwhile.
+// awaitUpgrade waits until no node with an earlier winnow version blocks a necessary upgrade of the catalog format. It reports whether it had to wait.
+// Read-only statements continue meanwhile.
 func (s *Store) awaitUpgrade(ctx context.Context) (waited bool, err error) {
 	for ; ; waited = true {
 		s.mu.Lock()

@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// identityOf returns an identity of the file at path. A copy of the file has a different identity. The device is not included, since its number differs
-// between machines and reboots.
+// identityOf returns a string that identifies the file at path, based on its inode number. A copy of the file has a different identity. The device
+// number is not included, since it differs between machines and reboots.
 func identityOf(path string) (string, error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -2,5 +2,5 @@ package store
 
 import "path/filepath"
 
-// identityOf returns an identity of the file at path. A copy of the file has a different identity.
+// identityOf returns a string that identifies the file at path. A copy of the file has a different identity.
 func identityOf(path string) (string, error) { return filepath.Abs(path) }

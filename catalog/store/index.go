@@ -25,7 +25,8 @@ var (
 // anywhere is the pseudo-folder under which symlink tables are indexed, since their manifests change without the catalog's knowledge.
 const anywhere = "*"
 
-// ownerKey returns the key of an owner. id is that of its table, or 0. part is the key of a partition, or the name of a database.
+// ownerKey returns the key of an owner in the location index. id is the ID of the owner's table, or 0 for a database. part is the partition key for a
+// partition, or the name for a database.
 func ownerKey(id uint64, kind catalog.OwnerKind, part []byte) []byte {
 	return slices.Concat(numberKey(id), []byte{byte(kind)}, part)
 }
@@ -39,7 +40,7 @@ func folderKey(folder string, owner []byte) []byte {
 	return slices.Concat([]byte(folder+"/\x00"), owner)
 }
 
-// entry is the index record of an owner.
+// entry is the record of an owner (a table, partition or database) in the location index.
 type entry struct {
 	since    uint64
 	table    string // its key in tablesBucket for OfTable, or in replacedBucket for OfDropped
@@ -69,13 +70,13 @@ func entryAt(tx *bbolt.Tx, key []byte) (e entry, ok bool) {
 	return e, err == nil
 }
 
-// spellings returns the folder of a location as it is spelled and as it is resolved.
+// spellings returns the folder of a location as written and, if that differs, with symbolic links resolved.
 func spellings(r *catalog.Resolver, location string) []string {
 	spelled, _ := catalog.Spelled(location) // nothing can be read at a location with an error, so any key will do
 	return slices.Compact([]string{spelled, r.Folder(location)})
 }
 
-// roots returns the spellings of the warehouse's folder.
+// roots returns the warehouse folder as written and, if that differs, with symbolic links resolved.
 func (s *Store) roots(r *catalog.Resolver) []string {
 	return spellings(r, filepath.ToSlash(s.warehouse))
 }
@@ -90,8 +91,8 @@ func inRoots(roots []string, folder string) string {
 	return folder
 }
 
-// enter adds an owner to the index, or updates it. The owner keeps its age if it already had this location, either in its current entry or in one of the
-// entries in was.
+// enter adds an owner to the location index, or updates its entry. The entry keeps its since version if the owner already had this location, either in
+// its current entry or in one of the earlier entries passed as was.
 func (c *change) enter(key []byte, table, location string, was ...entry) error {
 	e := entry{since: c.version, table: table, location: c.s.relative(location), folders: []string{anywhere}}
 	old, _ := entryAt(c.tx, key)
@@ -168,7 +169,7 @@ func (c *change) unindexPartition(t *catalog.Table, values []catalog.Value) erro
 	return c.remove(ownerKey(t.ID, catalog.OfPartition, partitionKey(values)))
 }
 
-// unindexTable deletes all entries of t, a table or a dropped one.
+// unindexTable deletes all index entries of t, which may be an existing or a dropped table.
 func (c *change) unindexTable(t *catalog.Table) (err error) {
 	var keys [][]byte
 	eachWith(c.tx.Bucket(ownersBucket), numberKey(t.ID), func(k, _ []byte) { keys = append(keys, bytes.Clone(k)) })
@@ -178,7 +179,7 @@ func (c *change) unindexTable(t *catalog.Table) (err error) {
 	return err
 }
 
-// indexDropped replaces the entries of a dropped table by one for its folder, which UNDROP and vacuum still need.
+// indexDropped replaces the index entries of a dropped table with a single entry for its folder. UNDROP and vacuum still need that folder.
 func (c *change) indexDropped(d *catalog.Discarded) error {
 	was, _ := entryAt(c.tx, ownerKey(d.Table.ID, catalog.OfTable, nil))
 	return errors.Join(c.unindexTable(d.Table), c.enter(ownerKey(d.Table.ID, catalog.OfDropped, nil), string(numberKey(d.Number)), d.Table.Location, was))

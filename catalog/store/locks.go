@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// locks lets processes coordinate by locking single bytes of one file, whatever they contain. The system releases the locks of a
-// killed process.
+// locks coordinates processes through byte-range locks on single bytes of one file. The contents of those bytes do not matter. The operating system
+// releases the locks of a killed process.
 type locks struct {
 	path string
 
@@ -25,10 +25,10 @@ type locks struct {
 // locksSuffix is added to the name of the catalog file to form the name of the lock file.
 const locksSuffix = ".running"
 
-// alone marks a byte that is locked exclusively.
+// alone is the value in locks.held for a byte that is locked exclusively.
 const alone = -1
 
-// The bytes of the lock file, and the meaning of a lock of each.
+// The offsets of the lockable bytes in the lock file, and what a lock on each byte means.
 const (
 	changeByte   = 0       // exclusive: a process changes the catalog; shared: processes read it
 	tidyByte     = 1       // a process runs Tidy
@@ -67,7 +67,7 @@ func (l *locks) close() error {
 	return f.Close()
 }
 
-// share takes a shared lock of a byte. ok is false if another process holds it exclusively.
+// share acquires a shared lock on the byte at the given offset. ok is false if the byte is locked exclusively.
 func (l *locks) share(at int64) (ok bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -86,7 +86,8 @@ func (l *locks) share(at int64) (ok bool, err error) {
 	return true, nil
 }
 
-// take gets an exclusive lock of a byte. ok is false if another process has a lock, or if this one may not write the file.
+// take acquires an exclusive lock on the byte at the given offset. ok is false if the byte is already locked, or if this process may not write to the
+// lock file.
 func (l *locks) take(at int64) (ok bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -139,7 +140,7 @@ func (l *locks) first(from, to int64) (at int64, ok bool, err error) {
 	return to, ok, nil
 }
 
-// read returns up to n bytes of the file. It returns none if this process cannot read it.
+// read returns up to n bytes of the lock file, starting at the given offset. It returns "" if this process cannot read the file.
 func (l *locks) read(at int64, n int) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -151,7 +152,8 @@ func (l *locks) read(at int64, n int) string {
 	return string(b[:n])
 }
 
-// write writes text to the file if it can. The text is only a hint, and the change that it describes is already committed.
+// write writes text to the lock file at the given offset, and ignores errors. The text is only a hint, and the change that it describes is already
+// committed.
 func (l *locks) write(at int64, text string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -171,7 +173,7 @@ func (l *locks) explain(err error) error {
 // pause is the time between two attempts to get a lock.
 const pause = 500 * time.Microsecond
 
-// wait repeats lock until it succeeds or lockWait has elapsed. ok is false if there is no lock file.
+// wait calls lock repeatedly until it succeeds or lockWait has elapsed. ok is false if the wait timed out or there is no lock file.
 func (l *locks) wait(at int64, lock func(int64) (bool, error)) (ok bool, err error) {
 	for left := lockWait; ; left -= pause {
 		ok, err := lock(at)

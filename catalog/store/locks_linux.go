@@ -2,7 +2,7 @@ package store
 
 import "golang.org/x/sys/unix"
 
-// Linux has locks that belong to an open file. They survive when another open file with the same name is closed.
+// Linux has open file description locks. Unlike classic POSIX locks, they are not released when another descriptor for the same file is closed.
 const (
 	setLock = unix.F_OFD_SETLK
 	getLock = unix.F_OFD_GETLK

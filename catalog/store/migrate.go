@@ -25,8 +25,8 @@ const (
 	firstData       = "data"
 )
 
-// prepareUpgrade copies a file in an older format to a name that ends with the number of the format, or refuses to upgrade it. The caller has
-// locked the file.
+// prepareUpgrade saves a copy of a catalog file that is in an older format, under a name that ends with the format number. It returns an error if the
+// catalog must not be upgraded yet. The caller must have locked the file.
 func (s *Store) prepareUpgrade(db *bbolt.DB) error {
 	return db.View(func(tx *bbolt.Tx) error {
 		now, err := stateOf(tx)
@@ -44,8 +44,8 @@ func (s *Store) prepareUpgrade(db *bbolt.DB) error {
 	})
 }
 
-// renew rewrites a file in the first format. The error is then ErrStale, because statements have a snapshot without IDs. The caller holds
-// s.mu.
+// renew upgrades the catalog file if it is in format 1. After an upgrade it returns ErrStale, because the snapshots of running statements have no table
+// IDs. The caller holds s.mu.
 func (s *Store) renew() error {
 	if s.state.format != firstFormat {
 		return nil
@@ -59,8 +59,8 @@ func (s *Store) renew() error {
 	return catalog.ErrStale
 }
 
-// first reads a file in the first format, whose locations are absolute. If the warehouse has moved since, locations in its old folder
-// become those in the new folder, if they exist.
+// first reads a catalog file in format 1, which stored absolute locations. If the warehouse has since been moved, locations in its old folder are mapped
+// to the new folder, provided that they exist there.
 type first struct {
 	s   *Store
 	old string // the old folder of the warehouse; "" if it has not moved
@@ -74,7 +74,7 @@ func (s *Store) firstOf(databases *bbolt.Bucket) first {
 	return first{s, strings.TrimSuffix(db.Location, "/")}
 }
 
-// here returns the current form of a location.
+// here maps a location stored in format 1 to its current location, taking into account that the warehouse may have been moved.
 func (f first) here(location string) string {
 	rest, ok := strings.CutPrefix(location, f.old+"/")
 	if f.old == "" || !ok {
@@ -90,7 +90,7 @@ func (f first) here(location string) string {
 	return now
 }
 
-// table parses an entry in the first format.
+// table parses a table entry in catalog format 1.
 func (f first) table(key, entry []byte) *catalog.Table {
 	t, err := catalog.DecodeTable(entry)
 	if err != nil {
@@ -101,7 +101,7 @@ func (f first) table(key, entry []byte) *catalog.Table {
 	return t
 }
 
-// readFirst adds the tables of a file in the first format to snap.
+// readFirst adds the tables of a catalog file in format 1 to snap.
 func (s *Store) readFirst(tx *bbolt.Tx, snap *catalog.Snapshot) error {
 	f := s.firstOf(tx.Bucket(databasesBucket))
 	s.first = f
@@ -132,7 +132,7 @@ func (c *change) upgrade() error {
 	return c.buildIndex()
 }
 
-// migrate rewrites a catalog of the first format in the second.
+// migrate converts a catalog from format 1 to format 2.
 func (c *change) migrate() error {
 	f := c.s.firstOf(c.tx.Bucket(databasesBucket))
 	if err := c.migrateDatabases(f); err != nil {
@@ -194,7 +194,7 @@ func (c *change) migrateDatabases(f first) error {
 	return put(b, changed)
 }
 
-// migratePartitions moves the partitions of t from the bucket of its name to that of its ID.
+// migratePartitions moves the partitions of t from the bucket keyed by the table's name to a bucket keyed by its ID.
 func (c *change) migratePartitions(f first, parts *bbolt.Bucket, name string, t *catalog.Table) error {
 	old := parts.Bucket([]byte(name))
 	if old == nil {
@@ -220,13 +220,13 @@ func (c *change) migratePartitions(f first, parts *bbolt.Bucket, name string, t 
 	return parts.DeleteBucket([]byte(name))
 }
 
-// firstTrash is the file _table.json, which the first format stored beside the data of a dropped table.
+// firstTrash is the content of _table.json, a file that catalog format 1 stored next to the data of a dropped table.
 type firstTrash struct {
 	Table      json.RawMessage
 	Partitions []catalog.PartitionSpec
 }
 
-// migrateTrash adds the dropped tables to the catalog, so that UNDROP finds them.
+// migrateTrash imports the dropped tables that format 1 left in the trash folder into the catalog, so that UNDROP finds them.
 func (c *change) migrateTrash(f first) error {
 	found, err := filepath.Glob(filepath.Join(c.s.warehouse, trashFolder, "*", firstDefinition))
 	if err != nil {

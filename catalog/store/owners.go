@@ -41,7 +41,7 @@ func (s *Store) Owners(ctx context.Context, q catalog.Question) (owners []catalo
 	return s.scanOwners(ctx, q, owners)
 }
 
-// scanOwners looks up q for a catalog in an older format, which has no index before its first change.
+// scanOwners answers q by scanning all tables. It is used for a catalog in an older format, which has no location index until it is first changed.
 func (s *Store) scanOwners(ctx context.Context, q catalog.Question, dropped []catalog.Owner) ([]catalog.Owner, error) {
 	snap, err := s.Load(ctx)
 	if err != nil {
@@ -55,7 +55,7 @@ func (s *Store) scanOwners(ctx context.Context, q catalog.Question, dropped []ca
 	return q.With(all).Filter(&catalog.Resolver{}, append(all, dropped...)), err
 }
 
-// droppedInPlace returns the dropped tables that are not in the trash, without the index.
+// droppedInPlace returns the owners for dropped tables whose folders have not been moved to the trash. It does not use the location index.
 func (s *Store) droppedInPlace(tx *bbolt.Tx) (owners []catalog.Owner, err error) {
 	old, err := s.discarded(tx, replacedBucket)
 	for _, d := range old {
@@ -66,7 +66,7 @@ func (s *Store) droppedInPlace(tx *bbolt.Tx) (owners []catalog.Owner, err error)
 	return owners, err
 }
 
-// search is one lookup in the index.
+// search holds the state of one lookup in the location index.
 type search struct {
 	s      *Store
 	tx     *bbolt.Tx
@@ -120,7 +120,7 @@ func (x *search) collect(prefix string) {
 	eachWith(x.tx.Bucket(foldersBucket), []byte(prefix), func(_, owner []byte) { x.found[string(owner)] = true })
 }
 
-// near collects the entries at, above and below a folder.
+// near collects the index entries for folder, for its ancestors and for its descendants.
 func (x *search) near(folder string) {
 	for _, key := range slices.Compact([]string{folder, inRoots(x.roots, folder)}) {
 		x.collect(key + "/")
@@ -137,8 +137,8 @@ func (x *search) near(folder string) {
 	}
 }
 
-// relinked collects the tables whose folders now resolve to a local location of q, although they did not when they were indexed. The catalog is not
-// notified when a symbolic link is created or changed, so relinked checks the folder of every table, but reads no definitions or partitions.
+// relinked collects the tables whose folders now resolve to a local location in q because a symbolic link was created or changed after they were
+// indexed. The catalog is not notified of such changes, so relinked checks the folder of every table. It reads no definitions or partitions.
 func (x *search) relinked(q catalog.Question) {
 	var asked []string
 	for _, location := range q.Locations {
@@ -163,7 +163,7 @@ func (x *search) relinked(q catalog.Question) {
 
 var errNoOwner = errors.New("the index of locations has an entry without an owner")
 
-// owner returns the owner with a key.
+// owner loads the owner with the given index key.
 func (x *search) owner(key []byte) (o catalog.Owner, err error) {
 	e, ok := entryAt(x.tx, key)
 	if !ok {
@@ -192,7 +192,8 @@ func (x *search) owner(key []byte) (o catalog.Owner, err error) {
 	return o, nil
 }
 
-// defaultPartitions returns the partitions of a table whose default folders are at or above locations.
+// defaultPartitions returns the owners for the partitions of a table that are in their default folders and whose folders equal or contain one of the
+// locations.
 func (x *search) defaultPartitions(table catalog.Owner, locations []string) (owners []catalog.Owner) {
 	t := table.Table
 	parts := x.tx.Bucket(partitionsBucket).Bucket(numberKey(t.ID))
@@ -218,12 +219,12 @@ func (x *search) defaultPartitions(table catalog.Owner, locations []string) (own
 	return owners
 }
 
-// owners returns the owners at, above and below locations, as the transaction has stored them so far.
+// owners returns the owners whose folders equal, contain or are inside the locations. It sees the changes that the transaction has stored so far.
 func (c *change) owners(locations ...string) ([]catalog.Owner, error) {
 	return c.s.owners(c.tx, &c.resolver, catalog.At(locations...))
 }
 
-// checkOwners applies a CheckOwners.
+// checkOwners looks up the owners of check.Locations and passes them to check.Check.
 func (c *change) checkOwners(check catalog.CheckOwners) error {
 	owners, err := c.owners(check.Locations...)
 	if err != nil {
@@ -232,7 +233,8 @@ func (c *change) checkOwners(check catalog.CheckOwners) error {
 	return check.Check(owners)
 }
 
-// eachDropped calls f for the dropped tables whose folders are still at a location, or above it.
+// eachDropped calls f for each dropped table that has not been moved to the trash and whose folder equals or contains location. above is true if the
+// folder is an ancestor of location.
 func (c *change) eachDropped(location string, f func(d *catalog.Discarded, above bool) error) error {
 	owners, err := c.owners(location)
 	folder := c.resolver.Folder(location)
@@ -252,7 +254,7 @@ func (c *change) eachDropped(location string, f func(d *catalog.Discarded, above
 	return err
 }
 
-// claimPause is the delay between Claim's attempts to lock out Tidy.
+// claimPause is the delay between Claim's attempts to acquire the lock that Tidy uses.
 const claimPause = 5 * time.Millisecond
 
 // Claim implements catalog.Warehouse.
@@ -282,7 +284,7 @@ func (s *Store) Claim(ctx context.Context, location string) error {
 	})
 }
 
-// takeOver forgets the dropped tables at the new location of t. Neither UNDROP nor vacuum may touch that folder any more.
+// takeOver removes the records of dropped tables whose folder is the new location of t. Neither UNDROP nor vacuum may touch that folder any more.
 func (c *change) takeOver(t *catalog.Table) error {
 	if t.Location == "" {
 		return nil
@@ -295,8 +297,8 @@ func (c *change) takeOver(t *catalog.Table) error {
 	})
 }
 
-// destination returns where the folder of t, a renamed or restored table, can be moved: to t.Wanted, or beside it if that is taken. It returns
-// t.Location if another table would lose files, or if there is no room.
+// destination returns the location to which the folder of the renamed or restored table t can be moved. That is t.Wanted, or a sibling folder if
+// t.Wanted is taken. It returns t.Location, which means no move, if another table would lose files or no destination is free.
 func (c *change) destination(t *catalog.Table) (string, error) {
 	inTrash := strings.Contains(t.Location, "/"+trashFolder+"/")
 	owners, err := c.owners(t.Location)

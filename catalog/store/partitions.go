@@ -119,14 +119,14 @@ func (s *Store) partition(b *bbolt.Bucket, t *catalog.Table, values []catalog.Va
 	return &p
 }
 
-// storedPartition is the stored value of a partition with its own definition.
+// storedPartition is the JSON form of a partition that overrides the format or columns of its table.
 type storedPartition struct {
 	Location string          `json:",omitempty"`
 	Own      json.RawMessage `json:",omitempty"`
 }
 
-// keepPlaces leaves the partitions of a table in their folders when the table gets another location. If the table is renamed, its folder moves with all
-// partitions.
+// keepPlaces rewrites the stored locations of a table's partitions when the table's location changes, so that the partitions keep their folders. It does
+// nothing for a renamed table, whose folder is moved together with all partitions.
 func (c *change) keepPlaces(old, t *catalog.Table) error {
 	all := c.tx.Bucket(partitionsBucket).Bucket(numberKey(old.ID))
 	if all == nil || old.Location == t.Location || old.FullName() != t.FullName() {
@@ -146,8 +146,8 @@ func (c *change) keepPlaces(old, t *catalog.Table) error {
 // restored.
 const inTable = "\x01"
 
-// encodePartition returns the stored form of p without its values. It is empty for a partition in its default folder with the definition of the table.
-// Otherwise it is the location, or JSON, which cannot be mistaken for a location.
+// encodePartition returns the stored form of p, excluding its partition values. The result is empty if p is in its default folder and uses the table's
+// definition. It is JSON, which cannot be mistaken for a location, if p has its own definition. Otherwise it is the location of p.
 func (s *Store) encodePartition(t *catalog.Table, p catalog.PartitionSpec) []byte {
 	location := ""
 	if p.Location != t.PartitionLocation(p.Values) {
@@ -183,8 +183,8 @@ func (s *Store) decodePartition(t *catalog.Table, values []catalog.Value, v []by
 	return p
 }
 
-// readPruned reads the partitions of t in b. The keys are sorted, so it skips everything below a folder that prune leaves out. whole reports that
-// nothing was pruned.
+// readPruned reads the partitions of t from the bucket b. The keys are sorted, so it can skip all keys below a folder that prune rejects. whole is true
+// if nothing was pruned.
 func (s *Store) readPruned(ctx context.Context, b *bbolt.Bucket, t *catalog.Table, prune catalog.Pruner) (out []catalog.PartitionSpec, whole bool, err error) {
 	if b == nil {
 		return nil, true, nil
@@ -211,7 +211,7 @@ func (s *Store) readPruned(ctx context.Context, b *bbolt.Bucket, t *catalog.Tabl
 	return out, whole, nil
 }
 
-// appendBelow appends the values of the folders directly below p.
+// appendBelow appends to out one partial partition for each distinct value of the next partition column below p.
 func appendBelow(out []catalog.PartitionSpec, c *bbolt.Cursor, p catalog.PartitionSpec) []catalog.PartitionSpec {
 	prefix := partitionKey(p.Values)
 	for k, _ := c.Seek(prefix); k != nil && bytes.HasPrefix(k, prefix); {
@@ -227,8 +227,8 @@ func appendBelow(out []catalog.PartitionSpec, c *bbolt.Cursor, p catalog.Partiti
 	return out
 }
 
-// A key consists of the partition values in order. Each value has a tag byte before it and a NUL after it, so that the order of bytes is that of the
-// values. A NUL in a value, %00 in a path, is written as 1 1, and 1 as 1 2.
+// A partition key consists of the partition values in order. Each value is preceded by a tag byte and followed by a NUL byte, so that keys sort in the
+// order of the values. Within a value, a NUL byte (%00 in a path) is escaped as the bytes 1 1, and the byte 1 as the bytes 1 2.
 const (
 	tagValue = 'v'
 	tagNull  = 'n'

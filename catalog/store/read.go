@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Buckets of the file.
+// The bbolt buckets of the catalog file.
 var (
 	metaBucket       = []byte("meta")
 	databasesBucket  = []byte("databases")  // name: JSON
@@ -51,8 +51,8 @@ var (
 	formatKey       = []byte("format")
 )
 
-// format is the version of the file's layout. The first format keyed tables by database.name with absolute locations, and no numbers. The second
-// numbered its writes and had no record of those that had committed.
+// format is the current version of the catalog file's layout. Format 1 keyed tables by database.name, stored absolute locations and had no numeric IDs.
+// Format 2 identified writes by a sequence number and kept no record of committed writes.
 const (
 	firstFormat  = 1
 	secondFormat = 2
@@ -92,7 +92,7 @@ func number(b []byte) uint64 {
 
 func numberKey(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
-// read returns the snapshot of a transaction. It uses the databases and tables in s.databases that have not changed.
+// read returns the snapshot that tx sees. It reuses the databases and tables cached in s.databases if they have not changed.
 func (s *Store) read(tx *bbolt.Tx, now state) (*catalog.Snapshot, error) {
 	snap := catalog.Empty(s.warehouse)
 	if s.databases == nil || now.format < secondFormat || now.format != s.state.format || now.definitions != s.state.definitions {
@@ -135,7 +135,8 @@ func (s *Store) read(tx *bbolt.Tx, now state) (*catalog.Snapshot, error) {
 	return snap, nil
 }
 
-// moved returns db with the actual location of t. The folder of t may or may not have been moved before a process was killed.
+// moved returns db with the location of t corrected, for a table whose folder is due to be moved. A process may have been killed after it moved the
+// folder but before it updated the catalog, so moved checks which folder exists.
 func moved(db *catalog.Database, t *catalog.Table) *catalog.Database {
 	if exists(t.Location) || !exists(t.Wanted) {
 		return db
@@ -181,8 +182,8 @@ func (s *Store) readDatabases(tx *bbolt.Tx, now state, snap *catalog.Snapshot) e
 	return nil
 }
 
-// stored provides the tables of one database and reads each when it is first needed. A table that was created or altered since seen is returned with
-// ErrStale.
+// stored implements catalog.Stored for one database, and reads each table on first use. A table that was created or altered after the catalog state in
+// the field seen is returned with ErrStale as its error.
 type stored struct {
 	s        *Store
 	seen     state
@@ -295,7 +296,8 @@ func (s *Store) decode(database, name string, entry []byte) *catalog.Table {
 	return t
 }
 
-// templateMark is the prefix of a stored template that is relative to the warehouse. Earlier versions stored "./…" as the user wrote it.
+// templateMark is the prefix that marks a stored location template as relative to the warehouse. The prefix "./" is not sufficient, because earlier
+// versions stored "./…" as the user wrote it.
 const templateMark = "\x00"
 
 // encode returns the entry of t. version is the version of the catalog that stores it.
@@ -319,10 +321,11 @@ func tableKey(database, name string) []byte {
 	return []byte(strings.ToLower(database) + "\x00" + strings.ToLower(name))
 }
 
-// below is the prefix of stored locations in the warehouse. They are relative, so that the warehouse can be moved and copied.
+// below is the prefix of stored locations that are inside the warehouse. These locations are stored as relative paths, so that the warehouse can be
+// moved and copied.
 const below = "./"
 
-// relative returns the stored form of a location.
+// relative converts a location to its stored form, which is a relative path if the location is inside the warehouse.
 func (s *Store) relative(location string) string {
 	rest, ok := strings.CutPrefix(location, filepath.ToSlash(s.warehouse))
 	if !ok || rest != "" && rest[0] != '/' {
@@ -331,7 +334,7 @@ func (s *Store) relative(location string) string {
 	return below + strings.TrimPrefix(rest, "/")
 }
 
-// absolute returns the location of a stored form.
+// absolute converts a stored location back to an absolute one. It is the inverse of relative.
 func (s *Store) absolute(stored string) string {
 	rest, ok := strings.CutPrefix(stored, below)
 	if !ok {

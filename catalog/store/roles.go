@@ -86,7 +86,7 @@ func readNamed[T any](tx *bbolt.Tx, bucket []byte) (map[string]*T, error) {
 	})
 }
 
-// writeNamed stores the entries that have changed.
+// writeNamed updates bucket with the differences between the maps old and now.
 func writeNamed[T any](tx *bbolt.Tx, bucket []byte, old, now map[string]*T) error {
 	if len(old) == 0 && len(now) == 0 {
 		return nil

@@ -27,13 +27,13 @@ var (
 	noticesBucket   = []byte("notices")   // number: JSON of a schedule.Message
 )
 
-// The history of a query retains the executions of the last keptFor, and at least the newest keptAtLeast.
+// The history of a scheduled query retains executions for the duration keptFor. It always retains at least keptAtLeast of the newest executions.
 const (
 	keptFor     = 90 * 24 * time.Hour
 	keptAtLeast = 100
 )
 
-// Schedules calls f with the scheduled queries. f may not change them.
+// Schedules calls f with read-only access to the scheduled queries.
 func (s *Store) Schedules(_ context.Context, f func(schedule.State) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -49,7 +49,7 @@ func (s *Store) Schedules(_ context.Context, f func(schedule.State) error) error
 	return err
 }
 
-// ChangeSchedules commits the changes of f, or none if f returns an error.
+// ChangeSchedules calls f with write access to the scheduled queries. It commits the changes unless f returns an error.
 func (s *Store) ChangeSchedules(ctx context.Context, f func(schedule.State) error) error {
 	if _, err := s.awaitUpgrade(ctx); err != nil {
 		return err

@@ -27,7 +27,7 @@ type ancestry struct {
 // catalogFile identifies a catalog file at one path.
 type catalogFile struct{ Path, Identity string }
 
-// is reports whether the file has the given identity. Format 2 stored the device too.
+// is reports whether f has the given identity. Catalog format 2 prefixed the identity with the device number, which is ignored.
 func (f catalogFile) is(identity string) bool {
 	return f.Identity == identity || strings.HasSuffix(f.Identity, "-"+identity)
 }
@@ -53,7 +53,8 @@ func (s *Store) Shared(context.Context) (catalog.Shared, error) {
 	return shared, err
 }
 
-// ancestry returns the ancestry of the catalog. copied reports that it was copied after its last change, so that the result is not stored yet.
+// ancestry returns the catalogs from which this catalog was copied. copied is true if the catalog file was copied after its last change, in which case
+// the returned ancestry has not been stored yet.
 func (s *Store) ancestry(tx *bbolt.Tx) (from ancestry, copied bool, err error) {
 	meta := tx.Bucket(metaBucket)
 	if meta == nil {
@@ -108,7 +109,7 @@ func (s *Store) managedOutside(tx *bbolt.Tx) (folders []string, err error) {
 	return folders, err
 }
 
-// recordFile stores the path and the identity of the catalog's file, and the ancestry if it is a new copy.
+// recordFile stores the path and the identity of the catalog file. If the file is a new copy of another catalog, it also stores the ancestry.
 func (c *change) recordFile() error {
 	meta := c.tx.Bucket(metaBucket)
 	from, copied, err := c.s.ancestry(c.tx)
@@ -128,7 +129,7 @@ func (c *change) recordFile() error {
 	return errors.Join(meta.Put(pathKey, []byte(c.s.path)), meta.Put(identityKey, []byte(identity)))
 }
 
-// TakeOver makes a copied or moved warehouse the only owner of the folders that it shares with its original, and returns them.
+// TakeOver makes a copied or moved warehouse the sole owner of the folders that it shares with the original warehouse. It returns those folders.
 func (s *Store) TakeOver(context.Context) (folders []string, err error) {
 	err = s.updateExisting(func(c *change) error {
 		from, _, err := s.ancestry(c.tx)

@@ -57,7 +57,7 @@ type Store struct {
 	exported bool
 }
 
-// cached is the list of a table's partitions.
+// cached is the cached partition list of one table.
 type cached struct {
 	list     uint64 // version of the list
 	location string // of the table, on which the locations of its partitions depend
@@ -73,7 +73,7 @@ func Open(warehouse string, m *sys.Machine) (*Store, error) {
 	return storedAt(filepath.Join(abs, File), abs, m), nil
 }
 
-// File is the name of the catalog in the folder of its warehouse. The names of its lock file and of its copies begin with it.
+// File is the name of the catalog file in the warehouse folder. The names of the lock file and of the catalog's copies have it as a prefix.
 const File = ".catalog.db"
 
 // storedAt returns the catalog of warehouse that is stored at path.
@@ -158,7 +158,7 @@ func (s *Store) update(f func(*change) error) error {
 	return s.machine.Fault("catalog.changed")
 }
 
-// with opens the file and calls f.
+// with opens the catalog file as a bbolt database, calls f and closes the file.
 func (s *Store) with(readOnly bool, f func(*bbolt.DB) error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // a damaged page can point beyond the mapped file
 	defer func() {
@@ -238,7 +238,7 @@ func (s *Store) Hold(context.Context) (snap *catalog.Snapshot, release func(), e
 	return s.hold(func(*bbolt.Tx) error { return nil })
 }
 
-// hold implements Hold. It also calls the function also in a transaction at the snapshot's version, unless there is no catalog.
+// hold implements Hold. If the catalog file exists, it calls the given callback in a transaction that sees the same version as the snapshot.
 func (s *Store) hold(also func(*bbolt.Tx) error) (snap *catalog.Snapshot, release func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -266,7 +266,8 @@ func (s *Store) hold(also func(*bbolt.Tx) error) (snap *catalog.Snapshot, releas
 	}), nil
 }
 
-// refresh reads the changes since the last read and then calls then, if any, before the catalog can change again. The caller holds s.mu.
+// refresh brings the cached snapshot up to date. If the callback is not nil, refresh calls it in the same transaction, before the catalog can change
+// again. The caller holds s.mu.
 func (s *Store) refresh(then func(*bbolt.Tx) error) error {
 	err := s.view(func(tx *bbolt.Tx) error {
 		now, err := stateOf(tx)

@@ -15,7 +15,8 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// Tidy calls k to move dropped tables and replaced files that no statement reads any more to the trash, and to remove the files of killed writes.
+// Tidy uses k to clean up the warehouse. It moves dropped tables and replaced files to the trash once no statement reads them, and removes the files of
+// writes whose process was killed.
 func (s *Store) Tidy(ctx context.Context, k catalog.Keeper) error {
 	s.mu.Lock()
 	untidy := s.untidy || exists(filepath.Join(s.warehouse, connectors.WritingFolder))
@@ -128,8 +129,8 @@ func (s *Store) abandon(ctx context.Context, k catalog.Keeper, w *catalog.Write)
 	return k.Abandon(ctx, w, folders, func(folder string) bool { return !catalog.Vacant(owners, r.Folder(folder)) })
 }
 
-// errUnknown means that the catalog cannot determine whether a write has committed, since it was replaced meanwhile. The files and the folder of the
-// write stay, and the folder keeps the files hidden.
+// errUnknown means that it is unknown whether a write has committed, because the catalog file has been replaced since the write began. The write's data
+// files and its temporary folder are left in place. The existence of that folder keeps the files hidden.
 var errUnknown = errors.New("the write belongs to another catalog")
 
 // tidyDiscarded moves replaced files and dropped tables to the trash, unless a statement with an older snapshot is still running.
@@ -206,8 +207,8 @@ func (s *Store) tidyDiscarded(ctx context.Context, k catalog.Keeper) error {
 	}))...)
 }
 
-// tidyMoves moves the folders of renamed tables if no running statement can read them. The catalog is locked until it has the new locations. If the
-// process is killed in between, the next reader detects this from the folders that exist.
+// tidyMoves moves the folders of renamed tables if no running statement can be reading them. The catalog stays locked until the new locations are
+// stored. If the process is killed between the move and the catalog update, the next reader detects this by checking which folders exist.
 func (s *Store) tidyMoves(ctx context.Context, k catalog.Keeper) error {
 	var waiting []*catalog.Table
 	s.mu.Lock()
@@ -274,7 +275,7 @@ func (s *Store) moving(tx *bbolt.Tx) (tables []*catalog.Table) {
 	return tables
 }
 
-// moveFolder moves the folder of t to another location, and returns the location at which the table ends up.
+// moveFolder tries to move the folder of t to location. It returns the folder's actual location afterwards.
 func moveFolder(t *catalog.Table, location string) string {
 	switch {
 	case !exists(t.Location) && exists(t.Wanted): // it was moved before

@@ -19,7 +19,7 @@ import (
 // its snapshot. Until its end is recorded, the write has a folder named after it in connectors.WritingFolder, which lists the folders that it writes to.
 // Its process locks a byte to show other processes that it is alive.
 
-// intentFile is the file in a write's folder that contains its intent as JSON.
+// intentFile is the name of the file, in a write's temporary folder, that stores the write's intent struct as JSON.
 const intentFile = "folders.json"
 
 // intent holds the information that another process needs to clean up after a write.
@@ -29,7 +29,7 @@ type intent struct {
 	Identity string
 }
 
-// Begin returns a write for a statement that uses the snapshot seen.
+// Begin starts a write for a statement. seen is the snapshot that the statement uses.
 func (s *Store) Begin(ctx context.Context, seen *catalog.Snapshot) (*catalog.Write, error) {
 	if waited, err := s.awaitUpgrade(ctx); err != nil {
 		return nil, err
@@ -71,13 +71,13 @@ func (s *Store) Begin(ctx context.Context, seen *catalog.Snapshot) (*catalog.Wri
 	}
 }
 
-// lockOf returns the byte that the process of a write locks.
+// lockOf returns the offset of the byte in the lock file that is locked while the named write runs.
 func lockOf(write string) int64 {
 	w, _ := catalog.ParseWrite(write)
 	return firstWrite + int64(w.Number)
 }
 
-// unlocked returns the error of a write that could not take its lock.
+// unlocked converts an error from acquiring a lock to the error that the user sees.
 func (s *Store) unlocked(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return diag.Errorf(diag.Denied, "no permission to write %s", s.locks.path).WithHint("to change a warehouse you need write permission for all files in its folder")
@@ -111,8 +111,8 @@ func (s *Store) Enter(w *catalog.Write, folders ...string) error {
 	}
 }
 
-// writeIntent writes the intent of the write with this folder. If all its files are in the warehouse, the folder is synced together with them;
-// otherwise durable must be set.
+// writeIntent writes the intent file into a write's temporary folder. If durable is set, it syncs the file. durable must be set if the write has files
+// outside the warehouse; otherwise the folder is synced together with the data files.
 func writeIntent(folder string, in intent, durable bool) error {
 	err := os.MkdirAll(folder, 0o777)
 	if err != nil {
@@ -146,8 +146,8 @@ func writeIntent(folder string, in intent, durable bool) error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// intentOf returns the folders of a write that has not ended. copied reports that it belongs to the warehouse from which this one was copied. The
-// error is fs.ErrNotExist if the write has ended, or has no files yet.
+// intentOf returns the folders that an unfinished write uses. copied is true if the write belongs to the original warehouse from which this warehouse
+// was copied. The error is fs.ErrNotExist if the write has ended, or has no files yet.
 func (s *Store) intentOf(write string) (folders []string, copied bool, err error) {
 	folder := filepath.FromSlash(s.folderOf(write))
 	b, err := os.ReadFile(filepath.Join(folder, intentFile))
@@ -185,7 +185,7 @@ func (s *Store) End(_ context.Context, w *catalog.Write, committed, clean bool) 
 	return s.removeFolder(w.Name)
 }
 
-// removeFolder removes the folder of a write, and the folder above it if it is empty.
+// removeFolder removes the temporary folder of a write. It also removes the parent folder if that is now empty.
 func (s *Store) removeFolder(write string) error {
 	folder := s.folderOf(write)
 	for _, most := range []string{intentFile, "0"} { // the usual contents; this is quicker than RemoveAll

@@ -64,7 +64,7 @@ type Checker struct {
 	Session   *funcs.Session
 }
 
-// Check returns an error if the user may not run st. Statements that are not in its list are for administrators only.
+// Check returns an error if the user may not run st. Statement types that Check does not handle explicitly are allowed for administrators only.
 func (c *Checker) Check(ctx context.Context, st ast.Statement) error {
 	st = commands.AsRun(st, c.Session)
 	if err := c.checkPaths(ctx, st); err != nil {
@@ -97,12 +97,12 @@ func (c *Checker) Check(ctx context.Context, st ast.Statement) error {
 	return r.Allows(st, snap, c.Session.Database)
 }
 
-// denied returns the error for an action that the user may not do on something that they can see.
+// denied returns the DENIED error for a forbidden action on an object that the user is allowed to see.
 func denied(n ast.Node, format string, args ...any) *diag.Error {
 	return diag.At(n.Span(), diag.Denied, format, args...)
 }
 
-// Restrict makes the binder check the paths and the shared files that it finds.
+// Restrict installs callbacks in env with which the binder authorizes the paths that a query names and the tables that share files with other tables.
 func (c *Checker) Restrict(ctx context.Context, env *bind.Env) {
 	env.Place = func(r *privileges.Set, path string) error { return c.checkPath(ctx, r, path) }
 	env.Files = func(r *privileges.Set, t *catalog.Table) error { return c.checkShared(ctx, r, t, false) }

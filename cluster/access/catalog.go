@@ -12,7 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// VisibleCatalog returns the part of whole that a user may see. That is all of it without authentication.
+// VisibleCatalog returns a view of the catalog that contains only the objects that user may see. Without authentication it returns the catalog
+// unchanged.
 func (r Rules) VisibleCatalog(whole catalog.Warehouse, user string) catalog.Warehouse {
 	if r.Rights == nil {
 		return whole
@@ -20,7 +21,8 @@ func (r Rules) VisibleCatalog(whole catalog.Warehouse, user string) catalog.Ware
 	return &visibleCatalog{Warehouse: whole, user: user, policy: r.Rights}
 }
 
-// visibleCatalog is the catalog as the user of a connection may see it. Names, lists and hints come from it, so no other code needs to hide anything.
+// visibleCatalog is the catalog filtered to the objects that the user of a connection may see. Name resolution, listings and error hints all use it, so
+// no other code needs to hide objects.
 type visibleCatalog struct {
 	catalog.Warehouse
 	user   string
@@ -55,8 +57,8 @@ func (s *visibleCatalog) Hold(ctx context.Context) (*catalog.Snapshot, func(), e
 	return s.show(whole), release, nil
 }
 
-// replaceUsers revokes the privileges of removed users whose names have been reused. The users file changes without the catalog, so this must run before
-// any privilege is read or granted.
+// replaceUsers revokes the privileges of removed users whose names have been reused. The users file is edited independently of the catalog, so this must
+// run before any privilege is read or granted.
 func (s *visibleCatalog) replaceUsers(ctx context.Context) error {
 	for name, at := range s.policy().Replaced {
 		snap, err := s.Warehouse.Load(ctx)
@@ -84,8 +86,8 @@ func (s *visibleCatalog) show(whole *catalog.Snapshot) *catalog.Snapshot {
 	return s.part
 }
 
-// StoreGroups stores the groups that a user has at authentication, for all coordinators and for scheduled queries, which run while the user is not
-// connected.
+// StoreGroups stores in the catalog the groups that were reported when a user authenticated. This makes them available to all coordinators and to
+// scheduled queries, which run while the user is not connected.
 func StoreGroups(ctx context.Context, source catalog.Warehouse, user string, groups []string, at time.Time) error {
 	snap, err := source.Load(ctx)
 	if err != nil {

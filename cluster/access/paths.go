@@ -16,15 +16,15 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// namedPath is a path that a statement names.
+// namedPath is a file or folder path that appears in a statement.
 type namedPath struct {
 	path        string
 	at          ast.Node
 	overwritten bool
 }
 
-// pathsOf returns the paths in st: of tables and partitions, and of files that are loaded, read or written. fixed is false if a path is not known
-// before the statement runs.
+// pathsOf returns the paths that appear in st: the locations of tables and partitions, and the files that are loaded, read or written. fixed is false if
+// a path is not known until the statement runs.
 func pathsOf(st ast.Statement) (all []namedPath, fixed bool) {
 	fixed = true
 	add := func(path string, at ast.Node) {
@@ -86,8 +86,8 @@ func pathsOf(st ast.Statement) (all []namedPath, fixed bool) {
 	return all, fixed
 }
 
-// checkPaths refuses paths outside the folders of --allow-path. With authentication it also refuses paths to tables that the user may only see in
-// part.
+// checkPaths returns an error if st uses a path outside the folders given by --allow-path. With authentication, it also rejects paths to the files of
+// tables that the user may only read in part.
 func (c *Checker) checkPaths(ctx context.Context, st ast.Statement) error {
 	if c.unrestricted() {
 		return nil
@@ -120,7 +120,7 @@ func (c *Checker) checkPaths(ctx context.Context, st ast.Statement) error {
 	return nil
 }
 
-// checkPath is checkPaths for one path that the binder has found. r are the privileges of the user who reads it.
+// checkPath is like checkPaths, but checks a single path that the binder has found. r holds the privileges of the user who reads the path.
 func (c *Checker) checkPath(ctx context.Context, r *privileges.Set, path string) error {
 	if c.unrestricted() || r != nil && r.Admin() && c.Paths == nil {
 		return nil
@@ -128,7 +128,8 @@ func (c *Checker) checkPath(ctx context.Context, r *privileges.Set, path string)
 	return c.checkNamedPath(ctx, r, namedPath{path: path, at: &ast.Literal{}})
 }
 
-// TableCheck returns a function that refuses table definitions which lead to files in other ways than by LOCATION; nil if all are allowed.
+// TableCheck returns a function that rejects table definitions that refer to files by other means than LOCATION, as symlink tables do. It returns nil if
+// all definitions are allowed.
 func (c *Checker) TableCheck(ctx context.Context) func(t *catalog.Table) *diag.Error {
 	if c.unrestricted() {
 		return nil
@@ -161,7 +162,7 @@ func (c *Checker) TableCheck(ctx context.Context) func(t *catalog.Table) *diag.E
 	}
 }
 
-// fileHandlers are the handlers of single files. Their location is checked.
+// fileHandlers are the storage handlers that read a single file. The path check on the table's location covers that file.
 var fileHandlers = []string{"xlsx", "csv", "html"}
 
 // checkNamedPath returns an error if the user may not use a path.

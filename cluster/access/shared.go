@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// checkTargets is checkShared for the tables that st uses in other ways than by a query, which the binder checks.
+// checkTargets calls checkShared for the tables whose files st changes or lists. Tables that a query reads are checked by the binder instead.
 func (c *Checker) checkTargets(ctx context.Context, st ast.Statement) error {
 	targets := targetsOf(st)
 	if len(targets) == 0 || c.Rights == nil {
@@ -31,7 +31,7 @@ func (c *Checker) checkTargets(ctx context.Context, st ast.Statement) error {
 	return nil
 }
 
-// targetsOf returns the tables whose files st changes or lists. Overwrite is set for those that lose files.
+// targetsOf returns the tables whose files st changes or lists. Overwrite is set for tables from which st removes files.
 func targetsOf(st ast.Statement) (all []ast.InsertTarget) {
 	add := func(name *ast.QName, removes bool) {
 		if name != nil {
@@ -73,8 +73,8 @@ func targetsOf(st ast.Statement) (all []ast.InsertTarget) {
 	return all
 }
 
-// checkShared returns an error if t lets the user of r bypass the privileges of another table with the same files. It is called at each use of t,
-// since privileges can be revoked, and the other table can be made later.
+// checkShared returns an error if using t would let a user with the privileges r bypass the privileges on another table that has the same files. It is
+// called at each use of t, since privileges can be revoked and the other table can be created later.
 func (c *Checker) checkShared(ctx context.Context, r *privileges.Set, t *catalog.Table, removes bool) error {
 	if r == nil || !r.MayShare(t, removes) {
 		return nil

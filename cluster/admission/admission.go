@@ -9,21 +9,21 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Defaults of New.
+// The default limits on running and queued statements; see New.
 const (
 	DefaultRunning = 64
 	DefaultQueued  = 1000
 )
 
-// One in reservedPart slots is reserved for users who run few statements.
+// reservedPart determines the share of slots, 1/reservedPart, that is reserved for users who are running few statements.
 const reservedPart = 8
 
 // Queue limits how many statements run at the same time, and lets the others wait. Three rules keep a user with many statements from holding up
 // the rest:
 //
-//   - A user who runs n statements leaves n slots free, or all reserved slots if those are fewer.
-//   - The next slot goes to the waiting user who runs the fewest statements. Users who run equally many take turns.
-//   - If no more statements can wait, the user who has the most statements loses the newest one.
+//   - A user who runs n statements can start another only if n slots stay free, or all reserved slots if there are fewer than n.
+//   - The next slot goes to the waiting user who runs the fewest statements. Ties are served round-robin.
+//   - If the queue is full, the newest statement of the user with the most statements is rejected.
 type Queue struct {
 	mu    sync.Mutex
 	limit int
@@ -42,12 +42,12 @@ type user struct {
 
 func (u *user) statements() int { return u.running + len(u.waiting) }
 
-// New returns a queue that allows up to running statements to run and up to queued more to wait.
+// New returns a queue. running is the maximum number of statements that run concurrently, and queued is the maximum number that may wait.
 func New(running, queued int) *Queue {
 	return &Queue{limit: running, free: running, room: queued, users: map[string]*user{}}
 }
 
-// Enter waits for a slot. It returns an error if too many statements wait, and when ctx ends.
+// Enter waits until the named user gets a slot to run a statement. It returns an error if the queue is full or ctx is done.
 func (q *Queue) Enter(ctx context.Context, name string) error {
 	turn, err := q.ask(name)
 	if turn == nil {
@@ -64,7 +64,7 @@ func (q *Queue) Enter(ctx context.Context, name string) error {
 	return context.Cause(ctx)
 }
 
-// Leave frees a slot that a user has got from Enter.
+// Leave releases a slot that the named user acquired with Enter.
 func (q *Queue) Leave(name string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -84,7 +84,8 @@ func (q *Queue) Leave(name string) {
 	}
 }
 
-// ask requests a slot. If the slot is granted or refused immediately, turn is nil. Otherwise the statement waits on turn.
+// ask requests a slot for the named user. If the request is granted or rejected immediately, the returned channel is nil. Otherwise the statement is
+// queued, and the decision is sent on the channel.
 func (q *Queue) ask(name string) (turn chan error, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -120,7 +121,7 @@ func (q *Queue) giveUp(name string, turn chan error) bool {
 	return true
 }
 
-// take gives u a slot if it may have one. q.mu is held, as for all methods below.
+// take gives u a slot if the fairness rules allow it, and reports whether it did. The caller holds q.mu, as for all methods below.
 func (q *Queue) take(u *user) bool {
 	if q.free <= min(u.running, q.limit/reservedPart) {
 		return false
@@ -130,7 +131,8 @@ func (q *Queue) take(u *user) bool {
 	return true
 }
 
-// makeRoom rejects the newest statement of the waiting user who has the most statements, unless one more statement would give u as many.
+// makeRoom frees a place in the queue for u by rejecting the newest statement of the waiting user with the most statements. It does nothing and returns
+// false if u, with the new statement, would have at least as many statements as that user.
 func (q *Queue) makeRoom(u *user) bool {
 	if len(q.turns) == 0 {
 		return false

@@ -54,7 +54,8 @@ func (u *Usage) startDay(now time.Time) {
 	}
 }
 
-// Add counts n bytes for a user, and returns an error if the user has used up q. With n = 0 it checks whether another query may start.
+// Add adds n bytes to a user's usage for the day, and returns an error if the user has exhausted the quota q. Calling it with n = 0 checks whether
+// another query may start.
 func (u *Usage) Add(now time.Time, user string, n int64, q Quota) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()

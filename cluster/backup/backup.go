@@ -20,8 +20,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Create writes a backup of the warehouse in a folder to dest, a new or empty folder on disk or in S3. After an error it removes what it
-// has written.
+// Create writes a backup of the warehouse folder to dest, which must be a new or empty folder on disk or in S3. On error it removes what it has written.
 func Create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse, dest string) (s *Summary, err error) {
 	for range attempts {
 		if s, err = create(ctx, set, m, warehouse, dest); diag.KindOf(err) != diag.Changed {
@@ -31,8 +30,8 @@ func Create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse,
 	return s, explain("backup", err)
 }
 
-// attempts is how many times to try a file that changes while it is copied, or a backup during which a file disappears. Both can happen because a
-// snapshot does not protect workbooks, exports or the files of other programs.
+// attempts is the maximum number of attempts to copy a file that changes during the copy, and to create a backup during which a file disappears. Both
+// can happen because a snapshot does not protect workbooks, exports or the files of other programs.
 const attempts = 3
 
 func create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse, dest string) (_ *Summary, err error) {
@@ -117,7 +116,8 @@ func (p *plan) write(ctx context.Context, copied, dest string) (err error) {
 	return p.manifest.write(ctx, p.set, dest)
 }
 
-// copy copies a file into folder. The entry is empty if it was another program's file that no table reads, and has been removed.
+// copy copies the file s into folder and returns its manifest entry. It returns an empty entry if the file has disappeared, was written by another
+// program and is not read by any table.
 func (p *plan) copy(ctx context.Context, s source, folder string) (entry, error) {
 	store, err := p.set.Store(s.Path)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 // atOnce is the number of files that are copied concurrently.
 const atOnce = 8
 
-// each calls f for 0 to n-1, several at a time, and stops at the first error.
+// each calls f concurrently for each index from 0 to n-1, and stops at the first error.
 func each(ctx context.Context, n int, f func(ctx context.Context, i int) error) error {
 	g, running := errgroup.WithContext(ctx)
 	g.SetLimit(atOnce)
@@ -51,7 +51,7 @@ func copyFile(ctx context.Context, set *connectors.Set, o connectors.Object, to 
 	return hex.EncodeToString(hash.Sum(nil)), nil
 }
 
-// put writes a file that only its owner may read, if its store has permissions.
+// put writes the contents of r to a file. A local file is made accessible to its owner only.
 func put(ctx context.Context, set *connectors.Set, to string, r io.Reader) error {
 	if err := set.Put(ctx, to, r); err != nil || !isLocal(to) {
 		return err

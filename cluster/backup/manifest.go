@@ -17,7 +17,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// The layout of a backup. Nothing in it has the name of a catalog, so that nobody uses it as a warehouse by mistake.
+// The names of the files and folders in a backup. None of them is the name of a warehouse's catalog file, so a backup cannot be used as a warehouse by
+// mistake.
 const (
 	manifestFile = "manifest.json"
 	dataFolder   = "data"
@@ -40,7 +41,8 @@ type Summary struct {
 	Elsewhere []Elsewhere `json:",omitempty"`
 }
 
-// Moved is a database, a managed table or a managed table's partition that is stored outside the original warehouse but inside a restored one.
+// Moved describes a database, managed table or partition of a managed table whose location changes in a restore. It is stored outside the original
+// warehouse, but will be inside the restored warehouse.
 type Moved struct {
 	Name string // such as "table shop.orders"
 	From string // its location in the original
@@ -70,7 +72,7 @@ type entry struct {
 	SHA256   string      `json:",omitempty"`
 }
 
-// relative is a path in a warehouse. It is stored as in a URL, because JSON cannot represent every file name.
+// relative is a path relative to the warehouse folder. It is stored URL-escaped, because JSON cannot represent every file name.
 type relative string
 
 // MarshalText implements encoding.TextMarshaler.

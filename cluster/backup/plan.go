@@ -48,7 +48,7 @@ func newPlan(set *connectors.Set, snap *catalog.Snapshot, warehouse string, now 
 	return p
 }
 
-// make lists the files, and changes the copied catalog so that all managed data is stored inside its warehouse.
+// make lists the files to back up. It also changes the locations in the catalog copy, so that all managed data is inside the restored warehouse.
 func (p *plan) make(ctx context.Context, copied *store.Copy, dest string) error {
 	all, err := copied.Read(ctx)
 	if err != nil {
@@ -101,14 +101,15 @@ func tablesOf(all *store.Contents) (tables []*catalog.Table) {
 	return tables
 }
 
-// folderOf returns the folder of a location, or the folder above its first pattern, and a function that matches the pattern. The function is nil if the
-// location has no pattern.
+// folderOf splits a location into its fixed folder, which ends before the first wildcard, and a function that matches paths against the wildcard
+// pattern. The function is nil if the location has no wildcards.
 func folderOf(location string) (string, func(string) bool) {
 	folder, matches := connectors.Glob(catalog.Canonical(location))
 	return strings.TrimSuffix(folder, "/"), matches
 }
 
-// inside returns the relative path of a location. ok is false unless it is in the part of the warehouse that is copied as it is.
+// inside returns location relative to the warehouse folder. ok is false if the location is outside the warehouse, or in an entry that passedOver
+// excludes.
 func (p *plan) inside(location string) (rel string, ok bool) {
 	location = catalog.Canonical(location)
 	if location == p.Warehouse {
@@ -119,13 +120,13 @@ func (p *plan) inside(location string) (rel string, ok bool) {
 	return rel, ok && !passedOver(top)
 }
 
-// passedOver reports whether an entry of the warehouse's folder is left out: the catalog, which is copied in another way, the rows of running reports,
-// temporary tables, and the file system's own entries.
+// passedOver reports whether a top-level entry of the warehouse folder is excluded from the copy. This applies to the catalog files (the catalog is
+// copied separately), the saved rows of running reports, temporary tables, and entries that belong to the file system itself.
 func passedOver(name string) bool {
 	return strings.HasPrefix(name, store.File) || name == ".reports" || name == ".temporary" || name == lostAndFound || transient(name)
 }
 
-// lostAndFound is a folder at the top of a file system.
+// lostAndFound is the folder that some file systems create in their root.
 const lostAndFound = "lost+found"
 
 // transient reports whether name, in any folder, is a trash folder or one of winnow's temporary working files.
@@ -143,14 +144,14 @@ func (p *plan) addLocation(location string, managed bool) {
 	}
 }
 
-// reserve prevents tables from being moved to location.
+// reserve marks location and its parent folders as taken, so that no table is relocated to them.
 func (p *plan) reserve(location string) {
 	for rel, ok := p.inside(location); ok && rel != "." && !p.taken[rel]; rel = path.Dir(rel) {
 		p.taken[rel] = true
 	}
 }
 
-// addFolder adds the folder rel, whose original is from, and the folders above it.
+// addFolder adds the folder rel and its parents to the backup. rel is relative to the warehouse, and from is the location of the original folder.
 func (p *plan) addFolder(rel, from string) {
 	if _, ok := p.folders[rel]; ok {
 		return
@@ -162,7 +163,7 @@ func (p *plan) addFolder(rel, from string) {
 // isRead reports whether a file is at or below the location of a table or partition.
 func (p *plan) isRead(file string) bool { return within(p.read, file) != "" }
 
-// within returns the deepest of folders that is location or contains it, or "".
+// within returns the longest key in the map folders that equals or contains location, or "" if there is none.
 func within[V any](folders map[string]V, location string) string {
 	for at := location; ; at = at[:strings.LastIndexByte(at, '/')] {
 		if _, ok := folders[at]; ok {

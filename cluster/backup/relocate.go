@@ -68,7 +68,7 @@ func (p *plan) relocate(ctx context.Context, all *store.Contents, tables []*cata
 // readers maps each folder of the backup to the IDs of the tables that read it.
 type readers map[string][]uint64
 
-// readers returns which tables read the folders, once the managed tables have been moved, and reserves those folders.
+// readers returns the tables that will read each folder after the managed tables have been relocated. It also reserves those folders.
 func (p *plan) readers(all *store.Contents, tables []*catalog.Table) readers {
 	out := readers{}
 	for _, t := range tables {
@@ -97,7 +97,8 @@ func (p *plan) readers(all *store.Contents, tables []*catalog.Table) readers {
 	return out
 }
 
-// highest returns the highest folder below the warehouse that is or contains location and that a table other than t reads, or "".
+// highest returns the outermost folder inside the warehouse that equals or contains location and is read by a table other than t. It returns "" if there
+// is none.
 func (r readers) highest(t *catalog.Table, location, warehouse string) (folder string) {
 	for at := catalog.Canonical(location); at != warehouse && connectors.Below(at, warehouse); at = path.Dir(at) {
 		if slices.ContainsFunc(r[at], func(id uint64) bool { return id != t.ID }) {
@@ -107,7 +108,7 @@ func (r readers) highest(t *catalog.Table, location, warehouse string) (folder s
 	return folder
 }
 
-// relocateTable completes the locations of next, which is t in the backup, and returns the partitions that get a new location.
+// relocateTable sets the remaining locations in next, the definition that t has in the backup. It returns the partitions that get a new location.
 func (p *plan) relocateTable(ctx context.Context, t, next *catalog.Table, parts []catalog.PartitionSpec, readers readers) (changed []catalog.PartitionSpec, err error) {
 	if t.Kind == catalog.View {
 		return nil, nil
@@ -164,7 +165,8 @@ func (p *plan) relocateTable(ctx context.Context, t, next *catalog.Table, parts 
 	return changed, nil
 }
 
-// follow returns where a location is in the backup. If it is not in the backup, ok is false and it is returned as it is.
+// follow maps a location in the original warehouse to its location in the backup. If the location is not part of the backup, follow returns it unchanged
+// and ok is false.
 func (p *plan) follow(location string) (_ string, ok bool) {
 	canonical := catalog.Canonical(location)
 	if from := within(p.moved, canonical); from != "" {
@@ -176,7 +178,7 @@ func (p *plan) follow(location string) (_ string, ok bool) {
 	return location, false
 }
 
-// free reserves and returns folder, with a number if it is taken.
+// free reserves and returns an unused folder name. This is folder itself or, if that is taken, folder with a numeric suffix.
 func (p *plan) free(folder string) string {
 	for n, name := 2, folder; ; n, name = n+1, folder+"-"+strconv.Itoa(n) {
 		if rel, _ := p.inside(name); !p.taken[rel] {
@@ -186,7 +188,7 @@ func (p *plan) free(folder string) string {
 	}
 }
 
-// bring adds the files at location to the backup, in the folder to, and returns their new location.
+// bring adds the files at location to the backup and returns their new location. The parameter to is the destination folder.
 func (p *plan) bring(ctx context.Context, name, location, to string) (string, error) {
 	from, matches := folderOf(location)
 	if err := p.apart(from); err != nil {
@@ -213,7 +215,8 @@ func (p *plan) bring(ctx context.Context, name, location, to string) (string, er
 	return to + strings.TrimPrefix(catalog.Canonical(location), from), nil
 }
 
-// note records a move in the summary, unless the table was restored by UNDROP and its files are still in the trash.
+// note records in the summary that an object was relocated. It skips a table that was restored by UNDROP and whose files are still in the warehouse's
+// trash.
 func (p *plan) note(name, from, to string) {
 	if !connectors.Below(catalog.Canonical(from), p.Warehouse) {
 		rel, _ := p.inside(to)

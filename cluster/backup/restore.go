@@ -28,7 +28,7 @@ type Restored struct {
 // it.
 const stagingFolder = ".winnow-restore"
 
-// Restore makes a warehouse in a new or empty folder from the backup at source. After an error the folder is as it was before.
+// Restore creates a warehouse in a new or empty folder from the backup at source. On error the folder is left unchanged.
 func Restore(ctx context.Context, set *connectors.Set, m *sys.Machine, source, warehouse string) (_ *Restored, err error) {
 	defer func() { err = explain("restore", err) }()
 	r := &restore{set: set, machine: m}
@@ -92,7 +92,7 @@ func (r *restore) vacant() error {
 	return nil
 }
 
-// find looks for every file of the manifest, so that an incomplete backup is refused before anything is copied.
+// find checks that every file in the manifest exists, so that an incomplete backup is rejected before anything is copied.
 func (r *restore) find(ctx context.Context) error {
 	data := r.source + "/" + dataFolder + "/"
 	objects, err := list(ctx, r.set, data)
@@ -121,7 +121,8 @@ func (r *restore) find(ctx context.Context) error {
 	return nil
 }
 
-// build makes the warehouse in the staging folder and then moves it up. It returns the scheduled queries that it has paused.
+// build assembles the warehouse in the staging folder and then moves it into the warehouse folder. It returns the names of the scheduled queries that it
+// has paused.
 func (r *restore) build(ctx context.Context) (paused []string, err error) {
 	disk, err := r.set.Store(r.warehouse)
 	if err != nil {
@@ -197,7 +198,8 @@ func (r *restore) detach(copied *store.Copy) (paused []string, err error) {
 	return paused, err
 }
 
-// pause disables all scheduled queries, and cancels their runs and notifications: the original may still be sending the same rows and messages.
+// pause disables all scheduled queries, and cancels their runs and notifications. Otherwise the restored warehouse could send the same rows and messages
+// as the original, which may still be running.
 func pause(s schedule.State, now time.Time) (paused []string, err error) {
 	queries, err := s.Queries()
 	if err != nil {
@@ -231,7 +233,8 @@ func pause(s schedule.State, now time.Time) (paused []string, err error) {
 	return paused, err
 }
 
-// publish moves the files to the warehouse's folder, and then the catalog, which makes it a warehouse.
+// publish moves the data files from the staging folder to the warehouse folder. It moves the catalog last, because the catalog file is what makes the
+// folder a warehouse.
 func (r *restore) publish(ctx context.Context, disk connectors.Mover) error {
 	files := r.staging + "/" + filesFolder
 	info, err := os.Stat(r.warehouse)

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// paramRow returns the arguments of a statement as one row of standard Arrow, or nil if there are none.
+// paramRow converts the arguments of a statement to a one-row record with standard Arrow types. It returns nil if there are no arguments.
 func paramRow(args []any) (arrow.Record, error) {
 	if len(args) == 0 {
 		return nil, nil
@@ -35,7 +35,7 @@ func paramRow(args []any) (arrow.Record, error) {
 	return array.NewRecord(arrow.NewSchema(fields, nil), columns, 1), nil
 }
 
-// checkCount returns an error unless params has a value for each of want parameters.
+// checkCount returns an error if the number of values in params differs from want, the number of parameters in the statement.
 func checkCount(want int, params arrow.Record) error {
 	if int64(want) != params.NumCols() {
 		return diag.Errorf(diag.Type, "the statement has %d parameters, but %d values were given", want, params.NumCols())
@@ -43,7 +43,7 @@ func checkCount(want int, params arrow.Record) error {
 	return nil
 }
 
-// paramArray returns an array with one value.
+// paramArray returns a one-element Arrow array that contains value.
 func paramArray(value driver.Value) (arrow.Array, error) {
 	switch v := value.(type) {
 	case nil:
@@ -67,7 +67,8 @@ func paramArray(value driver.Value) (arrow.Array, error) {
 	return nil, fmt.Errorf("unsupported type %T", value)
 }
 
-// instant returns an array with the point in time t. Arrow's nanoseconds only reach from the year 1678 to 2262, so they are used only where needed.
+// instant returns a one-element Arrow timestamp array that contains t. Nanosecond timestamps only cover the years 1678 to 2262, so it uses microseconds
+// unless t needs more precision.
 func instant(t time.Time) (arrow.Array, error) {
 	switch {
 	case t.Year() < 0 || t.Year() > 9999:

@@ -43,8 +43,8 @@ const (
 	loginTimeout   = 30 * time.Second // the server may have to wait for several LDAP servers
 )
 
-// A client pings a server that is silent during a call. It is more patient than nodes are with each other, because nothing can take over its
-// statement, and because the pause may be its own: gRPC counts any pause of the process as at most pingEvery.
+// A client pings the server if it receives nothing during a call. The timeout is longer than the one between nodes, for two reasons. No other server can
+// take over the client's statement. Also, the client process itself may have been paused; gRPC counts any such pause as at most pingEvery.
 const (
 	pingEvery   = 10 * time.Second
 	pingTimeout = 30 * time.Second
@@ -85,7 +85,7 @@ func Dial(ctx context.Context, s Server) (*Remote, error) {
 	return c, nil
 }
 
-// dialError explains why the first call to a server has failed.
+// dialError converts the error of the first call to a server into an error that explains the cause to the user.
 func dialError(address string, err error) error {
 	st := status.Convert(errors.Unwrap(err))
 	switch {
@@ -100,14 +100,15 @@ func dialError(address string, err error) error {
 		WithHint("use the Flight SQL address that winnow serve prints")
 }
 
-// AllowReconnect lets c connect again after it has lost its connection. Later statements then run in a new session. By default they fail, because
-// they would silently run without the settings and the current database of the old one.
+// AllowReconnect lets c reconnect after it has lost its connection. Later statements then run in a new session. By default they fail instead, because
+// they would silently run without the settings and the current database of the old session.
 func (c *Remote) AllowReconnect() { c.connection.pinned.Store(false) }
 
-// Lost reports whether the session has ended with its connection.
+// Lost reports whether the connection was lost, which ends the session.
 func (c *Remote) Lost() bool { return c.connection.lost.Load() }
 
-// connection authenticates each call, and refuses calls after the connection of a pinned session has ended.
+// connection adds credentials to each gRPC call. If the session is pinned to its network connection (see AllowReconnect), it rejects calls once that
+// connection has ended.
 type connection struct {
 	authorization string // value of the header of this name; "": none
 	pinned, lost  atomic.Bool

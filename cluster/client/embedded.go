@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// Embedded is the Client of a coordinator in this process.
+// Embedded is a Client that runs statements on a coordinator in the same process.
 type Embedded struct{ Conn *coord.Conn }
 
 // Query runs sql.

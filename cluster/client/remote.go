@@ -38,10 +38,10 @@ const (
 	ActionVar = "winnow.var"
 )
 
-// actionTimeout limits the calls for which the caller passes no context.
+// actionTimeout is the timeout of calls for which the caller passes no context.
 const actionTimeout = 5 * time.Second
 
-// Remote is the Client of a server. Its session lasts as long as its network connection.
+// Remote is a Client that runs statements on a server. Its session lasts as long as its network connection.
 type Remote struct {
 	flight     *flightsql.Client
 	connection *connection
@@ -114,7 +114,8 @@ func (c *Remote) Query(ctx context.Context, sql string, args ...any) (Rows, erro
 	return r, nil
 }
 
-// execute sends a statement. The tickets of its result do not depend on the prepared statement that parameters need.
+// execute sends a statement to the server. If there are parameters, it uses a temporary prepared statement. The Flight tickets in the result remain
+// valid after that prepared statement is closed.
 func (c *Remote) execute(ctx context.Context, sql string, params arrow.Record) (*flight.FlightInfo, error) {
 	if params == nil {
 		return c.flight.Execute(ctx, sql)

@@ -23,7 +23,7 @@ import (
 // page is the maximum number of items in a response. Glue's own pages are longer.
 const page = 100
 
-// Server is a catalog on loopback.
+// Server is a fake Glue Data Catalog that listens on the loopback interface.
 type Server struct {
 	// Before, if not nil, can fail a call by returning an error code. The code "lost" closes the connection after the call has been executed, and
 	// "later" defers all partitions of a batch.
@@ -224,7 +224,7 @@ func (s *Server) remove(prefix string) {
 	}
 }
 
-// below returns the entries directly below a key prefix, starting after the request's pagination token.
+// below returns one page of the stored objects that are direct children of the key prefix. The page starts after the pagination token of the request.
 func (s *Server) below(in object, prefix, field string) object {
 	var keys []string
 	segment, _ := in["Segment"].(object)
@@ -299,7 +299,7 @@ func (s *Server) answer(operation string, in object) object {
 	return object{}
 }
 
-// each calls do for each partition and returns the errors.
+// each calls do for each partition, and returns a batch response that lists the partitions for which do failed.
 func (s *Server) each(parts []object, do func(object)) object {
 	errs := []object{}
 	for _, p := range parts {

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
-// Server is a metastore on loopback.
+// Server is a fake Hive metastore that listens on the loopback interface.
 type Server struct {
 	address   string
 	processor *hmspb.ThriftHiveMetastoreProcessor
@@ -33,7 +33,7 @@ type Server struct {
 	answers    sync.WaitGroup
 }
 
-// newer are the calls that Hive 2 lacks, and older those that Hive 4 lacks.
+// newer lists the Thrift methods that Hive 2 lacks, and older lists the methods that Hive 4 lacks.
 var (
 	newer = []string{"get_table_req", "get_table_objects_by_name_req", "get_partitions_by_names_req"}
 	older = []string{"get_table", "get_table_objects_by_name", "get_partitions_by_names"}
@@ -117,7 +117,7 @@ func (s *Server) serve(conn net.Conn) {
 	}
 }
 
-// Hold makes the server accept the calls with these names, and respond to them only after release. The end of the test releases them too.
+// Hold makes the server delay its responses to the named calls until release is called or the test ends.
 func (s *Server) Hold(t testing.TB, calls ...string) (release func()) {
 	released := make(chan struct{})
 	s.mu.Lock()
@@ -130,7 +130,7 @@ func (s *Server) Hold(t testing.TB, calls ...string) (release func()) {
 	return release
 }
 
-// Calls returns how often a call was made, by its name in Thrift.
+// Calls returns how often the named Thrift method was called.
 func (s *Server) Calls(name string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -171,7 +171,7 @@ func (s *Server) AddPartition(db, table string, values ...string) {
 	s.partitions[db+"."+table] = append(s.partitions[db+"."+table], p)
 }
 
-// Text returns a table of comma-separated text. Columns are written as "name type".
+// Text returns the definition of an external table that is stored as comma-separated text. Each column is given as "name type".
 func Text(db, name, location string, columns, partitions []string) *hmspb.Table {
 	input, output := "org.apache.hadoop.mapred.TextInputFormat", "org.apache.hadoop.hive.ql.io.HiveIgnoreKeyTextOutputFormat"
 	return &hmspb.Table{
@@ -202,7 +202,7 @@ func nameOf(t *hmspb.Table, p *hmspb.Partition) string {
 	return strings.Join(parts, "/")
 }
 
-// handler serves the calls.
+// handler implements the Thrift methods of the metastore for a Server.
 type handler struct{ s *Server }
 
 func (h handler) enter(call string) func() {
