@@ -21,8 +21,8 @@ import (
 // rawColumn is the name of the column that contains the whole record.
 const rawColumn = "$raw"
 
-// Analyze runs ANALYZE TABLE. Only FOR COLUMNS has work to do. Scripts for Hive run it on tables of every kind and do not depend on its effect,
-// so a failure to build statistics is only a warning.
+// Analyze runs ANALYZE TABLE. Only the FOR COLUMNS form has an effect. A failure to build statistics is only a warning, because Hive scripts run the
+// statement on all kinds of tables and do not depend on its effect.
 func (s *Statement) Analyze(ctx context.Context, st *ast.Analyze) (out Outcome, err error) {
 	env, err := s.Env(ctx)
 	if err != nil {
@@ -49,7 +49,7 @@ func (s *Statement) Analyze(ctx context.Context, st *ast.Analyze) (out Outcome, 
 	return out, nil
 }
 
-// bindStatistics returns a query that reads the columns and partitions of st with the privileges of the user.
+// bindStatistics binds, with the user's privileges, a query that reads the columns and partitions that st names.
 func (s *Statement) bindStatistics(ctx context.Context, st *ast.Analyze, t *catalog.Table) (logical.Node, error) {
 	ddlEnv, err := s.Env(ctx)
 	if err != nil {
@@ -71,7 +71,8 @@ func (s *Statement) bindStatistics(ctx context.Context, st *ast.Analyze, t *cata
 	return bind.Query(env, query.(*ast.Query))
 }
 
-// statisticsQuery returns a query that reads the columns and partitions of st. It warns of named columns that do not support statistics.
+// statisticsQuery returns the SQL text of a query that reads the columns and partitions that st names. It warns about named columns that do not support
+// statistics.
 func (s *Statement) statisticsQuery(st *ast.Analyze, t *catalog.Table) (string, error) {
 	var counts, conds []string
 	count := func(name string) { counts = append(counts, "count("+ast.HiveName(name)+")") }

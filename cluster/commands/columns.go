@@ -17,9 +17,11 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// keepColumns checks the files of a table whose columns change. A table that is Parquet only by default behaves like a text table: if names change,
-// c.New gets the property that matches columns by position, and a change that is incompatible with the files is an error. dependsOnFiles reports that
-// the outcome is valid only for the files that exist now.
+// keepColumns checks that the existing files of a table stay readable when its columns change.
+//
+// It applies to tables that are Parquet only because no format was specified, which must behave like text tables. If columns are renamed, it sets the
+// property on c.New that matches columns by position. A change that is incompatible with the files is an error. dependsOnFiles is true if the result is
+// valid only for the files that exist now.
 func (s *Statement) keepColumns(ctx context.Context, c catalog.ReplaceTable) (dependsOnFiles bool, err error) {
 	old, next := c.Old, c.New
 	if !ddl.ParquetByDefault(old) {
@@ -77,7 +79,8 @@ func (s *Statement) keepColumns(ctx context.Context, c catalog.ReplaceTable) (de
 	return true, nil
 }
 
-// partitionsOrAll returns the registered partitions of t, or else a single partition that represents its whole folder.
+// partitionsOrAll returns the registered partitions of t. If t does not use registered partitions, it returns a single pseudo-partition for the table's
+// whole folder.
 func (s *Statement) partitionsOrAll(ctx context.Context, t *catalog.Table) ([]catalog.PartitionSpec, error) {
 	if t.IsPartitioned() && !t.PathPartitioned() {
 		return s.env.Partitions(ctx, t)
@@ -85,8 +88,8 @@ func (s *Statement) partitionsOrAll(ctx context.Context, t *catalog.Table) ([]ca
 	return []catalog.PartitionSpec{{Location: t.Location}}, nil
 }
 
-// warnLostName warns if a column of a managed table gets a new name, by which it is not found in the files. partitions are the changes of
-// partitions that have a format of their own.
+// warnLostName warns if a column of a managed table is renamed so that it no longer matches its name in the existing files. partitions holds the changes
+// to partitions that override the table's format.
 func (s *Statement) warnLostName(ctx context.Context, c catalog.ReplaceTable, partitions []catalog.Change) error {
 	t := c.Old
 	lost := slices.IndexFunc(t.Columns, func(was catalog.Column) bool { return !c.New.Has(was.Name) })

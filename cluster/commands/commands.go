@@ -104,7 +104,7 @@ func (s *Statement) Run(ctx context.Context, st ast.Statement) (out Outcome, err
 // RepairColumn is the name of the column in which MSCK lists what it has found.
 const RepairColumn = "result"
 
-// warnCleanUp adds a warning unless err is nil. The next statement that writes tries again.
+// warnCleanUp reports a cleanup error as a warning, if err is not nil. The next statement that writes retries the cleanup.
 func (s *Statement) warnCleanUp(err error) {
 	if err != nil {
 		s.Warn("clean up: " + err.Error())

@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// Apply commits changes of the catalog, without new files, in one transaction.
+// Apply commits catalog changes that involve no new files, in one transaction.
 func (s *Statement) Apply(ctx context.Context, changes ...catalog.Change) error {
 	t := s.begin()
 	defer t.end()
@@ -24,7 +24,7 @@ func (s *Statement) Apply(ctx context.Context, changes ...catalog.Change) error 
 	return t.commit(ctx)
 }
 
-// commit moves the files to their places and commits all changes.
+// commit moves the new files to their final locations and commits all changes.
 func (t *transaction) commit(ctx context.Context) (err error) {
 	defer func() { t.s.Changed = t.s.Changed || err == nil }()
 	if err := t.checkOwners(ctx); err != nil {
@@ -74,7 +74,7 @@ func (t *transaction) finish(ctx context.Context) {
 	t.s.warnCleanUp(t.s.Source.Tidy(ctx, t.s.Trash))
 }
 
-// declare records in the catalog which folders the write uses.
+// declare fills in the write's list of new files and the folders that it has read, added to and replaced. The catalog uses these to detect conflicts.
 func (t *transaction) declare() {
 	t.write.Files = t.placed
 	access := &t.write.Access
@@ -102,7 +102,8 @@ func (t *transaction) replaced() (all []catalog.Replace) {
 	return all
 }
 
-// markReplaced creates the tombstones of replaced files outside the warehouse. Like new files, they take effect once the write has committed.
+// markReplaced creates tombstone files for the replaced files outside the warehouse. Like new data files, tombstones take effect only once the write has
+// committed.
 func (t *transaction) markReplaced(ctx context.Context) error {
 	var folders, tombstones []string
 	for _, r := range t.replaced() {
@@ -122,7 +123,7 @@ func (t *transaction) markReplaced(ctx context.Context) error {
 	return visibility.Mark(ctx, t.s.Set, tombstones...)
 }
 
-// commitUnrecorded completes an export that the catalog cannot record, by moving the old files away.
+// commitUnrecorded completes an export that cannot be recorded because the catalog is not writable. It does so by moving the replaced files away.
 func (t *transaction) commitUnrecorded(ctx context.Context) error {
 	if len(t.changes) > len(t.replaced()) {
 		return diag.Errorf(diag.Denied, "the warehouse is read-only: nothing was changed")
@@ -180,8 +181,8 @@ func (t *transaction) place(ctx context.Context) error {
 	return nil
 }
 
-// placeFolder makes the new folder of an export appear atomically with all its files. If the folder has appeared meanwhile, the files are moved
-// one by one.
+// placeFolder renames the temporary folder of an export to its destination, so that all files appear atomically. If the destination has been created in
+// the meantime, the files are moved one by one instead.
 func (t *transaction) placeFolder(ctx context.Context, f freshFolder) error {
 	store, err := t.s.Set.Store(f.To)
 	if err != nil {
@@ -209,7 +210,7 @@ func (t *transaction) placeFolder(ctx context.Context, f freshFolder) error {
 	return visibility.Mark(ctx, t.s.Set, visibility.Pending(f.To, t.write.Name))
 }
 
-// end removes the files of a transaction that was not committed, also after the statement was cancelled.
+// end removes the files of the transaction if it was not committed. It does so even if the statement was cancelled.
 func (t *transaction) end() {
 	w := t.write
 	if w == nil {

@@ -41,8 +41,8 @@ func (s *Statement) copyTo(ctx context.Context, st *ast.Unload) error {
 	return tx.commit(ctx)
 }
 
-// copyFile returns the absolute path of the file that COPY writes, or an error if it may not be written. No transaction protects the file,
-// so it must not be one that a table reads.
+// copyFile returns the absolute path of the file that COPY writes, or an error if writing it is not allowed. The file is written outside any
+// transaction, so it must not be a file that a table reads.
 func (s *Statement) copyFile(ctx context.Context, given string, overwrite bool) (string, error) {
 	file, err := connectors.Absolute(strings.TrimPrefix(given, "file://"))
 	if err != nil {

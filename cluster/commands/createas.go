@@ -55,8 +55,8 @@ func (s *Statement) createAs(ctx context.Context, st *ast.CreateTable) error {
 	})
 }
 
-// inOrder returns n with its columns in the order and the types of t: data columns first, then partition columns. names are those that the
-// statement gives to the first columns of n.
+// inOrder returns a projection of n whose columns have the order and types of the columns of t: data columns first, then partition columns. names holds
+// the column names that the statement assigns to the leading columns of n.
 func inOrder(n logical.Node, t *catalog.Table, names []ast.ColumnDef) (logical.Node, error) {
 	fields := slices.Clone(n.Fields())
 	for i, c := range names {
@@ -92,8 +92,8 @@ func isKey(t *catalog.Table, name string) bool {
 	return slices.ContainsFunc(t.Partition, func(c catalog.Column) bool { return c.Name == name })
 }
 
-// create adds a table; write writes its files. With IF NOT EXISTS it does nothing if the table exists, and with OR REPLACE the new table
-// takes its place.
+// create creates the table t and calls write to write its files. With IF NOT EXISTS it does nothing if the table exists. With OR REPLACE the new table
+// replaces the existing one.
 func (s *Statement) create(ctx context.Context, st *ast.CreateTable, t *catalog.Table, write func(*transaction) error) error {
 	create := catalog.CreateTable{Table: t, IfNotExists: st.IfNotExists}
 	old := s.env.Bind.Snapshot.Table(create.Table.Database, create.Table.Name)

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// define runs a statement that changes the catalog, and moves the files that belong to the change.
+// define runs a DDL statement, and moves any files that the change affects.
 func (s *Statement) define(ctx context.Context, st ast.Statement) error {
 	switch st := st.(type) {
 	case *ast.CreateTable:
@@ -41,7 +41,7 @@ func (s *Statement) define(ctx context.Context, st ast.Statement) error {
 	return s.Apply(ctx, change)
 }
 
-// simpleChange returns the change of a statement that does nothing but change the catalog, or nil if there is nothing to do.
+// simpleChange returns the catalog change for a DDL statement that affects no files, or nil if there is nothing to do.
 func simpleChange(env *ddl.Env, st ast.Statement) (catalog.Change, error) {
 	switch st := st.(type) {
 	case *ast.CreateDatabase:
@@ -187,7 +187,7 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 	return s.applyTo(ctx, replace.Old, folders, append([]catalog.Change{replace}, partitions...)...)
 }
 
-// undrop restores the last dropped table of a name.
+// undrop runs UNDROP TABLE, which restores the most recently dropped table with the given name.
 func (s *Statement) undrop(ctx context.Context, st *ast.UndropTable) error {
 	db := st.Name.Database()
 	if db == "" {
@@ -221,7 +221,8 @@ func (s *Statement) undrop(ctx context.Context, st *ast.UndropTable) error {
 	return s.Apply(ctx, catalog.Undrop{Of: last, Table: t})
 }
 
-// changedSince reports whether files were added or replaced in the folder of a dropped table that has stayed in its place.
+// changedSince reports whether files were added or replaced in the folder of the dropped table d after it was dropped. It is for a table whose folder
+// was not moved to the trash.
 func (s *Statement) changedSince(ctx context.Context, d *catalog.Discarded) (bool, error) {
 	folder := catalog.Canonical(d.Table.Location)
 	all, err := s.Source.Discarded(ctx)
@@ -244,7 +245,7 @@ func (s *Statement) changedSince(ctx context.Context, d *catalog.Discarded) (boo
 	return false, err
 }
 
-// lastDropped returns the last dropped table with a full name that vacuum has not begun to delete.
+// lastDropped returns the most recently dropped table with the given db.table name. It skips tables that vacuum has begun to delete.
 func (s *Statement) lastDropped(ctx context.Context, st *ast.UndropTable, full string) (*catalog.Discarded, error) {
 	all, err := s.Source.Discarded(ctx)
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// delete runs DELETE, which removes whole partitions or all rows of a table. Their files go to the trash unread, so rows are not counted.
+// delete runs DELETE, which removes whole partitions or all rows of a table. The files are moved to the trash without being read, so the deleted rows
+// are not counted.
 func (s *Statement) delete(ctx context.Context, st *ast.Delete) (Outcome, error) {
 	t, err := s.env.DataTable(st.Table)
 	if err != nil {
@@ -68,7 +69,8 @@ func (s *Statement) deleted(ctx context.Context, t *catalog.Table, st *ast.Delet
 	return chosen, err
 }
 
-// empty adds the files of p, a partition of t or the whole table, to those that tx removes. The folder of a partition goes with them.
+// empty schedules the files in p for removal when tx commits. p is either a partition of t or stands for the whole of an unpartitioned table. A
+// partition's folder is removed too.
 func (s *Statement) empty(ctx context.Context, tx *transaction, t *catalog.Table, p catalog.PartitionSpec) error {
 	old, err := s.replaceable(ctx, t, folderOf(p))
 	if foreign := new(*diag.Error); errors.As(err, foreign) && (*foreign).Hint == foreignFilesHint {

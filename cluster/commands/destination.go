@@ -16,7 +16,8 @@ import (
 // placedByProjection is the reason why a table with projected partitions is read-only.
 const placedByProjection = "storage.location.template or the format of a projected date sets the locations of its partitions"
 
-// readOnly returns why the files of t cannot be changed, or "", and how it gets new rows instead.
+// readOnly returns the reason why winnow cannot change the files of t, or "" if t is writable. The second result is a hint on how to add rows to the
+// table instead.
 func readOnly(t *catalog.Table) (why, instead string, err error) {
 	if t.Refused != nil {
 		return "", "", t.Refused
@@ -40,7 +41,7 @@ func readOnly(t *catalog.Table) (why, instead string, err error) {
 	return "", "", err
 }
 
-// writable returns an error if queries of t would not read new files in its folders.
+// writable returns an error if winnow cannot write to t, for example because queries of t would not read new files in its folders.
 func writable(t *catalog.Table) error {
 	why, instead, err := readOnly(t)
 	switch why {
@@ -52,8 +53,8 @@ func writable(t *catalog.Table) error {
 	return diag.Errorf(diag.Unsupported, "%s is read-only: %s", t.FullName(), why).WithHint("%s", instead)
 }
 
-// staticDestination returns where the rows go if the statement has the values of all partition columns. A table without partitions is treated as a
-// single partition.
+// staticDestination returns the partition that receives the rows when the statement specifies values for all partition columns. A table without
+// partitions is treated as a single partition.
 func (s *Statement) staticDestination(ctx context.Context, t *catalog.Table, values []catalog.Value) (ddl.Destination, error) {
 	if !t.IsPartitioned() {
 		return ddl.Destination{PartitionSpec: catalog.PartitionSpec{Location: t.Location}}, nil
@@ -65,8 +66,8 @@ func (s *Statement) staticDestination(ctx context.Context, t *catalog.Table, val
 	return found[0], nil
 }
 
-// dynamicDestinations returns the partitions for which tasks have written files. Tasks know only default folders, so it redirects the files of
-// partitions that are stored elsewhere.
+// dynamicDestinations returns the partitions for which tasks have written files. Tasks always target a partition's default folder, so it redirects the
+// files of partitions that have a custom location.
 func (s *Statement) dynamicDestinations(ctx context.Context, tx *transaction, t target, files []written) ([]ddl.Destination, error) {
 	names := partitionsOf(files)
 	values := make([][]catalog.Value, len(names))
@@ -97,7 +98,7 @@ func (s *Statement) dynamicDestinations(ctx context.Context, tx *transaction, t 
 	return found, nil
 }
 
-// takeFormat gives a partition the format of its table again if all its files are replaced, as Hive does. Partitions in a metastore keep theirs.
+// takeFormat resets an overwritten partition to the format of its table, as Hive does. Partitions in a metastore keep their own format.
 func (t target) takeFormat(ctx context.Context, tx *transaction, to *ddl.Destination) error {
 	if to.Own == "" || !t.overwrite || t.seen.Catalog != "" {
 		return nil
@@ -107,7 +108,8 @@ func (t target) takeFormat(ctx context.Context, tx *transaction, to *ddl.Destina
 	return tx.move(ctx, t.seen, to.Location) // files that others add meanwhile would have the old format
 }
 
-// fill adds to tx the changes that make the new files in the destinations part of t. With overwrite, they replace the existing files.
+// fill adds to tx the catalog changes that make the new files in the destination partitions part of t. If overwrite is set, the new files replace the
+// existing ones.
 func (s *Statement) fill(ctx context.Context, tx *transaction, t *catalog.Table, overwrite bool, destinations ...ddl.Destination) error {
 	if err := tx.open(ctx); err != nil {
 		return err
@@ -137,7 +139,7 @@ func (s *Statement) fill(ctx context.Context, tx *transaction, t *catalog.Table,
 	return nil
 }
 
-// register adds the partitions that got files to the catalog, if the catalog tracks the table's partitions.
+// register adds the partitions that received new files to the catalog. It does nothing unless the table uses registered partitions.
 func (t *transaction) register(table *catalog.Table, destinations []ddl.Destination) {
 	if !table.IsPartitioned() || table.PathPartitioned() || len(destinations) == 0 {
 		return
@@ -149,7 +151,7 @@ func (t *transaction) register(table *catalog.Table, destinations []ddl.Destinat
 	t.change(add)
 }
 
-// partitionsOf returns the names of the dynamic partitions of files, in order.
+// partitionsOf returns the sorted, distinct names of the dynamic partitions that the files belong to.
 func partitionsOf(files []written) []string {
 	var names []string
 	for _, f := range files {

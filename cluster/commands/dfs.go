@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Dfs runs dfs -ls. Other verbs would change data that is not winnow's.
+// Dfs runs dfs -ls. Other dfs subcommands are not supported, because they would change data that winnow does not own.
 func (s *Statement) Dfs(ctx context.Context, st *ast.Dfs) (Outcome, error) {
 	if len(st.Args) < 2 || st.Args[0] != "-ls" {
 		return Outcome{}, diag.At(st.Span(), diag.Unsupported, "dfs supports only -ls PATH")

@@ -22,8 +22,8 @@ func (s *Statement) writeDirectory(ctx context.Context, tx *transaction, b *bind
 	return s.writeFolder(ctx, tx, b.Plan, target{table: t, location: t.Location, overwrite: true})
 }
 
-// writeFolder adds the rows of plan to tx, in a folder that belongs to no table. With t.overwrite they replace files that this warehouse has
-// written. Other files are replaced only if winnow.force.overwrite allows it.
+// writeFolder writes the rows of plan, as part of tx, to a folder that belongs to no table. If t.overwrite is set, the new files replace the files that
+// this warehouse has written there. Other files are replaced only if winnow.force.overwrite is set.
 func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logical.Node, t target) error {
 	if t.location == "" {
 		return diag.Errorf(diag.BadValue, "cannot export to the root folder").WithHint("choose a subfolder")
@@ -92,8 +92,9 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 	return err
 }
 
-// checkWriter returns an error if a user who is not an administrator would replace the files of another user that no privileges protect:
-// an export or, if the folder is written byPath, any file. winnow.force.overwrite allows it.
+// checkWriter prevents a non-administrator from replacing another user's files that no table privileges protect. It returns an error if another user
+// wrote one of the files as an export or, if byPath is set, in any way. byPath means that the statement names the folder by its path. Setting
+// winnow.force.overwrite disables the check.
 func (s *Statement) checkWriter(folder string, files []catalog.File, byPath bool) error {
 	if !s.limited() || s.force() {
 		return nil

@@ -12,7 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// NewEnv returns the environment in which DDL is checked. allow refuses table definitions that the user may not make; nil allows all.
+// NewEnv returns the environment in which DDL is checked. The function allow returns an error for a table definition that the user may not create. If it
+// is nil, all definitions are allowed.
 func NewEnv(b *bind.Env, set *connectors.Set, source catalog.Warehouse, warehouse string, allow func(*catalog.Table) *diag.Error) *ddl.Env {
 	return &ddl.Env{
 		Bind: b, Source: source, Warehouse: warehouse, Now: b.Session.Now, Check: inspect.Check, Allow: allow,

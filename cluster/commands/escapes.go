@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ddl"
 )
 
-// InEscapedTable reports whether location is in the folder of a table that has escapes by default.
+// InEscapedTable reports whether location is in the folder of a table that uses backslash escapes by default; see ddl.EscapedByDefault.
 func InEscapedTable(ctx context.Context, source catalog.Warehouse, location string) (bool, error) {
 	location, err := connectors.Absolute(location)
 	if err != nil {
@@ -25,7 +25,7 @@ func InEscapedTable(ctx context.Context, source catalog.Warehouse, location stri
 	}), err
 }
 
-// withBackslash returns the path of the first of files whose values depend on whether t has escapes, or "".
+// withBackslash returns the path of the first file whose values would be read differently with and without backslash escapes, or "" if there is none.
 func (s *Statement) withBackslash(ctx context.Context, t *catalog.Table, files []connectors.Object) (string, error) {
 	for _, o := range files {
 		if has, err := (inspect.Table{Table: t, Set: s.Set}).HasBackslash(ctx, o); has || err != nil {
@@ -35,7 +35,8 @@ func (s *Statement) withBackslash(ctx context.Context, t *catalog.Table, files [
 	return "", nil
 }
 
-// warnEscapes warns if a table's default escaping makes t interpret the backslashes in loaded files differently from how they were written.
+// warnEscapes warns if t will interpret the backslashes in loaded files differently from how they were written. That happens when only one of t and the
+// files' source table uses backslash escapes by default.
 func (s *Statement) warnEscapes(ctx context.Context, t *catalog.Table, files []connectors.Object) error {
 	written, err := InEscapedTable(ctx, s.Source, files[0].Path)
 	read := ddl.EscapedByDefault(t)
@@ -55,8 +56,9 @@ func (s *Statement) warnEscapes(ctx context.Context, t *catalog.Table, files []c
 	return err
 }
 
-// exchangedFormat returns own, the table definition that partition p keeps when it moves from table from to t. It returns no definition if the tables
-// differ only in escaping that the partition's files do not use.
+// exchangedFormat decides which format partition p keeps when EXCHANGE PARTITION moves it to table t. own is the definition that p had in the source
+// table, and is normally returned. The result is "", meaning the format of t, if the two tables differ only in backslash escaping and the partition's
+// files do not use it.
 func (s *Statement) exchangedFormat(ctx context.Context, t, from *catalog.Table, p catalog.PartitionSpec, own catalog.Own) (catalog.Own, error) {
 	if own == "" || p.Own != "" {
 		return own, nil

@@ -25,8 +25,8 @@ func existingOf(session *funcs.Session) existing {
 	return existing(settings.ExistingPartitions.Get(session.Settings))
 }
 
-// AsRun returns st as it will run: with OVERWRITE if it is an INSERT INTO that replaces rows in this session, and otherwise unchanged. Privileges are
-// checked on the returned statement.
+// AsRun returns st as it will actually run. If the session's settings make INSERT INTO replace existing rows, it returns a copy of the INSERT with
+// OVERWRITE set. Otherwise it returns st unchanged. Privileges are checked on the returned statement.
 func AsRun(st ast.Statement, session *funcs.Session) ast.Statement {
 	if existingOf(session) != overwriteExisting {
 		return st
@@ -47,7 +47,7 @@ func AsRun(st ast.Statement, session *funcs.Session) ast.Statement {
 	return st
 }
 
-// refuseExisting returns an error if t may be written only to new partitions, and one of destinations is not new.
+// refuseExisting returns an error if the session allows inserts only into new partitions and one of the destinations already exists.
 func (t target) refuseExisting(destinations ...ddl.Destination) error {
 	if t.existing != refuseExisting {
 		return nil

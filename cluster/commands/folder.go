@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// settle prepares the folder of the table that st creates.
+// settle chooses and prepares the folder of the table that st creates.
 func (t *transaction) settle(ctx context.Context, table *catalog.Table, st *ast.CreateTable) (err error) {
 	s, filled := t.s, st.As != nil
 	switch {
@@ -58,13 +58,14 @@ func templateInFolder(t *catalog.Table) bool {
 // limited reports whether the user is authenticated and is not an administrator.
 func (s *Statement) limited() bool { return s.env.Bind.Rights != nil && !s.env.Bind.Rights.Admin() }
 
-// namesDefaultFolder reports whether a table is managed and names its default folder, as the text of SHOW CREATE TABLE does.
+// namesDefaultFolder reports whether t is a managed table whose location is its default folder. The output of SHOW CREATE TABLE specifies such a
+// location explicitly.
 func (s *Statement) namesDefaultFolder(t *catalog.Table) bool {
 	return t.Kind == catalog.Managed && t.Location == catalog.NamedFolder(s.env.Bind.Snapshot.Database(t.Database).Location, t.Name)
 }
 
-// chooseFolder gives a table its default folder, or a numbered folder if the default contains files or belongs to another table. filled means that the
-// table is created from a query and must have no other rows.
+// chooseFolder assigns a table its default folder. If that folder contains files or belongs to another table, it adds a numeric suffix. filled is true
+// if the table is created from a query and must therefore contain no other rows.
 func (t *transaction) chooseFolder(ctx context.Context, table *catalog.Table, filled bool) error {
 	s, named := t.s, table.Location
 	n := s.env.Bind.Snapshot.Version
@@ -115,7 +116,7 @@ func managedAt(owners []catalog.Owner, location string) (catalog.Owner, bool) {
 	return catalog.Owner{}, false
 }
 
-// free reports whether a location has neither an owner nor a file.
+// free reports whether a location is unused: it contains no files, and no table, partition or database is stored there.
 func (s *Statement) free(ctx context.Context, location string) (bool, error) {
 	owners, err := s.Source.Owners(ctx, catalog.At(location))
 	if err != nil || !catalog.Vacant(owners, new(catalog.Resolver).Folder(location)) {
@@ -167,10 +168,11 @@ func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, fille
 	})
 }
 
-// inherit keeps the folder of a new table in place if it is inside the folder of a dropped table. A managed table starts without the rows that were
-// inserted into an earlier, dropped table at its location, even if a restore had moved that table away. inherit returns the names of the files with
-// those rows. Files of other programs stay, and all files stay if another managed table reads them. For external tables over the folder, the effect is
-// an overwrite.
+// inherit handles a new table whose location is in the folder of a dropped table. It prevents that folder from being moved to the trash.
+//
+// A new managed table must start without the rows that were inserted into a dropped table at the same location, even if a restore had relocated that
+// table. inherit therefore schedules the files with those rows for removal and returns their names. Files written by other programs stay, and all files
+// stay if another managed table reads them. For external tables over the same folder, the effect is an overwrite.
 func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners []catalog.Owner) (map[string]bool, error) {
 	if table.Temporary {
 		return nil, nil
@@ -217,8 +219,8 @@ func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners 
 	return names, t.replace(ctx, table, old)
 }
 
-// madeAgain reports whether t has the name of a dropped table and a resolved folder that is shared with the original warehouse. This happens when a job
-// drops and recreates its table after a restore has moved the table away.
+// madeAgain reports whether t recreates a dropped table of the same name in a folder that this warehouse shares with the warehouse it was copied from.
+// folder is the resolved folder of t. This happens when a job drops and recreates its table after a restore has relocated the table.
 func (s *Statement) madeAgain(ctx context.Context, t *catalog.Table, folder string) (bool, error) {
 	shared, err := s.Source.Shared(ctx)
 	if err != nil || !slices.Contains(shared.Folders, folder) {

@@ -15,7 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// misfit returns why t cannot read one of files, or "". Other errors, such as those of the store, are returned as errors.
+// misfit returns the reason why t cannot read one of the files, or "" if it can read them all. Other problems, such as storage errors, are returned as
+// an error.
 func (s *Statement) misfit(ctx context.Context, t *catalog.Table, files []connectors.Object, warn func(string)) (string, error) {
 	for _, o := range files {
 		err := inspect.Table{Table: t, Set: s.Set}.Readable(ctx, o, warn)
@@ -50,9 +51,9 @@ func (s *Statement) checkLoad(ctx context.Context, t *catalog.Table, p catalog.P
 	return diag.Errorf(diag.BadFile, "a file does not match the file format of %s: %s", into, why).WithHint("%s", hint)
 }
 
-// checkFormatChange looks at the files of a table that changes between text and Parquet and has no registered partitions, which would keep
-// their format. If it could not read them any more, that is an error for a managed table, and a warning for an external one, whose owner
-// may replace them.
+// checkFormatChange checks that a table can still read its files after its format changes between text and Parquet. It skips tables with registered
+// partitions, because those partitions keep their format. Unreadable files are an error for a managed table. For an external table they only cause a
+// warning, since its owner may replace them.
 func (s *Statement) checkFormatChange(ctx context.Context, c catalog.ReplaceTable) error {
 	t, toParquet := c.New, serde.IsParquet(c.New.Format.Reader())
 	if toParquet == serde.IsParquet(c.Old.Format.Reader()) || t.Handler != "" || t.IsPartitioned() && !t.PathPartitioned() {

@@ -20,7 +20,8 @@ const (
 	probesAtOnce = 16
 )
 
-// warnLeftovers warns if a managed table or partition gets a folder with files that winnow wrote and that t does not replace.
+// warnLeftovers warns if a managed table or partition is assigned a folder that still contains files from earlier winnow writes, and the transaction
+// does not replace those files.
 func (t *transaction) warnLeftovers(ctx context.Context) error {
 	folders, err := t.newFolders(ctx)
 	if err != nil {
@@ -53,7 +54,8 @@ func (t *transaction) warnLeftovers(ctx context.Context) error {
 	return nil
 }
 
-// chosen returns the folders that the changes of t assign to managed tables of the warehouse and to their partitions, each mapped to its table.
+// chosen returns the folders that the transaction assigns to managed tables of the warehouse and to their partitions. The result maps each folder to its
+// table.
 func (t *transaction) chosen() map[string]*catalog.Table {
 	folders := map[string]*catalog.Table{}
 	add := func(table *catalog.Table, location string) {
@@ -82,7 +84,8 @@ func (t *transaction) chosen() map[string]*catalog.Table {
 	return folders
 }
 
-// newFolders returns the chosen folders that their tables do not use yet and that do not come with a moved partition.
+// newFolders returns the folders from chosen that are new to their tables. It omits folders that the table already uses, and folders of partitions that
+// the transaction drops or moves.
 func (t *transaction) newFolders(ctx context.Context) ([]string, error) {
 	chosen := t.chosen()
 	if len(chosen) == 0 {
@@ -101,8 +104,8 @@ func (t *transaction) newFolders(ctx context.Context) ([]string, error) {
 	}), err
 }
 
-// hasEarlierWrites is a quick test for files of earlier writes, which spares most folders a full listing. A folder that cannot be listed can still
-// become a table, whose queries report the error.
+// hasEarlierWrites is a quick check for files from earlier writes in folder, which avoids a full listing of most folders. It returns false if the folder
+// cannot be listed: the table can still be created, and its queries will report the error.
 func (t *transaction) hasEarlierWrites(ctx context.Context, folder string) bool {
 	store, err := t.s.Set.Store(folder)
 	if err != nil {

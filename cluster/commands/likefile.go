@@ -10,7 +10,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// likeFile adds the columns and the format of the files to CREATE TABLE … LIKE FILE 'path'. The table is external, since the files exist already.
+// likeFile returns a copy of a CREATE TABLE … LIKE FILE 'path' statement with the columns and the format inferred from the files. The table is external,
+// since the files already exist.
 func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.CreateTable, error) {
 	location := connectors.ReadPath(st.LikeFile.Path)
 	escaped, err := InEscapedTable(ctx, s.Source, location)

@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// load runs LOAD DATA by copying the files. Without LOCAL Hive moves them; winnow does not, since they are not its own.
+// load runs LOAD DATA by copying the files. Hive moves the files unless LOCAL is specified, but winnow always copies them, because it does not own them.
 func (s *Statement) load(ctx context.Context, st *ast.Load) error {
 	t, err := s.env.DataTable(st.Table)
 	if err != nil {
@@ -64,7 +64,7 @@ func (s *Statement) load(ctx context.Context, st *ast.Load) error {
 	return tx.commit(ctx)
 }
 
-// loadable returns the files of INPATH, which names a file or a folder, or is a pattern.
+// loadable returns the files that the INPATH clause selects. The path may be a file, a folder or a glob pattern.
 func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Object, error) {
 	dir := strings.TrimPrefix(st.Path, "file://")
 	store, err := s.Set.Store(dir)
@@ -125,7 +125,8 @@ func (s *Statement) counting(ctx context.Context, location string) (map[string]b
 	return counts, err
 }
 
-// loadedAs finds a file of a table by its name before LOAD or INSERT added a number to it.
+// loadedAs looks up a file in a table's folder by its original name. p is the path that the file would have if LOAD or INSERT had not added a numbered
+// prefix to its name.
 func (s *Statement) loadedAs(ctx context.Context, p string) ([]connectors.Object, error) {
 	p, err := connectors.Absolute(p)
 	if err != nil || parent(p) == "" { // no table is stored at the root
@@ -139,8 +140,8 @@ func (s *Statement) loadedAs(ctx context.Context, p string) ([]connectors.Object
 	}), err
 }
 
-// loadRows runs LOAD DATA into a partitioned table if some partition columns have no value. As in Hive, the files have these columns after the
-// data columns, and their rows are inserted.
+// loadRows runs LOAD DATA into a partitioned table when the statement omits the values of some partition columns. As in Hive, the files must contain
+// those columns after the data columns, and their rows are inserted instead of the files being copied.
 func (s *Statement) loadRows(ctx context.Context, t *catalog.Table, st *ast.Load) error {
 	if strings.ContainsAny(st.Path, "*?[") {
 		return diag.At(st.Span(), diag.Unsupported, "LOAD DATA without a value for each partition column accepts one file or folder, not the pattern %q", st.Path)

@@ -23,8 +23,8 @@ import (
 // values of another. No file is rewritten, so a change that is incompatible with the files is rejected. For Hive's column statements, the guarantee is
 // enforced only in a table that has traces of RENAME COLUMN or DROP COLUMN.
 
-// fitColumns gives c.New the properties with which it reads the files of c.Old after action. dependsOnFiles reports that the outcome is valid only for
-// the files that exist now.
+// fitColumns sets the properties that c.New needs in order to read the existing files of c.Old after the column change in action. dependsOnFiles is true
+// if the result is valid only for the files that exist now.
 func (s *Statement) fitColumns(ctx context.Context, c catalog.ReplaceTable, action ast.AlterAction) (dependsOnFiles bool, err error) {
 	fit := func(parts []filled) (string, error) { return fitAdded(c, parts), nil }
 	switch a := action.(type) {
@@ -59,15 +59,15 @@ func (s *Statement) fitColumns(ctx context.Context, c catalog.ReplaceTable, acti
 	return false, diag.At(action.Span(), diag.Unsupported, "cannot alter %s without rewriting its files: %s", c.Old.FullName(), why).WithHint("%s", ddl.AnewHint(c.Old))
 }
 
-// filled is a partition, or a whole table, with its files.
+// filled is a partition or an unpartitioned table, together with its data files.
 type filled struct {
 	table *catalog.Table // as it reads them
 	own   bool           // it has a definition of its own
 	files []connectors.Object
 }
 
-// filled returns the parts of t that have files or a definition of their own. Other programs may write files to an external table at any time, so such a
-// table always has a part.
+// filled returns the partitions of t that have files or override the table's definition. A table without registered partitions counts as one partition.
+// Partitions of an external table are included even without files, unless they are Parquet, because other programs may write files there at any time.
 func (s *Statement) filled(ctx context.Context, t *catalog.Table) (out []filled, err error) {
 	parts, err := s.partitionsOrAll(ctx, t)
 	if err != nil {
@@ -90,7 +90,7 @@ func (s *Statement) filled(ctx context.Context, t *catalog.Table) (out []filled,
 	return out, nil
 }
 
-// byPosition reports whether the position of a column decides which values it has in any of parts.
+// byPosition reports whether any of the partitions matches columns to file contents by position instead of by name.
 func byPosition(parts []filled) bool {
 	return slices.ContainsFunc(parts, func(p filled) bool { return p.own || !matchesByName(p.table) })
 }
@@ -108,7 +108,8 @@ func jsonKey(t *catalog.Table, column string) string {
 	return cmp.Or(t.Properties()["mapping."+column], column)
 }
 
-// fitAdded returns why a column or field that c.New adds would have values in parts that were not written for it, or "".
+// fitAdded checks the columns and struct fields that c.New adds. If one of them would pick up values in the existing files that were written for another
+// column, it returns an explanation. Otherwise it returns "".
 func fitAdded(c catalog.ReplaceTable, parts []filled) string {
 	gone := dropped(c.New)
 	if n := len(c.Old.Columns); len(gone) > 0 && len(c.New.Columns) > n && (byPosition(parts) || !matchesByName(c.New)) {
@@ -137,7 +138,8 @@ func fitAdded(c catalog.ReplaceTable, parts []filled) string {
 	return ""
 }
 
-// fitDropped returns the reason why dropping the column called name would change the values of other columns in parts, or "".
+// fitDropped checks whether the column called name can be dropped without changing the values that other columns read from the existing files. It
+// returns the reason if not, and "" otherwise.
 func fitDropped(c catalog.ReplaceTable, name string, parts []filled) string {
 	if len(parts) == 0 {
 		return ""
@@ -155,7 +157,8 @@ func fitDropped(c catalog.ReplaceTable, name string, parts []filled) string {
 	return ""
 }
 
-// fitRenamed makes c.New find the renamed column in parts, where its name was from, or returns the reason why it cannot.
+// fitRenamed configures c.New so that a renamed column still reads its values from the existing files. from and to are the old and new column names. If
+// that is not possible, it returns the reason.
 func (s *Statement) fitRenamed(ctx context.Context, c catalog.ReplaceTable, from, to string, parts []filled) (string, error) {
 	for _, p := range parts {
 		if p.own || !matchesByName(p.table) { // a partition with a definition of its own keeps its names
@@ -196,7 +199,8 @@ func mapKey(c catalog.ReplaceTable, from, to string) string {
 	return ""
 }
 
-// hasField reports whether a struct in a column of t has a field called name. The mapping of a name applies to such fields too.
+// hasField reports whether any struct within the columns of t has a field called name. This matters because a JSON key mapping for that name also
+// applies to such fields.
 func hasField(t *catalog.Table, name string) bool {
 	var within func(arrow.DataType) bool
 	within = func(t arrow.DataType) bool {
@@ -208,7 +212,8 @@ func hasField(t *catalog.Table, name string) bool {
 	return slices.ContainsFunc(t.Columns, func(c catalog.Column) bool { return within(c.Type) })
 }
 
-// matchByPosition makes c.New match its columns with those of Parquet files by position, or returns why the files in parts do not allow it.
+// matchByPosition configures c.New to match its columns to the columns of Parquet files by position. If the existing files do not allow that, it returns
+// the reason.
 func (s *Statement) matchByPosition(ctx context.Context, c catalog.ReplaceTable, parts []filled) (string, error) {
 	for _, p := range parts {
 		if !serde.IsParquet(p.table.Format.Reader()) {

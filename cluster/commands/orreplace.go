@@ -13,7 +13,8 @@ import (
 
 // This file implements the parts of CREATE OR REPLACE TABLE that go beyond CREATE TABLE.
 
-// checkSuccessor returns an error unless t, which st creates, can replace old in one commit and the rules for old also apply to t.
+// checkSuccessor returns an error if CREATE OR REPLACE cannot replace the table old with the new table t. The replacement must be possible in one
+// commit, and the rules that apply to old must also apply to t.
 func (s *Statement) checkSuccessor(st *ast.CreateTable, old, t *catalog.Table) error {
 	refuse := func(kind diag.Kind, why string) *diag.Error {
 		return diag.At(st.Name.Span(), kind, "%s cannot be replaced: %s", old.FullName(), why).WithHint("run DROP TABLE, and then CREATE TABLE")
@@ -36,15 +37,15 @@ func (s *Statement) checkSuccessor(st *ast.CreateTable, old, t *catalog.Table) e
 	return nil
 }
 
-// warnEndedGrants warns if old, which has been replaced, had column-level grants.
+// warnEndedGrants warns if the replaced table old had column-level grants, which the replacement revokes.
 func (s *Statement) warnEndedGrants(old *catalog.Table) {
 	if slices.ContainsFunc(old.Grants, func(g catalog.Grant) bool { return g.Columns != nil }) {
 		s.Warn("the column-level grants on " + old.FullName() + " were revoked, because the new columns may contain different data: grant them again")
 	}
 }
 
-// succeed prepares the folder of table, which st creates in the place of old. The files of old stay where they are until the commit, so the query
-// of st can read them.
+// succeed prepares the folder of a new table that replaces the table old in CREATE OR REPLACE. The files of old stay in place until the commit, so the
+// query in st can read them.
 func (t *transaction) succeed(ctx context.Context, old, table *catalog.Table, st *ast.CreateTable) error {
 	s := t.s
 	t.change(catalog.Into{Table: old})
@@ -77,7 +78,7 @@ func (t *transaction) succeed(ctx context.Context, old, table *catalog.Table, st
 	return nil
 }
 
-// refill prepares the folder of old, an external table, for the rows of table. That is an overwrite of all the files in it.
+// refill prepares the folder of the external table old to receive the rows of the table that replaces it. All files in the folder are overwritten.
 func (t *transaction) refill(ctx context.Context, old, table *catalog.Table) error {
 	if err := writable(old); err != nil {
 		return err

@@ -11,7 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// checkOwners returns an error if the changes of t would remove rows of another table or warehouse, or give a new partition the rows of another one.
+// checkOwners returns an error if the transaction would remove rows that belong to another table or warehouse, or would give a new partition the rows of
+// another partition.
 func (t *transaction) checkOwners(ctx context.Context) error {
 	if err := t.checkReplaced(ctx); err != nil {
 		return err
@@ -40,8 +41,8 @@ func (t *transaction) checkOwners(ctx context.Context) error {
 	return nil
 }
 
-// require calls check with the owners of locations, and makes the commit call it again: another statement may take a folder meanwhile. table is the
-// table that gets the locations.
+// require calls check with the current owners of locations, and arranges for the commit to repeat the check, because another statement may claim a
+// folder in the meantime. table is the table that the locations are assigned to.
 func (t *transaction) require(ctx context.Context, table *catalog.Table, locations []string, check func([]catalog.Owner) error) error {
 	owners, err := t.s.Source.Owners(ctx, catalog.At(locations...))
 	if err != nil {
@@ -53,7 +54,8 @@ func (t *transaction) require(ctx context.Context, table *catalog.Table, locatio
 	return check(owners)
 }
 
-// leaves returns a function that reports whether o is a partition that the transaction drops or moves, or a table that it replaces.
+// leaves returns a predicate that reports whether an owner gives up its folder in this transaction. That is true for a partition that is dropped or
+// moved, and for a table that is replaced.
 func (t *transaction) leaves() func(o catalog.Owner) bool {
 	gone := map[[3]string]bool{}
 	add := func(database, name string, values []catalog.Value) {
@@ -81,8 +83,8 @@ func valuesKey(values []catalog.Value) (key string) {
 	return key
 }
 
-// checkPartitions refuses new partitions whose default folders belong to another partition, as they do after that partition was renamed or exchanged.
-// Partitions may share a folder if one of them specifies it explicitly when the other already uses it.
+// checkPartitions returns an error if the default folder of a new partition belongs to another partition. That happens after the other partition was
+// renamed or exchanged. Two partitions may still share a folder if the second one specifies it explicitly.
 func (t *transaction) checkPartitions(ctx context.Context, database, name string, parts []catalog.PartitionSpec) error {
 	table := t.s.env.Bind.Snapshot.Table(database, name)
 	if table == nil { // the commit reports it
@@ -127,8 +129,8 @@ func (t *transaction) checkPartitions(ctx context.Context, database, name string
 	})
 }
 
-// warnReader warns if the folder of a dropped or renamed managed table stays in place because another table reads it, so that the other table keeps its
-// rows. It reports whether the folder stays. Tables of the database named by dropped are ignored.
+// warnReader checks whether the folder of a dropped or renamed managed table must stay in place because another table reads it. If so, it returns true
+// and warns that the other table can still read the rows. The parameter dropped names a database that is being dropped; its tables cause no warning.
 func (s *Statement) warnReader(ctx context.Context, t *catalog.Table, dropped string) (stays bool) {
 	if t.Kind != catalog.Managed || t.Temporary || t.Catalog != "" || !t.InFiles() {
 		return false
@@ -162,7 +164,7 @@ func (s *Statement) warnDisplaced(location string) {
 	}
 }
 
-// ownerName returns the name of a live owner for a message. It does not name tables that the user cannot see, nor their partitions.
+// ownerName describes the table or partition o for use in a message. If the user may not see the table, neither the table nor the partition is named.
 func (s *Statement) ownerName(o catalog.Owner) string {
 	r := s.env.Bind.Rights
 	switch {
@@ -174,7 +176,8 @@ func (s *Statement) ownerName(o catalog.Owner) string {
 	return "table " + o.Table.FullName()
 }
 
-// readers returns a function that gives the owners through which queries read any of the files of one of folders.
+// readers returns a lookup function for the given folders. For one of those folders, the function returns the tables and partitions through which
+// queries read any of its files.
 func (s *Statement) readers(ctx context.Context, depth catalog.Depth, folders ...catalog.Folder) (func(catalog.Folder) []catalog.Owner, error) {
 	q := catalog.Question{Depth: depth}
 	for _, f := range folders {
@@ -211,8 +214,8 @@ func (s *Statement) readers(ctx context.Context, depth catalog.Depth, folders ..
 	}, err
 }
 
-// checkReplaced refuses to remove files that another table reads, unless the session forces it. The commit need not check this again: a table that
-// is made meanwhile might as well have been made afterwards.
+// checkReplaced returns an error if the transaction would remove files that another table reads, unless the session forces the overwrite. The check need
+// not be repeated at commit, because a table that is created in the meantime could equally have been created after the commit.
 func (t *transaction) checkReplaced(ctx context.Context) error {
 	var r catalog.Resolver
 	var folders []catalog.Folder
@@ -301,8 +304,8 @@ func (t *transaction) checkShared(ctx context.Context) error {
 	return nil
 }
 
-// renews reports whether c is part of an overwrite that may also change the rows of o. That is so if o is external, and either the warehouse has
-// written the files or o reads whatever matches a pattern.
+// renews reports whether c is part of an overwrite that is allowed to change the rows of another table, given by o. That is the case if o is external,
+// and either this warehouse wrote the replaced files or the location of o is a wildcard pattern.
 func (t *transaction) renews(c catalog.Replace, o catalog.Owner) (bool, error) {
 	if !t.overwritten[c.Path] || owns(o.Table, o.Location) {
 		return false, nil

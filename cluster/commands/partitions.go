@@ -60,7 +60,8 @@ func (s *Statement) alterPartitions(ctx context.Context, st *ast.AlterTable) err
 	return diag.At(st.Span(), diag.Unsupported, "this form of ALTER TABLE is not supported for text tables")
 }
 
-// applyTo commits changes of where or how t reads folders. They conflict with writes to those folders.
+// applyTo commits catalog changes that alter which folders t reads or how it reads them. The commit conflicts with concurrent writes to the given
+// folders.
 func (s *Statement) applyTo(ctx context.Context, t *catalog.Table, folders []string, changes ...catalog.Change) error {
 	tx := s.begin()
 	defer tx.end()
@@ -78,8 +79,9 @@ func (s *Statement) applyTo(ctx context.Context, t *catalog.Table, folders []str
 	return tx.commit(ctx)
 }
 
-// registerFound makes the commit begin by registering the partitions of table, if until now they were discovered from its folders. The catalog tracks
-// the partitions from then on, so it must not miss a folder that another statement writes meanwhile.
+// registerFound switches a table from discovered to registered partitions, by adding its existing partitions to the transaction. It does nothing if the
+// partitions are already registered. The commit conflicts with concurrent writes to the table, because the catalog must not miss a folder that is
+// written in the meantime.
 func (t *transaction) registerFound(ctx context.Context, table *catalog.Table) error {
 	if !table.Found {
 		return nil
@@ -92,7 +94,7 @@ func (t *transaction) registerFound(ctx context.Context, table *catalog.Table) e
 	return t.move(ctx, table, table.Location)
 }
 
-// registered returns t as it is once its partitions are registered in the catalog.
+// registered returns the definition that t has after it is switched from discovered to registered partitions.
 func registered(t *catalog.Table) *catalog.Table {
 	if t.Found {
 		t = t.Clone()
@@ -101,7 +103,7 @@ func registered(t *catalog.Table) *catalog.Table {
 	return t
 }
 
-// listed returns the change that registers the partitions of t, if until now they were discovered from its folders.
+// listed returns the catalog change that switches t from discovered to registered partitions, or nil if no switch is needed.
 func listed(t *catalog.Table) []catalog.Change {
 	if !t.Found {
 		return nil
@@ -119,7 +121,8 @@ func (t *transaction) warnDiscoveryOff() {
 	}
 }
 
-// warnUnlisted warns about folders of t that are no longer read, because add registers the first partitions of t.
+// warnUnlisted warns about folders that t will no longer read. This happens when add registers the first partitions of t, which turns partition
+// discovery off.
 func (s *Statement) warnUnlisted(ctx context.Context, t *catalog.Table, add catalog.AddPartitions) {
 	added := map[catalog.Value]bool{}
 	for _, p := range add.Partitions {
@@ -188,7 +191,7 @@ func (s *Statement) dropPartitions(ctx context.Context, t *catalog.Table, a *ast
 	return tx.commit(ctx)
 }
 
-// discard adds the files of the removed partition p of t to the files that tx replaces, if winnow may move them.
+// discard schedules the files of the dropped partition p for removal when tx commits, if winnow owns those files.
 func (s *Statement) discard(ctx context.Context, tx *transaction, t *catalog.Table, p catalog.PartitionSpec) error {
 	folder := folderOf(p)
 	if err := tx.move(ctx, t, folder); err != nil || !owns(t, folder) {
@@ -229,8 +232,8 @@ func (s *Statement) renamePartition(ctx context.Context, t *catalog.Table, st *a
 	return tx.commit(ctx)
 }
 
-// movePartition declares that the partition p of from becomes the partition of table to with the given values. Both tables must stay as they are, and no
-// other statement may write to either partition.
+// movePartition declares the conflict checks for moving partition p from one table to another, where it gets the given values. The commit fails if
+// another statement alters either table or writes to the source or destination partition.
 func (t *transaction) movePartition(ctx context.Context, from *catalog.Table, p catalog.PartitionSpec, to *catalog.Table, values []catalog.Value) error {
 	t.change(catalog.Into{Table: registered(from)}, catalog.Into{Table: registered(to)})
 	if err := t.move(ctx, from, p.Location); err != nil {
@@ -239,7 +242,8 @@ func (t *transaction) movePartition(ctx context.Context, from *catalog.Table, p 
 	return t.move(ctx, to, to.PartitionLocation(values))
 }
 
-// copyPartition copies the files of a partition of t to a folder of the table into, and discards the old files.
+// copyPartition copies the files of partition p of t to another folder, and discards the old files. The parameters into and to are the destination table
+// and folder.
 func (s *Statement) copyPartition(ctx context.Context, tx *transaction, t *catalog.Table, p catalog.PartitionSpec, into *catalog.Table, to string) error {
 	files, err := s.objectsIn(ctx, t, folderOf(p), bind.Recursive(s.env.Bind, t))
 	if err != nil {

@@ -5,7 +5,8 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// maxRead is the most partitions of a scan that a write declares one by one.
+// maxRead is the maximum number of partitions of a scan that are listed individually in a write's read set. Above that, the table's folder is listed
+// instead.
 const maxRead = 64
 
 // NoteRead adds the folders of a scan to the read set that a write declares at its commit. The table's folder represents all partitions in it, including

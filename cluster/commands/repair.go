@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// repair runs MSCK. It registers folders that have the name of a partition, and with DROP removes partitions without a folder.
+// repair runs MSCK. It registers the folders that are named like partitions. With DROP, it removes the partitions that have no folder.
 func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
 	t, err := s.env.DataTable(st.Name)
 	if err != nil {
@@ -92,7 +92,8 @@ func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
 	return Outcome{Column: RepairColumn, Lines: lines}, nil
 }
 
-// addFound registers folders of t. If they are its first registered partitions, no other statement may add a folder meanwhile, which t would not read.
+// addFound registers partitions that were found as folders of t. If they are the table's first registered partitions, the commit conflicts with
+// concurrent writes to the table, because t would not read a folder that is added in the meantime.
 func (s *Statement) addFound(ctx context.Context, t *catalog.Table, add catalog.AddPartitions) error {
 	tx := s.begin()
 	defer tx.end()
@@ -105,7 +106,8 @@ func (s *Statement) addFound(ctx context.Context, t *catalog.Table, add catalog.
 	return tx.commit(ctx)
 }
 
-// difference returns the partitions that are only in found, and those that are only in have. Both lists are sorted.
+// difference compares the registered partitions (have) with the partitions found in storage (found). It returns the found partitions that are not
+// registered, and the registered partitions that were not found. Both inputs must be sorted.
 func difference(have, found []catalog.PartitionSpec) (missing, gone []catalog.PartitionSpec) {
 	missing, gone = nil, nil
 	i, j := 0, 0
@@ -134,7 +136,7 @@ func order(a []catalog.PartitionSpec, i int, b []catalog.PartitionSpec, j int) i
 	return catalog.CompareValues(a[i].Values, b[j].Values)
 }
 
-// withoutDropped leaves out the folders of dropped partitions that only exist because their trash is in them.
+// withoutDropped removes from found the folders of dropped partitions that still exist only because they contain a trash folder.
 func (s *Statement) withoutDropped(ctx context.Context, t *catalog.Table, found []catalog.PartitionSpec) (kept []catalog.PartitionSpec, err error) {
 	if t.Kind != catalog.Managed || len(found) == 0 {
 		return found, nil

@@ -15,10 +15,10 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// foreignFilesHint is the hint for an overwrite that finds files of other programs.
+// foreignFilesHint is the error hint for an overwrite that would replace files written by other programs.
 const foreignFilesHint = "use INSERT INTO, write to an empty partition, or set winnow.force.overwrite=true to move the old files to the trash"
 
-// replace adds the files in folder, as the statement sees them, to the files that tx replaces.
+// replace schedules the files in a folder of t for removal when tx commits. Only the files visible in the statement's snapshot are affected.
 func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Table, folder string) error {
 	old, err := s.replaceable(ctx, t, folder)
 	if err != nil {
@@ -27,8 +27,8 @@ func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Tab
 	return tx.replace(ctx, t, old)
 }
 
-// replaceable returns the files in a folder of t that is to be emptied. In an external table, and in a partition outside the folder of its managed
-// table, it returns an error for files that this warehouse has not written.
+// replaceable lists the files in a folder of t that is about to be emptied. If t is external, or the folder is outside the folder of the managed table,
+// it returns an error for files that this warehouse did not write.
 func (s *Statement) replaceable(ctx context.Context, t *catalog.Table, folder string) (catalog.Folder, error) {
 	files, err := s.filesIn(ctx, t, folder, bind.Recursive(s.env.Bind, t))
 	if err != nil {
@@ -68,7 +68,7 @@ func (s *Statement) replaceable(ctx context.Context, t *catalog.Table, folder st
 	return old, nil
 }
 
-// replace removes files of a folder from table.
+// replace adds a change to the transaction that removes the files listed in old from the table.
 func (t *transaction) replace(ctx context.Context, table *catalog.Table, old catalog.Folder) error {
 	if err := t.open(ctx); err != nil {
 		return err
@@ -83,7 +83,8 @@ func (t *transaction) replace(ctx context.Context, table *catalog.Table, old cat
 // force reports whether the user allows external data to be moved to the trash.
 func (s *Statement) force() bool { return settings.ForceOverwrite.Get(s.Session.Settings) }
 
-// owns reports whether winnow may move the files in a folder of t.
+// owns reports whether winnow may move the files in a folder of t. That is the case if t is a managed table of the warehouse and the folder is inside
+// its location.
 func owns(t *catalog.Table, folder string) bool {
 	return t.Catalog == "" && t.Kind == catalog.Managed && connectors.Below(catalog.Canonical(folder), catalog.Canonical(t.Location))
 }
@@ -100,7 +101,7 @@ func (s *Statement) ownFiles(folder string, files []catalog.File) (own []catalog
 	return own, nil
 }
 
-// allOwn reports whether this warehouse has written all of the files in folder, at those very paths.
+// allOwn reports whether this warehouse wrote all the given files in folder, and they are still at the paths where it wrote them.
 func (s *Statement) allOwn(folder string, files []catalog.File) (bool, error) {
 	own, err := s.ownFiles(folder, files)
 	if err != nil || len(own) < len(files) || len(files) == 0 {
@@ -122,7 +123,7 @@ func (s *Statement) filesIn(ctx context.Context, t *catalog.Table, folder string
 	return s.records(ctx, folder, objects)
 }
 
-// records returns the records of files in or below folder.
+// records converts objects in or below folder to catalog.File records, with names relative to folder.
 func (s *Statement) records(ctx context.Context, folder string, objects []connectors.Object) (out []catalog.File, err error) {
 	out = make([]catalog.File, len(objects))
 	for i, o := range objects {
@@ -136,7 +137,8 @@ func (s *Statement) records(ctx context.Context, folder string, objects []connec
 	return out, nil
 }
 
-// objectsIn returns the files in a folder of t, as the statement sees them; with deep also those in the folders below it. t may be nil.
+// objectsIn returns the files in a folder of t that are visible in the statement's snapshot. If deep is set, it includes the files in subfolders. t may
+// be nil.
 func (s *Statement) objectsIn(ctx context.Context, t *catalog.Table, folder string, deep bool) ([]connectors.Object, error) {
 	visible := &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
 	objects, err := visible.List(ctx, s.Set, t, folder+"/", s.Warn)

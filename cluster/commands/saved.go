@@ -20,7 +20,7 @@ import (
 // SavedHandler is the handler of tables that store the rows of a scheduled run in a file.
 const SavedHandler = "saved"
 
-// Scheduled describes a run of a scheduled query to its statement.
+// Scheduled holds the settings and callbacks for a statement that is executed as a run of a scheduled query.
 type Scheduled struct {
 	Saved string // file that stores rows for a spreadsheet until they are delivered; further spreadsheets add .1, .2 and so on
 	// Check is called before the rows take effect. An error fails the run.
@@ -45,7 +45,7 @@ type Sheet struct {
 	Settings map[string]string
 }
 
-// saved are the rows that a run has computed for one target.
+// saved describes the rows that a scheduled run has computed for one target and stored in a file.
 type saved struct {
 	path string
 	rows int64
@@ -54,8 +54,8 @@ type saved struct {
 	to   *target // the spreadsheet that gets them; nil for the result of a query
 }
 
-// SaveRows saves the rows of a scheduled SELECT and returns a plan that reads them.
-// Timestamps with a zone are saved as text, because handlers get and write timestamps without one.
+// SaveRows saves the rows of a scheduled SELECT to a file, and returns a plan that reads them back. Timestamps with a time zone are saved as text,
+// because storage handlers only receive and write timestamps without a time zone.
 func (s *Statement) SaveRows(ctx context.Context, plan logical.Node) (logical.Node, error) {
 	s.saved = nil
 	fields := plan.Fields()
@@ -79,7 +79,7 @@ func (s *Statement) SaveRows(ctx context.Context, plan logical.Node) (logical.No
 	return rows, s.deliver(ctx)
 }
 
-// castColumns returns the rows of plan with the type that typeOf returns for each column.
+// castColumns returns a projection of plan that casts each column to the type that typeOf returns for it.
 func castColumns(plan logical.Node, typeOf func(column int) arrow.DataType) (logical.Node, error) {
 	p := &logical.Project{Input: plan}
 	for i, f := range plan.Fields() {
@@ -92,8 +92,8 @@ func castColumns(plan logical.Node, typeOf func(column int) arrow.DataType) (log
 	return p, nil
 }
 
-// save runs plan and writes its rows to a file, unless an earlier attempt has done so. If a spreadsheet needs several attempts, all of them send
-// the same rows.
+// save runs plan and writes its rows to a file, unless an earlier attempt of the scheduled run has already done so. If delivery to a spreadsheet takes
+// several attempts, every attempt therefore sends the same rows.
 func (s *Statement) save(ctx context.Context, plan logical.Node, t *catalog.Table, to *target) error {
 	one := saved{path: s.Scheduled.Saved, to: to}
 	if n := len(s.saved); n > 0 {
@@ -124,7 +124,7 @@ func scanOf(t *catalog.Table) *logical.Scan {
 	return scan
 }
 
-// deliver checks the rows of all targets of a run together, and then sends the saved ones to their spreadsheets.
+// deliver runs the scheduled query's check once for the rows of all targets, and then sends the saved rows to their spreadsheets.
 func (s *Statement) deliver(ctx context.Context) error {
 	all := s.saved
 	s.saved = nil

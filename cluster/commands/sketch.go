@@ -11,7 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/chart"
 )
 
-// withSketch returns the spreadsheet of the n-th target of an INSERT, with a property that describes for its charts how the columns are computed.
+// withSketch returns a copy of the spreadsheet table that is the n-th target of an INSERT. The copy has an additional property (chart.SketchKey) that
+// describes how the query computes each column, for use by the spreadsheet's charts.
 func withSketch(b *bind.Target, st ast.Statement, n int) *catalog.Table {
 	var with []ast.CTE
 	var text string

@@ -21,8 +21,9 @@ import (
 
 // This file verifies on a few files that a time column matches its folders, both when the column is declared and when rows are written.
 
-// checkTimeColumn examines the oldest and newest files of a table that is being created (old is nil) or whose time column the action changes. It adds
-// the property that specifies how a number or string encodes times, and warns of anything that prevents correct partition pruning on the column.
+// checkTimeColumn validates a table's time column against its oldest and newest files. It runs when the table is created (old is nil) or when action
+// changes the time column. If the column is a number or string, it adds the property that specifies how times are encoded. It warns about anything that
+// prevents correct partition pruning on the column.
 func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, action ast.AlterAction) error {
 	column, err := timecolumn.Of(t)
 	if err != nil || column == nil || old != nil && !sets(action, property.TimePrefix) && timecolumn.SameValues(old, t) {
@@ -60,14 +61,14 @@ func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, 
 	return context.Cause(ctx)
 }
 
-// mayRead reports whether the user may see all values in the files of a table, before and after the statement.
+// mayRead reports whether the user may see all values in the files of a table, under both its old definition and its new definition t.
 func (s *Statement) mayRead(old, t *catalog.Table) bool {
 	b := s.env.Bind
 	return b.Rights == nil || (old == nil || b.Rights.SeesAll(old) && b.Files(b.Rights, old) == nil) && b.Files(b.Rights, t) == nil
 }
 
-// committed returns the registered partitions of the committed version of a table, whichever definition is requested. A warehouse caches its results, so
-// it must not see an uncommitted definition.
+// committed is a catalog.Warehouse that always looks up partitions using the committed definition of one table, whichever definition the caller passes.
+// The underlying warehouse caches its results, so it must not be given an uncommitted definition.
 type committed struct {
 	catalog.Warehouse
 	table *catalog.Table

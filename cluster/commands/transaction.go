@@ -17,9 +17,10 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// transaction holds the changes of a statement: new files, and changes of the catalog. New files have the ID of the write in their names, and
-// readers ignore them until the catalog has committed that ID. The commit makes all changes visible at the same moment. If the statement fails or
-// is killed before, nothing has changed.
+// transaction holds the new files and the catalog changes of one statement.
+//
+// Each new file has the write's ID in its name, and readers ignore the file until the catalog has committed that ID. The commit therefore makes all
+// changes visible atomically. If the statement fails or is killed before the commit, nothing has changed.
 type transaction struct {
 	s       *Statement
 	write   *catalog.Write // nil before the first file, and after the end
@@ -39,7 +40,7 @@ type transaction struct {
 	tried       bool            // the catalog was asked to commit
 }
 
-// freshFolder is a temporary folder that becomes the folder of an export.
+// freshFolder is a temporary folder that is renamed to the destination folder of an export at commit.
 type freshFolder struct {
 	connectors.Rename
 	files []written
@@ -50,13 +51,14 @@ func (s *Statement) begin() *transaction {
 	return &transaction{s: s, overwritten: map[string]bool{}, exports: map[string]bool{}}
 }
 
-// open begins the write of a transaction that changes the files or folders of a table.
+// open starts the transaction's catalog.Write, for a transaction that changes the files or folders of a table.
 func (t *transaction) open(ctx context.Context) error {
 	t.tables = true
 	return t.beginWrite(ctx)
 }
 
-// openExport begins the write of a transaction that writes to a folder by path. That works without permission to change the warehouse.
+// openExport starts the transaction's catalog.Write, for an export to a folder given by its path. An export works even without permission to change the
+// warehouse.
 func (t *transaction) openExport(ctx context.Context, folder string) error {
 	t.exports[folder], t.overwritten[folder] = true, true
 	if t.unrecorded {
@@ -88,7 +90,7 @@ func (t *transaction) beginWrite(ctx context.Context) error {
 	return err
 }
 
-// into prepares a folder of table for new files. Its results are the same as for stage.
+// into prepares a folder of the table to receive new files. It returns the same results as stage.
 func (t *transaction) into(ctx context.Context, table *catalog.Table, folder string) (staging, name string, err error) {
 	folder = strings.TrimSuffix(folder, "/")
 	if err := t.open(ctx); err != nil {
@@ -100,8 +102,9 @@ func (t *transaction) into(ctx context.Context, table *catalog.Table, folder str
 	return t.stage(folder, folder)
 }
 
-// stage returns a temporary folder in which files for folder are written first, or "" if the store cannot move files, and the prefix of their
-// names. Outside the warehouse the temporary folder is below beside.
+// stage decides where new files for folder are written first. It returns a temporary staging folder and the prefix for the file names. The staging
+// folder is "" if the store cannot move files. For a destination outside the warehouse, the staging folder is inside the folder given by the parameter
+// beside.
 func (t *transaction) stage(folder, beside string) (staging, name string, err error) {
 	store, err := t.s.Set.Store(folder)
 	if err != nil {
@@ -120,7 +123,8 @@ func (t *transaction) stage(folder, beside string) (staging, name string, err er
 	return staging + "/" + at, name, t.enter(folder, staging)
 }
 
-// pend marks the write as uncommitted for other warehouses, before it changes a folder outside the warehouse. table may be nil.
+// pend creates a marker that tells other warehouses that the write has not committed yet. It is called before the write changes a folder, and does
+// nothing for a folder inside the warehouse. table may be nil.
 func (t *transaction) pend(ctx context.Context, table *catalog.Table, folder string) error {
 	if t.s.Trash.InWarehouse(folder) {
 		return nil
@@ -142,7 +146,8 @@ func (t *transaction) pend(ctx context.Context, table *catalog.Table, folder str
 	return nil
 }
 
-// enter records paths in the catalog. If this process is killed, another process finds and removes the files that the write has left there.
+// enter records in the catalog that the write uses these paths. If this process is killed, another process can then find and remove the files that the
+// write has left there.
 func (t *transaction) enter(paths ...string) error {
 	known := len(t.folders)
 	for _, p := range paths {
@@ -157,7 +162,8 @@ func (t *transaction) enter(paths ...string) error {
 	return t.s.Source.Enter(t.write, t.folders...)
 }
 
-// move declares that the transaction drops, renames or reformats the contents of a folder of table. It then conflicts with every other write there.
+// move declares that the transaction drops, renames or reformats the contents of a folder of the table. The transaction then conflicts with every
+// concurrent write to that folder.
 func (t *transaction) move(ctx context.Context, table *catalog.Table, folder string) error {
 	if table.Catalog != "" || table.Temporary { // a metastore has its own rules, and a temporary table has one writer
 		return nil
@@ -169,7 +175,7 @@ func (t *transaction) move(ctx context.Context, table *catalog.Table, folder str
 	return nil
 }
 
-// add adds files that were written.
+// add adds newly written files to the transaction. Files that are not at their final path yet are moved there at commit.
 func (t *transaction) add(files []written) {
 	for _, f := range files {
 		if f.path == f.final {
@@ -180,10 +186,10 @@ func (t *transaction) add(files []written) {
 	}
 }
 
-// change adds changes of the catalog.
+// change adds catalog changes to the transaction.
 func (t *transaction) change(changes ...catalog.Change) { t.changes = append(t.changes, changes...) }
 
-// copyIn copies files into a folder of table. The new names have the name of the write and the old name.
+// copyIn copies files into a folder of the table. Each new file name combines the name of the write and the original file name.
 func (t *transaction) copyIn(ctx context.Context, table *catalog.Table, files []connectors.Object, folder string) error {
 	staging, name, err := t.into(ctx, table, folder)
 	if err != nil {
@@ -203,7 +209,8 @@ func (t *transaction) copyIn(ctx context.Context, table *catalog.Table, files []
 	return nil
 }
 
-// redirect returns f with another final folder. Only local files are renamed to any folder by the commit; others are copied now.
+// redirect changes the final folder of f and returns the updated file. A local file with a local destination is renamed at commit. Any other file is
+// copied immediately.
 func (t *transaction) redirect(ctx context.Context, table *catalog.Table, f written, folder string) (written, error) {
 	if err := t.enter(folder); err != nil {
 		return f, err

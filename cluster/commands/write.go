@@ -23,13 +23,13 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// IDs of the columns that a write adds to a bound plan. They are above those of the binder.
+// Base IDs for the columns that a write adds to a bound plan. They are higher than the column IDs that the binder assigns.
 const (
 	castIDs  = 1 << 29 // added to the ID of a column that is cast to the table's type
 	writeIDs = 1 << 30 // the IDs after it belong to the columns of the list of written files
 )
 
-// insertAll runs an INSERT of one or several branches.
+// insertAll runs an INSERT or a multi-table INSERT.
 func (s *Statement) insertAll(ctx context.Context, st ast.Statement) error {
 	targets, err := Targets(s.env.Bind, st)
 	if err != nil {
@@ -52,7 +52,7 @@ func (s *Statement) insertAll(ctx context.Context, st ast.Statement) error {
 	return tx.commit(ctx)
 }
 
-// Targets binds an INSERT of one or several branches.
+// Targets binds an INSERT or a multi-table INSERT, and returns one Target for each destination.
 func Targets(env *bind.Env, st ast.Statement) ([]*bind.Target, error) {
 	switch st := st.(type) {
 	case *ast.Insert:
@@ -131,8 +131,8 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target,
 	return nil
 }
 
-// warnOrder warns if PARTITION (…) names its dynamic columns in another order than the table has. As in Hive, the table's order decides,
-// unless the statement lists its columns.
+// warnOrder warns if PARTITION (…) lists its dynamic columns in a different order than the table does. As in Hive, the table's order is used, unless the
+// statement has an explicit column list.
 func (s *Statement) warnOrder(b *bind.Target) {
 	if b.Target.Partition == nil || len(b.Target.Columns) > 0 {
 		return
@@ -194,7 +194,7 @@ func (s *Statement) write(ctx context.Context, tx *transaction, plan logical.Nod
 	return nil
 }
 
-// writeFiles runs plan and returns the files that it has written. The end of tx removes them unless they are added to it and committed.
+// writeFiles runs plan and returns the files that it has written. tx.end removes those files unless they have been added to tx and committed.
 func (s *Statement) writeFiles(ctx context.Context, tx *transaction, plan logical.Node, t target) (files []written, err error) {
 	node := s.writeNode(plan, t)
 	if node.Staging, node.Name, err = tx.into(ctx, t.table, t.location); err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// commands returns the part of s that changes the catalog and writes files.
+// commands returns the commands.Statement through which s changes the catalog and writes files. It is created on first use.
 func (s *statement) commands() *commands.Statement {
 	if s.writes != nil {
 		return s.writes
@@ -34,13 +34,14 @@ func (s *statement) commands() *commands.Statement {
 // commandHost implements commands.Host.
 type commandHost struct{ *statement }
 
-// Offload drops the plan that the decision may have needed: a command plans the query together with its write.
+// Offload implements commands.Host. It discards any plan that was built for the offload decision, because a command plans the query again together with
+// its write.
 func (h commandHost) Offload(ctx context.Context, query logical.Node) (logical.Node, error) {
 	query, _, err := h.statement.Offload(ctx, query)
 	return query, err
 }
 
-// noteRead passes a scan to the write of the statement, if there is one, which declares what it has read at its commit.
+// noteRead adds the folders of a scan to the statement's read set, if the statement writes. The read set is used to detect conflicts at commit.
 func (s *statement) noteRead(scan *logical.Scan) {
 	if s.writes != nil {
 		s.writes.NoteRead(scan)

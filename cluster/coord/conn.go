@@ -44,15 +44,16 @@ func (n *Conn) SetNextID(id string) { n.origin.ID = id }
 // statements.
 func (n *Conn) SetQuiet() { n.origin.Quiet = true }
 
-// Quietly calls f, whose statements are hidden as after SetQuiet. Quotas do not apply to them either, so they should read no more than a sample.
+// Quietly calls f and hides the statements that f runs, as SetQuiet does. Quotas do not apply to those statements either, so they should read no more
+// than a sample.
 func (n *Conn) Quietly(f func() error) error {
 	defer func(before bool) { n.origin.Quiet = before }(n.origin.Quiet)
 	n.origin.Quiet = true
 	return f()
 }
 
-// HasChanged reports whether a statement of the connection has changed tables, files, spreadsheets, privileges or schedules. It may have failed
-// afterwards.
+// HasChanged reports whether any statement of the connection has changed tables, files, spreadsheets, privileges or schedules. That includes statements
+// that failed after making a change.
 func (n *Conn) HasChanged() bool { return n.changed }
 
 // Snapshot returns the catalog as this connection sees it, temporary tables included.
@@ -82,7 +83,8 @@ func (n *Conn) Statements(ctx context.Context) (tracker.View, error) {
 	return n.coord.Tracker.View(n.coord.cfg.PrivilegesOf(n.Session.User(), snap)), nil
 }
 
-// Current returns the ID of the connection's running statement, and its progress as far as the user may see it. The ID is "" if there is none.
+// Current returns the ID of the connection's running statement, and the progress information that the user is allowed to see. The ID is "" if no
+// statement is running.
 func (n *Conn) Current() (id string, p tracker.Progress) { return n.coord.Tracker.Current(n.Session) }
 
 // Progress returns the progress of the connection's running statement, even before Query has returned.

@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// EstimateScans checks a statement and returns which files it would read. It is called while a user types, so it only lists files and leaves no entry in
-// the history. The result is nil for a statement that reads no table or cannot be planned in advance.
+// EstimateScans validates a statement and returns an estimate of the files that it would read. It is called while a user types, so it only lists files
+// and leaves no entry in the history. The result is nil for a statement that reads no table or cannot be planned in advance.
 func (n *Conn) EstimateScans(ctx context.Context, sql string) ([]scans.Estimate, error) {
 	_, st, err := n.Session.Parse(sql)
 	if err != nil {
@@ -25,8 +25,8 @@ func (n *Conn) EstimateScans(ctx context.Context, sql string) ([]scans.Estimate,
 	return estimates, err
 }
 
-// estimateScans is EstimateScans of a parsed statement. ifHidden is the error for a statement that reads a table which the user sees only in part; it
-// may be nil.
+// estimateScans is like EstimateScans, but takes a parsed statement. If the statement reads a table that the user may only see in part, it returns the
+// error ifHidden, which may be nil.
 func (n *Conn) estimateScans(ctx context.Context, parsed ast.Statement, params []expr.Expr, ifHidden error) ([]scans.Estimate, error) {
 	switch st := parsed.(type) {
 	case *ast.Query, *ast.Insert:
@@ -73,5 +73,5 @@ func (s *statement) explainCost(ctx context.Context, st *ast.Explain) (*Result, 
 	return s.lines(costColumn, []string{text}), err
 }
 
-// costColumn is the name of the column of explainCost.
+// costColumn is the name of the result column of explainCost.
 const costColumn = "Query Plan"

@@ -61,8 +61,8 @@ func (s *statement) explain(ctx context.Context, st *ast.Explain) (*Result, erro
 	return s.lines("explain", splitLines(s.Tracked.SecretsWith(p).SQL(strings.Join(steps, "\n")))), nil
 }
 
-// explainRoute returns lines that say where n runs, if the settings leave a choice, and the plan that winnow itself runs, which is nil if winnow runs no
-// part of the query. EXPLAIN ANALYZE runs the query in the other engine.
+// explainRoute returns the EXPLAIN lines that say which engine runs n, if the settings allow offloading. It also returns the plan that winnow itself
+// runs, or nil if winnow runs no part of the query. For EXPLAIN ANALYZE, an offloaded query is actually run in the other engine.
 func (s *statement) explainRoute(ctx context.Context, st *ast.Explain, n logical.Node) ([]string, logical.Node, error) {
 	runs := st.Mode == ast.ExplainAnalyze || st.Mode == ast.ExplainHTML
 	if !s.MayOffload() || !runs && st.Mode != ast.ExplainPlan {
@@ -98,7 +98,7 @@ func (s *statement) profile(ctx context.Context, st *ast.Explain, p *planner.Pla
 	return page, nil
 }
 
-// explainPlan formats p, the plan of n, as the EXPLAIN mode of st requests.
+// explainPlan formats a plan in the EXPLAIN mode that st requests. n is the bound query, and p is the result of planning it.
 func (s *statement) explainPlan(ctx context.Context, st *ast.Explain, n logical.Node, p *planner.Planned) ([]string, error) {
 	switch st.Mode {
 	case ast.ExplainLogical:
@@ -172,7 +172,7 @@ func (s *statement) measure(ctx context.Context, p *planner.Planned) (Summary, e
 	return sum, nil
 }
 
-// planHidden returns the error of EXPLAIN for a plan with data that the user may only see in part.
+// planHidden returns the error for an EXPLAIN whose query reads data that the user may only see in part.
 func planHidden(at ast.Node) error {
 	return diag.At(at.Span(), diag.Denied, "cannot show the plan: the query reads a table that you may see only in part")
 }

@@ -10,9 +10,10 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// InsertRows runs an INSERT or CREATE TABLE AS with one row of expressions once for many rows of parameters, so that all rows are written
-// together. params is an array with a struct per row; its fields are the values of the ? marks. ok is false if sql is another statement, which
-// is then not run.
+// InsertRows runs a single-row INSERT or CREATE TABLE AS for a batch of parameter rows, as one statement, so that all rows are written together.
+//
+// params is an SQL array literal with one struct per row, whose fields are the values of the ? marks. If sql is any other kind of statement, it is not
+// run and ok is false.
 func (n *Conn) InsertRows(ctx context.Context, sql string, params *expr.Literal) (res *Result, ok bool, err error) {
 	text, parsed, err := n.Parse(ctx, sql)
 	if err != nil {
@@ -39,8 +40,8 @@ func (n *Conn) InsertRows(ctx context.Context, sql string, params *expr.Literal)
 	return res, true, err
 }
 
-// forRows rewrites q, a query of one row with parameters, to a query with such a row for each element of the first parameter. It returns nil if q is
-// nil or has another form.
+// forRows rewrites the single-row query q for batch execution. The new query takes an array as its first parameter, and returns one row for each
+// element. forRows returns nil if q is nil or is not a simple single-row query.
 func forRows(q *ast.Query, params int) *ast.Query {
 	if q == nil || len(q.With) > 0 || len(q.OrderBy)+len(q.SortBy)+len(q.DistributeBy)+len(q.ClusterBy) > 0 || q.Limit != nil || q.Offset != nil {
 		return nil

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// applyLimits starts the timers that limit the run time of st, and lets it wait if its user has too many statements under way.
+// applyLimits starts the timers that limit the run time of st. It then waits if the user already has too many statements in progress.
 func (s *statement) applyLimits(ctx context.Context, st ast.Statement) error {
 	if sessions.Handles(st) { // a limit that is too short can be taken back
 		return nil
@@ -24,7 +24,7 @@ func (s *statement) applyLimits(ctx context.Context, st ast.Statement) error {
 	return s.Arrive(ctx)
 }
 
-// needsSlot reports whether st is of a kind that always runs a plan.
+// needsSlot reports whether st is a kind of statement that always runs a plan, and therefore needs an admission slot.
 func (s *statement) needsSlot(st ast.Statement) bool {
 	switch st := st.(type) {
 	case *ast.Query, *ast.Tail, *ast.Insert, *ast.MultiInsert:

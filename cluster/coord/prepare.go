@@ -27,8 +27,8 @@ type Prepared struct {
 	Acts bool
 }
 
-// Prepare checks sql without running it. The schema of the rows can depend on the types of values, the values of its ? marks. SHOW, DESCRIBE and
-// queries that cannot be bound without rows are started to find out their schema.
+// Prepare checks sql without running it. The optional values are the arguments for its ? marks, whose types can affect the result schema. SHOW, DESCRIBE
+// and queries that cannot be bound without reading rows are started in order to determine their schema.
 func (n *Conn) Prepare(ctx context.Context, sql string, values ...expr.Expr) (Prepared, error) {
 	text, st, err := n.Parse(ctx, sql)
 	if err != nil || st == nil {
@@ -41,7 +41,7 @@ func (n *Conn) Prepare(ctx context.Context, sql string, values ...expr.Expr) (Pr
 	return p, err
 }
 
-// prepare is Prepare for a statement that is parsed.
+// prepare is like Prepare, but takes a parsed statement.
 func (n *Conn) prepare(ctx context.Context, text string, st ast.Statement, values []expr.Expr) (Prepared, error) {
 	p := Prepared{Schema: arrow.NewSchema(nil, nil), Params: make([]arrow.DataType, ast.CountParams(st))}
 	if len(values) == 0 {
@@ -130,7 +130,7 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 	return nil
 }
 
-// takeSchema sets the schema of p from a statement that was started only for that, and closes its result.
+// takeSchema copies the schema of res to p and closes res. res is the result of a statement that was started only to determine its schema.
 func (p *Prepared) takeSchema(res *Result, err error) error {
 	if err != nil {
 		return err
@@ -139,7 +139,7 @@ func (p *Prepared) takeSchema(res *Result, err error) error {
 	return res.Close()
 }
 
-// executePrepared runs EXECUTE, whose text is text.
+// executePrepared runs an EXECUTE statement. text is the SQL text of that statement.
 func (s *statement) executePrepared(ctx context.Context, text string, st *ast.Execute) (*Result, error) {
 	inner, named, err := s.conn.Session.Executed(st)
 	placed := func(err error) error { return err }
@@ -177,7 +177,8 @@ func (s *statement) executePrepared(ctx context.Context, text string, st *ast.Ex
 	return res, nil
 }
 
-// inLiteral translates the position of err from the SQL text inner to the literal in outer that contains this text.
+// inLiteral adjusts the position of an error in SQL that is embedded in a string literal, as in EXECUTE IMMEDIATE. It converts an offset in the embedded
+// SQL (inner) to an offset in the enclosing statement (outer). literal is the span of the string literal in outer.
 func inLiteral(err error, inner, outer string, literal diag.Span) error {
 	d, ok := err.(*diag.Error)
 	if !ok || d.Span == (diag.Span{}) || d.Span.End > len(inner) || literal.End > len(outer) {

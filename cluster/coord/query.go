@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Query runs one statement. params are the values of its ? marks. The result of an empty statement, or of comments only, has no rows. Errors are
-// *diag.Error with spans in the text that Session.Substitute returns.
+// Query runs one statement. params are the values of its ? marks. A statement that is empty or contains only comments returns no rows. Errors are of
+// type *diag.Error, and their spans refer to the text that Session.Substitute returns.
 func (n *Conn) Query(ctx context.Context, sql string, params ...expr.Expr) (res *Result, err error) {
 	text, st, err := n.Parse(ctx, sql)
 	if err != nil {
@@ -32,7 +32,7 @@ func (n *Conn) Parse(ctx context.Context, sql string) (text string, st ast.State
 	return text, st, err
 }
 
-// Run is the second half of Query.
+// Run is the second half of Query. It runs a statement that Parse has returned.
 func (n *Conn) Run(ctx context.Context, text string, st ast.Statement, params ...expr.Expr) (*Result, error) {
 	if st == nil {
 		return n.coord.newResult(execution.NoRows(), nil), nil
@@ -55,7 +55,7 @@ func (n *Conn) Refuse(ctx context.Context, sql string, err error) error {
 	return n.refuse(ctx, sql, err, diag.KindOf(err) != diag.Syntax)
 }
 
-// refuse is Refuse for a caller that knows whether sql parses.
+// refuse is like Refuse, but the caller specifies whether sql is syntactically valid.
 func (n *Conn) refuse(ctx context.Context, sql string, err error, parses bool) error {
 	err = diag.WithoutSecrets(n.Session.Secrets(sql), err)
 	recorded := err
@@ -122,8 +122,8 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 // maxPlans is the maximum number of times that a statement is replanned because another statement altered a table that it reads.
 const maxPlans = 10
 
-// runWithRetries runs st again while it fails without any effect because the catalog has changed, or because an inferred table does not fit its
-// files.
+// runWithRetries runs st and retries it after a failure that had no effect. It retries if the catalog has changed, or if the schema inferred for a path
+// does not match the files.
 func (s *statement) runWithRetries(ctx context.Context, text string, st ast.Statement) (*Result, error) {
 	warnings, rewind := s.Warnings, s.conn.Session.MarkRun()
 	for try := 1; ; {

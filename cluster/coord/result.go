@@ -26,7 +26,7 @@ type Result struct {
 	once    sync.Once
 }
 
-// newResult returns the result that contains the rows of out. tracked may be nil if no plan has computed them.
+// newResult returns a Result that contains the rows of out. tracked may be nil if the rows were not computed by a plan.
 func (c *Coordinator) newResult(out *execution.Output, tracked *tracker.Statement) *Result {
 	r := &Result{Schema: out.Schema, out: out, now: c.cfg.Machine.Now}
 	if out.Plan != nil {
@@ -49,7 +49,7 @@ func (s *statement) lines(column string, lines []string) *Result {
 	return s.result(execution.Lines(column, lines))
 }
 
-// noRows returns the result of a statement without rows that returned err.
+// noRows returns err if it is not nil, and otherwise an empty result.
 func (s *statement) noRows(err error) (*Result, error) {
 	if err != nil {
 		return nil, err

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 )
 
-// Scheduled describes a run of a scheduled query to its statement.
+// Scheduled holds the settings and callbacks for a statement that is executed as a run of a scheduled query.
 type Scheduled struct {
 	Saved string // file that stores rows for a spreadsheet until they are delivered
 	Keep  bool   // the rows of a SELECT go to that file too
@@ -58,7 +58,7 @@ func (s *statement) scheduleDDL() scheduleddl.Runner {
 	}
 }
 
-// InSession implements scheduleddl.Host. The warnings of the binder go to s.
+// InSession implements scheduleddl.Host. Warnings from the binder are added to s.
 func (s *statement) InSession(ctx context.Context, state sessions.State, f func(*sessions.Session, *bind.Env) error) error {
 	conn := s.conn.coord.Connect(s.Session.User)
 	defer conn.Close(context.WithoutCancel(ctx)) // it has no temporary tables

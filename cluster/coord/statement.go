@@ -35,7 +35,7 @@ func (n *Conn) newStatement(tracked *tracker.Statement, params []expr.Expr) *sta
 	return s
 }
 
-// run authorizes st and passes it to the code for its kind. text is what st was parsed from.
+// run authorizes st and dispatches it according to its statement type. text is the SQL text from which st was parsed.
 func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Result, error) {
 	s.syntax = st
 	if err := s.checker().Check(ctx, st); err != nil {
@@ -168,7 +168,7 @@ func (s *statement) kill(ctx context.Context, st *ast.KillQuery) error {
 	return nil
 }
 
-// refresh runs REFRESH TABLE. Only tables of another catalog are cached.
+// refresh runs REFRESH TABLE. It only affects tables of an attached catalog, because other tables are not cached.
 func (s *statement) refresh(ctx context.Context, name ast.QName) error {
 	metastore := s.conn.coord.metastore
 	if metastore == nil {

@@ -1,5 +1,5 @@
-// Package ddlexport collects the metadata that planner/export needs from a running engine, to write the definitions of tables for another engine or of a whole
-// warehouse for a new one.
+// Package ddlexport exports table definitions, either for another engine or to recreate a whole warehouse. It collects the metadata that planner/export
+// needs from a running engine.
 //
 // Read Tables and Warehouse first.
 package ddlexport
@@ -27,7 +27,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// named returns the catalog, and the tables that names refer to.
+// named returns the catalog snapshot and the tables selected by names. A name may refer to a table or to a whole database.
 func named(ctx context.Context, conn *coord.Conn, names []string) (snap *catalog.Snapshot, tables []*catalog.Table, err error) {
 	if snap, err = conn.Snapshot(ctx); err != nil {
 		return nil, nil, err
@@ -57,7 +57,8 @@ func named(ctx context.Context, conn *coord.Conn, names []string) (snap *catalog
 	return snap, tables, nil
 }
 
-// Tables writes the definitions of the named tables and databases for the engine target. A table with an error is left out, and the others are written.
+// Tables writes the definitions of the named tables and databases to out, in the dialect of the engine given by target. If a table cannot be exported,
+// it is skipped and the other tables are still written.
 func Tables(ctx context.Context, conn *coord.Conn, target string, names []string, out io.Writer) error {
 	_, tables, err := named(ctx, conn, names)
 	if err != nil {
@@ -135,8 +136,8 @@ func scriptOf(ctx context.Context, e *instance.Engine, conn *coord.Conn, names [
 	return export.Dump(w, only)
 }
 
-// checkView returns an error if the query of v is not valid, or would have other columns in a new view. The latter can happen to a view that was
-// stored without the TrinoForms of its dialect.
+// checkView returns an error if the query of the view v is invalid, or would produce different columns if the view were recreated. The columns can
+// differ if the view was stored with a different TrinoForms setting than its dialect has now.
 func checkView(ctx context.Context, conn *coord.Conn, snap *catalog.Snapshot, v *catalog.Table) error {
 	stored, err := conn.Prepare(ctx, "select * from "+ast.HiveName(v.Database)+"."+ast.HiveName(v.Name))
 	if d, _ := dialect.Named(v.View.Dialect); err != nil || d.TrinoForms == v.View.TrinoForms {
@@ -166,8 +167,8 @@ func checkView(ctx context.Context, conn *coord.Conn, snap *catalog.Snapshot, v 
 		WithHint("recreate it with CREATE OR REPLACE VIEW; check rows in VALUES and UNNEST, and intervals written without the keyword INTERVAL")
 }
 
-// formOf returns the aspects of a type that TrinoForms can change: its nesting and the positions of its intervals. Other aspects may have changed along
-// with the view's tables.
+// formOf returns a signature of the aspects of a type that the TrinoForms dialect option can change: its nesting and the positions of interval types. It
+// ignores other aspects, which may have changed because the view's tables have changed.
 func formOf(t arrow.DataType) string {
 	return datatype.Name(datatype.MapLeaves(t, func(leaf arrow.DataType) arrow.DataType {
 		if strings.HasPrefix(datatype.Name(leaf), "interval") {

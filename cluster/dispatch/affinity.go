@@ -20,7 +20,8 @@ const (
 	ranked  = 16
 )
 
-// readsOf returns a key that identifies the files of a split: its first pack, or else its first range.
+// readsOf returns the affinity key of a split, which identifies the files that it reads. The key is the first nonzero FileRange.Pack (the ID of a group
+// of ranges that share cache entries), or else a hash of the first range.
 func readsOf(split *winnowpb.Split) uint64 {
 	for _, f := range split.Files {
 		if f.Pack != 0 {
@@ -31,16 +32,19 @@ func readsOf(split *winnowpb.Split) uint64 {
 	return xxh3.HashStringSeed(f.Path, uint64(f.Offset))
 }
 
-// owners sends the tasks that read the same files to the same worker in every query, because it may have their columns in its cache. That worker
-// is the task's owner, which is chosen by rendezvous hashing: if a worker comes or goes, no task moves between the others. Each worker owns a share
-// in proportion to its slots.
+// owners assigns each task to a preferred worker, called its owner. Tasks that read the same files get the same owner in every query, because that
+// worker may have the columns in its cache.
+//
+// Owners are chosen by rendezvous hashing, so when a worker joins or leaves, no task moves between the other workers. Each worker's share of the tasks
+// is proportional to its slots.
 type owners struct {
 	all     []*taker
 	slots   int // of all
 	classes []class
 }
 
-// class groups the workers that have the same number of slots. Their hashes can be compared without a logarithm.
+// class groups the workers that have the same number of slots. They have the same weight, so their hashes can be compared directly, without the
+// logarithm in rank.
 type class struct {
 	slots  int
 	seeds  []uint64
@@ -60,7 +64,7 @@ func newOwners(takers []*taker) owners {
 	return o
 }
 
-// of returns the owner of a task; nil if any worker will do.
+// of returns the preferred worker of a task, or nil if the task has no preference.
 func (o owners) of(it *taskState) *taker {
 	if it.reads == 0 || len(o.all) < 2 {
 		return nil
@@ -84,13 +88,14 @@ func (o owners) best(it *taskState) (owner *taker) {
 	return owner
 }
 
-// mix returns the hash of a worker and a task.
+// mix combines the seed of a worker and the affinity key of a task into one hash.
 func mix(seed, reads uint64) uint64 {
 	h := (seed ^ reads) * 0x9e3779b97f4a7c15
 	return (h ^ h>>32) * 0xd6e8feb86659fd93
 }
 
-// rank returns the logarithm of a hash between 0 and 1, weighted by the worker's slots.
+// rank returns the weighted rendezvous hashing score of a worker for a task. It is the logarithm of a hash in (0, 1), divided by the worker's number of
+// slots.
 func rank(t *taker, it *taskState) float64 {
 	return math.Log((float64(mix(t.seed, it.reads)>>11)+0.5)/(1<<53)) / float64(t.slots())
 }
@@ -102,7 +107,7 @@ type waitingTasks struct {
 	count    int
 }
 
-// push adds a task of owner, which is nil if any worker will do.
+// push adds a waiting task. owner is the task's preferred worker, or nil if it has no preference.
 func (w *waitingTasks) push(owner *taker, it *taskState) {
 	w.count++
 	if owner == nil {
@@ -115,8 +120,10 @@ func (w *waitingTasks) push(owner *taker, it *taskState) {
 	w.owned[owner] = append(w.owned[owner], it)
 }
 
-// take removes and returns the task that t should run next, or nil if there is none. A worker takes its own tasks in order. If it has none, it steals
-// one of the tasks that a busy worker would reach last, and tends to choose the same tasks each time.
+// take removes and returns the task that worker t should run next, or nil if there is none.
+//
+// Tasks without a preferred worker come first, then the tasks that prefer t, in order. If there are none, t steals a task from the end of a busy
+// worker's list. It tends to steal the same tasks each time.
 func (w *waitingTasks) take(t *taker, now time.Time) (it *taskState) {
 	switch own := w.owned[t]; {
 	case len(w.anywhere) > 0:
@@ -166,7 +173,8 @@ func (w *waitingTasks) set(owner *taker, tasks []*taskState) {
 	}
 }
 
-// reassign redistributes the tasks to their owners among the usable workers. joined are the workers that have just become usable.
+// reassign redistributes the waiting tasks to their preferred workers after the set of usable workers has changed. joined holds the workers that have
+// just become usable.
 func (w *waitingTasks) reassign(usable, joined owners) {
 	if len(joined.all) == 0 {
 		for owner, tasks := range w.owned {

@@ -8,9 +8,11 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// answer forwards the batches of the root stage until a damaged file is found. Later rows would be incomplete, and aggregates could be wrong. The query
-// then continues only to find more damaged files, and fails with an error that lists them. A task's damage is recorded before its output is committed,
-// so a row that depends on a whole stage arrives after all damage in that stage is known.
+// answer forwards the result batches of the root stage until a damaged file is found.
+//
+// It drops later batches, because the rows would be incomplete and aggregates could be wrong. The query then continues only to find more damaged files,
+// and fails with an error that lists them. A task's damaged files are recorded before its output is committed, so a row that depends on a whole stage
+// arrives only after all damage in that stage is known.
 type answer struct {
 	damage *damage
 	emit   worker.Emit
@@ -20,7 +22,8 @@ type answer struct {
 	holding bool
 }
 
-// mostHeld limits the bytes of a union that are held back. A larger result has no totals, only rows that users want to see as soon as possible.
+// mostHeld is the maximum number of result bytes that are held back for a union of aggregates. A larger result is assumed to contain detail rows, not
+// totals, and users want to see those as soon as possible.
 const mostHeld = 1 << 20
 
 func newAnswer(plan *winnowpb.Plan, damage *damage, emit worker.Emit) *answer {
@@ -34,7 +37,7 @@ func newAnswer(plan *winnowpb.Plan, damage *damage, emit worker.Emit) *answer {
 	return &answer{damage: damage, emit: emit, holding: union && aggregate}
 }
 
-// add accepts a batch of the root.
+// add receives a result batch from the root stage, and forwards it, holds it back or drops it.
 func (a *answer) add(_ uint32, rec arrow.Record) error {
 	if a.damage.met() {
 		return nil
@@ -50,7 +53,7 @@ func (a *answer) add(_ uint32, rec arrow.Record) error {
 	return a.emit(0, rec)
 }
 
-// end passes on the rows that were held back. It is also called after the last row.
+// end stops holding batches back and forwards the batches held so far. It is called when mostHeld is exceeded and after the last row.
 func (a *answer) end() error {
 	a.holding = false
 	defer a.release()

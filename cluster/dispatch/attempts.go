@@ -66,7 +66,7 @@ func (q *Query) inputOf(s *stageState) *winnowpb.Input {
 	return in
 }
 
-// holder describes this process as a holder of outputs.
+// holder returns the Holder message that tells tasks how to fetch the outputs stored in this process.
 func (q *Query) holder() *winnowpb.Holder {
 	if q.cfg.Remote == nil {
 		return &winnowpb.Holder{}
@@ -95,7 +95,8 @@ type result struct {
 	elsewhere bool // err is the worker's fault
 }
 
-// ended commits the output of an attempt if it is the first to succeed, or handles its failure.
+// ended handles the end of an attempt. It commits the output if the attempt is the first of its task to succeed, and handles the error if the attempt
+// failed.
 func (q *Query) ended(a *attempt, r result) {
 	q.end(a, r.stats, r.err)
 	if r.err == nil {
@@ -122,7 +123,7 @@ func (q *Query) ended(a *attempt, r result) {
 	q.q.finish(a, returned)
 }
 
-// blame classifies the cause of a failure on t, and returns the error to show the user if the query fails because of it.
+// blame classifies the cause of a failure on worker t. It also returns the error to show the user if the failure aborts the query.
 func (q *Query) blame(t *taker, r result) (blame, error) {
 	switch kind := diag.KindOf(r.err); {
 	case r.elsewhere && q.cfg.Remote == nil:
@@ -143,8 +144,8 @@ func onWorker(t *taker, err error) error {
 	return wire.Error(fault)
 }
 
-// won commits the winning attempt of a task. That includes an attempt that has found a damaged file: it counts as empty, so that the query goes on to
-// find the other damaged files.
+// won commits the output of the first attempt of a task that completes. An attempt that found a damaged file is committed with an empty output, so that
+// the query continues and finds the other damaged files.
 func (q *Query) won(a *attempt, r result, rerun bool) error {
 	it := a.task
 	if it.endExpecting != nil {
@@ -179,7 +180,8 @@ func (q *Query) won(a *attempt, r result, rerun bool) error {
 	return q.commit(it, a.Id, r.out)
 }
 
-// count adds the counters of a task. bytes is the stored size of the splits that it has read. It returns an error if the query has read too much.
+// count adds the metrics of a finished task to the query's progress. bytes is the stored size of the task's splits. It returns an error if the query has
+// exceeded its limit on scanned bytes.
 func (q *Query) count(it *taskState, stats *winnowpb.Stats, bytes int64) (err error) {
 	q.note(func(p *Progress) {
 		p.SplitsDone, p.BytesDone = p.SplitsDone+len(it.splits), p.BytesDone+bytes
@@ -191,7 +193,7 @@ func (q *Query) count(it *taskState, stats *winnowpb.Stats, bytes int64) (err er
 	return err
 }
 
-// commit passes the output of a task, which is in this process, to its readers.
+// commit makes a task's output, which is stored in this process, available to the stages that read it.
 func (q *Query) commit(it *taskState, id uint32, out *exchange.Output) error {
 	at := place{id: id, bytes: out.Bytes()}
 	if !out.Empty() {

@@ -32,8 +32,8 @@ type damage struct {
 // damaged describes a damaged file and what the user can do.
 type damaged struct{ text, hint string }
 
-// add records the error of a task, which has a line for each damaged file. It returns nil if the query should search for more of them, else the error
-// with which the query fails.
+// add records the error of a task, whose message has one line per damaged file. It returns nil if the query should continue to look for more damaged
+// files. Otherwise it returns the error with which the query fails.
 func (d *damage) add(err error) error {
 	var one *diag.Error
 	if !errors.As(err, &one) {

@@ -1,6 +1,6 @@
-// Package dispatch runs the stages of one plan on the workers that are alive. Large outputs stay on the worker that produced them. If a worker is
-// lost, its tasks run again elsewhere, finished ones too, and a late task gets a second copy. Only the first complete attempt of a task is
-// committed, so no row is lost or doubled.
+// Package dispatch runs the stages of one plan on the live workers. Large outputs stay on the worker that produced them. If a worker is lost, its tasks
+// run again elsewhere, including tasks that had finished. A straggling task gets a second, speculative attempt. Only the first complete attempt of a
+// task is committed, so no row is lost or duplicated.
 //
 // Read Run first, then queue, which decides what runs where.
 package dispatch
@@ -207,7 +207,7 @@ func (q *Query) root(ctx context.Context, s *winnowpb.Stage, emit worker.Emit) e
 	return err
 }
 
-// Slow is called when the reader of the result is slow. Waiting rows then move from memory to disk.
+// Slow tells the query that the client is reading the result slowly. Buffered rows are then spilled from memory to disk.
 func (q *Query) Slow() error {
 	q.shared.Shrink()
 	return q.x.slow()

@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// handOver copies to this process the outputs that a draining worker holds and that a task may still read. When none are left, it closes the link so
-// that the worker can stop. If a copy fails, the outputs are treated as lost.
+// handOver copies task outputs from a draining worker to this process, if a task may still read them. When no such outputs are left, it closes the link
+// so that the worker can stop. If a copy fails, the outputs are treated as lost.
 func (l *link) handOver() {
 	defer l.handingOver.Store(false)
 	outputs, done := l.q.q.toHandOver(l)
@@ -32,8 +32,8 @@ func (l *link) handOver() {
 	}
 }
 
-// Fetch implements exchange.Source. It serves the outputs in this process, and forwards those of a worker that the reader cannot reach. If that
-// fails, the outputs are lost, and the queue knows it before the reader does.
+// Fetch implements exchange.Source. It serves the outputs stored in this process, and acts as a proxy for a worker that the requesting node cannot
+// reach. If proxying fails, the outputs count as lost, and the queue is informed before the requester gets the error.
 func (q *Query) Fetch(ctx context.Context, req *winnowpb.FetchRequest, send func(*winnowpb.Batch) error) error {
 	q.mu.Lock()
 	l := q.links[req.Forward]
@@ -64,7 +64,7 @@ func (q *Query) Fetch(ctx context.Context, req *winnowpb.FetchRequest, send func
 	return err
 }
 
-// forward passes the batches that req asks for from the worker to send. It gives up when the link ends.
+// forward fetches the batches that req asks for from the link's worker and passes them to send. It gives up when the link ends.
 func (l *link) forward(ctx context.Context, req *winnowpb.FetchRequest, send func(*winnowpb.Batch) error) error {
 	if l.ctx.Err() != nil {
 		return context.Cause(l.ctx)

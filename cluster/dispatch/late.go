@@ -38,7 +38,8 @@ func (r *recentTimes) median() time.Duration {
 	return slices.Sorted(slices.Values(r.times))[len(r.times)/2]
 }
 
-// review handles time-based changes: workers that have finished their backoff, have gone silent or respond again, and tasks that are late.
+// review handles state changes that depend on time. It updates workers whose backoff has ended, that have stopped responding or that respond again, and
+// starts speculative attempts for late tasks.
 func (q *queue) review() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -64,8 +65,8 @@ func (q *queue) review() {
 	}
 }
 
-// busy reports whether the queries of this coordinator keep all slots of t busy. A copy of a task that is only late would add to the overload that
-// makes it late.
+// busy reports whether the queries of this coordinator occupy all slots of t. A speculative attempt of a task that is merely late should avoid such a
+// worker, because it would add to the overload that delays the task.
 func (t *taker) busy() bool { return int(t.health.attempts.Load()) >= t.slots() }
 
 // late reports whether attempt a takes much longer than the other tasks of its stage, or longer than its progress justifies.
@@ -90,7 +91,8 @@ func late(a *attempt, now time.Time, medians map[*stageState]time.Duration) bool
 	return !s.outside && (age-lateAfter).Seconds() > float64(max(read, bytes/assumedPart))/slowestRate
 }
 
-// copyTask starts another attempt of a task on one of the candidates, and returns those that may still have room. onlyIdle excludes busy workers.
+// copyTask starts a speculative attempt of a task on one of the candidate workers. It returns the candidates that may still have a free slot. If
+// onlyIdle is set, busy workers are skipped.
 func (q *queue) copyTask(it *taskState, candidates []*taker, onlyIdle bool) []*taker {
 	for len(candidates) > 0 && len(candidates[0].attempts) >= candidates[0].slots() {
 		candidates = candidates[1:]

@@ -21,7 +21,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// link is the stream between a query and one worker. When it ends, the worker drops all its state for the query.
+// link is the gRPC stream between a query and one worker. When the stream ends, the worker drops all its state for the query.
 type link struct {
 	q     *Query
 	taker *taker
@@ -50,16 +50,18 @@ type link struct {
 	handingOver atomic.Bool
 }
 
-// arrival is an attempt with the batches that it has returned so far.
+// arrival is a remote attempt together with the batches received from it so far.
 type arrival struct {
 	*attempt
 	out     *exchange.Output
 	batches int64
 }
 
-// A worker that has been quiet for probeTicks is probed, since a large message may only take long. After silentTicks it gets no more tasks, and copies
-// of its tasks are started elsewhere. After lostTicks it counts as lost, or already after silentTicks if gossip agrees. Gossip alone can be wrong about
-// a busy worker, which would cost all its outputs.
+// Thresholds for detecting an unresponsive worker, in ticks since its last message.
+//
+// After probeTicks the worker is probed, since it may just be sending a large message. After silentTicks it gets no more tasks, and its running tasks
+// are also started elsewhere. After lostTicks it counts as lost. It counts as lost after only silentTicks if the gossip protocol also reports it as
+// gone. Gossip alone is not trusted: it can be wrong about a busy worker, and all the worker's outputs would be discarded.
 const (
 	probeTicks  = 2
 	silentTicks = 4
@@ -120,7 +122,7 @@ func (l *link) working() bool {
 	return len(l.attempts) > 0
 }
 
-// tick detects a silent worker, and takes over the outputs of a draining worker.
+// tick is called periodically. It detects a worker that has stopped responding, and copies the outputs of a draining worker to this process.
 func (l *link) tick() {
 	remote, h := l.q.cfg.Remote, l.taker.health
 	if signs := h.signs.Load(); signs != l.signs || l.handling.Load() {
@@ -141,7 +143,7 @@ func (l *link) tick() {
 	}
 }
 
-// work receives the messages of the worker until the link ends, and then ends its attempts.
+// work receives messages from the worker until the link ends. It then fails the attempts that were still running on the link.
 func (l *link) work() {
 	defer close(l.ended)
 	l.end(l.receive())
@@ -172,7 +174,7 @@ func (l *link) work() {
 	l.q.q.loseLink(l, lost, b, err)
 }
 
-// workerFault is the error that closes a link whose worker cannot run tasks of the query.
+// workerFault wraps an error that means that the worker cannot run the tasks of this query. It closes the link.
 type workerFault struct{ error }
 
 func (f workerFault) Unwrap() error { return f.error }
@@ -224,7 +226,7 @@ func (l *link) send(stream winnowpb.WorkerService_WorkClient) {
 	}
 }
 
-// broken returns an error with code Lost if err, the error of the stream, means that the worker is gone.
+// broken classifies an error from the worker's stream. The result has the code Lost if the error means that the worker is gone.
 func (l *link) broken(err error) error {
 	name := l.taker.Name
 	if told := wire.FromStatus(err); told != nil {

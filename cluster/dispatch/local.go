@@ -26,7 +26,8 @@ type Local struct {
 	Root bool
 }
 
-// InProcess is the Runner of an engine. It encodes and decodes the message of each task, so that a single node runs the same code as a cluster.
+// InProcess is the Runner that an engine uses for tasks in its own process. It marshals and unmarshals each task message, so that a single node
+// exercises the same code as a cluster.
 type InProcess struct{ Base op.Env }
 
 // Run implements Runner.

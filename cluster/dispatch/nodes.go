@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// readers returns for each stage the stages that read it, one entry per reading operator.
+// readers maps each stage ID to the IDs of the stages that read its output. A stage is listed once for each of its operators that reads the output.
 func readers(plan *winnowpb.Plan) map[uint32][]uint32 {
 	out := map[uint32][]uint32{}
 	for _, s := range plan.Stages {
@@ -17,7 +17,8 @@ func readers(plan *winnowpb.Plan) map[uint32][]uint32 {
 	return out
 }
 
-// withoutScans returns s without its partition lists. Tasks get their files in splits, and every message would repeat the lists.
+// withoutScans returns a copy of s without the partition lists of its scans. Tasks do not need the lists, because they receive their files as splits,
+// and every task message would otherwise repeat them.
 func withoutScans(s *winnowpb.Stage) *winnowpb.Stage {
 	return &winnowpb.Stage{Id: s.Id, Root: s.Root, Schema: s.Schema, Output: s.Output, Tasks: s.Tasks, Limited: s.Limited}
 }

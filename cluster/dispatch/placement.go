@@ -13,14 +13,15 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Workers return outputs up to smallOutput, until a stage has returned smallOutputs bytes. So a small query does not depend on a worker after its
-// task has ended, nor on the network between two workers.
+// A worker sends an output of up to smallOutput bytes back to the coordinator instead of storing it, until the stage has sent back smallOutputs bytes in
+// total. A small query therefore does not depend on a worker after its task has ended, nor on the network between two workers.
 const (
 	smallOutput  = 32 << 10
 	smallOutputs = 256 << 10
 )
 
-// returnBytes decides the size up to which the worker returns the output of a.
+// returnBytes returns the maximum size of an output of a that the worker sends back to the coordinator instead of storing it. nil means that the output
+// is always sent back.
 func (a *attempt) returnBytes() *int64 {
 	s := a.task.stage
 	if s.returned {
@@ -34,9 +35,11 @@ func (a *attempt) returnBytes() *int64 {
 	return proto.Int64(max(a.taken, a.task.cacheBytes))
 }
 
-// mustReturn reports whether the outputs of s must be stored on the coordinator, because a second run of a task might put other rows into a partition.
-// If a worker lost such an output after some of its partitions had been read, rows would be lost or doubled. Assume that a task gets its rows in another
-// order and other batches each time.
+// mustReturn reports whether the outputs of s must be stored on the coordinator.
+//
+// That is necessary if a rerun of a task might assign different rows to an output partition. If a worker lost such an output after some of its
+// partitions had been read, rows would be lost or duplicated. The check assumes that each run of a task receives its rows in a different order and in
+// different batches.
 func mustReturn(s *winnowpb.Stage) bool {
 	if out := s.GetOutput(); out.GetKind() == winnowpb.Output_HASH && len(out.Keys) == 0 {
 		return true
@@ -55,8 +58,8 @@ func mustReturn(s *winnowpb.Stage) bool {
 	return varies
 }
 
-// reproducible reports whether the operator n returns the same rows for the same input rows in any order. Partial aggregates may differ between
-// runs, but any run will do for each key.
+// reproducible reports whether the operator n returns the same rows regardless of the order of its input rows. Partial aggregates count as reproducible:
+// they may differ between runs, but for each key the output of any run is valid.
 func reproducible(n *winnowpb.Node) bool {
 	switch op := n.Op.(type) {
 	case *winnowpb.Node_Exchange, *winnowpb.Node_Values, *winnowpb.Node_Filter, *winnowpb.Node_Project, *winnowpb.Node_Join, *winnowpb.Node_Union,
@@ -77,8 +80,9 @@ func reproducible(n *winnowpb.Node) bool {
 	return false
 }
 
-// hasEqualVariants reports whether values of f can be equal and still differ for a function: 0.0 and -0.0, maps with their entries in another order,
-// or one instant in two time zones. The key of a group, a minimum and a maximum are then the variant that has arrived first.
+// hasEqualVariants reports whether the type of f has values that compare equal but that a function can tell apart. Examples are 0.0 and -0.0, maps with
+// their entries in a different order, and the same instant in two time zones. For such a type, a group key, minimum or maximum depends on which variant
+// arrives first.
 func hasEqualVariants(f *winnowpb.Field) bool {
 	t, err := datatype.Parse(f.Type)
 	return err != nil || typeHasEqualVariants(t)
@@ -94,7 +98,8 @@ func typeHasEqualVariants(t arrow.DataType) bool {
 	return datatype.IsFloating(t)
 }
 
-// dependsOnOrder reports whether the value of an aggregate may depend on the order of its rows, as a sum of doubles does by its rounding.
+// dependsOnOrder reports whether the result of an aggregate may depend on the order of its input rows. A sum of doubles does, for example, because of
+// rounding.
 func dependsOnOrder(call *winnowpb.AggCall) bool {
 	switch call.Name {
 	case "count", "count_if", "min", "max", "bool_and", "bool_or":
@@ -105,7 +110,7 @@ func dependsOnOrder(call *winnowpb.AggCall) bool {
 	return true
 }
 
-// callsOutside reports whether n runs a command, or reads or writes through a service.
+// callsOutside reports whether n or one of its inputs runs an external command, or reads or writes through a storage handler.
 func callsOutside(n *winnowpb.Node) bool {
 	return n.GetTransform() != nil || n.GetHandlerScan() != nil || n.GetWrite().GetHandler() != "" || slices.ContainsFunc(n.Inputs, callsOutside)
 }

@@ -19,7 +19,7 @@ type Progress struct {
 	listings   int   // that are under way
 }
 
-// firstProgress returns the progress of a plan that has not begun. listed contains the scans that were listed before.
+// firstProgress returns the initial progress of a plan. listed holds the file listings that were made before the query started, by scan ID.
 func firstProgress(plan *winnowpb.Plan, listed map[uint32]*splits.Listing) Progress {
 	p := Progress{Stats: &winnowpb.Stats{}}
 	for _, s := range plan.Stages {
@@ -37,7 +37,8 @@ func firstProgress(plan *winnowpb.Plan, listed map[uint32]*splits.Listing) Progr
 // beginListing notes that the tasks of a scan are being queued.
 func (p *Progress) beginListing() { p.listings, p.Listing = p.listings+1, true }
 
-// endListing notes that all tasks of a scan are in BytesTotal. known is its listing from before the query, or nil.
+// endListing records that the listing of a scan is complete, so BytesTotal includes all its tasks. known is the listing that was made before the query
+// started, or nil.
 func (p *Progress) endListing(known *splits.Listing) {
 	p.listings--
 	p.Listing = p.listings > 0
@@ -48,8 +49,8 @@ func (p *Progress) endListing(known *splits.Listing) {
 	}
 }
 
-// InputRead returns the part of the known input that has been read, from 0 to 1; 0 during a listing. It falls when more input becomes known, or a
-// task begins again. Users see tracker.Progress.Fraction instead.
+// InputRead returns the fraction of the known input that has been read, from 0 to 1. It returns 0 while files are being listed. The value can decrease
+// when more input becomes known or a task is restarted, so users are shown tracker.Progress.Fraction instead.
 func (p Progress) InputRead() float64 {
 	switch total := p.BytesTotal + p.bytesAhead; {
 	case p.Listing:

@@ -25,9 +25,11 @@ type actor interface {
 	fail(error)
 }
 
-// queue decides which task of a query runs where and when. Each worker gets as many tasks as it has slots; its own pool then shares the slots between
-// queries. Tasks of earlier stages come first, and affinity chooses among the tasks of one stage. The cost of scheduling a task is independent of the
-// number of tasks, and nearly independent of the number of workers.
+// queue schedules the tasks of one query on the workers.
+//
+// Each worker gets as many tasks as it has slots; the worker's own pool then shares those slots between queries. Tasks of earlier stages come first, and
+// cache affinity chooses among the tasks of one stage. The cost of scheduling a task is independent of the number of tasks, and nearly independent of
+// the number of workers.
 type queue struct {
 	actor       actor
 	now         func() time.Time
@@ -77,7 +79,7 @@ func (q *queue) add(it *taskState) {
 	}
 }
 
-// addDone adds a task whose output is known, and returns an ID for that output. The caller then calls commit.
+// addDone adds a task that need not run because its output is already available. It returns an ID for that output. The caller must then call commit.
 func (q *queue) addDone(it *taskState) uint32 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -109,7 +111,8 @@ func (q *queue) fill() {
 	q.fillLocked()
 }
 
-// fillLocked gives each worker one task at a time, so that a few tasks spread over the workers.
+// fillLocked starts waiting tasks on all free slots. It hands out tasks round-robin, so that even a few tasks are spread over the workers. The caller
+// holds q.mu.
 func (q *queue) fillLocked() {
 	for started := true; started; {
 		started = false
@@ -165,8 +168,8 @@ func (q *queue) start(it *taskState, t *taker) {
 	q.actor.start(a)
 }
 
-// win is called when an attempt has succeeded. It reports whether the attempt is the first of its task to succeed, and if so stops the others. rerun
-// reports that the task has been committed before. The caller then calls commit if the attempt has won, and finish in any case.
+// win is called when an attempt has succeeded. won is true if it is the first attempt of its task to succeed, in which case the other attempts are
+// stopped. rerun is true if the task has been committed before. The caller must then call commit if won is true, and finish in any case.
 func (q *queue) win(a *attempt) (won, rerun bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -206,7 +209,8 @@ func (q *queue) commit(it *taskState, output place) {
 	}
 }
 
-// finish frees the slot of an attempt that has succeeded. returned is the size of the output that its worker has returned.
+// finish frees the slot of an attempt that has succeeded. The parameter returned is the number of output bytes that the worker sent back to the
+// coordinator.
 func (q *queue) finish(a *attempt, returned int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -13,7 +13,8 @@ const (
 	blameWorker              // the worker cannot run the tasks of this query, as with a full disk
 )
 
-// lose ends an attempt that has failed or was stopped. Its task runs again unless it is done, or the query has to fail with err.
+// lose handles an attempt that has failed or was stopped. It queues the task again unless the task is already done. If the task cannot be retried, the
+// query fails with err.
 func (q *queue) lose(a *attempt, b blame, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -42,7 +43,7 @@ func (q *queue) loseLocked(a *attempt, b blame, err error) {
 	}
 }
 
-// exclude gives t no more tasks. The query fails with err if no other worker is alive.
+// exclude stops assigning tasks to worker t. The query fails with err if no other worker is left.
 func (q *queue) exclude(t *taker, err error) {
 	t.excluded, q.excluded = true, err
 	if !slices.ContainsFunc(q.takers, func(t *taker) bool { return !t.gone && !t.excluded }) {
@@ -71,8 +72,8 @@ func (q *queue) detachLocked(l *link) {
 	}
 }
 
-// loseLink fails the attempts of a detached link that broke with err, and forgets the outputs stored on its worker. Their tasks run again if they are
-// needed.
+// loseLink handles a detached link that broke with err. It fails the link's attempts and marks the outputs stored on its worker as lost. The tasks that
+// produced those outputs run again if the outputs are still needed.
 func (q *queue) loseLink(l *link, attempts []*attempt, b blame, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -97,7 +98,8 @@ func (q *queue) loseLink(l *link, attempts []*attempt, b blame, err error) {
 	q.refresh()
 }
 
-// rerun queues the tasks whose outputs are lost and needed. These may need lost outputs of earlier stages in turn.
+// rerun queues the tasks whose outputs were lost and are still needed. Those tasks may in turn need lost outputs of earlier stages, which are rerun as
+// well.
 func (q *queue) rerun(cause error) {
 	for _, s := range slices.Backward(q.stages) {
 		if len(s.lost) == 0 || !s.needed() {
@@ -114,8 +116,8 @@ func (q *queue) rerun(cause error) {
 	}
 }
 
-// toHandOver returns the tasks whose outputs the worker of l stores and a task may still read, with the IDs of these outputs. If there are none and
-// nothing runs there, it detaches l from its worker and returns done.
+// toHandOver returns the outputs that are stored on the worker of l and may still be read, as a map from output ID to task. If there are none and no
+// attempt is running on the worker, it detaches l and sets done.
 func (q *queue) toHandOver(l *link) (outputs map[uint32]*taskState, done bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -44,12 +44,12 @@ func (r *Remote) isHere(w member.Worker) bool {
 	return r == nil || w.Address == "" || w.Address == r.Address
 }
 
-// storeName returns a name for outputs of a query that no other store in the cluster has.
+// storeName returns a cluster-wide unique name for a store that holds the task outputs of a query.
 func (r *Remote) storeName(queryID string) string {
 	return fmt.Sprintf("%s/%x", queryID, rand.Uint64())
 }
 
-// health is the state of a worker that all queries share.
+// health is the liveness and load of one worker. It is shared by all queries.
 type health struct {
 	name, address string
 	attempts      atomic.Int64 // attempts that the worker runs or queues for all queries
@@ -73,7 +73,7 @@ func (r *Remote) healthOf(w member.Worker) *health {
 	return h
 }
 
-// forgetOthers drops the health of workers that are not alive, once there are many of them.
+// forgetOthers deletes the health records of workers that are no longer alive, once many such records have accumulated.
 func (r *Remote) forgetOthers(alive []member.Worker) {
 	if r == nil {
 		return
@@ -99,7 +99,7 @@ func (r *Remote) fellSilent(h *health) {
 	}
 }
 
-// answered records a sign of life of a worker.
+// answered records that a worker has responded.
 func (r *Remote) answered(h *health) {
 	if h.signs.Add(1); h.silent.Load() && h.silent.CompareAndSwap(true, false) {
 		r.Report(h.name, "")

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// fragments returns the cache of the outputs of the tasks of s, or nil.
+// fragments returns the fragment cache for the task outputs of stage s, or nil if they are not cached.
 func (q *Query) fragments(s *winnowpb.Stage) (*fragmentcache.Stage, error) {
 	if !q.cfg.Fragments || q.cfg.Analyze {
 		return nil, nil
@@ -56,8 +56,8 @@ func (q *Query) reuse(it *taskState, outputs *fragmentcache.Stage) (bool, error)
 // encodingBytes is about how much larger a batch becomes when it is encoded.
 const encodingBytes = 2 << 10
 
-// keepOutput stores the output of the winning attempt of a task in the fragment cache, if that is worth it. The summaries that the task has returned are
-// stored by now, and may show that more filters are true than before it ran.
+// keepOutput stores the output of a task's successful attempt in the fragment cache, if it is worth caching. The file statistics that the task returned
+// have been stored by now. They may show that more filters are true for all rows than was known before the task ran, which affects the cache key.
 func (it *taskState) keepOutput(out *exchange.Output, stats *winnowpb.Stats) (err error) {
 	if it.cached == nil || out.Spilled() > 0 { // then memory is short
 		return nil

@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// rootInputs implements op.Inputs for the root task, which reads the outputs of a stage while its tasks are being committed. These outputs are all
-// in this process, so the client never gets rows of an output that is lost later.
+// rootInputs implements op.Inputs for the root task, which starts reading the outputs of a stage while other tasks of that stage are still running.
+// These outputs are all stored in this process, so the client never receives rows from an output that is lost later.
 type rootInputs struct {
 	store   *exchange.Store
 	drained func() // called when a stage is no longer full
@@ -40,8 +40,8 @@ type rootInput struct {
 	wasFull  bool // tasks have been held back
 }
 
-// maxUnread limits the bytes of a stage that wait for the root. Beyond it no more tasks of the stage start, so that a slow client slows the scan
-// down and its result does not fill memory and disk.
+// maxUnread is the maximum number of output bytes of a stage that may wait to be read by the root task. Above it, no more tasks of the stage start. A
+// slow client therefore slows the scan down, and the result does not fill memory and disk.
 const maxUnread = 64 << 20
 
 func newRootInputs(plan *winnowpb.Plan, store *exchange.Store) *rootInputs {
@@ -54,7 +54,8 @@ func newRootInputs(plan *winnowpb.Plan, store *exchange.Store) *rootInputs {
 	return x
 }
 
-// update changes a stage that the root reads under the lock, and wakes its readers.
+// update calls f, with the lock held, to change the state of a stage, and then wakes the stage's readers. It does nothing if the root does not read the
+// stage.
 func (x *rootInputs) update(stage uint32, f func(*rootInput)) {
 	s := &x.stages[stage]
 	if !s.read {
@@ -84,7 +85,8 @@ func (x *rootInputs) commit(stage uint32, o *exchange.Output) (err error) {
 // finish records that all tasks of the stage are committed.
 func (x *rootInputs) finish(stage uint32) { x.update(stage, func(s *rootInput) { s.whole = true }) }
 
-// slow moves the batches that wait for the root to disk, and all later ones, because the reader of the result is slow.
+// slow spills to disk the batches that are waiting for the root task, and makes all later batches go to disk too. It is called when the client reads the
+// result slowly.
 func (x *rootInputs) slow() error {
 	x.reading.Lock()
 	defer x.reading.Unlock()
@@ -109,7 +111,7 @@ func (x *rootInputs) slow() error {
 	return nil
 }
 
-// at waits for output i of stage, in the order of commits, and returns it; nil if there are fewer outputs.
+// at waits for the i-th committed output of a stage and returns it. It returns nil if the stage completes with fewer outputs.
 func (x *rootInputs) at(ctx context.Context, stage uint32, i int) (*exchange.Output, error) {
 	for {
 		x.mu.Lock()
@@ -178,7 +180,8 @@ func (x *rootInputs) Open(ctx context.Context, stage, partition uint32, schema *
 	}
 }
 
-// rootReader returns the batches of a stage, from the output at index output to the output at index last, or to the end if last is -1.
+// rootReader is an operator that returns the batches of a range of a stage's committed outputs. The fields output and last are the indexes of the
+// current and the final output. If last is -1, it reads all remaining outputs.
 type rootReader struct {
 	x                *rootInputs
 	stage, partition uint32

@@ -15,7 +15,7 @@ import (
 // maxRuns limits the number of attempts that a query records. The earliest attempts are retained.
 const maxRuns = 1000
 
-// begin records an attempt and returns its index for end.
+// begin records the start of an attempt for the query history. It returns the index of the record, which end uses, or -1 if maxRuns is reached.
 func (q *Query) begin(a *attempt) int {
 	now := q.cfg.Machine.Now()
 	q.mu.Lock()
@@ -63,14 +63,14 @@ func Outcome(err error) (state string, kind diag.Kind, text string) {
 	return history.Failed, kind, err.Error()
 }
 
-// ReadBy returns the bytes that all attempts have read so far, as stored, by the scheme of the store.
+// ReadBy returns the number of stored bytes that all attempts have read so far, keyed by the URL scheme of the store.
 func (q *Query) ReadBy() map[string]int64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return maps.Clone(q.readBy)
 }
 
-// Tasks returns the attempts to run tasks so far.
+// Tasks returns the history records of the task attempts so far.
 func (q *Query) Tasks() []history.Task {
 	q.mu.Lock()
 	defer q.mu.Unlock()

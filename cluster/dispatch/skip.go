@@ -25,7 +25,8 @@ func (q *Query) skipper(ctx context.Context, s *winnowpb.Stage, src *winnowpb.Sc
 	return skipping.New(ctx, cfg, s, src, ScanNode(s, src))
 }
 
-// foreseen yields the splits of a listing as they arrive, or only after the last split if skip needs to see all of them first.
+// foreseen returns an iterator over the splits of a listing. It normally yields them as they arrive. If skip needs to see all splits first, it waits for
+// the listing to finish.
 func foreseen(skip *skipping.Scan, listing <-chan *winnowpb.Split) iter.Seq[*winnowpb.Split] {
 	each := func(yield func(*winnowpb.Split) bool) {
 		for split := range listing {
@@ -42,7 +43,8 @@ func foreseen(skip *skipping.Scan, listing <-chan *winnowpb.Split) iter.Seq[*win
 	return slices.Values(all)
 }
 
-// toRead returns the part of a listed split that a task must read, or nil, and counts both parts.
+// toRead applies file skipping to a split. It returns the part that a task must read, or nil if everything is skipped. It updates the progress counters
+// for both the skipped and the remaining part.
 func (q *Query) toRead(skip *skipping.Scan, split *winnowpb.Split) (*winnowpb.Split, error) {
 	split, skipped, err := skip.Apply(split)
 	q.note(func(p *Progress) {
@@ -55,7 +57,7 @@ func (q *Query) toRead(skip *skipping.Scan, split *winnowpb.Split) (*winnowpb.Sp
 	return split, err
 }
 
-// keepSummaries stores the statistics that the winning attempt of t has returned.
+// keepSummaries stores the file statistics that the successful attempt of t has returned, so that later queries can skip files.
 func (t *taskState) keepSummaries(stats *winnowpb.Stats) {
 	if summaries := stats.GetSummaries(); len(summaries) > 0 {
 		for _, split := range t.splits {

@@ -108,8 +108,10 @@ func (q *Query) scanTasks(ctx context.Context, s *stageState, pending *pending) 
 // A broadcast input of more than 1/broadcastPart of a query's memory may be spilled.
 const broadcastPart = 4
 
-// leastTaskBytes returns how many bytes of files a task of s should read at least. Each task reads a spilled broadcast input anew. If a task reads
-// several times that amount from its own files, the total work does not grow with the product of the two sizes.
+// leastTaskBytes returns the minimum number of file bytes that a task of s should read.
+//
+// Every task rereads a spilled broadcast input in full. If each task reads several times that amount from its own files, the total work does not grow
+// with the product of the two input sizes.
 func (q *Query) leastTaskBytes(s *stageState) (least int64) {
 	for _, in := range s.inputs {
 		if n := q.q.outputBytes(in); q.cfg.MemoryBytes > 0 && n > max(q.cfg.MemoryBytes/broadcastPart, 1<<20) {
@@ -119,7 +121,8 @@ func (q *Query) leastTaskBytes(s *stageState) (least int64) {
 	return least
 }
 
-// readsAll reports whether this process reads all files of a scan. With a limit, or a join that can skip files, it does not.
+// readsAll reports whether this process is certain to read all files of a scan itself. It is false if there are remote workers, if there is a limit, or
+// if there is a join, which can skip files.
 func (q *Query) readsAll(s *stageState, scan *winnowpb.Scan) bool {
 	here := !slices.ContainsFunc(q.cfg.Members.Workers(), func(w member.Worker) bool { return !q.cfg.Remote.isHere(w) })
 	return here && !s.Limited && scan.Limit == 0 && !joins(s.Root)

@@ -14,7 +14,7 @@ import (
 // count against its workers.
 const tickEvery = 250 * time.Millisecond
 
-// followMembers informs the queue which workers are alive, and returns a channel that is closed when that changes.
+// followMembers passes the current set of live workers to the queue. It returns a channel that is closed when that set changes.
 func (q *Query) followMembers() <-chan struct{} {
 	changed, alive := q.cfg.Members.Changed(), q.cfg.Members.Workers()
 	r := q.cfg.Remote
@@ -55,7 +55,7 @@ func (q *Query) supervise(changed <-chan struct{}) error {
 	}
 }
 
-// noWorker returns the error of a query that has waited long enough for a worker.
+// noWorker returns the error for a query that timed out while waiting for a worker.
 func (q *Query) noWorker(seen []*taker) error {
 	var names, why []string
 	for _, t := range seen {

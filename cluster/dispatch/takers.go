@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/member"
 )
 
-// taker is a worker as one query sees it. Name, Address, here and health never change; the rest is guarded by the queue's mutex.
+// taker is the per-query state of a worker. The fields Name, Address, here and health never change. The other fields are guarded by the queue's mutex.
 type taker struct {
 	Name, Address string
 	here          bool // it is this process
@@ -32,8 +32,8 @@ type taker struct {
 
 func (t *taker) slots() int { return max(1, t.workerSlots) }
 
-// available reports whether t runs tasks of this query now or after a backoff. This process does so even while it drains, because it waits for its
-// statements.
+// available reports whether worker t can run tasks of this query, now or after a backoff. The coordinator's own process stays available while it drains,
+// because it waits for its statements to finish.
 func (t *taker) available() bool {
 	draining := t.draining || t.link != nil && t.link.draining.Load()
 	return !t.gone && !t.excluded && (t.here || !draining) && !t.health.silent.Load()
@@ -69,7 +69,7 @@ func (q *queue) setWorkers(alive []member.Worker, describe func(*taker, member.W
 	q.refresh()
 }
 
-// refresh finds the workers that get tasks now, gives them the waiting tasks, and fills their slots.
+// refresh recomputes which workers are usable, reassigns the waiting tasks to them, and starts tasks on their free slots.
 func (q *queue) refresh() {
 	now, changed := q.now(), false
 	var joined []*taker
@@ -96,7 +96,7 @@ const (
 	maxLostPause = 8 * time.Second
 )
 
-// rest gives t no tasks for a while. Attempts that are lost together count once.
+// rest starts a backoff period during which worker t gets no tasks. Further failures during that period do not extend it.
 func (q *queue) rest(t *taker) {
 	if now := q.now(); !now.Before(t.restsUntil) {
 		t.pause = min(max(2*t.pause, lostPause), maxLostPause)
@@ -116,7 +116,7 @@ func (q *queue) workers() (all []*taker, links []*link) {
 	return slices.Clip(q.takers), links
 }
 
-// stranded reports whether no worker is available. excluded is the last failure for which one was excluded, or nil.
+// stranded reports whether no worker is available. It also returns the most recent error that caused a worker to be excluded, or nil.
 func (q *queue) stranded() (stranded bool, excluded error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

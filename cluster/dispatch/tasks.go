@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// stageState is the state of a stage other than the root. The fields after whole are guarded by the queue's mutex.
+// stageState is the scheduling state of a stage other than the root. The fields declared after the channel "whole" are guarded by the queue's mutex.
 type stageState struct {
 	*winnowpb.Stage
 	message         *winnowpb.Stage // as its tasks get it
@@ -87,7 +87,8 @@ func (s *stageState) needed() bool {
 	return slices.ContainsFunc(s.readers, func(r *stageState) bool { return !r.sealed || r.open > 0 })
 }
 
-// taskState is the state of a task: it waits, runs in one or more attempts, or is done. It waits again if its output is lost and needed.
+// taskState is the scheduling state of a task, which is waiting, running in one or more attempts, or done. A finished task goes back to waiting if its
+// output is lost and still needed.
 type taskState struct {
 	stage        *stageState
 	skip         *skipping.Scan // has made the splits; nil if there are none

@@ -7,8 +7,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// versions makes all scans of a table in one query read the same versions of its files. Each scan has its own listing, and a file can be replaced
-// between two listings.
+// versions ensures that all scans of a table within one query read the same versions of its files. The check is needed because each scan lists the files
+// separately, and a file can be replaced between two listings.
 type versions struct {
 	shared map[string]bool // tables that more than one scan reads
 
@@ -34,7 +34,8 @@ func newVersions(plan *winnowpb.Plan) *versions {
 	return v
 }
 
-// pin records which versions of table's files split reads. It fails with error CHANGED if another scan reads different versions.
+// pin records the versions of the files in a split of the named table. It fails with error CHANGED if another scan has seen a different version of one
+// of them.
 func (v *versions) pin(table string, split *winnowpb.Split) error {
 	if !v.shared[table] {
 		return nil

@@ -96,10 +96,12 @@ func (c *Conn) closeLocked() error {
 	return c.client.Close()
 }
 
-// Client returns the session with its progress reports and scan estimates. It is for winnow's shell and is not part of the public API.
+// Client returns the underlying client, which also provides progress reports and scan estimates. It is for winnow's shell and is not part of the public
+// API.
 func (c *Conn) Client() client.Client { return c.client }
 
-// refuseSessionChange returns an error if sql would have no effect in a session that is closed right after it.
+// refuseSessionChange returns an error if sql only changes session state, as SET and USE do. Such a statement has no effect in a session that is closed
+// right after it.
 func refuseSessionChange(sql string) error {
 	for _, d := range []dialect.Dialect{dialect.Hive, dialect.Athena} {
 		list, err := parse.Parse(d, sql)

@@ -32,7 +32,7 @@ type (
 	Server = client.Server
 )
 
-// ErrClosed is the error of a DB or Conn that is used after Close, and of Rows that Close has interrupted.
+// ErrClosed is returned when a DB or Conn is used after Close, and by Rows whose statement was interrupted by Close.
 var ErrClosed = errors.New("winnow: the database or the connection is closed")
 
 // ErrorKind returns the error code of a statement's error, such as "SYNTAX", "UNKNOWN", "DENIED" or "UNAVAILABLE". It returns "" for any other error.
@@ -43,7 +43,7 @@ func ErrorKind(err error) string {
 	return ""
 }
 
-// DB is an engine in this process, or a server. It is safe for concurrent use.
+// DB is a handle to an engine in this process or to a winnow server. It is safe for concurrent use.
 type DB struct {
 	instance  *instance.Engine // nil for a server
 	server    Server
@@ -97,7 +97,8 @@ func (db *DB) Conn(ctx context.Context) (*Conn, error) {
 	return c, nil
 }
 
-// Query is Conn.Query in a new session, which ends with the rows. It refuses statements that only change the session, such as SET and USE.
+// Query is like Conn.Query, but runs the statement in a new session that is closed together with the rows. It rejects statements that only change the
+// session, such as SET and USE.
 func (db *DB) Query(ctx context.Context, sql string, args ...any) (*Rows, error) {
 	if err := refuseSessionChange(sql); err != nil {
 		return nil, err
@@ -115,7 +116,7 @@ func (db *DB) Query(ctx context.Context, sql string, args ...any) (*Rows, error)
 	return rows, nil
 }
 
-// Exec is Conn.Exec in a new session. It refuses statements that only change the session, such as SET and USE.
+// Exec is like Conn.Exec, but runs the statement in a new session. It rejects statements that only change the session, such as SET and USE.
 func (db *DB) Exec(ctx context.Context, sql string, args ...any) (Summary, error) {
 	return discard(db.Query(ctx, sql, args...))
 }

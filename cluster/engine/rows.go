@@ -42,7 +42,8 @@ type Summary struct {
 	Warnings []string
 }
 
-// Schema returns the columns. The metadata of each has its SQL type under the key winnow.type. A statement without a result has no columns.
+// Schema returns the result's Arrow schema. The metadata of each field contains its SQL type under the key winnow.type. The schema has no fields if the
+// statement has no result.
 func (r *Rows) Schema() *arrow.Schema { return r.schema }
 
 // Next advances to the next batch. It returns false after the last one and after an error, which Err then returns.
@@ -116,7 +117,7 @@ func (r *Rows) Close() error {
 // Retain adds a reference, as array.RecordReader requires.
 func (r *Rows) Retain() { r.references.Add(1) }
 
-// Release removes a reference, and closes the rows with the last one. Err then returns the error of Close.
+// Release removes a reference, and closes the rows when the last reference is removed. Any error from closing is then returned by Err.
 func (r *Rows) Release() {
 	if r.references.Add(-1) != 0 {
 		return
@@ -136,7 +137,7 @@ func (r *Rows) releaseBatch() {
 	r.native, r.standard = nil, nil
 }
 
-// end ends the statement with the error cause, or nil, and returns the error of cleaning up. The caller holds conn.mu.
+// end finishes the statement and records cause, which may be nil, as its error. It returns any error from the cleanup. The caller holds conn.mu.
 func (r *Rows) end(cause error) error {
 	if r.source == nil {
 		return nil

@@ -17,14 +17,16 @@ const (
 	detourTime = 30 * time.Second
 )
 
-// detour records why and until when the outputs of a node are fetched through coordinators.
+// detour records that a node is unreachable, so that its outputs are fetched through a coordinator instead. It holds the reason and the expiry time.
 type detour struct {
 	why   string
 	until time.Time
 }
 
-// fetch passes to send the batches that h holds for a partition. If h fails, the coordinator sends the remaining batches: it may be able to reach h, or
-// may have taken over its outputs. If the coordinator fails too, it knows that the outputs are lost.
+// fetch reads one partition of the outputs stored on node h, and passes the batches to send.
+//
+// If h fails, fetch requests the remaining batches from the coordinator, which may be able to reach h or may have copied its outputs. If that fails too,
+// the coordinator has learned from the request that the outputs are lost.
 func (s *Service) fetch(ctx context.Context, h, coordinator *winnowpb.Holder, partition uint32, reader string, send func([]*winnowpb.Batch) error) error {
 	req := &winnowpb.FetchRequest{Store: h.Store, Outputs: h.Outputs, Partition: &partition}
 	if h.Store == coordinator.GetStore() {
@@ -53,7 +55,7 @@ func (s *Service) fetch(ctx context.Context, h, coordinator *winnowpb.Holder, pa
 	return err
 }
 
-// detourOf returns why the node at address is not contacted directly, or "".
+// detourOf returns the reason why the node at address must be reached through a coordinator, or "" if it can be contacted directly.
 func (s *Service) detourOf(address string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -66,7 +66,8 @@ func (in *Inputs) reader(holders []*winnowpb.Holder, partition uint32, schema *a
 // fetchesAtOnce is the number of nodes from which a reader fetches at the same time.
 const fetchesAtOnce = 4
 
-// reader returns the batches of a partition: first those on this node, then those of the others as they arrive.
+// reader is an operator that returns the batches of one partition. It returns the batches stored on this node first, and then the batches from other
+// nodes as they arrive.
 type reader struct {
 	in        *Inputs
 	partition uint32
@@ -102,7 +103,7 @@ func (r *reader) Next(ctx context.Context) (arrow.Record, error) {
 	return datatype.RelabelRecord(rec, r.schema), nil
 }
 
-// nextOwn returns the next batch on this node, or nil.
+// nextOwn returns the next batch that is stored on this node, or nil if none is left.
 func (r *reader) nextOwn() (arrow.Record, error) {
 	for ; len(r.own) > 0; r.own, r.batch = r.own[1:], 0 {
 		o, err := r.in.Store.output(r.own[0])
@@ -117,7 +118,7 @@ func (r *reader) nextOwn() (arrow.Record, error) {
 	return nil, nil
 }
 
-// start begins to fetch. The flow control of the streams limits how many batches are buffered.
+// start starts fetching from the other nodes in the background. The flow control of the gRPC streams limits how many batches are buffered.
 func (r *reader) start(ctx context.Context) {
 	ctx, r.cancel = context.WithCancel(ctx)
 	r.messages = make(chan []*winnowpb.Batch, 1)

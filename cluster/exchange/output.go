@@ -21,7 +21,8 @@ type Output struct {
 	released bool
 }
 
-// batch is a batch in the form in which it was added, a record or encoded, or its place in the spill file.
+// batch is one stored batch of an output. It is either in memory in the form in which it was added (an Arrow record or encoded bytes), or in the spill
+// file at an offset.
 type batch struct {
 	rec       arrow.Record
 	ipc       []byte
@@ -70,7 +71,7 @@ func (o *Output) append(partition uint32, b batch) {
 // Bytes returns the size of the batches. It must not be called during Pop or Spill.
 func (o *Output) Bytes() int64 { return o.bytes }
 
-// Empty reports whether no batch has been added. It is for an output that has not been published.
+// Empty reports whether no batch has been added. It may only be called before the output is published.
 func (o *Output) Empty() bool { return len(o.parts) == 0 }
 
 // Spilled returns how many bytes of o were written to the spill file.
@@ -111,7 +112,7 @@ func (o *Output) Record(partition uint32, i int) (arrow.Record, error) {
 	return wire.Decode(encoded)
 }
 
-// encoded returns the message of a batch that is not a record.
+// encoded returns the Batch message for a batch that is stored as encoded bytes, in memory or in the spill file.
 func (o *Output) encoded(partition uint32, b batch) (_ *winnowpb.Batch, err error) {
 	if b.file != nil {
 		b.ipc, err = o.store.read(b)
@@ -157,8 +158,8 @@ func (o *Output) sendPartition(partition uint32, send func(*winnowpb.Batch) erro
 	}
 }
 
-// Pop removes the first batch of a partition and returns it, or nil if there is none. It is for an output that has a single reader, which releases
-// the batch.
+// Pop removes and returns the first batch of a partition, or nil if there is none. The caller releases the batch. Pop may only be used on an output that
+// has a single reader.
 func (o *Output) Pop(partition uint32) (arrow.Record, error) {
 	rec, err := o.Record(partition, 0)
 	if rec != nil {
@@ -171,7 +172,8 @@ func (o *Output) Pop(partition uint32) (arrow.Record, error) {
 	return rec, err
 }
 
-// Spill moves the batches from memory to the spill file. It is for an output that has a single reader, which is not reading.
+// Spill moves the batches from memory to the spill file. It may only be used on an output that has a single reader, and not while that reader is
+// reading.
 func (o *Output) Spill() (err error) {
 	o.store.mu.Lock()
 	defer o.store.mu.Unlock()

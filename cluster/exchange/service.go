@@ -35,7 +35,7 @@ func (s *Store) Fetch(_ context.Context, req *winnowpb.FetchRequest, send func(*
 	return nil
 }
 
-// Service is the exchange of one node. It serves the outputs on this node, and fetches those on others.
+// Service is a node's endpoint for exchanging task outputs. It serves the outputs stored on this node, and fetches outputs from other nodes.
 type Service struct {
 	winnowpb.UnimplementedExchangeServiceServer
 	conn func(address string) (*grpc.ClientConn, error)
@@ -45,7 +45,7 @@ type Service struct {
 	detours map[string]detour // by the address of the node that cannot be reached
 }
 
-// NewService returns a service that reaches other nodes by conn.
+// NewService returns a Service that calls conn to get a connection to another node.
 func NewService(conn func(address string) (*grpc.ClientConn, error)) *Service {
 	return &Service{conn: conn, sources: map[string]Source{}, detours: map[string]detour{}}
 }
@@ -81,7 +81,7 @@ func (s *Service) Fetch(req *winnowpb.FetchRequest, stream winnowpb.ExchangeServ
 	return wire.Status(err)
 }
 
-// Skip returns a function that passes all batches but the first n to send.
+// Skip wraps send in a function that discards the first n batches and forwards the rest.
 func Skip(n int64, send func(*winnowpb.Batch) error) func(*winnowpb.Batch) error {
 	return func(b *winnowpb.Batch) error {
 		if n--; n >= 0 {
@@ -91,17 +91,17 @@ func Skip(n int64, send func(*winnowpb.Batch) error) func(*winnowpb.Batch) error
 	}
 }
 
-// Packer collects small batches, because a message costs more than their bytes.
+// Packer combines small batches into one message, because the per-message overhead exceeds the cost of their bytes.
 type Packer struct {
 	Send    func([]*winnowpb.Batch) error
 	batches []*winnowpb.Batch
 	bytes   int
 }
 
-// packedBytes is the size up to which batches share a message.
+// packedBytes is the maximum total size of the batches that are combined into one message.
 const packedBytes = 256 << 10
 
-// Add sends the batches that were collected if b does not fit in their message, and collects b.
+// Add appends b to the pending message. If b does not fit, it first sends the pending batches.
 func (p *Packer) Add(b *winnowpb.Batch) error {
 	if len(p.batches) > 0 && p.bytes+len(b.Ipc) > packedBytes {
 		if err := p.Send(p.Rest()); err != nil {
@@ -119,7 +119,8 @@ func (p *Packer) Rest() []*winnowpb.Batch {
 	return rest
 }
 
-// Read sends req to the node at address, and passes the batches to send. An error that neither send nor that node has reported has the code Lost.
+// Read sends req to the node at address, and passes the returned batches to send. Errors reported by send or by the remote node are returned with their
+// own code. Any other error has the code Lost.
 func (s *Service) Read(ctx context.Context, address string, req *winnowpb.FetchRequest, send func(*winnowpb.Batch) error) error {
 	return s.read(ctx, address, req, false, func(batches []*winnowpb.Batch) error {
 		for _, b := range batches {
@@ -131,7 +132,7 @@ func (s *Service) Read(ctx context.Context, address string, req *winnowpb.FetchR
 	})
 }
 
-// unreachable is the cause of an error with code Lost if the connection has failed, and not the node behind it.
+// unreachable is the cause inside a Lost error when the connection to a node failed, as opposed to an error that the node itself reported.
 type unreachable struct{ error }
 
 func (u unreachable) Unwrap() error { return u.error }
@@ -149,7 +150,8 @@ func answers(ctx context.Context, conn *grpc.ClientConn) bool {
 	return wire.FromStatus(err) != nil
 }
 
-// read is Read for whole messages. If impatient is set, it gives up when the node has sent nothing for directPatience and does not respond to a probe.
+// read is like Read, but passes all batches of a message to send in one call. If impatient is set, it gives up when the node has sent nothing for
+// directPatience and does not respond to a probe.
 func (s *Service) read(outer context.Context, address string, req *winnowpb.FetchRequest, impatient bool, send func([]*winnowpb.Batch) error) error {
 	ctx, cancel := context.WithCancel(outer)
 	defer cancel()

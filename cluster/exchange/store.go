@@ -14,8 +14,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Store holds the outputs of one query on one node: in memory up to a part of the query's budget, the rest in one spill file. The space of failed
-// attempts in that file is not reused before the query ends. Several goroutines may use it.
+// Store holds the task outputs of one query on one node. It keeps them in memory up to a fraction of the query's memory budget, and writes the rest to a
+// single spill file. Space in that file that failed attempts have used is not reused before the query ends. It is safe for concurrent use.
 type Store struct {
 	machine *sys.Machine
 	budget  *op.Budget
@@ -41,7 +41,7 @@ func NewStore(machine *sys.Machine, budget *op.Budget) *Store {
 // NewOutput returns an empty output. The caller publishes or releases it.
 func (s *Store) NewOutput() *Output { return &Output{store: s} }
 
-// Publish makes o readable under id, and passes it to the store. No batch is added to it afterwards.
+// Publish makes o readable under id and transfers its ownership to the store. No batch may be added to o afterwards.
 func (s *Store) Publish(id uint32, o *Output) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -58,7 +58,7 @@ func (s *Store) Drop(id uint32) {
 	}
 }
 
-// output returns a published output. The error has the code Lost.
+// output returns the published output with the given ID. If there is none, it returns an error with the code Lost.
 func (s *Store) output(id uint32) (*Output, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

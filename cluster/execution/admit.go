@@ -18,8 +18,9 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Arrive is called before a statement that will need a slot is bound. If its user has more statements under way than there are slots, it waits
-// for its slot now. Otherwise a thousand statements of one user would list their files at the same time, and hold the listings while they wait.
+// Arrive is called before binding a statement that will need an admission slot. If the user has more statements in progress than there are slots, Arrive
+// waits for the slot now instead of after planning. Without this, a thousand statements from one user would all list their files concurrently, and keep
+// the listings in memory while they wait.
 func (s *Statement) Arrive(ctx context.Context) error {
 	if !s.Tracked.Arrive() {
 		return nil
@@ -32,7 +33,7 @@ func (s *Statement) Arrive(ctx context.Context) error {
 	return s.Tracked.WaitForSlot(ctx)
 }
 
-// admit performs all checks that need no data, and then waits for a slot.
+// admit performs all checks that do not require reading data, and then waits for an admission slot.
 func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 	if !s.executor.AllowTransform && hasTransform(p.Logical) {
 		return diag.Errorf(diag.Denied, "TRANSFORM is refused, because running external commands is disabled").WithHint("start winnow with --allow-transform")
@@ -124,8 +125,10 @@ func (s *Statement) warnStale(t *catalog.Table) {
 	}
 }
 
-// checkFolder returns an error if nothing is at the location of an external table. A managed table may have no rows, but its folder is created with the
-// table, so a missing folder outside the warehouse has been moved away, or its disk is not mounted.
+// checkFolder returns an error if the location of an external table does not exist.
+//
+// It only warns if the folder of a managed table outside the warehouse is missing. That folder is created with the table, even if the table has no rows,
+// so it must have been moved away or its disk is not mounted.
 func (s *Statement) checkFolder(ctx context.Context, t *catalog.Table) error {
 	if t.Kind == catalog.External {
 		return splits.Missing(ctx, s.stores, t.FullName(), t.Location)

@@ -31,8 +31,8 @@ func (s *Statement) reusesResults() bool {
 	return settings.Cache.Get(s.Session.Settings) && settings.ResultCache.Get(s.Session.Settings)
 }
 
-// runCached runs p, or returns the rows from the result cache if the same plan ran over the same files. The files are listed each time, so a cached
-// result is never stale.
+// runCached runs p, or returns the rows from the result cache if the same plan has already run over the same files. The files are listed each time, so a
+// cached result is never stale.
 func (s *Statement) runCached(ctx context.Context, p *planner.Planned) (*Output, error) {
 	listed, err := s.files.Splits(p.Plan)
 	if err != nil {
@@ -56,7 +56,7 @@ func (s *Statement) runCached(ctx context.Context, p *planner.Planned) (*Output,
 	return r, nil
 }
 
-// cachedOutput returns the output of p that contains the rows of the cached result a.
+// cachedOutput returns an Output for plan p that serves its rows from a cached result.
 func cachedOutput(p *planner.Planned, a *resultcache.Result) (*Output, error) {
 	rows, err := a.Rows()
 	if err != nil {
@@ -72,8 +72,8 @@ func cachedOutput(p *planner.Planned, a *resultcache.Result) (*Output, error) {
 	return out, nil
 }
 
-// list returns the files of every scan of p, reusing the listings passed as some. It returns nil if the cache has no result for the plan or a listing
-// fails; a run then reports that error itself.
+// list returns the file listing of every scan of p, by scan ID. It reuses the existing listings that are passed in. It returns nil if the cache has no
+// result for the plan, or if a listing fails; running the plan then reports that error.
 func (s *Statement) list(ctx context.Context, plan resultcache.Digest, p *winnowpb.Plan, some map[uint32]*splits.Listing) map[uint32]*splits.Listing {
 	if !s.executor.results.Has(plan) {
 		return nil
@@ -95,7 +95,7 @@ func (s *Statement) list(ctx context.Context, plan resultcache.Digest, p *winnow
 	return listed
 }
 
-// fillCache makes r copy its rows to the result cache once all of them have been read. begun is a time before the files were listed.
+// fillCache makes r store its rows in the result cache once all of them have been read. The parameter begun must be a time before the files were listed.
 func (s *Statement) fillCache(r *Output, plan resultcache.Digest, begun time.Time) {
 	running := r.Rows.(*runningRows)
 	r.Rows = &cachingRows{running, resultcache.NewWriter(s.executor.results, s.executor.Set), plan, begun}

@@ -89,7 +89,7 @@ func New(c Cluster, trash *trash.Trash, metastore CachedCatalog) *Executor {
 	return &Executor{Cluster: c, results: resultcache.New(c.ResultCacheBytes), trash: trash, metastore: metastore}
 }
 
-// Request specifies for whom and how the plans of a statement run.
+// Request holds the session, catalog, privileges and callbacks with which the plans of a statement run.
 type Request struct {
 	Session   *funcs.Session
 	Source    catalog.Warehouse  // the catalog of the connection
@@ -134,7 +134,8 @@ func (e *Executor) NewStatement(r Request) *Statement {
 	return &Statement{Request: r, Stats: &winnowpb.Stats{}, executor: e}
 }
 
-// BindEnv returns an environment for the binder with the snapshot and the privileges of the statement. The binder reports its findings to s.
+// BindEnv returns a binder environment with the snapshot and the privileges of the statement. The binder reports warnings and other findings to s
+// through callbacks in the environment.
 func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 	snap, err := s.Snapshot(ctx)
 	if err != nil {
@@ -181,7 +182,7 @@ func (s *Statement) Finish(out *Output) {
 	op.MergeStats(s.AddStats(stats), &winnowpb.Stats{Warnings: ofRun})
 }
 
-// Reset prepares the statement to be bound and planned again on the newest snapshot. It starts again with the given warnings.
+// Reset prepares the statement to be bound and planned again on the newest snapshot. It replaces the statement's warnings with the given ones.
 func (s *Statement) Reset(warnings []string) {
 	s.Release()
 	s.Warnings, s.LocalOnly, s.remoteOnly, s.remote = warnings, "", nil, nil

@@ -14,9 +14,10 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// HideStatistics notes that the statement reads data that its user may only see in part: rows behind a filter, values behind a mask, tables below a
-// view. Metrics, warnings and errors of files could reveal the rest. The user therefore gets only the rows, the time, and messages about the rows that
-// they write. The history still records everything.
+// HideStatistics records that the statement reads data that its user may only see in part, because of a row filter, a column mask or a view.
+//
+// Metrics, warnings and file errors could reveal the hidden data. The user therefore gets only the result rows, the elapsed time, and messages about the
+// rows that the statement writes. The history still records everything.
 func (s *Statement) HideStatistics() {
 	s.hidden = true
 	if s.Tracked != nil {
@@ -27,7 +28,8 @@ func (s *Statement) HideStatistics() {
 // Hidden reports whether HideStatistics was called.
 func (s *Statement) Hidden() bool { return s.hidden }
 
-// VisibleError returns the form of a statement's error that the user may see. Errors of the binder reveal nothing.
+// VisibleError returns err in the form that the user may see; see HideStatistics. Errors from the binder are returned unchanged, because they reveal no
+// data.
 func (s *Statement) VisibleError(err error) error {
 	if s.hidden && s.planned {
 		return visibleError(err)
@@ -38,7 +40,7 @@ func (s *Statement) VisibleError(err error) error {
 // HideStatistics removes the metrics, warnings and errors from o that could reveal data.
 func (o *Output) HideStatistics() { o.Rows, o.Plan, o.Cached = hiddenRows{o.Rows}, nil, false }
 
-// hiddenRows are the rows of a plan with hidden statistics.
+// hiddenRows wraps Rows and removes the metrics, warnings and error details that could reveal hidden data; see HideStatistics.
 type hiddenRows struct{ of Rows }
 
 // Next implements Rows.
@@ -61,7 +63,7 @@ func (h hiddenRows) Progress() dispatch.Progress {
 	return dispatch.Progress{Stats: stats}
 }
 
-// visibleError returns the error that the user of a plan with hidden statistics gets for err.
+// visibleError converts err to an error that reveals no data, for a statement whose statistics are hidden from the user.
 func visibleError(err error) error {
 	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return err

@@ -17,7 +17,7 @@ func (s *Statement) MayOffload() bool {
 	return !offload.IsLocal(settings.Engine.Get(s.Session.Settings))
 }
 
-// AlwaysOffloads reports whether the settings name the other engine that runs all queries.
+// AlwaysOffloads reports whether the settings send all queries to a specific other engine, as opposed to choosing an engine automatically.
 func (s *Statement) AlwaysOffloads() bool {
 	return s.MayOffload() && settings.Engine.Get(s.Session.Settings) != offload.Auto
 }
@@ -36,7 +36,7 @@ func (s *Statement) Offload(ctx context.Context, n logical.Node) (logical.Node, 
 	return n, nil, nil
 }
 
-// Route decides which engine runs n, a query as bound. It returns n's own plan too if the decision needed one.
+// Route decides which engine runs the bound query n. If it had to plan n to decide, it also returns that plan.
 func (s *Statement) Route(ctx context.Context, n logical.Node) (r *offload.Route, p *planner.Planned, err error) {
 	r, err = s.executor.Engines.Route(ctx, settings.Engine.Get(s.Session.Settings), &offload.Query{
 		Plan: n, Session: s.Session, Source: s.Source, Replaced: s.replaced(ctx), Own: s.LocalOnly, Foreign: s.remoteOnly,
@@ -58,7 +58,7 @@ func (s *Statement) Route(ctx context.Context, n logical.Node) (r *offload.Route
 	return r, p, err
 }
 
-// replaced returns a function that lists the folders in which replaced files are still in place.
+// replaced returns a function that lists the folders that still contain replaced files, because those files have not been moved to the trash.
 func (s *Statement) replaced(ctx context.Context) func() ([]string, error) {
 	return sync.OnceValues(func() (folders []string, err error) {
 		all, err := s.Source.Discarded(ctx)

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Rows returns the rows of a statement.
+// Rows is a stream of the result batches of a statement.
 type Rows interface {
 	// Next returns the next batch, which the caller releases. It returns io.EOF after the last batch.
 	Next(ctx context.Context) (arrow.Record, error)
@@ -24,7 +24,7 @@ type Rows interface {
 	Progress() dispatch.Progress
 }
 
-// Output is the rows of a statement, and where they come from. It must be closed.
+// Output holds the result rows of a statement, and describes their source: a running plan, the result cache or memory. It must be closed.
 type Output struct {
 	Rows
 	Schema *arrow.Schema
@@ -40,7 +40,7 @@ type Output struct {
 // NoRows returns the output of a statement without rows.
 func NoRows() *Output { return inMemory(arrow.NewSchema(nil, nil), nil, &winnowpb.Stats{}) }
 
-// Strings returns an output with rows of strings; nil is NULL.
+// Strings returns an Output with the given string columns and rows. A nil value stands for NULL.
 func Strings(columns []string, rows [][]*string) *Output {
 	fields := make([]arrow.Field, len(columns))
 	for i, name := range columns {
@@ -85,7 +85,7 @@ func inMemory(schema *arrow.Schema, rows []arrow.Record, stats *winnowpb.Stats) 
 	return out
 }
 
-// memoryRows are rows in memory.
+// memoryRows implements Rows for batches that are already in memory.
 type memoryRows struct {
 	rows  []arrow.Record
 	stats *winnowpb.Stats

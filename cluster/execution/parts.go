@@ -25,10 +25,11 @@ import (
 // maxRowsFirst is the maximum number of rows in a subquery that runs before the rest of the query is planned. These rows become part of the plan.
 const maxRowsFirst = 1_000_000
 
-// ErrMustRun is the cause of the binder's error if a statement that is only bound or planned needs rows for that, as WITH RECURSIVE and PIVOT do.
+// ErrMustRun is the cause of the error when a statement that is not being executed cannot be bound without running part of it. WITH RECURSIVE and PIVOT,
+// for example, need rows at bind time.
 var ErrMustRun = errors.New("the query cannot be planned without running it, because its plan depends on the data")
 
-// rowsFirst runs n and returns its rows as one value, an array of structs.
+// rowsFirst runs the subquery n while the statement is being bound. It returns all rows as one SQL literal, an array of structs.
 func (s *Statement) rowsFirst(ctx context.Context, n logical.Node) (*expr.Literal, error) {
 	if s.Tracked == nil {
 		return nil, diag.Errorf(diag.Unsupported, "%w", ErrMustRun)
@@ -67,7 +68,8 @@ func (s *Statement) rowsFirst(ctx context.Context, n logical.Node) (*expr.Litera
 	return arrayOfRows(r.Schema, columns, rows)
 }
 
-// arrayOfRows returns an array of structs with the fields col1, col2, … for the rows in batches of columns.
+// arrayOfRows builds an SQL array literal with one struct per row, whose fields are named col1, col2 and so on. columns holds, for each column, its
+// Arrow arrays from all batches.
 func arrayOfRows(schema *arrow.Schema, columns [][]arrow.Array, rows int) (*expr.Literal, error) {
 	fields, data := make([]arrow.Field, len(columns)), make([]arrow.ArrayData, len(columns))
 	for i, f := range schema.Fields() {
@@ -91,7 +93,7 @@ func arrayOfRows(schema *arrow.Schema, columns [][]arrow.Array, rows int) (*expr
 	return expr.NewLiteral(a, list, diag.Span{})
 }
 
-// firstParts runs the parts of a plan whose values the optimiser needs.
+// firstParts runs subqueries during planning, when the optimiser needs their values.
 type firstParts struct {
 	s      *Statement
 	plans  []logical.Node  // of the parts whose values are in the plan
@@ -99,7 +101,8 @@ type firstParts struct {
 	failed error           // of the first part that has failed
 }
 
-// row implements optimize.Env.Row. A part that stays in the plan runs again there, so its metrics and warnings are dropped.
+// row implements optimize.Env.Row. If the subquery is not replaced by its value, it runs again as part of the main plan, so the metrics and warnings of
+// this run are dropped.
 func (f *firstParts) row(ctx context.Context, n logical.Node) (row []expr.Expr, ok bool, err error) {
 	part := *f.s
 	part.isPart, part.continues, part.Warnings, part.Stats = true, true, nil, &winnowpb.Stats{}
@@ -129,7 +132,7 @@ func (f *firstParts) row(ctx context.Context, n logical.Node) (row []expr.Expr, 
 	return row, ok, nil
 }
 
-// onlyRow reads and closes r. It returns its row, or nil if it has none. ok is false if it has several.
+// onlyRow reads and closes r, and returns its single row. The row is nil if r is empty. ok is false if r has more than one row.
 func (s *Statement) onlyRow(ctx context.Context, r *Output) (row []expr.Expr, ok bool, err error) {
 	defer r.Close()
 	rows := int64(0)
@@ -148,7 +151,7 @@ func (s *Statement) onlyRow(ctx context.Context, r *Output) (row []expr.Expr, ok
 	return row, rows <= 1, nil
 }
 
-// withParts adds the metrics of the parts of p that ran first to the progress of p.
+// withParts returns progress plus the metrics of the subqueries that were run while p was being planned.
 func withParts(p *planner.Planned, progress dispatch.Progress) dispatch.Progress {
 	if len(p.Before) > 0 {
 		op.MergeStats(progress.Stats, p.Read)

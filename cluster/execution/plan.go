@@ -33,7 +33,7 @@ func (s *Statement) Plan(ctx context.Context, n logical.Node, afterRule func(rul
 	return s.planWith(ctx, n, each, nil)
 }
 
-// planWith is like Plan, but if parts is not nil, it runs the parts of n whose values determine what is read.
+// planWith is like Plan. If parts is not nil, it also runs the subqueries of n whose values determine which data is read.
 func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(optimize.Step), parts *firstParts) (*planner.Planned, error) {
 	if s.remoteOnly != nil && s.remote == nil {
 		return nil, s.remoteOnly
@@ -80,8 +80,8 @@ func (s *Statement) warnOnce(text string) {
 	}
 }
 
-// leastPartitions is the minimum number of partitions of a hash exchange. With more partitions a task groups, joins or sorts fewer rows at a time, which
-// needs less memory and fits into caches.
+// leastPartitions is the minimum number of partitions of a hash exchange. With more partitions, a task groups, joins or sorts fewer rows at a time,
+// which needs less memory and fits better into caches.
 const leastPartitions = 8
 
 // partitions returns the number of partitions of a hash exchange.
@@ -95,7 +95,7 @@ func (s *Statement) slots() (n int) {
 	return n
 }
 
-// PlanAndAdmit plans n, which can run parts of it, and waits for a slot.
+// PlanAndAdmit plans n and then waits for an admission slot. Planning may run some of the subqueries in n.
 func (s *Statement) PlanAndAdmit(ctx context.Context, n logical.Node) (*planner.Planned, error) {
 	if s.pinned == nil && scansTwice(n) {
 		defer s.PinPartitions()()
@@ -112,10 +112,10 @@ func (s *Statement) PlanAndAdmit(ctx context.Context, n logical.Node) (*planner.
 	return p, err
 }
 
-// Splits returns how the statement cuts files into splits.
+// Splits returns the configuration that the statement uses to divide files into splits.
 func (s *Statement) Splits() splits.Config { return s.SplitsIn(s.snap) }
 
-// SplitsIn is Splits for the files that are visible in snap.
+// SplitsIn is like Splits, but uses snap to decide which files are visible.
 func (s *Statement) SplitsIn(snap *catalog.Snapshot) splits.Config {
 	cfg := s.executor.Splits
 	if bytes, ok := settings.SplitBytes.Lookup(s.Session.Settings); ok {
@@ -133,7 +133,8 @@ func (s *Statement) Inspect(t *catalog.Table) inspect.Table {
 	return inspect.Table{Table: t, Set: s.executor.Set, Source: s.Source, Splits: s.Splits()}
 }
 
-// Estimates returns what each scan of p, the last plan of the statement, would read. It lists files and opens none.
+// Estimates returns an estimate of what each scan of p would read. p must be the statement's most recent plan. Estimates lists files but does not open
+// them.
 func (s *Statement) Estimates(ctx context.Context, p *planner.Planned) ([]scans.Estimate, error) {
 	return s.files.Estimates(ctx, p, skipping.Config{Cache: s.cache(), Session: p.Plan.Session, Hidden: s.hidden}, s.executor.Machine.Now())
 }

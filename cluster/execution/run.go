@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// Query runs n, a SELECT whose rows go to the client. p is the plan that Offload has returned, or nil.
+// Query runs the SELECT query n, whose rows go to the client. p is the plan that Offload has returned, or nil.
 func (s *Statement) Query(ctx context.Context, n logical.Node, p *planner.Planned) (out *Output, err error) {
 	if p == nil || p.Narrowed() {
 		p, err = s.PlanAndAdmit(ctx, n)
@@ -39,7 +39,7 @@ func (s *Statement) Query(ctx context.Context, n logical.Node, p *planner.Planne
 	return out, nil
 }
 
-// Execute runs n to its end, calls each with its batches, and adds its metrics to those of the statement.
+// Execute runs n to completion and passes every batch to the callback. It adds the metrics of the run to the statement's metrics.
 func (s *Statement) Execute(ctx context.Context, n logical.Node, each func(arrow.Record)) error {
 	s.continues = true
 	out, err := s.execute(ctx, n)
@@ -54,7 +54,8 @@ func (s *Statement) Execute(ctx context.Context, n logical.Node, each func(arrow
 	return nil
 }
 
-// Measure runs p, which has already been admitted, and discards its rows. It returns their number, and the closed output for its metrics.
+// Measure runs p, which has already been admitted, and discards its rows. It returns the closed Output, which still provides the metrics, and the number
+// of rows.
 func (s *Statement) Measure(ctx context.Context, p *planner.Planned) (out *Output, rows int64, err error) {
 	listed, err := s.files.Splits(p.Plan)
 	if err != nil {
@@ -67,7 +68,7 @@ func (s *Statement) Measure(ctx context.Context, p *planner.Planned) (out *Outpu
 	return out, rows, err
 }
 
-// drain calls each with the batches of out that have rows, until it returns an error. The batches are released after the call.
+// drain passes every non-empty batch of out to the callback, and stops at the first error. Each batch is released after the call.
 func (s *Statement) drain(ctx context.Context, out *Output, each func(arrow.Record) error) error {
 	for {
 		rec, err := out.Next(ctx)
@@ -109,7 +110,8 @@ func (s *Statement) start(ctx context.Context, p *planner.Planned, listed map[ui
 	return &Output{Rows: r, Schema: r.schema, Running: true, Plan: p, Remote: s.remote}
 }
 
-// newQuery returns a query that runs p. It lists the scans that are not in listed using the stores of set.
+// newQuery returns a dispatch.Query that runs p. listed holds the file listings that already exist. The files of the other scans are listed through the
+// stores in set.
 func (s *Statement) newQuery(p *planner.Planned, set *connectors.Set, listed map[uint32]*splits.Listing) *dispatch.Query {
 	q := dispatch.New(p.Plan, s.queryConfig(p, set, listed))
 	remote := s.remote

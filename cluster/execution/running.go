@@ -17,8 +17,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// A running plan buffers up to buffered batches for a slow client. If a batch waits for longer than slowClient, the statement gives up its slot and its
-// memory, because it is idle anyway.
+// The constant buffered is the number of batches that a running plan buffers for its client. If a batch waits for longer than slowClient, the statement
+// gives up its slot and its memory, because it is idle anyway.
 const (
 	buffered   = 4
 	slowClient = time.Second
@@ -93,14 +93,15 @@ func (r *runningRows) send(ctx context.Context, rec arrow.Record) error {
 	}
 }
 
-// The first rows of a query by path are held back, until they reach this size or the first row has waited this long.
+// When a query reads files by path, its first rows are held back in case the inferred schema turns out to be wrong. They are released when they reach
+// heldBytes, or when the first row has waited for heldTime.
 const (
 	heldBytes = 64 << 20
 	heldTime  = 2 * time.Second
 )
 
-// holdBack waits until the plan has ended or has enough rows to send. If it has ended because an inferred table does not fit its files, holdBack
-// drops the rows and returns that error, so that the statement can begin again.
+// holdBack buffers the first rows until the plan ends or reaches heldBytes or heldTime. If the plan fails because an inferred schema does not match the
+// files, holdBack drops the rows and returns that error, so that the statement can be retried.
 func (r *runningRows) holdBack(ctx context.Context) error {
 	var late <-chan time.Time
 	for size := int64(0); size < heldBytes; {
@@ -121,7 +122,8 @@ func (r *runningRows) holdBack(ctx context.Context) error {
 	return nil
 }
 
-// takeMisfit returns the error of a finished plan if the error is that an inferred table does not fit its files. It leaves any other error for wait.
+// takeMisfit returns the error of a finished plan if it failed because an inferred schema does not match the files. Otherwise it returns nil, and wait
+// reports any error later.
 func (r *runningRows) takeMisfit() error {
 	err := <-r.ended
 	if !isMisfit(err) {
@@ -182,7 +184,7 @@ func (r *runningRows) Close() error {
 	return nil
 }
 
-// wait returns the error of the plan after its end, and ends the statement.
+// wait waits for the plan to end and returns its error. It also ends the statement, unless the statement has more work to do.
 func (r *runningRows) wait() error {
 	if !r.waited {
 		r.err, r.waited = <-r.ended, true
@@ -203,10 +205,10 @@ func (r *runningRows) Progress() dispatch.Progress {
 	return p
 }
 
-// errClosed ends a query whose reader needs no more rows.
+// errClosed is the cause with which a query is cancelled when its result is closed before the last row.
 var errClosed = errors.New("the result was closed")
 
-// outcome returns the error that the history shows: a query whose reader stopped early has not failed.
+// outcome returns the error to record in the history. It returns nil for errClosed, because a query whose client stopped reading early has not failed.
 func outcome(err error) error {
 	if errors.Is(err, errClosed) {
 		return nil

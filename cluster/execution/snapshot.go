@@ -50,8 +50,8 @@ func (s *Statement) Privileges(ctx context.Context) (*privileges.Set, error) {
 	return s.Policy().Of(s.Session.User, snap), nil
 }
 
-// pinnedPartitions is a warehouse that reads the partitions of each of its tables once. The branches of a multi-insert are planned one after the other,
-// and must read the same rows even if a partition is added meanwhile.
+// pinnedPartitions is a catalog.Warehouse that reads the partition list of each table only once. The branches of a multi-insert are planned one after
+// the other, and must read the same rows even if a partition is added in between.
 type pinnedPartitions struct {
 	catalog.Warehouse
 	mu    sync.Mutex
@@ -77,7 +77,7 @@ func (p *pinnedPartitions) Partitions(ctx context.Context, t *catalog.Table, pru
 	return rec, int(rec.NumRows()), nil
 }
 
-// PinPartitions makes the plans of s share their lists of partitions until the returned function is called.
+// PinPartitions makes all plans of s use the same partition lists, until the returned function is called.
 func (s *Statement) PinPartitions() (unpin func()) {
 	pinned := &pinnedPartitions{Warehouse: s.Source, lists: map[string]arrow.Record{}}
 	s.pinned = pinned
@@ -89,7 +89,8 @@ func (s *Statement) PinPartitions() (unpin func()) {
 	}
 }
 
-// scansTwice reports whether n has several scans of a table with partitions. If one of them runs first, the others must find the same partitions.
+// scansTwice reports whether n scans the same partitioned table more than once. If one of those scans runs early, during planning, the others must still
+// see the same partitions.
 func scansTwice(n logical.Node) bool {
 	seen := map[string]bool{}
 	for _, scan := range optimize.Partitions(n) {

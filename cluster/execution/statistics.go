@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// BuildStatistics builds statistics for the files of a table that lack them, and returns a description of the work done. query returns the query that
-// reads the columns and partitions to analyse; it is not called if the cache is off.
+// BuildStatistics builds statistics for the files of t that have none, and returns a description of the work done. The callback must return a query that
+// reads the columns and partitions to analyse. It is not called if the cache is disabled.
 func (s *Statement) BuildStatistics(ctx context.Context, t *catalog.Table, query func() (logical.Node, error)) (outcome string, err error) {
 	p, err := s.statisticsPlan(ctx, query)
 	if err != nil {
@@ -53,7 +53,7 @@ func countOfFiles(n int64) string {
 	return fmt.Sprintf("%d files", n)
 }
 
-// statisticsPlan returns the admitted plan of query.
+// statisticsPlan calls query to get the ANALYZE query, plans it and waits for an admission slot.
 func (s *Statement) statisticsPlan(ctx context.Context, query func() (logical.Node, error)) (*planner.Planned, error) {
 	if s.cache() == nil {
 		return nil, errors.New("statistics are stored in the cache, which is disabled")
@@ -74,7 +74,7 @@ func (s *Statement) statisticsPlan(ctx context.Context, query func() (logical.No
 	return p, nil
 }
 
-// unsettled lists the files of p for its run, and returns how many of them are too new for the cache.
+// unsettled lists the files that p will read, and returns the number of files that were modified too recently to be cached.
 func (s *Statement) unsettled(ctx context.Context, p *planner.Planned) (files int64, err error) {
 	if err := s.files.ListAll(ctx, p); err != nil {
 		return 0, err
@@ -92,7 +92,7 @@ func (s *Statement) unsettled(ctx context.Context, p *planner.Planned) (files in
 	return files, err
 }
 
-// lacking returns how many files of p, which were listed for its run, another ANALYZE would read again.
+// lacking returns the number of files listed for p that still lack statistics, so that another ANALYZE would read them again.
 func (s *Statement) lacking(ctx context.Context, p *planner.Planned) (int64, error) {
 	listed, err := s.files.Splits(p.Plan)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Tail is a TAIL statement.
+// Tail holds the parameters of a TAIL statement.
 type Tail struct {
 	Rows   int64 // of each table, before the new ones; negative: all
 	Follow bool
@@ -29,13 +29,14 @@ type Tail struct {
 	Draining func() bool
 }
 
-// The pause between two rounds of a TAIL is a multiple of the listing's duration, within these bounds.
+// The pause between two polling rounds of a TAIL is tailIdleFactor times the duration of the file listing, limited by the minimum and maximum pauses
+// below.
 const (
 	tailIdleFactor                           = 20
 	tailPause, tailRemotePause, tailMaxPause = 100 * time.Millisecond, time.Second, time.Minute
 )
 
-// tail is a running TAIL. Only the goroutine of its rows uses it and the Statement, except for its metrics.
+// tail is a running TAIL statement. Apart from its metrics, the tail and its Statement are used only by the goroutine that produces the rows.
 type tail struct {
 	*runningRows
 	Tail
@@ -46,13 +47,13 @@ type tail struct {
 	hidden  bool // its statistics were hidden from the user at the start
 }
 
-// tailScan is a scan of the plan with its follower.
+// tailScan pairs the ID of a scan in the plan with the follow.Table that tracks the scan's files.
 type tailScan struct {
 	*follow.Table
 	id uint32
 }
 
-// Tail starts a TAIL. When it returns, the positions in the files are fixed: data written afterwards counts as new.
+// Tail starts a TAIL statement. Before it returns, it records the current end of each file, so data written afterwards counts as new.
 func (s *Statement) Tail(ctx context.Context, spec Tail) (*Output, error) {
 	n, err := spec.Bind(ctx)
 	if err != nil {
@@ -95,7 +96,7 @@ func (s *Statement) Tail(ctx context.Context, spec Tail) (*Output, error) {
 	return &Output{Rows: t, Schema: r.schema, Running: true, Plan: t.planned}, nil
 }
 
-// checkTail refuses a query in which a row depends on other rows.
+// checkTail returns an error if TAIL cannot run the query. The query must read files and process each row independently of the others.
 func checkTail(n logical.Node) error {
 	switch n := n.(type) {
 	case *logical.Scan:
@@ -115,7 +116,7 @@ func checkTail(n logical.Node) error {
 	return nil
 }
 
-// begin lists the files, and fixes the positions in them.
+// begin lists the files and records the position in each file from which data counts as new.
 func (t *tail) begin(ctx context.Context) (err error) {
 	for range 20 {
 		err = t.list(ctx)
@@ -132,7 +133,7 @@ func (t *tail) begin(ctx context.Context) (err error) {
 	return err
 }
 
-// list begins a round for each scan of the plan.
+// list lists the files of each scan of the plan, which starts a new polling round.
 func (t *tail) list(ctx context.Context) error {
 	t.scans = nil
 	nodes, nth := dispatch.ScanNodes(t.planned.Plan), map[string]int{}
@@ -195,7 +196,7 @@ func (t *tail) run(ctx context.Context) error {
 	return nil
 }
 
-// nextRound plans the query again and lists its files. After a transient error, the round has no scans.
+// nextRound plans the query again and lists its files for the next polling round. After a transient error, the round reads nothing.
 func (t *tail) nextRound(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx) // ends the listings of the planner
 	defer cancel()
@@ -233,7 +234,7 @@ func mayPass(err error) bool {
 	return slices.Contains([]diag.Kind{diag.NotFound, diag.Changed, diag.Throttled, diag.Unavailable, diag.Timeout}, diag.KindOf(err))
 }
 
-// poll sends the rows that are new in the files of a scan. Small ranges share a run of the plan.
+// poll sends the new rows in the files of a scan to the client. Small file ranges are combined into one run of the plan.
 func (t *tail) poll(ctx context.Context, scan *tailScan) error {
 	const runBytes = 4 << 20
 	var ranges []*winnowpb.FileRange
@@ -262,7 +263,7 @@ func (t *tail) poll(ctx context.Context, scan *tailScan) error {
 	return flush()
 }
 
-// last sends the last rows of a scan that already exist when the TAIL starts.
+// last sends the last t.Rows rows that already exist in the files of a scan when the TAIL starts.
 func (t *tail) last(ctx context.Context, scan *tailScan) error {
 	if t.Rows <= 0 {
 		return nil

@@ -91,7 +91,7 @@ func (m *tailMetrics) copy() *winnowpb.Stats {
 	return stats
 }
 
-// lastRows collects the last rows of the input, which arrives in parts from newest to oldest.
+// lastRows collects the last N rows of its input. The input arrives in parts, from the newest part to the oldest.
 type lastRows struct {
 	most    int64
 	batches []arrow.Record // in the order of the rows

@@ -16,8 +16,8 @@ import (
 // timeProposal is a column that a table could declare as its time column.
 type timeProposal struct{ table, column, example string }
 
-// timeProposals returns the columns that p filters as if they were time columns, in the tables that the user may alter. A query by path has no such
-// table.
+// timeProposals returns the columns that p filters as if they were time columns. It only considers catalog tables that the user may alter, so it ignores
+// files that are queried by path.
 func (s *Statement) timeProposals(p *planner.Planned) (out []timeProposal) {
 	if s.hidden || s.snap == nil || s.Scheduled || s.isPart {
 		return nil
@@ -45,7 +45,8 @@ func (s *Statement) timeProposals(p *planner.Planned) (out []timeProposal) {
 // manyFiles is the number of files that a query must have read unnecessarily before it gets a hint.
 const manyFiles = 20
 
-// timeHints returns a hint for each proposal that would have saved a finished query many files, and that no row has contradicted.
+// timeHints returns hints that suggest declaring a time column. A proposal gets a hint if it would have let the finished query skip many files, and no
+// row was found whose time contradicts its folder.
 func timeHints(proposals []timeProposal, p dispatch.Progress) (hints []string) {
 	if p.Listing || p.SplitsDone < p.SplitsTotal {
 		return nil

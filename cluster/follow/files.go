@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// file is a file as one listing shows it.
+// file is a file as it appears in one listing.
 type file struct {
 	connectors.Object
 	store   connectors.Store
@@ -29,7 +29,7 @@ type file struct {
 	outside bool   // it is not in the table: it was rotated out of it, moved or deleted
 }
 
-// identity identifies a file across all its versions.
+// identity identifies a file independently of changes to its content. It is the inode number or, if the store has none, the path.
 type identity struct {
 	inode uint64
 	path  string // only without an inode
@@ -59,13 +59,14 @@ func (f *file) version() version {
 	return version{f.identity(), f.Size, 0, f.ETag}
 }
 
-// grows reports whether the store lets a file be seen before it is complete.
+// grows reports whether files in the store of f can be visible while they are still being written.
 func (f *file) grows() bool {
 	_, ok := f.store.(connectors.Mover)
 	return ok
 }
 
-// The names of rotated files: app.log.1, app.log-20240501 and app.log.old; app.1.log and app-2024-05-01.log.
+// Patterns for the names of rotated log files. suffixed matches app.log.1, app.log-20240501 and app.log.old. infixed matches app.1.log and
+// app-2024-05-01.log.
 var (
 	suffixed = lazyregexp.New(`^(.+?)[._-](\d[\d._T:-]*|old)()$`)
 	infixed  = lazyregexp.New(`^(.+?)(?:[._-]\d{4}-?\d\d-?\d\d[\d._T:-]*|\.(\d+))(\.[A-Za-z]\w*)$`)
@@ -87,13 +88,13 @@ func familyOf(name string) (family string, number int) {
 	return folder + parts[1] + parts[3], number
 }
 
-// Origin returns the path that a file had before it was rotated, judged by its name. Following that path follows the file too.
+// Origin returns the path that a file had before it was rotated, judging by its name. A TAIL on that path also follows the rotated file.
 func Origin(name string) string {
 	family, _ := familyOf(name)
 	return family
 }
 
-// list returns the files of src, and the rotated files beside them that its locations do not include.
+// list returns the files of src. It also returns rotated files in the same folders that the locations of src do not match.
 func (t *Table) list(ctx context.Context, src *winnowpb.ScanSource, cfg splits.Config) ([]*file, error) {
 	found, err := splits.Find(ctx, t.set, src, cfg)
 	if err != nil {
@@ -145,8 +146,8 @@ func (t *Table) describe(f *file) {
 	}
 }
 
-// rotatedOut returns the rotated files of a location that names a file or has a pattern. They contain the records that were written between the last
-// listing and the rotation.
+// rotatedOut returns the rotated files that no longer match a location that is a single file or a glob pattern. They contain the records that were
+// written between the last listing and the rotation.
 func (t *Table) rotatedOut(ctx context.Context, store connectors.Store, dir *winnowpb.PartitionDir, listed []*file) (beside []*file, err error) {
 	lister, ok := store.(connectors.DirLister)
 	top, inside := connectors.Glob(dir.Location)
@@ -180,8 +181,8 @@ func (t *Table) rotatedOut(ctx context.Context, store connectors.Store, dir *win
 	return beside, nil
 }
 
-// byAge orders files from the oldest records to the newest: by the numbers in their partitions' names, by rotation, and by the time of the last
-// change.
+// byAge compares files so that they sort from the oldest records to the newest. It compares the numbers in their partition values first, then their
+// rotation numbers, and then their modification times.
 func byAge(a, b *file) int {
 	folder := 0
 	if a.dir != b.dir {
@@ -190,7 +191,7 @@ func byAge(a, b *file) int {
 	return cmp.Or(folder, b.number-a.number, a.ModTime.Compare(b.ModTime), cmp.Compare(a.Path, b.Path))
 }
 
-// numbers returns the leading numbers of the partition values that start with a number.
+// numbers returns the numbers that appear in the partition values of dir, in order. It ignores values that do not start with a digit.
 func numbers(dir *winnowpb.PartitionDir) (all []uint64) {
 	for _, v := range dir.Values {
 		if text := v.GetText(); text != "" && unicode.IsDigit(rune(text[0])) {
@@ -203,7 +204,7 @@ func numbers(dir *winnowpb.PartitionDir) (all []uint64) {
 	return all
 }
 
-// whole returns the range of all of f.
+// whole returns a FileRange that covers all of f.
 func (f *file) whole() *winnowpb.FileRange {
 	return &winnowpb.FileRange{
 		Path: f.Path, Size: f.Size, Etag: f.ETag, ModTimeUnixNanos: f.ModTime.UnixNano(), Length: f.Size,

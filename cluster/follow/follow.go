@@ -1,6 +1,8 @@
-// Package follow finds the records that are new in the files of a table, for TAIL. It recognises a file by its content, so it keeps its place when
-// the file is renamed, copied and truncated, or compressed. It reads the new bytes itself and emits them as ranges that carry their text: whatever
-// happens to the file afterwards, a scan reads exactly these records. It decodes no record and runs no plan.
+// Package follow finds the new records in the files of a table, for TAIL.
+//
+// It recognises a file by its content, so it keeps its position when the file is renamed, copied and truncated, or compressed. It reads the new bytes
+// itself and embeds them in the file ranges that it emits. A scan therefore reads exactly those records, whatever happens to the file afterwards. The
+// package does not decode records or run plans.
 //
 // Read Table first, then stream.
 package follow
@@ -23,13 +25,14 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Emit receives a range with new records. Any error other than ErrUnread stops following.
+// Emit is a callback that receives a file range with new records. If it returns an error other than ErrUnread, following stops.
 type Emit func(*winnowpb.FileRange) error
 
-// ErrUnread is the error of an Emit that could not read a range without an excerpt. The file is tried again when it has changed.
+// ErrUnread is returned by an Emit callback that failed to read a range from the file itself, which is necessary if the range has no Excerpt. The file
+// is tried again when it has changed.
 var ErrUnread = errors.New("the file was not read")
 
-// Table follows the files of one scan. One goroutine uses it, and closes it.
+// Table follows the files of one scan. It is not safe for concurrent use, and must be closed.
 type Table struct {
 	set    *connectors.Set
 	now    func() time.Time
@@ -47,7 +50,7 @@ type Table struct {
 	families map[string]family    // by path
 }
 
-// known is a version of a file that has been processed.
+// known is the state of a file version that has already been processed.
 type known struct {
 	*file
 	stream  *stream
@@ -62,7 +65,7 @@ type family struct {
 	number int
 }
 
-// Size limits and time intervals of following. They are documented in docs/logs.md.
+// Size limits and timeouts for following files. They are documented in docs/logs.md.
 const (
 	mostHot       = 256 // streams that are recognised by their content once they are quiet, and files that stay open
 	mostHotRemote = 8   // files of an object store whose ends are read at the start
@@ -73,7 +76,7 @@ const (
 	remembered    = 5 * time.Minute // how long a file is remembered after it has left the listings
 )
 
-// New returns a follower for which all files are new. It calls warn with non-fatal problems.
+// New returns a Table that treats the contents of all files as new. It calls warn to report non-fatal problems.
 func New(set *connectors.Set, now func() time.Time, warn func(string)) *Table {
 	return &Table{
 		set: set, now: now, warn: warn, versions: map[version]*known{}, latest: map[identity]*known{}, holds: map[uint64]*hold{},
@@ -81,7 +84,7 @@ func New(set *connectors.Set, now func() time.Time, warn func(string)) *Table {
 	}
 }
 
-// List begins a round: it lists the files of src, which the scan spec reads.
+// List starts a polling round by listing the files of src. spec is the scan that reads those files.
 func (t *Table) List(ctx context.Context, src *winnowpb.ScanSource, spec *winnowpb.Scan, cfg splits.Config) (err error) {
 	if t.format, err = scan.OpenFormat(spec); err != nil {
 		return err
@@ -95,8 +98,8 @@ func (t *Table) List(ctx context.Context, src *winnowpb.ScanSource, spec *winnow
 // Remote reports whether the table has had files in an object store, where a listing costs requests.
 func (t *Table) Remote() bool { return t.remote }
 
-// Skip marks the existing records in the listed files as old. It reads only the ends of the files that were changed last. After ErrChanged, a new Table
-// must begin again.
+// Skip marks the existing records in the listed files as old, so that Poll does not emit them. It reads only the ends of the most recently modified
+// files. If it returns ErrChanged, the caller must start over with a new Table.
 func (t *Table) Skip(ctx context.Context) error {
 	files := slices.Clone(t.files)
 	slices.SortStableFunc(files, func(a, b *file) int { return b.ModTime.Compare(a.ModTime) })
@@ -142,7 +145,7 @@ func (t *Table) warm(ctx context.Context, f *file, s *stream) error {
 	return err
 }
 
-// note records that f has been processed and contains the text of s.
+// note records that the current version of f has been processed and that its content belongs to the stream s.
 func (t *Table) note(f *file, s *stream) *known {
 	k := t.versions[f.version()]
 	if k == nil {
@@ -157,7 +160,7 @@ func (t *Table) note(f *file, s *stream) *known {
 	return k
 }
 
-// see records that a known version still exists, as the file f.
+// see records that the known file version k still exists, and now appears as f.
 func (t *Table) see(k *known, f *file) {
 	k.file, k.seen, t.latest[f.identity()] = f, t.now(), k
 	if k.stream != nil {
@@ -167,7 +170,7 @@ func (t *Table) see(k *known, f *file) {
 	}
 }
 
-// Poll emits the records that are new in the listed files, and in open files that have left the listing, oldest first.
+// Poll emits the new records, oldest first. It reads the listed files, and also the files that are still held open although they are no longer listed.
 func (t *Table) Poll(ctx context.Context, emit Emit) error {
 	var changed []*file
 	for _, f := range slices.Concat(t.heldFiles(), t.files) {
@@ -204,7 +207,8 @@ func (t *Table) Poll(ctx context.Context, emit Emit) error {
 	return t.forget(emit)
 }
 
-// excuse returns the error if it must stop following, and otherwise nil. Other file errors become warnings, and the next round tries the file again.
+// excuse decides whether an error stops following. err is the error from reading f, and ofEmit is the error from the Emit callback. It returns an error
+// if ctx is done or the callback failed with anything but ErrUnread. Read errors become warnings, and the next round tries the file again.
 func (t *Table) excuse(ctx context.Context, f *file, err, ofEmit error) error {
 	switch {
 	case ofEmit != nil && !errors.Is(ofEmit, ErrUnread), ctx.Err() != nil:

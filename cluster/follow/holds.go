@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textfile"
 )
 
-// hold is an open file. Its writer may keep writing after the file has been moved or deleted.
+// hold is a file that is kept open, because its writer may keep writing after the file has been moved or deleted.
 type hold struct {
 	connectors.Held
 	file    *file
@@ -18,7 +18,8 @@ type hold struct {
 	changed time.Time
 }
 
-// open returns the text of f. If the store supports it, the file is held open, and the text is that of its current version.
+// open returns a reader for the content of f. If the store supports it, the file is kept open, and the reader sees the file's current size instead of
+// the listed size.
 func (t *Table) open(ctx context.Context, f *file) (*text, error) {
 	holder, ok := f.store.(connectors.Holder)
 	if !ok || f.inode == 0 {
@@ -40,7 +41,7 @@ func (t *Table) open(ctx context.Context, f *file) (*text, error) {
 	return &text{file: &present, ctx: ctx, format: t.format, held: h}, err
 }
 
-// heldFiles returns the open files that the listing lacks.
+// heldFiles returns the files that are still held open but are missing from the current listing.
 func (t *Table) heldFiles() (files []*file) {
 	for _, f := range t.files {
 		if h := t.holds[f.inode]; h != nil {
@@ -63,7 +64,7 @@ func (t *Table) heldFiles() (files []*file) {
 	return files
 }
 
-// unlisted reports whether f is known only because it is open.
+// unlisted reports whether f is missing from the current listing and is followed only because it is still held open.
 func (t *Table) unlisted(f *file) bool {
 	h := t.holds[f.inode]
 	return h != nil && h.round != t.round

@@ -18,8 +18,8 @@ const (
 	mostOldBytes = 1 << 30
 )
 
-// Old emits the records that Skip has marked as old, or all records if Skip was not called, in parts from newest to oldest. Within a part the records
-// are in file order. After each part it calls enough, and stops if that returns true.
+// Old emits the records that Skip has marked as old, or all records if Skip was not called. It emits them in parts, from the newest part to the oldest;
+// within a part the records are in file order. After each part it calls the function enough, and stops if that returns true.
 func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) error {
 	seen := map[identity]bool{} // a link is a second name of a file
 	files := slices.DeleteFunc(slices.Clone(t.files), func(f *file) bool {
@@ -53,7 +53,7 @@ func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) error {
 	return nil
 }
 
-// old is Old for one file.
+// old implements Old for a single file.
 func (t *Table) old(ctx context.Context, f *file, emit Emit, enough func() bool) error {
 	text, err := t.open(ctx, f)
 	if err != nil {

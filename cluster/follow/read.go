@@ -68,7 +68,8 @@ func (t *Table) read(text *text, emit Emit) error {
 	return err
 }
 
-// unchanged returns the cold stream to which f adds nothing new, judged by names and sizes: f was touched, or is the compressed copy of an old file.
+// unchanged detects that f contains nothing new without reading it, judging by names and sizes. That is the case if only its modification time changed,
+// or if it is the compressed copy of an old file. It returns the file's cold stream (see stream.cold), or nil if f must be read.
 func (t *Table) unchanged(f *file, own *stream, before *known) *stream {
 	if own != nil && own.cold && f.grows() && f.Size == before.Size {
 		return own
@@ -85,7 +86,7 @@ func (t *Table) unchanged(f *file, own *stream, before *known) *stream {
 	return nil
 }
 
-// candidates returns the streams that a text may continue, the most likely one first.
+// candidates returns the known streams of which the given file content may be a continuation, most likely first.
 func (t *Table) candidates(text *text, own *stream) (list []*stream) {
 	f := text.file
 	for _, s := range t.hot {
@@ -114,7 +115,8 @@ func (t *Table) candidates(text *text, own *stream) (list []*stream) {
 	return list
 }
 
-// advance calls stream.advance and, if the file contains the stream, records that fact. quiet is how long the file has been unchanged.
+// advance calls stream.advance to emit the new records of a file. If the file turns out to continue s, it records that the file belongs to s. quiet is
+// how long the file has been unchanged.
 func (t *Table) advance(s *stream, text *text, quiet time.Duration, emit Emit) (match, error) {
 	f, offset, first := text.file, s.offset, s.file == nil
 	grew := s.grew || !first && s.file.Size != f.Size
@@ -163,7 +165,8 @@ func (t *Table) unreadable(f *file, s *stream, quiet time.Duration, err error) e
 	return err
 }
 
-// readWhole emits a whole file in which records cannot be found from the middle, once the file has stopped changing.
+// readWhole emits a file as a single range, once the file has stopped changing. It is used for formats in which record boundaries cannot be found from
+// the middle of a file.
 func (t *Table) readWhole(text *text, own *stream, quiet time.Duration, emit Emit) error {
 	f := text.file
 	wait := entryQuiet

@@ -49,14 +49,14 @@ const (
 	same
 )
 
-// begins reports whether a text and s begin alike, as far as both are known.
+// begins reports whether the first bytes of t match the first bytes of s, comparing as many bytes as are known of both.
 func (s *stream) begins(t *text) bool {
 	n := min(len(s.head), len(t.head))
 	return bytes.Equal(s.head[:n], t.head[:n])
 }
 
-// advance emits the records of t from the position of s onward, if t has the stream's mark at that position. final decides whether the text after the
-// last complete record also counts as a record.
+// advance emits the records of t that follow the current position of s. It first verifies that t continues s, by comparing the bytes before that
+// position with s.mark. The callback final decides whether the text after the last complete record also counts as a record.
 func (s *stream) advance(t *text, final func(rest []byte) bool, emit Emit) (match, error) {
 	defer t.close()
 	r, err := t.from(s.offset - int64(len(s.mark)))
@@ -103,7 +103,7 @@ func (s *stream) advance(t *text, final func(rest []byte) bool, emit Emit) (matc
 	}
 }
 
-// check returns ErrChanged if an open file was truncated while next was read from it, at the position of s.
+// check returns ErrChanged if a file that is held open was truncated during a read. next holds the bytes that were read at the position of s.
 func (s *stream) check(t *text, next []byte) error {
 	if t.held == nil || !t.plain {
 		return nil
@@ -116,7 +116,7 @@ func (s *stream) check(t *text, next []byte) error {
 	return err
 }
 
-// pass emits the records at the position of s, and advances the position past them.
+// pass emits records, which start at the current position of s, and advances the position past them.
 func (s *stream) pass(records []byte, emit Emit) error {
 	if len(s.mark) > 0 && s.mark[len(s.mark)-1] != '\n' { // a line has been passed on without its end
 		for _, end := range []string{"\r\n", "\n"} {
@@ -149,7 +149,7 @@ func (s *stream) skip(b []byte) {
 	s.mark, s.offset, s.rest = s.mark[max(0, len(s.mark)-markBytes):], s.offset+int64(len(b)), nil
 }
 
-// keepOpen updates s.open after the text b has been read.
+// keepOpen updates s.open, the last record read if it may still continue, after the bytes in b have been read.
 func (s *stream) keepOpen(b []byte) {
 	if s.framing.Last(b) == 0 {
 		b = slices.Concat(s.open, b)
@@ -159,7 +159,7 @@ func (s *stream) keepOpen(b []byte) {
 	}
 }
 
-// excerpt returns the range with the records that begin at off.
+// excerpt returns a FileRange that starts at offset off and embeds the given records as its Excerpt.
 func (s *stream) excerpt(off int64, records []byte) *winnowpb.FileRange {
 	start := s.head[:min(off, int64(len(s.head)))]
 	if int64(len(start)) < off {
@@ -170,7 +170,8 @@ func (s *stream) excerpt(off int64, records []byte) *winnowpb.FileRange {
 	return r
 }
 
-// warm makes a cold stream hot, at the end of the first size bytes of its file. A position within a line moves back to its start.
+// warm initializes a cold stream by reading the bytes that identify it (head and mark). It sets the stream's position to the file offset size. If that
+// offset is within a line, the position moves back to the start of the line.
 func (s *stream) warm(t *text, size int64) error {
 	if !t.plain {
 		return s.warmByReading(t, size)
@@ -200,7 +201,7 @@ func (s *stream) warm(t *text, size int64) error {
 	return nil
 }
 
-// warmByReading is warm for a file whose text can only be read from its start.
+// warmByReading implements warm for a file that can only be read sequentially from its start, such as a compressed file.
 func (s *stream) warmByReading(t *text, size int64) error {
 	old := *t.file
 	old.Size = size
@@ -215,7 +216,7 @@ func (s *stream) warmByReading(t *text, size int64) error {
 	return nil
 }
 
-// cool frees the data that is used to recognise s.
+// cool makes s cold: it frees the bytes by which s is recognised in a file's content.
 func (s *stream) cool() {
 	s.cold, s.head, s.mark, s.open = true, nil, nil, nil
 }

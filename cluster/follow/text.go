@@ -33,7 +33,7 @@ type text struct {
 	open   []func()        // close the readers in use
 }
 
-// raw returns the bytes of the file starting at off. They are read lazily.
+// raw returns a reader for up to n undecoded bytes of the file, starting at off. The bytes are read lazily.
 func (t *text) raw(off, n int64) (io.Reader, error) {
 	if n = min(n, t.Size-off); n <= 0 {
 		return bytes.NewReader(nil), nil
@@ -56,7 +56,7 @@ func (t *text) close() {
 	t.open = nil
 }
 
-// decoded returns the text of a file from its start, and sets its form.
+// decoded returns a reader for the decoded text of the file from its start. It also sets t.form.
 func (t *text) decoded() (io.Reader, error) {
 	t.close()
 	raw, err := t.raw(t.begin, t.Size)
@@ -72,7 +72,7 @@ func (t *text) decoded() (io.Reader, error) {
 	return in, nil
 }
 
-// inspect sets the form and the head.
+// inspect reads the start of the file to set t.form and t.head.
 func (t *text) inspect() (err error) {
 	if t.format == nil {
 		t.cut = serde.Uncut
@@ -97,7 +97,7 @@ func isDamaged(err error) bool {
 	return ok
 }
 
-// skipNuls returns the offset of the first byte after the NULs at the start of an open file.
+// skipNuls returns the number of NUL bytes at the start of the file. It returns 0 if the file is not held open.
 func (t *text) skipNuls() (begin int64, err error) {
 	var b [4]byte
 	if t.held == nil {
@@ -114,7 +114,7 @@ func (t *text) skipNuls() (begin int64, err error) {
 	})), err
 }
 
-// from returns the text starting at off. Unless the file is plain, this requires reading all preceding text.
+// from returns a reader for the text starting at off. Unless the file allows random access (t.plain), this requires reading all preceding text.
 func (t *text) from(off int64) (io.Reader, error) {
 	if t.plain {
 		return t.raw(t.begin+off, t.Size)
@@ -134,7 +134,7 @@ type failing struct{ err error }
 
 func (f failing) Read([]byte) (int, error) { return 0, f.err }
 
-// at returns n bytes of the text of a plain file, or fewer at its end.
+// at returns n bytes of the text starting at off, or fewer at the end of the file. The file must allow random access (t.plain).
 func (t *text) at(off, n int64) ([]byte, error) {
 	r, err := t.raw(t.begin+off, n)
 	if err != nil {
@@ -147,7 +147,7 @@ func (t *text) at(off, n int64) ([]byte, error) {
 	return b, err
 }
 
-// before returns the last records before end: about size bytes of them, and at least one record.
+// before returns the last records that precede the offset end. It returns about size bytes, but at least one record.
 func (t *text) before(end, size int64) ([]byte, error) {
 	defer t.close()
 	for ; ; size *= 2 {
@@ -167,7 +167,8 @@ func (t *text) before(end, size int64) ([]byte, error) {
 	}
 }
 
-// directiveBefore returns the last directive of a plain file before end, or nil, and the offset from which it is known to be the last directive.
+// directiveBefore returns the last directive (a header line that names the fields) before the offset end, or nil if there is none. It also returns an
+// offset from which, up to end, that directive is known to be in effect. The file must allow random access (t.plain).
 func (t *text) directiveBefore(end int64) (line []byte, at int64, err error) {
 	for t.directives && end > 0 {
 		records, err := t.before(end, pieceBytes)
@@ -182,10 +183,10 @@ func (t *text) directiveBefore(end int64) (line []byte, at int64, err error) {
 	return nil, 0, nil
 }
 
-// length returns the length of the text of a plain file.
+// length returns the length of the text. The file must allow random access (t.plain).
 func (t *text) length() int64 { return t.Size - t.begin }
 
-// readUpTo appends n bytes of r to b. The error, which is io.EOF at the end, says why there are fewer.
+// readUpTo reads up to n bytes from r and appends them to b. If it reads fewer than n bytes, the error says why; it is io.EOF at the end of the input.
 func readUpTo(r io.Reader, b []byte, n int) ([]byte, error) {
 	buf := bytes.NewBuffer(b)
 	_, err := io.CopyN(buf, r, int64(n))

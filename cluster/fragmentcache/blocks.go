@@ -21,7 +21,7 @@ import (
 //	layout    for each batch its partition and its number of rows, 4 bytes each
 //	rows      the rows of all batches, as Batch messages
 //
-// The batches are joined because a task often has a few rows for each of many partitions, and each message has a fixed cost.
+// The batches are concatenated because a task often has a few rows for each of many partitions, and each message has a fixed cost.
 const layoutBytes = 8
 
 // Batch is a part of the output of a task.

@@ -1,6 +1,8 @@
-// Package fragmentcache caches the outputs of tasks that aggregate files or find their top N rows. A later task with the same operators
-// over the same versions of the same files need not run. Filters that are true for all rows of a split are ignored, so a query over a sliding
-// window computes only its edges. The package does not decide which filters these are.
+// Package fragmentcache caches the outputs of tasks that aggregate files or find their top N rows. A later task with the same operators over the same
+// versions of the same files need not run.
+//
+// Filters that are true for all rows of a split are not part of the cache key, so a query over a sliding time window only recomputes the splits at the
+// edges of the window. The caller determines which filters these are.
 //
 // Read Stage first, then Task.
 package fragmentcache
@@ -35,9 +37,10 @@ const (
 	mostOpen = 16
 )
 
-// Stage finds and stores the outputs of the tasks of one stage. Several goroutines may use it. It must be closed. A nil *Stage caches nothing.
+// Stage looks up and stores the cached outputs of the tasks of one stage. It is safe for concurrent use, and must be closed. A nil *Stage caches
+// nothing.
 //
-// An entry of the cache has a member for each task.
+// The outputs of several tasks share one disk cache entry, in which each task is a separate member.
 type Stage struct {
 	cache   *diskcache.Cache
 	digest  [sha256.Size]byte
@@ -63,7 +66,7 @@ func New(c *diskcache.Cache, s *winnowpb.Stage, session *winnowpb.Session) (*Sta
 	return &Stage{cache: c, digest: sum, sources: sources, entries: map[diskcache.Key]*diskcache.Entry{}, writers: map[diskcache.Key]*diskcache.Writer{}}, nil
 }
 
-// Task is the place in the cache for the output of one task.
+// Task is a handle for looking up and storing the cached output of one task.
 type Task struct {
 	stage  *Stage
 	source *source
@@ -72,7 +75,7 @@ type Task struct {
 	period uint64
 }
 
-// Task returns the place of the task that reads split, or nil if its output cannot be cached.
+// Task returns the cache handle for the task that reads split, or nil if its output cannot be cached.
 func (s *Stage) Task(split *winnowpb.Split) *Task {
 	if s == nil || len(split.Files) == 0 || slices.ContainsFunc(split.Files, func(f *winnowpb.FileRange) bool { return f.Pack == 0 }) {
 		return nil
@@ -84,8 +87,8 @@ func (s *Stage) Task(split *winnowpb.Split) *Task {
 	return &Task{stage: s, source: src, split: split, member: memberOf(split), period: period(split.Files[0])}
 }
 
-// Get returns the output of the task and its counters. The counters are nil on a cache miss. holds describes which rows the filters of the scan are
-// known to keep. The caller releases the batches.
+// Get returns the cached output of the task and its counters. The counters are nil on a cache miss. The parameter holds has one element per filter of
+// the scan, which says what is known about the rows that the filter keeps. The caller releases the batches.
 func (t *Task) Get(holds []skipping.Coverage) ([]Batch, *winnowpb.Stats) {
 	s, key := t.stage, t.entry(holds)
 	s.reading.Lock()
@@ -121,7 +124,7 @@ func (t *Task) Wants(stats *winnowpb.Stats, bytes int64) bool {
 	return bytes <= t.most(max(stats.BytesDecoded, splits.StoredBytes(t.split)))
 }
 
-// Most returns the size of the largest output that is likely to be worth caching, before the task has run.
+// Most estimates, before the task has run, the maximum size of an output that would be worth caching.
 func (t *Task) Most() int64 {
 	s := t.stage
 	s.writing.Lock()
@@ -134,7 +137,7 @@ func (t *Task) Most() int64 {
 	return min(t.most(input), room)
 }
 
-// most returns the size of the largest output that is cached for a task that has read that many bytes of text.
+// most returns the maximum size of an output that is cached. input is the number of bytes of text that the task has read.
 func (t *Task) most(input int64) int64 {
 	most := min(input/outputPart, largestOutput, t.stage.cache.Limit()/stagePart)
 	if scan.IsPlainLocal(t.split.Files[0]) && !t.split.Caching.GetAgain() {
@@ -200,7 +203,7 @@ func (s *Stage) commit() {
 	clear(s.writers)
 }
 
-// Close stores the outputs that were put. Later ones are dropped.
+// Close commits the outputs that were passed to Put. Outputs that are passed to Put afterwards are dropped.
 func (s *Stage) Close() {
 	if s == nil {
 		return

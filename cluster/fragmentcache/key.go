@@ -31,7 +31,7 @@ func cacheable(s *winnowpb.Stage) bool {
 	return onlyFiles(s.Root) && reduces(s.Root) && resultcache.Repeatable(s.Root)
 }
 
-// onlyFiles reports whether n reads its files to their end, and nothing else.
+// onlyFiles reports whether n reads its files completely and depends on no other input.
 func onlyFiles(n *winnowpb.Node) bool {
 	switch op := n.Op.(type) {
 	case *winnowpb.Node_Scan:
@@ -111,8 +111,8 @@ func digest(s *winnowpb.Stage, session *winnowpb.Session) (sum [sha256.Size]byte
 	return sum, sources, err
 }
 
-// removeBounds removes the constants of the comparisons in e. The rest of a filter stays in the key even where it is true for all rows, because its
-// functions may warn.
+// removeBounds removes the literal operands from the comparisons in e. The rest of a filter stays in the cache key even if the filter is true for all
+// rows, because its functions may produce warnings.
 func removeBounds(e *winnowpb.Expr) {
 	call := e.GetCall()
 	switch call.GetName() {
@@ -125,8 +125,9 @@ func removeBounds(e *winnowpb.Expr) {
 	}
 }
 
-// relevantOf returns the part of a session that a task of a cacheable stage can see. The user and the database are only read by functions without
-// arguments, which are constants by now. The time is represented by its period.
+// relevantOf returns the parts of a session that can affect the output of a task in a cacheable stage. It omits the user and the database, because only
+// functions without arguments read them, and those have already been folded to constants. The current time is reduced to the year and the zone offset;
+// see funcs.Session.Period.
 func relevantOf(session *winnowpb.Session) (*winnowpb.Session, error) {
 	s, err := worker.Session(session)
 	if err != nil {
@@ -147,7 +148,8 @@ func encode(m proto.Message) ([]byte, error) {
 	return b, nil
 }
 
-// entry returns the key of the entry that contains the output of t. holds describes which rows the filters of its scan are known to keep.
+// entry returns the key of the cache entry that contains the output of t. The parameter holds has one element per filter of the scan, which says what is
+// known about the rows that the filter keeps.
 func (t *Task) entry(holds []skipping.Coverage) diskcache.Key {
 	le := binary.LittleEndian
 	b := le.AppendUint32(append(make([]byte, 0, 256), t.stage.digest[:]...), uint32(t.source.ordinal))
@@ -160,7 +162,8 @@ func (t *Task) entry(holds []skipping.Coverage) diskcache.Key {
 	return diskcache.Key{Table: scan.CacheName(t.source.spec), Kind: diskcache.Fragments, Sum: sha256.Sum256(b), Pack: t.period}
 }
 
-// memberOf returns the name of a split in an entry, and the version of its files.
+// memberOf returns the member that identifies a split within a cache entry. It consists of a hash that names the split and a hash of the versions of its
+// files.
 func memberOf(split *winnowpb.Split) (all diskcache.Member) {
 	for _, f := range split.Files {
 		m := scan.Member(f)
@@ -183,8 +186,10 @@ func chain(a, b uint64) uint64 {
 	return xxh3.Hash(buf[:])
 }
 
-// period returns the cache entry for splits whose first file is like f: from the same week and, in a table with hourly folders, from the same month. A
-// cache file per task would cost more than many tasks do, and a single file for all tasks would be rewritten for each new split.
+// period returns a hash that groups splits into cache entries, given a split's first file f. Splits share an entry if their first files were modified in
+// the same week and, in a table with hourly folders, are in the same month's folder.
+//
+// One cache file per task would cost more than running many of the tasks, and a single file for all tasks would be rewritten for each new split.
 func period(f *winnowpb.FileRange) uint64 {
 	const week = 7 * 24 * time.Hour
 	return xxh3.HashStringSeed(path.Dir(path.Dir(path.Dir(f.Path))), uint64(f.ModTimeUnixNanos/int64(week)))

@@ -23,7 +23,7 @@ type AvoidedFor struct {
 	Files, Bytes int64
 }
 
-// ByReason returns the counters of each reason, also those that are zero.
+// ByReason returns the counters for each reason, including those that are zero.
 func (u Avoided) ByReason() []AvoidedFor {
 	return []AvoidedFor{{"skipped", u.FilesSkipped, u.BytesSkipped}, {"cached", u.FilesCached, u.BytesCached}, {"reused", u.FilesReused, u.BytesReused}}
 }

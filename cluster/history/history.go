@@ -1,5 +1,5 @@
-// Package history stores data about completed statements: on disk for some days and with a size limit, or in memory for a process without a folder.
-// It also notes running statements, so that those of a killed process are not lost. It does not depend on plans.
+// Package history stores data about completed statements. The data is stored on disk, with an age limit and a size limit, or in memory if the process
+// has no history folder. The package also records running statements, so that they are not lost if the process is killed. It does not depend on plans.
 //
 // Read Statement and Log first.
 package history
@@ -82,7 +82,7 @@ type Task struct {
 	Error   string        `json:"error,omitempty"`
 }
 
-// Limits of a log. Only whole files are removed, so the folder can have a little more than maxBytes.
+// Limits of a Log. Only whole files are removed, so the folder can grow slightly beyond maxBytes.
 const (
 	maxBytes     = 64 << 20
 	maxFileBytes = 4 << 20
@@ -113,11 +113,11 @@ type Log struct {
 	adopting sync.Mutex // held by adoptOrphans
 }
 
-// New returns a log in memory.
+// New returns a Log that is stored in memory only.
 func New() *Log { return &Log{} }
 
-// Open returns the log in folder dir, and creates the folder if necessary. Several processes may write to one folder. Statements are deleted after
-// the time keep. Write errors go to log; statements do not fail because of them.
+// Open returns the Log stored in the folder dir, and creates the folder if necessary. Several processes may write to the same folder. keep is how long
+// statements are retained. Write errors are reported to the given logger and do not make statements fail.
 func Open(dir string, keep time.Duration, log *slog.Logger) (*Log, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, diag.Errorf(diag.Config, "cannot create the query history folder: %w", err)
@@ -128,8 +128,8 @@ func Open(dir string, keep time.Duration, log *slog.Logger) (*Log, error) {
 	return l, nil
 }
 
-// Add stores the statement that tell returns. tell is called shortly afterwards, in a batch with the callbacks of other statements, because that is much
-// cheaper than calling it between the steps of a query.
+// Add adds a completed statement to the log. The callback must return the statement's record. It is called shortly afterwards, in a batch with the
+// callbacks of other statements, because that is much cheaper than calling it between the steps of a query.
 func (l *Log) Add(tell func() *Statement) {
 	l.mu.Lock()
 	l.untold = append(l.untold, tell)

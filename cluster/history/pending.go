@@ -15,8 +15,11 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// A statement that runs for noteAfter gets a note, the file running-OWNER.N.json, until it ends. Shorter ones cost no file. The process that
-// writes notes locks running-OWNER.lock for as long as it lives. A process that can get that lock adds the notes to the history as failed statements.
+// A statement that has been running for noteAfter is recorded in a note, a file named running-OWNER.N.json, until it ends. Shorter statements need no
+// file.
+//
+// A process that writes notes holds a lock on running-OWNER.lock for as long as it lives. If another process can acquire that lock, the owner has died,
+// and the other process adds the notes to the history as failed statements.
 const (
 	noteAfter  = 100 * time.Millisecond
 	notePrefix = "running-"
@@ -36,7 +39,8 @@ type Pending struct {
 	note  string // the path; "": there is none
 }
 
-// Begin makes sure that the statement which describe returns is in the history even if this process is killed while it runs.
+// Begin registers a running statement, so that it appears in the history even if this process is killed before the statement ends. The callback must
+// return the statement's current record.
 func (l *Log) Begin(describe func() *Statement) *Pending {
 	p := &Pending{log: l}
 	if l.dir == "" {
@@ -56,7 +60,7 @@ func (l *Log) Begin(describe func() *Statement) *Pending {
 	return p
 }
 
-// End stores the statement that tell returns, as Log.Add does.
+// End marks the statement as ended and adds it to the log. The callback must return its final record, as for Log.Add.
 func (p *Pending) End(tell func() *Statement) {
 	if p.timer != nil {
 		p.timer.Stop()
@@ -71,7 +75,8 @@ func (p *Pending) End(tell func() *Statement) {
 	}
 }
 
-// writeNote returns the path of the note, also if that is incomplete; "" if there is none.
+// writeNote writes a note file for the running statement s and returns its path. It returns the path even if the write fails, so that the partial file
+// can be removed. The path is "" if no file was created.
 func (l *Log) writeNote(s *Statement) (path string, err error) {
 	text, err := json.Marshal(s)
 	if err != nil {
@@ -83,7 +88,7 @@ func (l *Log) writeNote(s *Statement) (path string, err error) {
 	return path, os.WriteFile(path, text, 0o600)
 }
 
-// nextNote returns the path for a note, or "" if the log is closed. It takes the lock of this process on first use.
+// nextNote returns the path for a new note file, or "" if the log is closed. On first use it creates and locks this process's lock file.
 func (l *Log) nextNote() (string, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -104,7 +109,7 @@ func (l *Log) nextNote() (string, error) {
 	return fmt.Sprintf("%s.%d.json", strings.TrimSuffix(l.lock.Name(), lockSuffix), l.notes), nil
 }
 
-// owners returns the paths of the locks in the folder, each with the paths of its notes.
+// owners returns a map from the path of each lock file in the folder to the paths of that process's note files.
 func (l *Log) owners() (map[string][]string, error) {
 	entries, err := os.ReadDir(l.dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -126,7 +131,8 @@ func (l *Log) owners() (map[string][]string, error) {
 	return all, err
 }
 
-// unlock gives up the lock of this process. Its file stays if there are notes, which the next process then adopts. l.mu is held.
+// unlock releases this process's lock. If note files remain, the lock file is kept, so that the next process adds those notes to the history. The caller
+// holds l.mu.
 func (l *Log) unlock() error {
 	if l.lock == nil {
 		return nil
@@ -160,7 +166,7 @@ func (l *Log) adoptOrphans() {
 	}
 }
 
-// adopt turns the notes that belong to a lock into failed statements, unless its process is alive.
+// adopt adds the notes that belong to a lock file to the history as failed statements. It does nothing if the process that owns the lock is still alive.
 func (l *Log) adopt(lock string) error {
 	f, err := os.OpenFile(lock, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) { // another process was faster
@@ -179,7 +185,7 @@ func (l *Log) adopt(lock string) error {
 	return nil
 }
 
-// adoptNotes is adopt for the process that has got the lock.
+// adoptNotes does the work of adopt. The caller must have acquired the lock.
 func (l *Log) adoptNotes(lock string) error {
 	owners, err := l.owners() // again, since the notes could change until the lock was taken
 	if err != nil {

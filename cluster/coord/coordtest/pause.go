@@ -12,10 +12,10 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 )
 
-// LargeRows is the number of lines in the file of LargeFile.
+// LargeRows is the number of lines in the file that LargeFile creates.
 const LargeRows = 8 << 10
 
-// LargeFile returns a folder with one gzip file that takes many reads.
+// LargeFile creates a temporary folder with one gzip file, and returns the folder. The file is large enough that a scan needs many read calls.
 func LargeFile(t testing.TB) (dir string) {
 	t.Helper()
 	var packed bytes.Buffer
@@ -33,7 +33,8 @@ func LargeFile(t testing.TB) (dir string) {
 	return dir
 }
 
-// PauseInFile makes the reads of m wait once a statement of c has made progress. paused is then closed, and resume lets them go on.
+// PauseInFile blocks file reads on m as soon as a statement on c has made some progress. The channel paused is closed at that point. Calling resume
+// unblocks the reads.
 func PauseInFile(t testing.TB, c *coord.Coordinator, m *sys.Machine) (paused <-chan struct{}, resume func()) {
 	waiting, resumed := make(chan struct{}), make(chan struct{})
 	pause, resume := sync.OnceFunc(func() { close(waiting) }), sync.OnceFunc(func() { close(resumed) })

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/engine"
 )
 
-// conn is one session of the pool.
+// conn implements driver.Conn. It is one winnow session in the database/sql connection pool.
 type conn struct {
 	session *engine.Conn
 	owner   *connector // closed with the connection; nil: it is shared
@@ -141,6 +141,6 @@ func numbered(args []driver.Value) []driver.NamedValue {
 	return named
 }
 
-// NumInput leaves counting the arguments to the engine.
+// NumInput returns -1, so that the engine checks the number of arguments instead of database/sql.
 func (statement) NumInput() int { return -1 }
 func (statement) Close() error  { return nil }

@@ -38,8 +38,8 @@ func (winnowDriver) Open(dsn string) (driver.Conn, error) {
 	return c, nil
 }
 
-// NewConnector returns a connector for sql.OpenDB. Each new connection first runs the statements of setup, such as USE and SET. The caller closes db
-// after the sql.DB.
+// NewConnector returns a connector for sql.OpenDB. Each new connection first runs the setup statements, such as USE and SET. The caller must close db
+// after closing the sql.DB.
 func NewConnector(db *engine.DB, setup ...string) driver.Connector {
 	return &connector{db: db, setup: setup}
 }
@@ -84,7 +84,7 @@ func (c *connector) Close() error {
 
 type warningsKey struct{}
 
-// WithWarnings returns a context whose statements pass their warnings to f when they end. database/sql has no place for warnings, so by default they
+// WithWarnings returns a context that makes statements pass their warnings to f when they end. database/sql has no API for warnings, so by default they
 // go to the default logger of log/slog.
 func WithWarnings(ctx context.Context, f func(text string)) context.Context {
 	return context.WithValue(ctx, warningsKey{}, f)

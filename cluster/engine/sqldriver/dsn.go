@@ -38,7 +38,8 @@ func openDSN(dsn string) (*connector, error) {
 	return c, nil
 }
 
-// parseDSN reads FOLDER?PARAMETERS or grpc[+tls]://USER:PASSWORD@HOST:PORT/DATABASE?PARAMETERS. Its errors do not repeat the password.
+// parseDSN parses a data source name of the form FOLDER?PARAMETERS or grpc[+tls]://USER:PASSWORD@HOST:PORT/DATABASE?PARAMETERS. Its errors never include
+// the password.
 func parseDSN(dsn string) (source, error) {
 	var s source
 	place, query, _ := strings.Cut(dsn, "?")

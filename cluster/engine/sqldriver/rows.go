@@ -18,10 +18,10 @@ import (
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 
-// lastBatchWait is how long Close waits for the end of a query whose rows so far have all been read.
+// lastBatchWait is how long Close waits for a query to finish if all rows received so far have been read.
 const lastBatchWait = time.Second
 
-// rows returns the batches of a result row by row.
+// rows implements driver.Rows. It returns the Arrow batches of a result one row at a time.
 type rows struct {
 	ctx      context.Context
 	cancel   context.CancelFunc
@@ -73,8 +73,8 @@ func (r *rows) loadZone() (err error) {
 	return nil
 }
 
-// Close ends the query. QueryRow closes the rows after the first one, which is usually the last. The warnings and a late error only come with the
-// end of the result, so Close waits for it briefly.
+// Close ends the query. QueryRow closes the rows after reading the first row, which is usually also the last. Warnings and late errors only arrive at
+// the end of the result, so Close waits briefly for the query to finish.
 func (r *rows) Close() (err error) {
 	defer r.cancel()
 	if r.end > 0 && r.row == r.end && r.ctx.Err() == nil {
@@ -91,7 +91,7 @@ func (r *rows) Close() (err error) {
 	return err
 }
 
-// value returns row i of a. It does not refer to the memory of a.
+// value converts element i of an Arrow array to a driver.Value. The result does not share memory with the array.
 func value(a arrow.Array, i int, zone *time.Location) driver.Value {
 	if a.DataType().ID() == arrow.NULL || a.IsNull(i) {
 		return nil
@@ -131,7 +131,8 @@ func value(a arrow.Array, i int, zone *time.Location) driver.Value {
 	return string(datatype.AppendCastText(nil, a, i, zone))
 }
 
-// localTime returns the instant in zone that has the same wall-clock time as t. A time that zone skips keeps its digits, with the earlier offset.
+// localTime returns the instant in zone that has the same wall-clock time as t. If a clock change in zone skips that time, the result keeps the
+// wall-clock time and uses the UTC offset from before the change.
 func localTime(t time.Time, zone *time.Location) time.Time {
 	in := func(zone *time.Location) time.Time {
 		return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), zone)

@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 )
 
-// Numbers is the schema of Record.
+// Numbers is the schema of the batches that Record returns.
 var Numbers = arrow.NewSchema([]arrow.Field{{Name: "n", Type: arrow.PrimitiveTypes.Int64, Nullable: true}}, nil)
 
 // Record returns a batch with one column of values. The caller releases it.
@@ -29,7 +29,7 @@ func Record(values ...int64) arrow.Record {
 	return b.NewRecord()
 }
 
-// Values reads in to its end, and returns the values of its first column.
+// Values reads the operator until io.EOF, and returns the values of its first column.
 func Values(t *testing.T, in op.Operator) []int64 {
 	t.Helper()
 	var out []int64
@@ -46,7 +46,7 @@ func Values(t *testing.T, in op.Operator) []int64 {
 	}
 }
 
-// Machine returns a machine that counts its open spill files in open.
+// Machine returns a sys.Machine for tests that keeps the number of its open spill files in the given counter.
 func Machine(t *testing.T, open *atomic.Int64) *sys.Machine {
 	m := sys.Host(t.TempDir())
 	spill := m.Spill
