@@ -34,7 +34,7 @@ func NoStdin() error {
 		WithHint("run winnow sql without --server, or put the data into a file that the server can read")
 }
 
-// Object is one version of one object.
+// Object describes one version of a file or object in a Store.
 type Object struct {
 	Path    string // with scheme, as List returned it; never escaped
 	Size    int64  // bytes
@@ -53,7 +53,8 @@ const (
 	Restored                // like Archived, but a restored copy can be read
 )
 
-// LeftOut reports whether a reader skips the object. usual is the default value of settings.Archived, for sessions that do not set it.
+// LeftOut reports whether readers should skip an object with this archive status. usual is the value of settings.Archived that applies if the session
+// has not set it.
 func (a Archive) LeftOut(usual string) bool {
 	return a == Skipped || a == Archived && usual != settings.ReadAll || a == Restored && usual == settings.SkipArchived
 }
@@ -73,7 +74,7 @@ type Store interface {
 	Create(ctx context.Context, path string) (io.WriteCloser, error)
 }
 
-// Aborter is a writer of Store.Create that can be cancelled. The object is then not created.
+// Aborter is implemented by writers returned from Store.Create that can be aborted. After Abort, the object is not created.
 type Aborter interface{ Abort() error }
 
 // Range is Len bytes of an object from offset Off.
@@ -105,7 +106,7 @@ type Mapping interface {
 	Close() error
 }
 
-// Holder is a Store whose files can stay open, and be read while they grow, and after they are renamed or deleted.
+// Holder is a Store that can hold a file open, so that the file can be read while it grows and after it has been renamed or deleted.
 type Holder interface {
 	// FileID returns a number that is the same for all names and versions of a listed file; 0 if it has none. Another file may get it once the
 	// file is deleted and closed.
@@ -114,7 +115,7 @@ type Holder interface {
 	Hold(ctx context.Context, o Object) (Held, error)
 }
 
-// Held is an open file of a Holder.
+// Held is a file that a Holder keeps open.
 type Held interface {
 	io.ReaderAt
 	io.Closer
@@ -135,7 +136,7 @@ type FolderChecker interface {
 	HasFolder(path string) bool
 }
 
-// WritingFolder is the name of a hidden folder with the files of running writes. It is removed when they end.
+// WritingFolder is the name of the hidden folder that holds the files of writes in progress. The folder is removed when the writes end.
 const WritingFolder = ".winnow-writing"
 
 // Page is one page of a sorted listing. Last is set on the final page.
@@ -159,8 +160,8 @@ type Gatherer interface {
 	Gather(folders []string)
 }
 
-// Mover is a Store that can rename a file or a folder within itself; stores without it (S3) get new
-// locations in the catalog instead.
+// Mover is a Store that can rename files and folders. In stores that cannot, such as S3, the data stays in place and the catalog records new locations
+// instead.
 type Mover interface {
 	// Move renames from to to, creating the parent folders. Its error is fs.ErrExist if to exists, fs.ErrNotExist if from does not.
 	Move(ctx context.Context, from, to string) error
@@ -168,7 +169,7 @@ type Mover interface {
 	MoveAll(ctx context.Context, moves []Rename) (int, error)
 }
 
-// Flusher is a Mover that makes a file below WritingFolder durable only when MoveAll has moved it.
+// Flusher is a Mover in which a file below WritingFolder does not become durable until MoveAll has moved it.
 type Flusher interface {
 	// Flush makes all files in a folder durable before they are moved, because they are visible as soon as they have their names.
 	Flush(ctx context.Context, folder string) error
@@ -197,10 +198,10 @@ type DirMaker interface {
 	RemoveDir(ctx context.Context, path string) error
 }
 
-// Warner is implemented by the reader of a Handler if it can have warnings for the user.
+// Warner is optionally implemented by the record reader that a Handler returns, to provide warnings for the user.
 type Warner interface{ Warnings() []string }
 
-// Settler is a Store whose objects can be written twice within one tick of the clock that identifies their versions.
+// Settler is a Store that identifies object versions by a coarse clock, so that two writes within one clock tick can produce the same version.
 type Settler interface {
 	// Settled reports whether o, listed at time at or later, is old enough that any further write would give it a different version.
 	Settled(o Object, at time.Time) bool
@@ -212,8 +213,8 @@ type Locker interface {
 	Lock(ctx context.Context, path string) (unlock func(), err error)
 }
 
-// Handler reads and appends rows of a STORED BY table. props holds the table's and the SerDe's
-// properties and "location", keys in lower case.
+// Handler reads and appends the rows of a STORED BY table. The props argument of its methods holds the table properties, the SerDe properties and the
+// key "location". All keys are in lower case.
 type Handler interface {
 	Schema(ctx context.Context, props map[string]string) (*arrow.Schema, error)
 	// Read returns the rows. If the reader implements Misfits, it counts values that could not be converted.
@@ -240,7 +241,7 @@ type Document struct {
 	OtherSheets bool // the file has worksheets that are not part of the table; not known if Behind is set
 }
 
-// Misfits is a reader of rows in which some values did not have the type of their column and became NULL.
+// Misfits is implemented by record readers that report values that could not be converted to their column's type and became NULL.
 type Misfits interface {
 	// Misfits returns the name of the sheet or file, and, for each column, a summary of the values that could not be converted.
 	Misfits() (where string, columns []Misfit)
@@ -272,7 +273,8 @@ func Find(ctx context.Context, s Store, path string) (*Object, error) {
 	return nil, nil
 }
 
-// Set is the list of stores, by URL scheme ("" and "file" for local paths), and handlers, by lower-case name.
+// Set holds the available stores and handlers. Stores are keyed by URL scheme, with "" and "file" for local paths. Handlers are keyed by lower-case
+// name.
 type Set struct {
 	Stores   map[string]Store
 	Handlers map[string]Handler

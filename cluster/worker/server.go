@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Server is the gRPC service that runs tasks of coordinators elsewhere.
+// Server is the gRPC service that runs tasks on behalf of remote coordinators.
 type Server struct {
 	winnowpb.UnimplementedWorkerServiceServer
 	// Log receives the failures that this worker has caused. It is set before the server is used.
@@ -74,7 +74,7 @@ func (s *Server) Drain(ctx context.Context) {
 	}
 }
 
-// enter counts a query, unless the worker is draining.
+// enter registers a new running query. It returns false, and registers nothing, if the worker is draining.
 func (s *Server) enter() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -85,7 +85,7 @@ func (s *Server) enter() bool {
 	return true
 }
 
-// Work runs the tasks of one query; see the service's definition.
+// Work runs the tasks of one query. The protobuf definition of WorkerService describes the protocol.
 func (s *Server) Work(stream winnowpb.WorkerService_WorkServer) error {
 	if s.slots == 0 {
 		return status.Error(codes.Unimplemented, "this node is not a worker and runs no tasks")

@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// splitBoundaries reads files with every kind of line break and header, with every split size from 1 byte to the whole file, and gzip files of many
-// members. The records depend on the seed.
+// splitBoundaries tests that no record is lost or read twice at a split boundary. It reads files with every kind of line break and header, using every
+// split size from 1 byte to the whole file. It also reads gzip files with many members. The records depend on the seed.
 func splitBoundaries(out *fence, dir string, first, seeds uint64) (r result) {
 	for seed := first; seed < first+seeds; seed++ {
 		rnd := rand.New(rand.NewPCG(seed, 2))
@@ -62,7 +62,8 @@ func lines(rnd *rand.Rand, end string, header int, last bool) (string, []string)
 	return b.String(), want
 }
 
-// writeMembers writes text as gzip members of about equal size, cut at any position, some of them empty.
+// writeMembers writes text to the named file as the given number of gzip members of about equal size. A member can end in the middle of a line, and can
+// be empty.
 func writeMembers(name, text string, members int) error {
 	var b bytes.Buffer
 	for i := range members {

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/cmd/winnow-torture/life"
 )
 
-// cacheFolder is the folder of a cache, as another program sees it.
+// cacheFolder is the path of a cache folder. Its methods access the files directly, as another program would.
 type cacheFolder string
 
 // cacheFile is a file in a cacheFolder.
@@ -22,7 +22,8 @@ type cacheFile struct {
 	unfinished bool // an entry is written in a folder below the cache's
 }
 
-// files returns all files of the folder. Entries can vanish meanwhile, and the folder can be missing or be a file.
+// files returns all files in the cache folder. It tolerates entries that vanish during the walk, and a cache folder that is missing or has been replaced
+// by a file.
 func (c cacheFolder) files() (files []cacheFile, err error) {
 	err = filepath.WalkDir(string(c), func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() && path != string(c) {
@@ -36,7 +37,7 @@ func (c cacheFolder) files() (files []cacheFile, err error) {
 	return files, err
 }
 
-// drafts returns the paths of the unfinished entries.
+// drafts returns the paths of the cache entries that have not been completely written.
 func (c cacheFolder) drafts() (paths []string, err error) {
 	files, err := c.files()
 	for _, f := range files {
@@ -47,7 +48,7 @@ func (c cacheFolder) drafts() (paths []string, err error) {
 	return paths, err
 }
 
-// hasDraftBesides reports whether there is an unfinished entry that is not one of the known ones.
+// hasDraftBesides reports whether the cache has an incompletely written entry whose path is not in known.
 func (c cacheFolder) hasDraftBesides(known []string) (bool, error) {
 	paths, err := c.drafts()
 	return slices.ContainsFunc(paths, func(path string) bool { return !slices.Contains(known, path) }), err
@@ -63,8 +64,8 @@ func unlessMissing(err error) error {
 // diskBlock is the unit in which files take space.
 const diskBlock = 4096
 
-// within returns the disk space used by the entries, finished or not. It returns an error if the total exceeds bound by more than one largest entry per
-// task.
+// within returns the disk space used by all cache entries, including unfinished ones. It returns an error if the total exceeds bound by more than the
+// size of the largest entry multiplied by tasks.
 func (c cacheFolder) within(bound int64, tasks int) (size int64, err error) {
 	files, err := c.files()
 	var largest int64
@@ -132,7 +133,7 @@ func flipBit(path string, rnd *rand.Rand) error {
 	return os.WriteFile(path, b, 0o600)
 }
 
-// setMode sets the mode of all folders.
+// setMode sets the permissions of the cache folder and all its subfolders.
 func (c cacheFolder) setMode(mode fs.FileMode) error {
 	return filepath.WalkDir(string(c), func(path string, d fs.DirEntry, err error) error {
 		if err == nil && d.IsDir() {

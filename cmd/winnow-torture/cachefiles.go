@@ -13,13 +13,14 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// settling is longer than the time after a change in which a local file is not cached.
+// settling is how long the test waits after it changes a local file. winnow does not cache a file that has just been modified, and settling exceeds that
+// period.
 const settling = 22 * time.Millisecond
 
 // longAgo is the modification time of all old files, so that it reveals nothing about their contents.
 func longAgo() time.Time { return time.Date(2024, 4, 1, 0, 0, 0, 0, time.UTC) }
 
-// changeFile performs a step that changes files. The file of the step can be missing, because INSERT OVERWRITE has removed it.
+// changeFile performs a step that changes data files. It tolerates a missing file, because INSERT OVERWRITE may have removed it.
 func (s *cacheSite) changeFile(step life.Step) error {
 	if key, ok := strings.CutPrefix(step.Path, life.Bucket+"/"); ok {
 		return s.changeObject(step, key)

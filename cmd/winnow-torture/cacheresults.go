@@ -24,7 +24,7 @@ type outcome struct {
 	Kept                    bool  // it came from the result cache
 }
 
-// outcome runs a query in a session of its own. The error of the query is a part of the outcome.
+// outcome runs q in a new session and returns what the user observes. If the query fails, its error is recorded in o and not returned as err.
 func (w *world) outcome(q life.Query, root string) (o outcome, err error) {
 	ctx, cancel := context.WithTimeoutCause(context.Background(), deadline, errHung)
 	defer cancel()
@@ -79,13 +79,14 @@ func (o *outcome) read(ctx context.Context, res *coord.Result) error {
 	return err
 }
 
-// comparable reports whether the query has read the same data as without a cache, so that it must have found the same bad data.
+// comparable reports whether the warnings and bad-data counts of o must equal those of want, the outcome without a cache. That is the case if both runs
+// have read the same data.
 func (o outcome) comparable(want outcome, q life.Query) bool {
 	return !q.Partial && !o.Kept && o.Skipped == want.Skipped
 }
 
-// raced reports whether timing can explain that the errors of two outcomes differ. A query with a LIMIT or a join need not reach bad data, and any of
-// several concurrent tasks can fail first.
+// raced reports whether timing can explain why o and want have different errors. A query with a LIMIT or a join may finish before it reaches bad data,
+// and any of several concurrent tasks can be the first to fail.
 func (o outcome) raced(want outcome, q life.Query, parallel bool) bool {
 	ofData := func(o outcome) bool { return o.Kind == diag.BadFile || o.Kind == diag.BadValue }
 	if o.Error == "" || want.Error == "" {
@@ -94,7 +95,7 @@ func (o outcome) raced(want outcome, q life.Query, parallel bool) bool {
 	return (parallel || q.Partial) && o.Error != want.Error && ofData(o) && ofData(want)
 }
 
-// differs returns the first difference between the outcome and want, the outcome without a cache.
+// differs compares o with want, which is the outcome of the same query without a cache. It returns an error that describes the first difference, or nil.
 func (o outcome) differs(want outcome, q life.Query) error {
 	var what string
 	switch {
@@ -114,7 +115,7 @@ func (o outcome) differs(want outcome, q life.Query) error {
 	return fmt.Errorf("%w: %s\n%d bytes skipped, %d cached, %d reused: %s", errWrong, what, o.Skipped, o.Cached, o.Reused, q)
 }
 
-// difference shows the first few lines that only one of the lists has.
+// difference describes the first few lines that appear in only one of got and want.
 func difference(got, want []string) string {
 	only := func(in, other []string) []string {
 		in = slices.Clone(in)

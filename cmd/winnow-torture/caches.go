@@ -36,7 +36,7 @@ const (
 	hitColumns    = "hit: column cache"
 )
 
-// archiveTrial is one simulated lifetime of a log archive.
+// archiveTrial is one test run that simulates the lifetime of a log archive.
 type archiveTrial struct {
 	out   *fence
 	dir   string
@@ -44,7 +44,7 @@ type archiveTrial struct {
 	stale bool // the control: the engine with the cache sees one version of each file for ever
 }
 
-// steps returns the preparations and the first n steps of the seed.
+// steps returns the setup steps for the trial's seed, followed by the first n random steps.
 func (t archiveTrial) steps(n int) []life.Step {
 	g, steps := life.New(t.seed)
 	for range n {
@@ -53,7 +53,8 @@ func (t archiveTrial) steps(n int) []life.Step {
 	return steps
 }
 
-// play returns how often each kind of step has succeeded, and the steps up to the first that failed.
+// play performs the steps until one fails. It returns the number of successful steps of each kind, and the steps that it performed, including the failed
+// one.
 func (t archiveTrial) play(steps []life.Step) (counts map[string]int, played []life.Step, err error) {
 	s, err := newCacheSite(t)
 	for i := 0; err == nil && i < len(steps); i++ {
@@ -63,7 +64,8 @@ func (t archiveTrial) play(steps []life.Step) (counts map[string]int, played []l
 	return s.counts, played, errors.Join(err, s.close())
 }
 
-// shorten minimizes a failing run by removing steps that make no difference, and returns the error and the remaining script.
+// shorten minimizes a failing run by removing steps that are not needed to reproduce the failure. It returns a report with the error and the remaining
+// steps as a script.
 func (t archiveTrial) shorten(steps []life.Step, err error) string {
 	start := time.Now()
 	for n := len(steps) / 2; n > 0; n /= 2 {
@@ -81,7 +83,8 @@ func (t archiveTrial) shorten(steps []life.Step, err error) string {
 	return fmt.Sprintf("seed %d, %+v: %v\n%s", t.seed, t.setup(), err, &script)
 }
 
-// cacheConsistency plays total steps, in archives with the seeds from first on, and compares each query with an engine that has no cache.
+// cacheConsistency tests that caching never changes a result. It performs the number of random steps given by total, spread over log archives with
+// consecutive seeds starting at first. It compares the outcome of each query with that from an engine without a cache.
 func cacheConsistency(out *fence, dir string, first, total uint64) (r result) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // little stays alive, so the collector would run all the time
 	r.Counts = map[string]int{}
@@ -160,8 +163,8 @@ func controlCaches(out *fence, dir string, r *result) {
 	r.control(hurt, controlArchives)
 }
 
-// unversioned is a store whose objects differ in nothing but their paths and sizes. It reads their current bytes, so without a cache all results are
-// correct.
+// unversioned is a store that hides object versions, so that objects can be told apart only by path and size. It always reads an object's current bytes,
+// so all results are correct as long as no cache is used.
 type unversioned struct{ connectors.Store }
 
 // List implements connectors.Store.

@@ -57,7 +57,7 @@ func (t archiveTrial) setup() cacheSetup {
 	}
 }
 
-// visit is the work of a process that shares the cache.
+// visit describes the queries that a separate process runs against the shared cache folder, and the configuration for them.
 type visit struct {
 	cacheSetup
 	Root    string // of the local files
@@ -67,7 +67,7 @@ type visit struct {
 	Writing bool // fault points count only while the process has an unfinished entry
 }
 
-// cacheSite holds the files of an archive, and three engines with one warehouse.
+// cacheSite is the environment of a cache test: the files of a log archive, and three engines that share one warehouse.
 type cacheSite struct {
 	order
 	visit
@@ -82,7 +82,7 @@ type cacheSite struct {
 	excess  atomic.Pointer[error] // of the cache over its bound, seen while tasks ran
 }
 
-// engine opens an engine of the visit. change is applied to its settings last.
+// engine opens an engine with the configuration of v. It calls change last, to adjust the engine's settings.
 func (v visit) engine(out *fence, o order, policy func() *privileges.Policy, change func(*settings)) (*world, error) {
 	dir := filepath.Dir(o.Warehouse)
 	s := settings{warehouse: o.Warehouse, stores: o.stores(out.machine(dir)), memory: 64 << 20, batchRows: v.BatchRows, splitSize: 32 << 20}
@@ -149,7 +149,7 @@ func (v visit) carryOut(out *fence, o order, fault func(point string) error) err
 	return json.NewEncoder(os.Stdout).Encode(last)
 }
 
-// newCacheSite returns a site that must be closed, even after an error.
+// newCacheSite creates the test environment for t. The caller must close the returned site, even if err is not nil.
 func newCacheSite(t archiveTrial) (s *cacheSite, err error) {
 	s = &cacheSite{dir: t.dir, s3: s3test.New(), counts: map[string]int{}}
 	s.order = order{Warehouse: filepath.Join(t.dir, "warehouse"), S3: s.s3.URL}
@@ -235,7 +235,7 @@ func (s *cacheSite) execute(statements string) error {
 	return errors.Join(owner.do(s.resolve(statements)), owner.conn.Close(context.Background()))
 }
 
-// watchBound checks, whenever a task ends, that a cache with a small size limit stays within it.
+// watchBound is a fault point hook. Whenever a task ends, it checks that the cache is within its size limit. It does so only if the limit is small.
 func (s *cacheSite) watchBound(_ int, point string) error {
 	if point == "task.commit" && s.Bound < ampleBound {
 		if _, err := s.Cache.within(s.Bound, max(s.Slots, s.Workers)); err != nil {
@@ -259,7 +259,7 @@ func (s *cacheSite) ask(q life.Query) error {
 	return s.check(q, got)
 }
 
-// check compares an outcome with the outcome from the engine without a cache.
+// check compares got with the outcome of running q on the engine without a cache.
 func (s *cacheSite) check(q life.Query, got outcome) error {
 	want, err := s.plain.outcome(q, s.Root)
 	if err != nil {
@@ -279,7 +279,7 @@ func (s *cacheSite) check(q life.Query, got outcome) error {
 	return got.differs(want, q)
 }
 
-// apart runs the queries of a step in a separate process, and returns the outcome of the last one unless the process was killed.
+// apart runs the queries of a step in a separate process, and returns the outcome of the last query. done is false if the process was killed.
 func (s *cacheSite) apart(step life.Step) (got outcome, done bool, err error) {
 	o, v := s.order, s.visit
 	v.Queries, v.Writing, o.Visit, o.Kill = step.Queries, step.Action == life.KillWriter, &v, int(step.Choice)

@@ -46,8 +46,9 @@ var fates = []struct {
 	{name: "never fetches", asks: true, end: func(*client) {}},
 }
 
-// slowClients starts seeds clients that request many rows and read one batch. Meanwhile other clients must get results, and little may be buffered for
-// each slow client. The work for clients that leave must stop, and clients that stay must get their next rows.
+// slowClients tests clients that request many rows but read only one batch. It starts one such client per seed. Meanwhile other clients must still get
+// results, and the server may buffer only a little data for each slow client. The queries of clients that disconnect must stop, and clients that stay
+// connected must get their next rows.
 func slowClients(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	if st.want == nil {
@@ -116,7 +117,7 @@ func (st *stage) serveSlow(first, seeds uint64) error {
 	return nil
 }
 
-// partWays disconnects the clients that leave, and lets the others continue to read.
+// partWays disconnects the clients whose fate is to leave, and lets the other clients resume reading.
 func (st *stage) partWays(w *world, clients []*client) {
 	stay := 0
 	for _, c := range clients {
@@ -141,7 +142,7 @@ func (st *stage) partWays(w *world, clients []*client) {
 	}
 }
 
-// liveHeap returns the bytes in use after a collection.
+// liveHeap runs a garbage collection and returns the number of heap bytes still in use.
 func liveHeap() int64 {
 	runtime.GC()
 	var m runtime.MemStats
@@ -149,7 +150,7 @@ func liveHeap() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// client is a client of Flight SQL behind a link that can break.
+// client is a Flight SQL client that connects through a proxy, so that the test can break its connection.
 type client struct {
 	fate   int
 	link   *link
@@ -248,7 +249,7 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
-// reset breaks all connections like a process that has died, and accepts no more.
+// reset resets all connections, as if the client process had died, and stops accepting new ones.
 func (k *link) reset() {
 	k.Close()
 	k.mu.Lock()

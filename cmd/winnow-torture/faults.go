@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// stage holds the archive, the expected results, and the other data that all tests share.
+// stage holds the data that the fault tests have in common, such as the test files and the expected query results.
 type stage struct {
 	out  *fence
 	dir  string
@@ -43,12 +43,12 @@ func newStage(out *fence, dir string) *stage {
 	return st
 }
 
-// judge counts one result. allowed reports whether an error is acceptable.
+// judge compares the result of knownQueries[i] with the expected rows, and records the outcome in st.r. allowed reports whether an error is acceptable.
 func (st *stage) judge(i int, got []string, err error, seed uint64, allowed func(error) bool) {
 	st.compare(knownQueries[i].sql, st.want[i], got, err, seed, allowed)
 }
 
-// compare is like judge for an arbitrary query. what describes the query.
+// compare is like judge, but for an arbitrary query with the expected rows want. The argument what identifies the query in messages.
 func (st *stage) compare(what string, want, got []string, err error, seed uint64, allowed func(error) bool) {
 	st.r.Runs++
 	switch {
@@ -92,8 +92,8 @@ func sameResult(out *fence, dir string, first, seeds uint64) result {
 	return st.r
 }
 
-// killedWorkers kills one of three or five workers at a call of a fault point that depends on the seed, so that each kill happens during the query. Then
-// it does the same with retries off, which must fail.
+// killedWorkers runs a query on three or five workers and kills one of them. The kill happens at a fault point chosen by the seed, so it always falls
+// within the query. The test is then repeated with task retries disabled, in which case the query must fail.
 func killedWorkers(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	broken, kills := 0, 0
@@ -137,7 +137,7 @@ func killedWorkers(out *fence, dir string, first, seeds uint64) result {
 	return st.r
 }
 
-// cancelledQueries cancels the context at a fault point call chosen by the seed; the query must end within a second and leave no goroutine.
+// cancelledQueries cancels each query at a fault point chosen by the seed. The query must end within a second and must not leak goroutines.
 func cancelledQueries(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	for seed := first; st.want != nil && seed < first+seeds; seed++ {
@@ -177,7 +177,7 @@ func cancelledQueries(out *fence, dir string, first, seeds uint64) result {
 	return st.r
 }
 
-// settle waits, for at most two seconds, until no more goroutines than before are running.
+// settle waits up to two seconds for the number of goroutines to drop to the value of before or lower. It returns the final number.
 func settle(before int) int {
 	n := runtime.NumGoroutine()
 	for end := time.Now().Add(2 * time.Second); n > before && time.Now().Before(end); n = runtime.NumGoroutine() {
@@ -186,9 +186,9 @@ func settle(before int) int {
 	return n
 }
 
-// faultPoints fails the n-th call of each named point for n = 1, 2, 3 …, until the query makes fewer calls. It tries both failing that call only and
-// failing all later calls too, for one query per seed. A query may fail. It must not return different rows, hang, or leave a spill file, goroutine or
-// hidden file.
+// faultPoints injects an error at each fault point, for one query per seed. It fails the n-th call of the point, for increasing n, until the query makes
+// fewer than n calls. For each n it tries both failing only that call and failing all later calls too. The query may fail, but it must not return wrong
+// rows, hang, or leave behind a spill file, goroutine or hidden file.
 func faultPoints(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	for seed := first; st.want != nil && seed < first+seeds; seed++ {
@@ -227,7 +227,8 @@ func (st *stage) points(i int) []string {
 	return seen
 }
 
-// failAt runs query i and lets the n-th call of point fail. It reports whether there was such a call.
+// failAt runs query i and makes the n-th call of the given fault point fail. If forever is set, all later calls fail too. It returns false if the query
+// made fewer than n calls.
 func (st *stage) failAt(seed uint64, i int, point string, n int64, forever bool) bool {
 	injected := errors.New("injected fault")
 	var calls atomic.Int64

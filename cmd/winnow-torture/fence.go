@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 )
 
-// fence isolates a test from the network. It allows connections to loopback, and refuses and counts all others. Broken messages contain broken
-// addresses, and the product must not connect to any of them.
+// fence isolates a test from the network. It allows connections to loopback addresses, and refuses and counts all others. Corrupted messages can contain
+// arbitrary addresses, and winnow must not connect to any of them.
 type fence struct{ refused atomic.Int64 }
 
 // check refuses an address that is not on loopback.
@@ -26,7 +26,7 @@ func (f *fence) check(address string) error {
 	return fmt.Errorf("a test reaches loopback only, not %s", address)
 }
 
-// machine returns this machine, with access to the network only inside the fence.
+// machine returns a sys.Machine for this host that can dial only the addresses that f allows.
 func (f *fence) machine(spills string) *sys.Machine {
 	m := sys.Host(spills)
 	dial := m.Dial
@@ -39,15 +39,15 @@ func (f *fence) machine(spills string) *sys.Machine {
 	return m
 }
 
-// fenced is the transport of a gossip node without other nodes. Besides the limits of the fence, it can only reach its own address, because other
-// ports of loopback belong to other programs.
+// fenced is the gossip transport of a single-node cluster. It is stricter than a fence: it can reach only the node's own address, because other loopback
+// ports belong to other programs.
 type fenced struct {
 	memberlist.NodeAwareTransport
 	out *fence
 	own string
 }
 
-// network adds the fence to the transport of gossip.
+// network wraps the gossip transport t so that it is restricted by f.
 func (f *fence) network(t memberlist.NodeAwareTransport) memberlist.NodeAwareTransport {
 	own := ""
 	if ip, port, err := t.FinalAdvertiseAddr("", 0); err == nil {

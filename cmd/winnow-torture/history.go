@@ -20,7 +20,7 @@ const (
 	mostPoints = 14
 )
 
-// trial holds the parameters, other than the events, that are derived from a seed.
+// trial holds the parameters of one history (a random sequence of events), apart from the events themselves. They are derived from a seed.
 type trial struct {
 	out     *fence
 	dir     string
@@ -31,7 +31,7 @@ type trial struct {
 
 func (t trial) onS3() bool { return t.seed%4 == 0 }
 
-// play runs a history. next returns each event, and false at the end.
+// play runs a history, that is, a sequence of events. It calls next to get each event, until next returns false.
 func (t trial) play(next func(model.States) (event, bool)) (h *history, err error) {
 	h = &history{site: &site{out: t.out, dir: filepath.Join(t.dir, fmt.Sprint(t.seed)), without: t.without}, counts: map[string]int{}}
 	if t.onS3() {
@@ -55,7 +55,7 @@ func (t trial) play(next func(model.States) (event, bool)) (h *history, err erro
 	return h, errors.Join(err, h.close())
 }
 
-// random plays the history of the seed, and returns its events.
+// random generates and runs the random history for the trial's seed, and returns its events.
 func (t trial) random() (h *history, events []event, err error) {
 	rnd := rand.New(rand.NewPCG(t.seed, 32))
 	steps := model.NewGenerator(rnd, t.prefer)
@@ -84,7 +84,7 @@ func replacesSecond(e event) bool {
 	return e.step.Command == model.Copy || e.step.Command == model.Restore
 }
 
-// replay plays events, with all tables read after each. It ends at an event that the model does not specify.
+// replay runs the given events and reads all tables after each one. It stops at the first event whose outcome the model leaves unspecified.
 func (t trial) replay(events []event) (*history, error) {
 	return t.play(func(states model.States) (event, bool) {
 		if len(events) == 0 || !states.Specifies(events[0].step, events[0].beside) {
@@ -128,7 +128,8 @@ const (
 	seedsForAllKinds = 200 // in so many histories each kind of step must succeed
 )
 
-// randomHistories plays a history for each seed. Then it disables each defence in turn and expects a history to fail without it.
+// randomHistories runs a random sequence of events (a history) for each seed. Then it disables each of winnow's safety mechanisms in turn and expects
+// some history to fail without it.
 func randomHistories(out *fence, dir string, first, seeds uint64) (r result) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // little stays alive, so the collector would run all the time
 	r.Counts = map[string]int{}

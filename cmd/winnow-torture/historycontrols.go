@@ -24,7 +24,7 @@ const (
 	coverageDefence   defence = "the record of covered times"
 )
 
-// controls lists each defence with the kinds of steps that its histories prefer, so that few seeds are needed.
+// controls lists the control runs. Each names the defence to disable and the kinds of steps to prefer, so that a failure is found with few seeds.
 var controls = []struct {
 	without defence
 	prefer  []string
@@ -37,7 +37,7 @@ var controls = []struct {
 	{coverageDefence, []string{"schedule", "report"}},
 }
 
-// controlSeeds limits the histories that are played until a missing defence causes a failure.
+// controlSeeds is the maximum number of histories that are run in search of a failure caused by a disabled defence.
 const controlSeeds = 300
 
 // controlHistories disables each defence in turn. Some history that passes with the defence must then fail.
@@ -94,13 +94,13 @@ func (o ownerless) Apply(ctx context.Context, w *catalog.Write, changes ...catal
 	})...)
 }
 
-// unshared is a catalog that does not know that it is a copy.
+// unshared is a catalog that never reports shared folders, even if its warehouse was copied from another one and shares folders with it.
 type unshared struct{ catalog.Warehouse }
 
 // Shared implements catalog.Warehouse.
 func (unshared) Shared(context.Context) (catalog.Shared, error) { return catalog.Shared{}, nil }
 
-// unvalidated is a catalog that ignores which folders a write has used.
+// unvalidated is a catalog that commits a write without checking the folders that the write has accessed.
 type unvalidated struct{ catalog.Warehouse }
 
 // Apply implements catalog.Warehouse.
@@ -111,7 +111,7 @@ func (u unvalidated) Apply(ctx context.Context, w *catalog.Write, changes ...cat
 	return u.Warehouse.Apply(ctx, w, changes...)
 }
 
-// laxSchedules wraps the scheduled queries with one defence disabled.
+// laxSchedules wraps the store of scheduled queries and disables one of its safety mechanisms.
 type laxSchedules struct {
 	schedules
 	without defence

@@ -20,7 +20,7 @@ type event struct {
 	all    bool        // every table is read afterwards, not only those that the event could change
 }
 
-// history is a site, and the states of the model that agree with it.
+// history is a running test: the real warehouses (site), and the model states that are consistent with what has been observed in them.
 type history struct {
 	*site
 	states model.States
@@ -89,7 +89,7 @@ func (h *history) play(e event) (err error) {
 	return err
 }
 
-// record adds a step to the script, and returns its outcome.
+// record appends step to the history's script and returns the step's outcome. refusal is the error that winnow returned for the step, if any.
 func (h *history) record(step *model.Step, circumstances string, refusal error) (model.Outcome, error) {
 	line := step.Text + "; --"
 	if step.Command != model.SQL {
@@ -113,7 +113,7 @@ func (h *history) record(step *model.Step, circumstances string, refusal error) 
 	return outcome, crashed(refusal)
 }
 
-// withoutStatement returns winnow's own part of an error of world.do.
+// withoutStatement returns the *diag.Error inside err, without the statement text that world.do adds. Other errors are returned unchanged.
 func withoutStatement(err error) error {
 	if d := (*diag.Error)(nil); errors.As(err, &d) {
 		return d
@@ -121,7 +121,7 @@ func withoutStatement(err error) error {
 	return err
 }
 
-// crashed returns err if it is an error that winnow must never return.
+// crashed returns err if it reports a hang or an internal error, neither of which is ever acceptable. Otherwise it returns nil.
 func crashed(err error) error {
 	var known *diag.Error
 	if errors.Is(err, errHung) || errors.As(err, &known) && known.Kind == diag.Internal {
@@ -145,15 +145,15 @@ func (h *history) alone(step *model.Step) (err error) {
 	return errors.Join(err, crash)
 }
 
-// ownFormatAppeared reports whether an INSERT has found a partition with another format when its files were written. A concurrent statement may
-// have added it.
+// ownFormatAppeared reports whether an INSERT was refused because, by the time its files were written, a target partition had a different file format. A
+// concurrent statement may have added that partition.
 func ownFormatAppeared(refusal error) bool {
 	return diag.KindOf(refusal) == diag.Unsupported && strings.Contains(refusal.Error(), "has a format of its own")
 }
 
 var errKilled = errors.New("killed")
 
-// kill runs a step in a process that is killed, unless it ends first.
+// kill runs the step of e in a separate process and kills the process at fault point number e.at, unless the step finishes first.
 func (h *history) kill(e event) (err error) {
 	o := h.order(e.step.Warehouse)
 	if o.Job, err = h.job(e.step); err != nil {
@@ -182,8 +182,8 @@ func (h *history) kill(e event) (err error) {
 	return err
 }
 
-// cleanUp runs a query in the warehouse of a killed step, which completes the work that the step left unfinished. Other warehouses see the step's commit
-// only then.
+// cleanUp runs a query in the warehouse in which a step was killed. This makes winnow complete the work that the step left unfinished. Other warehouses
+// see the step's commit only after that.
 func (h *history) cleanUp() error {
 	if h.killed == nil {
 		return nil
@@ -193,10 +193,11 @@ func (h *history) cleanUp() error {
 	return errors.Join(err, refusal)
 }
 
-// lockedOut is how long a step may take while another step is held. After that it is assumed to be waiting for a lock, and both steps continue.
+// lockedOut is how long a step may take while another step is paused at a fault point. After that it is assumed to be waiting for a lock, and both steps
+// are allowed to continue.
 const lockedOut = 300 * time.Millisecond
 
-// together runs one step while another one is held.
+// together pauses e.step at a fault point and runs e.beside in the meantime.
 func (h *history) together(e event) error {
 	first, err := h.job(e.step)
 	if err != nil {
@@ -233,7 +234,7 @@ func (h *history) together(e event) error {
 	return errors.Join(err, crashA, crashB)
 }
 
-// glance checks that the warehouse of a held step shows either all of the step's effects or none.
+// glance checks that, while e.step is paused, its warehouse shows either all of the step's effects or none.
 func (h *history) glance(e event) error {
 	possible := h.states.After(e.step, model.Killed)
 	_, err := h.compare(possible, e.step.Warehouse, func(q model.Query) bool { return q.User == model.Admin && len(possible.Answers(q)) > 1 })
@@ -254,7 +255,7 @@ func (h *history) beginSlowQuery(q model.Query) error {
 	return nil
 }
 
-// endSlowQuery checks that the query returns rows that the table has had at one moment.
+// endSlowQuery lets the paused slow query finish, and checks that its result matches the contents of the table at some single moment.
 func (h *history) endSlowQuery() error {
 	slow := h.slow
 	h.slow = nil
@@ -273,7 +274,7 @@ func answerOf(rows []string, err error) string {
 	return model.Answer(rows)
 }
 
-// compare runs the wanted queries of a warehouse, and returns the states that agree with their results.
+// compare runs those model queries of a warehouse for which wanted returns true. It returns the states that are consistent with the results.
 func (h *history) compare(states model.States, warehouse int, wanted func(model.Query) bool) (model.States, error) {
 	for _, q := range states.Queries(warehouse) {
 		if !wanted(q) {

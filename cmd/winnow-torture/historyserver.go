@@ -17,13 +17,13 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 )
 
-// job is a step of a history with real paths.
+// job is a model step whose path placeholders have been replaced by real paths.
 type job struct {
 	*model.Step
 	Day int // of the simulated clock
 }
 
-// server is one process of a warehouse in a history, with users and scheduled queries.
+// server simulates one winnow process that serves a warehouse during a history. It has users and scheduled queries.
 type server struct {
 	*world
 	reports *scheduler.Runner
@@ -32,7 +32,7 @@ type server struct {
 	held    atomic.Pointer[held] // the last work that was held
 }
 
-// newServer opens the warehouse of o. If fault is nil, work can be held at the server's fault points.
+// newServer opens the warehouse named in o. If fault is nil, the function hold can pause work at the server's fault points.
 func newServer(out *fence, o order, fault func(point string) error) (*server, error) {
 	rules, err := privileges.ParseRules([]byte(model.Rules))
 	if err != nil {
@@ -64,7 +64,7 @@ func (s *server) pass(point string) error {
 	return nil
 }
 
-// session returns the server's world with a new connection of a user, which the caller closes.
+// session returns a copy of the server's world with a new connection for user. The caller must close the connection.
 func (s *server) session(user string) *world {
 	w := *s.world
 	w.conn = s.coord.Connect(user)

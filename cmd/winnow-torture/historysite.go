@@ -17,7 +17,7 @@ import (
 
 const sharedBucket = "s3://b"
 
-// The processes of a warehouse that run for the whole of a history.
+// The server processes that each warehouse has for the whole duration of a history.
 const (
 	mainProcess = iota
 	heldProcess
@@ -69,7 +69,7 @@ func (s *site) server(warehouse, process int) (_ *server, err error) {
 	return *srv, err
 }
 
-// job returns the step with real paths.
+// job returns step with its path placeholders replaced by real paths.
 func (s *site) job(step *model.Step) (*job, error) {
 	resolved := *step
 	resolved.Text, resolved.Path = strings.ReplaceAll(step.Text, model.SharedRoot, s.shared()), s.shared()+"/"+step.Path
@@ -128,7 +128,7 @@ func (s *site) run(step *model.Step) (refusal, err error) {
 	return srv.run(j), nil
 }
 
-// restore restores a backup beside the step's warehouse, and then moves it to that place.
+// restore restores a backup into a temporary folder, and then replaces the step's warehouse with that folder.
 func (s *site) restore(step *model.Step) (refusal, err error) {
 	srv, err := s.server(model.Observer, mainProcess)
 	if err != nil {

@@ -12,7 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// slack is how many more goroutines and descriptors than at the start are allowed: idle connections open and close.
+// slack is the number of goroutines and file descriptors by which a test may exceed its initial counts. It allows for idle connections that open and
+// close.
 const slack = 2
 
 // ends are the ways in which a query of resourceLeaks ends before all its rows are read.
@@ -89,7 +90,8 @@ func resourceLeaks(out *fence, dir string, first, seeds uint64) result {
 
 var errGone = errors.New("the client is gone")
 
-// endEarly starts a query and ends it. failed reports whether it failed by itself.
+// endEarly starts a query and ends it early, either by cancelling it or by closing its result after the given number of batches. failed reports whether
+// the query failed on its own.
 func (w *world) endEarly(r *rand.Rand, sql string, cancelled bool, batches int) (failed bool, err error) {
 	ctx, stop := context.WithTimeoutCause(context.Background(), deadline, errHung)
 	defer stop()

@@ -16,14 +16,15 @@ import (
 	"time"
 )
 
-// faultTest checks one guarantee seeds times, beginning with the seed first.
+// faultTest is the test of one guarantee. Its run function checks the guarantee for the given number of consecutive seeds, starting at first.
 type faultTest struct {
 	name   string
 	checks string
 	run    func(out *fence, dir string, first, seeds uint64) result
 }
 
-// faultTests lists the tests. A control is a run with a defence switched off. It must fail, which shows that the injected fault does harm.
+// faultTests lists the tests. Some include a control, which is a run with a safety mechanism disabled. The control must fail, which shows that the
+// injected fault does harm.
 var faultTests = []faultTest{
 	{"same-result", "the result does not depend on workers, splits, batches or memory", sameResult},
 	{"split-boundaries", "no byte is lost or read twice at a split, a line end, a header or a gzip member", splitBoundaries},
@@ -108,14 +109,14 @@ type result struct {
 	messages []string
 }
 
-// say stores the first few messages for standard error.
+// say records a message to be printed on standard error. Only the first few messages are retained.
 func (r *result) say(format string, args ...any) {
 	if len(r.messages) < 20 {
 		r.messages = append(r.messages, fmt.Sprintf(format, args...))
 	}
 }
 
-// control notes how many of the runs with the defence off failed.
+// control records the result of the control runs, in which a safety mechanism is disabled. runs is their number, and hurt is how many of them failed.
 func (r *result) control(hurt, runs int) {
 	percent := 0
 	if runs > 0 {
@@ -124,7 +125,7 @@ func (r *result) control(hurt, runs int) {
 	r.Control, r.controls = &percent, runs
 }
 
-// A control is valid if at least this percentage of its runs fails. With few runs, the limit is lower.
+// A control is valid if at least hurtPercent percent of its runs fail. With fewer than fewRuns runs, hurtOfFew percent is enough.
 const (
 	hurtPercent = 95
 	fewRuns     = 100
@@ -143,7 +144,8 @@ func (r *result) done() {
 	}
 }
 
-// holds reports whether the guarantee held, no other machine was contacted, and the control failed if there is one.
+// holds reports whether the test passed: the guarantee held, no connection to another machine was attempted, and the control run, if any, failed as
+// expected.
 func (r *result) holds() bool {
 	return r.Runs > 0 && r.Wrong+r.Failed+r.Hung == 0 && r.Outside == 0 && r.controlled()
 }

@@ -146,7 +146,7 @@ func parameters(t arrow.DataType, json string, to *flight.FlightDescriptor) ([]p
 	return out, err
 }
 
-// sent records the messages of a writer.
+// sent collects the messages that a Flight record writer sends.
 type sent []proto.Message
 
 func (s *sent) Send(d *flight.FlightData) error {
@@ -154,7 +154,7 @@ func (s *sent) Send(d *flight.FlightData) error {
 	return nil
 }
 
-// gossipMessages returns messages of memberlist, as its nodes send them: a kind, then a map in MessagePack.
+// gossipMessages returns sample memberlist messages in their wire format: a message type byte followed by a MessagePack map.
 func gossipMessages(node, address string) [][]byte {
 	return [][]byte{
 		packed(0, "SeqNo", 1, "Node", node),                                             // ping

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// broken returns a message with one to three bytes changed, or truncated.
+// broken returns a corrupted copy of the message good, with one to three bytes changed or with its end cut off.
 func broken(r *rand.Rand, good []byte) []byte {
 	b := bytes.Clone(good)
 	for range 1 + r.IntN(3) {
@@ -26,7 +26,8 @@ func broken(r *rand.Rand, good []byte) []byte {
 	return b
 }
 
-// brokenMessage returns m with one field changed, so that it can still be parsed, or with damaged bytes.
+// brokenMessage returns a corrupted copy of m. The result is either a well-formed message with one field changed, or a byte slice with a damaged
+// encoding of m.
 func brokenMessage(r *rand.Rand, m proto.Message) any {
 	if r.IntN(4) > 0 {
 		m = proto.Clone(m)
@@ -105,7 +106,7 @@ func twisted(r *rand.Rand, f protoreflect.FieldDescriptor, v protoreflect.Value)
 // either is a codec that accepts both protobuf messages and raw bytes.
 type either struct{}
 
-// Name returns the name of the codec that this one replaces.
+// Name returns "proto", so that this codec replaces gRPC's default codec.
 func (either) Name() string { return "proto" }
 
 // Marshal returns the bytes of v.

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 )
 
-// nameNode replaces hdfs://nn. It is a local folder with only the operations of an HDFS store.
+// nameNode simulates the HDFS cluster hdfs://nn. It stores files in a local folder, and offers only the operations that an HDFS store has.
 type nameNode struct {
 	files *local.Store
 	root  string

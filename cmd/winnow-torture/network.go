@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// network simulates the network between the nodes of a world. The link between two nodes can be cut, so that nothing arrives until it is restored, or
-// broken, so that connections fail immediately.
+// network simulates the network between the nodes of a test cluster. The link between two nodes can be cut, so that nothing arrives until it is
+// restored, or broken, so that connections fail immediately.
 type network struct {
 	written func() // is called before each write
 
@@ -37,7 +37,7 @@ func newNetwork(written func()) *network {
 	return n
 }
 
-// set changes the state of the links between the node a and the others.
+// set changes the state of the links between node a and each node in others.
 func (n *network) set(state wayState, a int, others ...int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -54,7 +54,8 @@ func (n *network) set(state wayState, a int, others ...int) {
 
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
-// dialer returns the dial function of node from. Each connection passes through the simulated network once, at the end that opened it.
+// dialer returns the dial function for the node with the number given by from. Each connection passes through the simulated network only once, on the
+// side that opened it.
 func (n *network) dialer(from int, numberOf func(address string) int, dial dialFunc) dialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
@@ -73,7 +74,7 @@ func (n *network) dialer(from int, numberOf func(address string) int, dial dialF
 	}
 }
 
-// wayConn is a connection through a network.
+// wayConn is a connection that passes through the simulated network.
 type wayConn struct {
 	net.Conn
 	network *network

@@ -20,10 +20,12 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 )
 
-// stall is the longest time without a byte in the tests. It is shorter than the product's 20 s, to save time, and long enough for a busy machine.
+// stall is how long the S3 client waits for the next byte in these tests. It is shorter than winnow's default of 20 s, to save time, but long enough for
+// a busy machine.
 const stall = 1500 * time.Millisecond
 
-// storesOf returns the product's store of srv's bucket, or one without its defences.
+// storesOf returns the stores, by URL scheme, for reading from the test server srv. It uses winnow's S3 client if defended is set, and otherwise a naive
+// client without retries or version checks.
 func storesOf(out *fence, srv *s3test.Server, defended bool) map[string]connectors.Store {
 	var store connectors.Store = s3.New(s3.Config{Endpoint: srv.URL, Anonymous: true, Stall: stall}, out.machine(""))
 	if !defended {
@@ -32,7 +34,8 @@ func storesOf(out *fence, srv *s3test.Server, defended bool) map[string]connecto
 	return map[string]connectors.Store{"s3": store}
 }
 
-// naive is a client without defences. It requests a range of the current version once, and trusts every response.
+// naive is an S3 client without safety mechanisms. It requests each range only once, from whichever version of the object is current, and trusts every
+// response.
 type naive struct {
 	connectors.Store
 	url string
@@ -52,7 +55,7 @@ func (s naive) OpenRange(ctx context.Context, o connectors.Object, off, n int64)
 	return resp.Body, nil
 }
 
-// script breaks responses to reads at random.
+// script injects random faults into the test S3 server's responses to reads.
 type script struct {
 	srv *s3test.Server
 
@@ -64,12 +67,12 @@ type script struct {
 	again    string // a read that was cut and not resumed at that offset
 }
 
-// isRead reports whether r is for the bytes of an object.
+// isRead reports whether r is a request for the contents of an object.
 func isRead(r *http.Request) bool {
 	return r.Method == http.MethodGet && strings.Count(r.URL.Path, "/") > 1
 }
 
-// before is the server's Before hook. A fault after some bytes happens in the middle of a response.
+// before is the test S3 server's Before hook. It injects the faults, some of which occur partway through the response body.
 func (s *script) before(w http.ResponseWriter, r *http.Request) bool {
 	if !isRead(r) {
 		return false
@@ -110,7 +113,7 @@ func (s *script) roll(r *http.Request, length int) (kind, at int) {
 	return kind, at
 }
 
-// breaks are the ways in which a read breaks; at is a place in the body.
+// breaks lists the ways in which the response to a read can fail. The argument at is the offset in the response body at which the fault occurs.
 var breaks = []struct {
 	midway bool // the bytes before at are sure to come
 	do     func(w http.ResponseWriter, r *http.Request, answer *httptest.ResponseRecorder, at int)
@@ -162,8 +165,8 @@ func send(w http.ResponseWriter, answer *httptest.ResponseRecorder, n int) {
 	http.NewResponseController(w).Flush()
 }
 
-// brokenS3Reads runs one query per seed over tables in a bucket, where one read in four breaks; each fault counts as a run. Then it does the same
-// without defences.
+// brokenS3Reads runs one query per seed over tables in an S3 bucket, while one read in four fails. Each injected fault counts as one run in the result.
+// As a control, it then does the same with a naive S3 client.
 func brokenS3Reads(out *fence, dir string, first, seeds uint64) (r result) {
 	all, err := archive(dir)
 	srv := s3test.New()
@@ -206,8 +209,9 @@ func brokenS3Reads(out *fence, dir string, first, seeds uint64) (r result) {
 	return st.r
 }
 
-// goesOn reads an object with one reader while the responses break. An interrupted read must resume at the first byte that did not arrive. A busy
-// machine may time out on the preceding bytes, but not three times.
+// goesOn checks that an interrupted read resumes at the first byte that did not arrive. It reads an object with a single reader while faults are
+// injected into the responses. On a busy machine the reader may time out before it has received the preceding bytes, so the check is tried up to three
+// times.
 func (st *stage) goesOn(out *fence, srv *s3test.Server, seed uint64) {
 	const path = "s3://b/t/part-0"
 	var s *script
@@ -265,7 +269,7 @@ func upload(srv *s3test.Server, dir string, folders ...string) error {
 	return nil
 }
 
-// bucket is how a world sees the bucket of srv.
+// bucket configures how a test engine accesses the bucket of a test S3 server.
 type bucket struct {
 	srv      *s3test.Server
 	defended bool
@@ -273,7 +277,7 @@ type bucket struct {
 	workers  int
 }
 
-// queryBucket runs one query in a new world with the tables of ddl.
+// queryBucket starts a new test engine, creates tables by running ddl, and returns the rows of the query sql.
 func queryBucket(out *fence, dir string, b bucket, ddl, sql string) ([]string, error) {
 	b.srv.Before(nil)
 	w, err := newWorld(out, dir, settings{workers: b.workers, splitSize: 1 << 10, stores: storesOf(out, b.srv, b.defended)})

@@ -19,11 +19,11 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 )
 
-// writerEnv is the environment variable that holds an order as JSON. If it is set, the process acts as a writer that may be killed, instead of running
-// tests.
+// writerEnv is the environment variable that passes an order, encoded as JSON, to a child process. If it is set, the process acts as a writer that may
+// be killed, instead of running tests.
 const writerEnv = "WINNOW_TORTURE_WRITER"
 
-// order is a statement that a separate process runs.
+// order describes the work, usually one statement, that a child process is to perform.
 type order struct {
 	Warehouse string
 	S3        string // URL of the server of s3://b; "" for none
@@ -36,12 +36,14 @@ type order struct {
 	Without   defence // the defence that is disabled in the process of Job
 }
 
-// onlyReads reports whether nothing changes at a fault point. A kill there leaves the same state as a kill at the next point that changes something.
+// onlyReads reports whether the operation at the named fault point modifies nothing. A kill at such a point leaves the same state as a kill at the next
+// point that does modify something.
 func onlyReads(point string) bool {
 	return slices.ContainsFunc([]string{"scan.", "task.", "exchange.", ".read", ".list", ".get", ".body"}, func(part string) bool { return strings.Contains(point, part) })
 }
 
-// obey runs the order of this process, if it has one, and ends the process. It prints the number of fault points.
+// obey carries out the order in the environment variable writerEnv, prints the number of fault points that were reached, and exits. If the variable is
+// not set, it returns immediately.
 func obey() {
 	text, ok := os.LookupEnv(writerEnv)
 	if !ok {
@@ -103,7 +105,7 @@ func (o order) carryOut(out *fence, fault func(point string) error) error {
 	return err
 }
 
-// stores returns the stores of the order, without local files.
+// stores returns the S3 and HDFS stores that o specifies, by URL scheme. The local file store is not included.
 func (o order) stores(m *sys.Machine) map[string]connectors.Store {
 	stores := map[string]connectors.Store{}
 	if o.S3 != "" {
@@ -115,7 +117,7 @@ func (o order) stores(m *sys.Machine) map[string]connectors.Store {
 	return stores
 }
 
-// ending is how the process of an order has ended. It was killed if it is neither done nor refused.
+// ending describes how the child process for an order has ended. If neither done nor refused is set, the process was killed.
 type ending struct {
 	done, refused bool
 	message       string // the number of fault points, or the error

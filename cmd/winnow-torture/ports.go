@@ -22,11 +22,11 @@ import (
 	front "github.com/winnowdb/winnow/cluster/server/flightsql"
 )
 
-// heapGrowth is how much the heap may grow under hostile messages.
+// heapGrowth is the number of bytes by which the heap may grow while malformed messages are received.
 const heapGrowth = 64 << 20
 
-// malformedMessages sends one broken message per seed to one of the ports: Flight SQL, the RPC of workers and coordinator, gossip. The process must
-// still live and respond afterwards, and not use more memory than heapGrowth.
+// malformedMessages sends one corrupted message per seed to the Flight SQL port, the RPC port of a worker or the coordinator, or the gossip port.
+// Afterwards the process must still be alive and responsive, and its heap must not have grown by more than heapGrowth.
 func malformedMessages(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	if st.want == nil {
@@ -64,7 +64,7 @@ func heap() int64 {
 	return int64(m.HeapSys - m.HeapReleased)
 }
 
-// ports is a cluster with all its ports open.
+// ports is a test cluster that listens on all its network ports.
 type ports struct {
 	w       *world
 	flight  *front.Server
@@ -75,7 +75,7 @@ type ports struct {
 	gossips [][]byte // messages that gossip accepts
 }
 
-// target is a method with the messages that it accepts.
+// target is a gRPC method together with samples of valid messages for it.
 type target struct {
 	address, method string
 	good            []proto.Message
@@ -163,7 +163,8 @@ func (p *ports) attack(r *rand.Rand) string {
 	return t.method
 }
 
-// call sends n broken messages of type t, starting with number at, and reads the responses.
+// call opens a stream to the method t, sends n of its sample messages starting at the index given by at, and reads the responses. One of the messages is
+// corrupted.
 func (p *ports) call(t target, at, n int, r *rand.Rand) {
 	ctx, cancel := context.WithTimeout(context.Background(), answerTime)
 	defer cancel()
@@ -201,7 +202,7 @@ func garbage(r *rand.Rand) []byte {
 	return b
 }
 
-// noise sends bytes unchanged and waits a short time for a response.
+// noise sends the raw bytes b to address and waits briefly for a response.
 func noise(r *rand.Rand, network, address string, b []byte) {
 	c, err := net.DialTimeout(network, address, answerTime)
 	if err != nil {
@@ -214,7 +215,7 @@ func noise(r *rand.Rand, network, address string, b []byte) {
 	}
 }
 
-// well checks that every port still does its work.
+// well checks that the service on each port still works.
 func (p *ports) well(st *stage, seed uint64) {
 	got, err := p.w.ask(context.Background(), knownQueries[1].sql)
 	st.judge(1, got, err, seed, never)

@@ -166,7 +166,7 @@ var knownQueries = []knownQuery{
 	}},
 }
 
-// byKey groups rows by key and returns one line for each group, in the order of the keys. "" means no line.
+// byKey groups rows by key and returns the result of calling line for each group, in no particular order. Empty results are omitted.
 func byKey(all []row, line func(k int, rs []row) string) (out []string) {
 	groups := map[int][]row{}
 	for _, r := range all {

@@ -15,7 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// versions holds the versions of the objects a, b and c of table v. Each row has the object, its version and a number.
+// versions holds the version numbers of the S3 objects a, b and c, which make up table v. Each row of the table consists of the object's name, its
+// version and a row number.
 type versions [3]int
 
 const (
@@ -25,7 +26,7 @@ const (
 
 func objectName(i int) string { return "v/" + string(rune('a'+i)) }
 
-// text returns the content of object i in a version. All versions have the same length.
+// text returns the contents of object i in its version vs[i]. All versions have the same length.
 func (vs versions) text(i int) []byte {
 	var b strings.Builder
 	for n := range rowsPerVersion {
@@ -102,9 +103,9 @@ func (o *overwriter) before(_ http.ResponseWriter, r *http.Request) bool {
 	return false
 }
 
-// replacedObjects replaces an object while a query runs: either once, before the k-th read of that or another object or before the k-th listing, or at
-// every read of that object. The result must match the bucket at some moment. A CHANGED error with the object's name is allowed if rows were already
-// returned, or if the retry also encountered a change.
+// replacedObjects overwrites an S3 object while a query runs. It does so either at every read of that object, or once: before the k-th read of that or
+// another object, or before the k-th listing. The result must match the contents of the bucket at some moment. A CHANGED error that names the object is
+// allowed if rows were already returned, or if the retry also encountered a change.
 func replacedObjects(out *fence, dir string, first, seeds uint64) (r result) {
 	srv := s3test.New()
 	defer srv.Close()

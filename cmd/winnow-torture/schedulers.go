@@ -24,13 +24,14 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// runnerEnv is the environment variable with the folder of a process that runs scheduled queries for killedSchedulers. Such a process runs no test.
+// runnerEnv is the environment variable that tells a child process of killedSchedulers which folder to use. If it is set, the process runs scheduled
+// queries instead of tests.
 const runnerEnv = "WINNOW_TORTURE_RUNNER"
 
-// clockFile holds the current time for all processes of killedSchedulers, in seconds since 1970.
+// clockFile is the name of the file that holds the simulated time for all processes of killedSchedulers, in Unix seconds.
 const clockFile = "clock"
 
-// simulated returns the machine of a process whose clock is in dir.
+// simulated returns a sys.Machine whose clock reads the simulated time from the clockFile in dir.
 func simulated(out *fence, dir string) *sys.Machine {
 	m := out.machine(filepath.Join(dir, "spill"))
 	m.Now = func() time.Time {
@@ -44,7 +45,7 @@ func simulated(out *fence, dir string) *sys.Machine {
 	return m
 }
 
-// serviceFile holds the URL of the Google Sheets service that all processes write to.
+// serviceFile is the name of the file that holds the URL of the Google Sheets service that all processes write to.
 const serviceFile = "sheets"
 
 func setClock(dir string, t time.Time) error {
@@ -55,7 +56,7 @@ func setClock(dir string, t time.Time) error {
 	return os.Rename(path+".new", path)
 }
 
-// reporting returns a world whose coordinator has scheduled queries and spreadsheets.
+// reporting returns a test engine that supports scheduled queries and spreadsheet tables, and the runner of its scheduled queries.
 func reporting(out *fence, dir string) (*world, *scheduler.Runner, error) {
 	m := simulated(out, dir)
 	w, err := newWorld(out, dir, settings{warehouse: filepath.Join(dir, "wh"), memory: 64 << 20, machine: m})
@@ -95,7 +96,8 @@ func carryOutReports() {
 	os.Exit(1)
 }
 
-// The scheduled queries of the test: into a table each hour, and into a workbook each day, at times that clocks skip and show twice.
+// timely lists the scheduled queries of the test. One writes to a table every hour, and the others write to spreadsheets every day. They include times
+// of day that are skipped or repeated when daylight saving time begins or ends.
 var timely = []struct{ name, when, zone, target string }{
 	{"hourly", "5 * * * *", "Europe/Berlin", "log"},
 	{"berlin", "15 2 * * *", "Europe/Berlin", "sheet"},
@@ -111,9 +113,9 @@ const (
 	outage    = 2 * time.Hour
 )
 
-// killedSchedulers lets two processes run reports for two 60-day periods of a simulated clock, across both daylight saving changes and an outage of two
-// hours. It kills them at random moments, seeds times. Each planned run must have its row once. With fewer than 60 seeds it simulates as many days,
-// starting before the clocks change in Berlin.
+// killedSchedulers tests that each scheduled run writes its row exactly once. Two processes run scheduled queries for two 60-day periods of simulated
+// time, which include both daylight saving changes and a two-hour outage. The processes are killed at random moments, once per seed. With fewer than 60
+// seeds, each period has one day per seed and starts just before the clocks change in Berlin.
 func killedSchedulers(out *fence, dir string, first, seeds uint64) (r result) {
 	starts, days := []time.Time{time.Date(2027, 3, 1, 0, 0, 0, 0, time.UTC), time.Date(2027, 9, 25, 0, 0, 0, 0, time.UTC)}, wholeDays
 	if seeds < wholeDays {
@@ -258,7 +260,7 @@ func (s *timeline) run(out *fence, r *result) error {
 	return s.look(w, end, r)
 }
 
-// look compares the rows with the scheduled times of each query.
+// look checks the rows that each scheduled query has written against the times at which it was due to run.
 func (s *timeline) look(w *world, end time.Time, r *result) error {
 	for _, q := range timely {
 		zone, err := time.LoadLocation(q.zone)

@@ -17,8 +17,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// shuffleQueries have several exchanges, and return a row for each row of t, or for a known number of them. In the later queries, a retried task sends
-// rows to different partitions than its first attempt.
+// shuffleQueries are queries with several exchanges. Each returns one row for every row of table t, or for a known number of those rows. In the later
+// queries of the list, a retried task sends rows to different partitions than its first attempt did.
 var shuffleQueries = []knownQuery{
 	{"select a.id, b.k from t a join (select id, max(k) k from t group by id) b on a.id = b.id", idsAndKeys},
 	{"select id, sum(k) from (select id, s, k, count(*) n from t group by id, s, k) x group by id, n", idsAndKeys},
@@ -41,7 +41,8 @@ func idsAndKeys(all []row) (out []string) {
 	return out
 }
 
-// shuffleFault is something that happens to the worker victim during a query. others are the numbers of the other workers.
+// shuffleFault is a fault that hits one worker during a query. Its strike function receives the number of that worker (victim) and the numbers of the
+// other workers.
 type shuffleFault struct {
 	name   string
 	strike func(s *shuffleRun, victim int, others []int)
@@ -71,7 +72,7 @@ var shuffleFaults = []shuffleFault{
 	{"disk full", func(s *shuffleRun, victim int, _ []int) { s.full.Store(int64(victim)) }},
 }
 
-// shuffleRun is one query in a world of its own, with one fault.
+// shuffleRun is one run of a query in its own test cluster, with one injected fault.
 type shuffleRun struct {
 	ctx     context.Context // ends after the query
 	random  *rand.Rand
@@ -84,7 +85,7 @@ type shuffleRun struct {
 	thawed                    chan struct{}
 }
 
-// after calls f after a time, or when the query has ended.
+// after calls f in the background once the duration d has passed or the query has ended, whichever comes first.
 func (s *shuffleRun) after(d time.Duration, f func()) {
 	s.later.Go(func() {
 		select {
@@ -102,7 +103,7 @@ func (s *shuffleRun) kill(victim int) {
 	s.world.workers[victim-1].kill()
 }
 
-// freeze stops the messages of a worker, and its tasks at their next fault point.
+// freeze suspends the worker victim for the duration d. Its network traffic stops immediately, and its tasks block at their next fault point.
 func (s *shuffleRun) freeze(victim int, d time.Duration) {
 	s.frozen.Store(int64(victim))
 	s.network.set(wayCut, victim, s.everyNode()...)
@@ -152,7 +153,8 @@ type shuffleOutcome struct {
 	reran, forwarded, hit bool
 }
 
-// runShuffle runs a query without a fault, to count its messages, and then with a fault before one of them.
+// runShuffle runs a query twice. The first run has no fault and counts the query's messages. The second run injects a fault before one of those
+// messages.
 func runShuffle(out *fence, dir string, seed uint64) (o shuffleOutcome) {
 	r := rand.New(rand.NewPCG(seed, 37))
 	fault, workers := shuffleFaults[seed%uint64(len(shuffleFaults))], 3+r.IntN(2)
@@ -214,10 +216,11 @@ func runShuffle(out *fence, dir string, seed uint64) (o shuffleOutcome) {
 	return result
 }
 
-// shufflesAtOnce is the number of seeds that run concurrently. Most of them wait until a silent worker counts as lost.
+// shufflesAtOnce is the number of seeds that run concurrently. Most runs spend their time waiting for an unresponsive worker to be declared lost.
 const shufflesAtOnce = 12
 
-// brokenShuffles runs queries with shuffles while workers are killed, frozen, cut off or drained, or have a full disk. Gossip never notices.
+// brokenShuffles runs queries with shuffles while workers are killed, frozen, cut off or drained, or have a full disk. The faulty workers stay in the
+// member list, as if gossip never detected the fault.
 func brokenShuffles(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	if st.want == nil {

@@ -41,7 +41,7 @@ import (
 // deadline is how long a statement may take before it counts as hung.
 const deadline = 60 * time.Second
 
-// settings configure a world. The zero value is one process with the defaults.
+// settings configures a test engine or cluster (a world). The zero value gives a single process with default settings.
 type settings struct {
 	warehouse string // "": one of its own
 	off       int    // the commit rule that is disabled; 0: none
@@ -60,7 +60,7 @@ type settings struct {
 	network *network
 }
 
-// world is an engine, or a coordinator and its workers, in this process.
+// world is a winnow instance under test that runs in this process. It is either a single engine or a coordinator with its workers.
 type world struct {
 	out   *fence
 	coord *coord.Coordinator
@@ -219,7 +219,8 @@ func (w *world) newPeers(m *sys.Machine) *worker.Peers {
 	return p
 }
 
-// known returns nil for every node of this world, including dead ones, because gossip notices them late.
+// known returns nil if address belongs to a node of this test cluster, and an error otherwise. Dead nodes still count, because gossip is slow to detect
+// them.
 func (w *world) known(_ context.Context, address string) error {
 	if address == w.exchange || slices.ContainsFunc(w.workers, func(n *node) bool { return n.Addr().String() == address }) {
 		return nil
@@ -227,18 +228,19 @@ func (w *world) known(_ context.Context, address string) error {
 	return fmt.Errorf("no node is at %s", address)
 }
 
-// rpcServer is a server for nodes or for Flight SQL.
+// rpcServer is a server for either the RPC between nodes or Flight SQL.
 type rpcServer interface {
 	Serve(net.Listener) error
 	Stop()
 }
 
-// numberOf returns the number of the node at address, as settings.fault gets it.
+// numberOf returns the number of the node at address, in the numbering that the settings.fault hook uses: 0 for the coordinator, and 1 and up for the
+// workers.
 func (w *world) numberOf(address string) int {
 	return 1 + slices.IndexFunc(w.workers, func(n *node) bool { return n.Addr().String() == address })
 }
 
-// serve serves until close. It ignores the error of a listener that was broken on purpose.
+// serve runs s on l in the background until w is closed. It ignores the error from Serve, because tests break listeners on purpose.
 func (w *world) serve(s rpcServer, l net.Listener) {
 	w.serving = append(w.serving, s)
 	go s.Serve(l)

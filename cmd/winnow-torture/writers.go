@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 )
 
-// lax is a catalog that breaks one of the rules of commit.
+// lax is a catalog that deliberately violates one of the commit rules.
 type lax struct {
 	catalog.Warehouse
 	off int
@@ -88,7 +88,8 @@ const (
 	slowRead      = 50 * time.Millisecond // before a file is opened
 )
 
-// writing is a warehouse with processes that write to it and are killed, and the rows that it must contain.
+// writing holds the state of a killed-writers test: a warehouse that child processes write to until they are killed, and the rows that the warehouse
+// must contain.
 type writing struct {
 	order
 	world  *world
@@ -103,7 +104,7 @@ type writing struct {
 	wrong  []string
 }
 
-// newWriting creates the tables in a database at location.
+// newWriting sets up the test and creates its tables. scheme selects the store for the database: "s3", "hdfs", or "" for local files.
 func newWriting(out *fence, dir, scheme string, seed uint64, off int) (*writing, error) {
 	w := &writing{
 		order: order{Warehouse: filepath.Join(dir, "wh"), Off: off}, rnd: rand.New(rand.NewPCG(seed, 38)),
@@ -138,7 +139,7 @@ func (w *writing) close() {
 	}
 }
 
-// attempt is one statement of a writer.
+// attempt is one statement that a writer process runs, together with its outcome.
 type attempt struct {
 	kind, sql string
 	id        int
@@ -188,7 +189,7 @@ func (w *writing) draw(busy map[string]bool) *attempt {
 	return a
 }
 
-// run runs a in a separate process, which is usually killed at one of its fault points.
+// run runs the statement a in a separate process. The process is killed at the fault point whose number is given by kill, if it gets that far.
 func (w *writing) run(a *attempt, kill int) error {
 	o := w.order
 	o.SQL, o.Kill = a.sql, kill
@@ -260,7 +261,8 @@ func (w *writing) rows(sql string) []string {
 	return rows
 }
 
-// readWhole checks that each write is either completely visible or not at all. It returns the visible inserts and the generation.
+// readWhole checks that each write is either completely visible or not visible at all. It returns the numbers of the visible inserts, and the current
+// generation of the table that the writers overwrite.
 func (w *writing) readWhole() (inserts map[int]bool, generation int) {
 	inserts = map[int]bool{}
 	for _, row := range w.rows("select id, count(*), count(distinct x) from d.log group by id") {
@@ -283,7 +285,7 @@ func (w *writing) readWhole() (inserts map[int]bool, generation int) {
 	return inserts, high
 }
 
-// look compares the tables with the responses that the writers of a round got.
+// look checks that the contents of the tables are consistent with the responses that the writers of a round received.
 func (w *writing) look(all []*attempt) {
 	inserts, generation := w.readWhole()
 	may, must := map[int]bool{}, false
@@ -313,7 +315,7 @@ func (w *writing) look(all []*attempt) {
 	w.lookTables(all)
 }
 
-// lookTables is look for tables that were created, dropped and renamed.
+// lookTables is like look, but checks which tables exist after statements that create, drop and rename tables.
 func (w *writing) lookTables(all []*attempt) {
 	there := map[string]bool{}
 	for _, t := range w.rows("show tables in d") {
@@ -396,7 +398,8 @@ func (w *writing) leftOver() error {
 // perLook is the number of rounds between two searches for left-over files.
 const perLook = 8
 
-// killWriters kills writers until kills of them have been killed. If off is set, it stops at the first wrong result.
+// killWriters runs rounds of writers until the number of killed writers reaches kills. off is the commit rule to disable, or 0 for none. If a rule is
+// disabled, killWriters stops at the first wrong result.
 func killWriters(out *fence, dir, scheme string, seed uint64, kills, off int) (w *writing, err error) {
 	w, err = newWriting(out, dir, scheme, seed, off)
 	defer w.close()
@@ -411,11 +414,11 @@ func killWriters(out *fence, dir, scheme string, seed uint64, kills, off int) (w
 	return w, err
 }
 
-// controlKills limits the number of writers that are killed until a rule that is off causes an error.
+// controlKills is the maximum number of writers that are killed in search of an error caused by a disabled commit rule.
 const controlKills = 200
 
-// killedWrites kills processes that insert, overwrite, create, drop and rename, at each of their steps, on three stores. It then disables each commit
-// rule in turn, which must cause a failure.
+// killedWrites kills processes at each step of statements that insert, overwrite, create, drop and rename. It does so on local files, S3 and HDFS. It
+// then disables each commit rule in turn, which must cause a failure.
 func killedWrites(out *fence, dir string, first, seeds uint64) (r result) {
 	for i, scheme := range []string{"", "s3", "hdfs"} {
 		kills := int(seeds)/3 + 1

@@ -116,7 +116,7 @@ func takeOverFolders(cmd *cobra.Command, e *instance.Engine) error {
 	return printFolders(cmd, e.Warehouse+" now shares no managed table with an original", "taken over", folders)
 }
 
-// printFolders prints the line first, and then a labelled line for each folder.
+// printFolders prints the heading given by first, and then one line for each folder, prefixed with label.
 func printFolders(cmd *cobra.Command, first, label string, folders []string) error {
 	lines := []string{first}
 	for _, folder := range folders {
@@ -126,7 +126,7 @@ func printFolders(cmd *cobra.Command, first, label string, folders []string) err
 	return err
 }
 
-// onePlace accepts exactly one argument.
+// onePlace returns a validator that accepts exactly one command-line argument. want is the error message for any other number.
 func onePlace(want string) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) != 1 {

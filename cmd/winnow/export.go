@@ -66,7 +66,8 @@ func exportDDLCommand() *cobra.Command {
 	return cmd
 }
 
-// dump writes a script that recreates the objects in another warehouse. Objects that cannot be recreated are skipped, with an error each.
+// dump writes a SQL script that recreates the named catalog objects in another warehouse. It skips objects that cannot be recreated, and reports an
+// error for each.
 func dump(cmd *cobra.Command, e *instance.Engine, conn *coord.Conn, names []string, secrets bool) error {
 	script, err := ddlexport.Warehouse(cmd.Context(), e, conn, names, secrets)
 	if err != nil {

@@ -101,7 +101,7 @@ func rootCommand() *cobra.Command {
 	return root
 }
 
-// noCommand returns an error for a command that does not exist.
+// noCommand returns a usage error for the unknown command args[0], or nil if args is empty.
 func noCommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -117,7 +117,7 @@ func noCommand(cmd *cobra.Command, args []string) error {
 	return &usageError{fmt.Errorf("no command %q: %s", args[0], hint)}
 }
 
-// noArgs refuses arguments as a usage error.
+// noArgs returns a usage error if there are any arguments.
 func noArgs(_ *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return &usageError{fmt.Errorf("unexpected argument %q", args[0])}

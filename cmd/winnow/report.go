@@ -40,7 +40,7 @@ func reportCommand() *cobra.Command {
 	return cmd
 }
 
-// reportShell returns a shell over the warehouse, for the commands that print tables.
+// reportShell opens the warehouse and calls do with a shell on it. It is used by the report commands that print tables.
 func reportShell(f *engineflags.Flags, vars []string, do func(e *instance.Engine, cl client.Embedded, sh *shell.Shell, sql *sqlFlags) error) error {
 	e, err := f.Open(version, instance.Cluster{})
 	if err != nil {
@@ -57,7 +57,8 @@ func reportShell(f *engineflags.Flags, vars []string, do func(e *instance.Engine
 	return do(e, cl, sh, sql)
 }
 
-// reportNames checks that there are n arguments, each the name of a scheduled query. -1 means at most one.
+// reportNames returns a validator that requires n command-line arguments, which are names of scheduled queries. If n is -1, it accepts zero or one
+// argument.
 func reportNames(n int) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if n >= 0 && len(args) != n || len(args) > 1 {
@@ -141,7 +142,7 @@ func reportRunCommand() *cobra.Command {
 	return cmd
 }
 
-// byHand substitutes the ${run.…} variables in a file that is run without a schedule.
+// byHand substitutes the ${run.…} variables in sql, the text of a report file that is run manually and not by the scheduler.
 func byHand(sql, path, at string, zone *time.Location, now time.Time) (string, error) {
 	if !schedule.HasVariables(sql) {
 		return sql, nil
@@ -206,7 +207,7 @@ func reportApplyCommand() *cobra.Command {
 	return cmd
 }
 
-// tellFileErrors prints each of several joined errors with the file that it is about.
+// tellFileErrors prints each of the errors joined in err, prefixed with the path of the file that it concerns.
 func tellFileErrors(err error) error {
 	joined, ok := err.(interface{ Unwrap() []error })
 	if !ok {
@@ -272,7 +273,8 @@ func reportBackfillCommand() *cobra.Command {
 	return cmd
 }
 
-// backfill creates and executes the runs scheduled between from and to. A bound that is "" means now.
+// backfill creates and executes the runs of the named scheduled query whose scheduled times are between from and to. If from is "", it creates a single
+// run for the current time.
 func backfill(ctx context.Context, f *engineflags.Flags, name, from, to string, again bool) error {
 	e, err := f.Open(version, instance.Cluster{})
 	if err != nil {

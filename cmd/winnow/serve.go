@@ -19,7 +19,7 @@ import (
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 )
 
-// serveFlags are the flags of winnow serve. Most of them set a field of cfg directly, and check adds the rest.
+// serveFlags are the flags of winnow serve. Most of them set a field of cfg directly; the check method fills in the remaining fields.
 type serveFlags struct {
 	cfg              server.Config
 	engine           engineflags.Flags

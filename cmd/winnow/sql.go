@@ -168,7 +168,8 @@ func (f *sqlFlags) connect(ctx context.Context) (*engine.DB, *engine.Conn, error
 	return db, conn, err
 }
 
-// stdinData returns the function that gives standard input to a statement that reads its rows from it.
+// stdinData returns a function that provides standard input to statements that read the table stdin. That function fails if standard input is a
+// terminal, or if hasStatements says that it already supplies the SQL statements.
 func stdinData(hasStatements bool) func() (io.Reader, error) {
 	return func() (io.Reader, error) {
 		const hint = "pipe the data in, as in: cat a.csv | winnow sql -e 'select * from stdin'"
@@ -325,7 +326,7 @@ func (f *sqlFlags) prepare(ctx context.Context, cl client.Client, sh *shell.Shel
 	return told(sh.RunFile(ctx, f.init, string(b)))
 }
 
-// stateFile returns the path of a file of the shell by the XDG specification; "" if there is no home folder.
+// stateFile returns the path of the shell's state file with the given name, following the XDG specification. It returns "" if there is no home folder.
 func stateFile(name string) string {
 	if dir := os.Getenv("XDG_STATE_HOME"); dir != "" {
 		return filepath.Join(dir, "winnow", name)

@@ -5,7 +5,7 @@ import (
 	"runtime"
 )
 
-// spareThreads is how many more goroutines than cores a server runs in parallel.
+// spareThreads is the amount by which a server's GOMAXPROCS exceeds the number of cores.
 const spareThreads = 2
 
 // addSpareThreads keeps a server responsive while tasks keep all cores busy. Without spare threads, Go polls the network and switches goroutines only

@@ -54,7 +54,8 @@ func uiCommand() *cobra.Command {
 	return cmd
 }
 
-// tablesOf returns the statements that create the temporary tables for the files at paths without examining the files again.
+// tablesOf returns CREATE statements for temporary tables over the files at paths. The statements contain the full table definitions, so running them
+// does not examine the files again.
 func tablesOf(cmd *cobra.Command, e *instance.Engine, paths []string) (statements []string, err error) {
 	ctx, conn := cmd.Context(), e.Connect()
 	conn.SetQuiet()
@@ -71,7 +72,7 @@ func tablesOf(cmd *cobra.Command, e *instance.Engine, paths []string) (statement
 	return statements, err
 }
 
-// definitionOf creates a table on conn, writes the warnings to w, and returns its CREATE TABLE.
+// definitionOf creates the table t on conn, writes any warnings to w, and returns the table's full CREATE TABLE statement.
 func definitionOf(ctx context.Context, conn *coord.Conn, t sample.Named, w io.Writer) (string, error) {
 	res, err := conn.Query(ctx, t.Statement())
 	if err != nil {

@@ -24,7 +24,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// Command returns the command. usage marks an error as a usage error.
+// Command returns the winnow cache command. The function usage wraps an error to mark it as a command-line usage error.
 func Command(usage func(error) error) *cobra.Command {
 	var f instance.CacheConfig
 	cmd := &cobra.Command{
@@ -114,7 +114,8 @@ func show(out io.Writer, c *diskcache.Cache, held []diskcache.Usage) error {
 	return w.Flush()
 }
 
-// clearNamed clears the tables that match name. It is not an error if none match, since the cache is then already in the requested state.
+// clearNamed deletes the cache entries of the tables that match name. It is not an error if no table matches, since the cache is then already in the
+// requested state.
 func clearNamed(out io.Writer, c *diskcache.Cache, held []diskcache.Usage, name string) error {
 	var all []string
 	for _, u := range held {
@@ -133,8 +134,8 @@ func clearNamed(out io.Writer, c *diskcache.Cache, held []diskcache.Usage, name 
 	return err
 }
 
-// meant returns the tables that match name: the table with this full name, or else the tables with this name in any database, or else the queried paths
-// at or below this path.
+// meant returns the tables that the user means by name. It first looks for a table with exactly this full name, then for tables with this name in any
+// database. Finally it treats name as a path and returns the queried paths at or below it.
 func meant(tables []string, name string) []string {
 	among := func(is func(table string) bool) []string {
 		return slices.DeleteFunc(slices.Clone(tables), func(table string) bool { return !is(table) })

@@ -20,8 +20,8 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// Settings are the flags of a command with the source of each value: in order of precedence, the command line, the environment (WINNOW_ and the flag's
-// name), the configuration file, and the defaults.
+// Settings holds the flags of a command and records the source of each value. In order of precedence, the sources are the command line, the environment
+// (WINNOW_ followed by the flag's name), the configuration file, and the defaults.
 type Settings struct {
 	flags    *pflag.FlagSet
 	origin   map[string]string // by flag; none for a default
@@ -29,7 +29,7 @@ type Settings struct {
 	problems []problem
 }
 
-// problem is an invalid value.
+// problem is an error message about an invalid setting.
 type problem struct {
 	line int // of the configuration file, or 0
 	text string
@@ -119,7 +119,7 @@ func (s *Settings) read(file string) {
 	}
 }
 
-// apply sets the flag called key, if it has no value yet.
+// apply sets the flag named by key from one entry of the YAML file, unless the flag already has a value.
 func (s *Settings) apply(file string, key, value *yaml.Node) {
 	at := fmt.Sprintf("%s:%d", file, key.Line)
 	f := s.flags.Lookup(key.Value)
@@ -155,7 +155,7 @@ func yamlError(file string, err error) error {
 	return fmt.Errorf("%s: %s%s", file, text, hint)
 }
 
-// nearest suggests settings with names similar to name.
+// nearest returns a hint for an unknown setting name. The hint suggests similar names, or lists all settings if none is similar.
 func (s *Settings) nearest(name string) string {
 	var names []string
 	s.flags.VisitAll(func(f *pflag.Flag) {
@@ -192,7 +192,7 @@ func scalars(n *yaml.Node) ([]string, error) {
 	return nil, errors.New("expected a value or a list, not nested keys")
 }
 
-// set sets f to a value, or to several if it accepts them.
+// set sets the flag f to the given values. Only a list flag accepts more than one value.
 func set(f *pflag.Flag, values ...string) error {
 	if list, ok := f.Value.(pflag.SliceValue); ok && len(values) != 1 {
 		return list.Replace(values)
@@ -215,7 +215,7 @@ func set(f *pflag.Flag, values ...string) error {
 	return fmt.Errorf("%q: %w", values[0], err)
 }
 
-// Default gives a flag the value of the flag called from, unless it has a value of its own.
+// Default copies the value of the flag named by from to the flag named by flag, unless the latter has already been set.
 func (s *Settings) Default(flag, from string) {
 	if s.origin[flag] != "" {
 		return
@@ -226,7 +226,7 @@ func (s *Settings) Default(flag, from string) {
 	}
 }
 
-// Refuse records a value that has the right type but cannot be used. The message names the source of the value.
+// Refuse records an error for a flag whose value has the right type but cannot be used. The message names the source of the value.
 func (s *Settings) Refuse(flag string, err error) {
 	from, given := s.origin[flag]
 	switch {

@@ -17,10 +17,11 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// archiveVersion is the version of the files that writeArchive writes. If a folder has another version, a new folder is created next to it.
+// archiveVersion is the version of the demo files that writeArchive writes. If an existing demo folder holds another version, a new folder is created
+// next to it.
 const archiveVersion = "1"
 
-// The size of the archive.
+// The size of the generated log archive.
 const (
 	demoDays        = 30
 	demoUsers       = 20_000
@@ -38,7 +39,7 @@ var (
 	demoAgents    = []string{"Mozilla/5.0 (X11; Linux)", "Mozilla/5.0 (Windows NT 6.1)", "curl/7.21", "Googlebot/2.1"}
 )
 
-// writeArchive writes the demo's files under dir unless they exist. It reports whether it wrote them. Their bytes depend only on archiveVersion.
+// writeArchive writes the demo's log files under dir. It returns false if they already exist. The contents of the files depend only on archiveVersion.
 func writeArchive(ctx context.Context, dir string) (bool, error) {
 	mark := filepath.Join(dir, ".archive-"+archiveVersion)
 	if _, err := os.Stat(mark); err == nil {

@@ -133,7 +133,7 @@ func startCluster(dir, cache string) ([]*server.Node, error) {
 	return nodes, nil
 }
 
-// waitForWorkers waits until c knows n workers by gossip.
+// waitForWorkers waits until the coordinator c has discovered n workers through gossip.
 func waitForWorkers(ctx context.Context, c *coord.Coordinator, n int) error {
 	deadline := time.After(15 * time.Second)
 	for {

@@ -1,6 +1,6 @@
 package demo
 
-// tables are the DDL of the archive; %s is its folder.
+// tables holds the DDL statements for the demo's tables. %s is the placeholder for the folder of the generated log files.
 var tables = []string{
 	`create external table if not exists events (ts string, ip string, user_id bigint, url string, status int, bytes bigint, d map<string,string>)
   partitioned by (year string, month string, day string, hour string)

@@ -74,7 +74,8 @@ func (f *Flags) Open(version string, cl instance.Cluster) (*instance.Engine, err
 	return instance.Open(c, version, cl)
 }
 
-// BoundHeap sets the memory limit of this process. With oneQuery, one query runs at a time, so the limit is little more than --memory.
+// BoundHeap sets the Go runtime's memory limit for this process. oneQuery means that the process runs one query at a time, in which case the limit is
+// only slightly above --memory.
 func (f *Flags) BoundHeap(oneQuery bool) error {
 	bytes, err := f.QueryBytes()
 	if err != nil {

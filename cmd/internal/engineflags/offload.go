@@ -16,12 +16,13 @@ type remoteFlags struct {
 	passwordFile string
 }
 
-// variable returns the name of the environment variable that corresponds to a flag, such as WINNOW_SPARK_PASSWORD for _PASSWORD.
+// variable returns the name of one of the remote engine's environment variables. For example, the suffix _PASSWORD gives WINNOW_SPARK_PASSWORD for
+// Spark.
 func (f *remoteFlags) variable(suffix string) string {
 	return "WINNOW_" + strings.ToUpper(f.name) + suffix
 }
 
-// register adds --NAME, which sets url, and --NAME-password-file. tokens is the end of the second flag's description.
+// register adds the flags --NAME, which sets *url, and --NAME-password-file to fs. The argument tokens is extra text for the help of the second flag.
 func (f *remoteFlags) register(fs *pflag.FlagSet, name string, url *string, usage, tokens string) {
 	f.name = name
 	fs.StringVar(url, name, os.Getenv(f.variable("")), usage)
@@ -29,7 +30,7 @@ func (f *remoteFlags) register(fs *pflag.FlagSet, name string, url *string, usag
 		"file containing the password for --"+name+tokens+" (default: "+f.variable("_PASSWORD")+")")
 }
 
-// readPassword sets the password of r, if r has an address.
+// readPassword reads the remote engine's password from its password file or environment variable into r.Password. It does nothing if r has no URL.
 func (f *remoteFlags) readPassword(r *instance.Remote) (err error) {
 	if r.URL != "" {
 		r.Password, err = Password("--"+f.name+"-password-file", f.passwordFile, f.variable("_PASSWORD"))
@@ -45,7 +46,8 @@ func (f *Flags) registerRemotes(fs *pflag.FlagSet) {
 	fs.StringVar(&f.Athena, "athena", os.Getenv("WINNOW_ATHENA"), "AWS Athena workgroup to offload queries to: athena://REGION/WORKGROUP?output=s3://BUCKET/FOLDER")
 }
 
-// Password returns the first line of the file that flag names, or the value of an environment variable if file is "".
+// Password returns the first line of file or, if file is "", the value of the given environment variable. flag is the name of the flag that supplied
+// file, for error messages.
 func Password(flag, file, variable string) (string, error) {
 	if file == "" {
 		return os.Getenv(variable), nil

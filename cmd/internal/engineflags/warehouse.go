@@ -18,9 +18,9 @@ func (f *Flags) RegisterWarehouse(fs *pflag.FlagSet) {
 		"folder that holds the catalog and managed tables; by default it is also looked for in parent folders and in the user's data folder")
 }
 
-// findWarehouse returns the warehouse folder. In order of preference, that is the value of the flag; the nearest folder called warehouse that contains a
-// catalog, in or above the working directory; the user's own warehouse if it exists; or a new one in the working directory, which the first change
-// creates. It ignores folders that another user could have created.
+// findWarehouse returns the warehouse folder. If the user has specified a folder, it returns that one. Otherwise it looks for the nearest folder called
+// warehouse that contains a catalog, in or above the working directory, and then for an existing warehouse in the user's data folder. It ignores folders
+// that another user could have created. If it finds none, it returns a path in the working directory, where the first change creates a new warehouse.
 func (f *Flags) findWarehouse() string {
 	if f.Warehouse != defaultWarehouse || f.set.Changed("warehouse") || os.Getenv("WINNOW_WAREHOUSE") != "" {
 		return f.Warehouse

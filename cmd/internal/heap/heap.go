@@ -11,13 +11,13 @@ import (
 	"github.com/winnowdb/winnow/cmd/internal/start"
 )
 
-// The cost of a garbage collection depends on the number of pointers in use. Most memory of a query has no pointers: batches, hash tables. So the
-// heap may grow by about 60 MB before a collection, and by a quarter if it is large. The runtime alone would collect a small heap many times a
-// second.
+// These constants control how often garbage is collected. The cost of a collection depends on the number of live pointers, and most memory of a query
+// (batches, hash tables) contains none. The heap may therefore grow by about 60 MB between collections, or by a quarter if it is large. By default the
+// runtime would collect a small heap many times a second.
 //
-// The limit is set by a ballast: a large allocation that is never touched, so the system gives it no memory. The limit is then a percentage of the
-// ballast. A percentage of the memory in use alone would have to change after each collection. The runtime would also return memory to the system
-// whenever the process is idle, and would have to fetch and clear it again page by page.
+// This threshold is implemented with a ballast: a large allocation that is never touched, so the operating system gives it no memory. The threshold is
+// then a percentage of the ballast. Without a ballast, the percentage would have to be adjusted after each collection. The runtime would also return
+// memory to the operating system whenever the process is idle, and would have to fetch and clear it again page by page.
 const (
 	ballastBytes = 1 << 30
 	leastPercent = 6  // of what is in use with the ballast
@@ -56,7 +56,8 @@ func Pace() {
 	})
 }
 
-// percentOver returns the percentage by which a heap of live bytes, including the ballast, may grow.
+// percentOver returns the percentage by which the heap may grow before the next collection. live is the size of the live heap in bytes, including the
+// ballast.
 func percentOver(live uint64) int {
 	live = max(live, ballastBytes)
 	return max(leastPercent, int(largePercent*(live-ballastBytes)/live))

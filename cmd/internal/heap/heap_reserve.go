@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reservable reports whether the system allows allocations that are never touched without counting them.
+// reservable reports whether the operating system lets a process allocate memory that does not count against any limit until it is touched.
 func reservable() bool {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_AS, &limit); err != nil || uint64(limit.Cur) < 1<<40 {

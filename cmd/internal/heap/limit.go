@@ -14,8 +14,9 @@ const (
 	heapPercent = 90
 )
 
-// Limit sets the runtime's memory limit, so that garbage is collected before the process uses all of the available memory (0: unknown). Without it
-// the heap grows to twice the memory in use. A process that runs one query at a time passes that query's memory limit as queryBytes, others pass 0.
+// Limit sets the runtime's memory limit, so that garbage is collected before the process runs out of memory. Without a limit, the heap grows to twice
+// the memory in use. available is the available memory in bytes, or 0 if it is unknown. A process that runs one query at a time passes that query's
+// memory limit as queryBytes; other processes pass 0.
 func Limit(available, queryBytes int64) {
 	limit := int64(math.MaxInt64)
 	if available > 0 {

@@ -42,7 +42,7 @@ func (b *buffer) replace(from, to int, text string) {
 	b.at = from + len(text)
 }
 
-// move handles the keys that only move the cursor or change a character, and reports whether k is such a key.
+// move handles the key k if it only moves the cursor or changes a character. It returns false for any other key.
 func (b *buffer) move(k string) bool {
 	switch k {
 	case "\x1b[D", "\x1bOD", "\x02":
@@ -125,7 +125,7 @@ func (b *buffer) wordRight() int {
 	return len(b.text) - len(strings.TrimLeftFunc(right, inWord))
 }
 
-// up moves to the line above and reports whether there is one.
+// up moves the cursor to the line above. It returns false if the cursor is on the first line.
 func (b *buffer) up() bool {
 	from := b.lineStart()
 	if from == 0 {
@@ -137,7 +137,7 @@ func (b *buffer) up() bool {
 	return true
 }
 
-// down moves to the line below and reports whether there is one.
+// down moves the cursor to the line below. It returns false if the cursor is on the last line.
 func (b *buffer) down() bool {
 	end := b.lineEnd()
 	if end == len(b.text) {
@@ -149,7 +149,7 @@ func (b *buffer) down() bool {
 	return true
 }
 
-// column returns the offset of character n of the cursor's line, or its end.
+// column returns the byte offset of character n in the cursor's line, or the offset of the end of the line if the line is shorter.
 func (b *buffer) column(n int) int {
 	for i := range b.text[b.lineStart():b.lineEnd()] {
 		if n == 0 {

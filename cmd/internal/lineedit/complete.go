@@ -52,7 +52,7 @@ func common(items []string) string {
 	return same
 }
 
-// trim shortens text to a number of cells.
+// trim truncates text to a display width of at most the given number of terminal cells.
 func trim(text string, cells int) string {
 	for uniseg.StringWidth(text) > cells {
 		_, n := utf8.DecodeLastRuneInString(text)
@@ -61,7 +61,8 @@ func trim(text string, cells int) string {
 	return text
 }
 
-// press lets Tab move through the menu. It returns true if k needs no other action. Other keys close the menu.
+// press handles the key k while the menu is shown. Tab and Shift-Tab move the selection, and any other key closes the menu. It returns true if k needs
+// no further handling.
 func (m *menu) press(e *Editor, k string) bool {
 	if len(m.Items) == 0 {
 		return false
@@ -80,7 +81,7 @@ func (m *menu) press(e *Editor, k string) bool {
 	return true
 }
 
-// rows draws the menu in at most limit rows.
+// rows renders the menu as lines of text, for a terminal with the given number of columns. It returns at most limit lines.
 func (m *menu) rows(columns, limit int) []string {
 	if len(m.Items) == 0 {
 		return nil

@@ -24,7 +24,7 @@ import (
 // ErrInterrupt is returned when the user presses Ctrl-C.
 var ErrInterrupt = errors.New("interrupt")
 
-// Editor reads input from a terminal. Functions that are nil are not called.
+// Editor reads input from a terminal. Function fields that are nil are not called.
 type Editor struct {
 	In        io.Reader
 	Out       io.Writer
@@ -74,8 +74,8 @@ func New(in, out *os.File) *Editor {
 	}
 }
 
-// Read shows prompt with text to edit and returns the text that was entered. The error is io.EOF for Ctrl-D on empty input, and ErrInterrupt for Ctrl-C,
-// with which Read returns the discarded text.
+// Read shows prompt followed by text, lets the user edit the text, and returns the result. It returns io.EOF if the user presses Ctrl-D on empty input.
+// On Ctrl-C it returns the discarded text and ErrInterrupt.
 func (e *Editor) Read(prompt, text string) (_ string, err error) {
 	restore, err := e.Raw()
 	if err != nil {
@@ -120,7 +120,7 @@ func (e *Editor) finish(mark string) {
 	io.WriteString(e.Out, mark+"\r\n")
 }
 
-// more reads the keys that were typed since the last call.
+// more reads more input from the terminal and appends it to e.pending.
 func (e *Editor) more() error {
 	b := make([]byte, 4096)
 	e.mu.Unlock()
@@ -147,7 +147,8 @@ func (e *Editor) key() (string, error) {
 	}
 }
 
-// keyLength returns the number of bytes of the first key of b; 0 if it is incomplete. Esc belongs to the key after it.
+// keyLength returns the length in bytes of the first keystroke in b, or 0 if the keystroke is incomplete. An Esc byte counts as part of the keystroke
+// that follows it.
 func keyLength(b []byte) int {
 	if len(b) == 0 {
 		return 0
@@ -276,7 +277,7 @@ func (e *Editor) kill(from, to int) {
 	}
 }
 
-// step shows an older or newer entry of the history.
+// step replaces the input with an older history entry if by is negative, or with a newer one if by is positive.
 func (e *Editor) step(by int) {
 	to := e.past + by
 	if to < 0 || to > e.History.Len() {

@@ -8,7 +8,7 @@ import (
 // hintAfter is how long the input must be unchanged before its hint is computed.
 const hintAfter = 150 * time.Millisecond
 
-// ponder calls Hint for the current input, and discards the result for any earlier input.
+// ponder starts computing the hint for the current input by calling e.Hint in the background. It discards the hint for any earlier input.
 func (e *Editor) ponder() {
 	if e.Hint == nil || e.hinted == e.text {
 		return
@@ -47,8 +47,8 @@ func (e *Editor) drop() {
 	e.forget, e.hinted, e.hint = nil, "", ""
 }
 
-// Ask shows a prompt and returns the key in keys that the user types, or the first of keys on Ctrl-C. It accepts only a key that arrives alone: text
-// that was typed before the prompt, or is pasted, is left for Read.
+// Ask shows question and waits until the user types one of the characters in keys, which it returns. On Ctrl-C it returns keys[0]. It accepts only a
+// keystroke that arrives on its own: text that was typed ahead or pasted is left for Read.
 func (e *Editor) Ask(question, keys string) (byte, error) {
 	restore, err := e.Raw()
 	if err != nil {

@@ -20,16 +20,16 @@ type History struct {
 	entries []string
 }
 
-// entry is a line of the file.
+// entry is one line of the history file.
 type entry struct {
 	Time time.Time `json:"datetime"`
 	Text string    `json:"block"`
 }
 
-// maxEntry bounds a line of the file, in bytes.
+// maxEntry is the maximum length in bytes of a line in the history file.
 const maxEntry = 16 << 20
 
-// OpenHistory reads the history from a file. The first entry creates the file. Malformed lines are skipped.
+// OpenHistory reads the history from a file, skipping malformed lines. If the file does not exist, it is created when the first entry is added.
 func OpenHistory(file string) (*History, error) {
 	h := &History{file: file}
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
@@ -65,7 +65,7 @@ func (h *History) Len() int {
 	return len(h.entries)
 }
 
-// remember adds text to the in-memory history unless it repeats the last entry, and reports whether it did.
+// remember adds text to the in-memory history. It returns false, and adds nothing, if text repeats the last entry.
 func (h *History) remember(text string) bool {
 	if n := len(h.entries); n > 0 && h.entries[n-1] == text {
 		return false

@@ -31,8 +31,8 @@ func (s *screen) newRow() {
 	s.col = 0
 }
 
-// add adds a character to the row, or to a new one if it does not fit. It ends a full row immediately, because terminals differ in where they put the
-// cursor after a full row.
+// add appends a character of the given display width to the current row, or to a new row if it does not fit. A row that becomes full is ended
+// immediately, because terminals differ in where they put the cursor after a full row.
 func (s *screen) add(char string, cells int) {
 	if s.col+cells > s.columns && s.col > 0 {
 		s.newRow()
@@ -43,8 +43,8 @@ func (s *screen) add(char string, cells int) {
 	}
 }
 
-// write adds text, whose colour codes occupy no cells. cursor is an offset in text without those codes, or -1 for none. more is the prefix of each
-// continuation line.
+// write appends text to the screen. Colour escape codes in text take up no space. cursor is the cursor's offset in text, not counting those codes, or -1
+// if the cursor is elsewhere. more is the prompt for continuation lines.
 func (s *screen) write(text, more string, cursor int) {
 	plain := 0
 	state := -1
@@ -82,7 +82,7 @@ func (s *screen) write(text, more string, cursor int) {
 	}
 }
 
-// draw shows the prompt, the text and the menu over the previous drawing. last marks the final drawing, which shows the whole text even if that is long.
+// draw redraws the prompt, the text and the completion menu. If last is set, this is the final redraw, which shows the whole text however long it is.
 func (e *Editor) draw(last bool) {
 	columns, height := e.Size()
 	s := &screen{columns: columns}

@@ -18,8 +18,8 @@ import (
 	"github.com/winnowdb/winnow/proto/chart"
 )
 
-// maxKept is the number of rows of a result that \chart can draw. Retaining rows takes time, so a script that does not mention \chart retains only
-// fewKept, in case a later script draws its result.
+// maxKept is the maximum number of result rows that are retained for \chart. Retaining rows takes time, so a script that does not mention \chart retains
+// only fewKept rows, in case a later script draws its result.
 const maxKept, fewKept = 50_000, 1000
 
 // kept holds the last result, for \chart.

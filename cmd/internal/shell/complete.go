@@ -30,7 +30,7 @@ const (
 	aChoice // one of the words of the command's argument
 )
 
-// cursorPlace describes the position of the cursor.
+// cursorPlace describes the syntactic context of the cursor, which determines the possible completions.
 type cursorPlace struct {
 	kind      int
 	start     int      // of the word under the cursor
@@ -107,10 +107,10 @@ func (s *Shell) completion(ctx context.Context, text string, cursor int) lineedi
 	return c
 }
 
-// sourceWords are the words before the name of a table.
+// sourceWords are the keywords that can precede a table name.
 var sourceWords = map[string]bool{"from": true, "join": true, "into": true, "table": true, "update": true, "describe": true, "desc": true, "view": true, "overwrite": true}
 
-// placeOf returns what can be completed at the cursor of text.
+// placeOf returns the completion context at the offset cursor in text.
 func (s *Shell) placeOf(text string, cursor int) cursorPlace {
 	p := cursorPlace{start: cursor}
 	var tokens, before []string // of the statement, and those of them before the word under the cursor
@@ -174,7 +174,7 @@ func inFrom(tokens []string) bool {
 	return false
 }
 
-// sources returns the tables that the statement of tokens reads.
+// sources returns the tables that a statement reads, given its tokens.
 func sources(tokens []string) []source {
 	var out []source
 	for i := 0; i+1 < len(tokens); i++ {
@@ -201,7 +201,7 @@ func sources(tokens []string) []source {
 	return out
 }
 
-// commandPlace returns what can be completed at the cursor in the command of the shell that begins at text[at].
+// commandPlace returns the completion context at the cursor within a backslash command that begins at text[at].
 func (s *Shell) commandPlace(text string, at, cursor int) cursorPlace {
 	line := text[at:cursor]
 	name, arg, begun := strings.Cut(line, " ")

@@ -65,7 +65,7 @@ func (g *Grep) Sources(args []string) []string {
 	return args[1:]
 }
 
-// resolve completes the search from the other flags and the arguments. now is in the zone of the session.
+// resolve fills in g.search from the remaining flags and the arguments. now is the current time in the session's time zone.
 func (g *Grep) resolve(args []string, now time.Time) (err error) {
 	p := &g.search.Pattern
 	switch {
@@ -151,7 +151,7 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 	return r.records > 0, err
 }
 
-// grepRun is one search.
+// grepRun holds the state of one grep invocation.
 type grepRun struct {
 	Grep
 	shell   *Shell
@@ -177,7 +177,7 @@ func (r *grepRun) run(ctx context.Context) error {
 	})
 }
 
-// write writes row i of a result with the columns of Search.Records, unless the row limit for terminal output has been reached.
+// write prints row i of the batch c, which has the columns of Search.Records. It prints nothing once the row limit for terminal output has been reached.
 func (r *grepRun) write(c cells, i int, match bool) error {
 	if r.lines++; r.isCut(r.lines) {
 		return nil
@@ -269,7 +269,8 @@ func (r *grepRun) withContext(ctx context.Context) error {
 	return err
 }
 
-// query runs sql and calls each for every row, unless unwritten, the error from generating sql, is not nil.
+// query runs sql and calls the function each for every result row. unwritten is the error, if any, from generating sql. If it is not nil, query reports
+// it and runs nothing.
 func (r *grepRun) query(ctx context.Context, sql string, unwritten error, each func(c cells, i int) error) error {
 	s := r.shell
 	if unwritten != nil {

@@ -44,7 +44,7 @@ func highlight(d dialect.Dialect, text string) string {
 	return b.String()
 }
 
-// token returns the end of the token of text that begins at i.
+// token returns the end offset of the SQL token that begins at text[i].
 func token(d dialect.Dialect, text string, i int) int {
 	rest := text[i:]
 	switch c := text[i]; {

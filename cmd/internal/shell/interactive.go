@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/planner/parse"
 )
 
-// editor reads one statement or command from an interactive user.
+// editor reads statements and commands, one at a time, from an interactive user.
 type editor interface {
 	// Read shows text to edit and returns the text that was entered. The error is io.EOF for Ctrl-D, and lineedit.ErrInterrupt for Ctrl-C, with
 	// which Read returns the discarded text.
@@ -33,7 +33,7 @@ type plainEditor struct {
 	complete func(text string) bool
 }
 
-// Read ignores text, because a plain terminal cannot edit it.
+// Read implements editor. It ignores the initial text, because a plain terminal cannot edit it.
 func (p *plainEditor) Read(prompt, _ string) (string, error) {
 	fmt.Fprint(p.out, prompt)
 	var text strings.Builder
@@ -50,7 +50,7 @@ func (p *plainEditor) Read(prompt, _ string) (string, error) {
 	}
 }
 
-// Ask reads a line.
+// Ask implements editor. It reads a whole line and takes its first character as the user's choice.
 func (p *plainEditor) Ask(question, keys string) (byte, error) {
 	fmt.Fprint(p.out, question)
 	line, err := p.in.ReadString('\n')

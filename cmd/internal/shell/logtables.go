@@ -20,7 +20,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// logTables are the tables that grep or tail reads. A path becomes temporary tables, which close drops.
+// logTables is the set of tables that grep or tail reads. The files at a path are read through temporary tables, which the close method drops.
 type logTables struct {
 	shell       *Shell
 	tables      []*logsearch.Table
@@ -33,7 +33,8 @@ type logTables struct {
 	lines       bool               // a path is read as lines of text, without inferring its formats
 }
 
-// add adds the tables that arguments name, or all tables of the database if there are none. An argument is a path unless a table has that name.
+// add adds the tables named in args, or all tables of the current database if args is empty. An argument that is not the name of a table is treated as a
+// path.
 func (src *logTables) add(ctx context.Context, args []string) error {
 	if len(args) == 0 {
 		return src.addDatabase(ctx)
@@ -100,7 +101,7 @@ func (src *logTables) leaveOut(name string, why error) {
 	src.shell.warning(fmt.Sprintf("%s is skipped: %v", name, why))
 }
 
-// addPaths adds a table for each kind of file at some paths.
+// addPaths adds a temporary table for each kind of file found at the given paths.
 func (src *logTables) addPaths(ctx context.Context, paths []string) error {
 	if len(paths) == 0 {
 		return nil
@@ -144,7 +145,7 @@ func (src *logTables) addPaths(ctx context.Context, paths []string) error {
 	return nil
 }
 
-// distinct returns paths without any path that another path includes, so that no record is read twice.
+// distinct returns the given paths, omitting those that are already covered by another one, so that no record is read twice.
 func (src *logTables) distinct(paths []string) (kept []string) {
 	given, seen := map[string]bool{}, map[string]bool{}
 	for _, p := range paths {
@@ -177,8 +178,8 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 	return err
 }
 
-// infer creates a table with the inferred format of a group of files. It creates no table if the format is unknown, as for empty files, or if the table
-// would hide some of their text. That is an error if columns are needed.
+// infer creates a table with the inferred format of a group of files. made is false if the format is unknown, as for empty files, or if the table would
+// hide some of the files' text. If the search needs columns (src.needsFormat), the lack of a usable format is an error.
 func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, err error) {
 	warnings, err := src.shell.do(ctx, kind.Statement())
 	if k := diag.KindOf(err); (k == diag.NotFound || k == diag.BadFile) && src.needsFormat {
@@ -205,8 +206,8 @@ func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, 
 	return false, cmp.Or(err, refusal)
 }
 
-// keep removes the tables that lack a time column or another column that the search needs. If every table lacks one, all are retained and the query
-// reports the error.
+// keep removes from src the tables that lack a column that the search needs, such as a time column. If that would remove every table, it removes none,
+// so that the query reports the error.
 func (src *logTables) keep(ctx context.Context, search logsearch.Search) {
 	if len(src.tables) < 2 {
 		return
@@ -232,8 +233,8 @@ func (src *logTables) keep(ctx context.Context, search logsearch.Search) {
 	}
 }
 
-// pruneByTime declares the time columns of the tables created for paths, if their folder names are dates that agree with the first records. One day of
-// slack covers every time zone.
+// pruneByTime enables partition pruning by time for the temporary tables by declaring their time columns. It does so only for tables whose folder names
+// are dates that agree with the first records. It allows one day of slack, which covers every time zone.
 func (src *logTables) pruneByTime(ctx context.Context) error {
 	for _, t := range src.temporary {
 		if t.TimeColumn == "" {
@@ -258,7 +259,7 @@ func (src *logTables) unpruned() []*logsearch.Table {
 	return slices.DeleteFunc(slices.Clone(src.tables), func(t *logsearch.Table) bool { return t.DeclaresTime() || slices.Contains(src.pruned, t) })
 }
 
-// salvage makes the tables created for paths read as much as possible of damaged files.
+// salvage configures the temporary tables to read as much as possible from damaged files.
 func (src *logTables) salvage(ctx context.Context) error {
 	for _, t := range src.temporary {
 		if _, err := src.shell.do(ctx, fmt.Sprintf("alter table %s set tblproperties ('%s'='salvage')", t.From, property.OnBadFile.Key)); err != nil {

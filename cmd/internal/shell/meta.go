@@ -117,7 +117,8 @@ func (s *Shell) help(context.Context, string) error {
 	return nil
 }
 
-// syntax shows the forms of statements that contain all words of topic, or describes the function of that name.
+// syntax implements \h. It shows the syntax of the statements that contain all words of topic. If there are none, it describes the SQL function named
+// topic.
 func (s *Shell) syntax(ctx context.Context, topic string) error {
 	page, _ := docs.Page("statements")
 	var forms, others []string // those that begin with the topic's first word, and the rest
@@ -171,7 +172,7 @@ func hasWords(form, topic string) bool {
 	return len(want) == 0
 }
 
-// choose parses the argument "on" or "off". Without an argument it toggles now, the current value.
+// choose parses the argument "on" or "off". If arg is empty, it returns the opposite of the current value, now.
 func choose(arg string, now bool) (bool, error) {
 	switch strings.ToLower(arg) {
 	case "":
@@ -298,7 +299,7 @@ func (s *Shell) again(ctx context.Context, target string) error {
 	return err
 }
 
-// to writes the output of run to w, and draws no progress over a pager.
+// to calls run with the shell's output redirected to w. The progress line is suppressed meanwhile, so that it is not drawn over a pager.
 func (s *Shell) to(w io.Writer, run func() error) error {
 	if err := s.out.Flush(); err != nil {
 		return s.fail(err)
@@ -320,7 +321,8 @@ func (s *Shell) againVertical(ctx context.Context, target string) error {
 	return s.again(ctx, target)
 }
 
-// edit opens a file, or the last statement, in an editor, and runs the result. An unfinished statement is put on the prompt.
+// edit opens a file, or the last statement if file is "", in the user's text editor, and then runs the edited text. If the text is an unfinished
+// statement, it becomes the initial input of the next prompt instead.
 func (s *Shell) edit(ctx context.Context, file string) error {
 	name := expand(unquote(file))
 	if name == "" {
@@ -351,7 +353,8 @@ func (s *Shell) edit(ctx context.Context, file string) error {
 	return s.run(ctx, file, string(text))
 }
 
-// child runs a program that controls the terminal. Ctrl-C reaches the program too, and Interactive keeps the shell alive.
+// child runs cmd as a child process that takes over the terminal. Ctrl-C reaches both processes; the shell survives because Interactive catches the
+// signal.
 func (s *Shell) child(cmd *exec.Cmd) error {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, s.opts.Err, s.opts.Err
 	if err := cmd.Run(); err != nil {

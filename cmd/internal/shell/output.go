@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 
-// zoneOf returns the time zone in which a result's timestamps are shown: the session's. A client must request it from its server, so zoneOf does
-// that only if the result has such timestamps.
+// zoneOf returns the time zone in which to show the timestamps of a result, which is the session's time zone. A remote client must request the zone from
+// its server, so zoneOf looks it up only if schema has a timestamp column with a time zone.
 func zoneOf(c client.Client, schema *arrow.Schema) *time.Location {
 	for _, f := range schema.Fields() {
 		if datatype.IsZoned(f.Type) {

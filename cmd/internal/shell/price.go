@@ -34,7 +34,7 @@ type priced struct {
 	allowed string
 }
 
-// readLine matches the lines of EXPLAIN about scans.
+// readLine matches a line of EXPLAIN output that describes a table scan.
 var readLine = lazyregexp.New(`^read \S.*: partitions (\d+)/(\d+|\?), files (\d+), bytes (\d+)(?:, requests (\d+))?$`)
 
 // hasPrice reports whether sql begins like a statement that EXPLAIN accepts and that reads tables.
@@ -136,10 +136,11 @@ func (s *Shell) cost(p price) string {
 	return p.String() + ", less than 1s"
 }
 
-// priceWait is how long a statement waits for its scan estimate. A listing that takes longer is not repeated.
+// priceWait is how long a statement waits for its scan estimate before it runs without one. A file listing that takes longer is not repeated.
 const priceWait = 5 * time.Second
 
-// agreed asks the user to confirm a statement that is expected to take long, and reports whether to run it. It asks only once.
+// agreed reports whether sql should run. If the statement is expected to take a long time, it asks the user for confirmation, unless the user has just
+// confirmed the same statement.
 func (s *Shell) agreed(ctx context.Context, sql string) bool {
 	if s.person == nil || s.opts.Ask == 0 || !isTerminal(s.opts.Err) || s.priced.allowed == sql {
 		return true
@@ -179,7 +180,7 @@ const (
 	newShare    = 0.3      // weight of the last statement in the rate
 )
 
-// readSpeed reads the speed that was measured before from a file. It is zero if the file cannot be read.
+// readSpeed loads the previously measured throughput from file. The rate is zero if the file cannot be read.
 func readSpeed(file string) speed {
 	s := speed{file: file}
 	if b, err := os.ReadFile(file); err == nil {
@@ -193,7 +194,7 @@ func readSpeed(file string) speed {
 	return s
 }
 
-// learn adds a measurement: bytes were read in took.
+// learn updates the throughput with a new measurement: the given number of bytes was read in the duration took.
 func (s *speed) learn(bytes int64, took time.Duration) {
 	if bytes < leastRead || took <= 0 {
 		return
@@ -210,7 +211,7 @@ func (s *speed) learn(bytes int64, took time.Duration) {
 	_ = os.WriteFile(s.file, fmt.Appendf(nil, "{\"bytes_per_second\": %.0f}\n", rate), 0o600)
 }
 
-// takes returns how long it takes to read bytes.
+// takes returns the estimated time to read the given number of bytes.
 func (s *speed) takes(bytes int64) time.Duration {
 	rate := s.rate
 	if rate == 0 {

@@ -36,7 +36,7 @@ func (s *Shell) startProgress(ctx context.Context) *progress {
 	return p
 }
 
-// stop clears the line and waits for the drawing goroutine.
+// stop clears the progress line and waits for the drawing goroutine to exit.
 func (p *progress) stop() {
 	p.cancel()
 	<-p.done
@@ -76,7 +76,7 @@ type progressLine struct {
 	from  float64
 }
 
-// text returns the line of a statement that has run for this long.
+// text returns the progress line for a statement that has been running for the duration elapsed.
 func (l *progressLine) text(elapsed time.Duration) string {
 	line := elapsed.Round(100 * time.Millisecond).String()
 	if l.Fraction > 0 {

@@ -49,10 +49,10 @@ const (
 	noColor                                = "\x1b[m"
 )
 
-// cells reads the values of a batch.
+// cells wraps an Arrow record batch with accessors for single values.
 type cells struct{ arrow.Record }
 
-// text returns a string that is valid as long as the batch; "" for NULL.
+// text returns the string in row i of the given column, or "" for NULL. The string is valid only as long as the batch is.
 func (c cells) text(column, i int) string {
 	if a, ok := c.Column(column).(interface{ Value(int) string }); ok && c.Column(column).IsValid(i) {
 		return a.Value(i)
@@ -60,7 +60,7 @@ func (c cells) text(column, i int) string {
 	return ""
 }
 
-// number returns an int or a bigint.
+// number returns the value in row i of the given int or bigint column.
 func (c cells) number(column, i int) int64 {
 	if a, ok := c.Column(column).(*array.Int32); ok {
 		return int64(a.Value(i))
@@ -68,7 +68,8 @@ func (c cells) number(column, i int) int64 {
 	return c.Column(column).(*array.Int64).Value(i)
 }
 
-// eachRow runs a query, calls each for every row and then calls end. It flushes the output after each batch. A returned error has already been shown.
+// eachRow runs a query, calls the function each for every row, and finally calls the function end. It flushes the output after each batch. A returned
+// error has already been shown to the user.
 func (s *Shell) eachRow(ctx context.Context, sql string, each func(c cells, i int) error, end func(coord.Summary) error) error {
 	return s.statement(ctx, sql, func(ctx context.Context, rows client.Rows, bar *progress) error {
 		for rec, err := range render.Batches(ctx, rows.Next) {

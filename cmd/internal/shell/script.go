@@ -18,7 +18,7 @@ import (
 // errQuit is returned by \q, quit and exit.
 var errQuit = errors.New("quit")
 
-// maxSources limits how deeply files can run other files.
+// maxSources is the maximum nesting depth of script files that run other script files.
 const maxSources = 40
 
 // place is the position of the running statement in a file. The zero value means that it is not from a file.
@@ -28,7 +28,8 @@ type place struct {
 	at   int    // offset of the statement
 }
 
-// Run executes the statements of text and shows errors as they occur. It returns the first error, or nil if the reader of the output has closed it.
+// Run executes the statements in text and shows errors as they occur. It returns the first error. An output pipe that its reader has closed does not
+// count as an error.
 func (s *Shell) Run(ctx context.Context, text string) error { return s.run(ctx, "", text) }
 
 // RunFile runs text, the statements of a file or another named source. Errors include the name and the line number.
@@ -87,7 +88,7 @@ func (s *Shell) run(ctx context.Context, file, text string) error {
 	return first
 }
 
-// one runs a statement, or a command that only the shell supports: SOURCE file and !command.
+// one runs a single SQL statement, or one of the commands SOURCE file and !command, which the shell handles itself.
 func (s *Shell) one(ctx context.Context, sql string) error {
 	if command, ok := strings.CutPrefix(sql, "!"); ok {
 		return s.command(ctx, "", `\! `+command)
@@ -131,13 +132,13 @@ func expand(path string) string {
 	return path
 }
 
-// fail shows an error without a position in a statement, and returns it.
+// fail shows err to the user and returns it. It is for errors that have no position within a statement.
 func (s *Shell) fail(err error) error {
 	fmt.Fprintln(s.opts.Err, "winnow: "+s.place.line(0)+redact.Text(err.Error()))
 	return err
 }
 
-// failIf is fail for an error that may be nil.
+// failIf is like fail, but does nothing if err is nil.
 func (s *Shell) failIf(err error) error {
 	if err == nil {
 		return nil
@@ -145,7 +146,7 @@ func (s *Shell) failIf(err error) error {
 	return s.fail(err)
 }
 
-// line returns "file:line: " for an offset in the statement; "" without a file.
+// line returns the prefix "file:line: " for the offset off in the statement. It returns "" if the statement is not from a file.
 func (p place) line(off int) string {
 	if p.file == "" {
 		return ""

@@ -75,7 +75,7 @@ type Shell struct {
 	speed  speed
 }
 
-// shownRows is the number of rows that a terminal shows of a longer result.
+// shownRows is the number of rows to which a long result is truncated on a terminal.
 const shownRows = 40
 
 // New validates opts and returns a Shell.
@@ -118,7 +118,7 @@ func (s *Shell) Close() error {
 	return quiet(err)
 }
 
-// quiet returns nil for the error of a closed pipe: `winnow … | head` is not a failure.
+// quiet returns nil if err is a broken-pipe error, and err otherwise, so that `winnow … | head` is not a failure.
 func quiet(err error) error {
 	if errors.Is(err, syscall.EPIPE) {
 		return nil
@@ -270,7 +270,7 @@ func (s *Shell) summary(sum coord.Summary) {
 	}
 }
 
-// warn writes the last statement's warnings: only the first few kinds, unless all is set.
+// warn writes the last statement's warnings. Unless the argument all is true, it writes only the first few kinds of warning.
 func (s *Shell) warn(all bool) {
 	for i, text := range s.warnings {
 		if i == render.MaxWarnings && !all {

@@ -23,11 +23,11 @@ import (
 // maxLine is the maximum size in bytes of a statement that StdioJSON reads.
 const maxLine = 64 << 20
 
-// pipeSize is the number of bytes of a result that can wait for its reader. A reader then needs only a few reads for each megabyte.
+// pipeSize is the size in bytes to which the buffer of the output pipe is enlarged. The reading process then needs only a few read calls per megabyte.
 const pipeSize = 1 << 20
 
-// StdioJSON reads one {"sql": "…"} per line and writes one response per line. A response is either {"error"} or {"columns", "types", "rows"}, with
-// values formatted as in Hive and with "warnings" if there are any. It returns when in is exhausted.
+// StdioJSON reads one request {"sql": "…"} per line of input and writes one JSON response per line of output, until the input ends. A response has
+// either the member "error" or the members "columns", "types" and "rows", plus "warnings" if there are any. Values are formatted as in Hive.
 func StdioJSON(ctx context.Context, c client.Client, in io.Reader, out io.Writer) error {
 	if f, ok := out.(*os.File); ok {
 		growPipe(f, pipeSize)
@@ -50,7 +50,7 @@ func StdioJSON(ctx context.Context, c client.Client, in io.Reader, out io.Writer
 	return lines.Err()
 }
 
-// appendAnswer appends the line with the response to request.
+// appendAnswer runs one JSON request and appends the response line to dst.
 func appendAnswer(ctx context.Context, dst []byte, c client.Client, request []byte) []byte {
 	var req struct {
 		SQL string `json:"sql"`
@@ -128,7 +128,7 @@ func appendWarnings(dst []byte, rows client.Rows) []byte {
 	return append(dst, ']')
 }
 
-// appendRow appends row i as an array of strings and nulls.
+// appendRow appends row i of cols to dst as a JSON array of strings and nulls.
 func appendRow(dst []byte, cols []arrow.Array, i int, zone *time.Location) []byte {
 	dst = append(dst, '[')
 	for j, col := range cols {
@@ -146,7 +146,8 @@ func appendRow(dst []byte, cols []arrow.Array, i int, zone *time.Location) []byt
 	return append(dst, ']')
 }
 
-// closeText turns the text after the quotation mark at dst[from] into a JSON string.
+// closeText completes a JSON string whose opening quotation mark is at dst[from]. It escapes the text after that mark if necessary, and appends the
+// closing quotation mark.
 func closeText(dst []byte, from int) []byte {
 	switch text := dst[from+1:]; {
 	case plainJSON(text):

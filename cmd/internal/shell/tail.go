@@ -51,7 +51,8 @@ func (t *Tail) Check(args []string) error {
 	return nil
 }
 
-// Tail prints the last records of tables and paths, and with -f the new ones. A returned error has already been shown.
+// Tail prints the last records of the tables and paths in args. With -f it then prints new records as they arrive. A returned error has already been
+// shown to the user.
 func (s *Shell) Tail(ctx context.Context, t Tail, args []string) (err error) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()

@@ -7,7 +7,8 @@ import (
 	"runtime/debug"
 )
 
-// HeapPercent is how much the heap may grow until the program sets its own limit, in percent of the runtime's 4 MB.
+// HeapPercent is the garbage collection percentage (GOGC) that applies until the program sets its own. It scales the runtime's initial heap target of 4
+// MB.
 const HeapPercent = 1200
 
 func init() {

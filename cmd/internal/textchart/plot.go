@@ -19,7 +19,7 @@ type cell struct {
 	colour string
 }
 
-// plot holds the cells of a panel, by row from the bottom.
+// plot holds the character cells of one chart panel. Row 0 is the bottom row.
 type plot struct {
 	cells [][]cell
 	axis  *chart.Axis
@@ -103,7 +103,7 @@ func dotColumn(a *chart.Axis, v float64, width int) int {
 	return max(0, min(2*width-1, int(a.Place(v, float64(2*width)))))
 }
 
-// lines draws each series in dots, and then marks on them if there are several.
+// lines draws each series as a line of braille dots. If there are several series, it adds marker symbols to tell the lines apart.
 func (p *plot) lines() {
 	width := len(p.cells[0])
 	heights := make([][]int, len(p.panel.Series)) // of each line in each column of cells, in dots; 0 where it has none
@@ -142,7 +142,7 @@ func (p *plot) lines() {
 	}
 }
 
-// columns draws upright bars. Where several fall on one column of cells, the tallest is drawn, and low bars are drawn in front of high ones.
+// columns draws vertical bars. If several bars fall on the same column of cells, the tallest is drawn. Low bars are drawn in front of high ones.
 func (p *plot) columns() {
 	width, rows := len(p.cells[0]), float64(len(p.cells)-1)
 	reach := make([]float64, width)

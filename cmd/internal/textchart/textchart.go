@@ -105,7 +105,7 @@ func measure(s string) float64 { return float64(render.Width(s)) }
 
 func pad(s string, width int) string { return s + strings.Repeat(" ", max(0, width-render.Width(s))) }
 
-// bars draws a line for each bar or stack, with its value at the end.
+// bars draws a horizontal bar chart. Each bar or stack of bars takes one line of text, which ends with its value.
 func (d *drawing) bars(p *chart.Panel) {
 	x := &d.chart.X
 	labels := 0

@@ -16,12 +16,12 @@ const hours = 8
 // timeOf returns the start of an hour of the archive. The hours include a midnight and the start of daylight saving time in Europe.
 func timeOf(hour int) time.Time { return time.Date(2024, 3, 30, 21+hour, 0, 0, 0, time.UTC) }
 
-// ids is the number of different ids. Most of them are in few files.
+// ids is the number of distinct values in the id column. Most values occur in only a few files.
 const ids = 600
 
 func idOf(n int) string { return fmt.Sprintf("r%04d", n) }
 
-// words are in all files, and rareWords in few.
+// Words for the log messages. Those in words occur in all files, and those in rareWords in only a few.
 var (
 	words     = [...]string{"error", "GET", "user", "login", "ok", "slow", "disk_full", "a", "42"}
 	rareWords = [...]string{"timeout", "Timeout", "timeouts", "panic", "Straße", "İstanbul", "ÉCHEC", "échec", "\u212aelvin", "kelvin", "x-ray", "日本"}
@@ -66,7 +66,7 @@ func (g *Generator) content(t *table, hour int) string {
 	return text
 }
 
-// lines returns n lines in the order of their times.
+// lines generates n log lines of table t for the given hour, in timestamp order.
 func (g *Generator) lines(t *table, hour, n int) string {
 	var b strings.Builder
 	absent := g.IntN(40) // the value that is NULL in all these lines, if there is such a position
@@ -86,7 +86,7 @@ func (g *Generator) lines(t *table, hour, n int) string {
 
 const null = `\N`
 
-// values returns the values of a line. Each of the last three is a comma-separated list.
+// values generates the column values of one log line. Each of the last three values is a comma-separated list.
 func (g *Generator) values(t *table, at time.Time, hour int) []string {
 	value := func(clean string, dirty ...string) string {
 		switch {
@@ -123,7 +123,7 @@ func (g *Generator) values(t *table, at time.Time, hour int) []string {
 	return values
 }
 
-// line returns values in the format.
+// line encodes values as one log line in the format f.
 func (f format) line(values []string) string {
 	switch f {
 	case csv:
@@ -219,7 +219,7 @@ func (g *Generator) appendToFile() Step {
 	return g.write(Rewrite, f)
 }
 
-// rewriteFile changes digits and words, and keeps the length of the text.
+// rewriteFile returns a step that changes digits and words in a random file without changing the length of its text.
 func (g *Generator) rewriteFile() Step {
 	f := g.anyFile()
 	f.text = strings.NewReplacer("200", "404", "404", "200", "r00", "r01", "r01", "r02", "r02", "r00", "error", "panic", "panic", "error",

@@ -1,5 +1,6 @@
-// Package life generates random steps in the life of a small archive of dirty logs: queries, and changes of files, tables, rules and the cache.
-// The queries repeat, so that they find what earlier ones have cached. The package knows no results; its caller compares two engines.
+// Package life generates random steps in the life of a small archive of logs that contain malformed data. A step is a query, or a change to the files,
+// tables, access rules or cache. Queries are repeated, so that they hit what earlier ones have cached. The package does not predict results; its caller
+// compares two engines instead.
 //
 // Read Generator first, then Step.
 package life
@@ -14,7 +15,7 @@ import (
 // Root is the placeholder for the local folder of the archive in statements and paths.
 const Root = "$ROOT"
 
-// Bucket contains the tables that are not local.
+// Bucket is the S3 bucket that holds the tables that are not stored locally.
 const Bucket = "s3://b"
 
 // Admin is the user who owns the tables. No access rule applies to this user.
@@ -61,7 +62,7 @@ type Step struct {
 	Hurried bool // the next query does not wait until the change of the file has settled
 }
 
-// Query is a query with its session.
+// Query is a SQL query together with the user and the session settings to run it with.
 type Query struct {
 	User     string
 	Settings []string // statements
@@ -90,7 +91,7 @@ func (s Step) String() string {
 	return strings.Join(strings.Fields(fmt.Sprintf("-- %s %s %s", s.Kind, s.Path, s.Text)), " ")
 }
 
-// kind is a kind of step, and how often it is drawn.
+// kind is a kind of step, with a weight that determines how often it is chosen.
 type kind struct {
 	name   string
 	weight int
@@ -140,7 +141,7 @@ func Kinds() (names []string) {
 	return names
 }
 
-// Generator draws the steps of one archive.
+// Generator generates the random steps for one log archive.
 type Generator struct {
 	dice
 	kinds   []kind
@@ -207,7 +208,7 @@ func (g *Generator) Next() (s Step) {
 	return q
 }
 
-// follow schedules the given number of queries and then s as the next steps. It is used to leave states in which little can be cached.
+// follow schedules the given number of queries, and then s, as the next steps. It is used to undo a change under which little can be cached.
 func (g *Generator) follow(queries int, s Step) {
 	for range queries {
 		g.pending = append(g.pending, g.ask())
@@ -227,7 +228,8 @@ func (g *Generator) kill() Step {
 	return Step{Action: Kill, Queries: []Query{q, q}, Choice: 1 + g.Uint64N(1+g.Uint64N(120))}
 }
 
-// killWriter adds a file with a column that is too large for the buffer of an entry. The next steps kill its reader, and remove it.
+// killWriter returns a step that adds a file with a column too large for the write buffer of a cache entry. It schedules further steps that kill a query
+// while it caches that column, and then remove the file.
 func (g *Generator) killWriter() Step {
 	t := g.table
 	f := g.newFile(t, g.IntN(hours))
@@ -259,7 +261,7 @@ func (g *Generator) clear() Step {
 	return Step{Action: Clear, Text: pick(g.dice, "", "default."+g.table.name)}
 }
 
-// rules gives each user a row filter, a mask, both or neither.
+// rules returns a step that replaces the access rules. It randomly gives each user a row filter, a column mask, both or neither.
 func (g *Generator) rules() Step {
 	rules := []string{`{"user": "` + Admin + `", "privileges": ["OWNERSHIP", "SELECT", "INSERT", "DELETE"]}`}
 	for _, user := range limitedUsers {

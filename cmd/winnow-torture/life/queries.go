@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// recipe holds the seeds of a query. Queries with the same shape read the same columns in the same way.
+// recipe holds the random seeds from which a query is built. Queries with the same shape seed read the same columns in the same way.
 type recipe struct {
 	shape   uint64 // columns, operators and clauses
 	values  uint64 // literals
@@ -21,7 +21,7 @@ func (g *Generator) newRecipe() recipe {
 	return recipe{g.Uint64(), g.Uint64(), g.Uint64(), g.Uint64()}
 }
 
-// query returns a recent query of the table, often with one part changed, or a new one.
+// query returns a query on the current table. It is either a new query or a recent one, often with one part changed.
 func (g *Generator) query() Query {
 	t := g.table
 	if len(t.recipes) < recipesPerTable {
@@ -43,7 +43,7 @@ func (g *Generator) query() Query {
 	return g.build(*r)
 }
 
-// draft is a query under construction. Choices of its shape do not depend on the other random sources.
+// draft is a query under construction. The random choices for its shape are independent of those for its literals and its time range.
 type draft struct {
 	*table
 	shape, values, window dice
@@ -202,12 +202,12 @@ func (d *draft) condition(depth int) string {
 	return d.term()
 }
 
-// instant draws a time of the archive, often one at which a file begins.
+// instant returns a random time within the period that the archive covers, often the time at which a file begins.
 func instant(d dice) time.Time {
 	return timeOf(d.IntN(hours + 1)).Add(pick(d, 0, 0, 0, time.Second, -time.Second, 30*time.Minute))
 }
 
-// timeRange returns a window that slides with d.window.
+// timeRange returns a SQL condition that selects a range of time. The start of the range is chosen by d.window.
 func (d *draft) timeRange() string {
 	from := instant(d.window)
 	to := from.Add(time.Duration(pick(d.shape, 1, 3, 5, 24)) * time.Hour)
@@ -225,7 +225,7 @@ func (d *draft) timeExpression() string {
 		"from_utc_timestamp(ts, 'Europe/Berlin')", "to_utc_timestamp(ts, 'Europe/Berlin')", "cast(ts as timestamp)")
 }
 
-// operand returns an expression and a function that draws literals to compare it with.
+// operand returns a SQL expression and a function that generates random literals to compare it with.
 func (d *draft) operand() (string, func() string) {
 	v := d.values
 	switch n := d.shape.IntN(14); {

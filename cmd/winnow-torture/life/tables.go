@@ -17,7 +17,7 @@ const (
 	formats
 )
 
-// column is a column, with the types that it can be given. The first one fits its values.
+// column is a table column with the types that it can be declared as. The first type is the one that matches its values.
 type column struct {
 	name  string
 	types []string
@@ -61,7 +61,7 @@ type table struct {
 	recipes []recipe // of its recent queries
 }
 
-// newTable draws a table. Consecutive values of variant go through all formats in both stores.
+// newTable generates a random table. Consecutive values of variant cycle through all file formats, both on local disk and in S3.
 func (g *Generator) newTable(name string, variant uint64) *table {
 	t := &table{name: name, format: format(variant % uint64(formats)), hourly: !g.oneIn(3), folder: Root + "/" + name}
 	t.packed, t.dirt = pick(g.dice, 0, 2, 4), pick(g.dice, 0, 300, 40, 12)
@@ -105,7 +105,7 @@ func (g *Generator) recreate() Step {
 	return execute("drop table if exists %s; create external table %[1]s %s%s %s location '%s'%s", t.name, t.declaration(), partitions, rowFormat, t.folder, properties)
 }
 
-// linePattern matches the lines of the format regex.
+// linePattern is the regular expression that parses the lines of files in the regex format.
 const linePattern = `<(.*?)> ([^ ]*) ([^ ]*) ([^ ]*) ([^ ]*) ([^ ]*) ([^ ]*) ([^ ]*) "(.*)"`
 
 func execute(text string, args ...any) Step {

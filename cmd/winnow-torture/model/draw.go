@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// kind is a family of steps. draw returns nil if it has nothing to work on.
+// kind is a family of steps. Its draw function generates a random step, or returns nil if the current state offers nothing to apply one to.
 type kind struct {
 	name   string
 	weight int
@@ -60,7 +60,7 @@ func Kinds() (names []string) {
 	return names
 }
 
-// Generator draws the steps of one history.
+// Generator generates the random steps of one history.
 type Generator struct {
 	rnd        *rand.Rand
 	kinds      []kind // each as often as its weight says
@@ -68,8 +68,8 @@ type Generator struct {
 	lastBackup string // its path
 }
 
-// NewGenerator returns a generator that leaves out about half of the kinds. The others then interact more often. If some kinds are preferred, it leaves
-// out nearly all others.
+// NewGenerator returns a generator that omits a random half or so of the kinds of steps, so that the remaining kinds interact more often. If prefer
+// names some kinds, nearly all other kinds are omitted.
 func NewGenerator(rnd *rand.Rand, prefer []string) *Generator {
 	g := &Generator{rnd: rnd}
 	for _, k := range kinds {
@@ -83,8 +83,8 @@ func NewGenerator(rnd *rand.Rand, prefer []string) *Generator {
 // firstTables is the number of tables that a warehouse gets before anything else happens in it.
 const firstTables = 2
 
-// Draw returns a random step for a warehouse. The step's outcome is specified, even when it runs concurrently with other, which may be nil. Most steps
-// that must fail are redrawn.
+// Draw returns a random step for a warehouse. It returns only steps whose outcome is specified, even when they run concurrently with the step other,
+// which may be nil. A step that is bound to fail is usually discarded and generated again.
 func (g *Generator) Draw(all States, warehouse int, other *Step) *Step {
 	for {
 		d := &draft{Generator: g, scope: all[0].scope(warehouse, Admin), other: other}
@@ -131,13 +131,14 @@ func Qualified(name string) string {
 	return "default." + name
 }
 
-// use notes that the step uses a table or folder.
+// use records that the step uses the named table or folder, and returns name.
 func (d *draft) use(name string) string {
 	d.uses = append(d.uses, name)
 	return name
 }
 
-// table draws a table for which fits is true, preferably one that the concurrent step uses. The name is "" if there is none.
+// table picks a random table for which fits returns true, preferring one that the concurrent step uses. The returned name is "" if there is no such
+// table.
 func (d *draft) table(fits func(table) bool) (string, table) {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(d.tables)), func(name string) bool { return !fits(d.tables[name]) })
 	if i := slices.IndexFunc(names, inDatabase); i >= 0 && d.borrows && d.oneIn(2) {
@@ -161,7 +162,7 @@ func anyTable(table) bool { return true }
 
 func partitionedTable(t table) bool { return t.partitioned }
 
-// partitionOf draws a partition, usually one that t has.
+// partitionOf picks a random partition number, usually that of an existing partition of t.
 func (d *draft) partitionOf(t table) int {
 	p := d.rnd.IntN(partitionCount)
 	for range 2 * partitionCount {
@@ -174,12 +175,12 @@ func (d *draft) partitionOf(t table) int {
 
 func partitionClause(p int) string { return fmt.Sprintf("partition (p = '%c')", partitionValues[p]) }
 
-// statement returns a step that consists of one commit.
+// statement returns a step for a SQL statement that takes effect in a single commit.
 func statement(text string, apply func(*effect) verdict) *Step {
 	return &Step{Text: text, Killable: true, Concurrent: true, apply: apply}
 }
 
-// alteration returns a statement that changes the table of that name.
+// alteration returns a step for a SQL statement that modifies the named table by calling change. It returns nil if name is "".
 func alteration(name, text string, change func(*effect, *table) verdict) *Step {
 	if name == "" {
 		return nil
@@ -195,7 +196,7 @@ func alteration(name, text string, change func(*effect, *table) verdict) *Step {
 	})
 }
 
-// table returns a table that the step uses.
+// table looks up a table that the step uses. The verdict is fails if the table does not exist.
 func (e *effect) table(name string) (table, verdict) {
 	t, ok := e.tables[name]
 	return t, max(when(!ok, fails), when(ok && e.stranded(t), unspecified))

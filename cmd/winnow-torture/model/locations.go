@@ -23,7 +23,7 @@ func observedNames() (names []string) {
 	return names
 }
 
-// observe creates the tables of the Observer.
+// observe returns the step that creates the tables of the Observer warehouse, one over each shared folder.
 func observe() *Step {
 	var statements []string
 	tables := map[string]table{}
@@ -39,7 +39,7 @@ func observe() *Step {
 	}}
 }
 
-// location is a path in a statement: a shared folder, or the folder of a managed table followed by rest.
+// location is a path in a statement. It is either a shared folder, or the folder of a managed table with the suffix in the field rest.
 type location struct {
 	shared      string
 	table, rest string
@@ -63,7 +63,8 @@ func (e *effect) resolve(l location) (string, verdict) {
 	return t.folder + l.rest, when(!ok || t.external || e.reading || e.stranded(t), unspecified)
 }
 
-// sharedLocation draws a shared folder for files of a format. Unless it must have partitions, it may be one partition of such a folder.
+// sharedLocation picks a random shared folder for files of format f. If partitioned is false, the result may be the folder of a single partition within
+// a partitioned shared folder.
 func (d *draft) sharedLocation(f format, partitioned bool) location {
 	for {
 		s := pick(d, sharedFolders...)
@@ -75,7 +76,7 @@ func (d *draft) sharedLocation(f format, partitioned bool) location {
 	}
 }
 
-// location is sharedLocation, but sometimes draws a folder of a managed table.
+// location is like sharedLocation, but sometimes picks a folder of a managed table.
 func (d *draft) location(f format, partitioned bool) location {
 	if d.oneIn(3) {
 		if name, t := d.table(func(t table) bool { return !t.external && t.format == f && (t.partitioned || !partitioned) }); name != "" {

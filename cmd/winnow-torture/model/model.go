@@ -1,8 +1,9 @@
-// Package model predicts the rows of tables after a history of statements, without using any of winnow's code. It also generates the statements.
+// Package model predicts the rows of tables after a history (a sequence of statements), without using any of winnow's code. It also generates the
+// statements.
 //
-// Rows are stored in folders, and tables point to folders. A kill or two concurrent statements can have several correct outcomes, so the model is a set
-// of possible states, which each query result narrows. The history is incorrect when no state is left. Steps whose outcome the manual leaves unspecified
-// are not run.
+// Rows are stored in folders, and tables point to folders. A killed statement or two concurrent statements can have several correct outcomes, so the
+// model is a set of possible states. Each query result eliminates the states that contradict it. The history is incorrect when no state is left. Steps
+// whose outcome the manual leaves unspecified are not run.
 //
 // Read States first, then Step.
 package model
@@ -14,7 +15,7 @@ import (
 	"strings"
 )
 
-// The warehouses are numbered. Steps run in the first two. The last one only has a table over each shared folder.
+// The numbers of the warehouses. Steps run in First and Second. Observer only has one table over each shared folder.
 const (
 	First = iota
 	Second
@@ -25,7 +26,7 @@ const (
 // Command is the action that a step performs.
 type Command string
 
-// The commands. Those from PutFile on are done to the warehouse from outside.
+// The commands. PutFile and those after it act on the warehouse from outside winnow.
 const (
 	SQL      Command = ""
 	Vacuum   Command = "vacuum"
@@ -65,7 +66,7 @@ type Step struct {
 	apply   func(*effect) verdict
 }
 
-// Describe returns a command with its arguments.
+// Describe returns the step's command and its arguments as text.
 func (s *Step) Describe() string {
 	switch s.Command {
 	case PutFile:
@@ -76,12 +77,12 @@ func (s *Step) Describe() string {
 	return strings.TrimSpace(string(s.Command) + " " + s.Text + s.Path)
 }
 
-// Exports reports whether the step writes to a folder by its path.
+// Exports reports whether the step writes to a folder that is given by its path and not through a table.
 func (s *Step) Exports() bool {
 	return s.Kind == "unload" || strings.Contains(s.Text, "overwrite directory")
 }
 
-// Resumption returns the step that completes s after a kill, or nil if s is atomic.
+// Resumption returns the step that completes s after s has been killed, or nil if s is atomic.
 func (s *Step) Resumption() *Step {
 	if s.Command != RunNow && s.Command != RunDue && s.Command != Backfill {
 		return nil
@@ -91,7 +92,8 @@ func (s *Step) Resumption() *Step {
 	return &next
 }
 
-// FollowsDirectly reports whether the model holds for s even if nothing has cleaned up after a killed step.
+// FollowsDirectly reports whether s can run directly after the step killed, that is, whether the model is valid for s even if nothing has cleaned up in
+// between.
 func (s *Step) FollowsDirectly(killed *Step) bool {
 	return s.Warehouse == killed.Warehouse && s.Killable && !strings.Contains(s.Text, folderMark)
 }
@@ -122,7 +124,7 @@ func when(condition bool, v verdict) verdict {
 	return succeeds
 }
 
-// effect is the application of a step to a state.
+// effect holds the context for applying one step to one state.
 type effect struct {
 	scope
 	number         int
@@ -132,7 +134,7 @@ type effect struct {
 	choices, asked uint
 }
 
-// either marks a choice point at which both outcomes are correct. The step is applied once for each combination of choices.
+// either returns the branch to take at a point where two behaviours are both correct. The step is applied once for each combination of such choices.
 func (e *effect) either() bool {
 	e.asked++
 	return e.choices>>(e.asked-1)&1 == 1
@@ -153,7 +155,8 @@ func (s *state) outcomes(step *Step, killed bool, f func(*state, verdict)) {
 	}
 }
 
-// without returns s after a step that would have led to next and did not commit. It may have left empty folders.
+// without returns the state that results from s if a step does not commit. next is the state that a commit would have produced. The step may still have
+// left empty folders behind.
 func (s *state) without(next *state) *state {
 	out := s.clone()
 	touch := func(have, wanted folders) {
@@ -173,7 +176,7 @@ func (s *state) without(next *state) *state {
 // States are the states that agree with all query results so far.
 type States []*state
 
-// Or returns the union of all and more.
+// Or returns the union of the receiver and the given states.
 func (all States) Or(more ...*state) States {
 	for _, s := range more {
 		if !slices.ContainsFunc(all, func(have *state) bool { return reflect.DeepEqual(have, s) }) {
@@ -209,8 +212,8 @@ func (all States) After(step *Step, outcome Outcome) (out States) {
 	return out
 }
 
-// AfterBoth returns the states after two concurrent steps, which are the states after running them serially. A step may lose a conflict only to a step
-// that succeeds and uses the same rows.
+// AfterBoth returns the possible states after the concurrent steps a and b have ended with the outcomes ofA and ofB. These are the states after running
+// the steps serially in either order. A step may fail with a conflict only if the other step succeeds and uses the same rows.
 func (all States) AfterBoth(a, b *Step, ofA, ofB Outcome) States {
 	if ofA == Conflicted && (ofB != Succeeded || !all.meet(a, b)) {
 		ofA = Refused
@@ -240,7 +243,8 @@ func (all States) meet(a, b *Step) bool {
 	})
 }
 
-// Specifies reports whether the manual specifies the outcome of step. If other is not nil, that must hold whichever of the two runs first.
+// Specifies reports whether the manual specifies the outcome of step. If a concurrent step is passed as other, the outcomes of both must be specified
+// regardless of which runs first.
 func (all States) Specifies(step, other *Step) bool {
 	if other != nil {
 		return all.Specifies(step, nil) && all.Specifies(other, nil) &&
@@ -268,7 +272,7 @@ type Query struct {
 // Failure is the result of a query that fails.
 const Failure = "an error"
 
-// Answer returns the result that consists of these rows, each with | between its values.
+// Answer returns the canonical form of a query result with the given rows. The values within a row are separated by |.
 func Answer(rows []string) string { return fmt.Sprintf("%q", slices.Sorted(slices.Values(rows))) }
 
 func (s *state) answer(q Query) string {
@@ -322,7 +326,7 @@ func (all States) Queries(warehouse int) (queries []Query) {
 	return queries
 }
 
-// Begin returns the state without any table, and the steps that prepare the warehouses.
+// Begin returns the initial state, which has no tables, and the steps that prepare the warehouses.
 func Begin() (States, []*Step) {
 	s := &state{shared: folders{}, backups: map[string]warehouse{}}
 	var steps []*Step

@@ -11,7 +11,7 @@ func (e *effect) exists(folder string) bool {
 	return len(files) > 0 || used && e.either()
 }
 
-// register ends the discovery of t's partitions: those that have a folder now are registered.
+// register turns off partition discovery for t, and registers the partitions whose folders currently exist.
 func (e *effect) register(t *table) {
 	for p, part := range t.partitions {
 		if t.discovered && !e.exists(part.folder) {
@@ -21,7 +21,7 @@ func (e *effect) register(t *table) {
 	t.discovered = false
 }
 
-// partitionChange is alteration for a table with partition columns.
+// partitionChange is like alteration, but for an ALTER TABLE action that fails unless the table is partitioned.
 func partitionChange(name, action string, change func(*effect, *table) verdict) *Step {
 	return alteration(name, "alter table "+name+" "+action, func(e *effect, t *table) verdict {
 		if !t.partitioned {
@@ -60,7 +60,8 @@ func (d *draft) addPartition() *Step {
 	return step
 }
 
-// locatePartition gives a partition a location. A managed table over the files of another managed table is unspecified.
+// locatePartition sets the location and format of partition p of t. The outcome is unspecified if t is a managed table and the location belongs to a
+// managed table.
 func (e *effect) locatePartition(t *table, p int, at location, f format) verdict {
 	folder, v := e.resolve(at)
 	t.partitions[p] = partition{folder, f}
@@ -79,7 +80,7 @@ func (d *draft) movePartition() *Step {
 	})
 }
 
-// release removes a partition from t. Its files go with it if t owns them, unless another table reads them.
+// release removes partition p from t. If t owns the partition's files, they are removed too, unless another table reads them.
 func (e *effect) release(t *table, p int) (v verdict) {
 	folder := t.partitions[p].folder
 	t.partitions[p] = partition{}
@@ -107,7 +108,8 @@ func (d *draft) dropPartition() *Step {
 	})
 }
 
-// handOver makes partition p of from partition q of to, which may be the same table. The files move if from owns them.
+// handOver moves partition p of the source table (from) to partition q of the destination table (to). The two may be the same table. The files are moved
+// too if the source table owns them.
 func (e *effect) handOver(from, to *table, p, q int) (v verdict) {
 	part := from.partitions[p]
 	if part.folder == "" || to.partitions[q].folder != "" {
@@ -159,7 +161,8 @@ func (d *draft) exchangePartition() *Step {
 	})
 }
 
-// repair registers the folders that no partition has. If there is no such folder, partition discovery stays on.
+// repair generates an MSCK REPAIR TABLE step, which registers the folders that do not yet belong to a partition. If there is no such folder, partition
+// discovery stays on.
 func (d *draft) repair() *Step {
 	name, _ := d.table(partitionedTable)
 	return alteration(name, "msck repair table "+name, func(e *effect, t *table) verdict {

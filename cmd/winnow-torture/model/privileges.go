@@ -57,7 +57,7 @@ func (s scope) may(t table, wanted privileges) bool {
 
 func (s scope) masked(name string) bool { return s.user == bob && name == maskedTable }
 
-// removes returns the verdict on the user removing rows of t. Users may not remove values that they cannot see.
+// removes returns the required outcome when the user removes rows from t. Users may not remove values that they cannot see.
 func (s scope) removes(name string, t table) verdict {
 	v := max(when(!s.may(t, deleting) || s.masked(name), fails), when(!s.may(t, selecting), mayFail))
 	for _, folder := range t.folders() {
@@ -66,7 +66,7 @@ func (s scope) removes(name string, t table) verdict {
 	return v
 }
 
-// reaches returns the verdict on the user replacing the files at a path. That requires all privileges on each table that reads the path.
+// reaches returns the required outcome when the user replaces the files in folder. The user needs all privileges on each table that reads the folder.
 func (s scope) reaches(folder string) (v verdict) {
 	for name, t := range s.tables {
 		if t.near(folder) && (!s.may(t, allPrivileges) || s.masked(name)) {
@@ -79,7 +79,8 @@ func (s scope) reaches(folder string) (v verdict) {
 	return v
 }
 
-// drawUser sometimes lets a user other than the administrator run the step, more often one who has privileges on the table.
+// drawUser picks the user who runs the step. It sometimes picks a user other than the administrator, and does so more often if that user has privileges
+// on the named table.
 func (d *draft) drawUser(name string) {
 	d.user = pick(d, ann, bob)
 	if privileged := d.may(d.tables[name], inserting) || d.may(d.tables[name], deleting); d.oneIn(4) == privileged {
@@ -103,7 +104,7 @@ func (d *draft) grant() *Step {
 	})
 }
 
-// renewRole replaces the role by another one of the same name, which has no privileges.
+// renewRole generates a step that drops the role and creates it again, so that it loses all its privileges.
 func (d *draft) renewRole() *Step {
 	return &Step{Text: "drop role staff; " + createRole, apply: func(e *effect) verdict {
 		for name, t := range e.tables {

@@ -17,7 +17,8 @@ func literal(text string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, "'", `\'`, "\n", `\n`, "\r", `\r`, "\t", `\t`, "\x01", `\001`).Replace(text) + "'"
 }
 
-// holds returns the verdict on storing the rows in this format. A line break is rejected; other harsh strings are altered, with a warning.
+// holds returns the required outcome of storing rows in the format f. In plain text, a string with a line break is rejected, and the other strings in
+// harshTexts are altered with a warning.
 func (f format) holds(rows []row) (v verdict) {
 	for _, r := range rows {
 		if f == plainText && slices.Contains(harshTexts, r.text) {
@@ -34,7 +35,7 @@ func (f format) clause() string {
 	return " stored as textfile"
 }
 
-// newRows draws rows with ids that no other row has.
+// newRows generates random rows with unique ids.
 func (d *draft) newRows(texts []string) []row {
 	rows := make([]row, 1+d.rnd.IntN(3))
 	for i := range rows {
@@ -44,7 +45,7 @@ func (d *draft) newRows(texts []string) []row {
 	return rows
 }
 
-// source is a query with the columns id, s and p.
+// source is a query that supplies the rows for a write. Its columns are id, s and p.
 type source struct {
 	values []row  // if it reads no table
 	table  string // "": none
@@ -53,7 +54,7 @@ type source struct {
 	even   bool // it leaves out odd ids
 }
 
-// idRange exceeds the number of new rows in a history.
+// idRange is an upper bound on the number of new rows in a history.
 const idRange = 10000
 
 func (d *draft) source() source {
@@ -118,7 +119,7 @@ func rowsOf(rows []row, p int) []row {
 	return slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.p != p })
 }
 
-// add writes a file of the step.
+// add records that the step writes a file with the given rows to folder.
 func (e *effect) add(folder string, f format, rows []row) {
 	e.written = append(e.written, folder)
 	files := slices.Clip(e.files(folder))
@@ -129,7 +130,8 @@ func (e *effect) add(folder string, f format, rows []row) {
 	e.setFiles(folder, files)
 }
 
-// clear replaces the files of a folder. Unless the folder is owned, only force replaces files that another catalog or program wrote.
+// clear removes the files of a folder that is being overwritten. owned says whether the table owns the folder. If it does not, files that another
+// catalog or program wrote can be removed only if force is set.
 func (e *effect) clear(folder string, owned, force bool) (v verdict) {
 	for _, f := range e.files(folder) {
 		exported := e.exporter != "" || f.exporter != "" // no privileges protect exports, so users may be kept to their own

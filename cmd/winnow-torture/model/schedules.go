@@ -9,13 +9,14 @@ import (
 // Schedule is the name of the scheduled query of a warehouse.
 const Schedule = "q"
 
-// pastDays is how far a backfill can go back before the beginning of the history.
+// pastDays is the number of days before the start of the history that a backfill can cover.
 const pastDays = 4
 
 // Noon returns the time at which the steps of a day run. That day's run of the scheduled query is due by then.
 func Noon(day int) time.Time { return time.Date(2040, 3, 10+day, 12, 0, 0, 0, time.UTC) }
 
-// schedule is a daily INSERT. Its rows have the planned day as their string value, or are those of a table. Each run looks its tables up by name.
+// schedule is a scheduled query that runs an INSERT daily. It inserts either the rows of a table, or literal rows whose string value is the scheduled
+// date. Each run looks its tables up by name.
 type schedule struct {
 	defined    bool
 	paused     bool
@@ -82,7 +83,7 @@ func (e *effect) hasTables() bool {
 	return to && (from || e.schedule.from.table == "")
 }
 
-// try returns the state after a run of the scheduled query for a day.
+// try returns the state that would result from running the scheduled query for the given day. It does not modify e.
 func (e *effect) try(day int) (*state, verdict) {
 	q, next := e.schedule, e.state.clone()
 	if !q.defined {
@@ -119,8 +120,8 @@ func (e *effect) runDue() (v verdict) {
 	return v
 }
 
-// report draws a command that runs the scheduled query. A killed command is followed by RunDue. RunNow and Backfill wait until no run is due, so that
-// this RunDue has nothing else to do.
+// report generates a command that runs the scheduled query. If such a command is killed, a RunDue step follows it. RunNow and Backfill are generated
+// only when no run is due, so that this RunDue step has nothing else to do.
 func (d *draft) report() *Step {
 	if !d.schedule.defined {
 		return nil

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// row is a row as a statement selects it: p is the value of the partition column.
+// row is a row as a query returns it. Its field p identifies the value of the partition column.
 type row struct {
 	id   int
 	text string
@@ -53,7 +53,7 @@ type partition struct {
 	format format
 }
 
-// shape holds the properties that the text of a statement depends on.
+// shape holds the properties of a table's schema that affect the text of statements on the table.
 type shape struct {
 	partitioned bool
 	renamed     bool // the text column is called note, not s
@@ -79,7 +79,7 @@ func (t *table) defaultFolder(p int) string {
 	return t.folder + "/p=" + partitionValues[p:p+1]
 }
 
-// place gives t a folder. The partitions follow unless they are registered.
+// place sets the folder of t. It also updates the folders of the partitions, except for partitions that are registered in the catalog.
 func (t *table) place(folder string) {
 	t.folder = folder
 	for p := range t.partitions {
@@ -162,7 +162,7 @@ func (s *state) clone() *state {
 	return &out
 }
 
-// scope is a state as one user of one warehouse sees it.
+// scope is a view of a state for one user of one warehouse.
 type scope struct {
 	*state
 	*warehouse
@@ -185,10 +185,10 @@ func (s scope) files(folder string) []file { return s.foldersOf(folder)[folder] 
 
 func (s scope) setFiles(folder string, files []file) { s.foldersOf(folder)[folder] = files }
 
-// unknown reports whether f has the catalog's tag although the catalog has not committed it.
+// unknown reports whether the file f is tagged as written by this catalog, although the catalog has no record of committing it.
 func (s scope) unknown(f file) bool { return f.tag == s.tag && !s.known[f.write] }
 
-// stranded reports whether t is a managed table with unknown files, which cannot be read.
+// stranded reports whether t is a managed table that cannot be read because it contains files that its catalog has not committed (see unknown).
 func (s scope) stranded(t table) bool {
 	return !t.external && slices.ContainsFunc(t.partitions[:], func(p partition) bool { return slices.ContainsFunc(s.files(p.folder), s.unknown) })
 }
@@ -218,7 +218,7 @@ func (s scope) readByOthers(t table, folder string) bool {
 	return false
 }
 
-// defined reports whether the manual says what each table of the state returns.
+// defined reports whether the manual specifies the result of querying each table in s.
 func (s *state) defined() bool {
 	for i := range s.warehouses {
 		in := s.scope(i, Admin)

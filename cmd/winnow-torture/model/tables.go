@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// definition returns CREATE TABLE without a location.
+// definition returns the CREATE TABLE statement for t, without a LOCATION clause.
 func definition(name string, t table) string {
 	kind, partition := "", ""
 	if t.external {
@@ -18,7 +18,7 @@ func definition(name string, t table) string {
 	return fmt.Sprintf("create %stable %s (id int, s string)%s%s", kind, name, partition, t.format.clause())
 }
 
-// newName draws the name of a new table, usually a free one.
+// newName picks a random name for a new table, usually one that is not in use.
 func (d *draft) newName() string {
 	name := pick(d, tableNames[:]...)
 	if d.remote && d.oneIn(2) {
@@ -32,13 +32,13 @@ func (d *draft) newName() string {
 	return d.use(name)
 }
 
-// free returns the verdict on giving a table this name.
+// free returns the required outcome of giving a table this name. It is fails if the name is taken or its database does not exist.
 func (e *effect) free(name string) verdict {
 	_, taken := e.tables[name]
 	return when(taken || inDatabase(name) && !e.database, fails)
 }
 
-// create adds t. A managed table gets a new folder; an external table gets the folder of at.
+// create adds the table t under the given name. A managed table gets a new folder. An external table gets the folder that the location at refers to.
 func (e *effect) create(name string, t table, at location) (v verdict) {
 	if v = e.free(name); v != succeeds {
 		return v
@@ -102,7 +102,8 @@ func (d *draft) createAs() *Step {
 	})
 }
 
-// replaceTable puts a managed table in the place of another one, whose grants it keeps. Its query may read the old table.
+// replaceTable generates a CREATE OR REPLACE TABLE … AS SELECT step. The new table is managed and inherits the grants of the old table. The SELECT may
+// read the old table.
 func (d *draft) replaceTable() *Step {
 	name, _ := d.table(anyTable)
 	if name == "" {
@@ -136,7 +137,8 @@ func (t table) near(folder string) bool {
 	return slices.ContainsFunc(t.folders(), func(own string) bool { return overlap(own, folder) })
 }
 
-// moveFiles notes that files of a managed table leave their folder, where an older catalog would look for them.
+// moveFiles records that files of a managed table have left their folder. A saved copy of the catalog would still look for them there, so it can no
+// longer be restored.
 func (e *effect) moveFiles() {
 	if e.index == First {
 		e.saved = nil
@@ -184,7 +186,7 @@ func (d *draft) undrop() *Step {
 	})
 }
 
-// vacuum empties the trash. It can leave dropped tables there if it is killed, or if a query may still read them.
+// vacuum generates a step that empties the trash. Dropped tables can remain in the trash if the step is killed, or if a query may still read them.
 func (d *draft) vacuum() *Step {
 	return &Step{Command: Vacuum, Killable: true, apply: func(e *effect) verdict {
 		e.dropped = slices.DeleteFunc(e.dropped, func(droppedTable) bool { return !e.killed && !e.reading || e.either() })

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// slowQuery begins or ends a query of the first warehouse. While it runs, replaced files and dropped tables stay in their places.
+// slowQuery generates a step that begins or ends a long-running query in the first warehouse. While the query runs, the files of overwritten and dropped
+// tables stay in place.
 func (d *draft) slowQuery() *Step {
 	if d.index != First {
 		return nil
@@ -27,7 +28,7 @@ func (d *draft) slowQuery() *Step {
 	return step
 }
 
-// copyWarehouse puts a copy of the first warehouse in the place of the second.
+// copyWarehouse generates a step that replaces the second warehouse with a copy of the first.
 func (d *draft) copyWarehouse() *Step {
 	if _, shares := d.warehouses[First].tables["d.a"]; !shares && d.oneIn(2) {
 		return nil
@@ -52,8 +53,9 @@ func (s scope) managesOutside() bool {
 	})
 }
 
-// onBorrowed returns the verdict on a step of a copy that uses the database of its original. A step that only removes or moves may succeed or
-// not, but changes nothing for the original. The model does not follow these tables of the copy.
+// onBorrowed returns the required outcome of a step that runs in a copied warehouse and uses a database whose folders belong to the original warehouse.
+// A step that only removes or moves data may succeed or fail, but must change nothing in the original. The model does not track the copy's tables in
+// that database.
 func onBorrowed(step *Step) verdict {
 	removes := slices.Contains([]string{"drop", "rename", "truncate", "delete", "drop partition", "rename partition"}, step.Kind)
 	if removes && !slices.ContainsFunc(step.uses, func(name string) bool { return !inDatabase(name) }) {
@@ -62,7 +64,7 @@ func onBorrowed(step *Step) verdict {
 	return unspecified
 }
 
-// olderCatalog copies the file of the first catalog, or puts that copy back.
+// olderCatalog generates a step that saves a copy of the first warehouse's catalog file, or that restores the saved copy.
 func (d *draft) olderCatalog() *Step {
 	d.index = First
 	if d.saved == nil {
@@ -81,7 +83,7 @@ func (d *draft) olderCatalog() *Step {
 	}}
 }
 
-// backUpOrRestore backs up the first warehouse, or restores the backup in the place of the second.
+// backUpOrRestore generates a step that backs up the first warehouse, or that replaces the second warehouse with the last backup.
 func (d *draft) backUpOrRestore() *Step {
 	if d.lastBackup != "" && d.other == nil && !d.oneIn(3) {
 		path := d.lastBackup
@@ -113,7 +115,7 @@ func (d *draft) backUpOrRestore() *Step {
 	}}
 }
 
-// gather moves all managed data into the warehouse's folder, and forgets the trash.
+// gather moves the data of all managed tables into the warehouse's folder, and discards the dropped tables.
 func (s scope) gather() {
 	s.derived = s.managesOutside()
 	s.dropped, s.remote, s.copied = nil, false, false
@@ -153,7 +155,8 @@ func (s scope) gather() {
 	}
 }
 
-// adopt gives the catalog a new tag, so that unknown files are treated as files of another warehouse.
+// adopt generates a restore --adopt step. It gives the catalog a new tag, so that files that the catalog has not committed are treated as files of
+// another warehouse.
 func (d *draft) adopt() *Step {
 	if name, _ := d.table(d.stranded); name == "" && (!d.copied || !d.oneIn(4)) {
 		return nil

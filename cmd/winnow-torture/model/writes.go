@@ -11,7 +11,7 @@ const (
 	forceSQL = "set winnow.force.overwrite = true; "
 )
 
-// target is a table or partition that gets rows.
+// target is the table or partition that a statement writes to.
 type target struct {
 	name             string
 	shape            shape
@@ -19,7 +19,7 @@ type target struct {
 	overwrite, force bool
 }
 
-// target draws a target; the name is "" if there is no table.
+// target picks a random table or partition to write to. The name in the result is "" if there is no table.
 func (d *draft) target() target {
 	name, t := d.table(anyTable)
 	to := target{name: name, shape: t.shape, overwrite: d.oneIn(2)}
@@ -29,7 +29,7 @@ func (d *draft) target() target {
 	return to
 }
 
-// clause returns INSERT … SELECT without FROM.
+// clause returns the INSERT … SELECT statement for the target, without its FROM clause.
 func (to target) clause(name string) string {
 	verb, partition, columns := "into", "", "id, s"
 	if to.overwrite {
@@ -54,7 +54,7 @@ func forced(force bool) string {
 	return ""
 }
 
-// open returns the table of a target, if the user may write to it.
+// open returns the table that a write targets, with a verdict that says whether the user may write to it.
 func (e *effect) open(to target) (table, verdict) {
 	t, v := e.table(to.name)
 	if v != succeeds {
@@ -80,7 +80,8 @@ func (e *effect) prepare(t *table, p int, to target) (v verdict) {
 	return max(v, when(e.readByOthers(*t, part.folder) && to.overwrite, mayFail))
 }
 
-// newPartition registers a partition in its default folder. If another partition is stored there, the statement may fail or take a new folder.
+// newPartition registers partition p of t in its default folder. If another partition is stored there, the statement may either fail or use a new
+// folder.
 func (e *effect) newPartition(t *table, p int) verdict {
 	folder := t.defaultFolder(p)
 	taken := t.reads(folder)
@@ -153,7 +154,7 @@ func (d *draft) multiInsert() *Step {
 	})
 }
 
-// export is a folder that gets rows without a table.
+// export describes a write of rows directly to a folder, without a table.
 type export struct {
 	folder      string
 	format      format
@@ -294,7 +295,7 @@ func (d *draft) delete() *Step {
 	})
 }
 
-// putFile draws a step in which another program puts a text file into a shared folder.
+// putFile generates a step in which another program puts a text file into a shared folder.
 func (d *draft) putFile() *Step {
 	folder, rows := d.sharedLocation(plainText, false).shared, d.newRows(awkwardTexts)
 	var text strings.Builder

@@ -27,7 +27,7 @@ const (
 	metadataTimeout = 2 * time.Second
 )
 
-// Config says how to reach a service. The zero value uses the environment and the shared configuration files of the AWS tools.
+// Config specifies how to connect to an AWS service. The zero value uses the environment and the shared configuration files of the AWS tools.
 type Config struct {
 	Region  string        // "" uses the region of the environment
 	Profile string        // of the shared files; "" is AWS_PROFILE, then "default"

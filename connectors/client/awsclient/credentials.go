@@ -38,7 +38,7 @@ type Credentials struct {
 	running *renewal  // nil if no renewal is in progress
 }
 
-// renewal is one call of the source. Its result is valid once done is closed.
+// renewal is one request to the credentials provider. Its result is valid once done is closed.
 type renewal struct {
 	done  chan struct{}
 	creds aws.Credentials
@@ -61,8 +61,8 @@ func (c *Credentials) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	return r.wait(ctx)
 }
 
-// Renew reports whether a request that was signed with used and failed with err should be retried. That is the case if the server says that the
-// credentials have expired, and there are new ones now.
+// Renew reports whether a request that failed with err should be retried with new credentials. used holds the credentials that the request was signed
+// with. Renew returns true if the server reported them as expired and different credentials are now available.
 func (c *Credentials) Renew(ctx context.Context, used aws.Credentials, err error) bool {
 	if !expired(Code(err)) {
 		return false
@@ -105,8 +105,8 @@ func (r *renewal) wait(ctx context.Context) (aws.Credentials, error) {
 	}
 }
 
-// fetch gets credentials from the source. If that fails, the old credentials are used until they expire. Those of an instance role are used even
-// longer, because Amazon extends them while the metadata service is unreachable.
+// fetch gets new credentials from the provider. If that fails, the old credentials are used until they expire. The credentials of an EC2 instance role
+// are used even after that, because Amazon extends them while the metadata service is unreachable.
 func (c *Credentials) fetch(r *renewal) {
 	defer close(r.done)
 	ctx, cancel := context.WithTimeout(context.Background(), renewTimeout)

@@ -67,7 +67,7 @@ func Response(err error) *http.Response {
 	return nil
 }
 
-// Code returns the code of an error document, such as "SlowDown", or "".
+// Code returns the AWS error code in err, such as "SlowDown", or "" if there is none.
 func Code(err error) string {
 	var api smithy.APIError
 	if errors.As(err, &api) {

@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 )
 
-// Class says how to react to a failed request.
+// Class is the category of a failed request. It determines whether and how the request is retried.
 type Class int
 
 const (
@@ -44,7 +44,7 @@ type Failure struct {
 func (f *Failure) Error() string { return f.Err.Error() }
 func (f *Failure) Unwrap() error { return f.Err }
 
-// The error codes with which Tencent's and Alibaba's servers refuse a bucket name in the path.
+// The error codes with which Tencent's and Alibaba's servers reject path-style requests, which have the bucket name in the URL path.
 const (
 	HostWanted   = "PathStyleDomainForbidden"
 	DomainWanted = "SecondLevelDomainForbidden"
@@ -57,14 +57,14 @@ const (
 	maxAfter   = 30 * time.Second // the longest Retry-After that is obeyed
 )
 
-// Retrier is the only retry loop. No layer below it retries.
+// Retrier retries failed requests. It is the only retry loop: the layers below it do not retry.
 type Retrier struct {
 	total, refused time.Duration
 	loop           backoff.Loop
 }
 
-// NewRetrier returns a Retrier that retries one request for the duration total. A refused connection or an unknown host is retried only for the
-// duration refused, because the user has probably mistyped the address.
+// NewRetrier returns a Retrier. total is how long it retries one request. refused is a separate time limit that applies after a refused connection or an
+// unknown host, because the user has then probably mistyped the address.
 func NewRetrier(total, refused time.Duration, m *sys.Machine) *Retrier {
 	retryable := func(err error) bool {
 		var f *Failure
@@ -138,14 +138,14 @@ func Classify(err error) *Failure {
 	return f
 }
 
-// isTransport reports whether the request or its response was lost on the way.
+// isTransport reports whether err is a network error, which means that the request or its response was lost in transit.
 func isTransport(err error) bool {
 	var op *net.OpError
 	var send interface{ ConnectionError() bool }
 	return errors.As(err, &op) || errors.As(err, &send) && send.ConnectionError()
 }
 
-// ClassOf classifies a response by its status, which may be 0, and the code of its error document.
+// ClassOf classifies a response by its HTTP status, which may be 0, and its AWS error code.
 func ClassOf(status int, code string) Class {
 	switch code {
 	case "ServiceUnavailable", "TooManyRequests", "KMS.ThrottlingException":
@@ -169,7 +169,7 @@ func ClassOf(status int, code string) Class {
 	return Final
 }
 
-// retryAfter parses a Retry-After header in seconds. Stores do not use its other form, a date.
+// retryAfter parses a Retry-After header that gives a number of seconds. Object stores do not use the header's other form, a date.
 func retryAfter(header string) time.Duration {
 	seconds, err := strconv.ParseFloat(header, 64)
 	if err != nil || !(seconds > 0) {

@@ -74,8 +74,8 @@ func NewService(api API, cfg Config, m *sys.Machine) (*Service, error) {
 	}, nil
 }
 
-// endpointOf returns the URL that is configured for the API, or else Amazon's own. Amazon's URL is derived from the URL of STS, which exists in every
-// region.
+// endpointOf returns the endpoint URL that is configured for the API, or else Amazon's default. The default is derived from the endpoint of STS, a
+// service that exists in every region.
 func endpointOf(api API, cfg aws.Config) (string, error) {
 	ctx := context.Background()
 	ignored := false
@@ -116,8 +116,9 @@ func (s *Service) Region() string { return s.region }
 // server returns the name and endpoint of the service, for error messages.
 func (s *Service) server() string { return "AWS " + s.api.Name + " at " + s.endpoint }
 
-// Call calls an operation with the input in until it succeeds, the server refuses, or the time is up. It stores the response in out, which may be
-// nil. Errors are worded for users, and subject says what the call is about. Code returns the server's code of an error.
+// Call invokes an API operation with the request given by in, and stores the response in out, which may be nil. It retries until the call succeeds, the
+// server rejects it, or the time for retries runs out. Errors are worded for users; subject tells them what the call is about. Use Code to get the
+// server's error code from a returned error.
 //
 // If idempotent is set, the call is also retried when its response was lost. Otherwise it is retried only if the server has not begun to execute it.
 func (s *Service) Call(ctx context.Context, operation, subject string, idempotent bool, in, out any) error {
@@ -185,7 +186,7 @@ func (s *Service) Insist(ctx context.Context, subject string, batch func() (left
 	return Explain(err, subject, s.server())
 }
 
-// send makes one attempt.
+// send signs and sends a single request, without retries.
 func (s *Service) send(ctx context.Context, creds aws.Credentials, operation string, body []byte, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, callTime)
 	defer cancel()

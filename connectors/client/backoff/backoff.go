@@ -23,8 +23,8 @@ func (p Progress) ElapsedTime() time.Duration { return time.Since(p.started) }
 // Loop calls attempt until it succeeds, returns an error that is not retried, or ctx ends. In the last case it returns the error of ctx.
 type Loop func(ctx context.Context, attempt func(Progress) error) error
 
-// New returns a Loop that retries the errors that retryable accepts, without a limit. delay returns the pause after a number of failed attempts, of
-// which the last returned err.
+// New returns a Loop that retries, without limit, the errors for which retryable returns true. delay returns how long to wait before the next attempt,
+// given the last error and the number of failed attempts.
 func New(retryable func(err error) bool, delay func(err error, attempts int) time.Duration) Loop {
 	return func(ctx context.Context, attempt func(Progress) error) error {
 		for p := (Progress{attempts: 1, started: time.Now()}); ; p.attempts++ {
@@ -46,8 +46,9 @@ func New(retryable func(err error) bool, delay func(err error, attempts int) tim
 	}
 }
 
-// Delay returns the pause after a number of failed attempts. It starts at first and doubles up to limit. random adds jitter: it selects between half of
-// that pause and all of it, so that callers that failed together do not retry together.
+// Delay returns how long to wait after the given number of failed attempts. The delay starts at the value of first and doubles with each attempt, up to
+// limit. The argument random adds jitter by selecting a value between half the delay and the full delay, so that callers that failed together do not
+// retry together.
 func Delay(first, limit time.Duration, attempts int, random uint64) time.Duration {
 	d := min(limit, first<<min(attempts-1, 10))
 	return d/2 + time.Duration(random%uint64(d/2+1))

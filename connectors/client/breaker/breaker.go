@@ -17,14 +17,14 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// The breaker of a service opens after this many consecutive calls have failed despite retries, and stays open for the pause. Then one test call is
-// allowed. If it succeeds, the breaker closes.
+// A service's circuit breaker opens after failuresToOpen consecutive calls have failed despite retries. It then refuses calls for the duration pause,
+// after which it allows one test call. If that call succeeds, the breaker closes.
 const (
 	failuresToOpen = 5
 	pause          = 30 * time.Second
 )
 
-// The states of a service.
+// The states of a service's circuit breaker.
 const (
 	closed   = "closed"    // calls go through
 	open     = "open"      // calls are refused
@@ -41,7 +41,7 @@ type Services struct {
 	list map[[2]string]*Service
 }
 
-// New returns an empty set of services. now is the clock for the times that are shown.
+// New returns an empty set of services. now is the clock used for the times that are shown to users.
 func New(now func() time.Time) *Services {
 	return &Services{Pause: pause, now: now, list: map[[2]string]*Service{}}
 }
@@ -111,22 +111,22 @@ func (s *Service) Enter() error {
 		WithHint("select * from sys.breakers shows the state of each service")
 }
 
-// Open reports whether the breaker is open. Callers then stop retrying.
+// Open reports whether the circuit breaker is open, that is, refusing calls. Callers then stop retrying.
 func (s *Service) Open() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.state == open
 }
 
-// HalfOpen reports whether the most recently entered call is the test call after a pause.
+// HalfOpen reports whether the circuit breaker is half-open, which means that the last call admitted by Enter is the test call after a pause.
 func (s *Service) HalfOpen() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.state == halfOpen
 }
 
-// EndPauseAfter ends the pause early, so that the next call is the test call, if the breaker is open and its last failure was cause. It is meant for
-// failures that cost nothing to test for.
+// EndPauseAfter ends the pause of an open circuit breaker early if the last failure matches cause. The next call is then the test call. It is meant for
+// failures where testing the service again costs nothing.
 func (s *Service) EndPauseAfter(cause error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -168,8 +168,8 @@ func (s *Service) Leave(err error) {
 	}
 }
 
-// Hangs replaces Leave for a call that found the service accepting requests but never responding. The breaker opens immediately, because every further
-// call would wait just as long.
+// Hangs is called instead of Leave if the service accepts requests but never responds. The breaker opens immediately, because every further call would
+// wait just as long.
 func (s *Service) Hangs(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -179,7 +179,8 @@ func (s *Service) Hangs(err error) {
 	}
 }
 
-// Tried records an attempt. The first attempt of a call has the number 1. reason says in one word why it failed, or is "".
+// Tried records one attempt of a call in the metrics. Attempts are numbered from 1. reason is a single word that says why the attempt failed, or "" if
+// it succeeded.
 func (s *Service) Tried(attempt int, reason string) {
 	s.requests.Add(1)
 	if attempt > 1 {

@@ -101,7 +101,7 @@ func (r rule) matches(host string, at netip.AddrPort) bool {
 	return normalizeHost(host) == r.host
 }
 
-// Judge returns a DENIED error unless a connection to host, which resolves to the address at, is allowed.
+// Judge returns a DENIED error if a connection to host is not allowed. The argument at is the IP address and port that host resolves to.
 func (g *Guard) Judge(host string, at netip.AddrPort) error {
 	if g == nil || slices.ContainsFunc(g.allowed, func(r rule) bool { return r.matches(host, at) }) {
 		return nil
@@ -129,7 +129,7 @@ var ranges = []struct {
 	{netip.MustParsePrefix("64:ff9b:1::/48"), "a private"},
 }
 
-// carriers are the IPv6 ranges whose addresses embed an IPv4 address, with its offset in bytes.
+// carriers are the IPv6 ranges whose addresses embed an IPv4 address. The field at is the byte offset of the embedded address.
 var carriers = []struct {
 	prefix netip.Prefix
 	at     int
@@ -169,7 +169,8 @@ func kind(a netip.Addr) string {
 	return ""
 }
 
-// Dial returns a Dial that resolves the host and uses next to connect to the first allowed address that accepts. next never gets a host name.
+// Dial returns a dial function that enforces the guard's rules. The function resolves the host itself, and calls next for each allowed IP address until
+// a connection succeeds. next never receives a host name.
 func (g *Guard) Dial(next Dial) Dial {
 	if g == nil {
 		return next
@@ -294,8 +295,8 @@ func (g *Guard) judgeAll(ctx context.Context, u *url.URL) error {
 	return nil
 }
 
-// Proxy is http.ProxyFromEnvironment for requests that users cause. A proxy can reach the same hosts as this machine, so the host is checked before
-// the proxy gets the request. A host that only the proxy can resolve is left to the proxy.
+// Proxy is like http.ProxyFromEnvironment, but for requests made on behalf of users. A proxy can reach the same hosts as this machine, so the target
+// host is checked before the request goes to the proxy. A host that only the proxy can resolve is not checked.
 func (g *Guard) Proxy(r *http.Request) (*url.URL, error) {
 	proxy, err := http.ProxyFromEnvironment(r)
 	if proxy == nil || err != nil || g == nil {

@@ -54,10 +54,10 @@ func readConf() (conf, error) {
 	return conf{Config: parsed, file: named, tickets: s.value("libdefaults", "default_ccache_name")}, nil
 }
 
-// sections holds the lines of a krb5.conf by section. It is needed because the library supports neither includes nor repeated sections.
+// sections holds the lines of a krb5.conf by section. It is needed because the Kerberos library supports neither includes nor repeated sections.
 type sections map[string][]string
 
-// read adds the lines of a file and of those that it includes.
+// read adds the lines of a configuration file, and of the files that it includes, to s.
 func (s sections) read(file string, depth int) error {
 	if depth > maxIncludeDepth {
 		return errors.New(file + ": includes are nested too deeply")
@@ -110,8 +110,9 @@ func (s sections) readDir(dir string, depth int) error {
 	return nil
 }
 
-// text returns the configuration in a form for the library. The values are reversed, because the library takes the last of several and Kerberos takes
-// the first. DNS lookup of KDCs is turned on, because the library has it off by default.
+// text returns the configuration as text for the Kerberos library to parse. The settings of libdefaults are written in reverse order, because the
+// library uses the last value of a repeated key while Kerberos uses the first. DNS lookup of KDCs is turned on, because the library has it off by
+// default.
 func (s sections) text() string {
 	var b strings.Builder
 	b.WriteString("[libdefaults]\ndns_lookup_kdc = true\n")

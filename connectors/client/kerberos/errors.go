@@ -13,7 +13,7 @@ var (
 	errUnknownService = errors.New("the KDC does not know it")
 )
 
-// isUnknownService reports whether err, a result of explain, says that the KDC does not know the service.
+// isUnknownService reports whether err, which was returned by explain, means that the KDC does not know the service.
 func isUnknownService(err error) bool { return errors.Is(err, errUnknownService) }
 
 // explain turns an error of the Kerberos library, which has only a message, into a user-facing error. service is the service for which a ticket was
@@ -56,7 +56,7 @@ func explain(err error, user, service string, kdcs []string) error {
 	return diag.Errorf(diag.Auth, "Kerberos: %s: %s", user, last(text))
 }
 
-// last returns the innermost cause in an error message of the library, which lists the outermost first.
+// last returns the innermost cause in an error message of the Kerberos library. Such a message lists its causes from outermost to innermost.
 func last(text string) string {
 	if i := strings.LastIndex(text, " < "); i >= 0 {
 		text = text[i+3:]

@@ -96,7 +96,8 @@ func (g *GSSAPI) Step(challenge []byte) (response []byte, done bool, err error) 
 	return response, true, err
 }
 
-// The form of a message is that of RFC 4121, 4.2.6.2: a header, and then the payload with a checksum, or encrypted with a copy of the header.
+// Constants of the message format in RFC 4121, 4.2.6.2. A message begins with a header. It is followed either by the payload and a checksum, or by the
+// payload and a copy of the header, encrypted together.
 const (
 	headerSize = 16
 	flagServer = 1

@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// exchangeTime is how long the KDCs of a realm may take to respond to one request. The library gives each of them 10 s.
+// exchangeTime is the total time that the KDCs of a realm may take to respond to one request. The Kerberos library waits 10 s for each KDC.
 const exchangeTime = 15 * time.Second
 
 // Config selects the principal to authenticate as. The zero value uses the tickets that kinit has obtained.
@@ -47,14 +47,14 @@ type tgt struct {
 // New returns a Login. It does not authenticate until its first use.
 func New(cfg Config, now func() time.Time) *Login { return &Login{cfg: cfg, now: now} }
 
-// Session gets service tickets with one ticket-granting ticket. It keeps that ticket even if the Login renews it.
+// Session obtains service tickets using one ticket-granting ticket. It continues to use that ticket even if the Login renews it.
 type Session struct {
 	*client.Client
 	User string // such as etl@EXAMPLE.COM
 	conf *config.Config
 }
 
-// Session returns a new session. An error is a *diag.Error that says what to do.
+// Session returns a new session. Any error is a *diag.Error that tells the user how to fix the problem.
 func (l *Login) Session() (*Session, error) {
 	// Each session has its own configuration, because the library changes it while it is in use.
 	conf, err := readConf()
@@ -72,8 +72,8 @@ func (l *Login) Session() (*Session, error) {
 	return &Session{Client: c, User: t.client, conf: conf.Config}, nil
 }
 
-// Ticket gets a ticket for a service and returns the name under which the library caches it. service is written as in a Hadoop configuration, such as
-// nn/_HOST@EXAMPLE.COM. _HOST is replaced by host, or by its name in reverse DNS.
+// Ticket gets a ticket for a service and returns the name under which the Kerberos library caches it. service is a principal name as in a Hadoop
+// configuration, such as nn/_HOST@EXAMPLE.COM. _HOST is replaced by host, or by the name that reverse DNS gives for host.
 func (s *Session) Ticket(service, host string) (name string, err error) {
 	name, realm, _ := strings.Cut(service, "@")
 	names := []string{name}

@@ -18,7 +18,8 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// ticket returns a ticket-granting ticket that is valid now. A ticket that will expire soon is replaced. If that fails, it is used until it expires.
+// ticket returns a ticket-granting ticket that is currently valid. It tries to replace a ticket that will expire soon. If that fails, it continues to
+// use the old ticket until it expires.
 func (l *Login) ticket(conf conf) (*tgt, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -58,7 +59,8 @@ func (l *Login) nearEnd(t *tgt) bool {
 	return t.EndTime.Sub(l.now()) < t.EndTime.Sub(t.AuthTime)/5
 }
 
-// renewLater schedules the renewal of a ticket from kinit before it expires, if the KDC allows that. The caller holds l.mu.
+// renewLater schedules the renewal of a ticket that was obtained by kinit, to happen before the ticket expires. It does nothing if the KDC does not
+// allow a renewal. The caller holds l.mu.
 func (l *Login) renewLater() {
 	if l.wake != nil {
 		l.wake.Stop()
@@ -85,7 +87,7 @@ func (l *Login) renew() {
 	l.renewLater()
 }
 
-// renewed returns a ticket like t that expires later.
+// renewed asks the KDC to renew t and returns the new ticket, which expires later.
 func (t *tgt) renewed() (*tgt, error) {
 	conf, err := readConf()
 	if err != nil {
@@ -211,7 +213,7 @@ func (l *Login) logIn(conf conf) (*tgt, error) {
 	return newTGT(c.Credentials, got.Ticket, got.DecryptedEncPart)
 }
 
-// principal returns the user and realm of the configured principal that the keytab has keys for.
+// principal returns the user and realm of the principal in the keytab that matches the configured principal.
 func (l *Login) principal(keys *keytab.Keytab, defaultRealm string) (user, realm string, err error) {
 	var found []string
 	for _, e := range keys.Entries {
