@@ -77,7 +77,7 @@ func (s *Set) Remove(ctx context.Context, p string) error {
 	return nil
 }
 
-// RemoveEmpty removes a folder if it is empty, and then the empty folders above it up to top, which stays.
+// RemoveEmpty removes folder if it is empty, and then each parent folder that has become empty. It stops below the folder top, which is never removed.
 func (s *Set) RemoveEmpty(ctx context.Context, folder, top string) error {
 	store, err := s.Store(folder)
 	if err != nil {

@@ -10,12 +10,13 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// choice matches alternatives in a location: {one,other}. Braces without a comma are a part of a name.
+// choice matches a list of alternatives in a glob, such as {one,other}. Braces that contain no comma are ordinary characters.
 var choice = lazyregexp.New(`\{[^{},]*,[^{}]*\}`)
 
-// Glob splits a location with patterns into the folder above the first pattern, and a function that reports whether a path matches the location or
-// is below a match. * and ? match any text and any character within a name, ** matches any folders, and {one,other} matches either. For a location
-// without patterns, it returns the location itself, and match is nil.
+// Glob parses a location that may contain wildcards. It returns the folder above the first wildcard, and a function that reports whether a path matches
+// the location or is below a match. If the location has no wildcards, folder is the location itself and match is nil.
+//
+// Within a name, * matches any text and ? matches any one character. ** matches any number of folders, and {one,other} matches either alternative.
 func Glob(location string) (folder string, match func(path string) bool) {
 	first := strings.IndexAny(location, "*?")
 	if strings.Contains(location, "{") {
@@ -29,8 +30,8 @@ func Glob(location string) (folder string, match func(path string) bool) {
 	return folderBefore(location, first), regexp.MustCompile("^" + globRegexp(location, false) + "(?:/.*)?$").MatchString
 }
 
-// HadoopGlob is Glob for Hadoop's notation, which LOAD DATA accepts. It also supports [a-c], [^a] and nested braces, and \ escapes the next character;
-// in the location of a table these are parts of a name. ** is the same as *, and paths below a match do not match.
+// HadoopGlob is like Glob, but for Hadoop's glob syntax, which LOAD DATA accepts. That syntax adds [a-c], [^a], nested braces, and \ to escape the next
+// character; Glob treats all of these as ordinary characters. In HadoopGlob, ** is the same as *, and paths below a match do not match.
 func HadoopGlob(location string) (folder string, match func(path string) bool, err error) {
 	first := strings.IndexAny(location, `*?[{\`)
 	if first < 0 {
@@ -105,7 +106,7 @@ func Absolute(location string) (string, error) {
 	return filepath.ToSlash(abs), nil
 }
 
-// ReadPath returns the path from which a location is read: "-" is standard input.
+// ReadPath returns the path from which to read location. That is Stdin if location is "-", and location itself otherwise.
 func ReadPath(location string) string {
 	if location == "-" {
 		return Stdin

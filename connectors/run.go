@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// Run identifies an INSERT that can be repeated: after a lost response, or because the process was killed. A Handler adds the rows of a Run to a
-// target only once, however often any process calls Append with it. The zero value is an INSERT that is not repeated.
+// Run identifies an INSERT that may be repeated, for example after a lost response or because the process was killed. A Handler adds the rows of a Run
+// to a target only once, however often any process calls Append with that Run. The zero value denotes an INSERT that is never repeated.
 //
-// A scheduler calls sessions.Session.BeginRun before the first statement of a run, and marks the run as done when its statements have succeeded. If it is
-// killed in between, the statements run again, and those whose rows have arrived add nothing.
+// A scheduler calls sessions.Session.BeginRun before the first statement of a run, and marks the run as done when its statements have succeeded. If the
+// scheduler is killed in between, the statements run again, and a statement whose rows were already written adds nothing.
 type Run struct {
 	// ID is the same for all attempts. Scheduled runs have a series name and a sequence number, such as "k7qz-58"; other IDs are kept in the target for
 	// two weeks.
@@ -23,8 +23,8 @@ type Run struct {
 	Time time.Time
 }
 
-// Settled reports whether the run id can no longer be repeated, so that its record in a spreadsheet can be deleted. It returns false for other series,
-// and for runs that are newer than r.
+// Settled reports whether the run with the given ID can no longer be repeated, so that a spreadsheet no longer needs to remember it. It returns false if
+// that run is newer than r or belongs to a different series of scheduled runs.
 func (r Run) Settled(id string) bool {
 	series, n, ok := cutRun(r.ID)
 	other, m, known := cutRun(id)

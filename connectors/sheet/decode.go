@@ -13,8 +13,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// Append appends the value of c to b, a builder for one of the types that Type returns. If the value does not fit the type, it appends NULL, as for a
-// field of a text file, and returns false. A blank string is allowed for all types.
+// Append appends the value of c to the Arrow builder b, whose type must be one that Type returns. If the value cannot be converted to that type, Append
+// appends NULL, as for a bad field in a text file, and returns false. A blank string is accepted for every type.
 func Append(b array.Builder, c Cell) bool {
 	if c.Kind != Empty && appendValue(b, c) {
 		return true
@@ -166,7 +166,7 @@ func (c Cell) decimal(t *arrow.Decimal128Type) (decimal128.Num, bool) {
 	return decimal128.FromBigInt(n), true
 }
 
-// halfUp rounds to the nearest whole number, and halves away from zero, as Hive does.
+// halfUp rounds v to the nearest integer. Halves are rounded away from zero, as in Hive.
 func halfUp(v *big.Rat) *big.Int {
 	num := new(big.Int).Abs(v.Num())
 	num.Add(num.Lsh(num, 1), v.Denom())
@@ -177,8 +177,8 @@ func halfUp(v *big.Rat) *big.Int {
 	return num
 }
 
-// micros returns the cell's time in microseconds since 1970. It accepts a number, taken as a serial day, or a string such as 2011-12-06 or 2011-12-06
-// 01:02:03.5.
+// micros returns the cell's time in microseconds since 1970. The cell may hold a spreadsheet serial date (days since 1899-12-30), or a string such as
+// 2011-12-06 or 2011-12-06 01:02:03.5.
 func (c Cell) micros() (int64, bool) {
 	switch c.Kind {
 	case Number, Date, DateTime:
@@ -197,7 +197,7 @@ func (c Cell) micros() (int64, bool) {
 	return 0, false
 }
 
-// serialMicros turns a serial day into microseconds since 1970.
+// serialMicros converts a spreadsheet serial date (days since 1899-12-30) to microseconds since 1970.
 func serialMicros(serial float64) int64 {
 	days := math.Floor(serial)
 	// Days and fraction are converted separately, because their sum would lose digits of the fraction.

@@ -56,8 +56,9 @@ func holds(t arrow.DataType) bool {
 	}
 }
 
-// Encoder returns a function that returns the cell of row i of col. A string is Text, even if it looks like a formula. It is cut to limit UTF-16
-// units, and then ends with an ellipsis. Integers and decimals with more than 15 digits, and dates before March 1900, are Text too.
+// Encoder returns a function that converts row i of col to a Cell. A string always becomes a Text cell, even if it looks like a formula. A string longer
+// than limit UTF-16 code units is truncated and ends with an ellipsis. Integers and decimals with more than 15 digits, and dates before March 1900, also
+// become Text cells.
 func Encoder(col arrow.Array, limit int) (func(i int) Cell, error) {
 	f, err := encoder(col, limit)
 	if err != nil {
@@ -144,7 +145,7 @@ func decimal(text string) Cell {
 	return Cell{Kind: Number, Number: v, Text: text}
 }
 
-// date returns a cell for days since 1970.
+// date returns the cell for a date given in days since 1970.
 func date(days int64) Cell {
 	if serial := days + epochDays; serial >= firstSerial && serial <= lastSerial {
 		return Cell{Kind: Date, Number: float64(serial)}
@@ -154,7 +155,7 @@ func date(days int64) Cell {
 
 const microsPerDay = 86400 * 1e6
 
-// dateTime returns a cell for microseconds since 1970.
+// dateTime returns the cell for a timestamp given in microseconds since 1970.
 func dateTime(micros int64) Cell {
 	serial := float64(micros)/microsPerDay + epochDays
 	if serial >= firstSerial && serial < lastSerial+1 {

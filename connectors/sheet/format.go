@@ -37,7 +37,7 @@ type Format struct {
 // InBytes reports whether numbers are shown in kB, MB and so on.
 func (f Format) InBytes() bool { return f.number != nil && f.number.Kind == numformat.Bytes }
 
-// Length returns about how many characters a number has in this format, without formatting it.
+// Length estimates the number of characters of v in this format, without formatting it.
 func (f Format) Length(v float64) int {
 	if f.number == nil {
 		return 0
@@ -52,7 +52,8 @@ const (
 	numberWidth, spareWidth = 11, 4
 )
 
-// Formats returns the format of each column: the one that the table property "formats" specifies, or one that fits the first rows of records.
+// Formats returns the display format of each column. It uses the format that the table property "formats" specifies, and otherwise chooses one that
+// suits the values in the first rows of records.
 func Formats(props map[string]string, columns []Column, records []arrow.Record) ([]Format, error) {
 	named, err := property.Formats.Read(props)
 	if err != nil {
@@ -144,7 +145,8 @@ type Peeked struct {
 	ended bool // there are no other records
 }
 
-// Peek reads the first records of rows. The result returns all records, and the caller releases it in addition to rows.
+// Peek reads ahead the first Arrow records of rows. The returned reader still yields all records, including those. The caller must release both the
+// returned reader and rows.
 func Peek(rows array.RecordReader) *Peeked {
 	p := &Peeked{RecordReader: rows}
 	for n := int64(0); n < sampleRows; n += rows.Record().NumRows() {

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// HeadRows is the number of rows of a sheet in which the header is searched for. Titles and notes can be above it.
+// HeadRows is the number of rows at the top of a sheet that are searched for the header. The header may be preceded by titles and notes.
 const HeadRows = 50
 
 // Head is the header of a table in a sheet.
@@ -19,7 +19,7 @@ type Head struct {
 	Warnings  []string // about the columns that the sheet lacks
 }
 
-// Lacking is the position of a column that the sheet lacks.
+// Lacking is the value in Head.Positions for a table column that is missing from the sheet.
 const Lacking = -1
 
 // FindHead finds the header of a table in the first rows of a sheet, which are given as strings. The header is the first row, or pair of rows, that
@@ -103,8 +103,8 @@ func count(row []string) (n int) {
 	return n
 }
 
-// twoRows returns the column names of a two-row header in two variants: the lower cell alone, and both cells joined. An upper cell also applies to the
-// columns to its right whose upper cells are empty.
+// twoRows returns the column names of a header that spans two rows, in two variants. In alone, each name is the lower cell by itself. In both, it is the
+// upper and the lower cell joined. An upper cell also applies to the columns to its right whose upper cells are empty.
 func twoRows(upper, lower []string) (alone, both []string) {
 	group := ""
 	for i := range max(len(upper), len(lower)) {
@@ -128,8 +128,9 @@ func twoRows(upper, lower []string) (alone, both []string) {
 	return alone, both
 }
 
-// positions finds the header cell of each column. It returns the indexes of the cells, the number of columns found, and the first column not found, or
-// -1. texts are alternative header rows, in order of preference. Matching ignores case, spaces and line breaks, and the first of two equal headers wins.
+// positions finds the header cell of each column. texts holds alternative header rows, in order of preference. Matching ignores case, spaces and line
+// breaks, and the first of two equal headers wins. The results are the index of each column's cell, the number of columns found, and the index of the
+// first column that was not found, or -1 if all were found.
 func positions(columns []Column, texts ...[]string) (at []int, found, missing int) {
 	where := map[string]int{}
 	for _, headers := range texts {

@@ -16,7 +16,8 @@ var periods = map[string][]string{
 	"year":  {"2006"},
 }
 
-// Period says how long rows go to the same worksheet. The zero value means always.
+// Period is the interval, such as a day or a month, after which a table's rows go to a new worksheet. With the zero value, all rows go to the same
+// worksheet.
 type Period struct{ layouts []string }
 
 // PeriodOf returns the Period that the table properties specify.
@@ -40,7 +41,7 @@ func (p Period) Name(base string, at time.Time) string {
 	return strings.TrimSpace(base + " " + at.Format(layout))
 }
 
-// Has reports whether Name can return name for base.
+// Has reports whether name is the name of one of the per-period worksheets that Name generates with the prefix base.
 func (p Period) Has(base, name string) bool {
 	if base != "" {
 		if len(name) <= len(base) || !strings.EqualFold(name[:len(base)], base) {

@@ -22,8 +22,8 @@ const (
 	rewritePause = 40 * time.Millisecond
 )
 
-// Rewrite calls attempt, which reads the file at path and replaces it with connectors.Swap. In a store without locks, it retries attempt if another
-// writer replaced the file first.
+// Rewrite calls attempt, which must read the file at path and replace it using connectors.Swap. If the store has no locks and another writer replaces
+// the file first, Rewrite calls attempt again.
 func Rewrite(ctx context.Context, m *sys.Machine, store connectors.Store, path string, attempt func() error) error {
 	if _, ok := store.(connectors.Swapper); !ok {
 		return attempt()
@@ -44,7 +44,7 @@ func Rewrite(ctx context.Context, m *sys.Machine, store connectors.Store, path s
 	}
 }
 
-// RewriteWith is Rewrite for an attempt that adds rows. Every attempt needs all rows, so the rows are buffered in a spill file if retries are possible.
+// RewriteWith is like Rewrite, but passes rows to attempt. Every attempt needs all rows, so they are buffered in a spill file if retries are possible.
 func RewriteWith(ctx context.Context, m *sys.Machine, store connectors.Store, path string, rows array.RecordReader, attempt func(array.RecordReader) error) error {
 	if _, ok := store.(connectors.Swapper); !ok {
 		return attempt(rows)

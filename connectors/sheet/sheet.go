@@ -14,16 +14,18 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Column is a column of the table and where it is in the sheet.
+// Column is a table column, together with the header text that identifies it in the sheet.
 type Column struct {
 	Name   string
 	Type   arrow.DataType
 	Header string // the text of its header cell
 }
 
-// Columns returns the columns that a table's properties define: "columns" holds the comma-separated names, and "columns.types" the colon-separated Hive
-// types. mapping names properties that can hold a list of headers, one for each column; the first property that exists is used. Without one, the header
-// of a column is its name. If "columns" is missing, there are no columns.
+// Columns returns the columns that a table's properties define. The property "columns" holds the comma-separated names, and "columns.types" the
+// colon-separated Hive types. If "columns" is missing, there are no columns.
+//
+// mapping lists the keys of properties that can hold a list of headers, one for each column. The first of these properties that is set is used. If none
+// is set, the header of each column is its name.
 func Columns(props map[string]string, mapping ...string) ([]Column, error) {
 	if props["columns"] == "" {
 		return nil, nil
@@ -138,7 +140,7 @@ func quoted(headers []string) string {
 	return strings.Join(list, ", ")
 }
 
-// CheckRows returns an error if rows of schema cannot be appended to columns, by position.
+// CheckRows returns an error if rows with the given schema cannot be appended to a table with these columns. Fields and columns are matched by position.
 func CheckRows(columns []Column, schema *arrow.Schema) error {
 	if len(columns) != schema.NumFields() {
 		return diag.Errorf(diag.Type, "cannot write %d columns to a spreadsheet table that has %d", schema.NumFields(), len(columns))

@@ -101,7 +101,7 @@ func (a *answer) Next(ctx context.Context) (arrow.Record, error) {
 	return rec, err
 }
 
-// page waits for the end of the statement, and returns the next page.
+// page waits until the statement has finished, and returns the next page of its result as an Arrow record.
 func (a *answer) page(ctx context.Context) (arrow.Record, error) {
 	if !a.ended {
 		if err := a.wait(ctx); err != nil {
@@ -175,7 +175,8 @@ func (a *answer) wait(ctx context.Context) error {
 	}
 }
 
-// fault returns the error of a statement, with Athena's message. The message of a query begins with the name of a Trino error; that of DDL does not.
+// fault converts Athena's description of a failed statement to an error that includes Athena's message, reason. For queries, that message begins with
+// the name of a Trino error; for DDL it does not.
 func (a *answer) fault(state, reason string, category int) error {
 	name, _, _ := strings.Cut(reason, ":")
 	kind, known := trino.KindOf(name)
@@ -199,8 +200,8 @@ func (a *answer) fault(state, reason string, category int) error {
 	return diag.Errorf(kind, "athena could not run %s: %s", a.id, reason)
 }
 
-// rows converts a page to a record in the form that remote.Answer returns. names means that the first row holds the column names, as it does for all
-// queries.
+// rows converts a result page to an Arrow record in the form that remote.Answer returns. If names is set, the first row holds the column names, as it
+// does in the result of every query.
 func rows(columns []remote.Column, page *results, names bool) (arrow.Record, error) {
 	b := array.NewRecordBuilder(memory.DefaultAllocator, remote.Schema(columns, "varbinary"))
 	defer b.Release()

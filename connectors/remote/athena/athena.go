@@ -18,13 +18,13 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// Scheme is the prefix of a workgroup's address.
+// Scheme is the URL prefix of the address of an Athena workgroup.
 const Scheme = "athena://"
 
 // stall is how long Athena may take to begin a response.
 const stall = 30 * time.Second
 
-// Engine is a workgroup of Athena.
+// Engine is a remote.Engine that runs queries in one Athena workgroup.
 type Engine struct {
 	calls     *awsclient.Service
 	workgroup string
@@ -37,8 +37,9 @@ var (
 	groupForm  = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,128}$`)
 )
 
-// New returns the Engine for the workgroup at an address such as athena://eu-central-1/primary?output=s3://bucket/results. The region may be left out if
-// the environment or the shared files of the AWS tools have one; credentials and endpoint come from there too. Nothing is sent yet.
+// New returns the Engine for the workgroup at an address such as athena://eu-central-1/primary?output=s3://bucket/results. The region may be omitted if
+// it is set in the environment or in the shared AWS configuration files. The credentials and the endpoint also come from those sources. New sends no
+// request.
 func New(address string, m *sys.Machine) (*Engine, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme+"://" != Scheme || u.User != nil || !regionForm.MatchString(u.Host) {

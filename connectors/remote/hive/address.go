@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// defaultPort is where HiveServer2 listens, for binary Thrift and for HTTP.
+// defaultPort holds the default ports of HiveServer2. The key is true for HTTP and false for binary Thrift.
 var defaultPort = map[bool]string{false: "10000", true: "10001"}
 
 // address holds the location of a server and the options for connecting to it.
@@ -22,7 +22,7 @@ type address struct {
 	settings map[string]string // of the session
 }
 
-// form describes the address syntax. It is the hint of every error about an address.
+// form describes the address syntax. It is attached as a hint to every error about an address.
 const form = "write hive2://USER@HOST:PORT/DATABASE, then ;transportMode=http;httpPath=cliservice for HTTP, ;ssl=true for TLS"
 
 // parse reads the address as Hive's JDBC driver does: hive2://host:port/database;options?settings#variables. Its errors do not include values from the

@@ -190,7 +190,7 @@ type response interface {
 	GetStatus() *hiveserver2pb.TStatus
 }
 
-// call makes one call and never retries it. A connection on which it has failed is not used again.
+// call makes one RPC to the server, without retries. If the connection fails during the call, it is closed and not used again.
 func (a *answer) call(ctx context.Context, name string, request thrift.TStruct, into response) error {
 	if a.conn == nil {
 		return diag.Errorf(diag.Unavailable, "the connection to %s was lost", a.e.at.host)

@@ -28,7 +28,7 @@ const (
 	maxElements = 1 << 24
 )
 
-// connection carries one call at a time.
+// connection is a Thrift connection to a HiveServer2 server. It supports one call at a time.
 type connection struct {
 	*thrift.TStandardClient
 	raw net.Conn // nil: over HTTP
@@ -120,8 +120,8 @@ func (e *Engine) web(over *http.Transport) (thrift.TTransport, error) {
 	return t, nil
 }
 
-// credentials returns the user and the password, with "anonymous" for an empty value. Hive's own clients send that where no authentication is required,
-// and its servers reject empty values.
+// credentials returns the user name and the password to send, substituting "anonymous" for an empty value. Hive's servers reject empty values, and
+// Hive's own clients also send "anonymous" when no authentication is required.
 func (e *Engine) credentials() (user, password string) {
 	user, password = e.cfg.User, e.cfg.Password
 	if user == "" {
@@ -146,7 +146,7 @@ func (e *Engine) login(in io.Reader, out io.Writer) error {
 	return err
 }
 
-// until runs do, and interrupts its I/O on the connection when ctx ends.
+// until calls the function do, and interrupts any I/O on the connection if ctx ends in the meantime.
 func (c *connection) until(ctx context.Context, do func() error) error {
 	if c.raw == nil { // an HTTP request carries the context itself
 		return do()

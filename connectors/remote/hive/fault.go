@@ -64,7 +64,7 @@ func (e *Engine) fault(state, message string) error {
 	return diag.Errorf(kind, "%s could not run the query: %s", e.Name(), words(message))
 }
 
-// class matches a message up to and including the last exception class name. The human-readable text follows it.
+// class matches a Java error message up to and including the last exception class name. The human-readable text follows the match.
 var class = lazyregexp.New(`(?s)^.*\b[a-z][\w$]*(?:\.[\w$]+)+(?:Exception|Error): *`)
 
 // words returns a Java error message without its class names, stack trace, plans and copy of the statement.

@@ -36,7 +36,7 @@ func typeName(t *hiveserver2pb.TTypeDesc) string {
 	return name
 }
 
-// record converts a page to a record in the form that remote.Answer returns. It also returns the size of the values in bytes.
+// record converts a page of Thrift rows to an Arrow record in the form that remote.Answer returns. It also returns the size of the values in bytes.
 func record(columns []remote.Column, page *hiveserver2pb.TRowSet) (arrow.Record, int64, error) {
 	if page == nil {
 		return nil, 0, errors.New("it sent no row set")
@@ -125,7 +125,7 @@ func column(c *hiveserver2pb.TColumn, t string) (arrow.Array, int64, error) {
 // null reports whether value i is NULL according to a bit mask, least significant bit first. The mask may end before the last value.
 func null(mask []byte, i int) bool { return i/8 < len(mask) && mask[i/8]>>(i%8)&1 == 1 }
 
-// texts converts values to an array of strings. write appends the text of one value to a buffer.
+// texts converts values to an Arrow string array, and also returns their size in bytes. write appends the text of one value to a buffer.
 func texts[V any](values []V, nulls []byte, write func(V, []byte) []byte) (arrow.Array, int64, error) {
 	b := array.NewStringBuilder(memory.DefaultAllocator)
 	defer b.Release()

@@ -18,7 +18,7 @@ const (
 	lostTries = 3
 )
 
-// repeat says after which outcomes a request may be sent again. Each value includes those before it.
+// repeat is a retry policy: it says after which kinds of failure a request may be sent again. Each value also allows the retries of all lower values.
 type repeat int
 
 const (
@@ -27,14 +27,14 @@ const (
 	afterLoss                     // no response, or an incomplete one
 )
 
-// again reports whether a response with a status is a reason to send the request again.
+// again reports whether r allows a retry after a response with the given HTTP status.
 func (r repeat) again(status int) bool {
 	gateway := status == http.StatusBadGateway || status == http.StatusServiceUnavailable || status == http.StatusGatewayTimeout
 	return status == http.StatusTooManyRequests || gateway && r >= afterGateway
 }
 
-// insist is like send, but retries the request for a while, as the protocol requires of clients behind a load balancer. It returns the outcome of the
-// last attempt.
+// insist is like send, but retries the request for a limited time, as the protocol requires of clients behind a load balancer. The argument when selects
+// the failures that are retried. insist returns the outcome of the last attempt.
 func (e *Engine) insist(ctx context.Context, when repeat, method, path, body string, headers http.Header) (*response, error) {
 	begun, lost := time.Now(), 0
 	for pause := min(firstPause, e.busyFor); ; pause = min(2*pause, longestPause) {

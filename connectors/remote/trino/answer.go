@@ -153,7 +153,7 @@ func (a *answer) Close() error {
 	return err
 }
 
-// kinds maps the names of the engine's errors and, as a fallback, their types to winnow's error codes.
+// kinds maps Trino's error names to winnow's error codes. It also has Trino's broader error types as keys, which serve as a fallback.
 var kinds = map[string]diag.Kind{
 	"QUERY_QUEUE_FULL": diag.Throttled, "PERMISSION_DENIED": diag.Denied, "TABLE_NOT_FOUND": diag.NotFound, "SCHEMA_NOT_FOUND": diag.NotFound,
 	"CATALOG_NOT_FOUND": diag.NotFound, "USER_CANCELED": diag.Cancelled, "ADMINISTRATIVELY_KILLED": diag.Cancelled, "ADMINISTRATIVELY_PREEMPTED": diag.Cancelled,

@@ -14,7 +14,8 @@ import (
 	"github.com/winnowdb/winnow/connectors/remote"
 )
 
-// rows converts the rows of a page, a valid JSON array of arrays, to a record in the form that remote.Answer returns.
+// rows converts the rows of a result page to an Arrow record in the form that remote.Answer returns. data must be valid JSON: an array with one array
+// per row.
 func rows(columns []remote.Column, data []byte) (arrow.Record, error) {
 	b := array.NewRecordBuilder(memory.DefaultAllocator, remote.Schema(columns, "varbinary"))
 	defer b.Release()
@@ -46,7 +47,7 @@ func rows(columns []remote.Column, data []byte) (arrow.Record, error) {
 	return b.NewRecord(), nil
 }
 
-// scanner walks over valid JSON.
+// scanner is a minimal JSON tokenizer for input that is known to be valid.
 type scanner struct {
 	b    []byte
 	i    int
@@ -59,7 +60,7 @@ func (s *scanner) blanks() {
 	}
 }
 
-// opens steps into an array, if one is next.
+// opens consumes the opening bracket mark if it is the next token. It returns false if the next token is something else.
 func (s *scanner) opens(mark byte) bool {
 	s.blanks()
 	if s.i >= len(s.b) || s.b[s.i] != mark {
@@ -69,7 +70,7 @@ func (s *scanner) opens(mark byte) bool {
 	return true
 }
 
-// more steps to the next element of an array, or out of it.
+// more advances to the next element of the current array. If there is none, it consumes the closing bracket and returns false.
 func (s *scanner) more() bool {
 	s.blanks()
 	if s.i < len(s.b) && s.b[s.i] == ',' {
@@ -119,7 +120,7 @@ func (s *scanner) value() []byte {
 	return s.b[from:]
 }
 
-// add appends a value to its column.
+// add appends a raw JSON value to the Arrow builder of its column.
 func (s *scanner) add(to array.Builder, value []byte) error {
 	if string(value) == "null" {
 		to.AppendNull()

@@ -119,7 +119,8 @@ func (e *Engine) Run(ctx context.Context, sql string) (remote.Answer, error) {
 	return a, nil
 }
 
-// prefix returns the prefix of the engine's header names. It checks the server's version on every call, because the engine may have been upgraded.
+// prefix returns the prefix of the protocol's HTTP header names, which depends on the server's version. It requests the version on every call, because
+// the server may have been upgraded.
 func (e *Engine) prefix(ctx context.Context) (string, error) {
 	var info struct {
 		NodeVersion struct{ Version string }

@@ -13,16 +13,16 @@ import (
 	"strings"
 )
 
-// maxErrorBody is the number of bytes that are read of an error response.
+// maxErrorBody is the maximum number of bytes that are read from the body of an error response.
 const maxErrorBody = 1 << 20
 
-// get reads a resource of a spreadsheet into out. Like post, it makes a single attempt; client.do retries.
+// get reads a resource of a spreadsheet into out. Like post, it makes a single attempt; retries are left to client.do.
 func (c *client) get(ctx context.Context, id, path string, query url.Values, out any) error {
 	query.Set("prettyPrint", "false")
 	return c.send(ctx, http.MethodGet, c.spreadsheetURL(id)+path+"?"+query.Encode(), nil, out)
 }
 
-// post calls a method of a spreadsheet with the message in, and decodes the response into out.
+// post calls an API method on the spreadsheet with the given ID. It sends the argument in as the JSON request, and decodes the response into out.
 func (c *client) post(ctx context.Context, id, method string, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
@@ -31,7 +31,8 @@ func (c *client) post(ctx context.Context, id, method string, in, out any) error
 	return c.send(ctx, http.MethodPost, c.spreadsheetURL(id)+method+"?prettyPrint=false", body, out)
 }
 
-// update applies a batch. The response is decoded although nothing in it is used, because a page from a proxy must not be taken for success.
+// update applies a batch of updates to a spreadsheet. It decodes the response although it uses none of it, so that a web page returned by a proxy is not
+// mistaken for success.
 func (c *client) update(ctx context.Context, id string, batch batchUpdate) error {
 	return c.post(ctx, id, ":batchUpdate", batch, &struct{}{})
 }

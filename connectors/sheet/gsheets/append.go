@@ -37,9 +37,11 @@ const (
 	maxProbes = 8
 )
 
-// Append adds rows below the rows of the worksheet, each exactly once, and a header row if the worksheet is empty. It returns the number of rows that it
-// has added. An error before the first request leaves the sheet unchanged. After a later error, whole chunks of up to 2,000 rows may have been added. If
-// the run is repeated with the same rows in the same order, they are not added again.
+// Append adds rows after the existing rows of the worksheet, each exactly once. If the worksheet is empty, it first writes a header row. It returns the
+// number of rows added.
+//
+// An error before the first write request leaves the sheet unchanged. After a later error, some complete chunks of up to 2,000 rows may have been added.
+// If the run is repeated with the same rows in the same order, those chunks are not added again.
 func (h *Handler) Append(ctx context.Context, props map[string]string, run connectors.Run, rows array.RecordReader) (connectors.Added, error) {
 	at := run.Time
 	if at.IsZero() {
@@ -118,8 +120,8 @@ func (a *appender) layOut() {
 	}
 }
 
-// collect reads all rows before the first is sent. So nothing changes if the query fails half-way, or if the spreadsheet does not have room for all
-// rows. The caller releases the records.
+// collect reads all rows into memory before any are sent. That way the spreadsheet is unchanged if the query fails partway, or if it does not have room
+// for all rows. The caller releases the records.
 func (a *appender) collect(ctx context.Context, rows array.RecordReader) (records []arrow.Record, n int64, err error) {
 	width := max(a.props.GridProperties.ColumnCount, int64(a.width))
 	for rows.Next() {
@@ -137,7 +139,8 @@ func (a *appender) collect(ctx context.Context, rows array.RecordReader) (record
 	return records, n, rows.Err()
 }
 
-// readMarks finds out which chunks this run has added before, and which entries are old.
+// readMarks reads the metadata entries that winnow stores in the spreadsheet to record which chunks of rows were added. It notes the chunks that earlier
+// attempts of this run have added, and the entries that are stale and can be deleted.
 func (a *appender) readMarks(ctx context.Context, now time.Time) error {
 	entries, err := a.search(ctx, metadataLookup{Key: markKey})
 	if err != nil {
@@ -194,13 +197,13 @@ func timeOf(e *developerMetadata) string {
 	return at
 }
 
-// onceDigits is the number of digits in the ID of a run without a name. onceID recognizes such IDs.
+// onceDigits is the number of hexadecimal digits in the random ID that is generated for an Append without a run ID. onceID recognizes such IDs.
 const onceDigits = 16
 
 var onceID = lazyregexp.New(`^[0-9a-f]{16}$`)
 
-// forget deletes the last entry of a run that will not be repeated, if the space for entries is at least half full. Otherwise it skips the request, and
-// a later run deletes the entry. The same happens if the request fails.
+// forget deletes the last metadata entry of a run that will not be repeated. To save a request, it does so only if the spreadsheet's space for metadata
+// is at least half full. If the request is skipped or fails, a later run deletes the entry.
 func (a *appender) forget(ctx context.Context) {
 	if a.own == 0 || a.marked < maxMarks/2 {
 		return
@@ -212,7 +215,7 @@ func deleteMark(id int64) update {
 	return update{DeleteMetadata: &deleteMetadata{dataFilter{metadataLookup{ID: id}}}}
 }
 
-// cutLast splits a mark into the run ID, which may contain spaces, and the time.
+// cutLast splits the value of a metadata entry into the run ID, which may contain spaces, and the timestamp.
 func cutLast(mark string) (run, at string, ok bool) {
 	i := strings.LastIndexByte(mark, ' ')
 	if i < 0 {
@@ -276,7 +279,7 @@ func (a *appender) sendAll(ctx context.Context, records []arrow.Record) error {
 	return nil
 }
 
-// send adds the current chunk, unless an earlier attempt of the run has added it.
+// send appends the current chunk of rows to the worksheet, unless an earlier attempt of the run has already added it.
 func (a *appender) send(ctx context.Context) error {
 	before := a.own
 	defer func() {
@@ -312,7 +315,8 @@ func (a *appender) send(ctx context.Context) error {
 	return diag.Errorf(diag.Conflict, "%s: no free metadata ID is left to record chunk %d of run %q", a.where(), a.chunk, a.run.ID)
 }
 
-// sendAs adds the chunk under a metadata id, and returns how often it was sent. It returns false if the id belongs to another run.
+// sendAs appends the current chunk of rows together with a metadata entry that has the given ID. attempts is the number of times the request was tried.
+// free is false if the ID is already used by another run.
 func (a *appender) sendAs(ctx context.Context, id int64) (free bool, attempts int, err error) {
 	request := a.request(id)
 	err = a.c.do(ctx, a.spreadsheet, func(ctx context.Context) error {
@@ -342,7 +346,8 @@ func (a *appender) sendAs(ctx context.Context, id int64) (free bool, attempts in
 	return free, attempts, err
 }
 
-// settled looks up the metadata entry id. It reports whether the entry exists, and sets free to whether the entry belongs to this run.
+// settled reports whether the metadata entry with the given ID exists. If it does, settled sets *free to true if the entry belongs to this run, and to
+// false otherwise.
 func (a *appender) settled(ctx context.Context, id int64, free *bool) (bool, error) {
 	entries, err := a.search(ctx, metadataLookup{ID: id})
 	if err != nil || len(entries) == 0 {
@@ -353,7 +358,7 @@ func (a *appender) settled(ctx context.Context, id int64, free *bool) (bool, err
 	return true, nil
 }
 
-// request returns the chunk as one atomic change.
+// request returns the atomic batch update that appends the current chunk of rows and creates its metadata entry with the given ID.
 func (a *appender) request(id int64) batchUpdate {
 	requests := []update{{CreateMetadata: &createMetadata{developerMetadata{
 		ID: id, Key: markKey, Value: a.mark, Visibility: "DOCUMENT", Location: &metadataLocation{Spreadsheet: true},
@@ -386,7 +391,8 @@ func (a *appender) request(id int64) batchUpdate {
 	return batchUpdate{requests}
 }
 
-// chunkID returns the 31-bit metadata id of a chunk. If an id is taken, the next probe returns another one.
+// chunkID returns the 31-bit ID for the metadata entry of a chunk of rows. If that ID is already taken, the caller increments probe to get a different
+// one.
 func chunkID(run string, chunk, probe int) int64 {
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%s\x00%d\x00%d", run, chunk, probe)
@@ -394,7 +400,7 @@ func chunkID(run string, chunk, probe int) int64 {
 	return max(1, int64((id^id>>33)&(1<<31-1))) // 0 would let the service choose
 }
 
-// cellDataOf returns a typed cell. Text is a stringValue, never a formula.
+// cellDataOf converts c to the API's typed representation of a cell. Text is always sent as a stringValue, never as a formula.
 func cellDataOf(c sheet.Cell) cellData {
 	format := func(kind, pattern string) *cellFormat {
 		return &cellFormat{Number: &numberFormat{Type: kind, Pattern: pattern}}

@@ -31,7 +31,7 @@ const (
 	refusedFor = 5 * time.Second
 )
 
-// client talks to the service with one set of credentials.
+// client calls the Google Sheets and Drive APIs with one set of credentials.
 type client struct {
 	machine       *sys.Machine
 	http          *http.Client
@@ -42,7 +42,8 @@ type client struct {
 	watched       *breaker.Service
 }
 
-// client returns the client with the credentials of file, or of the configuration or the environment.
+// client returns the client for the given credentials file, creating it on first use. If file is "", the credentials come from the Handler's
+// configuration or from the environment.
 func (h *Handler) client(ctx context.Context, file string) (*client, error) {
 	if file == "" {
 		file = h.cfg.Credentials
@@ -59,7 +60,7 @@ func (h *Handler) client(ctx context.Context, file string) (*client, error) {
 	return c, err
 }
 
-// connect makes a client. It sends nothing.
+// connect creates a client for the given credentials file. It sends no request.
 func (h *Handler) connect(ctx context.Context, file string) (*client, error) {
 	endpoint := h.cfg.Endpoint
 	if endpoint == "" {
@@ -96,7 +97,7 @@ func loopback(address string) bool {
 	return err == nil && egress.IsLoopback(u)
 }
 
-// failure is an error after which a repeated request can succeed.
+// failure wraps a transient error, after which a retry may succeed.
 type failure struct {
 	err       error
 	throttled bool
@@ -132,8 +133,8 @@ func newLoop(m *sys.Machine) backoff.Loop {
 	})
 }
 
-// do retries call until it gets a response or the time is up. A call that modifies data must itself check whether an earlier attempt without a response
-// took effect. what names the object in errors.
+// do runs the function call, and retries it until the service responds or the time for retries runs out. If call modifies data, it must itself check
+// whether an earlier attempt took effect although its response was lost. The argument what identifies the spreadsheet in error messages.
 func (c *client) do(ctx context.Context, what string, call func(ctx context.Context) error) error {
 	if err := c.watched.Enter(); err != nil {
 		return err
@@ -199,7 +200,7 @@ func classify(err error) *failure {
 	return &failure{err: err} // the response was lost or truncated, or did not come from the service
 }
 
-// explain turns err into a user-facing error. what names the object.
+// explain turns err into a user-facing error. The argument what identifies the spreadsheet in the message.
 func explain(err error, what string) error {
 	var d *diag.Error
 	var f *failure
@@ -241,7 +242,7 @@ func (e short) Error() string {
 	return line[:min(len(line), 300)]
 }
 
-// findByName returns the id of the spreadsheet with a title.
+// findByName returns the ID of the spreadsheet with the given title.
 func (c *client) findByName(ctx context.Context, name string) (string, error) {
 	escaped := strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(name)
 	query := url.Values{
@@ -284,7 +285,7 @@ type drivePage struct {
 	NextPageToken string
 }
 
-// searchDrive returns the page that query selects. name is for errors.
+// searchDrive runs a search in Google Drive and returns one page of its results. name is used in error messages.
 func (c *client) searchDrive(ctx context.Context, name string, query url.Values) (page drivePage, err error) {
 	err = c.do(ctx, strconv.Quote(name), func(ctx context.Context) error {
 		return c.send(ctx, http.MethodGet, c.drive+"/drive/v3/files?"+query.Encode(), nil, &page)

@@ -18,10 +18,11 @@ const (
 	driveScope  = "https://www.googleapis.com/auth/drive.metadata.readonly"
 )
 
-// authenticate returns a transport that adds access tokens to the requests of base, and the project whose quota they use, if one is configured.
+// authenticate wraps the transport base so that it adds an access token to each request. It also returns the Google Cloud project whose quota the
+// requests use, if one is configured.
 //
-// file must be the key of a service account: it can come from a table property, and other kinds of credentials can name programs and URLs to call.
-// Without a file, Google's Application Default Credentials are used, which can be of any kind.
+// file must contain a service account key. Other kinds of credentials are refused because they can name programs and URLs to call, and file can come
+// from a table property. If file is "", Google's Application Default Credentials are used, which can be of any kind.
 func authenticate(ctx context.Context, base http.RoundTripper, file string) (_ http.RoundTripper, quotaProject string, err error) {
 	ctx = context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: base, Timeout: requestTimeout})
 	creds, err := findCredentials(ctx, file)

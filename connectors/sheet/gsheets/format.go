@@ -56,7 +56,7 @@ func kindOf(t arrow.DataType) string {
 
 func isTime(kind string) bool { return kind == "DATE" || kind == "DATE_TIME" }
 
-// firstRow returns the cells below the header, with their number formats.
+// firstRow returns the cells of the first row below the header, with their number formats.
 func (a *appender) firstRow(ctx context.Context) ([]cellData, error) {
 	if a.head == nil || int64(a.head.Rows) >= a.props.GridProperties.RowCount {
 		return nil, nil

@@ -1,8 +1,9 @@
-// Package gsheets is the Handler of Google spreadsheets. It supports the properties of Hive's com.bizo.hive.gdata.GDataStorageHandler and its own.
-// The header of a worksheet is its first row with the names of the table's columns.
+// Package gsheets implements the connectors.Handler for Google Sheets. It supports the table properties of Hive's
+// com.bizo.hive.gdata.GDataStorageHandler as well as its own. The header of a worksheet is the first row that contains the names of the table's columns.
 //
-// Rows are appended exactly once, although the service cannot detect repeated requests: each chunk of rows is one atomic batchUpdate together with
-// a developer metadata entry. The ID of the entry is made of the run and the chunk, and is unique in a spreadsheet (append.go).
+// Rows are appended exactly once, although the service cannot detect repeated requests. Each chunk of rows is sent in one atomic batchUpdate that also
+// creates a developer metadata entry. The entry's ID is derived from the run and the chunk, and must be unique within the spreadsheet, so a repeated
+// request is rejected (see append.go).
 //
 // Read Handler first.
 package gsheets
@@ -31,7 +32,7 @@ const (
 	maxCells = 10_000_000 // of a spreadsheet
 )
 
-// Config says how to reach the service. The zero value is Google's, with the environment's credentials.
+// Config specifies how to connect to Google Sheets. The zero value uses Google's own endpoint and the credentials from the environment.
 type Config struct {
 	// Endpoint is the URL of an alternative server. If it is "", WINNOW_GSHEETS_ENDPOINT is used, or else Google's URL. No credentials are sent to a
 	// loopback address.
@@ -40,7 +41,7 @@ type Config struct {
 	RetryFor    time.Duration // how long a request is retried; 0 means 5 minutes, because quotas are per minute
 }
 
-// Handler reads and appends rows of worksheets. Its fault point is "gsheets.call".
+// Handler reads and appends the rows of Google Sheets worksheets. Tests can inject errors at the fault point "gsheets.call".
 type Handler struct {
 	cfg     Config
 	machine *sys.Machine
@@ -62,7 +63,7 @@ func trimmed(props map[string]string, p settings.Setting[string]) string {
 	return strings.TrimSpace(p.Get(props))
 }
 
-// tab is the worksheet that the properties name, with its header and size.
+// tab is the worksheet that a table's properties refer to, together with its header and size.
 type tab struct {
 	c           *client
 	spreadsheet string // id
@@ -74,7 +75,8 @@ type tab struct {
 	more        []*sheetProperties // to be read after it: one worksheet a month, for example
 }
 
-// open finds the worksheet to append to at the given time or, if reading is set, all worksheets of the table, and reads the header.
+// open finds the table's worksheet and reads its header. For a write, it finds the worksheet that receives the rows for the time given by at. If reading
+// is set, it finds all worksheets of the table.
 func (h *Handler) open(ctx context.Context, props map[string]string, at time.Time, reading bool) (*tab, error) {
 	columns, err := sheet.Columns(props, property.SheetHeaders.Key, property.SheetHeaders.Older, property.Headers.Key)
 	if err != nil {
@@ -96,7 +98,7 @@ func (h *Handler) open(ctx context.Context, props map[string]string, at time.Tim
 	return t, t.find(ctx, title, reading)
 }
 
-// spreadsheet returns the ID of the spreadsheet that the properties name, and the client that reaches it.
+// spreadsheet returns the ID of the spreadsheet that the table properties refer to, and a client for accessing it.
 func (h *Handler) spreadsheet(ctx context.Context, props map[string]string) (c *client, id string, err error) {
 	id, name := trimmed(props, property.SpreadsheetID), trimmed(props, property.SpreadsheetName)
 	if id == "" && name == "" {
@@ -108,7 +110,7 @@ func (h *Handler) spreadsheet(ctx context.Context, props map[string]string) (c *
 	return c, id, err
 }
 
-// list returns the worksheets.
+// list returns the properties of the spreadsheet's worksheets.
 func (t *tab) list(ctx context.Context) (tabs []*sheetProperties, err error) {
 	var book spreadsheet
 	err = t.c.do(ctx, t.spreadsheet, func(ctx context.Context) error {
@@ -129,8 +131,8 @@ func (t *tab) list(ctx context.Context) (tabs []*sheetProperties, err error) {
 	return tabs, nil
 }
 
-// findPeriod finds the worksheet for the given time, which is created when its first rows are added. If reading is set, it finds the worksheets of all
-// periods.
+// findPeriod finds the worksheet for the time given by at, in a table that has one worksheet per period. If that worksheet does not exist, it is created
+// later, when its first rows are added. If reading is set, findPeriod finds the worksheets of all periods.
 func (t *tab) findPeriod(ctx context.Context, period sheet.Period, base string, at time.Time, reading bool) error {
 	tabs, err := t.list(ctx)
 	if err != nil {
@@ -152,8 +154,8 @@ func (t *tab) findPeriod(ctx context.Context, period sheet.Period, base string, 
 	return err
 }
 
-// find searches for the tab called title, and for its header. Without a title it takes the first tab, or the only one, with a header of the table's
-// columns.
+// find finds the worksheet with the given title and reads its header. If title is "", it uses the first worksheet, or the only one whose header matches
+// the table's columns.
 func (t *tab) find(ctx context.Context, title string, reading bool) error {
 	all, err := t.list(ctx)
 	if err != nil {
@@ -225,7 +227,7 @@ func (t *tab) where() string {
 // quote quotes a worksheet title for use in a range.
 func quote(title string) string { return "'" + strings.ReplaceAll(title, "'", "''") + "'" }
 
-// Schema returns the columns that props name, or a string column for each header of the worksheet.
+// Schema returns the columns that the table properties define. If they define none, it returns one string column for each header cell of the worksheet.
 func (h *Handler) Schema(ctx context.Context, props map[string]string) (*arrow.Schema, error) {
 	columns, err := sheet.Columns(props, property.SheetHeaders.Key, property.SheetHeaders.Older, property.Headers.Key)
 	if err != nil {

@@ -122,7 +122,8 @@ type updateSheetProperties struct {
 	Fields     string          `json:"fields"`
 }
 
-// rowData is a row to append. The length of its JSON decides where chunks end, so it must not change: a run can be repeated by a newer version.
+// rowData is a row to append. Its JSON encoding must never change, because the encoded length determines the chunk boundaries, and a newer version of
+// winnow may repeat a run that an older one began.
 type rowData struct {
 	Values []cellData `json:"values,omitempty"`
 }

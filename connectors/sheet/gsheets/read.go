@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// pageRows is the number of rows of one request.
+// pageRows is the number of rows that are fetched per request.
 const pageRows = 5000
 
 // These options select how the service returns dates, times and durations: as plain numbers, or as the strings that the cells display.
@@ -26,7 +26,7 @@ const (
 	asShown   = "FORMATTED_STRING"
 )
 
-// values returns the values of a range, row by row; empty cells at the ends are left out. dates is asNumbers or asShown.
+// values returns the cell values of the range a1 (in A1 notation), row by row. Trailing empty cells are omitted. dates is asNumbers or asShown.
 func (t *tab) values(ctx context.Context, a1, dates string) ([][]any, error) {
 	var out valueRange
 	err := t.c.do(ctx, t.spreadsheet, func(ctx context.Context) error {
@@ -39,8 +39,8 @@ func (t *tab) values(ctx context.Context, a1, dates string) ([][]any, error) {
 	return out.Values, nil
 }
 
-// page returns the values of a range. In string columns, where the type does not say which numbers are dates, dates become strings. That takes a second
-// request if such a column has numbers.
+// page returns the cell values of the range a1. Dates in string columns are converted to strings. The service returns dates as plain numbers, so if a
+// string column contains numbers, a second request is needed to find out which of them are dates.
 func (r *reader) page(a1 string) ([][]any, error) {
 	rows, err := r.t.values(r.ctx, a1, asNumbers)
 	if err != nil {
@@ -82,8 +82,8 @@ func at[T any](s []T, i int) (item T) {
 // clock matches a time of day or a duration as cells show it.
 var clock = lazyregexp.New(`^-?\d+:\d\d(:\d\d)?([.,]\d+)?([\s\pZ]?[AaPp][Mm])?$`)
 
-// timeText returns the text of a cell with the format of a date or a time. Dates are written as in workbooks, whatever the locale; times of day and
-// durations stay as they are shown.
+// timeText returns the string for a cell that is formatted as a date or time, given its serial number and its displayed text. Dates are written as for
+// .xlsx workbooks, regardless of the locale. Times of day and durations are returned as displayed.
 func timeText(serial float64, shown string) string {
 	switch {
 	case clock().MatchString(shown) || serial >= 0 && serial < 1:
@@ -94,7 +94,7 @@ func timeText(serial float64, shown string) string {
 	return sheet.Cell{Kind: sheet.DateTime, Number: serial}.String()
 }
 
-// cellOf converts a value of the service to a cell. Dates are numbers; the type of the column identifies them.
+// cellOf converts a value returned by the Sheets API to a cell. Dates arrive as numbers, and are recognized only by the type of their column.
 func cellOf(v any) sheet.Cell {
 	switch v := v.(type) {
 	case string:
@@ -113,7 +113,7 @@ func cellOf(v any) sheet.Cell {
 	return sheet.Cell{}
 }
 
-// reader returns the rows of a worksheet as records, one per page. The context is stored because Next has no parameter for it.
+// reader returns the rows of a worksheet as Arrow records, one record per request. The context is stored because Next has no parameter for it.
 type reader struct {
 	ctx    context.Context
 	refs   atomic.Int64

@@ -75,7 +75,7 @@ func (f *csvFormat) appendRow(dst []byte, cells []sheet.Cell) []byte {
 	return append(dst, "\r\n"...)
 }
 
-// plain returns the text of a cell. Numbers keep the digits that they have in the query.
+// plain returns the text of a cell. A number is written with exactly the digits that it has in the query result.
 func plain(c sheet.Cell) string {
 	if c.Kind == sheet.Number && c.Text != "" {
 		return c.Text
@@ -118,8 +118,9 @@ func eachRow(in io.Reader, delimiter rune, yield func([]string) bool) error {
 	}
 }
 
-// delimiterOf returns the delimiter with which the headers of the columns appear in the earliest row. Values are not used for this, because they may
-// contain any character. If no row has all headers, it returns the most frequent delimiter.
+// delimiterOf detects the delimiter of a CSV file from start, the beginning of the file. It tries each candidate and picks the one with which the
+// headers of all columns are found earliest. Data rows are not used for this, because values may contain any character. If no candidate yields the
+// headers, it returns the candidate that occurs most often.
 func delimiterOf(start string, columns []sheet.Column) rune {
 	const candidates = ",;\t|"
 	best, first := ',', math.MaxInt

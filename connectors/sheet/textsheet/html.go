@@ -53,7 +53,7 @@ func (page) appendRow(dst []byte, cells []sheet.Cell) []byte {
 	return append(dst, "</tr>\n"...)
 }
 
-// rows reads the first table of a page, which another program may have written.
+// rows calls yield for each row of the first table in an HTML page. The page may have been written by another program.
 func (page) rows(r io.Reader, yield func([]string) bool) error {
 	d := xml.NewDecoder(r)
 	d.Strict, d.AutoClose, d.Entity = false, xml.HTMLAutoClose, xml.HTMLEntity
@@ -109,7 +109,7 @@ func (page) rows(r io.Reader, yield func([]string) bool) error {
 	}
 }
 
-// insertAt looks for the end of the table in the last part of the page.
+// insertAt returns the offset at which new rows are inserted, which is the end of the table. It searches only the last part of the page.
 func (page) insertAt(text io.ReaderAt, size int64) (int64, string, error) {
 	tail := make([]byte, min(size, 1<<20))
 	if _, err := text.ReadAt(tail, size-int64(len(tail))); err != nil && err != io.EOF {

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// batchRows is the largest number of rows of a record.
+// batchRows is the maximum number of rows in one Arrow record.
 const batchRows = 4096
 
 // reader returns the rows of a file as records.

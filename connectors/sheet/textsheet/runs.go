@@ -12,11 +12,11 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// maxRuns is how many runs are remembered.
+// maxRuns is the maximum number of run IDs that are remembered for one file.
 const maxRuns = 1000
 
-// runs is the content of the hidden file beside a target, which lists the runs that have written to the target. Text files themselves have no place
-// for that.
+// runs lists the runs (repeatable INSERTs, see connectors.Run) that have written to a target file. The list is stored in a hidden file next to the
+// target, because a text file has no place for such metadata.
 type runs struct {
 	Done []string `json:"done"`
 	// Last is the last run that wrote to the file or was killed just before writing. If it was killed, the file still has the size recorded before the
@@ -62,8 +62,8 @@ func (t *target) writeRuns(ctx context.Context, have *runs) error {
 	return errors.Join(err, w.Close())
 }
 
-// begin reports whether the rows of run are already in the file. If not, it returns a function that records the run. The function is called before
-// the rows are written.
+// begin checks whether the rows of run are already in the file, and sets known if they are. Otherwise it returns the function note, which records the
+// run and must be called before the rows are written.
 func (t *target) begin(ctx context.Context, run connectors.Run, old *connectors.Object) (note func() error, known bool, err error) {
 	if run.ID == "" {
 		return func() error { return nil }, false, nil
@@ -88,8 +88,8 @@ func (t *target) begin(ctx context.Context, run connectors.Run, old *connectors.
 	return func() error { return t.writeRuns(ctx, have) }, false, nil
 }
 
-// forget removes the record of a run whose write lost against another writer. Otherwise the other writer's change of the size would be taken as
-// evidence that the run's rows were written.
+// forget removes the record of a run whose write failed because another writer replaced the file first. Otherwise the change in file size that the other
+// writer caused would be taken as evidence that this run's rows were written.
 func (t *target) forget(ctx context.Context, run connectors.Run) error {
 	have, err := t.readRuns(ctx)
 	if err != nil {

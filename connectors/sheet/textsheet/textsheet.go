@@ -28,7 +28,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// format is a kind of text file with one table.
+// format is a text file format that holds one table, such as CSV or HTML.
 type format interface {
 	extension() string
 	// begin and end return the text before and after the rows of a new file. title is the name of the file.
@@ -61,7 +61,7 @@ func HTML(set *connectors.Set, m *sys.Machine) *Handler {
 	return &Handler{stores: set, machine: m, format: func(map[string]string) (format, error) { return page{}, nil }}
 }
 
-// target is the file that the properties name.
+// target is the file that a table's properties refer to.
 type target struct {
 	store   connectors.Store
 	format  format
@@ -104,7 +104,7 @@ func (t *target) head(ctx context.Context, o connectors.Object, reading bool) (*
 	return sheet.FindHead(t.columns, rows, t.path, reading)
 }
 
-// headRows returns the first rows from the iterator each, as many as are searched for the header.
+// headRows returns the first sheet.HeadRows rows that the iterator each yields. These are the rows that are searched for the header.
 func headRows(each func(yield func([]string) bool) error) (rows [][]string, err error) {
 	err = each(func(row []string) bool {
 		rows = append(rows, slices.Clone(row))
@@ -113,7 +113,7 @@ func headRows(each func(yield func([]string) bool) error) (rows [][]string, err 
 	return rows, err
 }
 
-// Schema returns the columns that props name, or a string column for each header of the file.
+// Schema returns the columns that the table properties define. If they define none, it returns one string column for each header cell of the file.
 func (h *Handler) Schema(ctx context.Context, props map[string]string) (*arrow.Schema, error) {
 	t, err := h.target(props)
 	if err != nil {
@@ -214,8 +214,8 @@ func (h *Handler) lock(ctx context.Context, t *target) (unlock func(), err error
 	return h.mu.Unlock, nil
 }
 
-// replace replaces version old of the file with the new rows, keeping the old contents too if keep is set. It calls the function before when everything
-// is written but not yet visible.
+// replace writes a new version of the file in place of the version old. The new version contains the given rows, and also the old contents if keep is
+// set. The callback before is called after everything has been written, but before it becomes visible.
 func (t *target) replace(ctx context.Context, old *connectors.Object, keep bool, rows array.RecordReader, before func() error) (n int64, err error) {
 	var head *sheet.Head
 	if old != nil && keep {

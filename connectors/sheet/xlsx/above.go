@@ -22,8 +22,8 @@ type sharedFormula struct {
 	row, column int
 }
 
-// takeFormat makes the last row of a table the template for new rows. They copy its formats, and those of its formulas that are the same in the row
-// before.
+// takeFormat makes the last row of a table the template for new rows. New rows copy its cell formats. They also copy each of its formulas that repeats
+// in the preceding row, which is passed as before.
 func (p *section) takeFormat(last, before line, rows int, h *head, shared map[string]sharedFormula) {
 	p.aboveRow = last.row
 	for _, a := range last.attrs {
@@ -62,7 +62,7 @@ func (p *section) takeFormat(last, before line, rows int, h *head, shared map[st
 	}
 }
 
-// firstFormats returns the formats of the first cells below a header.
+// firstFormats returns the cell formats for the first data row below the header, where there is no earlier row to copy them from.
 func (b *book) firstFormats(t *target, p *section) []aboveCell {
 	above := make([]aboveCell, p.width)
 	for i := range above {
@@ -92,8 +92,8 @@ func (b *book) applyNamedFormats(t *target, p *section) {
 	}
 }
 
-// styleFor returns the style of a cell with the format of base, adapted to the kind of its value: dates need a date format, and numbers need
-// another. It returns -1 if no change is needed, or if dates cannot be shown.
+// styleFor returns the index of a cell style that is like the style base but suits a value of the given kind. Dates need a date format, and numbers need
+// a format that is not a date format. It returns base if no change is needed, and -1 if a change is needed but the workbook has no styles.
 func (s *styles) styleFor(base int, kind sheet.Kind) int {
 	shown := sheet.Number
 	if base >= 0 && base < len(s.kinds) {
@@ -110,10 +110,12 @@ func (s *styles) styleFor(base int, kind sheet.Kind) int {
 	return base
 }
 
-// references matches the operands of a formula: strings, quoted sheets, structured references, names, and cells. Only cells have the groups 1 to 4.
+// references matches the operands of a formula: strings, quoted sheet names, structured references, names, and cell references. The capture groups 1 to
+// 4 are set only for cell references.
 var references = lazyregexp.New(`"[^"]*"|'[^']*'!?|\[[^\]]*\]|(\$?)([A-Za-z]{1,3})(\$?)([0-9]{1,7})\b|[\pL_\\][\pL\pN_.\\]*[(!]?|[0-9.]+(?:[Ee][+-]?[0-9]+)?`)
 
-// shiftFormula returns formula with its relative references adjusted, as if it were copied down by rows and to the right by columns.
+// shiftFormula returns formula with its relative references adjusted, as if it were copied down by the given number of rows and to the right by the
+// given number of columns.
 func shiftFormula(formula string, rows, columns int) string {
 	if rows == 0 && columns == 0 {
 		return formula

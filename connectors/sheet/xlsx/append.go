@@ -22,8 +22,9 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Append adds rows below the rows of the worksheet. It creates the file, the worksheet and the header row if necessary. After an error the file is
-// unchanged. If another program has the file open, the rows wait until it is closed. The file stores the ID of run, so a repeated run adds nothing.
+// Append adds rows after the existing rows of the worksheet. It creates the file, the worksheet and the header row if necessary. After an error the file
+// is unchanged. If another program has the file open, the rows are stored separately and added once it is closed. The file records the ID of run, so a
+// repeated run adds nothing.
 func (h *Handler) Append(ctx context.Context, props map[string]string, run connectors.Run, rows array.RecordReader) (connectors.Added, error) {
 	t, err := h.target(props)
 	if err != nil {
@@ -86,7 +87,7 @@ func plainError(err error) string {
 	return err.Error()
 }
 
-// check returns an error if rows of schema do not fit into the workbook in its present state.
+// check returns an error if rows with the given schema could not be appended to the workbook in its current state.
 func (h *Handler) check(ctx context.Context, t *target, schema *arrow.Schema) error {
 	if len(t.columns) > 0 {
 		if err := sheet.CheckRows(t.columns, schema); err != nil {
@@ -167,7 +168,8 @@ func (h *Handler) add(ctx context.Context, t *target, run connectors.Run, rows a
 	return n, t.replace(ctx, b, w.sections, file, old)
 }
 
-// checkOpen returns an error if there is a lock file, which Excel and LibreOffice create beside an open file.
+// checkOpen returns an error if another program has the workbook open. It detects this by the lock file that Excel and LibreOffice create next to an
+// open file.
 func (t *target) checkOpen(ctx context.Context) error {
 	slash := strings.LastIndexByte(t.path, '/') + 1
 	dir, name := t.path[:slash], t.path[slash:]
@@ -211,7 +213,7 @@ type section struct {
 	chartData *sheetRef   // the hidden worksheet that its charts read; nil if there is none yet
 }
 
-// plan determines the position of new rows in a book.
+// plan determines the worksheet and the position at which new rows are added. limit is the maximum number of rows per worksheet.
 func (b *book) plan(t *target, limit int) (*section, error) {
 	if err := b.loadStyles(); err != nil {
 		return nil, err
@@ -232,7 +234,7 @@ func (b *book) plan(t *target, limit int) (*section, error) {
 	}
 }
 
-// planSheet scans a worksheet for its header and its end.
+// planSheet scans a worksheet to find its header and its last row, and returns the section for appending rows to it.
 func (b *book) planSheet(t *target, ref *sheetRef) (*section, error) {
 	p := &section{ref: ref, fresh: b.isNew}
 	if err := b.watchRows(t, p); err != nil {
@@ -279,7 +281,7 @@ func (b *book) planSheet(t *target, ref *sheetRef) (*section, error) {
 	return p, nil
 }
 
-// newHeader lays the table's columns out from the first column of an empty worksheet.
+// newHeader sets up p to write a header row to an empty worksheet, with the table's columns starting in the first column.
 func (b *book) newHeader(p *section, t *target) {
 	for i, c := range t.columns {
 		p.positions = append(p.positions, i)
@@ -335,7 +337,7 @@ func (p *section) findEnd(s *scanner, h *head) error {
 	return nil
 }
 
-// replace writes the new file in place of version old, which must not have changed in the meantime.
+// replace writes the updated workbook in place of the file version old. It fails if the file has changed in the meantime.
 func (t *target) replace(ctx context.Context, b *book, sections []*section, rows io.ReaderAt, old *connectors.Object) (err error) {
 	w, err := connectors.Swap(ctx, t.store, t.path, old)
 	if err != nil {
@@ -400,7 +402,8 @@ func (b *book) isSheet(part string) bool {
 	return slices.ContainsFunc(b.sheets, func(ref sheetRef) bool { return strings.EqualFold(ref.part, part) })
 }
 
-// copySheet copies a worksheet that gets no rows. Without formulas it is copied unchanged.
+// copySheet copies a worksheet to which no rows are added. If it has no formulas, it is copied unchanged. Otherwise stored formula results that may be
+// out of date are removed.
 func (b *book) copySheet(zw *zip.Writer, f *zip.File) error {
 	in, err := f.Open()
 	if err != nil {
@@ -432,7 +435,7 @@ func writePart(zw *zip.Writer, name string, r io.Reader) error {
 	return err
 }
 
-// splice copies the worksheet f and inserts the rows.
+// splice copies the worksheet f to zw, and inserts the XML of the new rows at the position that p describes.
 func (b *book) splice(zw *zip.Writer, f *zip.File, p *section, rows io.Reader) error {
 	in, err := f.Open()
 	if err != nil {
@@ -473,7 +476,7 @@ func (b *book) selfClosed(f *zip.File, at [2]int64) bool {
 	return string(end) == "/>"
 }
 
-// skip is an empty reader that drops n bytes of r when it is read.
+// skip is a reader that returns no data. Reading from it discards the next n bytes of r.
 type skip struct {
 	r io.Reader
 	n int64

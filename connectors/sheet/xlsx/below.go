@@ -8,7 +8,7 @@ import (
 	"io"
 )
 
-// below reads the rows of a worksheet below the last one with data. They hold formats and formulas that people have prefilled.
+// below reads the worksheet rows that follow the last data row. Such rows hold formats and formulas that people have prefilled.
 type below struct {
 	part   io.ReadCloser
 	tape   *tape
@@ -20,7 +20,7 @@ type below struct {
 	orphans map[string]sharedFormula
 }
 
-// openBelow returns the rows after p.cut, or nil if there are none.
+// openBelow returns a reader of the prefilled rows that follow the last data row (at offset p.cut), or nil if there are none.
 func (b *book) openBelow(p *section) (*below, error) {
 	if p.join <= p.cut {
 		return nil, nil
@@ -51,8 +51,8 @@ func (r *below) next() (err error) {
 	return err
 }
 
-// takeBelow reads the row with this number into r.scan, and reports whether it exists. It is called with ascending numbers. If the row exists, the new
-// row replaces it.
+// takeBelow advances to the prefilled row with the given number, and reports whether the worksheet has such a row. If so, the row is available in
+// w.below.scan, and the new row replaces it. Row numbers must be passed in ascending order.
 func (w *rowWriter) takeBelow(row int) (bool, error) {
 	r := w.below
 	if r.scan.row < row && r.ahead {
@@ -67,7 +67,7 @@ func (w *rowWriter) takeBelow(row int) (bool, error) {
 	return true, nil
 }
 
-// attrs returns the attributes of the row that takeBelow read, without its number and extent.
+// attrs returns the XML attributes of the row that takeBelow read, except for the row number (r) and the column span (spans).
 func (r *below) attrs() string {
 	var out string
 	for _, a := range r.scan.attrs {
@@ -81,14 +81,16 @@ func (r *below) attrs() string {
 	return out
 }
 
-// replace records that cell c of the row that takeBelow read is overwritten. If c defines a shared formula, that formula becomes an orphan.
+// replace records that cell c of the row that takeBelow read is overwritten. If c holds the text of a shared formula, that formula is added to
+// r.orphans, because the other cells that use it then need their own copies.
 func (r *below) replace(c *cell) {
 	if c.formula.kind == "shared" && c.formula.text != "" {
 		r.orphans[c.formula.shared] = sharedFormula{c.formula.text, r.scan.row, c.column}
 	}
 }
 
-// text returns the XML of a part of the current row. Cells that use an orphaned shared formula get their own copy of the formula.
+// text returns the XML of the current row between the two offsets in at. If one of the given cells uses a shared formula whose defining cell was
+// overwritten, it gets its own copy of the formula.
 func (r *below) text(at [2]int64, cells ...cell) []byte {
 	var edits []edit
 	for _, c := range cells {
@@ -103,7 +105,8 @@ func (r *below) text(at [2]int64, cells ...cell) []byte {
 	return apply(r.tape.text(at), edits)
 }
 
-// keepBelow also rewrites the rows below the new ones, if some of their shared formulas may have lost their defining cell.
+// keepBelow rewrites the prefilled rows that remain below the new rows. It does so only if a new row has overwritten the defining cell of a shared
+// formula that those rows may use.
 func (w *rowWriter) keepBelow() error {
 	r := w.below
 	if r == nil || len(r.orphans) == 0 {
@@ -123,7 +126,7 @@ func (w *rowWriter) keepBelow() error {
 	return nil
 }
 
-// appendRaw appends a cell unchanged. It adds the cell's reference if the cell had none.
+// appendRaw appends the XML of the existing cell c to b, unchanged except that it adds a cell reference (such as B4) if c has none.
 func (r *below) appendRaw(b []byte, c *cell, row int) []byte {
 	text := r.text(c.at, *c)
 	if c.placed {
@@ -134,7 +137,7 @@ func (r *below) appendRaw(b []byte, c *cell, row int) []byte {
 	return append(fmt.Appendf(appendColumn(b, c.column), `%d"`, row), text[end:]...)
 }
 
-// tape is a reader that stores the text it has read.
+// tape is a reader that retains the text that has been read through it.
 type tape struct {
 	r   *bufio.Reader
 	at  int64 // the offset of buf
@@ -159,7 +162,7 @@ func (t *tape) Read(p []byte) (int, error) {
 
 func (t *tape) text(at [2]int64) []byte { return t.buf[at[0]-t.at : at[1]-t.at] }
 
-// forget drops the text before the offset.
+// forget discards the retained text up to the given offset.
 func (t *tape) forget(before int64) {
 	n := copy(t.buf, t.buf[before-t.at:])
 	t.buf, t.at = t.buf[:n], before

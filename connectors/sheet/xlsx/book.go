@@ -47,7 +47,8 @@ type sheetRef struct {
 	hidden     bool
 }
 
-// openBook copies o to a spill file, because a zip file is not read from start to end, and reads its structure. The caller closes the book.
+// openBook opens the workbook o and reads its structure. It first copies o to a spill file, because a zip archive needs random access. The caller closes
+// the book.
 func (h *Handler) openBook(ctx context.Context, store connectors.Store, o connectors.Object) (*book, error) {
 	r, err := store.OpenRange(ctx, o, 0, o.Size)
 	if err != nil {
@@ -65,7 +66,7 @@ func (h *Handler) openBook(ctx context.Context, store connectors.Store, o connec
 	return openFile(file, o.Size, o.Path)
 }
 
-// openFile reads the parts of file, which it closes on an error.
+// openFile reads the structure of the workbook in file. It closes file if there is an error.
 func openFile(file sys.File, size int64, path string) (*book, error) {
 	b := &book{path: path, file: file, changed: map[string][]byte{}}
 	if err := b.read(size); err != nil {
@@ -171,7 +172,8 @@ func relsOf(part string) string {
 	return path.Join(path.Dir(part), "_rels", path.Base(part)+".rels")
 }
 
-// resolve returns the part that a relationship of part points to.
+// resolve returns the name of the part (zip entry) that a relationship points to. part is the source of the relationship, and target is its Target
+// attribute.
 func resolve(part, target string) string {
 	if strings.HasPrefix(target, "/") {
 		return target[1:]
@@ -193,7 +195,7 @@ func (b *book) related(kind string) (*zip.File, error) {
 	return nil, nil
 }
 
-// part returns the part of that name, or nil. Some writers get the case wrong.
+// part returns the part (zip entry) with the given name, or nil. The match ignores case, because some programs write names in the wrong case.
 func (b *book) part(name string) *zip.File {
 	for _, f := range b.zip.File {
 		if strings.EqualFold(f.Name, name) {
@@ -230,7 +232,7 @@ func (b *book) bytes(f *zip.File) ([]byte, error) {
 	return data, nil
 }
 
-// text returns the present content of a part, with the edits that were made.
+// text returns the current contents of the named part, including any edits made so far.
 func (b *book) text(name string) ([]byte, error) {
 	f := b.part(name)
 	if f != nil {
@@ -310,7 +312,7 @@ func (b *book) unsupported(what string) error {
 
 var errTooLong = errors.New("too long to read")
 
-// limited is a reader that fails after left bytes, because a zip file can expand to far more than its own size.
+// limited is a reader that fails after a maximum number of bytes. It is needed because a zip file can expand to far more than its own size.
 type limited struct {
 	r    io.Reader
 	left int64

@@ -13,7 +13,8 @@ import (
 	"github.com/winnowdb/winnow/connectors/sheet"
 )
 
-// Workbook is a file whose cells are read to infer a table. It returns the same values as a table with the property xlsx.start.
+// Workbook gives access to the raw cells of an .xlsx file, for inferring a table definition. The values are the same as those that a table with the
+// property xlsx.start returns.
 type Workbook struct{ book *book }
 
 // Open opens the workbook o. The caller closes it.
@@ -107,13 +108,13 @@ func (w *Workbook) Rows(ctx context.Context, name string) iter.Seq2[Row, error] 
 // CellName returns the name of a cell, such as B4. The column is counted from 0, and the row from 1.
 func CellName(column, row int) string { return string(appendColumn(nil, column)) + strconv.Itoa(row) }
 
-// display describes what a number format implies about a number, other than that it is a date: a time of day, a duration or a zero-padded code.
+// display describes how a cell's number format presents a number that is not a date: as a time of day, a duration or a zero-padded code.
 type display struct {
 	clock  bool // it is a time of day or a duration
 	digits int  // it is a code that is padded with zeros to this length
 }
 
-// shown returns the display of each cell style. The result is not nil.
+// shown returns the display properties of each cell style, indexed by style number. The result is never nil.
 func (s *styles) shown() []display {
 	all := make([]display, len(s.formats))
 	for i, id := range s.formats {
@@ -139,8 +140,8 @@ const (
 	maxDigits    = 15      // the significant digits of a number in a spreadsheet program
 )
 
-// asShown returns a value as a person sees it. Times and codes become strings, and so do numbers that would lose digits. kind, style and v come from
-// the cell's element.
+// asShown returns the value c as a spreadsheet program displays it. Times and zero-padded codes become strings, and so do numbers that would otherwise
+// lose digits. kind, style and v are the type, style and value from the cell's XML element.
 func (s *scanner) asShown(c sheet.Cell, kind, style, v string) sheet.Cell {
 	text := func(t string) sheet.Cell { return sheet.Cell{Kind: sheet.Text, Text: t} }
 	var d display
@@ -181,7 +182,7 @@ func (s *scanner) asShown(c sheet.Cell, kind, style, v string) sheet.Cell {
 	return c
 }
 
-// clockText returns days as hours, minutes and seconds, such as 09:30:00 or 36:00:00.5.
+// clockText formats a fractional number of days as hours, minutes and seconds, such as 09:30:00 or 36:00:00.5.
 func clockText(days float64) string {
 	sign, millis := "", int64(math.Round(math.Abs(days)*millisPerDay))
 	if days < 0 {

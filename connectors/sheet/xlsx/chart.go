@@ -20,8 +20,9 @@ const (
 	chartPoints  = 2000
 )
 
-// updateCharts derives a chart from the rows of p, and writes its values to a hidden worksheet. Each panel becomes one workbook chart that reads from
-// that worksheet. The charts are regenerated as long as no other program has modified them; after that, only the data that they show is updated.
+// updateCharts derives a chart from the rows of the worksheet of p, and writes the chart's values to a hidden worksheet. Each panel of the chart becomes
+// one Excel chart that reads from the hidden worksheet. The Excel charts are regenerated on each append until another program modifies them. After that,
+// only their data is updated.
 func (b *book) updateCharts(t *target, p *section) error {
 	drawing, charts, err := b.chartsOf(p.ref)
 	if err != nil {
@@ -68,8 +69,8 @@ func (b *book) updateCharts(t *target, p *section) error {
 
 var cellReference = lazyregexp.New(`f>[^<#]+!\$?[A-Za-z]`)
 
-// warnOfFrozen warns if charts are no longer updated because their hidden worksheet was deleted. Spreadsheet programs then keep the worksheet's name in
-// the charts, write #REF!, or copy the values.
+// warnOfFrozen warns if charts are no longer updated because the hidden worksheet with their data was deleted. Depending on the spreadsheet program,
+// such a chart still contains the worksheet's name, or contains #REF! or a copy of the values instead.
 func (b *book) warnOfFrozen(t *target, p *section, charts []string) error {
 	for _, part := range charts {
 		text, err := b.text(part)
@@ -85,7 +86,8 @@ func (b *book) warnOfFrozen(t *target, p *section, charts []string) error {
 	return nil
 }
 
-// watchRows makes p collect its recent rows if the worksheet has charts created by winnow or is about to get them.
+// watchRows makes p collect the most recent rows for drawing charts. It does so only if the worksheet has charts that winnow created, or is about to get
+// them.
 func (b *book) watchRows(t *target, p *section) (err error) {
 	drawing, charts, err := b.chartsOf(p.ref)
 	if err != nil {
@@ -111,7 +113,8 @@ func (b *book) targets(part, kind string) (parts []string, err error) {
 	return parts, err
 }
 
-// chartsOf returns the drawing part of a worksheet, or "", and the chart parts in that drawing, as stored in the file.
+// chartsOf returns the name of a worksheet's drawing part and the names of the chart parts in that drawing, as stored in the file. drawing is "" if the
+// worksheet has none.
 func (b *book) chartsOf(ref *sheetRef) (drawing string, charts []string, err error) {
 	drawings, err := b.targets(ref.part, "/drawing")
 	if err != nil || drawings == nil {
@@ -179,7 +182,7 @@ func corner(column, row int) string {
 	return fmt.Sprintf(`<xdr:col>%d</xdr:col><xdr:colOff>0</xdr:colOff><xdr:row>%d</xdr:row><xdr:rowOff>0</xdr:rowOff>`, column, row)
 }
 
-// remove removes a part and the relationship to it, which undoes relate.
+// remove deletes part from the workbook, together with the relationship that points to it from the part named by from. It is the inverse of relate.
 func (b *book) remove(from, part string) error {
 	b.changed[part] = nil
 	drop := func(data []byte) ([]byte, error) {
@@ -202,9 +205,11 @@ func (b *book) freePart(pattern string) string {
 	}
 }
 
-// followsDrawing returns e, or the AlternateContent around it, if that is a child of the worksheet that the schema puts after the drawing. Otherwise
-// it returns nil. e comes from the XML after the rows, so the worksheet's children have no parent there, and the worksheet itself is only its end
-// tag.
+// followsDrawing helps to find where a drawing element must be inserted. If e is a child of the worksheet that the schema orders after the drawing, it
+// returns e, or the AlternateContent element that wraps e. Otherwise it returns nil.
+//
+// e comes from parsing only the XML after the rows. In that fragment the worksheet's children have no parent, and the worksheet itself appears only as
+// an end tag.
 func followsDrawing(e *element) *element {
 	if !e.is("legacyDrawing", "legacyDrawingHF", "drawingHF", "picture", "oleObjects", "controls", "webPublishItems", "tableParts", "extLst", "worksheet") {
 		return nil
@@ -218,7 +223,7 @@ func followsDrawing(e *element) *element {
 	return e
 }
 
-// drawingTag returns the element of the worksheet's new drawing; "" if it gets none.
+// drawingTag returns the XML element that refers to the worksheet's new drawing, or "" if no drawing is being added.
 func (p *section) drawingTag() string {
 	if p.drawing == "" {
 		return ""

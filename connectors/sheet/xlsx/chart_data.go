@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// The rows of the hidden worksheet that charts read. Column A holds the x axis, and each other column a series.
+// The row numbers in the hidden worksheet from which charts read their data. Column A holds the x values, and each further column holds one series.
 const (
 	summaryRow = 1 + iota // a remark for people, then the fields of summary
 	sourceRow             // the column of the table that a series comes from
@@ -46,7 +46,7 @@ type dataColumn struct {
 	panel        int
 }
 
-// chartData is a chart and its place in the hidden worksheet.
+// chartData is a chart together with the layout of its data in the hidden worksheet.
 type chartData struct {
 	*chart.Chart
 	summary
@@ -58,9 +58,11 @@ type chartData struct {
 	axis    string         // the element of the x axis
 }
 
-// findChartData returns the hidden worksheet that holds the chart values of p, or nil. This is the worksheet that p's charts read, unless those charts
-// were copied from another worksheet, after which it is named. If the charts were moved elsewhere, the hidden worksheet is found by its name. A new
-// worksheet has no hidden worksheet, even if a renamed worksheet used to have the same name.
+// findChartData returns the hidden worksheet that holds the chart values for the worksheet of p, or nil if there is none.
+//
+// Normally this is the hidden worksheet that the given charts read. That one is not used if it is named after another worksheet, because the charts were
+// then copied from there. If the charts were moved elsewhere, the hidden worksheet is found by its name. A new worksheet never has a hidden worksheet,
+// even if it has the former name of a renamed worksheet.
 func (b *book) findChartData(p *section, charts []string) (*sheetRef, error) {
 	for _, part := range charts {
 		text, err := b.text(part)
@@ -86,7 +88,7 @@ func (b *book) chartDataCalled(name string) *sheetRef {
 	return nil
 }
 
-// readChartData returns the summary of a hidden worksheet; an empty one if ref is nil.
+// readChartData returns the chart state that is saved in the hidden worksheet ref. It returns the zero value if ref is nil.
 func (b *book) readChartData(ref *sheetRef) (old summary, err error) {
 	if ref == nil {
 		return old, nil
@@ -121,8 +123,8 @@ func (b *book) readChartData(ref *sheetRef) (old summary, err error) {
 	return old, nil
 }
 
-// place assigns a column to each series. It prefers the series' previous column, then the column of a series with the same source that is no longer
-// drawn, then a new column.
+// place assigns a column of the hidden worksheet to each series. old holds the columns of the previous append. A series keeps its previous column if it
+// had one. Otherwise it takes over the column of a series that is no longer drawn and came from the same table column, or else it gets a new column.
 func (d *chartData) place(old []dataColumn) {
 	d.columns = slices.Clone(old)
 	var rest []dataColumn

@@ -11,7 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// chartsReading returns the charts, on any worksheet of the book, that read the hidden worksheet data, except those listed in without.
+// chartsReading returns the part names of all charts in the workbook that read from the hidden worksheet given by data. Charts listed in the argument
+// without are excluded.
 func (b *book) chartsReading(data *sheetRef, without []string) (parts []string, err error) {
 	for _, f := range b.zip.File {
 		if data == nil || !isChart(f.Name) || slices.Contains(without, f.Name) {
@@ -30,8 +31,9 @@ func (b *book) chartsReading(data *sheetRef, without []string) (parts []string, 
 
 var dataRange = lazyregexp.New(`^'(winnow chart [0-9a-f]{8})'!\$([A-Z]+)\$([0-9]+)(?::\$[A-Z]+\$([0-9]+))?$`)
 
-// refresh updates a chart that another program has saved. It changes only the elements that are unchanged since the last append: references to whole
-// columns, the range and format of the x axis, and the caption. A new series is added beside those of its panel.
+// refresh updates the XML of a chart that another program has saved, while preserving manual edits. It updates references to whole data columns, the
+// range and format of the x axis, and the caption, but each only if it is unchanged since the last append. A new series is added to the chart that shows
+// the other series of its panel.
 func (d *chartData) refresh(text []byte, old summary) ([]byte, error) {
 	var edits, axis []edit // the edits of an axis wait until it is known to be ours
 	var last *element      // series that reads the hidden worksheet
@@ -96,7 +98,8 @@ func (d *chartData) refresh(text []byte, old summary) ([]byte, error) {
 	return apply(text, edits), nil
 }
 
-// locate returns the column and the first row of a reference, if it refers to a series name or to all values of a column in the hidden worksheet.
+// locate parses a cell reference in a chart and returns its column and first row. ok is true only if the reference points into the hidden worksheet,
+// either to a series name or to all values of a column.
 func (d *chartData) locate(formula string, old summary) (column, row int, ok bool) {
 	m := dataRange().FindStringSubmatch(formula)
 	if m == nil || m[1] != d.name {
@@ -114,9 +117,9 @@ func (d *chartData) locate(formula string, old summary) (column, row int, ok boo
 	return column, firstValueRow, m[3] == strconv.Itoa(firstValueRow) && m[4] == strconv.Itoa(firstValueRow+old.rows-1)
 }
 
-// belongsWith reports whether the new column i should be added to a chart. known is the number of old columns, and shown marks those that the chart
-// shows. The new column goes into the same chart as the first old column of its panel, or else the last old column with the same source, or else the
-// last old column.
+// belongsWith reports whether the new data column i should be added to a given chart. known is the number of columns that existed before, and shown
+// marks those that the chart shows. The new column goes into the chart that shows a related old column. That is the first old column of the same panel,
+// or else the last old column from the same table column, or else the last old column.
 func (d *chartData) belongsWith(i int, shown map[int]bool, known int) bool {
 	at := slices.IndexFunc(d.columns[:known], func(c dataColumn) bool { return c.series != nil && c.panel == d.columns[i].panel })
 	for n := known - 1; at < 0 && n >= 0; n-- {
@@ -129,7 +132,7 @@ func (d *chartData) belongsWith(i int, shown map[int]bool, known int) bool {
 
 var formatNoise = lazyregexp.New(`[\\"\s]|_x000[aA]_|\[\$[^\]]*\]|;@$`)
 
-// sameFormat compares number formats, which programs escape and capitalize in their own ways.
+// sameFormat reports whether two number formats are equal, ignoring the differences in escaping and case between spreadsheet programs.
 func sameFormat(a, b string) bool {
 	return bytes.EqualFold(formatNoise().ReplaceAll([]byte(a), nil), formatNoise().ReplaceAll([]byte(b), nil))
 }

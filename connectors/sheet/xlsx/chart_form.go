@@ -8,9 +8,9 @@ import (
 	"github.com/winnowdb/winnow/proto/chart"
 )
 
-// chooseForm chooses the plot type and the x axis. Spreadsheet programs have two axes that are drawn to scale: a date axis of whole days, and a value
-// axis, which only scatter plots can use. Bar and area charts with buckets shorter than a day use one category per bucket, which is to scale only if no
-// bucket is missing.
+// chooseForm chooses the plot type and the kind of x axis. Spreadsheet programs draw only two kinds of axis to scale: a date axis of whole days, and a
+// value axis, which only scatter plots can use. Bar and area charts with time buckets shorter than a day therefore use a category axis with one category
+// per bucket. Such an axis is to scale only if no bucket is missing.
 func (d *chartData) chooseForm(timestamps bool) {
 	x := &d.X
 	d.plot = map[string]string{"line": "lineChart", "area": "areaChart", "column": "barChart", "bar": "barChart", "pie": "pieChart"}[d.kind]

@@ -22,7 +22,8 @@ const (
 	days1970    = 25569 // the serial day of 1970-01-01
 )
 
-// recentRows collects the rows of a worksheet for its chart, by the columns of the table. A nil recentRows ignores them.
+// recentRows collects the most recent rows of a worksheet for its chart, with their cells in the order of the table's columns. A nil *recentRows ignores
+// the rows that are added to it.
 type recentRows struct {
 	*chart.Recent
 	columns      []chart.Column
@@ -128,8 +129,8 @@ func deriveChart(t *target, recent *recentRows, date1904 bool) (*chartData, erro
 	return d, nil
 }
 
-// slice turns the first series of a chart into the slices of a pie: the largest values, and the sum of the others, so that the slices add up to the
-// total.
+// slice converts the first series of c into the slices of a pie chart. It keeps the largest values and combines the rest into one slice, so that the
+// slices add up to the total.
 func slice(c *chart.Chart) {
 	s := c.Panels[0].Series[0]
 	var order []int

@@ -11,7 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/numformat"
 )
 
-// namespaces is repeated on the elements that are added to charts of other programs, which may use other prefixes.
+// namespaces holds the XML namespace declarations for charts. They are repeated on each element that is added to a chart saved by another program,
+// because that program may use different prefixes.
 const namespaces = ` xmlns:c="` + drawingNamespace + `chart" xmlns:a="` + drawingNamespace + `main"`
 
 func (d *chartData) title(panel int) string {
@@ -29,7 +30,7 @@ func (d *chartData) height(panel int) int {
 	return 20
 }
 
-// values returns elements that have only the attribute val. Its arguments are names and values alternately.
+// values returns a sequence of XML elements of the form <c:NAME val="VALUE"/>. Its arguments alternate between names and values.
 func values(pairs ...any) string {
 	var b strings.Builder
 	for i := 0; i < len(pairs); i += 2 {
@@ -56,7 +57,8 @@ func numberFormat(code string) string {
 	return `<c:numFmt formatCode="` + escapeXML(code) + `" sourceLinked="0"/>`
 }
 
-// valueFormat returns the format of a y axis, with one unit for all ticks. It has no conditions: with them, programs can drop the minus sign.
+// valueFormat returns the number format of the y axis of p, which uses the same unit for all ticks. The format has no conditional sections, because
+// spreadsheet programs can drop the minus sign in such formats.
 func (d *chartData) valueFormat(p *chart.Panel) string {
 	size, units := max(p.Max, -p.Min), []string{"k", "M", "G", "T", "P"}
 	inBytes := !slices.ContainsFunc(p.Series, func(s chart.Series) bool { return !d.formats[s.Column].InBytes() })
@@ -129,7 +131,7 @@ func (d *chartData) chartXML(panel int) string {
 		`<c:spPr>` + solid("ffffff", "") + `<a:ln w="9525">` + solid("d9d9d9", "") + `</a:ln></c:spPr></c:chartSpace>`
 }
 
-// layout gives panels the same plot area, so that equal times line up vertically.
+// layout returns the XML of a chart's layout. It gives all panels the same plot area, so that equal times line up vertically.
 func (d *chartData) layout() string {
 	if len(d.Panels) == 1 || d.X.Scale == chart.Category || d.kind == "bar" {
 		return `<c:layout/>`
@@ -181,7 +183,7 @@ func (d *chartData) axesXML(p *chart.Panel) string {
 		values("crossAx", 1, "crosses", crosses, "crossBetween", between) + `</c:valAx>`
 }
 
-// seriesXML returns the series of the i-th of d.columns, in a plot.
+// seriesXML returns the XML of the series in d.columns[i], for a plot of the given type.
 func (d *chartData) seriesXML(i, index int, plot, colour string) string {
 	s, p := d.columns[i].series, &d.Panels[d.columns[i].panel]
 	fill := func(colour, changes string) string { return `<c:spPr>` + solid(colour, changes) + `</c:spPr>` }
@@ -236,8 +238,8 @@ func labelFormat(p *chart.Panel) string {
 	return numberFormat(f.Widened(values).Code())
 }
 
-// reference returns the XML of a reference to a column's name or to its values; row is the first row of either. The reference includes cached values for
-// programs that only display files.
+// reference returns the XML of a chart's reference to a column of the hidden worksheet. It refers to the column's name if row is nameRow, and otherwise
+// to the values that start at row. It includes a cached copy of the values, for programs that only display files.
 func (d *chartData) reference(column, row int) string {
 	letters := appendColumn(nil, column)
 	cells, formula := make([]sheet.Cell, d.rows), fmt.Sprintf("'%s'!$%s$%d", d.name, letters, row)

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// The text of a worksheet around its rows.
+// Constants for the XML that surrounds the rows of a worksheet.
 const (
 	xmlHead       = `<?xml version="1.0" encoding="UTF-8" standalone="yes"?>` + "\n"
 	mainNamespace = "http://schemas.openxmlformats.org/spreadsheetml/2006/main"
@@ -95,7 +95,7 @@ func (h *Handler) newBook(t *target) (*book, error) {
 	return b, err
 }
 
-// freshHead returns the text of a new worksheet before its rows. The header row stays visible, and columns are as wide as their values.
+// freshHead returns the XML of a new worksheet that precedes its rows. It freezes the header row and makes the columns as wide as their values.
 func (p *section) freshHead() string {
 	var cols strings.Builder
 	for i, n := range p.widths {
@@ -106,7 +106,7 @@ func (p *section) freshHead() string {
 		`<cols>%s</cols><sheetData>`, xmlHead, mainNamespace, relNamespace, appendColumn(nil, max(p.width, 1)-1), max(p.row, 1), cols.String())
 }
 
-// freshTail returns the text of a new worksheet after its rows. When printed, the worksheet is as wide as a page.
+// freshTail returns the XML of a new worksheet that follows its rows. It sets the worksheet to print one page wide.
 func (p *section) freshTail() string {
 	return `</sheetData><pageSetup orientation="landscape" fitToHeight="0"/>` + p.drawingTag() + `</worksheet>`
 }
@@ -117,7 +117,7 @@ func escapeXML(s string) string {
 	return b.String()
 }
 
-// addSheet plans a new worksheet of the book.
+// addSheet adds a new worksheet to the workbook, and returns the section for writing its rows.
 func (b *book) addSheet(t *target, name string) (*section, error) {
 	part := ""
 	for i := len(b.sheets) + 1; part == "" || b.part(part) != nil; i++ {
@@ -129,7 +129,7 @@ func (b *book) addSheet(t *target, name string) (*section, error) {
 	return p, errors.Join(b.watchRows(t, p), b.listSheet(p.ref))
 }
 
-// listSheet adds a worksheet to the three parts that list it.
+// listSheet registers a worksheet in the three parts that must list it: the workbook, the workbook's relationships and the content types.
 func (b *book) listSheet(ref *sheetRef) error {
 	if err := b.relate(b.workbook, ref.part, worksheetRel, worksheetType); err != nil {
 		return err
@@ -152,12 +152,13 @@ func (b *book) listSheet(ref *sheetRef) error {
 	})
 }
 
-// relID returns the ID of the relationship to a part that we add.
+// relID returns the relationship ID to use for a part that winnow adds.
 func relID(part string) string {
 	return "winnow-" + strings.TrimSuffix(path.Base(part), ".xml")
 }
 
-// relate adds a relationship to the book, from part from ("" is the package root) to part.
+// relate registers part in the workbook by adding its content type and a relationship that points to it. from is the source part of the relationship, or
+// "" for the package root.
 func (b *book) relate(from, part, relation, contentType string) error {
 	rels := "_rels/.rels"
 	if from != "" {
@@ -177,7 +178,8 @@ func (b *book) relate(from, part, relation, contentType string) error {
 	})
 }
 
-// addItem adds an empty element to the end of a list element. item is its name and attributes.
+// addItem returns the XML in data with an empty element appended to the children of the element named by list. item is the new element's name followed
+// by its attributes.
 func addItem(data []byte, list, item string) ([]byte, error) {
 	found := false
 	data, err := rewrite(data, func(e *element) []edit {
@@ -193,8 +195,8 @@ func addItem(data []byte, list, item string) ([]byte, error) {
 	return data, err
 }
 
-// appendText appends s as the text of an element. Text that looks like an escape of the format is escaped, because programs would read it as the
-// escaped character.
+// appendText appends s to dst as the content of an XML element. Text that looks like an .xlsx escape sequence (_xHHHH_) is itself escaped, because
+// spreadsheet programs would otherwise decode it.
 func appendText(dst []byte, buf *bytes.Buffer, s string) []byte {
 	if strings.Contains(s, "_x") {
 		s = escaped().ReplaceAllString(s, "_x005F$0")

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// element is an element of a part, with its place in the text.
+// element is an XML element of a workbook part, with its byte offsets in the part's text.
 type element struct {
 	xml.StartElement
 	parent *element // nil at the top of the text
@@ -17,8 +17,8 @@ type element struct {
 	start, inner, innerEnd, end int64
 }
 
-// walk calls visit at the end of each element of data, and so for children before their parent. data may be the rest of a part: the end tag of an
-// element that began before it is visited as an empty element without attributes.
+// walk calls visit for each XML element in data when it reaches the element's end, so children are visited before their parent. data may be just the
+// tail of a document. An end tag without a start tag is then visited as an empty element without attributes.
 func walk(data []byte, visit func(*element)) error {
 	d := xml.NewDecoder(bytes.NewReader(data))
 	var open *element
@@ -51,7 +51,7 @@ func walk(data []byte, visit func(*element)) error {
 	}
 }
 
-// rewrite returns data with the edits that change returns for its elements.
+// rewrite calls change for each XML element in data, and returns data with the resulting edits applied.
 func rewrite(data []byte, change func(*element) []edit) ([]byte, error) {
 	var edits []edit
 	if err := walk(data, func(e *element) { edits = append(edits, change(e)...) }); err != nil {
@@ -60,7 +60,7 @@ func rewrite(data []byte, change func(*element) []edit) ([]byte, error) {
 	return apply(data, edits), nil
 }
 
-// is reports whether e exists and has one of these names, whatever its prefix.
+// is reports whether e is not nil and has one of the given names, ignoring its namespace prefix.
 func (e *element) is(names ...string) bool { return e != nil && slices.Contains(names, e.Name.Local) }
 
 // within reports whether e is inside an element with this name.
@@ -73,7 +73,7 @@ func (e *element) attr(name string) string { return attr(e.StartElement, name) }
 // closesItself reports whether e is written as <e/>.
 func (e *element) closesItself() bool { return e.innerEnd == e.end }
 
-// withAttr returns the edit that passes the value of an attribute through change; none if the value stays.
+// withAttr returns an edit that replaces the value v of the named attribute by change(v). It returns no edit if the value is unchanged.
 func (e *element) withAttr(name string, change func(string) string) []edit {
 	value := change(e.attr(name))
 	if value == e.attr(name) {
@@ -110,7 +110,7 @@ func (e *element) withLast(text string) []edit {
 	return []edit{{e.innerEnd, e.innerEnd, text}}
 }
 
-// qualified returns a name with the prefix that it has in the text.
+// qualified returns n with its namespace prefix, as it is written in the XML text.
 func qualified(n xml.Name) string {
 	if n.Space == "" {
 		return n.Local

@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// settle updates the rest of the book after rows were added. Tables, filters and charts that ended at the last row include the new ones, and formulas
-// are recalculated when the book is opened.
+// settle updates the rest of the workbook after rows were added. Tables, filters and charts that ended at the old last row are extended to the new rows,
+// and formulas are marked for recalculation when the workbook is opened.
 func (b *book) settle(t *target, sections []*section) error {
 	for _, p := range sections {
 		if err := b.updateCharts(t, p); err != nil {
@@ -48,7 +48,7 @@ var span = lazyregexp.New(`(\$?[A-Z]{1,3}\$?)([0-9]+)(:\$?[A-Z]{1,3}\$?)([0-9]+)
 // area is a range of cells. Its columns count from 0 and its rows from 1.
 type area struct{ left, top, right, bottom int }
 
-// areaOf returns the first range of refs.
+// areaOf parses the first cell range in refs, such as A1:C9.
 func areaOf(refs string) (a area, ok bool) {
 	m := span().FindStringSubmatch(refs)
 	if m == nil {
@@ -61,8 +61,8 @@ func areaOf(refs string) (a area, ok bool) {
 	return a, true
 }
 
-// grow extends ranges in refs to the new last row. It extends ranges that ended at the old last row, and ranges whose spare rows cover only some of the
-// new rows.
+// grow returns refs with its cell ranges extended to the new last row. A range is extended if it ended at the old last row, or if it had empty rows at
+// its end that now hold only some of the new rows.
 func (p *section) grow(refs string) string {
 	return span().ReplaceAllStringFunc(refs, func(ref string) string {
 		a, _ := areaOf(ref)
@@ -74,7 +74,7 @@ func (p *section) grow(refs string) string {
 	})
 }
 
-// growList is grow for a list of ranges that are separated by spaces. In such a list, a range over a single data row is written as one cell.
+// growList is like grow, but for a space-separated list of ranges. In such a list, a range that covers a single data row is written as one cell.
 func (p *section) growList(refs string) string {
 	list := strings.Fields(p.grow(refs))
 	for i, ref := range list {
@@ -86,8 +86,8 @@ func (p *section) growList(refs string) string {
 	return strings.Join(list, " ")
 }
 
-// growRanges extends the range of e, if e is a table, a filter, a conditional format or a data validation. Since Excel 2010 the last two can have their
-// ranges in a child.
+// growRanges returns the edits that extend the cell range of e to the new rows, if e is a table, a filter, a conditional format or a data validation.
+// Since Excel 2010, the last two can store their ranges in a child element.
 func (p *section) growRanges(e *element) []edit {
 	switch {
 	case e.is("table", "autoFilter", "sortState", "sortCondition"):
@@ -100,7 +100,8 @@ func (p *section) growRanges(e *element) []edit {
 	return nil
 }
 
-// settleTail returns the XML after the new rows of a worksheet with its ranges extended, and with its new drawing.
+// settleTail updates tail, the XML that follows the rows of a worksheet. It extends the cell ranges in it to the new rows, and inserts the worksheet's
+// new drawing, if any.
 func (p *section) settleTail(tail []byte) ([]byte, error) {
 	drawn := p.drawing == ""
 	return rewrite(tail, func(e *element) []edit {
@@ -112,7 +113,7 @@ func (p *section) settleTail(tail []byte) ([]byte, error) {
 	})
 }
 
-// growing is a reader that returns the result of settleTail.
+// growing is a reader of the XML that follows the rows of a worksheet. It applies settleTail to that XML.
 type growing struct {
 	in      io.Reader
 	book    *book
@@ -162,7 +163,7 @@ func (b *book) tables(ref *sheetRef) (out []sheetTable, err error) {
 	return out, nil
 }
 
-// growTables grows the tables of the worksheet that hold the data.
+// growTables extends the Excel tables that hold the worksheet's data so that they include the new rows.
 func (b *book) growTables(p *section) error {
 	tables, err := b.tables(p.ref)
 	if err != nil {
@@ -212,7 +213,7 @@ func (p *section) growCell(ref string) string {
 	return fmt.Sprintf("%s:%s%d", ref, cell[2], p.row)
 }
 
-// onSheet returns refs with the ranges that refer to this worksheet extended. Each reference in refs includes its sheet name.
+// onSheet is like grow, but extends the ranges in refs only if they refer to the worksheet of p. Each reference in refs includes its sheet name.
 func (p *section) onSheet(refs string) string {
 	if !p.isNamedIn(refs) {
 		return refs
@@ -224,7 +225,7 @@ func (p *section) isNamedIn(refs string) bool {
 	return strings.HasPrefix(refs, "'"+strings.ReplaceAll(p.ref.name, "'", "''")+"'!") || strings.HasPrefix(refs, p.ref.name+"!")
 }
 
-// growNames extends the names that Excel creates for filters and print areas. User-defined names stay unchanged.
+// growNames extends to the new rows the named ranges that Excel creates for filters and print areas. User-defined names stay unchanged.
 func (b *book) growNames(p *section) error {
 	return b.edit(b.workbook, func(data []byte) ([]byte, error) {
 		return rewrite(data, func(e *element) []edit {
@@ -240,7 +241,7 @@ func isChart(part string) bool {
 	return strings.Contains(part, "charts/chart") && strings.HasSuffix(part, ".xml")
 }
 
-// growCharts grows the series of charts, on any sheet, that showed the data to its last row.
+// growCharts extends to the new rows every chart series that ended at the old last row, on whichever sheet the chart is.
 func (b *book) growCharts(p *section) error {
 	for _, f := range b.zip.File {
 		if !isChart(f.Name) {

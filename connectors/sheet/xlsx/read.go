@@ -20,13 +20,14 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// batchRows is the largest number of rows of a record.
+// batchRows is the maximum number of rows in one Arrow record.
 const batchRows = 4096
 
-// days1904 is the serial day of 1904-01-01, from which some books count.
+// days1904 is the spreadsheet serial date of 1904-01-01, which some workbooks use as their epoch.
 const days1904 = 1462
 
-// day converts a serial day number of the file. Files that count from 1900 treat that year as a leap year.
+// day converts a serial date in the workbook's date system to days since 1899-12-30. Workbooks that count from 1900 wrongly treat that year as a leap
+// year.
 func (s *scanner) day(n float64) float64 {
 	switch {
 	case s.date1904:
@@ -72,7 +73,7 @@ type head struct {
 	computed bool   // the first row below it holds formulas only: such rows count
 }
 
-// line is a row that was read ahead.
+// line is a worksheet row that has been read ahead.
 type line struct {
 	row   int
 	at    [2]int64
@@ -167,8 +168,8 @@ func (s *scanner) head(columns []sheet.Column, where string, reading bool) (*hea
 	return h, nil
 }
 
-// findSheet returns the worksheet that t names. If it names none, it returns the first worksheet, or the only one with a header of the table's
-// columns. It returns nil if the book has no worksheet of that name.
+// findSheet returns the worksheet that t names, or nil if the workbook has no worksheet of that name. If t names none, it returns the first worksheet,
+// or the only one whose header matches the table's columns.
 func (b *book) findSheet(t *target, reading bool) (*sheetRef, error) {
 	ref := b.sheet(t.sheet)
 	if t.sheet != "" || t.start != nil || len(b.sheets) == 1 || len(t.columns) == 0 {
@@ -207,10 +208,10 @@ func (b *book) findSheet(t *target, reading bool) (*sheetRef, error) {
 	return ref, first
 }
 
-// next returns the worksheet that continues ref, which is full to its last row, or nil.
+// next returns the overflow worksheet in which the rows continue once ref is full, or nil if there is none.
 func (b *book) next(ref *sheetRef) *sheetRef { return b.sheet(nextName(ref.name)) }
 
-// nextName returns the name of the worksheet for rows that do not fit into the worksheet name: "Data (2)" after "Data".
+// nextName returns the name of the overflow worksheet for the worksheet with the given name. For example, "Data" is followed by "Data (2)".
 func nextName(name string) string {
 	n := 1
 	if base, rest, ok := strings.Cut(name, " ("); ok {

@@ -10,8 +10,9 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// resultStripper returns the XML of worksheets without the stored results of formulas that new rows can change. Excel computes missing results when
-// it opens the workbook, while LibreOffice shows every stored result. Results that depend only on their own row stay.
+// resultStripper is a reader that filters the XML of a worksheet. It removes the stored results of formulas that new rows can affect. Excel computes
+// missing results when it opens the workbook, while LibreOffice shows every stored result even if it is stale. Results that depend only on their own row
+// are retained.
 type resultStripper struct {
 	in     io.Reader
 	err    error
@@ -108,7 +109,7 @@ func (f *resultStripper) strip(rows []byte) []byte {
 	return apply(rows, edits)
 }
 
-// ofOneRow reports whether a formula reads cells of one row only.
+// ofOneRow reports whether formula refers only to cells in the given row.
 func ofOneRow(formula string, row int) bool {
 	if strings.Contains(formula, "!") || wholeColumn().MatchString(formula) {
 		return false

@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sheet"
 )
 
-// rowWriter writes rows as the XML of a worksheet, and of the next one when that is full.
+// rowWriter writes rows as worksheet XML. When a worksheet is full, it continues in the next one.
 type rowWriter struct {
 	out      *bufio.Writer
 	bytes    int64
@@ -190,7 +190,8 @@ func (w *rowWriter) appendOpen(b []byte, column, style int) []byte {
 	return b
 }
 
-// appendCell appends the XML of a cell with the format of cell style base, or a similar one. Text is an inline string, never a formula.
+// appendCell appends the XML of cell c to b. It uses the cell style base, or a variant of it that suits the value. Text is always written as an inline
+// string, never as a formula.
 func (w *rowWriter) appendCell(b []byte, column int, c sheet.Cell, base int) []byte {
 	style := w.book.styles.styleFor(base, c.Kind)
 	if c.Kind == sheet.Date || c.Kind == sheet.DateTime {

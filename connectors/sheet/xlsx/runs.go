@@ -11,11 +11,11 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// runsProperty is the custom document property that lists the runs whose rows are in the book. Other programs keep it. A long list continues in
-// winnow.runs.2 and so on.
+// runsProperty is the name of the custom document property that lists the IDs of the runs (repeatable INSERTs) whose rows are in the workbook. Other
+// programs preserve the property. A long list continues in winnow.runs.2 and so on.
 const runsProperty = "winnow.runs"
 
-// maxProperty is the maximum number of characters that Excel keeps of a property.
+// maxProperty is the maximum length in characters of a document property. Excel truncates longer values.
 const maxProperty = 255
 
 // maxRuns is the maximum number of unfinished runs that a book records: enough for two weeks with a run every half hour.
@@ -23,7 +23,8 @@ const maxRuns = 1000
 
 const customType = "application/vnd.openxmlformats-officedocument.custom-properties+xml"
 
-// enter records run in the book, and removes runs that can no longer be repeated. It reports whether the book already had the run.
+// enter records the ID of run in the workbook, and removes the IDs of runs that can no longer be repeated. known is true if the run was already
+// recorded.
 func (b *book) enter(run connectors.Run) (known bool, err error) {
 	if run.ID == "" {
 		return false, nil
@@ -73,7 +74,7 @@ func runKey(id string) string {
 	return id
 }
 
-// runProperties returns the XML of the properties that list runs. They are numbered from id on.
+// runProperties returns the XML of the document properties that list the given runs. Their property IDs start at id.
 func runProperties(runs []string, id int) string {
 	var out strings.Builder
 	for i := 0; len(runs) > 0; i++ {

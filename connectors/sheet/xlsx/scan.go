@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// scanner reads the XML of a worksheet row by row, with the positions of its parts.
+// scanner reads the XML of a worksheet row by row, and tracks the byte offsets of the elements.
 type scanner struct {
 	dec      *xml.Decoder
 	strings  []string     // shared
@@ -55,9 +55,9 @@ func newScanner(r io.Reader) *scanner {
 	return &scanner{dec: xml.NewDecoder(bufio.NewReaderSize(&limited{r: r, left: maxPart}, 1<<16))}
 }
 
-// filled reports whether the cells are a row of the table: that is, whether a cell below a header has a value that was entered rather than computed. If
-// the whole table is computed, as in a sheet that mirrors another one, a computed value is enough. In other tables, formulas are often prefilled for
-// future rows.
+// filled reports whether cells form a data row of the table. That is the case if a cell below a header has a value that was entered and not computed,
+// because formulas are often prefilled for future rows. computed means that the whole table consists of formulas, as in a sheet that mirrors another
+// one. A computed value is then enough.
 func filled(cells []cell, headers []string, computed bool) bool {
 	for i := range cells {
 		c := &cells[i]

@@ -10,14 +10,14 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// start is the first cell of the data of a table that has no header, or whose header is not searched for. The table's columns are the worksheet's
-// columns from that cell onwards, and each row with a value in one of these columns is a row of the table.
+// start is the position of the first data cell of a table whose columns are not located by a header row. The table's columns are the worksheet's columns
+// from that cell onwards. Each row with a value in one of these columns is a row of the table.
 type start struct {
 	column, row int
 	totals      bool // the last row is left out
 }
 
-// startOf returns the start that the properties name, or nil.
+// startOf returns the first data cell that the table property xlsx.start specifies, or nil if the property is not set.
 func startOf(props map[string]string) (*start, error) {
 	totals, err := property.XLSXTotals.Read(props)
 	if err != nil {
@@ -53,7 +53,7 @@ func (s *start) head(columns []sheet.Column) *head {
 	return h
 }
 
-// nextFromStart returns the cells of the next row of a table with a start; nil after the last one.
+// nextFromStart returns the cells of the next row of a table that has the property xlsx.start. It returns nil after the last row.
 func (r *reader) nextFromStart() ([]cell, error) {
 	inTable := func(c cell) bool {
 		return c.column >= r.start.column && c.column < r.start.column+len(r.columns) && (c.failure != "" || !c.value.Blank())

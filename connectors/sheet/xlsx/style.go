@@ -15,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// styles is the styles part of a book, with the cell styles that were added to it. If the book has no styles part, there are no styles, and dates are
-// written as text.
+// styles holds the styles part of a workbook, including the cell styles that winnow has added. If the workbook has no styles part, there are no styles,
+// and dates are written as text.
 type styles struct {
 	xml    []byte
 	prefix string
@@ -29,7 +29,7 @@ type styles struct {
 	like    map[likeStyle]int
 }
 
-// styleList is a list of the styles part, such as its fonts.
+// styleList is one of the lists in a workbook's styles part, such as the list of fonts.
 type styleList struct {
 	open  [2]int64 // the start tag; the end tag begins at end
 	end   int64
@@ -98,14 +98,14 @@ func readStyles(data []byte) (*styles, error) {
 	}
 }
 
-// notDigits matches the parts of a number format that are shown unchanged, or are colours and conditions.
+// notDigits matches the parts of a number format that are literal text, colours or conditions.
 var notDigits = lazyregexp.New(`"[^"]*"|\\.|_.|\*.|\[[^\]]*\]`)
 
 // elapsedUnit matches the part of a number format that marks it as a duration format.
 var elapsedUnit = lazyregexp.New(`(?i)\[(h+|m+|s+)\]`)
 
-// kindOfFormat returns the kind of value that a number format represents. Dates are the built-in date formats, and formats with a year, a month or a
-// day. A time of day alone is a number.
+// kindOfFormat returns the kind of value that a number format displays. The built-in date formats, and formats that contain a year, month or day, denote
+// dates. A format with only a time of day denotes a number.
 func kindOfFormat(id int, code string) sheet.Kind {
 	switch {
 	case code != "":
@@ -129,7 +129,7 @@ func kindOfFormat(id int, code string) sheet.Kind {
 	return sheet.Number
 }
 
-// edit replaces the bytes [from, to) of a text.
+// edit describes replacing the bytes [from, to) of a document by the string in its text field.
 type edit struct {
 	from, to int64
 	text     string
@@ -150,7 +150,7 @@ func apply(data []byte, edits []edit) []byte {
 // builtIn lists the number formats that winnow writes and that have a fixed ID in all programs.
 var builtIn = map[string]int{"General": 0, "0": 1, "0.00": 2, "#,##0": 3, "#,##0.00": 4, "0%": 9, "0.00%": 10}
 
-// codeOf returns the number format of a cell style, and false if it is a built-in one that winnow does not write.
+// codeOf returns the number format code of a cell style. It returns false if the style uses a built-in format that winnow never writes.
 func (s *styles) codeOf(style int) (string, bool) {
 	if style < 0 || style >= len(s.formats) {
 		return "", true
@@ -267,7 +267,7 @@ func (s *styles) boldFont(like int) int {
 	return s.add("fonts", font)
 }
 
-// render returns the part with the added styles, and whether there are any.
+// render returns the XML of the styles part, including the added styles. It returns false if no styles were added.
 func (s *styles) render() ([]byte, bool) {
 	var edits []edit
 	for _, name := range []string{"numFmts", "fonts", "cellXfs"} { // in the order that the format prescribes

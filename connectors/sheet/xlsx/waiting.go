@@ -20,9 +20,9 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// Rows for a workbook that somebody has open are stored in a folder beside it, ".NAME.xlsx.waiting", with one Arrow IPC file for each INSERT. They
-// are added in order when the workbook is closed: by the INSERT itself if that happens soon, otherwise by a process that is still running, or by the
-// next one that uses the table.
+// While somebody has a workbook open, new rows for it are stored in a folder next to it, ".NAME.xlsx.waiting", with one Arrow IPC file for each INSERT.
+// They are added in order once the workbook is closed. If that happens soon, the INSERT adds them itself. Otherwise a process that is still running adds
+// them, or the next process that uses the table.
 const (
 	closePause = 200 * time.Millisecond // between two checks whether the workbook is closed
 	watchPause = 2 * time.Second        // the same, after the INSERT has ended
@@ -32,7 +32,7 @@ const (
 	waitingKey    = "winnow.insert"
 )
 
-// insert is the header of a file of waiting rows, which describes their INSERT.
+// insert describes the INSERT that produced a file of pending rows. It is stored in the header of that file.
 type insert struct {
 	Run   connectors.Run
 	Props map[string]string
@@ -60,7 +60,8 @@ func (t *target) waiting(ctx context.Context) ([]connectors.Object, error) {
 	return files, nil
 }
 
-// save stores rows until the workbook is closed. It returns no path if an earlier attempt of run has stored them.
+// save writes rows to a file of pending rows, where they stay until the workbook is closed. The returned file name is "" if an earlier attempt of run
+// has already saved them.
 func (h *Handler) save(ctx context.Context, t *target, props map[string]string, run connectors.Run, rows array.RecordReader) (file string, n int64, err error) {
 	files, err := t.waiting(ctx)
 	if err != nil {
@@ -172,7 +173,7 @@ func (h *Handler) deliverOnce(ctx context.Context, t *target) error {
 	return remover.Remove(ctx, strings.TrimSuffix(t.waitingDir(), "/"))
 }
 
-// deliverNow adds the waiting rows if no program has the workbook open, and returns the conflict otherwise.
+// deliverNow adds the pending rows to the workbook. It returns a Conflict error if another program has the workbook open.
 func (h *Handler) deliverNow(ctx context.Context, t *target) error {
 	unlock, err := h.lock(ctx, t)
 	if err != nil {
@@ -185,7 +186,8 @@ func (h *Handler) deliverNow(ctx context.Context, t *target) error {
 	return h.deliver(ctx, t)
 }
 
-// deliverLater adds the waiting rows as soon as the workbook is closed. It returns the conflict if the workbook is still open after openWait.
+// deliverLater waits until the workbook is closed and then adds the pending rows. It returns a Conflict error if the workbook is still open after
+// h.openWait.
 func (h *Handler) deliverLater(ctx context.Context, t *target) error {
 	deadline := time.Now().Add(h.openWait)
 	for {
@@ -201,8 +203,8 @@ func (h *Handler) deliverLater(ctx context.Context, t *target) error {
 	}
 }
 
-// watch keeps trying to add the pending rows to t for as long as the process runs, with the settings of the session of ctx. If the process is killed,
-// nothing is lost.
+// watch starts a goroutine that keeps trying to add the pending rows to t for as long as the process runs. It uses the session settings from ctx. If the
+// process is killed, nothing is lost.
 func (h *Handler) watch(ctx context.Context, t *target) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

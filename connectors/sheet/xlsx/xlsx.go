@@ -1,10 +1,10 @@
-// Package xlsx is the Handler of worksheets in .xlsx files, at any location that a Store can read and write. The first row of a worksheet that is
-// not empty is its header. Each further row that is not empty is a row of the table.
+// Package xlsx implements the connectors.Handler for worksheets in .xlsx files, at any location that a Store can read and write. The header is found
+// among the first rows of a worksheet, as described at sheet.FindHead. Each further row that is not empty is a row of the table.
 //
 // Appending does not load the file into memory. The new rows are inserted into the XML of the worksheet, and the rest of the zip file is copied
-// unchanged (append.go). The new file then replaces the old one through the store's Create. A new file has only the parts that every program needs
-// (create.go). No library is used: excelize takes 1.2 GB to add one row to a sheet of 200,000 × 5, and slows every start of the binary down by
-// several milliseconds.
+// unchanged (append.go). The new file then replaces the old one through the store's Create. A new file has only the parts that every spreadsheet program
+// needs (create.go). No library is used: excelize takes 1.2 GB to add one row to a sheet of 200,000 × 5 cells, and slows every start of the binary down
+// by several milliseconds.
 //
 // Read Handler first.
 package xlsx
@@ -36,8 +36,8 @@ const (
 	defaultSheet = "Sheet1"
 )
 
-// Handler reads and appends rows of worksheets. A location that does not end in .xlsx or .xlsm is a folder,
-// and the file in it is data.xlsx, unless the table has the property xlsx.start.
+// Handler reads and appends the rows of .xlsx worksheets. If a table's location does not end in .xlsx or .xlsm, it is treated as a folder that contains
+// the workbook data.xlsx. This does not apply to tables with the property xlsx.start.
 type Handler struct {
 	stores   *connectors.Set
 	machine  *sys.Machine
@@ -56,7 +56,7 @@ func New(set *connectors.Set, m *sys.Machine) *Handler {
 		openWait: 10 * time.Second, watched: map[string]bool{}}
 }
 
-// target is the worksheet that the properties name.
+// target is the worksheet that a table's properties refer to.
 type target struct {
 	store    connectors.Store
 	path     string
@@ -138,7 +138,7 @@ func cutName(name string, limit int) string {
 	return name
 }
 
-// Schema returns the columns that props name, or a string column for each header of the worksheet.
+// Schema returns the columns that the table properties define. If they define none, it returns one string column for each header cell of the worksheet.
 func (h *Handler) Schema(ctx context.Context, props map[string]string) (*arrow.Schema, error) {
 	t, err := h.target(props)
 	if err != nil {

@@ -38,8 +38,9 @@ func openExecutable() (*os.File, error) {
 	return os.Open(path)
 }
 
-// identify returns a digest of the start of an executable. This includes Go's build ID, which is a hash of the whole file. If the linker was told
-// to leave that out, the time of the file and the versions of its modules take its place.
+// identify returns a digest that identifies an executable. It normally hashes Go's build ID, which is near the start of the file and is itself a hash of
+// the whole file. If the linker was told to omit the build ID, identify hashes the start of the file, its modification time and the versions of its
+// modules instead.
 func identify(f *os.File) ([32]byte, error) {
 	info, err := f.Stat()
 	if err != nil {

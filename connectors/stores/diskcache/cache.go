@@ -20,7 +20,7 @@ import (
 	"time"
 )
 
-// Kind says what an entry holds. It is the extension of the entry's file.
+// Kind is the type of data in a cache entry. It is also the extension of the entry's file name.
 type Kind string
 
 // The kinds of entries.
@@ -31,7 +31,7 @@ const (
 	Columns    Kind = "columns"
 )
 
-// Key names an entry. Entries of other builds of winnow are not found.
+// Key identifies a cache entry. An entry that a different build of winnow wrote under the same key is not found.
 type Key struct {
 	Table string   // as it is shown to users
 	Kind  Kind     // not Objects
@@ -39,7 +39,7 @@ type Key struct {
 	Pack  uint64   // the group of files
 }
 
-// Member identifies the part of an entry that covers one range of a file.
+// Member identifies the part of a cache entry that holds the data for one byte range of a source file.
 type Member struct {
 	Name    uint64 // a hash of the path and the offset
 	Version uint64 // a hash of the ETag, size, time and length
@@ -57,7 +57,7 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Cache is a folder with a bound on its size. Several processes and goroutines may use it at the same time. A nil *Cache has no entries and
+// Cache is a size-limited cache in a local folder. Several processes and goroutines may use the folder at the same time. A nil *Cache has no entries and
 // stores none.
 type Cache struct {
 	dir      string
@@ -85,8 +85,9 @@ func New(dir string, maxBytes int64, now func() time.Time) (*Cache, error) {
 	return &Cache{dir: dir, maxBytes: maxBytes, now: now, build: buildID()}, nil
 }
 
-// NewDefault returns a cache in the default folder, which the user did not choose. The folder is created by the first write, and is marked so that
-// backups leave it out. It is not used if it belongs to somebody else or others may write to it. The cache takes at most a tenth of the free disk.
+// NewDefault returns a cache in the default folder, for when the user has not chosen one. The folder is created by the first write, and is marked so
+// that backups skip it. It is not used if it belongs to another user or if others may write to it. The cache takes at most a tenth of the free disk
+// space.
 func NewDefault(dir string, maxBytes int64, now func() time.Time) *Cache {
 	return &Cache{dir: dir, maxBytes: maxBytes, own: true, now: now, free: freeBytes, build: buildID()}
 }
@@ -138,7 +139,7 @@ func (c *Cache) name(k Key) string {
 
 func (c *Cache) path(name string) string { return c.dir + string(filepath.Separator) + name }
 
-// open opens the file of an entry. It returns nil if there is none that this user has written.
+// open opens the named cache file. It returns nil if the file does not exist or was not written by this user.
 func (c *Cache) open(name string) (*os.File, os.FileInfo) {
 	if c.own && !c.trusted.Load() {
 		if _, err := c.statFolder(); err != nil {
@@ -157,14 +158,15 @@ func (c *Cache) open(name string) (*os.File, os.FileInfo) {
 	return f, info
 }
 
-// used records the use of an entry in the modification time of its file. If that fails, the entry is only evicted earlier.
+// used marks an entry as recently used by updating the modification time of its file. Errors are ignored, because they only cause the entry to be
+// evicted earlier.
 func (c *Cache) used(name string, info os.FileInfo) {
 	if now := c.now(); now.Sub(info.ModTime()).Abs() > useInterval {
 		os.Chtimes(c.path(name), now, now)
 	}
 }
 
-// writable reports whether a write is worth trying.
+// writable reports whether the cache currently accepts writes. Writes are paused for a while after a failure.
 func (c *Cache) writable() bool { return c != nil && c.now().UnixNano() >= c.pausedTill.Load() }
 
 // pause stops writes for a while after one has failed, so that callers do not prepare entries that cannot be stored.

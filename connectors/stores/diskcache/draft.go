@@ -21,8 +21,9 @@ const (
 	failurePause = 2 * time.Second
 )
 
-// draft is the file of an entry that is being written. It is created when its buffer is full or it is committed, and it is locked while it is open. Its
-// length is always the length that the ledger has recorded for it. After a failure, its methods do nothing.
+// draft is the temporary file of a cache entry that is being written. The file is created when the buffer fills up or the draft is committed, and it
+// stays locked while it is open. Its length always equals the length recorded for it in the ledger, which tracks the size of the cache. After a failure,
+// the draft's methods do nothing.
 type draft struct {
 	c        *Cache
 	name     string // of the entry
@@ -33,7 +34,7 @@ type draft struct {
 	ended    bool  // committed or aborted
 }
 
-// size returns the number of bytes so far.
+// size returns the number of bytes written to the draft so far, including buffered bytes.
 func (d *draft) size() int64 {
 	if d.buf == nil {
 		return d.written
@@ -102,7 +103,7 @@ func (d *draft) resize(l *ledger, n int64) error {
 	return d.f.Truncate(n)
 }
 
-// reserve records in the ledger that the file will be n bytes long, and creates it if necessary.
+// reserve records in the ledger that the draft's file will be n bytes long. It creates the file if necessary.
 func (d *draft) reserve(l *ledger, n int64) error {
 	if d.f != nil {
 		// If the folder was deleted, the ledger does not know the file.
@@ -184,8 +185,8 @@ func (d *draft) publish(l *ledger) error {
 	return os.Rename(d.f.Name(), d.c.path(d.name))
 }
 
-// failIf aborts the draft if err is not nil. It also pauses writes, because most errors would hit the next entry too. The exceptions are a lack of
-// room, a busy ledger and a deleted folder.
+// failIf aborts the draft if err is not nil. It also pauses all writes to the cache, because most errors would affect the next entry too. It does not
+// pause them if the cache is full, the ledger is locked by another process, or the folder was deleted.
 func (d *draft) failIf(err error) {
 	if err == nil {
 		return

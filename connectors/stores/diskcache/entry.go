@@ -30,7 +30,7 @@ const (
 // ErrDamaged is returned for a block that is corrupt. The entry has been removed.
 var ErrDamaged = errors.New("an entry of the cache is damaged")
 
-// extent says where the blocks of a member are.
+// extent is the byte range that the blocks of one member occupy in an entry's file.
 type extent struct {
 	Member
 	offset, length int64
@@ -45,7 +45,8 @@ func blockSum(seed uint32, m Member, offset int64, data []byte) uint32 {
 	return crc32.Update(seed^uint32(h>>32), castagnoli, data)
 }
 
-// Entry is an open entry: a list of blocks of bytes for each of its members. It is not safe for concurrent use. A nil *Entry has no members.
+// Entry is a cache entry that is open for reading. It holds a list of byte blocks for each of its members (see Member). It is not safe for concurrent
+// use. A nil *Entry has no members.
 type Entry struct {
 	c       *Cache
 	f       *os.File // nil once it is closed
@@ -132,7 +133,8 @@ func (e *Entry) read(offset, n int64) ([]byte, error) {
 	return w[offset-e.start:][:n:n], nil
 }
 
-// damaged removes the entry. Its window is not returned to the pool, because the caller may still use a block in it.
+// damaged closes and deletes a corrupt entry, and returns ErrDamaged. The read buffer is not returned to the pool, because the caller may still be using
+// a block in it.
 func (e *Entry) damaged() error {
 	if e.f != nil {
 		e.f.Close()
@@ -184,8 +186,8 @@ type Blocks struct {
 	done int64 // bytes of the member that were read
 }
 
-// Next returns the next block, io.EOF after the last one, or ErrDamaged. The block is valid until Next is called for any member of the entry. It
-// must not be changed, and it is not aligned.
+// Next returns the next block. The error is io.EOF after the last block, and ErrDamaged if the block is corrupt. The block is valid until Next is called
+// again for any member of the entry. It must not be modified, and its memory is not aligned.
 func (b *Blocks) Next() ([]byte, error) {
 	if b.done == b.length {
 		return nil, io.EOF

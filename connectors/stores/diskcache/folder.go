@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// Besides its entries, the cache has these files. A folder that the user chose may have others, which are neither counted nor deleted.
+// The names of the files that the cache folder contains besides its entries. A folder that the user chose may also contain unrelated files, which are
+// neither counted nor deleted.
 const (
 	ledgerName   = "winnow-size"
 	draftsFolder = "winnow-drafts" // entries that are being written
@@ -21,7 +22,7 @@ const (
 	tagText = "Signature: 8a477f597d28d172789f06886806bc55\n# This folder is the cache of winnow. It can be deleted at any time.\n"
 )
 
-// statFolder describes the folder. It fails if the folder must not be used.
+// statFolder returns the file information of the cache folder. It returns an error if the folder must not be used.
 func (c *Cache) statFolder() (os.FileInfo, error) {
 	info, err := os.Stat(c.dir)
 	if err == nil && c.own && !mine(info) {
@@ -31,8 +32,8 @@ func (c *Cache) statFolder() (os.FileInfo, error) {
 	return info, err
 }
 
-// createFolder creates the folder. The default folder is not created in another user's home, as it would be under sudo with the caller's $HOME,
-// because that user could then not use it.
+// createFolder creates the cache folder. It refuses to create the default folder in another user's home folder, because that user could then not use it.
+// This situation arises under sudo if $HOME is preserved.
 func (c *Cache) createFolder() error {
 	for dir := c.dir; c.own && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if info, err := os.Stat(dir); err == nil {
@@ -45,8 +46,8 @@ func (c *Cache) createFolder() error {
 	return os.MkdirAll(c.dir, 0o700)
 }
 
-// markFolder makes the default folder private (it is not if winnow demo created it) and marks it so that backup programs skip it. The cache works even
-// if either step fails, because its files are private anyway.
+// markFolder makes the default cache folder private, which it is not if winnow demo created it. It also marks the folder so that backup programs skip
+// it. The cache works even if either step fails, because its files are private anyway.
 func (c *Cache) markFolder() {
 	if info, err := os.Stat(c.dir); err == nil {
 		os.Chmod(c.dir, info.Mode()&^0o077)
@@ -56,7 +57,7 @@ func (c *Cache) markFolder() {
 	}
 }
 
-// kindOf returns the kind of the entry with a file name, or false if it is not the name of an entry.
+// kindOf returns the kind of the cache entry that has the given file name. It returns false if name is not the file name of an entry.
 func kindOf(name string) (Kind, bool) {
 	hash, extension, _ := strings.Cut(name, ".")
 	switch k := Kind(extension); k {
@@ -76,13 +77,13 @@ func isOldDraft(name string) bool {
 	return ok && number != "" && strings.Trim(number, "0123456789") == ""
 }
 
-// isDraft reports whether name is that of an entry, followed by a dash and a number.
+// isDraft reports whether name is the file name of an unfinished entry: the name of an entry, followed by a dash and a number.
 func isDraft(name string) bool {
 	entry, _, cut := strings.Cut(name, "-")
 	return cut && isEntry(entry)
 }
 
-// eachFile calls visit for the regular files in dir whose names are wanted. A missing folder has none.
+// eachFile calls visit for each regular file in dir for whose name wanted returns true. A missing folder is treated as empty.
 func eachFile(dir string, wanted func(name string) bool, visit func(os.FileInfo)) error {
 	d, err := os.Open(dir)
 	if errors.Is(err, fs.ErrNotExist) {

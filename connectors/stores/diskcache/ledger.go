@@ -71,10 +71,11 @@ func (c *Cache) Size() int64 {
 	return a.size
 }
 
-// ledger is the locked file that records the size of the cache, so that a process can enforce the limit without checking every entry.
+// ledger is the locked file that records the total size of the cache, so that a process can enforce the size limit without checking every entry.
 //
-// Files are created, grown, renamed and deleted only while the ledger is locked. Space is recorded before it is used, so after a kill the size is too
-// large, never too small. Changes by users and older releases show in the modification time of the folder. A walk over the folder corrects the size.
+// Cache files are created, grown, renamed and deleted only while the ledger is locked. Space is recorded before it is used, so after a process is killed
+// the recorded size may be too large, but never too small. Changes made by users or by older releases are detected from the modification time of the
+// folder. A walk over the folder corrects the size.
 type ledger struct {
 	account
 	c       *Cache
@@ -139,7 +140,8 @@ func (c *Cache) openLedgerFile() (*os.File, error) {
 	return f, err
 }
 
-// lock waits for the lock of f. It polls, because a process that is stopped must not stop the others.
+// lock acquires the file lock on f, or returns errBusy after lockWait. It polls instead of blocking, because a suspended process that holds the lock
+// must not block the others.
 func lock(f *os.File) error {
 	start := time.Now()
 	for wait := 50 * time.Microsecond; ; wait = min(2*wait, 2*time.Millisecond) {
@@ -153,7 +155,8 @@ func lock(f *os.File) error {
 	}
 }
 
-// load reads the account, and counts the files if it is missing, damaged or out of date.
+// load reads the recorded cache size from the ledger's file. If the record is missing, damaged or out of date, load recomputes the size from the files
+// in the folder.
 func (l *ledger) load() error {
 	folder, err := l.c.statFolder()
 	if err != nil {
@@ -225,7 +228,8 @@ type stored struct {
 	size, used int64
 }
 
-// walk counts the files again, deletes the drafts of killed processes, and returns the entries.
+// walk recomputes the size of the cache from its files and returns the list of entries. It also deletes the unfinished entries (drafts) that killed
+// processes left behind.
 func (l *ledger) walk() ([]stored, error) {
 	size, _, err := l.sweep()
 	if err != nil {
@@ -279,7 +283,7 @@ func unlocked(path string) bool {
 	return ok
 }
 
-// forget deletes a damaged entry, unless a new one has taken its place. If that fails, the entry is found to be damaged again.
+// forget deletes a damaged entry, unless a new entry has replaced it in the meantime. If the deletion fails, the next reader detects the damage again.
 func (c *Cache) forget(name string, damaged os.FileInfo) {
 	err := c.withLedger(func(l *ledger) error {
 		info, err := os.Lstat(c.path(name))

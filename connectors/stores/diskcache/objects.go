@@ -13,12 +13,12 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// The copy of a range of an object is its bytes, followed by a checksum of its name and these bytes. Objects without a version (ETag) are not
-// copied.
+// sumBytes is the length of the checksum at the end of a cached copy of an object range. The checksum covers the copy's file name and its data. Objects
+// without a version (ETag) are not copied.
 const sumBytes = 4
 
-// objectName returns the name of the copy of a range. It does not depend on the build, because the bytes do not. Older releases have other
-// checksums, and so other names.
+// objectName returns the file name of the cached copy of n bytes of o, starting at off. Unlike other entry names, it does not depend on the build of
+// winnow, because the bytes do not. Older releases use a different checksum, and therefore different names.
 func objectName(o connectors.Object, off, n int64) string {
 	h := sha256.Sum256(fmt.Appendf(nil, "2 %d %q %q %d %d", o.Size, o.Path, o.ETag, off, n))
 	return hex.EncodeToString(h[:hashBytes]) + "." + string(Objects)
@@ -26,8 +26,8 @@ func objectName(o connectors.Object, off, n int64) string {
 
 func nameSum(name string) uint32 { return crc32.Checksum([]byte(name), castagnoli) }
 
-// Open returns a reader of n bytes of o from off, or nil if the cache does not have them or they are damaged. If they are damaged while they are
-// read, the error of the reader is connectors.ErrChanged.
+// Open returns a reader of the cached copy of n bytes of o, starting at off. It returns nil if the range is not cached or the copy is damaged. If the
+// copy becomes damaged while it is read, the reader returns connectors.ErrChanged.
 func (c *Cache) Open(o connectors.Object, off, n int64) io.ReadCloser {
 	if c == nil || o.ETag == "" {
 		return nil
@@ -46,7 +46,8 @@ func (c *Cache) Open(o connectors.Object, off, n int64) io.ReadCloser {
 	return &reader{c: c, f: f, info: info, path: o.Path, left: n, sum: nameSum(name)}
 }
 
-// intact verifies the checksum of a copy of n bytes. This is done before the first read, because bytes that were passed on cannot be taken back.
+// intact reports whether the checksum of a cached copy of n bytes is correct. It is called before the first read, because bytes that have been returned
+// to the caller cannot be taken back.
 func (c *Cache) intact(f *os.File, name string, n int64) bool {
 	buf := c.buffer()
 	defer c.buffers.Put(buf)
@@ -72,7 +73,7 @@ type reader struct {
 	sum  uint32
 }
 
-// Read returns the last byte only after it has compared the checksum.
+// Read implements io.Reader. It verifies the checksum before it returns the last byte.
 func (r *reader) Read(p []byte) (int, error) {
 	if r.left == 0 {
 		return 0, io.EOF
@@ -101,8 +102,8 @@ func (r *reader) Close() error {
 	return nil
 }
 
-// Tee returns a reader of src, n bytes of o from off, which also stores them in the cache once all have been read. If they cannot be written, they
-// are not stored, and there is no error.
+// Tee returns a reader that passes through the data of src and stores it in the cache once all of it has been read. src must supply n bytes of o,
+// starting at off. If the data cannot be written to the cache, it is not stored, and no error is reported.
 func (c *Cache) Tee(o connectors.Object, off, n int64, src io.ReadCloser) io.ReadCloser {
 	if o.ETag == "" || !c.writable() || n+sumBytes > c.Limit()/2 {
 		return src

@@ -9,7 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// openFlags prevent following a symbolic link or blocking on a pipe that has the name of one of the cache's files.
+// openFlags are extra flags for opening cache files. They prevent following a symbolic link, or blocking on a named pipe, that has been put in the place
+// of such a file.
 const openFlags = unix.O_NOFOLLOW | unix.O_NONBLOCK
 
 // freeBytes returns the space that this user can still fill on the disk of dir.

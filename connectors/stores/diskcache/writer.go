@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// A new entry copies at most this much from the one that it replaces, the newest members first. Members for deleted files eventually drop out that
-// way.
+// Limits on how much an updated entry carries over from the entry that it replaces. The newest members are copied first, so members for deleted files
+// are eventually dropped.
 const (
 	maxCopiedMembers = 8 << 10
 	maxCopiedBytes   = 256 << 20
@@ -77,8 +77,8 @@ func (w *Writer) Drop() {
 	}
 }
 
-// Commit stores the members that have ended, together with those of the present entry that have other names. If two writers of an entry commit at
-// the same time, the members of one of them may be lost.
+// Commit stores the completed members. It also retains those members of the existing entry that they do not replace. If two writers commit the same
+// entry at the same time, the members of one of them may be lost.
 func (w *Writer) Commit() {
 	if w.Drop(); !w.Active() || len(w.extents) == 0 {
 		w.Abort()
@@ -140,7 +140,7 @@ func (w *Writer) copyMember(from *Entry, p extent) bool {
 	return w.Active()
 }
 
-// index returns the parts of the file that follow the blocks.
+// index returns the encoded index, table name and trailer, which follow the blocks in the entry's file.
 func (w *Writer) index() []byte {
 	le := binary.LittleEndian
 	b := make([]byte, 0, len(w.extents)*extentBytes+len(w.table)+trailerBytes)

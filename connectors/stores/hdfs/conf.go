@@ -21,7 +21,8 @@ const (
 	maxExpansions = 20
 )
 
-// confFiles are read in this order. A later value replaces an earlier one, unless that is final.
+// confFiles are the Hadoop configuration files, in the order in which they are read. A later value overrides an earlier one, unless the earlier one is
+// marked as final.
 var confFiles = []string{"core-site.xml", "hdfs-site.xml", "mapred-site.xml"}
 
 // readConf reads the Hadoop configuration in dir. If dir is "", the environment names the folder. The result is nil if there is no configuration.
@@ -57,7 +58,7 @@ func readConf(dir string) (hadoopconf.HadoopConf, error) {
 	return nil, nil
 }
 
-// ReadProperties returns the properties of one configuration file of Hadoop or Hive, with those that it includes.
+// ReadProperties returns the properties in a Hadoop or Hive configuration file, including those from the files that it includes.
 func ReadProperties(file string) (map[string]string, error) {
 	c := conf{values: hadoopconf.HadoopConf{}, final: map[string]bool{}}
 	if err := c.read(file, 0); err != nil {
@@ -126,7 +127,8 @@ func (c *conf) property(d *xml.Decoder, start xml.StartElement) error {
 	return nil
 }
 
-// include reads the file that an element names, relative to the present file. The content of the element is used if that file does not exist.
+// include reads the file that an XML include element names. A relative path is resolved against the including file, from. A missing file is not an error
+// if the element has a fallback, but the contents of the fallback are ignored.
 func (c *conf) include(d *xml.Decoder, start xml.StartElement, from string, depth int) error {
 	var e struct {
 		Href     string    `xml:"href,attr"`
@@ -153,8 +155,8 @@ func (c *conf) include(d *xml.Decoder, start xml.StartElement, from string, dept
 	return nil
 }
 
-// expand replaces ${name} by the value of name, and ${env.NAME} by an environment variable. ${env.NAME:-text} has a default. Unknown names stay as
-// they are.
+// expand replaces ${name} in v by the value of the property name, and ${env.NAME} by the value of an environment variable. In ${env.NAME:-text}, text is
+// the default value. References to unknown names are left unchanged.
 func (c *conf) expand(v string) string {
 	for range maxExpansions {
 		open := strings.LastIndex(v, "${")

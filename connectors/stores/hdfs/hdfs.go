@@ -1,8 +1,8 @@
-// Package hdfs is the Store of HDFS clusters: hdfs://namenode:port/path, with the default port 8020, or hdfs://nameservice/path and hdfs:///path by
-// the Hadoop configuration.
+// Package hdfs implements the connectors.Store for HDFS. It accepts locations of the form hdfs://namenode:port/path, where the default port is 8020. It
+// also accepts hdfs://nameservice/path and hdfs:///path, which it resolves using the Hadoop configuration.
 //
-// The client library has one connection to a name node. It has no timeout for it and does not restore it after a fault. So a failed session is
-// dropped as a whole (session.go), every operation is retried with a new one, and each connection has an idle timeout.
+// The client library uses one connection to a name node, has no timeout for it, and does not reconnect after a failure. This package therefore discards
+// a failed session entirely (session.go), retries every operation with a new session, and gives each connection an idle timeout.
 //
 // Read Store first.
 package hdfs
@@ -48,8 +48,8 @@ const (
 	defaultPort     = "8020"
 )
 
-// Store reads and writes HDFS files. It is also a connectors.DirLister, Expecter, Mover, Remover and DirMaker.
-// Its fault points are "hdfs.call" (a name node's), "hdfs.read" and "hdfs.write".
+// Store reads and writes HDFS files. It is also a connectors.DirLister, Expecter, Mover, Remover and DirMaker. Tests can inject errors at the fault
+// points "hdfs.call" (a call to a name node), "hdfs.read" and "hdfs.write".
 type Store struct {
 	cfg     Config
 	machine *sys.Machine
@@ -102,8 +102,8 @@ func readSite(cfg Config) (site, error) {
 	return site{conf: conf, user: name}, nil
 }
 
-// namenodes returns the addresses of the name nodes for the host of a path: the host itself, those of a nameservice, or those of the default file
-// system if there is no host.
+// namenodes returns the name node addresses for host, the host part of an hdfs:// location. If host is a nameservice, they are the name nodes of that
+// service. If host is "", they are those of the default file system. Otherwise host itself is the name node.
 func (s site) namenodes(host string) ([]string, error) {
 	if host == "" {
 		fs := s.conf["fs.defaultFS"]
@@ -131,7 +131,7 @@ func (s site) namenodes(host string) ([]string, error) {
 	return []string{host}, nil
 }
 
-// names reports whether the Hadoop configuration mentions the host of a path.
+// names reports whether host, the host part of an hdfs:// location, refers to a cluster in the Hadoop configuration.
 func (s site) names(host string) bool {
 	for _, key := range []string{"fs.defaultFS", "fs.default.name"} {
 		if fs, ok := strings.CutPrefix(s.conf[key], "hdfs://"); ok && strings.EqualFold(strings.TrimSuffix(fs, "/"), host) {
@@ -141,7 +141,7 @@ func (s site) names(host string) bool {
 	return host == "" || s.conf["dfs.ha.namenodes."+host] != ""
 }
 
-// locate returns the cluster of a location, the file's name in it, and the text before that name.
+// locate parses an HDFS location. It returns the cluster, the path within the cluster (name), and the scheme and host that precede that path (base).
 func (s *Store) locate(location string) (c *cluster, name, base string, err error) {
 	scheme := connectors.Scheme(location)
 	rest := strings.TrimPrefix(location[len(scheme):], ":")
@@ -181,7 +181,7 @@ func (s *Store) locate(location string) (c *cluster, name, base string, err erro
 	return c, path.Clean("/" + rest), base, nil
 }
 
-// file is locate for a path that must name a file.
+// file is like locate, but returns an error if location has the form of a folder name.
 func (s *Store) file(location string) (*cluster, string, error) {
 	c, name, _, err := s.locate(location)
 	if err == nil && (name == "/" || strings.HasSuffix(location, "/")) {
@@ -190,8 +190,8 @@ func (s *Store) file(location string) (*cluster, string, error) {
 	return c, name, err
 }
 
-// Move renames from to to and creates the folders above it; see connectors.Mover. HDFS has no rename that fails if to exists, so another client can
-// create it between the check and the rename.
+// Move renames a file or folder and creates the parent folders of the destination; see connectors.Mover. HDFS has no rename that fails if the
+// destination exists, so Move checks first. Another client can still create the destination between the check and the rename.
 func (s *Store) Move(ctx context.Context, from, to string) error {
 	c, src, _, err := s.locate(from)
 	if err != nil {
@@ -222,8 +222,8 @@ func (s *Store) Move(ctx context.Context, from, to string) error {
 // movesAtOnce is how many files MoveAll renames at a time.
 const movesAtOnce = 16
 
-// MoveAll is Move for many files; see connectors.Mover. After an error, it returns the number of leading files that were all moved; some later files may
-// have been moved too.
+// MoveAll is like Move, but for many files; see connectors.Mover. After an error, it returns a count n such that the first n files have all been moved.
+// Some later files may have been moved too.
 func (s *Store) MoveAll(ctx context.Context, moves []connectors.Rename) (int, error) {
 	for i := 0; i < len(moves); i += movesAtOnce {
 		g, ctx := errgroup.WithContext(ctx)

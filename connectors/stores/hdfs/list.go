@@ -37,7 +37,8 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 	}
 }
 
-// walk yields the files below the folder dir, whose path is location. It returns false if the caller stops the iteration.
+// walk yields the files below the folder dir. location is the full URL of dir, and is the prefix of the yielded paths. It returns false if the caller
+// stops the iteration.
 func (c *cluster) walk(ctx context.Context, dir, location string, yield func(connectors.Object, error) bool) bool {
 	for info, err := range c.readDir(ctx, dir) {
 		if errors.Is(err, fs.ErrNotExist) {
@@ -136,8 +137,8 @@ func (c *cluster) mkdir(ctx context.Context, name string) error {
 	return c.do(ctx, func(u *session) error { return u.client.MkdirAll(name, 0o755) })
 }
 
-// rename renames src, the file or folder of info, to dst, and replaces an existing file. If the response to an attempt was lost, the file ID shows
-// whether the attempt has succeeded.
+// rename renames src to dst, replacing any existing file. info describes src. If the response to an attempt was lost, the file ID in info is used to
+// find out whether that attempt succeeded.
 func (c *cluster) rename(ctx context.Context, src, dst string, info os.FileInfo) error {
 	return c.do(ctx, func(u *session) error {
 		err := u.client.Rename(src, dst)
@@ -159,7 +160,8 @@ func etag(info os.FileInfo) string {
 	return fmt.Sprintf("%x-%x-%x", info.Size(), info.ModTime().UnixNano()/int64(time.Millisecond), fileID(info))
 }
 
-// sameFile reports whether tag, a result of etag, belongs to the file of info, even if its size and time have changed.
+// sameFile reports whether tag, which was returned by etag, identifies the same file as info, even if the file's size and modification time have changed
+// since.
 func sameFile(tag string, info os.FileInfo) bool {
 	return fileID(info) != 0 && strings.HasSuffix(tag, fmt.Sprintf("-%x", fileID(info)))
 }

@@ -26,15 +26,15 @@ type page struct {
 	last    bool
 }
 
-// cursor is a folder that is open in a session, positioned after the last page read.
+// cursor is the position within a paged folder listing. It holds the open folder, its session and the last page that was read.
 type cursor struct {
 	page
 	session *session
 	folder  *hdfs.FileReader
 }
 
-// readDir yields the entries of a folder while its pages arrive, sorted by the bytes of the paths that they are part of: "a.gz" comes before "a/x".
-// A file counts as a missing folder.
+// readDir yields the entries of a folder as their pages arrive. They are sorted bytewise as if folder names ended in a slash, so the file "a.gz" comes
+// before the folder "a". If dir is a file, it is treated as a missing folder.
 func (c *cluster) readDir(ctx context.Context, dir string) iter.Seq2[os.FileInfo, error] {
 	var at cursor
 	return inPathOrder(func(n int) (_ page, err error) {
@@ -72,8 +72,8 @@ func (at cursor) next(dir string, n int) (_ cursor, err error) {
 	return at, err
 }
 
-// inPathOrder yields each entry of a folder once, in the order of sortName. next returns a page of n entries, or fewer at the end. It may begin
-// again with the first page.
+// inPathOrder yields each entry of a folder exactly once, sorted by sortName. The function next returns the next page of n entries, or fewer at the end
+// of the folder. After a retry, next may start over with the first page.
 func inPathOrder(next func(n int) (page, error)) iter.Seq2[os.FileInfo, error] {
 	return func(yield func(os.FileInfo, error) bool) {
 		var held []os.FileInfo // a later page can have entries that come before these

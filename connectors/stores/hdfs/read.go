@@ -81,8 +81,8 @@ func (s *Store) open(ctx context.Context, o connectors.Object, off, n int64) (io
 	return r, nil
 }
 
-// reader returns bytes that a goroutine reads ahead. Read therefore returns when its context is cancelled, although the library's reads cannot be
-// cancelled.
+// reader reads a range of an HDFS file through a goroutine that reads ahead. This lets Read return as soon as its context is cancelled, although the
+// client library's reads cannot be cancelled.
 type reader struct {
 	ctx  context.Context // stored because Read has no parameter for it
 	s    *Store
@@ -94,7 +94,7 @@ type reader struct {
 	used int
 }
 
-// chunk is a piece of the range, or the error that ended it (io.EOF at its end).
+// chunk is a piece of the data that is being read ahead, or the error that ended the read. At the end of the range the error is io.EOF.
 type chunk struct {
 	buf []byte
 	err error
@@ -174,7 +174,7 @@ type fetch struct {
 	pinned  bool // the blocks of the open file are known to be those of the version
 }
 
-// check compares the present file with the listed version.
+// check returns an error if the file no longer matches the version that was listed.
 func (f *fetch) check() error {
 	if f.o.ETag == "" {
 		return nil
@@ -195,7 +195,7 @@ func (f *fetch) check() error {
 	return nil
 }
 
-// policies are the names of the erasure codings that name nodes send by number.
+// policies maps the IDs of erasure coding policies, as name nodes send them, to their names.
 var policies = map[uint32]string{1: "RS-6-3-1024k", 2: "RS-3-2-1024k", 3: "RS-LEGACY-6-3-1024k", 4: "XOR-2-1-1024k", 5: "RS-10-4-1024k"}
 
 // readable returns an error for encrypted and erasure-coded files, whose blocks do not hold the file's plain bytes.
@@ -220,7 +220,7 @@ func readable(info os.FileInfo, location string) error {
 	return nil
 }
 
-// read fills b up to the end of the range. io.EOF comes with the last bytes or after them.
+// read fills b, stopping at the end of the range. It may return io.EOF together with the last bytes, or on the next call.
 func (f *fetch) read(b []byte) (int, error) {
 	b = b[:min(int64(len(b)), f.end-f.pos)]
 	n, faults := 0, 0

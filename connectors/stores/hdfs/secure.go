@@ -14,8 +14,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sessionLife is how long new operations use one session with a cluster that requires Kerberos. The library requests the encryption key of the data
-// nodes only once, and that key expires after 10 hours.
+// sessionLife is how long a session with a Kerberos-secured cluster is used for new operations. Sessions must be replaced because the client library
+// requests the encryption key for the data nodes only once, and that key expires after 10 hours.
 const sessionLife = time.Hour
 
 // security holds the settings for a cluster that requires Kerberos.
@@ -32,7 +32,7 @@ func newSecurity(login *kerberos.Login, conf hadoopconf.HadoopConf) *security {
 	return s
 }
 
-// logIn returns options with the tickets for the name nodes.
+// logIn authenticates with Kerberos, and returns a copy of options that includes the tickets for the name nodes.
 func (s *security) logIn(options hdfs.ClientOptions) (hdfs.ClientOptions, error) {
 	if s.principal == "" {
 		return options, diag.Errorf(diag.Config, "the Hadoop configuration requires Kerberos, but does not name the principal of the name node").
@@ -82,8 +82,9 @@ func (s *security) logIn(options hdfs.ClientOptions) (hdfs.ClientOptions, error)
 	return options, nil
 }
 
-// weakest returns the weakest protection in a value of dfs.data.transfer.protection. The library treats it as the minimum. Each data node chooses the
-// protection itself, and requires one even without this setting, unless its port is privileged.
+// weakest returns the weakest protection level listed in value, the setting dfs.data.transfer.protection. The client library treats that level as the
+// minimum. Each data node chooses the actual level itself. Unless it listens on a privileged port, it requires some protection even if the setting is
+// absent.
 func weakest(value string) (string, error) {
 	known := []string{hdfs.DataTransferProtectionAuthentication, hdfs.DataTransferProtectionIntegrity, hdfs.DataTransferProtectionPrivacy}
 	least := len(known)

@@ -82,7 +82,7 @@ func newCluster(s *Store, at site, addresses []string, dial func(context.Context
 	return c
 }
 
-// lost is a connection error, as opposed to an error response.
+// lost wraps a connection error, as opposed to an error that the name node returned.
 type lost struct {
 	err  error
 	stop bool // the time for retries is used up
@@ -91,8 +91,8 @@ type lost struct {
 func (l *lost) Error() string { return l.err.Error() }
 func (l *lost) Unwrap() error { return l.err }
 
-// do retries call with a session until it gets a response or the time is up. call must itself check whether an earlier attempt without a response
-// succeeded.
+// do runs the function call with a session, and retries it until the name node responds or the time for retries runs out. call must itself check whether
+// an earlier attempt succeeded although its response was lost.
 func (c *cluster) do(ctx context.Context, call func(*session) error) error {
 	if err := c.service.Enter(); err != nil {
 		return err
@@ -123,7 +123,7 @@ func (c *cluster) do(ctx context.Context, call func(*session) error) error {
 	return err
 }
 
-// once calls call with the session, and discards the session after a connection error.
+// once runs the function call with the current session, without retries. It discards the session after a connection error.
 func (c *cluster) once(ctx context.Context, call func(*session) error) error {
 	if err := c.machine.Fault("hdfs.call"); err != nil {
 		return err
@@ -176,7 +176,7 @@ func (c *cluster) current(aged bool) *session {
 	return c.session
 }
 
-// acquire returns the session, or starts one. The caller releases it.
+// acquire returns the cluster's current session, or starts a new one. The caller must release it.
 func (c *cluster) acquire() (*session, error) {
 	if u := c.current(false); u != nil {
 		return u, nil
@@ -322,7 +322,7 @@ func (b brief) Error() string {
 	return name[strings.LastIndexByte(name, '.')+1:] + ": " + line
 }
 
-// dialer wraps next so that its connections time out after being idle for stall.
+// dialer wraps the dial function next so that its connections time out after being idle for the duration stall.
 func dialer(next func(context.Context, string, string) (net.Conn, error), now func() time.Time, stall time.Duration) func(context.Context, string, string) (net.Conn, error) {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)

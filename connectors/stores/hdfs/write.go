@@ -19,8 +19,8 @@ import (
 // closeFor is how long Close waits for the data nodes to report the last block.
 const closeFor = time.Minute
 
-// Create returns a writer of a new file, which replaces an existing one; see connectors.Store. Until Close the bytes are in a hidden file beside it
-// (.winnow-…). The folders above it are created. The writer is a connectors.Aborter.
+// Create returns a writer for a new file, which replaces any existing file; see connectors.Store. It creates the parent folders. Until Close, the data
+// goes to a hidden file (.winnow-…) in the same folder. The writer is a connectors.Aborter.
 func (s *Store) Create(ctx context.Context, location string) (io.WriteCloser, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func (s *Store) Create(ctx context.Context, location string) (io.WriteCloser, er
 	return w, nil
 }
 
-// opened is the hidden file of a writer and the session that holds its lease.
+// opened holds the hidden temporary file that a writer writes to, and the session that holds the HDFS lease on it.
 type opened struct {
 	tmp     string
 	file    *hdfs.FileWriter
@@ -141,8 +141,8 @@ func (w *writer) finish() error {
 	return w.c.explain(err, w.location)
 }
 
-// complete closes the hidden file. The name node refuses that while the data nodes have not reported the last block. The Java client also retries
-// with growing pauses.
+// complete closes the hidden temporary file. The name node refuses to close a file until the data nodes have reported its last block, so complete
+// retries with increasing delays, as the Java client does.
 func (w *writer) complete(ctx context.Context) error {
 	end := w.machine.Now().Add(closeFor)
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {

@@ -9,11 +9,12 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// listings is how many folders or runs of folders are listed concurrently; the store's own limit may allow fewer.
+// listings is the maximum number of concurrent listings, each of which covers one folder or a sequence of folders. The store's own limit may allow
+// fewer.
 const listings = 256
 
-// Gather begins to list folders that List will be called for. If one page of a listing covers several folders, they are listed as a run that begins
-// at the first folder. Other folders are listed one by one.
+// Gather starts listing folders in the background, in anticipation of List calls for them. If one page of a listing covers several of the folders, they
+// are listed together, in a single listing that begins at the first of them. Other folders are listed one by one.
 func (s *Store) Gather(folders []string) {
 	var wanted []string
 	for _, f := range folders {
@@ -46,7 +47,7 @@ func common(a, b string) string {
 	return a[:strings.LastIndexByte(a[:n], '/')+1]
 }
 
-// run is a sorted sequence of folders, with their trees.
+// run is a sorted sequence of folders that are listed together. trees receives the objects of each folder.
 type run struct {
 	folders []string
 	trees   []*tree
@@ -74,8 +75,8 @@ func (s *Store) gather(r run) {
 	g.Wait() // the errors are in the trees
 }
 
-// fill sets the objects of the folders that a page covers completely, and returns the number of these folders. before holds the objects of the first
-// folder from the previous page.
+// fill stores the objects of those folders of r that end within page, and returns the number of such folders. The argument before holds the objects of
+// the first folder that came from the previous page.
 func (r run) fill(page connectors.Page, before []connectors.Object) int {
 	all := append(before, page.Objects...)
 	for i, f := range r.folders {
@@ -100,7 +101,8 @@ func (s *Store) listRun(r run) {
 	}
 }
 
-// listRunStart lists the folders of r as a run, until a page has none of their objects. It returns the remaining folders.
+// listRunStart lists the folders of r in one continuous listing, and stops at the first page that contains none of their objects. It returns the folders
+// that remain to be listed.
 func (s *Store) listRunStart(r run) (run, error) {
 	parent, after := r.parent, r.folders[0]
 	if len(r.folders) == 1 {

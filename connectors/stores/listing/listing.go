@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// Once returns a copy of set for one statement. In it, the stores that are Pagers serve List and ListDir from earlier listings until ctx ends. The
-// other stores are unchanged.
+// Once returns a copy of set for use by one statement. In the copy, each store that is a Pager caches its listings, and serves List and ListDir from
+// that cache until ctx ends. The other stores are unchanged.
 func Once(ctx context.Context, set *connectors.Set) *connectors.Set {
 	stores := maps.Clone(set.Stores)
 	for scheme, s := range stores {
@@ -28,7 +28,7 @@ func Once(ctx context.Context, set *connectors.Set) *connectors.Set {
 	return &connectors.Set{Stores: stores, Handlers: set.Handlers}
 }
 
-// Store is a Pager that caches listings, which several statements can share.
+// Store wraps a Pager and caches its listings. Several statements can share the cached listings.
 type Store struct {
 	connectors.Pager
 	ctx context.Context
@@ -51,7 +51,7 @@ type tree struct {
 	grown chan struct{}       // closed when early grows; nil: nobody waits for that
 }
 
-// grow makes the first objects available before the others are listed.
+// grow publishes the objects that have been listed so far, so that readers can start before the listing is complete.
 func (t *tree) grow(early []connectors.Object) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -61,7 +61,8 @@ func (t *tree) grow(early []connectors.Object) {
 	}
 }
 
-// yieldEarly yields objects as grow gets them, until the tree is ready or ctx ends. It returns their number, and false if yield returned false.
+// yieldEarly yields the objects that grow publishes, until the listing is complete or ctx ends. n is the number of objects yielded. goesOn is false if
+// yield returned false.
 func (t *tree) yieldEarly(ctx context.Context, yield func(connectors.Object, error) bool) (n int, goesOn bool) {
 	for {
 		t.mu.Lock()
@@ -94,7 +95,7 @@ func (s *Store) Expect(ctx context.Context, ranges []connectors.Range, few bool)
 
 func withSlash(path string) string { return strings.TrimSuffix(path, "/") + "/" }
 
-// above returns the parent folder of path, which is a folder or an object, or "" if there is none.
+// above returns the parent folder of path, or "" if there is none. path may name a folder or an object.
 func above(path string) string {
 	i := strings.LastIndexByte(strings.TrimSuffix(path, "/"), '/')
 	if i < 0 || strings.HasSuffix(path[:i], ":/") {
@@ -103,7 +104,7 @@ func above(path string) string {
 	return path[:i+1]
 }
 
-// known returns the listed tree that contains folder, and the folder at its root; nil if there is none.
+// known returns the cached listing that covers folder, and the root folder of that listing. It returns nil if there is none.
 func (s *Store) known(folder string) (*tree, string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -115,7 +116,7 @@ func (s *Store) known(folder string) (*tree, string) {
 	return nil, ""
 }
 
-// wait returns the tree's objects that are below folder.
+// wait waits until the listing is complete, and returns those of its objects that are below folder.
 func (t *tree) wait(ctx context.Context, folder string) ([]connectors.Object, error) {
 	select {
 	case <-t.ready:
@@ -168,7 +169,7 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 	}
 }
 
-// ListDir implements connectors.DirLister. If one page is enough for everything below dir, it lists all levels, which later calls use.
+// ListDir implements connectors.DirLister. If everything below dir fits in one page, it lists dir recursively and caches the result for later calls.
 func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
 		entries, err := s.level(ctx, withSlash(dir))
@@ -237,8 +238,8 @@ func (s *Store) first(ctx context.Context, folder, after string) (connectors.Pag
 	return connectors.Page{Last: true}, nil
 }
 
-// fits reports whether everything below dir is likely to fit in one page, which is the case if the sample has several folders of the same depth.
-// sampled is false if there is no sample for dir.
+// fits reports whether everything below dir is likely to fit in one page. It judges by s.sample, the first page of a parent folder's listing: dir is
+// likely to fit if that page covers several folders at the depth of dir. sampled is false if there is no such page for dir.
 func (s *Store) fits(dir string) (fits, sampled bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -265,7 +266,7 @@ func (s *Store) fits(dir string) (fits, sampled bool) {
 	return folders > 1, true
 }
 
-// entries derives the direct entries of dir from the objects below it.
+// entries returns the direct children of dir, given all objects below dir.
 func entries(objects []connectors.Object, dir string) []connectors.Object {
 	var out []connectors.Object
 	for _, o := range objects {
@@ -280,7 +281,8 @@ func entries(objects []connectors.Object, dir string) []connectors.Object {
 	return out
 }
 
-// list yields the objects of the store's List. Several callers can read the same listing, each from its start.
+// list yields the objects that the underlying store's List returns for prefix. Callers with the same prefix share one listing, and each reads it from
+// the start.
 func (s *Store) list(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// runAhead is the number of objects that are listed before the first reader needs them.
+// runAhead is the number of objects by which a listing may run ahead of its fastest reader.
 const runAhead = 4000
 
 var errEnd = errors.New("the listing has ended")
@@ -23,7 +23,7 @@ type sequence struct {
 	err     error // errEnd after the last object
 }
 
-// newSequence starts reading the listing all in the background. It stays about runAhead objects ahead of the furthest reader.
+// newSequence starts consuming the iterator all in the background. It stays about runAhead objects ahead of the fastest reader.
 func newSequence(ctx context.Context, all iter.Seq2[connectors.Object, error]) *sequence {
 	s := &sequence{}
 	s.changed.L = &s.mu

@@ -64,7 +64,7 @@ func (f *file) ReadAt(p []byte, off int64) (n int, err error) {
 	return n, nil
 }
 
-// Close closes the file, but only once, because another file can get its descriptor afterwards.
+// Close closes the file. Further calls return fs.ErrClosed without closing the descriptor again, because another file may be using it by then.
 func (f *file) Close() error {
 	if f.fd < 0 {
 		return fs.ErrClosed

@@ -37,7 +37,7 @@ const (
 	direntName   = unsafe.Offsetof(unix.Dirent{}.Name)
 )
 
-// each calls found with the name and the type of each entry, in any order, until it returns an error.
+// each calls found with the name and type of each entry of the folder, in no particular order. It stops when found returns an error.
 func (f folder) each(ctx context.Context, found func(name string, typ fs.FileMode) error) error {
 	var buf [4 << 10]byte
 	for ctx.Err() == nil {
@@ -72,7 +72,8 @@ func (f folder) each(ctx context.Context, found func(name string, typ fs.FileMod
 	return ctx.Err()
 }
 
-// typeOf returns the type of an entry. Some file systems do not report it along with the name.
+// typeOf returns the file type of the named entry. told is the type that getdents(2) reported. Some file systems report none, and typeOf then calls
+// stat.
 func (f folder) typeOf(name string, told byte) (fs.FileMode, error) {
 	if told == unix.DT_UNKNOWN {
 		var st unix.Stat_t
@@ -92,7 +93,7 @@ func (f folder) typeOf(name string, told byte) (fs.FileMode, error) {
 	return fs.ModeIrregular, nil
 }
 
-// version returns the present version of a file in the folder. It follows a link.
+// version returns the current version of the named file in the folder. It follows symbolic links.
 func (f folder) version(name string) (version, error) {
 	var st unix.Stat_t
 	err := f.stat(name, &st, 0)

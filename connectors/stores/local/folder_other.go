@@ -21,7 +21,7 @@ func openFolder(name string) (folder, error) {
 
 func (f folder) close() {}
 
-// each calls found with the name and the type of each entry, in any order, until it returns an error.
+// each calls found with the name and type of each entry of the folder, in no particular order. It stops when found returns an error.
 func (f folder) each(ctx context.Context, found func(name string, typ fs.FileMode) error) error {
 	for _, e := range f.entries {
 		if err := found(e.Name(), e.Type()); err != nil {
@@ -31,7 +31,7 @@ func (f folder) each(ctx context.Context, found func(name string, typ fs.FileMod
 	return ctx.Err()
 }
 
-// version returns the present version of a file in the folder. It follows a link.
+// version returns the current version of the named file in the folder. It follows symbolic links.
 func (f folder) version(name string) (version, error) {
 	info, err := os.Stat(withSlash(f.name) + name)
 	if err != nil {

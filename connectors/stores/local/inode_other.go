@@ -4,5 +4,5 @@ package local
 
 import "io/fs"
 
-// inode returns zeros, because files here are identified by size and time alone.
+// inode returns zeros, because on this platform files are identified only by size and modification time.
 func inode(fs.FileInfo) (number uint64, changed int64) { return 0, 0 }

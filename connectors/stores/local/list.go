@@ -17,8 +17,9 @@ import (
 	"github.com/winnowdb/winnow/proto/progress"
 )
 
-// List yields the files below prefix, or the file at prefix; see connectors.Store. Paths begin with prefix unchanged. It follows symbolic links, but not
-// cycles of links, and skips dangling links, FIFOs, sockets and devices. If prefix itself is a FIFO or standard input, see Pipes.
+// List yields the files below prefix, or the file at prefix; see connectors.Store. Each yielded path begins with prefix exactly as given. List follows
+// symbolic links unless they form a cycle, and skips dangling links, FIFOs, sockets and devices. If prefix itself is a FIFO or standard input, see
+// Pipes.
 func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
 		if err := s.enter(ctx); err != nil {
@@ -74,7 +75,7 @@ func (w *walk) fail(err error) bool {
 	return false
 }
 
-// folder yields the entries of dir, whose path ends with a slash. It reports whether the listing continues.
+// folder yields the entries of dir. path is the path of dir, with a trailing slash. It returns false if the listing should stop.
 func (w *walk) folder(ctx context.Context, dir folder, path string) bool {
 	names, err := w.names(ctx, dir)
 	if err != nil {
@@ -106,7 +107,8 @@ func (w *walk) folder(ctx context.Context, dir folder, path string) bool {
 	return true
 }
 
-// descend opens the subfolder called file and lists it with w.folder, unless the listing is already inside that folder.
+// descend lists the subfolder whose file system name is given by file. It skips a folder that the walk is already inside, which happens with a cycle of
+// symbolic links. It returns false if the listing should stop.
 func (w *walk) descend(ctx context.Context, file, path string) bool {
 	if len(w.above) == 0 {
 		top, err := os.Stat(w.top)
@@ -130,8 +132,8 @@ func (w *walk) descend(ctx context.Context, file, path string) bool {
 	return goesOn
 }
 
-// names returns the regular files and the folders in dir, including links to them. The name of a folder ends with a slash, so they are sorted by
-// the bytes of the paths that they are part of: "a.gz" comes before "a/x".
+// names returns the names of the regular files and folders in dir, including symbolic links to them. Folder names get a trailing slash, and the result
+// is sorted bytewise. This is the order of the full paths: "a.gz" comes before "a/x".
 func (w *walk) names(ctx context.Context, dir folder) (names []string, err error) {
 	err = dir.each(ctx, func(name string, typ fs.FileMode) error {
 		if typ&fs.ModeSymlink != 0 {
@@ -199,7 +201,7 @@ func (s *Store) enter(ctx context.Context) error {
 	return s.machine.Fault("local.list")
 }
 
-// checkLink refuses a link below the folder top whose target is outside top and all roots.
+// checkLink returns an error if the symbolic link found below the folder top points outside both top and all folders in s.Roots.
 func (s *Store) checkLink(top, link string) error {
 	if s.Roots == nil {
 		return nil

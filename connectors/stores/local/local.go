@@ -1,5 +1,5 @@
-// Package local is the Store of the machine's own files: plain paths, file:/path and file:///path. It supports no other host, and decodes nothing:
-// the name in a path is the name on disk.
+// Package local implements the connectors.Store for local files. It accepts plain paths, file:/path and file:///path. A URL may not name another host.
+// Paths are not percent-decoded: the name in a path is the name on disk.
 //
 // Read Store first.
 package local
@@ -33,7 +33,7 @@ type Store struct {
 // New returns the Store of m's file system. m also provides the names of temporary files and the fault points.
 func New(m *sys.Machine) *Store { return &Store{machine: m} }
 
-// name returns the file name of path: without the scheme, with the system's separators.
+// name converts path to an operating system file name, by removing the scheme and using the system's path separators.
 func name(path string) (string, error) {
 	rest := path
 	if connectors.Scheme(path) == "file" {
@@ -56,7 +56,7 @@ func name(path string) (string, error) {
 	return filepath.FromSlash(rest), nil
 }
 
-// fault returns err as a *diag.Error if its error code is known. The text of err names the file.
+// fault converts a file system error to a *diag.Error if there is a matching error code. The message of err already names the file.
 func fault(err error) error {
 	switch {
 	case err == nil:
@@ -77,7 +77,7 @@ func (s *Store) Move(ctx context.Context, from, to string) error {
 	return err
 }
 
-// MoveAll is Move for many files. It first makes all files durable, and then their folders.
+// MoveAll is like Move, but for many files. After the renames it syncs the moved files to disk, and then their folders.
 func (s *Store) MoveAll(ctx context.Context, moves []connectors.Rename) (int, error) {
 	touched := &touched{dirs: map[string]bool{}}
 	for i, m := range moves {
@@ -95,13 +95,14 @@ func (s *Store) MoveAll(ctx context.Context, moves []connectors.Rename) (int, er
 	return len(moves), touched.sync()
 }
 
-// touched records the folders that renames have changed.
+// touched records the files and folders that must be synced after a series of renames.
 type touched struct {
 	files []string        // staged files, which have not been synced yet
 	dirs  map[string]bool // folders whose entries have changed
 }
 
-// sync makes the changes durable. It syncs files first: most systems then also write their names, so that syncing the folders costs nothing.
+// sync makes the changes durable. It syncs the files before the folders. Most systems write a file's directory entry together with the file, so syncing
+// the folders then costs nothing.
 func (t *touched) sync() error {
 	if err := syncAll(t.files); err != nil {
 		return err
@@ -142,8 +143,8 @@ func move(m connectors.Rename, touched *touched) error {
 	return nil
 }
 
-// staged reports whether file is in the folder of a running write. The folder is removed when the write ends, so the names in it need not be
-// durable.
+// staged reports whether file is in the temporary folder of a write in progress (connectors.WritingFolder). That folder is removed when the write ends,
+// so its directory entries need not be durable.
 func staged(file string) bool {
 	return strings.Contains(filepath.ToSlash(filepath.Dir(file))+"/", "/"+connectors.WritingFolder+"/")
 }

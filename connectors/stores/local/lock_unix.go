@@ -16,7 +16,7 @@ import (
 // lockPause is the time between two attempts to get a lock.
 const lockPause = 5 * time.Millisecond
 
-// Lock implements connectors.Locker with a locked file beside path, called ".NAME.lock". The file exists only while a process has the lock, or after
+// Lock implements connectors.Locker by locking a file called ".NAME.lock" next to path. That file exists only while a process holds the lock, or after
 // such a process was killed. On file systems without locks, Lock succeeds immediately.
 func (s *Store) Lock(ctx context.Context, path string) (func(), error) {
 	file, err := name(path)

@@ -40,7 +40,7 @@ func (s *Store) Map(ctx context.Context, o connectors.Object, off, n int64) (con
 	return &mapping{file: r, pages: pages, before: before}, nil
 }
 
-// mapping is a range of a file in memory.
+// mapping is a memory-mapped range of a file.
 type mapping struct {
 	file    *reader
 	pages   []byte
@@ -51,7 +51,8 @@ type mapping struct {
 // Bytes implements connectors.Mapping.
 func (m *mapping) Bytes() []byte { return m.pages[m.before:] }
 
-// Use implements connectors.Mapping. If the file has become shorter, access to a page beyond its end faults, and the rest of its last page is zero.
+// Use implements connectors.Mapping. If the file has been truncated, accessing a page beyond its new end causes a memory fault, and the rest of its last
+// page reads as zeros.
 func (m *mapping) Use(from int, read func()) (err error) {
 	if end := min(from, len(m.pages)) / dropBytes * dropBytes; end > m.dropped {
 		if err := unix.Madvise(m.pages[m.dropped:end], unix.MADV_DONTNEED); err != nil {

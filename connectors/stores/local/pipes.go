@@ -28,8 +28,8 @@ func isStdin(file string) bool {
 // writerWait is how long a statement waits for a program to open a named pipe for writing.
 const writerWait = 10 * time.Second
 
-// Pipes lets a Store read standard input and named pipes like files. These can be read only once, so each is copied to a spill file when it is first
-// listed. The copy has no name and disappears with the process, however that ends. No other process can read it, so servers have no Pipes.
+// Pipes lets a Store read standard input and named pipes like files. A pipe can be read only once, so it is copied to a spill file when it is first
+// listed. The spill file has no name, so it disappears however the process ends. Other processes cannot read it, which is why servers do not use Pipes.
 type Pipes struct {
 	// Stdin returns standard input, or the reason why statements cannot read it.
 	Stdin func() (io.Reader, error)
@@ -38,7 +38,7 @@ type Pipes struct {
 	copies map[string]*pipeCopy // by the name of the pipe
 }
 
-// pipeCopy holds the complete contents of a pipe. Its fields may be read when done is closed.
+// pipeCopy holds the complete contents of a pipe. Its fields may be read once the channel done is closed.
 type pipeCopy struct {
 	opened, done chan struct{}
 	file         sys.File
@@ -92,7 +92,7 @@ func (p *Pipes) begin(m *sys.Machine, file string) *pipeCopy {
 	return c
 }
 
-// fill reads the pipe called file to its end.
+// fill copies the entire contents of the pipe named by file into a spill file in c.
 func (p *Pipes) fill(c *pipeCopy, m *sys.Machine, file string) (err error) {
 	var r io.Reader
 	if file == connectors.Stdin {
@@ -124,7 +124,7 @@ func isPipe(file string) bool {
 	return err == nil && info.Mode()&fs.ModeNamedPipe != 0
 }
 
-// pipe returns standard input or a named pipe as an object at path, when all of it has been copied.
+// pipe waits until standard input or a named pipe has been copied completely, and returns the copy as an object with the given path.
 func (s *Store) pipe(ctx context.Context, path, file string) (connectors.Object, error) {
 	if s.Pipes == nil {
 		if isStdin(file) {

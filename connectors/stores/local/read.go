@@ -43,7 +43,7 @@ func (s *Store) openRange(ctx context.Context, o connectors.Object, off, n int64
 	return r, nil
 }
 
-// open opens the file at the path of o, whichever version it is.
+// open opens the file at o.Path, without checking that it is still the version that o describes.
 func (s *Store) open(o connectors.Object) (*file, error) {
 	if err := s.machine.Fault("local.read"); err != nil {
 		return nil, err

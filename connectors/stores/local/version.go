@@ -32,21 +32,21 @@ func (v version) etag() string {
 	return string(strconv.AppendInt(b, v.changed, 16))
 }
 
-// content appends the parts of the version that change with the content. The time of the last change is not one of them, because it also changes
-// with the mode or the links of the file.
+// content appends to b the parts of the version that change when the file's content changes. It omits the inode change time, because that also changes
+// with the file's mode or links.
 func (v version) content(b []byte) []byte {
 	b = strconv.AppendInt(b, v.size, 16)
 	b = strconv.AppendInt(append(b, '-'), v.modified, 16)
 	return strconv.AppendUint(append(b, '-'), v.inode, 16)
 }
 
-// sameContent reports whether tag, a result of etag, belongs to this version, or to one that differs only in the time of the last change.
+// sameContent reports whether tag, which was returned by etag, identifies this version or one that differs only in the inode change time.
 func (v version) sameContent(tag string) bool {
 	content, _, _ := strings.Cut(tag, changedMark)
 	return string(v.content(nil)) == content
 }
 
-// sameInode reports whether tag, a result of etag, belongs to the same file, even if its size and times have changed.
+// sameInode reports whether tag, which was returned by etag, identifies the same file as v, even if its size and times have changed.
 func (v version) sameInode(tag string) bool {
 	content, _, _ := strings.Cut(tag, changedMark)
 	return v.inode != 0 && strings.HasSuffix(content, "-"+strconv.FormatUint(v.inode, 16))

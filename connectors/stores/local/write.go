@@ -21,8 +21,8 @@ import (
 // writeBuffer is how many bytes a writer buffers before it makes a system call.
 const writeBuffer = 256 << 10
 
-// Create returns a writer of a new file, which replaces an existing one; see connectors.Store. Until Close the bytes are in a hidden file beside it
-// (.winnow-…). The folders above it are created. The writer is a connectors.Aborter.
+// Create returns a writer for a new file, which replaces any existing file; see connectors.Store. It creates the parent folders. Until Close, the data
+// goes to a hidden file (.winnow-…) in the same folder. The writer is a connectors.Aborter.
 func (s *Store) Create(ctx context.Context, path string) (io.WriteCloser, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -139,7 +139,7 @@ func syncPath(path string) error {
 	return fault(errors.Join(f.Sync(), f.Close()))
 }
 
-// syncsAtOnce is how many files are synced at a time. The system writes their metadata together.
+// syncsAtOnce is the number of files that are synced concurrently, which lets the operating system write their metadata together.
 const syncsAtOnce = 32
 
 func syncAll(paths []string) error {

@@ -7,12 +7,13 @@ import (
 	"time"
 )
 
-// Limit adapts the number of concurrent requests to what one server can handle. While requests are waiting, each success adds one slot, which doubles
-// the slots in a round trip. Each throttling response removes half a slot. So a server that throttles everything gets half as many requests after
-// each round trip, and one that throttles a tenth of them at any rate still does most of its work. For a while after throttling, the limit grows by
-// only two slots per round trip.
+// Limit adapts the number of concurrent requests (slots) to what one server can handle. While requests are waiting, each success adds one slot, which
+// doubles the number of slots per round trip. Each throttling response removes half a slot. A server that throttles every request therefore gets half as
+// many requests after each round trip, while one that throttles a tenth of them regardless of the rate still gets most of its load. For a while after
+// throttling, the limit grows by only two slots per round trip.
 //
-// A request holds its slot until it succeeds or is abandoned. That includes the wait for a retry, unless the limit has become too low.
+// A request holds its slot until it succeeds or is abandoned. It keeps the slot while it waits for a retry, unless the limit has dropped below the
+// number of slots in use.
 type Limit struct {
 	now func() time.Time
 
@@ -39,8 +40,8 @@ func NewLimit(now func() time.Time) *Limit { return &Limit{now: now, slots: firs
 // Enter waits until a request may be sent. Unless it returns an error, the caller must call Leave.
 func (l *Limit) Enter(ctx context.Context) error { return l.enter(ctx, false) }
 
-// Again is like Enter, but for the retry of a request that already holds a slot. If the limit has become too low, the request waits at the head of the
-// queue.
+// Again is like Enter, but for the retry of a request that already holds a slot. If the limit has dropped below the number of slots in use, the request
+// gives up its slot and waits at the head of the queue.
 func (l *Limit) Again(ctx context.Context) error {
 	l.mu.Lock()
 	if l.busy <= int(l.slots) {
@@ -91,7 +92,7 @@ func (l *Limit) enter(ctx context.Context, first bool) error {
 	return err
 }
 
-// Leave ends a request. succeeded says whether it was successful.
+// Leave releases the slot of a finished request. succeeded says whether the request was successful.
 func (l *Limit) Leave(succeeded bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -114,7 +115,7 @@ func (l *Limit) Refused() {
 	l.slots = max(minSlots, l.slots-0.5)
 }
 
-// admit passes free slots to waiting requests in their order. The caller holds mu.
+// admit gives free slots to the waiting requests, in queue order. The caller holds mu.
 func (l *Limit) admit() {
 	for len(l.waiters) > 0 && l.busy < int(l.slots) {
 		l.busy++
@@ -130,8 +131,8 @@ func (l *Limit) Want(n int) {
 	l.wanting += n
 }
 
-// begin reports whether one more part may be prefetched. If so, it counts the part until end is called. If must is set, the limit is ignored, because a
-// reader is waiting for the part.
+// begin reports whether the limit allows one more part of an object to be prefetched. If so, the part counts against the limit until end is called. The
+// argument must overrides the limit; it is set when a reader is already waiting for the part.
 func (l *Limit) begin(must bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

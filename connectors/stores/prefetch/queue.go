@@ -1,9 +1,9 @@
 // Package prefetch reads objects before they are needed, many at a time, to hide the latency of their servers.
 //
-// A store announces to a Queue which ranges will be read soon, and opens objects through it. The Queue reads announced ranges in parts of up to
-// PartSize bytes, across the ends of files and tasks, as fast as the server's Limit and the memory of the Queue allow. A reader returns the bytes
-// as they arrive. If a reader waits for a part that has not been requested yet, the part is requested immediately, even if the memory is used up.
-// Otherwise readers that each hold some memory could wait for each other forever.
+// A store tells a Queue which ranges will be read soon, and opens objects through the Queue. The Queue reads those ranges in parts of up to PartSize
+// bytes. It reads ahead across file and task boundaries, as fast as the server's Limit and the Queue's memory budget allow. A reader returns the bytes
+// as they arrive. If a reader waits for a part that has not been requested yet, the part is requested immediately, even if the memory budget is used up.
+// Otherwise readers that each hold some memory could deadlock.
 //
 // Read Queue first.
 package prefetch
@@ -27,10 +27,11 @@ const (
 	fewParts = 2
 )
 
-// Open opens a range of an object at its server; see connectors.Store.OpenRange. Its reader retries after errors.
+// Open is a function that opens a range of an object directly on its server; see connectors.Store.OpenRange. The reader that it returns retries after
+// errors.
 type Open func(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error)
 
-// Queue prefetches for one store.
+// Queue prefetches object ranges for one store.
 type Queue struct {
 	open Open
 
@@ -75,8 +76,8 @@ type part struct {
 	more   chan struct{} // holds a token when filled or err has changed
 }
 
-// Expect announces that ranges will be read soon, in this order. few says that the reader may stop early. Ranges that are already announced are
-// skipped. Unused ranges are dropped when ctx ends.
+// Expect announces that the given ranges will be read soon, in this order. If few is set, the reader may stop early, so fewer parts are prefetched.
+// Ranges that have already been announced are skipped. Unused ranges are dropped when ctx ends.
 func (q *Queue) Expect(ctx context.Context, limit *Limit, ranges []connectors.Range, few bool) {
 	s := &readPlan{limit: limit}
 	if few {
@@ -112,7 +113,8 @@ func newPart(ctx context.Context, s *readPlan, o connectors.Object, off, n int64
 	return p
 }
 
-// find returns the index in q.known of a part with which a reader of n bytes from off can begin, or -1.
+// find looks for an announced part that can supply the beginning of a read of n bytes of o at offset off. It returns the part's index in
+// q.known[o.Path], or -1 if there is none.
 func (q *Queue) find(o connectors.Object, off, n int64) int {
 	return slices.IndexFunc(q.known[o.Path], func(p *part) bool {
 		return p.object.ETag == o.ETag && p.object.Size == o.Size && p.off <= off && off < p.off+p.n && p.off+p.n <= off+n && p.ctx.Err() == nil
@@ -128,7 +130,7 @@ func (q *Queue) forget(p *part) {
 	}
 }
 
-// drop drops the parts that no reader has opened. The caller holds mu.
+// drop cancels and releases those of the given parts that no reader has opened. The caller holds mu.
 func (q *Queue) drop(parts []*part) {
 	for _, p := range parts {
 		if !p.opened && !p.released {
@@ -138,14 +140,15 @@ func (q *Queue) drop(parts []*part) {
 	}
 }
 
-// pump requests parts as far as the limits allow. The caller holds mu.
+// pump starts fetching as many parts as the concurrency and memory limits allow. The caller holds mu.
 func (q *Queue) pump() {
 	for p := q.next(); p != nil; p = q.next() {
 		q.begin(p)
 	}
 }
 
-// next returns the next part to request, with a slot of the limit; nil if there is none. The caller holds mu.
+// next returns the next part to fetch, and counts it against the server's Limit. It returns nil if no part is waiting or the limits allow no more. The
+// caller holds mu.
 func (q *Queue) next() *part {
 	s := q.turn()
 	if s == nil {
@@ -158,8 +161,8 @@ func (q *Queue) next() *part {
 	return p
 }
 
-// turn returns the plan whose part is requested next. Among the plans that are being read, it picks the one with the fewest prefetched bytes; after
-// those, the other plans take turns. It returns nil if no plan needs more.
+// turn returns the read plan from which the next part is fetched, or nil if no plan needs more. It prefers the plans that a reader has started on, and
+// among them the one with the fewest unread prefetched parts. After those, the other plans are served in the order in which they were announced.
 func (q *Queue) turn() *readPlan {
 	q.active = slices.DeleteFunc(q.active, (*readPlan).done)
 	var best *readPlan
@@ -180,7 +183,7 @@ func (q *Queue) turn() *readPlan {
 	return best
 }
 
-// done reports whether all parts were begun or cancelled.
+// done reports whether every part of the plan has been requested or cancelled.
 func (s *readPlan) done() bool {
 	for s.next < len(s.parts) && (s.parts[s.next].begun || s.parts[s.next].released) {
 		s.next++
@@ -210,8 +213,8 @@ func (q *Queue) hold(p *part) {
 	p.buf = q.buffer(p.n)
 }
 
-// end records that p has been fetched. It returns the part that the same goroutine should fetch next, which is cheaper than a new goroutine because the
-// stack has already grown.
+// end records that p has been fetched. It returns the part that the calling goroutine should fetch next, or nil. Reusing the goroutine is cheaper than
+// starting a new one, because its stack has already grown.
 func (q *Queue) end(p *part) *part {
 	p.of.limit.end()
 	q.mu.Lock()
@@ -288,7 +291,7 @@ func (q *Queue) buffer(n int64) []byte {
 	return make([]byte, n, 1<<c)
 }
 
-// recycle reuses the memory of p, which has no user any more. If no part is left, all memory is freed.
+// recycle returns the buffer of p, which is no longer in use, to the free list. If no parts remain, the free list is cleared to release its memory.
 func (q *Queue) recycle(p *part) {
 	c := sizeClass(p.n)
 	q.free[c] = append(q.free[c], p.buf)

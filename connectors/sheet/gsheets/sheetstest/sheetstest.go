@@ -40,13 +40,13 @@ type Tab struct {
 	Formats    map[[2]int]Format // by row and column, from 0
 }
 
-// Time is a cell with the format of a date or a time.
+// Time is the value of a cell that is formatted as a date or time.
 type Time struct {
 	Serial float64
 	Shown  string
 }
 
-// Fault is a simulated fault, before or after the request is carried out.
+// Fault is a simulated failure of a request. It can occur before or after the request takes effect.
 type Fault struct {
 	Status  int
 	Body    string
