@@ -23,8 +23,8 @@ func Overtaken(path string) error {
 	return diag.Errorf(diag.Conflict, "%s was %w", path, ErrOvertaken).WithHint("run the statement again")
 }
 
-// Swap is Swapper.Swap for any store. It checks the object's version just before replacing it, which is all that can be done if the store is not a
-// Swapper, or if its server ignores conditions. The writer is an Aborter.
+// Swap is like Swapper.Swap, but works with any store. It checks the object's version just before replacing the object. No stronger guarantee is
+// possible if the store is not a Swapper or if its server ignores preconditions. The writer implements Aborter.
 func Swap(ctx context.Context, s Store, path string, old *Object) (io.WriteCloser, error) {
 	var w io.WriteCloser
 	var err error
@@ -45,7 +45,7 @@ func Swap(ctx context.Context, s Store, path string, old *Object) (io.WriteClose
 	}}, nil
 }
 
-// swap is a writer that is aborted unless check succeeds when it is closed.
+// swap is a writer whose Close first calls check, and aborts the write if check fails.
 type swap struct {
 	io.WriteCloser
 	check func() error

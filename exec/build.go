@@ -64,8 +64,8 @@ func build(env *op.Env, n *winnowpb.Node, m *selfTimer, depth int, selections bo
 	return &profiled{Operator: o, env: &own, timer: m, gather: !selections, stats: winnowpb.NodeStats{Node: n.Id, Name: name}}, nil
 }
 
-// takesSelections reports whether an input of n may return batches whose columns are not copied yet. The operator must not keep them, since
-// they hold more memory than their rows need.
+// takesSelections reports whether the given input of n may return vec.Selection batches, whose selected rows have not been copied yet. The operator must
+// not retain such batches, because they hold more memory than their rows need.
 func takesSelections(n *winnowpb.Node, input int) bool {
 	switch n.Op.(type) {
 	case *winnowpb.Node_Filter, *winnowpb.Node_Project, *winnowpb.Node_Limit:

@@ -10,15 +10,15 @@ import (
 // coarsestTick is the coarsest timestamp resolution of any file system. Two writes within one tick leave the same modification time.
 const coarsestTick = 2 * time.Second
 
-// Stamp identifies the content of a small file that a server reads again when it changes. The zero value stands for no content.
+// Stamp is a fingerprint of a small file, which lets a server reload the file when it changes. The zero value matches no file content.
 type Stamp struct {
 	info    fs.FileInfo
 	sum     [sha256.Size]byte
 	settled bool // any further write would change the modification time
 }
 
-// Next returns the file's current stamp, and whether its content differs from that of s. It reads the file only if its modification time and size are
-// inconclusive. A pipe, which can be read only once, never changes.
+// Next returns the current stamp of the file at path, and reports whether the content has changed since s was taken. It reads the file only if the
+// modification time and size are inconclusive. A pipe can be read only once, so it is treated as never changing.
 func (s *Stamp) Next(path string) (next Stamp, changed bool, err error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -64,7 +64,8 @@ const spillPrefix = "winnow-spill-"
 // spillFile is a temporary file without a name, so that a killed process leaves nothing behind.
 type spillFile struct{ *os.File }
 
-// newSpill creates a spill file. If the system needs a name for it, sweep first deletes the files of killed processes.
+// newSpill creates a spill file in dir. If the system cannot create a file without a name, newSpill first calls sweep to delete the files left by killed
+// processes.
 func newSpill(dir string, sweep func() error) (File, error) {
 	if f := unnamed(dir); f != nil {
 		return spillFile{f}, nil
@@ -86,7 +87,8 @@ func newSpill(dir string, sweep func() error) (File, error) {
 // Name returns the path at which the file was created.
 func (f spillFile) Name() string { return filepath.Clean(f.File.Name()) }
 
-// sweep removes from dir the spill files of processes that were killed between creating a file and unlinking it. Files in use have no name.
+// sweep removes from dir the spill files of processes that were killed between creating a file and unlinking it. Files in use are not affected, because
+// they are already unlinked.
 func sweep(dir string) error {
 	left, err := filepath.Glob(filepath.Join(dir, spillPrefix+"*"))
 	if err != nil {

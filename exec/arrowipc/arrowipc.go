@@ -16,8 +16,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// ReadRecord reads a stream of a schema and one batch. Whatever b contains, the values of the record can be read without a panic. The caller releases
-// it.
+// ReadRecord decodes an Arrow IPC stream that consists of a schema and one record batch. It validates the data, so reading the record's values cannot
+// panic, whatever b contains. The caller must release the record.
 func ReadRecord(b []byte) (rec arrow.Record, err error) {
 	if err := checkStream(b); err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func ReadRecord(b []byte) (rec arrow.Record, err error) {
 	return rec, nil
 }
 
-// continuation begins each message of a stream; the length of its header follows.
+// continuation is the marker at the start of each message in an Arrow IPC stream. The length of the message header follows it.
 const continuation = 0xffffffff
 
 // checkStream checks each message of an IPC stream up to its end mark.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Checker checks the messages of one stream in their order. The zero value is ready.
+// Checker validates the messages of one Arrow IPC stream, in order. The zero value is ready to use.
 type Checker struct {
 	schema bool             // has come
 	batch  shape            // of a batch of the schema
@@ -62,7 +62,7 @@ func (k *Checker) Message(header, body []byte) error {
 	return fmt.Errorf("an Arrow message of kind %d is not accepted", kind)
 }
 
-// message returns the outermost table of a header.
+// message returns the root flatbuffer table of a message header, and a checker for that header.
 func message(header []byte) (fbTable, *checker, error) {
 	c := &checker{b: header}
 	root, err := c.offset(0)
@@ -73,7 +73,7 @@ func message(header []byte) (fbTable, *checker, error) {
 	return msg, c, err
 }
 
-// bodyLength returns the number of bytes after header, as header states it.
+// bodyLength returns the length of the message body, as declared in header.
 func bodyLength(header []byte) (int64, error) {
 	msg, c, err := message(header)
 	if err != nil {
@@ -254,12 +254,13 @@ func (t fbTable) tables(i int, f func(fbTable) error) error {
 	return nil
 }
 
-// schema checks endianness (0), fields (1) and custom metadata (2).
+// schema checks a Schema table, whose flatbuffer fields are endianness (0), fields (1) and custom metadata (2).
 func (c *checker) schema(t fbTable, k *Checker) error {
 	return firstOf(t.tables(1, func(f fbTable) error { return c.field(f, 0, k, &k.batch) }), c.metadata(t, 2))
 }
 
-// field checks name (0), type (3), dictionary (4), children (5) and custom metadata (6), and adds the field's arrays and buffers to in.
+// field checks a Field table, whose flatbuffer fields are name (0), type (3), dictionary (4), children (5) and custom metadata (6). It adds the number
+// of arrays and buffers that the field needs to the shape in.
 func (c *checker) field(t fbTable, depth int, k *Checker, in *shape) error {
 	if c.fields++; c.fields > maxFields || depth > maxNest {
 		return fmt.Errorf("an Arrow schema of more than %d fields or %d levels is not accepted", maxFields, maxNest)
@@ -312,10 +313,11 @@ func (c *checker) field(t fbTable, depth int, k *Checker, in *shape) error {
 	return firstOf(err, c.metadata(t, 6))
 }
 
-// typeTimestamp is the type number of Timestamp, the only type whose own table is checked, because it contains a string (the time zone).
+// typeTimestamp is the number of the Timestamp type in Schema.fbs. It is the only type whose flatbuffer table is checked, because that table contains a
+// string (the time zone).
 const typeTimestamp = 10
 
-// kind is a type of Schema.fbs.
+// kind describes an Arrow data type from Schema.fbs, the flatbuffer schema of the Arrow format.
 type kind struct {
 	name     string
 	accepted bool
@@ -324,7 +326,7 @@ type kind struct {
 	view     bool
 }
 
-// kinds are the types in the order of their numbers, from 1.
+// kinds lists the Arrow data types in the order of their type numbers, starting at 1.
 var kinds = []kind{
 	{"null", true, 0, 0, false}, {"int", true, 2, 0, false}, {"float", true, 2, 0, false}, {"binary", true, 3, 0, false}, {"utf8", true, 3, 0, false},
 	{"bool", true, 2, 0, false}, {"decimal", true, 2, 0, false}, {"date", true, 2, 0, false}, {"time", true, 2, 0, false}, {"timestamp", true, 2, 0, false},
@@ -349,8 +351,9 @@ func (c *checker) metadata(t fbTable, i int) error {
 	})
 }
 
-// batch checks length (0), nodes (1: length and null count, 16 bytes), buffers (2: offset and length, 16 bytes), compression (3) and the number of
-// further buffers of each column of views (4). The numbers must be equal to those in want.
+// batch checks a RecordBatch table. Its flatbuffer fields are length (0), nodes (1: length and null count, 16 bytes each), buffers (2: offset and
+// length, 16 bytes each), compression (3) and the number of additional buffers of each view column (4). The numbers of nodes, buffers and view columns
+// must match want.
 func (c *checker) batch(t fbTable, want shape) error {
 	if _, compressed, err := t.child(3); err != nil || compressed {
 		return firstOf(err, fmt.Errorf("compressed Arrow batches are not accepted"))

@@ -109,7 +109,7 @@ func checkViews(d arrow.ArrayData) error {
 	return nil
 }
 
-// checkPlaces checks that each value of d is in its dictionary.
+// checkPlaces checks that each index of the dictionary array d is within the bounds of its dictionary.
 func checkPlaces(d arrow.ArrayData, t *arrow.DictionaryType) error {
 	n := d.Offset() + d.Len()
 	if have := length(d, 1); have < bits(n*t.BitWidth()) {
@@ -134,7 +134,8 @@ func checkPlaces(d arrow.ArrayData, t *arrow.DictionaryType) error {
 	return nil
 }
 
-// checkOffsets checks that the offsets of d, as decoded by cast, are ascending and end within the bytes or values that they point into.
+// checkOffsets checks that the offsets of d are ascending and do not exceed within, the number of bytes or values that they point into. The function
+// cast decodes the offsets buffer.
 func checkOffsets[T int32 | int64](d arrow.ArrayData, cast func([]byte) []T, within int) error {
 	n := d.Offset() + d.Len()
 	if n == 0 {

@@ -11,7 +11,8 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 )
 
-// Verdict says for which rows of a zone a condition is true.
+// Verdict states whether a condition is true for all rows of a zone, for none, or possibly for some. A zone is a set of rows such as a file or a
+// partition.
 type Verdict uint8
 
 // The verdicts.
@@ -21,7 +22,7 @@ const (
 	All                 // it is true for every row
 )
 
-// Column holds the known statistics of one column. Its arrays and slices have one entry for each zone.
+// Column holds the known statistics of one column for a list of zones, such as files or partitions. Its Arrow arrays and slices have one entry per zone.
 type Column struct {
 	// Value, if set, says that every row of zone i has Value[i], which may be NULL. The other fields are then not used.
 	Value arrow.Array
@@ -40,8 +41,9 @@ type Column struct {
 	ISOTime bool
 }
 
-// Test returns a Verdict for each zone, which says for which of its rows cond is true. The column callback returns nil for a column without statistics.
-// cond must not be prepared (see expr.Prepare). A part of cond whose evaluation fails is treated as unknown.
+// Test returns a Verdict for each zone (such as a file or partition), which states whether cond is true for all, none or possibly some of its rows. The
+// column callback returns the statistics of a column, or nil if there are none. cond must not be prepared (see expr.Prepare). A subexpression whose
+// evaluation fails is treated as unknown.
 func Test(c *funcs.Ctx, cond expr.Expr, zones int, column func(*expr.Column) *Column) []Verdict {
 	verdicts := make([]Verdict, zones)
 	if zones == 0 {
@@ -60,17 +62,18 @@ func Test(c *funcs.Ctx, cond expr.Expr, zones int, column func(*expr.Column) *Co
 	return verdicts
 }
 
-// Need is a set of kinds of summaries.
+// Need is a bit set of the kinds of column statistics that a condition can use.
 type Need uint8
 
-// The kinds of summaries.
+// The kinds of column statistics.
 const (
 	Range  Need = 1 << iota // Least, Largest and Nulls
 	Values                  // Has
 	Words                   // HasWords
 )
 
-// Needs calls each with the columns whose summaries could decide cond. It may name a column more than once.
+// Needs reports the columns whose statistics could decide cond, by calling the callback with each column and the kinds of statistics needed. It may
+// report a column more than once.
 func Needs(cond expr.Expr, each func(*expr.Column, Need)) {
 	switch e := cond.(type) {
 	case *expr.Column:

@@ -14,8 +14,8 @@ import (
 // day is the length of a day in seconds.
 const day = 86400
 
-// clocks are the time zones that a function uses. Where one of them changes its offset, a later time can get an earlier result, but only if the
-// two times are closer to each other than the size of the change. So bounds near a change are moved apart by that much.
+// clocks holds the time zones that a function call uses. When a time zone changes its UTC offset, a later input can produce an earlier result, but only
+// if the two inputs are closer together than the size of the change. Bounds near such a change are therefore widened by that amount.
 type clocks struct {
 	zones []*time.Location
 	any   bool // each row may have another zone
@@ -48,7 +48,7 @@ func isTimestamp(t arrow.DataType) bool {
 
 func isTime(t arrow.DataType) bool { return isDate(t) || isTimestamp(t) }
 
-// secondsAt returns the seconds since 1970 of a timestamp, or, if numbers is true, also of a number. ok is false for other values.
+// secondsAt returns a[i] as seconds since 1970. It accepts timestamps and, if the numbers flag is set, numeric values. ok is false for any other value.
 func secondsAt(a arrow.Array, i int, numbers bool) (sec int64, ok bool) {
 	switch t := a.DataType(); {
 	case a.IsNull(i):
@@ -64,8 +64,9 @@ func secondsAt(a arrow.Array, i int, numbers bool) (sec int64, ok bool) {
 	return 0, false
 }
 
-// moved returns the bounds shifted earlier (sign -1) or later (sign +1) by margin seconds plus c.play. It shifts timestamps and, if numbers is true,
-// also seconds since 1970. Other values are unchanged. A bound that would leave the calendar's range becomes NULL.
+// moved returns the bounds in a, shifted earlier (sign -1) or later (sign +1) by margin seconds plus the allowance for time zone changes (see
+// clocks.play). It shifts timestamps and, if the numbers flag is set, numbers that represent seconds since 1970. Other values are unchanged. A bound
+// that would leave the supported range of dates becomes NULL.
 func (t *tester) moved(a arrow.Array, numbers bool, sign int64, c clocks, margin int64) arrow.Array {
 	typ := a.DataType()
 	if len(c.zones) == 0 && !c.any && margin == 0 || !isTimestamp(typ) && !(numbers && (typ.ID() == arrow.INT64 || typ.ID() == arrow.FLOAT64)) {

@@ -14,12 +14,12 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ordered reports whether the operators compare values of these types as vec.Compare does.
+// ordered reports whether the SQL comparison operators order values of types a and b in the same way as vec.Compare.
 func ordered(a, b arrow.DataType) bool {
 	return datatype.Equal(a, b) && !datatype.IsNested(a) && !isTZ(a)
 }
 
-// below reports whether all values of a in zone i are less than all of b. With orEqual, they may be equal too.
+// below reports whether, in zone i, every value of a is less than every value of b. If orEqual is set, it tests for less than or equal.
 func below(a, b *summary, i int, orEqual bool) bool {
 	if !has(a.largest, i) || !has(b.least, i) {
 		return false
@@ -28,7 +28,7 @@ func below(a, b *summary, i int, orEqual bool) bool {
 	return order < 0 || orEqual && order == 0
 }
 
-// compare returns the outcomes of x op y.
+// compare returns the possible truth values of the comparison x op y in each zone.
 func (t *tester) compare(op string, x, y expr.Expr) []outcome {
 	if !ordered(x.Type(), y.Type()) || hidesErrors(x, y) || hidesErrors(y, x) {
 		return t.unknown()
@@ -69,15 +69,16 @@ func (t *tester) compare(op string, x, y expr.Expr) []outcome {
 	})
 }
 
-// hidesErrors reports whether a computed value is compared with NULL. That is never true, but computing the value may fail.
+// hidesErrors reports whether value is a computed expression and other is the NULL literal. Such a comparison is never true, but skipping rows because
+// of that could hide an error in computing value.
 func hidesErrors(value, other expr.Expr) bool {
 	literal, ok := other.(*expr.Literal)
 	_, isColumn := value.(*expr.Column)
 	return ok && !isColumn && vec.IsNull(literal.Value, 0)
 }
 
-// isNoTime reports whether e is a string that cannot be a time, such as '-'. A query that compares with such a string is looking for the rows that break
-// the promise of ISOTime.
+// isNoTime reports whether e is a string literal that cannot be a time, such as '-'. A query that compares a column with such a string is looking for
+// the rows that violate Column.ISOTime.
 func isNoTime(e expr.Expr) bool {
 	s, ok := textOf(e)
 	rest := strings.TrimLeft(s, "0123456789")
@@ -85,8 +86,8 @@ func isNoTime(e expr.Expr) bool {
 	return ok && (year != len("2006") || rest != "" && rest[0] != '-' && rest[0] != '%')
 }
 
-// lookup returns a function that reports false for a zone whose filters show that x contains none of the values, or not all of the words. values may be
-// nil.
+// lookup returns a function that reports whether x may, in a given zone, equal one of the values and contain all of the words. The function returns
+// false only if Column.Has or Column.HasWords rules that out. values may be nil.
 func (t *tester) lookup(x expr.Expr, values arrow.Array, words []string) func(zone int) bool {
 	var c *Column
 	col := plainColumn(x)
@@ -104,8 +105,8 @@ func (t *tester) lookup(x expr.Expr, values arrow.Array, words []string) func(zo
 	}
 }
 
-// narrowed converts values to the type of a column, or returns nil. A value that does not fit turns into a different value, which is harmless because no
-// row equals the original.
+// narrowed casts values to a column's type, and returns nil if the cast fails. A value that is out of range becomes a different value, which is harmless
+// because no row can equal the original.
 func (t *tester) narrowed(values arrow.Array, to arrow.DataType) arrow.Array {
 	cast, err := expr.NewCast(&expr.Column{T: values.DataType()}, to, diag.Span{})
 	if err != nil {
@@ -118,7 +119,7 @@ func (t *tester) narrowed(values arrow.Array, to arrow.DataType) arrow.Array {
 	return v.Array
 }
 
-// in returns the outcomes of x IN (list).
+// in returns the possible truth values of x IN (list) in each zone.
 func (t *tester) in(x expr.Expr, list []expr.Expr) []outcome {
 	s := t.summarize(x)
 	var found []arrow.Array

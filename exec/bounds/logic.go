@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 )
 
-// outcome is the set of values that a condition may have in the rows of a zone.
+// outcome is the set of truth values (true, false, NULL) that a condition may have for the rows of a zone.
 type outcome uint8
 
 const (
@@ -24,7 +24,7 @@ func when(ok bool, o outcome) outcome {
 	return 0
 }
 
-// mapped returns the outcome of a function that turns true, false and NULL into the given values.
+// mapped returns the set that results from replacing true, false and NULL in o with ofTrue, ofFalse and ofNull.
 func (o outcome) mapped(ofTrue, ofFalse, ofNull outcome) outcome {
 	return when(o&isTrue != 0, ofTrue) | when(o&isFalse != 0, ofFalse) | when(o&isNull != 0, ofNull)
 }
@@ -37,7 +37,8 @@ func (o outcome) and(p outcome) outcome {
 
 func (o outcome) or(p outcome) outcome { return o.not().and(p.not()).not() }
 
-// strict returns the outcome of a test that is NULL for NULL, given its outcome for the other rows.
+// strict returns the possible truth values of a predicate that yields NULL for a NULL input. The receiver holds the truth values for non-NULL inputs,
+// and nulls states whether all, some or none of the inputs are NULL.
 func (o outcome) strict(nulls Verdict) outcome {
 	return when(nulls != All, o) | when(nulls != None, isNull)
 }
@@ -117,13 +118,14 @@ func (t *tester) mapped(e expr.Expr, ofTrue, ofFalse, ofNull outcome) []outcome 
 	return out
 }
 
-// nullTest returns the outcomes of a test that is ofNull where e is NULL, and the opposite elsewhere.
+// nullTest returns, for each zone, the possible truth values of a test such as IS NULL. The test yields ofNull where e is NULL, and the opposite
+// elsewhere.
 func (t *tester) nullTest(e expr.Expr, ofNull outcome) []outcome {
 	s := t.summarize(e)
 	return t.each(func(i int) outcome { return when(s.null(i) != None, ofNull) | when(s.null(i) != All, ofNull.not()) })
 }
 
-// truth returns the outcomes of a boolean value.
+// truth returns, for each zone, the possible truth values of the boolean expression that s summarizes.
 func (t *tester) truth(s summary) []outcome {
 	least, _ := s.least.Array.(*array.Boolean)
 	largest, _ := s.largest.Array.(*array.Boolean)
@@ -134,7 +136,7 @@ func (t *tester) truth(s summary) []outcome {
 	})
 }
 
-// branches returns the outcomes of the branches of a CASE that rows can reach.
+// branches returns the possible truth values of a CASE expression in each zone, considering only the branches that rows can reach.
 func (t *tester) branches(e *expr.Case) []outcome {
 	out := t.outcomes(e.Else)
 	for k := len(e.Whens) - 1; k >= 0; k-- {

@@ -19,7 +19,8 @@ import (
 
 // This file computes the bounds of a call from those of its argument. order.go defines the calls for which that is valid.
 
-// varying returns the index of the only argument that is not constant, or -1.
+// varying returns the index of the only non-constant argument of e. It returns -1 if there is not exactly one, or if e is volatile or has a lambda
+// argument.
 func varying(e *expr.Call) int {
 	at := slices.IndexFunc(e.Args, func(a expr.Expr) bool { return !isConstant(a) })
 	if at < 0 || e.Volatile || len(e.Lambdas) > 0 || !allConstant(e.Args[at+1:]) {
@@ -28,7 +29,7 @@ func varying(e *expr.Call) int {
 	return at
 }
 
-// orderedColumn returns the column whose bounds give bounds of e, or nil.
+// orderedColumn returns the column from whose minimum and maximum the bounds of e can be derived, or nil if there is none.
 func orderedColumn(e expr.Expr) *expr.Column {
 	for {
 		call, ok := e.(*expr.Call)
@@ -47,7 +48,7 @@ func orderedColumn(e expr.Expr) *expr.Column {
 	}
 }
 
-// through returns the summary of a call that preserves the order of its argument.
+// through derives the summary of an order-preserving call from the summary of its argument. It returns the zero summary for any other call.
 func (t *tester) through(e *expr.Call) summary {
 	at := varying(e)
 	if at < 0 {
@@ -123,7 +124,7 @@ func isOrdinary(bound arrow.Array, i int) bool {
 	return ok && day > datatype.MinDay+1 && day < datatype.MaxDay-1
 }
 
-// apply computes a call of one column for each bound. The result is NULL where that fails.
+// apply evaluates call, which reads a single column, for each value in bounds. The result is NULL where the evaluation fails.
 func (t *tester) apply(call *expr.Call, bounds arrow.Array) arrow.Array {
 	compute := func(c *funcs.Ctx, args []funcs.Vec, n int) (arrow.Array, error) {
 		rec := recordOf([]arrow.Array{args[0].Array}, n)
@@ -152,7 +153,7 @@ func (t *tester) apply(call *expr.Call, bounds arrow.Array) arrow.Array {
 	return t.keep(out)
 }
 
-// clocksOf returns the clocks whose changes can disturb the order in a call, and sets the zone of its result.
+// clocksOf returns the time zones whose offset changes can break the ordering of the results of e. It also sets out.zone to the time zone of the result.
 func (t *tester) clocksOf(e *expr.Call, o order, in summary, out *summary) (c clocks, ok bool) {
 	out.zone = in.zone
 	if o.session {
@@ -181,7 +182,7 @@ func (t *tester) clocksOf(e *expr.Call, o order, in summary, out *summary) (c cl
 	return c, true
 }
 
-// numberAt returns a number as a double, which may round it.
+// numberAt returns the numeric value a[i] as a float64, possibly rounded.
 func numberAt(a arrow.Array, i int) float64 {
 	switch a := a.(type) {
 	case *array.Int8:
@@ -204,7 +205,7 @@ func numberAt(a arrow.Array, i int) float64 {
 	return math.NaN()
 }
 
-// fitting returns a function that reports whether a bound is finite and f(bound) is safely inside the range of the type to.
+// fitting returns a function that reports whether a bound is finite and f(bound) is safely within the range of the target type.
 func fitting(to arrow.DataType, f func(float64) float64) func(arrow.Array, int) bool {
 	limit := float64(math.MaxFloat32)
 	if datatype.IsInteger(to) {
@@ -227,7 +228,7 @@ func asciiHead(n int) func(arrow.Array, int) bool {
 	}
 }
 
-// fourDigitYear reports whether a time, or a number of seconds since 1970, has a year of four digits in every zone.
+// fourDigitYear reports whether a[i], a timestamp or a number of seconds since 1970, has a four-digit year in every time zone.
 func fourDigitYear(a arrow.Array, i int) bool {
 	sec, ok := secondsAt(a, i, true)
 	return ok && sec > datatype.MinSecond+2*day && sec < datatype.MaxSecond-2*day

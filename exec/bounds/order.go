@@ -104,7 +104,8 @@ func castOrder(from, to arrow.DataType) (order, bool) {
 	return order{}, false
 }
 
-// arithmeticOrder is orderOf for an operator: a constant is added or subtracted, or a positive one multiplies or divides.
+// arithmeticOrder implements orderOf for arithmetic operators. Order is preserved by adding or subtracting a constant, and by multiplying or dividing by
+// a positive constant.
 func arithmeticOrder(op string, e *expr.Call, at int) (order, bool) {
 	if len(e.Args) != 2 || at == 1 && op != "+" && op != "*" {
 		return order{}, false
@@ -135,7 +136,8 @@ func arithmeticOrder(op string, e *expr.Call, at int) (order, bool) {
 	return order{within: fitting(e.T, result)}, !math.IsNaN(c) && !math.IsInf(c, 0) && (c > 0 || op == "+" || op == "-")
 }
 
-// monthOrder is the order of adding months. The last days of a long month all become the last day of a short one, and keep their time of day.
+// monthOrder returns the conditions under which adding months preserves order. It allows a margin of one day, because the last days of a long month all
+// map to the last day of a short month while keeping their time of day.
 func monthOrder(from arrow.DataType) order { return order{margin: day, ownClock: isTZ(from)} }
 
 // unitOrder is orderOf for date_add(unit, n, t).

@@ -10,14 +10,14 @@ import (
 	"github.com/winnowdb/winnow/exec/words"
 )
 
-// pattern describes the common properties of all strings that match a call of LIKE, starts_with or search.
+// pattern describes what all strings that satisfy a call of LIKE, starts_with or search have in common: a prefix and a set of words.
 type pattern struct {
 	prefix string
 	enough bool // every text with the prefix matches
 	words  []string
 }
 
-// patternOf returns the pattern of a call; false if it is not constant.
+// patternOf returns the pattern of a call of LIKE, starts_with or search. It returns false if the pattern argument is not a constant.
 func patternOf(e *expr.Call) (pattern, bool) {
 	if len(e.Args) != 2 {
 		return pattern{}, false
@@ -55,7 +55,8 @@ func likePattern(text string) pattern {
 	}
 }
 
-// wholeWords returns the words of a piece of text, except for words that may continue past an open start or end.
+// wholeWords returns the complete words in a fragment of a string. If openStart or openEnd is set, more characters may precede or follow the fragment,
+// so a word that touches that end is omitted.
 func wholeWords(piece string, openStart, openEnd bool) []string {
 	inWord := func(r rune) bool { return len(words.Of(string(r))) > 0 }
 	if openStart {
@@ -73,7 +74,7 @@ func wordsOfValue(e expr.Expr) []string {
 	return words.Of(text)
 }
 
-// match returns the outcomes of a call of LIKE, starts_with or search.
+// match returns the possible truth values of a call of LIKE, starts_with or search in each zone.
 func (t *tester) match(e *expr.Call) []outcome {
 	p, ok := patternOf(e)
 	if !ok {

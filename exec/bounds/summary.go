@@ -47,7 +47,7 @@ type summary struct {
 	zone           *time.Location // the zone of all values, if they are timestamps with time zone; nil if it may differ
 }
 
-// null returns which rows of zone i are NULL.
+// null reports whether all, some or none of the rows of zone i are NULL.
 func (s *summary) null(i int) Verdict {
 	switch {
 	case s.exact && has(s.least, i):
@@ -60,7 +60,7 @@ func (s *summary) null(i int) Verdict {
 	return s.nulls[i]
 }
 
-// has reports whether zone i has a value in v.
+// has reports whether v has a non-NULL value for zone i.
 func has(v funcs.Vec, i int) bool { return v.Array != nil && !vec.IsNull(v.Array, v.At(i)) }
 
 // summarize returns the summary of e.
@@ -111,7 +111,7 @@ func (t *tester) evaluate(e expr.Expr) (v funcs.Vec, ok bool) {
 	return v, err == nil
 }
 
-// recordOf returns a record of columns with n rows.
+// recordOf returns an Arrow record of n rows that consists of the given columns.
 func recordOf(columns []arrow.Array, n int) arrow.Record {
 	fields := make([]arrow.Field, len(columns))
 	for i, a := range columns {

@@ -24,7 +24,8 @@ import (
 //
 // The part of an absent field is only its kind.
 
-// Encoder writes blocks. It reuses its memory between blocks, works for any column, and is not safe for concurrent use. The zero value is ready.
+// Encoder serializes ranges of column values as blocks, which Block decodes. It reuses its memory between blocks, works for any column, and is not safe
+// for concurrent use. The zero value is ready to use.
 type Encoder struct {
 	wide       []int64
 	lengths    []int32
@@ -77,7 +78,8 @@ func (e *Encoder) appendPart(dst []byte, c *Column, from, to int) []byte {
 	return dst
 }
 
-// Block reads a block. It reuses its memory between blocks and is not safe for concurrent use. The zero value is ready for Open.
+// Block decodes a block of column values written by Encoder. It reuses its memory between blocks and is not safe for concurrent use. The zero value is
+// ready for Open.
 type Block struct {
 	kind     Kind
 	n        int
@@ -92,7 +94,8 @@ type Block struct {
 
 var errMalformed = errors.New("malformed block of column values")
 
-// Open makes b read data, a block of a column with the same type and the same absent fields as like. b uses data until the next Open.
+// Open prepares b to decode the block in data. The block must have been encoded from a column with the same type and the same absent fields as the
+// column passed as like. b refers to data until the next call of Open.
 func (b *Block) Open(data []byte, like *Column) error {
 	in := input{rest: data}
 	b.open(&in, like, in.count())
@@ -211,7 +214,8 @@ func (b *Block) appendTo(c *Column, s selection) {
 	}
 }
 
-// appendValid counts the selected values as values of c and notes which are NULL. It returns the bitmap of c, or nil if none of them is NULL.
+// appendValid extends the length and the validity bitmap of c by the selected values. It returns the validity bitmap of c, or nil if none of the
+// selected values is NULL.
 func (b *Block) appendValid(c *Column, s selection) []byte {
 	if b.valid == nil {
 		c.AddedMany(s.n)
@@ -232,7 +236,7 @@ func (b *Block) appendValid(c *Column, s selection) []byte {
 	return c.valid
 }
 
-// appendOffsets appends the offsets of the selected lists or maps to c, and returns their items.
+// appendOffsets appends the offsets of the selected lists or maps to c. It returns the selection of their elements in the child blocks.
 func (b *Block) appendOffsets(c *Column, s selection) selection {
 	offsets := b.offsets[s.from:]
 	ends, end := c.moreOffsets(s.n)
@@ -244,7 +248,7 @@ func (b *Block) appendOffsets(c *Column, s selection) selection {
 	return selection{from: int(offsets[0]), n: len(b.items), rows: b.items}
 }
 
-// moreOffsets adds n offsets to c. It returns them, for the caller to set, and the offset before them.
+// moreOffsets extends c.Offsets by n entries. It returns the new entries, which the caller must set, and the last offset that precedes them.
 func (c *Column) moreOffsets(n int) (ends []int32, end int32) {
 	at := len(c.Offsets)
 	c.Offsets = lengthen(c, c.Offsets, n)
@@ -257,7 +261,7 @@ func shiftOffsets(dst, src []int32, by int32) {
 	}
 }
 
-// appendRaw appends the selected values of raw, which holds them in their in-memory layout, to dst, a slice of c.
+// appendRaw appends the selected values of raw to dst. raw holds the values in their in-memory layout, and dst is one of the value slices of c.
 func appendRaw[T any](c *Column, dst []T, raw []byte, s selection) []T {
 	src := inBytes[T](raw)[s.from:]
 	if dst = Grow(c, dst, s.n); s.rows == nil {
@@ -269,7 +273,7 @@ func appendRaw[T any](c *Column, dst []T, raw []byte, s selection) []T {
 	return dst
 }
 
-// input is the unread bytes of a block. Once a read or a check has failed, reads return zero or nil.
+// input holds the unread bytes of a block. After a read or a check has failed, all reads return zero or nil.
 type input struct {
 	rest   []byte
 	failed bool
@@ -308,7 +312,7 @@ func (in *input) uvarint() uint64 {
 	return v
 }
 
-// count reads a number of values or bytes.
+// count reads a varint that gives a number of values or bytes.
 func (in *input) count() int {
 	v := in.uvarint()
 	if !in.check(v <= math.MaxInt32) {
@@ -317,13 +321,13 @@ func (in *input) count() int {
 	return int(v)
 }
 
-// extend returns s with n more values, which the caller sets.
+// extend returns s lengthened by n elements, which the caller must set.
 func extend[T any](s []T, n int) []T { return slices.Grow(s, n)[:len(s)+n] }
 
 // resize returns a slice of n values, reusing the memory of s if it is large enough. The caller sets the values.
 func resize[T any](s []T, n int) []T { return extend(s[:0], n) }
 
-// lengthen is extend for a slice of c.
+// lengthen is like extend for one of the value slices of c, which it grows with Grow.
 func lengthen[T any](c *Column, s []T, n int) []T { return Grow(c, s, n)[:len(s)+n] }
 
 // bytesOf returns the memory of v as a byte slice.

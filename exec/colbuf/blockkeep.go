@@ -1,7 +1,7 @@
 package colbuf
 
-// Keep is Condition.Keep for the values of the block: sel is relative to from, and is overwritten. If ok is false, nothing was tested, and
-// the caller appends the values to a column and tests them there.
+// Keep is like Condition.Keep, but tests the values in the block without decoding them into a column. The row indexes in sel are relative to from, and
+// sel is overwritten. If ok is false, nothing was tested; the caller must then append the values to a column and test them there.
 func (b *Block) Keep(cond *Condition, from int, sel []uint32) (kept []uint32, ok bool) {
 	t := &b.texts
 	if b.kind != KindString || t.coded && len(sel) < len(t.offsets)-1 {
@@ -25,7 +25,7 @@ func (b *Block) Keep(cond *Condition, from int, sel []uint32) (kept []uint32, ok
 	return sel, true
 }
 
-// keepCoded returns the entries of sel whose values meet a test. It tests each entry of the dictionary once.
+// keepCoded returns the row indexes in sel whose dictionary-encoded values pass test. It tests each dictionary entry only once.
 func (t *texts) keepCoded(test *Test, from int, sel []uint32) []uint32 {
 	entries := len(t.offsets) - 1
 	t.chosen = resize(t.chosen, entries)

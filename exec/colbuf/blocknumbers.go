@@ -15,24 +15,27 @@ type (
 	}
 )
 
-// numbers is the encoding of integers in a block. Each is base + factor × step, and the steps have 0, 1, 2, 4 or 8 bytes. The block has the width, the
-// base, the factor and the steps. A NULL has the step of some other value, so that it does not widen the range.
+// numbers is the frame-of-reference encoding of integers in a block. Each value is base + factor × step, and each step is stored in 0, 1, 2, 4 or 8
+// bytes (the width). The block contains the width, the base, the factor and the steps. A NULL reuses the step of another value, so that it does not
+// widen the range.
 type numbers struct {
 	width        int
 	base, factor uint64
 	steps        []byte
 }
 
-// mostConstant is the maximum number of zero-width steps. The limit prevents a few malformed bytes from making Open allocate a lot of memory.
+// mostConstant is the maximum number of values that may be encoded with width 0, that is, as one constant. The limit prevents a few malformed bytes from
+// making Open allocate a lot of memory.
 const mostConstant = 1 << 16
 
-// Decimals and times begin with one of these bytes.
+// An encoded sequence of decimals or times begins with one of these bytes.
 const (
 	narrowDecimals = iota // all fit in 64 bits: numbers follow
 	wideDecimals          // 16 bytes follow for each
 )
 
-// appendIntegers appends v as numbers. valid is nil, or a bitmap in which the bit of v[0] is bit from.
+// appendIntegers appends v to dst, encoded as described at the numbers type. valid is nil or a validity bitmap, in which the bit for v[0] has the index
+// from.
 func appendIntegers[T signed](e *Encoder, dst []byte, v []T, valid []byte, from int) []byte {
 	if valid == nil {
 		return appendNumbers(dst, v)
@@ -54,7 +57,7 @@ func hideNulls[T signed](v []T, valid []byte, from int) {
 	}
 }
 
-// appendLengths appends the differences of offsets as numbers.
+// appendLengths appends the differences between consecutive offsets to dst, encoded as described at the numbers type.
 func (e *Encoder) appendLengths(dst []byte, offsets []int32) []byte {
 	e.lengths = resize(e.lengths, len(offsets)-1)
 	lengths, at := e.lengths, offsets[0]
@@ -87,8 +90,8 @@ func (e *Encoder) appendDecimals(dst []byte, v []decimal128.Num, valid []byte, f
 	return appendSteps(dst, low, lo, span)
 }
 
-// likelyFactor returns the largest of 1, 10³, 10⁶ and 10⁹ that divides the distances of the first values from lo. Times are nanoseconds, and
-// logs mostly have seconds or milliseconds.
+// likelyFactor returns the largest of 1, 10³, 10⁶ and 10⁹ that divides x - lo for the first few values x of v. Times are stored in nanoseconds, but logs
+// mostly have a resolution of seconds or milliseconds.
 func likelyFactor(v []int64, lo uint64) uint64 {
 	factor := uint64(1e9)
 	for _, x := range v[:min(len(v), 4)] {
@@ -99,7 +102,7 @@ func likelyFactor(v []int64, lo uint64) uint64 {
 	return factor
 }
 
-// rangeOf returns the least value of v, and the distance from it to the largest.
+// rangeOf returns the minimum of v, and the difference between its maximum and its minimum.
 func rangeOf[T signed](v []T) (lo, span uint64) {
 	if len(v) == 0 {
 		return 0, 0
@@ -116,7 +119,8 @@ func appendNumbers[T signed](dst []byte, v []T) []byte {
 	return appendSteps(dst, v, lo, span)
 }
 
-// beginNumbers appends the header of n numbers whose largest step is most, and room for their steps.
+// beginNumbers appends the header for n encoded integers to dst and reserves space for their steps (see the numbers type). The parameter most is the
+// largest step, which determines the width.
 func beginNumbers(dst []byte, n int, base, factor, most uint64) (out, steps []byte, width int) {
 	switch {
 	case most == 0 && n <= mostConstant:
@@ -134,7 +138,7 @@ func beginNumbers(dst []byte, n int, base, factor, most uint64) (out, steps []by
 	return out, out[len(dst):], width
 }
 
-// appendSteps appends v, whose range is given, as numbers with the factor 1.
+// appendSteps encodes v with factor 1 (see the numbers type) and appends it to dst. lo is the minimum of v, and span is the maximum minus lo.
 func appendSteps[T signed](dst []byte, v []T, lo, span uint64) []byte {
 	dst, steps, width := beginNumbers(dst, len(v), lo, 1, span)
 	switch width {
@@ -157,7 +161,7 @@ func subtract[U unsigned, T signed](steps []U, v []T, lo uint64) {
 	}
 }
 
-// appendMultiples is appendSteps with a factor. ok is false if the distance of some value from lo is not a multiple of it.
+// appendMultiples is like appendSteps, but divides the steps by factor. ok is false if x - lo is not a multiple of factor for some value x.
 func appendMultiples(dst []byte, v []int64, lo, span, factor uint64) (out []byte, ok bool) {
 	dst, steps, width := beginNumbers(dst, len(v), lo, factor, span/factor)
 	switch width {
@@ -175,8 +179,9 @@ func appendMultiples(dst []byte, v []int64, lo, span, factor uint64) (out []byte
 	return dst, ok
 }
 
-// divide sets steps to (v - lo) / factor, and reports whether no division has a remainder. It multiplies by the inverse of the odd part of
-// factor and rotates. That gives the quotient for a multiple, and more than any quotient for other numbers (Hacker's Delight, 10-17).
+// divide sets steps to (v - lo) / factor, and reports whether all divisions were exact. Instead of dividing, it multiplies by the modular inverse of the
+// odd part of factor and rotates the product. The result is the quotient for a multiple of factor, and exceeds every possible quotient otherwise
+// (Hacker's Delight, 10-17).
 func divide[U unsigned](steps []U, v []int64, lo, factor uint64) bool {
 	twos := bits.TrailingZeros64(factor)
 	odd := factor >> twos
@@ -202,7 +207,7 @@ func (p *numbers) open(in *input, n int) {
 	p.steps = in.bytes(n * p.width)
 }
 
-// unpack writes the selected numbers to dst.
+// unpack decodes the selected integers of p into dst.
 func unpack[T signed | uint32](dst []T, p *numbers, s selection) {
 	switch p.width {
 	case 0:
@@ -232,7 +237,8 @@ func scale[T signed | uint32, U unsigned](dst []T, steps []U, rows []uint32, bas
 	}
 }
 
-// appendUnpacked appends the selected numbers to dst, a slice of c. valid is nil, or the bitmap of c; a NULL gets the placeholder 0.
+// appendUnpacked decodes the selected integers of p and appends them to dst, one of the value slices of c. valid is nil or the validity bitmap of c.
+// NULL values are stored as 0.
 func appendUnpacked[T signed](c *Column, dst []T, p *numbers, s selection, valid []byte) []T {
 	first := len(dst)
 	dst = lengthen(c, dst, s.n)
@@ -259,7 +265,7 @@ func (p *numbers) appendDecimals(c *Column, s selection, valid []byte) {
 	}
 }
 
-// readOffsets reads n lengths. It returns their n+1 offsets, in the memory of buf.
+// readOffsets reads n encoded lengths and converts them to n+1 offsets. The result reuses the memory of buf.
 func readOffsets(in *input, buf []int32, n int) []int32 {
 	var p numbers
 	if p.open(in, n); in.failed {

@@ -9,9 +9,9 @@ import (
 	"github.com/klauspost/compress/s2"
 )
 
-// texts is the encoding of strings or binary values in a block. The block contains the size of the dictionary (0 if there is none), the lengths of the
-// entries, the number of their bytes if they are compressed (otherwise 0), the bytes, and, with a dictionary, the index of an entry for each value.
-// Without a dictionary the entries are the values. A NULL is stored as an empty string.
+// texts is the encoding of strings or binary values in a block. The block contains, in order: the size of the dictionary (0 if there is none), the
+// lengths of the entries, the compressed size of their bytes (0 if uncompressed), the bytes, and, if there is a dictionary, the entry index of each
+// value. Without a dictionary, the entries are the values themselves. A NULL is stored as an empty string.
 type texts struct {
 	offsets []int32 // of the entries
 	data    []byte
@@ -23,16 +23,16 @@ type texts struct {
 	meets  []byte   // memory for keepCoded
 }
 
-// textHistory tracks the encodings that did not suit the last blocks of a column.
+// textHistory tracks whether dictionary encoding and compression have failed to pay off for the recent blocks of a column.
 type textHistory struct{ dictionary, compression backoff }
 
-// backoff makes attempts rarer as long as they fail.
+// backoff implements exponential backoff for an encoding: after each failed attempt, more blocks are skipped before the next one.
 type backoff struct{ pause, left uint8 }
 
 // longestPause is the largest number of blocks between two attempts.
 const longestPause = 31
 
-// due reports whether to make an attempt for this block.
+// due reports whether the encoding should be attempted for the current block.
 func (b *backoff) due() bool {
 	if b.left == 0 {
 		return true
@@ -41,7 +41,7 @@ func (b *backoff) due() bool {
 	return false
 }
 
-// note records the outcome of an attempt, and returns it.
+// note records whether an attempt succeeded, and returns ok.
 func (b *backoff) note(ok bool) bool {
 	if b.pause = min(2*b.pause+1, longestPause); ok {
 		b.pause = 0
@@ -68,7 +68,8 @@ func (e *Encoder) appendTexts(dst, data []byte, offsets []int32, h *textHistory)
 	return appendSteps(dst, d.codes, 0, uint64(entries-1))
 }
 
-// appendEntries appends the lengths and the bytes of the entries for n values.
+// appendEntries appends the lengths and the bytes of a block's string entries to dst, compressing the bytes if that pays off. n is the number of values
+// in the block.
 func (e *Encoder) appendEntries(dst, data []byte, offsets []int32, n int, h *textHistory) []byte {
 	dst, data = e.appendLengths(dst, offsets), data[offsets[0]:offsets[len(offsets)-1]]
 	if len(data) > leastCompressed*n && len(data) <= mostCompressed && h.compression.due() && h.compression.note(e.compress(data)) {
@@ -77,7 +78,8 @@ func (e *Encoder) appendEntries(dst, data []byte, offsets []int32, n int, h *tex
 	return append(append(dst, 0), data...)
 }
 
-// compress sets e.compressed to data as S2, unless its beginning does not shrink enough.
+// compress compresses data with S2 into e.compressed, and reports whether the result is smaller than data. It gives up early if a sample from the start
+// of data does not shrink enough.
 func (e *Encoder) compress(data []byte) bool {
 	sample := data[:min(len(data), sampleBytes)]
 	e.compressed = s2.Encode(resize(e.compressed, s2.MaxEncodedLen(len(sample))), sample)
@@ -103,7 +105,7 @@ func (t *texts) open(in *input, n int) {
 	}
 }
 
-// readData reads the size bytes of the entries.
+// readData reads the bytes of the string entries and decompresses them if necessary. size is their uncompressed length.
 func (t *texts) readData(in *input, size int) {
 	if compressed := in.count(); compressed > 0 {
 		src := in.bytes(compressed)
@@ -165,7 +167,8 @@ func (t *texts) appendTo(c *Column, s selection) {
 	}
 }
 
-// gatherTexts appends the bytes and offsets of selected entries to c. The parameter which lists their indexes in offsets, a part of t.offsets.
+// gatherTexts appends the bytes and offsets of selected entries to c. The entries are given by their indexes into offsets, which is a subslice of
+// t.offsets.
 func (t *texts) gatherTexts(c *Column, offsets []int32, which []uint32) {
 	ends, _ := c.moreOffsets(len(which))
 	data, mean := t.data[:cap(t.data)], len(t.data)/(len(t.offsets)-1)
@@ -188,11 +191,11 @@ func (t *texts) gatherTexts(c *Column, offsets []int32, which []uint32) {
 	}
 }
 
-// textSlack is the size of the largest piece.
+// textSlack is the largest number of bytes that copyPieces copies at a time. Buffers have this much spare room after the entries.
 const textSlack = 256
 
-// copyPieces copies strings from src to dst, starting at index at, and sets their end offsets. It stops at a string that is longer than a piece or too
-// close to the end of dst or src, and returns the number of strings copied.
+// copyPieces copies strings from src to dst, starting at index at, and stores their end offsets in ends. It copies a fixed number of bytes, given by
+// piece, for each string. It stops at a string that is longer than that or too close to the end of dst or src, and returns the number of strings copied.
 func copyPieces(dst []byte, at int, ends []int32, src []byte, offsets []int32, which []uint32, piece int) int {
 	for i, k := range which[:len(ends)] {
 		from := int(offsets[k])
@@ -207,7 +210,7 @@ func copyPieces(dst []byte, at int, ends []int32, src []byte, offsets []int32, w
 	return len(ends)
 }
 
-// copyShort is copyPieces for pieces of 16 bytes. Its loop has no calls.
+// copyShort is like copyPieces with a fixed piece size of 16 bytes. Its loop contains no function calls.
 func copyShort(dst []byte, at int, ends []int32, src []byte, offsets []int32, which []uint32) int {
 	to, lastAt, base, lastFrom := unsafe.Pointer(unsafe.SliceData(dst)), len(dst)-16, unsafe.Pointer(unsafe.SliceData(src)), len(src)-16
 	for i, k := range which[:len(ends)] {

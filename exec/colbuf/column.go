@@ -42,8 +42,8 @@ const (
 	kindAbsent // not wanted: all values are NULL, whatever the type
 )
 
-// Column holds the values of one column in Arrow's layout while rows are decoded. A nested column has further columns below it. Fast loops
-// append to the slices themselves and then call Added or AddedMany; others use the Append methods.
+// Column accumulates the values of one column in Arrow's memory layout while rows are decoded. A column of a nested type has child columns.
+// Performance-critical loops append directly to the slices and then call Added or AddedMany; other code uses the Append methods.
 type Column struct {
 	typ  arrow.DataType
 	Mem  memory.Allocator // allocates the slices that become Arrow buffers
@@ -141,7 +141,7 @@ func plainKind(id arrow.Type) Kind {
 	return KindNull
 }
 
-// start sets offsets to the one entry that an empty column has.
+// start initializes c.Offsets with the single zero entry of an empty column, if the column's type has offsets.
 func (c *Column) start() {
 	switch c.Kind {
 	case KindString, KindVarchar, KindChar, KindBinary, KindList, KindMap:
@@ -157,7 +157,7 @@ func (c *Column) bytes() int {
 	return n
 }
 
-// Added counts a value that was appended and is not NULL.
+// Added records that the caller has appended one non-NULL value directly to the column's slices.
 func (c *Column) Added() {
 	if c.valid != nil {
 		c.growValid(c.N + 1)
@@ -166,7 +166,7 @@ func (c *Column) Added() {
 	c.N++
 }
 
-// AddedMany counts n values that were appended and are not NULL.
+// AddedMany records that the caller has appended n non-NULL values directly to the column's slices.
 func (c *Column) AddedMany(n int) {
 	if c.valid != nil {
 		c.growValid(c.N + n)
@@ -175,7 +175,7 @@ func (c *Column) AddedMany(n int) {
 	c.N += n
 }
 
-// addedNull counts a NULL, whose placeholder was appended.
+// addedNull records a NULL after the caller has appended its placeholder value.
 func (c *Column) addedNull() {
 	if c.valid == nil {
 		c.valid = make([]byte, 0, (max(c.N*2, 1024)+7)/8)
@@ -228,13 +228,13 @@ func (c *Column) AppendNull() {
 	c.addedNull()
 }
 
-// AppendBad appends NULL for a value that does not fit the column's type, and counts it.
+// AppendBad appends NULL in place of a value that does not fit the column's type, and counts it as a bad value.
 func (c *Column) AppendBad() {
 	c.AppendNull()
 	c.noteBad(nil)
 }
 
-// AppendBadText appends NULL for a string that does not parse, and counts it.
+// AppendBadText appends NULL in place of a string that cannot be parsed, and counts it as a bad value.
 func (c *Column) AppendBadText(b []byte) {
 	c.AppendNull()
 	c.noteBad(b)
@@ -254,7 +254,7 @@ func (c *Column) AppendBool(v bool) {
 	c.Added()
 }
 
-// AppendBytes appends text or binary as it is.
+// AppendBytes appends a string or binary value unchanged.
 func (c *Column) AppendBytes(b []byte) {
 	if cap(c.Data)-len(c.Data) < len(b) {
 		c.Data = Grow(c, c.Data, len(b))
@@ -263,19 +263,19 @@ func (c *Column) AppendBytes(b []byte) {
 	c.EndBytes()
 }
 
-// EndBytes ends a value after its bytes were appended to data.
+// EndBytes completes a value whose bytes the caller has appended to c.Data.
 func (c *Column) EndBytes() {
 	c.Offsets = append(c.Offsets, int32(len(c.Data)))
 	c.Added()
 }
 
-// EndNested ends a list or map after its items were appended to kids.
+// EndNested completes a list or map whose elements the caller has appended to c.Children.
 func (c *Column) EndNested() {
 	c.Offsets = append(c.Offsets, int32(c.Children[0].N))
 	c.Added()
 }
 
-// AppendInt32 appends v to a column of int or date, a date as days since 1970.
+// AppendInt32 appends v to an int or date column. A date is given as days since 1970.
 func (c *Column) AppendInt32(v int32) {
 	c.Int32s = append(c.Int32s, v)
 	c.Added()
@@ -287,7 +287,8 @@ func (c *Column) AppendDecimal(v decimal128.Num) {
 	c.Added()
 }
 
-// AppendUnparsed adds NULL for a string that does not parse. It counts the string unless it is empty or "-", which logs write for a missing value.
+// AppendUnparsed appends NULL in place of a string that cannot be parsed. It counts the string as a bad value unless it is empty or "-", which logs use
+// for a missing value.
 func (c *Column) AppendUnparsed(b []byte) {
 	c.AppendNull()
 	if len(b) > 0 && string(b) != "-" {
@@ -295,7 +296,8 @@ func (c *Column) AppendUnparsed(b []byte) {
 	}
 }
 
-// appendWidth adds text to a varchar or char column, cut to the column's length in characters. A char loses its trailing spaces.
+// appendWidth appends a string to a varchar or char column, truncated to the column's length in characters. Trailing spaces are removed from a char
+// value.
 func (c *Column) appendWidth(b []byte) {
 	if len(b) > c.width {
 		b = firstRunes(b, c.width)
@@ -317,7 +319,7 @@ func firstRunes(b []byte, n int) []byte {
 	return b[:i]
 }
 
-// AppendText adds text to a column of text, cut to its width.
+// AppendText appends b to a string, varchar or char column, truncated to the column's maximum length if it has one.
 func (c *Column) AppendText(b []byte) {
 	if c.Kind == KindString {
 		c.AppendBytes(b)
@@ -351,7 +353,7 @@ func (c *Column) AppendInt(v int64) bool {
 	return true
 }
 
-// Truncate removes the values from index n on, and their items.
+// Truncate shortens the column to its first n values, and removes the nested elements of the dropped values.
 func (c *Column) Truncate(n int) {
 	if n >= c.N {
 		return

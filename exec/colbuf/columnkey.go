@@ -23,8 +23,8 @@ func (c *Column) badUTF8(row int) (n int64) {
 	return n
 }
 
-// startsWhole reports whether no value at or after row begins in the middle of a character. If the values joined together are UTF-8, each of them is
-// then UTF-8 too.
+// startsWhole reports whether every value from index row onward begins at a character boundary. In that case, if the concatenation of the values is
+// valid UTF-8, so is each value.
 func (c *Column) startsWhole(row int) bool {
 	for _, o := range c.Offsets[row:] {
 		if int(o) < len(c.Data) && c.Data[o]&0xc0 == 0x80 {
@@ -48,7 +48,7 @@ func (c *Column) Narrow(i int) int64 {
 	return int64(c.i16[i])
 }
 
-// Equal compares two values of a primitive column.
+// Equal reports whether values i and j of a primitive column are equal.
 func (c *Column) Equal(i, j int) bool {
 	switch c.Kind {
 	case KindString, KindVarchar, KindChar, KindBinary:

@@ -13,8 +13,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// Columns holds decoded rows column by column. Finish turns them into Arrow arrays without a copy; once the arrays are released, their
-// memory is used again. It is used by one goroutine.
+// Columns holds decoded rows column by column. Finish converts the columns into Arrow arrays without copying, and the memory is reused once the arrays
+// are released. A Columns is not safe for concurrent use.
 type Columns struct {
 	Cols        []*Column // one per needed column
 	rows        int
@@ -22,7 +22,7 @@ type Columns struct {
 	Counts      Counts
 }
 
-// Counts counts oddities of the decoded records. Columns.BadValues has the counts of each column.
+// Counts counts anomalies in the decoded records, such as malformed or overlong records. For the counts of a single column, see Columns.BadValues.
 type Counts struct {
 	BadRows      int64 // records that do not have the format: rows of NULLs
 	ExtraFields  int64 // records with more fields than the table has columns
@@ -45,7 +45,8 @@ type Counts struct {
 	UnreadAt int64
 }
 
-// NewColumns returns empty columns of the given types. Their arrays return their memory to mem, and they themselves need no release.
+// NewColumns returns empty columns of the given types. The Arrow arrays that Finish creates return their memory to mem when they are released. The
+// Columns itself does not need to be released.
 func NewColumns(types []arrow.DataType, mem memory.Allocator) *Columns {
 	c := &Columns{Cols: make([]*Column, len(types))}
 	for i, t := range types {
@@ -79,7 +80,7 @@ func (c *Columns) AddNullRow() {
 	c.rows++
 }
 
-// LeaveOut removes the values of a row that a filter rejects, and counts it.
+// LeaveOut discards the values appended so far for a row that a filter has rejected, and increments Counts.LeftOut.
 func (c *Columns) LeaveOut() {
 	c.Truncate(c.rows)
 	c.Counts.LeftOut++
@@ -91,7 +92,7 @@ func (c *Columns) AddBadRow() {
 	c.Counts.BadRows++
 }
 
-// AddUnread is AddBadRow for rec, and keeps the first such record for messages.
+// AddUnread is like AddBadRow for the malformed record rec. It also saves the first such record for use in messages.
 func (c *Columns) AddUnread(rec []byte) {
 	if c.Counts.Unread == "" {
 		c.Counts.Unread, c.Counts.UnreadAt = string(rec[:min(len(rec), maxShown)]), int64(c.rows)+c.Counts.LeftOut
@@ -99,13 +100,14 @@ func (c *Columns) AddUnread(rec []byte) {
 	c.AddBadRow()
 }
 
-// maxShown is how many bytes of a record messages show.
+// maxShown is the maximum number of bytes of a record that a message shows.
 const maxShown = 100
 
-// AddRows counts n rows, whose values were appended to all columns.
+// AddRows records that the values of n rows have been appended to all columns.
 func (c *Columns) AddRows(n int) { c.rows += n }
 
-// CountBadUTF8 counts the text values from row on that are not UTF-8. Their bytes are kept, so that different values stay different.
+// CountBadUTF8 adds the number of strings that are not valid UTF-8, from the given row onward, to Counts.BadUTF8. The strings are left unchanged, so
+// that distinct values stay distinct.
 func (c *Columns) CountBadUTF8(row int) {
 	for _, col := range c.Cols {
 		if col.Kind == KindString || col.Kind == KindVarchar || col.Kind == KindChar {
@@ -136,7 +138,7 @@ func (c *Columns) Truncate(n int) {
 	c.rows = n
 }
 
-// Finish returns the rows as one array per column, which the caller releases, and empties the Columns.
+// Finish returns the rows as one Arrow array per column and empties c. The caller must release the arrays.
 func (c *Columns) Finish() []arrow.Array {
 	out := make([]arrow.Array, len(c.Cols))
 	for i, col := range c.Cols {

@@ -53,8 +53,8 @@ func compactSlice[T any](v []T, keep []uint32) {
 	}
 }
 
-// itemsOf appends to items the indexes of the items of the lists in rows, relative to offsets[0]. It stores the end offset of each list in ends,
-// assuming that the first list begins at end.
+// itemsOf appends to items the element indexes of the lists selected by rows, relative to offsets[0]. It also stores in ends the offset at which each
+// selected list ends after compaction; the parameter end is the offset at which the first list starts.
 func itemsOf(items []uint32, offsets []int32, rows []uint32, ends []int32, end int32) []uint32 {
 	first := offsets[0]
 	for i, r := range rows {

@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// Test is a Predicate prepared for loops over values. Values of all types but text are compared as int64 keys.
+// Test is a Predicate compiled for fast evaluation over many values. Values of all types except strings are mapped to int64 keys for comparison.
 type Test struct {
 	Op PredicateOp
 	// The test is lo ≤ key ≤ lo+width; not negates it.
@@ -30,13 +30,14 @@ type Test struct {
 	Idle    bool             // of InKeySet: it rejects too few values and is no longer checked
 }
 
-// After askedFirst values, a decoder stops checking a key set unless the set has rejected at least one of every spared values.
+// A decoder stops checking a KeySet that is not selective enough: one that has rejected fewer than 1/spared of the values after askedFirst values have
+// been checked.
 const (
 	askedFirst = 4096
 	spared     = 4
 )
 
-// Note records that n values were checked and that kept of them were found.
+// Note records that n values were checked against a KeySet, and how many of them passed (kept). It sets t.Idle if the set rejects too few values.
 func (t *Test) Note(n, kept int) {
 	if t.Op != InKeySet || t.asked >= askedFirst {
 		return
@@ -45,7 +46,7 @@ func (t *Test) Note(n, kept int) {
 	t.Idle = t.asked >= askedFirst && t.asked-t.found < t.asked/spared
 }
 
-// NewTest returns the test of p; ok is false if decoders cannot compare values of the type.
+// NewTest compiles p into a Test. It returns false if decoders cannot compare values of the predicate's type.
 func NewTest(p Predicate) (Test, bool) {
 	t := Test{Op: p.Op, among: p.Keys}
 	if p.Op >= InKeySet {
@@ -75,7 +76,7 @@ func NewTest(p Predicate) (Test, bool) {
 	return t, p.Op <= GreaterEqual && t.bounds(t.keys[0])
 }
 
-// bounds sets the range of keys that the test accepts. v is neither the least nor the largest int64.
+// bounds sets the range of keys that the test accepts, given the key v of the comparison's constant. v must not be math.MinInt64 or math.MaxInt64.
 func (t *Test) bounds(v int64) bool {
 	lo, hi := v, v
 	switch t.Op {
@@ -94,8 +95,8 @@ func (t *Test) bounds(v int64) bool {
 	return true
 }
 
-// literalKey returns the key of value i of a. ok is false for types without keys, and for the least and the largest key, which keyOfNum
-// returns for all values out of range.
+// literalKey returns the int64 comparison key of a[i]. ok is false if the type has no such keys. It is also false if the key is math.MinInt64 or
+// math.MaxInt64, because keyOfNum maps all out-of-range values to those two.
 func literalKey(a arrow.Array, i int) (k int64, ok bool) {
 	switch a := a.(type) {
 	case *array.Int8:
@@ -132,7 +133,7 @@ func keyOfNum(v decimal128.Num) int64 {
 	return math.MaxInt64
 }
 
-// keep returns the entries of sel, indexes of values of c counted from start, whose values meet the test. It overwrites sel.
+// keep filters sel in place and returns the indexes whose values in c pass the test. The indexes are relative to start.
 func (t *Test) keep(c *Column, start int, sel []uint32) []uint32 {
 	if t.Op == IsNull || t.Op == IsNotNull {
 		return c.keepNull(t.Op == IsNull, start, sel)
@@ -185,10 +186,11 @@ func (t *Test) keepDecimals(v []decimal128.Num, sel []uint32) []uint32 {
 	return sel[:n]
 }
 
-// sparseRows is the maximum ratio of all values to selected values at which a search still runs over all values.
+// sparseRows limits when a substring search scans all strings in one pass instead of only the selected ones. It does so if at least one in sparseRows
+// strings is selected.
 const sparseRows = 8
 
-// keepTexts returns the entries of sel, indexes in offsets, whose strings meet the test.
+// keepTexts filters sel in place and returns the indexes of the strings that pass the test. The indexes refer to offsets.
 func (t *Test) keepTexts(data []byte, offsets []int32, sel []uint32) []uint32 {
 	if n := len(sel); t.Op == Contains && n > 1 && int(sel[n-1]-sel[0]) < sparseRows*n {
 		return t.keepContaining(data[:offsets[sel[n-1]+1]], offsets, sel)
@@ -224,7 +226,7 @@ func (t *Test) keepContaining(data []byte, offsets []int32, sel []uint32) []uint
 	return sel[:n]
 }
 
-// keyAt returns the key of value i of a column that is neither of integers nor of text.
+// keyAt returns the int64 comparison key of value i. The column must not be an integer or string column.
 func (c *Column) keyAt(i int) int64 {
 	switch c.Kind {
 	case KindFloat32:
@@ -240,7 +242,7 @@ const manyRows = 64
 
 func allSet(bitmap []byte, from, n int) bool { return bitutil.CountSetBits(bitmap, from, n) == n }
 
-// keepNull returns the entries of sel whose values are NULL if null is true, and those whose values are not NULL otherwise.
+// keepNull filters sel in place. It returns the indexes of the NULL values if null is true, and the indexes of the non-NULL values otherwise.
 func (c *Column) keepNull(null bool, start int, sel []uint32) []uint32 {
 	if c.Kind == KindNull {
 		if null {

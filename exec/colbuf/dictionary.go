@@ -8,8 +8,8 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// dictionary finds the distinct strings of a block for an Encoder. It guesses the entry of a string from a few of its bytes, and hashes the whole string
-// only if the guess is wrong.
+// dictionary builds the dictionary of the distinct strings of a block for an Encoder. It first guesses a string's entry from a few of its bytes, and
+// hashes the whole string only if the guess is wrong.
 type dictionary struct {
 	data    []byte    // of the entries
 	offsets []int32   // of the entries
@@ -20,7 +20,8 @@ type dictionary struct {
 	guesses *[1 << guessBits]uint16 // the last entry for the hash of a key; it may be from another block
 }
 
-// textKey holds a short string and its length. For a longer string it holds only some of the bytes, and never equals the key of a short string.
+// textKey is a fixed-size key for a string. For a short string, it holds all bytes and the length. For a longer string, it is derived from only some of
+// the bytes, and never equals the key of a short string.
 type textKey struct{ a, b uint64 }
 
 const (
@@ -32,8 +33,8 @@ const (
 	mostEntries = math.MaxUint16 / 2
 )
 
-// build creates the dictionary of the strings and reports whether it is worth using. It gives up if more than an eighth of short strings or half of long
-// strings are distinct, or more than three quarters of a sample.
+// build creates the dictionary of the strings and reports whether dictionary encoding pays off. It gives up if the share of distinct values exceeds one
+// eighth for short strings, one half for long strings, or three quarters in an initial sample.
 func (d *dictionary) build(data []byte, offsets []int32) bool {
 	n := len(offsets) - 1
 	most := min(n/8, mostEntries)
@@ -50,7 +51,8 @@ func (d *dictionary) build(data []byte, offsets []int32) bool {
 	return d.encode(d.codes[:sample], data, offsets, min(most, sample*3/4)) && d.encode(d.codes[sample:], data, offsets[sample:], most)
 }
 
-// encode sets codes to the entries of the first strings, adding entries for new strings. It fails if the number of entries would exceed most.
+// encode stores the dictionary indexes of the first len(codes) strings in codes, adding an entry for each new string. It returns false if the number of
+// entries would exceed the limit given by most.
 func (d *dictionary) encode(codes []int32, data []byte, offsets []int32, most int) bool {
 	for i := 0; i < len(codes); {
 		if offsets[i+1]-offsets[i] > shortText {
@@ -74,7 +76,8 @@ func (d *dictionary) encode(codes []int32, data []byte, offsets []int32, most in
 	return true
 }
 
-// guessShort sets codes as long as the strings are short and the guesses are right, and returns how many it has set. Its loop has no calls.
+// guessShort is the fast path of encode. It fills codes until it reaches a string that is not short or whose entry it guesses wrong, and returns the
+// number of codes set. Its loop contains no function calls.
 func (d *dictionary) guessShort(codes []int32, data []byte, offsets []int32) int {
 	keys, guesses, from := d.keys, d.guesses, int(offsets[0])
 	for i, end := range offsets[1:][:len(codes)] {
@@ -108,7 +111,8 @@ func (d *dictionary) guessLong(codes []int32, data []byte, offsets []int32) int 
 	return len(codes)
 }
 
-// find returns the entry of text, adding it if it is new. It returns -1 if the number of entries has already reached most.
+// find returns the dictionary index of text, adding an entry if text is new. It returns -1 if text is new and the number of entries has reached the
+// limit given by most.
 func (d *dictionary) find(text []byte, most int) int {
 	mask := uint64(len(d.slots) - 1)
 	at := xxh3.Hash(text) & mask
@@ -137,13 +141,14 @@ func keyOfText(text []byte) textKey {
 	return shortKey(&padded, uint(len(text)))
 }
 
-// shortKey returns the key of the first n bytes of b, which are at most shortText.
+// shortKey returns the key of the string b[:n]. n must not exceed shortText.
 func shortKey(b *[16]byte, n uint) textKey {
 	mask, second := uint64(1)<<(n&7*8)-1, -uint64(n>>3)
 	return textKey{binary.LittleEndian.Uint64(b[:]) & (mask | second), binary.LittleEndian.Uint64(b[8:])&mask&second | uint64(n)<<56}
 }
 
-// longKey mixes the length and four words of text. Most are near its end, where paths and user agents differ.
+// longKey returns the key of a long string, computed from its length and four 8-byte words. Most of the words are taken from near the end, where paths
+// and user agents tend to differ.
 func longKey(text []byte) textKey {
 	n, le := len(text), binary.LittleEndian
 	end := le.Uint64(text[n-8:]) + 3*le.Uint64(text[n-16:]) + 5*le.Uint64(text[max(n-24, 0):])

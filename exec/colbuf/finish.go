@@ -9,8 +9,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// Finish returns the values as an array and empties the column. The array takes over the column's slices. The column gets new ones of about
-// the same capacity, because batches are much alike.
+// Finish returns the values as an Arrow array and empties the column. The array takes ownership of the column's slices. The column allocates new slices
+// of about the same capacity, because consecutive batches have similar sizes.
 func (c *Column) Finish() arrow.Array {
 	d := c.arrayData()
 	defer d.Release()
@@ -80,7 +80,7 @@ func (c *Column) buffers() []*memory.Buffer {
 	return []*memory.Buffer{valid, c.buffer(c.values())}
 }
 
-// buffer returns a buffer that takes over b.
+// buffer returns an Arrow buffer that takes ownership of b.
 func (c *Column) buffer(b []byte) *memory.Buffer { return memory.NewBufferWithAllocator(b, c.Mem) }
 
 // fresh returns an empty slice with room for at least n values.
@@ -91,13 +91,13 @@ func fresh[T any](mem memory.Allocator, n int) []T {
 	return inBytes[T](mem.Allocate(n * int(unsafe.Sizeof(*new(T)))))[:0]
 }
 
-// inBytes returns the memory of b as a slice of T, its capacity included.
+// inBytes reinterprets the memory of b, including its spare capacity, as a slice of T.
 func inBytes[T any](b []byte) []T {
 	size := int(unsafe.Sizeof(*new(T)))
 	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(b))), cap(b)/size)[:len(b)/size]
 }
 
-// Grow returns s, a slice of c, with capacity for n more values.
+// Grow returns s with capacity for n more values, reallocating it with c.Mem if necessary. s must be one of the value slices of c.
 func Grow[T any](c *Column, s []T, n int) []T {
 	if cap(s)-len(s) >= n {
 		return s
@@ -107,10 +107,11 @@ func Grow[T any](c *Column, s []T, n int) []T {
 	return inBytes[T](c.Mem.Reallocate(max(2*cap(s), len(s)+n)*size, had))[:len(s)]
 }
 
-// spare returns the capacity of a new slice after a batch of n values. It is larger than n, since otherwise every other batch would not fit.
+// spare returns the capacity to allocate for the next batch after a batch of n values. It adds headroom, because otherwise about half of the batches
+// would not fit.
 func spare(n int) int { return n + n/8 }
 
-// values returns the bytes of a fixed-width column and gives it a new slice.
+// values returns the bytes of the values of a fixed-width column, and replaces the column's slice with a new, empty one.
 func (c *Column) values() (b []byte) {
 	switch c.Kind {
 	case KindBool:

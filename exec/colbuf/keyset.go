@@ -31,12 +31,12 @@ const (
 	mostKeys      = 1 << 22
 )
 
-// mostExact returns the widest range of n integers for which the set uses one bit per possible value. That is faster than hashing as long as the bits
-// stay in the cache and the time to clear them is proportional to n.
+// mostExact returns the largest value range for which a set of n integers is stored as an exact bitmap instead of a Bloom filter. The bitmap is faster
+// than hashing as long as it stays in the CPU cache and the time to clear it is proportional to n.
 func mostExact(n int) uint64 { return uint64(max(1<<17, min(n<<12, 1<<23), n<<6)) }
 
-// NewKeySet returns the set of the values of a without NULL. It is nil if there are too many values, or if their type is not a whole
-// number, date or string.
+// NewKeySet returns the set of the non-NULL values of a. It returns nil if there are too many values, or if their type is not an integer, date or string
+// type.
 func NewKeySet(a arrow.Array) *KeySet {
 	s := &KeySet{Type: a.DataType()}
 	n := a.Len() - a.NullN()
@@ -70,7 +70,7 @@ func NewKeySet(a arrow.Array) *KeySet {
 	return s
 }
 
-// addNumbers adds the values of a, of which n are not NULL, to s. v has the same values as a slice.
+// addNumbers adds the integers in the Arrow array a to s. v holds the same values as a slice, and n is the number of non-NULL values.
 func addNumbers[T ~int8 | ~int16 | ~int32 | ~int64](s *KeySet, a arrow.Array, v []T, n int) {
 	s.words, s.exact = []uint64{0}, true
 	if n == 0 {
@@ -101,7 +101,7 @@ func addNumbers[T ~int8 | ~int16 | ~int32 | ~int64](s *KeySet, a arrow.Array, v 
 	}
 }
 
-// hashed reserves space for n hashes.
+// hashed allocates a Bloom filter sized for n values.
 func (s *KeySet) hashed(n int) {
 	wordBits := max(leastWordBits, uint(bits.Len(uint(n/valuesPerWord))))
 	s.words, s.shift = make([]uint64, 1<<wordBits), 64-wordBits
@@ -109,7 +109,8 @@ func (s *KeySet) hashed(n int) {
 
 func (s *KeySet) add(h uint64) { s.words[h>>s.shift] |= bitsOf(h) }
 
-// bitsOf returns the four bits of a hash in its word. They depend on the lower bits of the hash, the word on the upper bits.
+// bitsOf returns the mask of the four bits that hash h sets in its Bloom filter word. The mask depends on the low bits of h; the high bits select the
+// word.
 func bitsOf(h uint64) uint64 {
 	return 1<<(h&63) | 1<<(h>>6&63) | 1<<(h>>12&63) | 1<<(h>>18&63)
 }
@@ -123,7 +124,7 @@ func numberHash(k uint64) uint64 {
 // Size returns the size of the set in bytes.
 func (s *KeySet) Size() int64 { return 8 * int64(len(s.words)) }
 
-// number reports whether k is in the set. It can also return true for other values.
+// number reports whether the integer k may be in the set. False positives are possible.
 func (s *KeySet) number(k int64) bool {
 	at := uint64(k) - uint64(s.lo)
 	if at > s.width {
@@ -135,7 +136,7 @@ func (s *KeySet) number(k int64) bool {
 	return s.hasHash(numberHash(uint64(k)))
 }
 
-// text reports whether v is in the set. It can also return true for other values.
+// text reports whether the string v may be in the set. False positives are possible.
 func (s *KeySet) text(v []byte) bool { return s.hasHash(xxh3.Hash(v)) }
 
 func (s *KeySet) hasHash(h uint64) bool {
@@ -143,7 +144,7 @@ func (s *KeySet) hasHash(h uint64) bool {
 	return s.words[h>>s.shift]&b == b
 }
 
-// Overlaps reports whether the set may have a value between least and most, each an array of one value, or nil if there is no such bound.
+// Overlaps reports whether the set may contain a value in the range [least, most]. Each bound is an Arrow array with one value, or nil if it is unknown.
 func (s *KeySet) Overlaps(least, most arrow.Array) bool {
 	if s.isText || least == nil || most == nil {
 		return true
@@ -169,8 +170,8 @@ func (s *KeySet) Overlaps(least, most arrow.Array) bool {
 	return false
 }
 
-// Keep returns the positions of the values of a that are in the set, and of a few others unless the set is exact. a has the type of the set. The
-// result is in the memory of buf if that has room for all positions.
+// Keep returns the indexes of the values of a that are in the set. Unless the set is exact, the result may include false positives. a must have the same
+// type as the set. The result reuses buf if its capacity is at least a.Len().
 func (s *KeySet) Keep(a arrow.Array, buf []int32) []int32 {
 	buf = slices.Grow(buf[:0], a.Len())[:a.Len()]
 	switch a := a.(type) {
@@ -204,7 +205,7 @@ func (s *KeySet) Keep(a arrow.Array, buf []int32) []int32 {
 	return buf[:n]
 }
 
-// positionsAmong returns, in out, the positions in v for which number returns true.
+// positionsAmong stores in out the indexes of the values of v that may be in s, and returns the filled part of out.
 func positionsAmong[T ~int8 | ~int16 | ~int32 | ~int64](s *KeySet, v []T, out []int32) []int32 {
 	n := 0
 	if s.exact {
@@ -224,14 +225,15 @@ func positionsAmong[T ~int8 | ~int16 | ~int32 | ~int64](s *KeySet, v []T, out []
 	return out[:n]
 }
 
-// bitAt returns the bit with index at of an exact set whose range ends before end. It avoids a branch, which would be mispredicted too often.
+// bitAt returns the bit at the given index in the bitmap of an exact KeySet, or 0 if the index is not less than end. It avoids a branch, which would be
+// mispredicted too often.
 func bitAt(words []uint64, at, end uint64) int {
 	over, within := bits.Sub64(at, end, 0)
 	at = end + over&-within
 	return int(words[at/64] >> (at % 64) & 1)
 }
 
-// keepAmong returns the entries of sel, indexes in v, for which number returns true.
+// keepAmong filters sel in place and returns the indexes whose values in v may be in s.
 func keepAmong[T int8 | int16 | int32 | int64](s *KeySet, v []T, sel []uint32) []uint32 {
 	n := 0
 	if s.exact {

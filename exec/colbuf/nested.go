@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// NewEntries returns a column for the entries of a map with the given keys: a struct with one field per key.
+// NewEntries returns a column that holds only the given keys of a map. It is a struct column with one field per key.
 func NewEntries(t *arrow.MapType, keys []string, mem memory.Allocator) *Column {
 	fields := make([]arrow.Field, len(keys))
 	for i, k := range keys {
@@ -24,7 +24,7 @@ func NewEntries(t *arrow.MapType, keys []string, mem memory.Allocator) *Column {
 	return c
 }
 
-// Entry returns the field for key in a column of map entries, or nil.
+// Entry returns the child column for key in a column created by NewEntries, or nil if there is none.
 func (c *Column) Entry(key []byte) *Column {
 	for i, k := range c.Keys {
 		if string(key) == k {
@@ -34,7 +34,7 @@ func (c *Column) Entry(key []byte) *Column {
 	return nil
 }
 
-// EndEntries ends a value of a column of map entries. Fields without a value become NULL.
+// EndEntries completes the current value of a column created by NewEntries. Keys that received no value become NULL.
 func (c *Column) EndEntries() {
 	for _, k := range c.Children {
 		if k.N == c.N {
@@ -44,7 +44,8 @@ func (c *Column) EndEntries() {
 	c.Added()
 }
 
-// Unwanted reports whether b begins with an entry whose key is not one of c.keys. sep ends a key, and end ends an entry.
+// Unwanted reports whether b begins with a map entry whose key is not in c.Keys, so that the entry can be skipped. sep is the delimiter after a key, and
+// end is the delimiter after an entry.
 func (c *Column) Unwanted(b []byte, sep, end byte) bool {
 	for _, k := range c.Keys {
 		if n := len(k); len(b) >= n && string(b[:n]) == k && (len(b) == n || b[n] == sep || b[n] == end) {
@@ -54,7 +55,8 @@ func (c *Column) Unwanted(b []byte, sep, end byte) bool {
 	return c.Keys != nil
 }
 
-// FieldsBelow returns the paths within the field called name, without that name. If below is nil and wanted is true, the whole field is wanted.
+// FieldsBelow returns those of the dot-separated paths that lead into the struct field with the given name, with that name removed. wanted reports
+// whether any part of the field is needed. If wanted is true and below is nil, the whole field is needed.
 func FieldsBelow(paths []string, name string) (below []string, wanted bool) {
 	if len(paths) == 0 {
 		return nil, true
@@ -71,7 +73,7 @@ func FieldsBelow(paths []string, name string) (below []string, wanted bool) {
 	return below, below != nil
 }
 
-// KeepFields marks all fields of a struct as absent, except those in paths.
+// KeepFields restricts a struct column to the fields listed in paths. All other fields are marked as absent and read as NULL.
 func (c *Column) KeepFields(paths []string) {
 	t, ok := c.typ.(*arrow.StructType)
 	if !ok {
@@ -86,7 +88,8 @@ func (c *Column) KeepFields(paths []string) {
 	}
 }
 
-// finishAbsent returns the values of an absent column, all NULL, and empties it. Batches share one array, as long as the longest batch.
+// finishAbsent returns the values of an absent column, which are all NULL, and empties the column. All batches share one array of NULLs, sized for the
+// longest batch so far.
 func (c *Column) finishAbsent() *array.Data {
 	if c.absent == nil || c.absent.Len() < c.N {
 		a := array.MakeArrayOfNull(memory.DefaultAllocator, c.typ, c.N)
@@ -128,7 +131,8 @@ func KeepLast(c *Column, first int) {
 	}
 }
 
-// lastOfKeys reports for each key at or after index first whether no later key equals it, and whether any key is dropped.
+// lastOfKeys finds duplicates among the keys from index first onward. keep is true for the last occurrence of each key, and dropped reports whether
+// there was any duplicate.
 func lastOfKeys(keys *Column, first int) (keep []bool, dropped bool) {
 	n := keys.N - first
 	if n < ManyKeys {

@@ -16,7 +16,7 @@ import (
 // This file counts oddities: values that differ from their source text. Which oddities a scan reports depends on its predicates, so a scan that decodes
 // for later queries also logs them with their rows.
 
-// valueCounts counts the odd values of a vector.
+// valueCounts counts the values of one column or nested child column that could not be parsed or were altered by parsing.
 type valueCounts struct {
 	bad       uint32 // strings that did not parse and became NULL
 	fractions uint32 // numbers that have lost their fraction
@@ -41,14 +41,14 @@ const (
 	oddBytes // a string that is not UTF-8
 )
 
-// oddLog is the log of oddities of one vector.
+// oddLog is the log of Oddity entries for one column or nested child column.
 type oddLog struct {
 	list    *Column  // the outermost list or map above the vector, whose next value is the current row; nil: the vector has one value per row
 	values  []Oddity // one for each count in valueCounts
 	notUTF8 []Oddity
 }
 
-// note logs an oddity of value i, if the column has a log.
+// note logs an Oddity for value i if logging is enabled for the column.
 func (c *Column) note(kind oddKind, i int, text []byte) {
 	if c.log == nil {
 		return
@@ -63,7 +63,7 @@ func (c *Column) note(kind oddKind, i int, text []byte) {
 	*to = append(*to, Oddity{Row: int32(i), kind: kind, text: string(text[:min(len(text), maxShown)])})
 }
 
-// NoteFraction counts b, the text of the next value of a column of integers, if it has a fraction. Hive truncates the fraction.
+// NoteFraction records that the next value of an integer column loses its fraction, if its source text b has one. Hive truncates the fraction.
 func (c *Column) NoteFraction(b []byte) {
 	if v, ok := datatype.ParseDouble(b); ok && v != math.Trunc(v) {
 		c.fractions++
@@ -71,13 +71,13 @@ func (c *Column) NoteFraction(b []byte) {
 	}
 }
 
-// NoteZoned counts the next value of a timestamp column, whose text has a time zone.
+// NoteZoned records that the source text of the next value of a timestamp column has a time zone.
 func (c *Column) NoteZoned() {
 	c.zoned++
 	c.note(oddZoned, c.N, nil)
 }
 
-// noteBad counts the last value, whose text b did not parse, and keeps b for messages.
+// noteBad records that the last value could not be parsed, and saves its source text b for messages.
 func (c *Column) noteBad(b []byte) {
 	c.countBad(String(b[:min(len(b), maxShown)]))
 	c.note(oddBad, c.N-1, b)
@@ -102,17 +102,18 @@ func (c *Column) badValues() int64 {
 	return n
 }
 
-// LostFractions reports whether NoteFraction has counted a value of c, or of a vector below it, since the counts were reset.
+// LostFractions reports whether NoteFraction has recorded a truncated value in c or any of its nested columns since the counts were reset.
 func (c *Column) LostFractions() bool {
 	return c.fractions > 0 || slices.ContainsFunc(c.Children, (*Column).LostFractions)
 }
 
-// Zoned is LostFractions for NoteZoned.
+// Zoned reports whether NoteZoned has recorded a timestamp with a time zone in c or any of its nested columns since the counts were reset.
 func (c *Column) Zoned() bool {
 	return c.zoned > 0 || slices.ContainsFunc(c.Children, (*Column).Zoned)
 }
 
-// firstUnread returns the retained unparsed strings of c, or else of the first nested vector that has any, with their type.
+// firstUnread returns the saved samples of unparsable strings of c, and the column's type. If c has none, it returns the samples and type of the first
+// nested column that has any.
 func (c *Column) firstUnread() (arrow.DataType, []string) {
 	if len(c.unread) > 0 {
 		return c.typ, c.unread
@@ -135,7 +136,7 @@ func (c *Column) resetBad() {
 	}
 }
 
-// saveBad appends the counts of c and of the vectors below it to dst.
+// saveBad appends the counts of c and of all its nested columns to dst.
 func (c *Column) saveBad(dst []valueCounts) []valueCounts {
 	dst = append(dst, c.valueCounts)
 	for _, k := range c.Children {
@@ -144,7 +145,7 @@ func (c *Column) saveBad(dst []valueCounts) []valueCounts {
 	return dst
 }
 
-// restoreBad sets the counts that saveBad appended, and returns the rest of saved.
+// restoreBad restores the counts of c and its nested columns from saved, which saveBad produced. It returns the unused rest of saved.
 func (c *Column) restoreBad(saved []valueCounts) []valueCounts {
 	if c.valueCounts != saved[0] {
 		c.valueCounts = saved[0]
@@ -160,7 +161,8 @@ func (c *Column) restoreBad(saved []valueCounts) []valueCounts {
 	return saved
 }
 
-// Undo removes the rows from index n on, which were added since Save, with their counts of values and their logs.
+// Undo removes the rows of out from index n onward, which must have been added since Save. It also reverts their value counts and their Oddity log
+// entries.
 func (s *SavedCounts) Undo(out *Columns, n int) {
 	s.Restore(out, nil)
 	out.Truncate(n)
@@ -169,7 +171,8 @@ func (s *SavedCounts) Undo(out *Columns, n int) {
 	}
 }
 
-// LogOddities turns the logs of all columns on or off. Their counts must be zero whenever a decoder begins to fill them with a log.
+// LogOddities turns Oddity logging on or off for all columns. While logging is on, the counts of the columns must be zero whenever a decoder starts to
+// fill them.
 func (c *Columns) LogOddities(on bool) {
 	for _, col := range c.Cols {
 		col.logOddities(on, nil)
@@ -188,7 +191,8 @@ func (c *Column) logOddities(on bool, list *Column) {
 	}
 }
 
-// TakeOddities appends the log of column i to dst, ordered by rows, which are counted from start. It reverts the counts of everything in the log.
+// TakeOddities appends the Oddity log of column i to dst, sorted by row, with row numbers relative to start. It removes the logged values from the
+// counts.
 func (c *Columns) TakeOddities(dst []Oddity, i, start int) []Oddity {
 	col, first := c.Cols[i], len(dst)
 	c.Counts.BadUTF8 -= int64(len(col.log.notUTF8))
@@ -198,7 +202,8 @@ func (c *Columns) TakeOddities(dst []Oddity, i, start int) []Oddity {
 	return dst
 }
 
-// appendLog appends the logs of c, which has the number vector, and of the vectors below it. It returns the next number.
+// appendLog appends the Oddity logs of c and its nested columns to dst. The columns are numbered in preorder, and vector is the number of c. It also
+// returns the next unused number.
 func (c *Column) appendLog(dst []Oddity, vector uint32, start int32) ([]Oddity, uint32) {
 	for _, log := range [][]Oddity{c.log.values, c.log.notUTF8} {
 		for _, o := range log {
@@ -213,7 +218,8 @@ func (c *Column) appendLog(dst []Oddity, vector uint32, start int32) ([]Oddity, 
 	return dst, vector
 }
 
-// vector returns the vector with the number n, or nil and the rest of n.
+// vector returns the nested column with preorder number n, where c itself is 0. If there is none, it returns nil and n minus the number of columns
+// visited.
 func (c *Column) vector(n uint32) (*Column, uint32) {
 	if n == 0 {
 		return c, 0
@@ -228,7 +234,8 @@ func (c *Column) vector(n uint32) (*Column, uint32) {
 	return nil, n
 }
 
-// CountValues counts the oddities of column i that a decoder meets when it parses the given rows. They are ascending and counted from start.
+// CountValues adds to the counts of column i the logged oddities that a decoder would encounter when parsing the given rows. The row numbers are
+// ascending and relative to start.
 func (c *Columns) CountValues(i int, oddities []Oddity, start int, rows []uint32) {
 	eachAmong(oddities, start, rows, func(o *Oddity) {
 		switch v, _ := c.Cols[i].vector(o.vector); {
@@ -270,7 +277,7 @@ func eachAmong(oddities []Oddity, start int, rows []uint32, f func(*Oddity)) {
 	}
 }
 
-// AppendOddities appends the stored form of a result of TakeOddities.
+// AppendOddities serializes a result of TakeOddities and appends it to dst.
 func AppendOddities(dst []byte, oddities []Oddity) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(oddities)))
 	row := int32(0)
@@ -287,7 +294,8 @@ func AppendOddities(dst []byte, oddities []Oddity) []byte {
 
 var errOddities = errors.New("malformed list of unparsed values")
 
-// ReadOddities appends the oddities at the start of b to dst, and returns the rest of b. Their texts point into b.
+// ReadOddities decodes the oddities that AppendOddities wrote at the start of b and appends them to dst. It also returns the rest of b. The strings in
+// the oddities share memory with b.
 func ReadOddities(dst []Oddity, b []byte) ([]Oddity, []byte, error) {
 	ok := true
 	number := func() uint64 {

@@ -25,7 +25,7 @@ type Predicate struct {
 // numbers.
 type PredicateOp uint8
 
-// The ways to compare.
+// The comparison operators.
 const (
 	Equal PredicateOp = iota
 	NotEqual
@@ -74,7 +74,8 @@ func NewConditions(columns []int, where []Predicate) []Condition {
 	return out
 }
 
-// Unconditional returns the needed columns without a condition, in ascending order.
+// Unconditional returns, in ascending order, the table indexes of the needed columns that have no condition in where. place maps a table column to its
+// output position, which is negative if the column is not needed.
 func Unconditional(place []int, where []Condition) (columns []int) {
 	for col, o := range place {
 		if o >= 0 && !slices.ContainsFunc(where, func(c Condition) bool { return c.Column == col }) {
@@ -100,8 +101,7 @@ func (cond *Condition) Holds(c *Column) bool {
 	return len(cond.Keep(c, c.N-1, one[:])) == 1
 }
 
-// Keep returns the entries of sel whose values meet all tests. sel has indexes of values of c, counted from start, in ascending order, and
-// is overwritten.
+// Keep filters sel in place and returns the indexes whose values in c pass all tests. The indexes must be ascending and are relative to start.
 func (cond *Condition) Keep(c *Column, start int, sel []uint32) []uint32 {
 	for i := range cond.Tests {
 		t := &cond.Tests[i]
@@ -115,7 +115,8 @@ func (cond *Condition) Keep(c *Column, start int, sel []uint32) []uint32 {
 	return sel
 }
 
-// SavedCounts holds the counts from before a record, to restore them if the record does not become a row.
+// SavedCounts is a snapshot of the counts of bad values, taken before a record is decoded. It is used to restore the counts if the record does not
+// become a row.
 type SavedCounts struct {
 	bad     []valueCounts
 	badUTF8 int64
@@ -129,7 +130,7 @@ func (s *SavedCounts) Save(out *Columns) {
 	}
 }
 
-// Restore reverts the counts to the last Save, except for the columns that conditions decoded.
+// Restore reverts the counts of out to the last Save. It leaves alone the columns of the conditions in looked, which have already been evaluated.
 func (s *SavedCounts) Restore(out *Columns, looked []Condition) {
 	saved := s.bad
 	for place, c := range out.Cols {
@@ -144,7 +145,8 @@ func (s *SavedCounts) Restore(out *Columns, looked []Condition) {
 	}
 }
 
-// Meets reports whether the last row, whose values were all added since Save, meets the conditions. If not, Meets removes it.
+// Meets reports whether the last row of out satisfies the conditions, and removes the row if it does not. All values of the row must have been added
+// since Save.
 func (s *SavedCounts) Meets(where []Condition, out *Columns) bool {
 	for i := range where {
 		if !where[i].Holds(out.Cols[where[i].Output]) {

@@ -1,6 +1,6 @@
-// Package csvform finds out how a file of delimited text is written: its delimiter and quotes, the lines above its data, the names in its header and
-// its decimal mark. Inference uses it for samples, and the scan for each file of a table with the property winnow.detect. It also cuts records
-// into fields by RFC 4180, so that both read the same.
+// Package csvform detects the format of a delimited text file: its delimiter and quotes, the lines above its data, the names in its header and its
+// decimal mark. Schema inference uses it for samples, and scans use it for each file of a table with the property winnow.detect. It also splits records
+// into fields according to RFC 4180, so that inference and scans see the same fields.
 //
 // Read Form first.
 package csvform
@@ -68,7 +68,7 @@ func (c *Cutter) Next() (field []byte, ok bool) {
 	return field, true
 }
 
-// advance goes past the first separator of b at or after from, and returns its index, or len(b).
+// advance moves the cutter past the first separator in b at or after index from. It returns the index of that separator, or len(b) if there is none.
 func (c *Cutter) advance(b []byte, from int) int {
 	i := bytes.IndexByte(b[from:], c.Sep)
 	if i < 0 {
@@ -79,7 +79,7 @@ func (c *Cutter) advance(b []byte, from int) int {
 	return from + i
 }
 
-// blanks returns the index after the padding of b that begins at i.
+// blanks skips the padding (spaces and tabs) that starts at b[i], and returns the index after it.
 func (d Dialect) blanks(b []byte, i int) int {
 	for d.Padded && i < len(b) && (b[i] == ' ' || b[i] == '\t' && d.Sep != '\t') {
 		i++
@@ -118,7 +118,8 @@ const (
 	open                        // no quote follows
 )
 
-// closing finds the end of a field that begins with a quote. b can go on beyond the record. at is the index of the closing quote, or 0 without one.
+// closing finds the end of the quoted field at the start of b, which may extend beyond the record. It returns the index of the closing quote, or 0 if
+// there is none, and how the field ends.
 func (d Dialect) closing(b []byte) (at int, how ending) {
 	for i := 1; ; {
 		n := bytes.IndexByte(b[i:], d.Quote)
@@ -155,7 +156,8 @@ func (d Dialect) endsField(b []byte, i int) bool {
 	return i == len(b) || b[i] == d.Sep || b[i] == '\n' || b[i] == '\r'
 }
 
-// afterStray is closing for a field in which text follows the quote at stray. It looks no further than the end of that line.
+// afterStray continues the search of closing after a stray quote, that is, a quote at b[stray] that is followed by more text. It looks no further than
+// the end of that line.
 func (d Dialect) afterStray(b []byte, stray int) (at int, how ending) {
 	before := bytes.TrimRight(b[:stray], " ")
 	sameLine := !bytes.ContainsAny(b[:stray], "\r\n")
@@ -184,7 +186,7 @@ func (d Dialect) afterStray(b []byte, stray int) (at int, how ending) {
 	return stray, literal
 }
 
-// Lines is the framing of a dialect whose fields can contain line breaks within quotes.
+// Lines is a textfile.Framing that splits text into records for a dialect whose quoted fields can contain line breaks.
 type Lines struct{ Dialect }
 
 // Next implements textfile.Framing.
@@ -217,7 +219,8 @@ func (f Lines) Next(b []byte, final bool) ([]byte, int) {
 	}
 }
 
-// decided reports whether b, which begins with an unmatched quote, has the whole line of the next quote.
+// decided reports whether enough text is available to be sure that the quote at the start of b is unmatched. That requires b to contain the complete
+// line of the next quote.
 func (f Lines) decided(b []byte) bool {
 	_, how := f.closing(b[:bytes.LastIndexAny(b, "\r\n")+1])
 	return how == unmatched
@@ -242,7 +245,7 @@ func (f Lines) Last(b []byte) int {
 // Count implements textfile.Framing.
 func (f Lines) Count(b []byte) int { return textfile.CountRecords(f, b) }
 
-// Overlap implements textfile.Framing: all quotes before a line break decide whether it is data.
+// Overlap implements textfile.Framing. It returns -1, because whether a line break ends a record depends on all quotes before it.
 func (f Lines) Overlap() int { return -1 }
 
 // End implements textfile.Framing.

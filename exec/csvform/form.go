@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Form says how one file is written.
+// Form describes the format of one delimited file: its dialect, layout, column names and decimal mark.
 type Form struct {
 	Dialect
 	Layout
@@ -19,7 +19,8 @@ type Form struct {
 	Point     byte // the decimal mark, as in textvalue.Parser
 }
 
-// Detector finds the forms of the files of one table. It uses the table's own form for any file that fits it, which is cheap to check.
+// Detector detects the Form of each file of one table. It first tries the table's declared format, which is cheap to check, and uses it for any file
+// that matches.
 type Detector struct {
 	Dialect   Dialect
 	Skip      int // rows above the data
@@ -32,10 +33,10 @@ type Detector struct {
 	index index // of Columns
 }
 
-// fittedRows is the number of rows that must have the table's form.
+// fittedRows is the number of data rows that are checked to decide whether a file matches the table's declared format.
 const fittedRows = 6
 
-// Form returns the form of the file that begins with head.
+// Form detects the format of a file from its name and its first bytes, head. whole reports whether head is the entire file.
 func (d *Detector) Form(file string, head []byte, whole bool) Form {
 	t := Text{Bytes: head, Whole: whole, Comment: d.Comment}
 	f := Form{Dialect: d.Dialect, Point: d.Point}
@@ -64,7 +65,7 @@ func (d *Detector) Form(file string, head []byte, whole bool) Form {
 	return d.complete(f, l, rows)
 }
 
-// prefers reports whether found reads t better than the dialect of the table does.
+// prefers reports whether the detected dialect, found, parses t better than the table's dialect does.
 func (d *Detector) prefers(found Found, t Text) bool {
 	if len(d.Columns) == 1 { // its values may have any character
 		return found.Width > 1 && d.named(found.rows[0]) > 0
@@ -79,7 +80,7 @@ func (d *Detector) prefers(found Found, t Text) bool {
 		found.Padded && !usual.Padded
 }
 
-// fits returns the layout of rows if they have the dialect of the table and nothing unusual above the data.
+// fits reports whether rows match the table's dialect and have nothing unusual above the data. If so, it also returns their layout.
 func (d *Detector) fits(rows []Row, head []byte) (Layout, bool) {
 	data := rows[min(d.Skip, len(rows)):]
 	if d.Header && d.Skip > 1 || len(data) == 0 {

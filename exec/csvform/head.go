@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// The start of a file determines its form: HeadBytes of its text, or more if needed to get headLines lines.
+// The format of a file is detected from its first HeadBytes bytes, or from more if that is needed to get headLines lines.
 const (
 	HeadBytes   = 64 << 10
 	headLines   = 4
 	longestHead = 4 << 20
 )
 
-// ReadHead reads the start of a text into buf. err is the error of r; it is io.EOF if head is the entire text.
+// ReadHead reads the start of a file from r, for format detection, reusing buf. It returns any error from r, which is io.EOF if head is the entire file.
 func ReadHead(r io.Reader, buf []byte) (head []byte, err error) {
 	head = buf[:0]
 	for size := HeadBytes; ; size *= 2 {

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// judgedRows is the number of rows that a possible header is compared with.
+// judgedRows is the number of data rows with which a candidate header is compared.
 const judgedRows = 100
 
-// evidence counts the fields of a first row that indicate, for or against, that the row is a header.
+// evidence counts the fields of the first row that suggest that the row is a header, and those that suggest that it is data.
 type evidence struct {
 	names   int // words above numbers, times or booleans
 	unlike  int // other fields that differ from their column
@@ -20,8 +20,8 @@ type evidence struct {
 	years   int // above numbers that are not years
 }
 
-// isHeader reports whether first has the names of the columns of data, and whether that is certain. Without evidence, the first row is a header if the
-// file name indicates a table (tabular).
+// isHeader reports whether the row first is a header for the rows in data, and whether that conclusion is certain. Without evidence either way, the row
+// counts as a header if the file name indicates a table (tabular).
 func isHeader(first Row, data []Row, tabular bool) (header, sure bool) {
 	if data = data[:min(len(data), judgedRows)]; !first.hasOnlyValues() { // a header can be repeated
 		data = slices.DeleteFunc(slices.Clone(data), func(r Row) bool { return slices.Equal(r.Fields, first.Fields) })
@@ -51,7 +51,7 @@ func isHeader(first Row, data []Row, tabular bool) (header, sure bool) {
 // usualNames are words that are much more often the name of a column than a value.
 const usualNames = " id name code type label title description category value key text url email date country city state "
 
-// add compares a field of the first row with its column.
+// add compares f, a field of the first row, with the column below it, and records the evidence in e.
 func (e *evidence) add(f string, below column) {
 	switch k := kindOf(f); {
 	case k == missing, below.present == 0 && k == word:
@@ -86,8 +86,8 @@ func isNameLetter(r rune) bool {
 	return r|0x20 >= 'a' && r|0x20 <= 'z' || r >= 0xc0 || r == '%' || r == '#'
 }
 
-// isSeries reports whether the numbers of the first row are labels, such as years or 0, 1, 2. next is the row below; corner says that the first
-// field is empty though its column never is.
+// isSeries reports whether the numbers in the first row are column labels, such as years or 0, 1, 2. next is the second row. corner is true if the first
+// field of the first row is empty although the rest of its column never is.
 func (e *evidence) isSeries(next Row, corner bool) bool {
 	n := e.numbers
 	if e.years == e.values && e.years > 1 && e.names+e.unlike > 0 {
@@ -124,12 +124,12 @@ func isMonotonic(n []float64) bool {
 	return true
 }
 
-// areNames reports whether the fields of a row are short and differ.
+// areNames reports whether the fields of r could be column names, because they are short and mostly distinct.
 func areNames(r Row) bool {
 	return distinct(r) && !slices.ContainsFunc(r.Fields, func(f string) bool { return len(f) >= 64 })
 }
 
-// distinct reports whether at least three quarters of the fields with text differ from each other.
+// distinct reports whether at least three quarters of the non-blank fields of r are distinct.
 func distinct(r Row) bool {
 	seen := map[string]bool{"": true}
 	for _, f := range r.Fields {
@@ -138,18 +138,18 @@ func distinct(r Row) bool {
 	return (len(seen)-1)*4 >= r.filled()*3
 }
 
-// unitWords are the longer names of units.
+// unitWords lists the spelled-out names of units of measurement.
 const unitWords = " count number pieces piece units unit percent seconds minutes hours days years meters metres feet inches miles degrees dollars euros euro " +
 	"date time bytes stück anzahl prozent "
 
-// isUnit reports whether f is like kg, m/s, (in EUR) or percent.
+// isUnit reports whether f looks like a unit of measurement, such as "kg", "m/s", "(in EUR)" or "percent".
 func isUnit(f string) bool {
 	return len(f) <= 4 && strings.ContainsFunc(f, isNameLetter) || strings.ContainsAny(f, "([/%^°²³$€£") || strings.Contains(strings.ToLower(f), "yy") ||
 		slices.ContainsFunc(strings.Fields(strings.ToLower(f)), func(w string) bool { return strings.Contains(unitWords, " "+w+" ") || w == "in" })
 }
 
-// isUnits reports whether r, the row below a header, contains units or dashes. Such a row has no value, no word above a column of words unless the word
-// is in brackets, and a unit above a column of values.
+// isUnits reports whether r, the row below a header, consists of units of measurement or of dashes. Such a row contains no number, time or boolean. Any
+// word above a text column must be in brackets, and there must be a unit above a column of numbers, times or booleans.
 func isUnits(r Row, data []Row) bool {
 	if slices.ContainsFunc(r.Fields, isValue) || len(data) < 2 {
 		return false

@@ -9,8 +9,8 @@ import (
 
 // This file matches the fields of a header with the columns of a table.
 
-// Key returns the normalized form of a header name, which all its spellings share: its letters and digits in lower case, and symbols such as % and €,
-// which distinguish "Sales %" from "Sales".
+// Key normalizes a header name so that different spellings of it compare equal. The key consists of the letters and digits in lower case, followed by
+// symbols such as % and €, which distinguish "Sales %" from "Sales".
 func Key(header string) string {
 	signs := strings.Map(func(r rune) rune {
 		if unicode.IsSymbol(r) && r != unicode.ReplacementChar || r == '%' || r == '#' {
@@ -24,7 +24,7 @@ func Key(header string) string {
 	return strings.TrimSpace(header)
 }
 
-// index finds columns by their names in headers.
+// index maps header names, by exact spelling and by Key, to the positions of table columns.
 type index struct {
 	spelt, keys map[string]int
 }
@@ -40,8 +40,8 @@ func newIndex(columns []string) index {
 // repeatMark separates a repeated header name from the number of the repetition. Its symbols keep the Key from colliding with that of another name.
 const repeatMark = " ##"
 
-// Match returns the name of each field of a header, and the number of names that are columns. Those names are spelled as in Columns. Among names with
-// the same Key, the one spelled as in the header is preferred.
+// Match matches the fields of a header to the table's columns. It returns a name for each field, and the number of fields that match a column. A
+// matching field gets the column's spelling from d.Columns. If several columns have the same Key, the one spelled exactly as in the header is preferred.
 func (d *Detector) Match(header []string) (names []string, known int) {
 	if len(d.index.spelt) != len(d.Columns) {
 		d.index = newIndex(d.Columns)

@@ -57,10 +57,10 @@ func isNumber(s string) bool {
 	return false
 }
 
-// timeWords are the words of dates and times, or their first three letters.
+// timeWords lists the words that can occur in dates and times, truncated to three letters.
 const timeWords = " t z am pm utc gmt est edt cst cdt pst pdt cet st nd rd th jan feb mar apr may jun jul aug sep oct nov dec mon tue wed thu fri sat sun "
 
-// isClock reports whether s has the parts of a date or a time, and nothing else.
+// isClock reports whether s looks like a date or a time and contains nothing else.
 func isClock(s string) bool {
 	numbers, months := 0, 0
 	for i := 0; i < len(s); {
@@ -93,10 +93,11 @@ func isClock(s string) bool {
 var oneTime = lazyregexp.New(`^([A-Za-z]{3,9},? )?(\w{1,4}[-/.]\w{1,3}[-/.]\d{1,4}|[A-Za-z]{3,9} +\d\d?(,? \d{4})?|\d\d? [A-Za-z]{3,9},? \d{4})?` +
 	`((^|,? |[T:])\d\d?:\d\d(:\d\d([.,]\d{3,9}|\.\d\d?)?)?( ?([A-Za-z]{1,3}|[+-]\d\d:?\d\d))*( \d{4})?)?$`)
 
-// isOneTime is a stricter isClock: s cannot be several values with commas or spaces between them.
+// isOneTime is a stricter form of isClock. It rejects a string that could be several values separated by commas or spaces.
 func isOneTime(s string) bool { return isClock(s) && oneTime().MatchString(s) }
 
-// shapeOf returns the punctuation of a field, and whether it has digits. Identifiers, addresses and paths of one column have the same shape.
+// shapeOf returns a signature of a field that consists of its punctuation and a marker for digits. The identifiers, addresses or paths in one column
+// usually have the same signature.
 func shapeOf(s string) string {
 	switch s = strings.TrimSpace(s); {
 	case strings.Contains(s, "://"):
@@ -128,7 +129,7 @@ type column struct {
 	years   bool
 }
 
-// columnOf describes field i of rows.
+// columnOf summarizes the values that the given rows have in field i.
 func columnOf(rows []Row, i int) column {
 	c := column{counts: map[string]int{}, years: true}
 	var kinds [truth + 1]int
@@ -170,7 +171,8 @@ func columnOf(rows []Row, i int) column {
 	return c
 }
 
-// maskOf returns a short code with A for each upper-case letter or digit and a for each lower-case letter, or "" for a long string.
+// maskOf returns the character pattern of a short string, in which "A" replaces each upper-case letter or digit and "a" each lower-case letter. It
+// returns "" for a long string.
 func maskOf(s string) string {
 	const longestCode = 10
 	if len(s) > longestCode {

@@ -26,10 +26,11 @@ func (l Layout) Skip() int {
 	return n
 }
 
-// mostTitles is the largest number of titles above a table, besides comments.
+// mostTitles is the maximum number of title rows above a table, not counting comments.
 const mostTitles = 40
 
-// FindLayout returns the layout of rows, of which none is blank. tabular says that the file name indicates a table.
+// FindLayout detects the title rows, header and row of units in rows, which must not include blank rows. tabular is true if the file name indicates a
+// table.
 func FindLayout(rows []Row, tabular bool) Layout {
 	if len(rows) == 0 {
 		return Layout{}
@@ -62,7 +63,8 @@ func FindLayout(rows []Row, tabular bool) Layout {
 	return first
 }
 
-// firstAfterComments returns the index of the first row that is not a comment. The last comment counts as that row if it names the columns: # id,name.
+// firstAfterComments returns the index of the first row that is not a comment. If the last comment line names the columns, as in "# id,name", it returns
+// the index of that line instead.
 func firstAfterComments(rows []Row, width int) int {
 	at := slices.IndexFunc(rows, func(r Row) bool { return !r.isComment() })
 	if at <= 0 {
@@ -87,12 +89,13 @@ func isLabelAbove(r Row, below []Row) bool {
 // namesSeparator reports whether r is the line sep=, which programs write to declare the separator to Excel.
 func (r Row) namesSeparator() bool { return r.Line == 1 && r.Fields[0] == "sep=" && r.filled() == 1 }
 
-// fills reports whether a row has as many fields with text as the header of a table has.
+// fills reports whether r has enough non-blank fields to be the header of a table with width columns.
 func fills(r Row, width int) bool {
 	return len(r.Fields) >= width-1 && r.filled()*3 >= width*2 || len(r.Fields) > width && r.filled() >= width
 }
 
-// isData reports whether a row is wide and mostly values, unlike a title.
+// isData reports whether r looks like data rather than a title: it has the table's width, and at least half of its fields are numbers, times or
+// booleans.
 func isData(r Row, width int) bool {
 	values := 0
 	for _, f := range r.Fields {
@@ -103,7 +106,7 @@ func isData(r Row, width int) bool {
 	return len(r.Fields) >= width && values*2 >= width || len(r.Fields) == values && values > 0 && width < 3
 }
 
-// isEven reports whether nine out of ten rows have width fields.
+// isEven reports whether at least 90% of the rows have exactly the number of fields given by width.
 func isEven(rows []Row, width int) bool {
 	n := 0
 	for _, r := range rows {
@@ -135,7 +138,8 @@ func LayoutAt(rows []Row, at int, tabular bool) Layout {
 	return l
 }
 
-// hasRowNames reports whether each row of data begins with a name or number of its own, for which first has no field, as R writes tables.
+// hasRowNames reports whether the table has row names as R writes them: each data row begins with a unique name or number, for which the header row,
+// first, has no field.
 func hasRowNames(first Row, data []Row) bool {
 	n := len(first.Fields)
 	if len(data) < 2 || n < 2 && first.Quoted == 0 || slices.ContainsFunc(first.Fields, isValue) {

@@ -26,7 +26,7 @@ func Names(header []string) []string {
 	return out
 }
 
-// Unnamed returns the name of field i, from 0, if no header gives it one.
+// Unnamed returns the default name of field i (zero-based), which is used if no header names the field.
 func Unnamed(i int) string { return fmt.Sprintf("column%d", i+1) }
 
 // Name returns s in lower case, with an underscore for each run of characters that are not letters or digits. It truncates a long name.

@@ -86,8 +86,9 @@ func marksOf(rows []Row) (m marks) {
 	return m
 }
 
-// DecimalMark returns the decimal mark of rows that have numbers such as 1.234,50 or $1,234.50. It is 0 if there are none, or if nothing shows whether
-// 1,234 is more than a thousand. sep is the field separator; comma-separated files normally use a decimal point.
+// DecimalMark returns the decimal mark, '.' or ',', of rows that contain formatted numbers such as 1.234,50 or $1,234.50. It returns 0 if there are no
+// such numbers, or if the rows do not show whether the comma in 1,234 is a thousands separator. sep is the field separator; comma-separated files
+// normally use a decimal point.
 func DecimalMark(rows []Row, sep byte) byte {
 	switch m := marksOf(rows); {
 	case !m.written || m.onlyPoint && m.onlyComma:

@@ -18,14 +18,15 @@ type Row struct {
 	Open   bool // nothing closes one of its quotes
 }
 
-// Text is a part of a file in UTF-8 that begins with a record.
+// Text is a part of a file, in UTF-8, that starts at a record boundary.
 type Text struct {
 	Bytes   []byte
 	Whole   bool   // the last record is complete
 	Comment string // lines that begin with it are not rows; "": none
 }
 
-// Rows returns up to most records of t, skipping blank records. blank is the number of skipped records that contain separators.
+// Rows parses the records of t, up to the limit given by most, and skips blank records. The result blank is the number of skipped records that contain
+// separators.
 func (d Dialect) Rows(t Text, most int) (rows []Row, blank int) {
 	ignored, cutter := textfile.Ignored{Blank: true, Separator: d.Sep, Comment: []byte(t.Comment)}, Cutter{Dialect: d}
 	var values []byte
@@ -63,7 +64,7 @@ func (d Dialect) Rows(t Text, most int) (rows []Row, blank int) {
 	return rows, blank
 }
 
-// filled returns the number of fields with text.
+// filled returns the number of non-blank fields.
 func (r Row) filled() (n int) {
 	for _, f := range r.Fields {
 		if strings.TrimSpace(f) != "" {
@@ -73,7 +74,7 @@ func (r Row) filled() (n int) {
 	return n
 }
 
-// hasOnlyValues reports whether no field of r is a word.
+// hasOnlyValues reports whether every field of r is a number, a time, a boolean or a missing value.
 func (r Row) hasOnlyValues() bool {
 	return !slices.ContainsFunc(r.Fields, func(f string) bool { return kindOf(f) == word })
 }

@@ -27,7 +27,7 @@ func HintsOf(file string) Hints {
 	return Hints{}
 }
 
-// Found is a dialect with the evidence for it.
+// Found is a candidate dialect, together with its score and the rows that it produces.
 type Found struct {
 	Dialect
 	Width int     // fields of most rows
@@ -36,14 +36,14 @@ type Found struct {
 	rows  []Row
 }
 
-// Limits of the text that Sniff tries each dialect on.
+// Limits on the amount of text with which Sniff tests each dialect.
 const (
 	sniffedRows  = 200
 	sniffedBytes = 64 << 10
 )
 
-// Sniff returns the dialect that reads the start of a file most consistently. RFC 4180 is preferred unless there is evidence against it. Width is 1 if
-// no separator divides the text.
+// Sniff returns the dialect that parses the start of a file most consistently. It prefers RFC 4180 unless there is evidence against it. The result's
+// Width is 1 if no separator splits the text.
 func Sniff(t Text, h Hints) Found {
 	if len(t.Bytes) > sniffedBytes {
 		if end := bytes.IndexAny(t.Bytes[sniffedBytes:], "\r\n"); end >= 0 {
@@ -69,10 +69,10 @@ func Sniff(t Text, h Hints) Found {
 	return best
 }
 
-// rare are the separators that are tried last, and rareMost is the highest score that they can have.
+// rare lists the uncommon separators, which are tried last, and rareMost is the highest score that they can reach.
 const rare, rareMost = "^~: ", 0.6
 
-// oneColumn is the score below which a text is one column.
+// oneColumn is the score below which a file is treated as having a single column.
 const oneColumn = 0.35
 
 // separatorsIn returns the bytes of text that can be separators, the more usual ones first.
@@ -90,8 +90,8 @@ func separatorsIn(text []byte) (seps []byte) {
 	return slices.DeleteFunc(append(all, rare...), func(c byte) bool { return !has[c] })
 }
 
-// prior returns how likely the separator of f is, apart from how well it divides the text. Characters that are common in ordinary text must divide
-// it perfectly.
+// prior returns the prior likelihood of the separator of f, by which the dialect's score is multiplied. A character that is common in ordinary text
+// counts only if it splits the rows almost perfectly.
 func (h Hints) prior(f Found, text []byte) float64 {
 	switch {
 	case f.Sep == h.Likely:
@@ -110,7 +110,7 @@ func (h Hints) prior(f Found, text []byte) float64 {
 	return 1
 }
 
-// hasClock reports whether text has something like 12:34:56.
+// hasClock reports whether text contains a time of day such as 12:34:56.
 func hasClock(text []byte) bool {
 	for i := 1; i+4 < len(text); i++ {
 		if text[i] == ':' && text[i+3] == ':' && text[i-1]-'0' <= 9 && text[i+1]-'0' <= 5 && text[i+2]-'0' <= 9 && text[i+4]-'0' <= 5 {
@@ -120,7 +120,7 @@ func hasClock(text []byte) bool {
 	return false
 }
 
-// hasValues reports whether the given share of the fields in the last rows are values rather than words.
+// hasValues reports whether at least the given share of the fields in the last rows are numbers, times or other values rather than words.
 func (f Found) hasValues(share float64) bool {
 	values, fields := 0, 0
 	for _, r := range f.rows[max(0, len(f.rows)-20):] {
@@ -133,7 +133,8 @@ func (f Found) hasValues(share float64) bool {
 	return float64(values) >= share*float64(fields)
 }
 
-// isOneColumn reports whether the text is one name above values that happen to have the separator: 1,5 or Lee, Ann.
+// isOneColumn reports whether the text is really a single column: one column name above values that happen to contain the separator, such as "1,5" or
+// "Lee, Ann".
 func (f Found) isOneColumn() bool {
 	if f.Sep != ',' && f.Sep != ' ' && f.Even >= 0.7 || len(f.rows) < 2 || len(f.rows[0].Fields) > 1 || f.rows[0].isComment() || len(f.rows[0].Fields[0]) > 30 ||
 		strings.HasPrefix(f.rows[0].Fields[0], "```") {
@@ -143,7 +144,8 @@ func (f Found) isOneColumn() bool {
 	return (f.Width == 2 || f.Even < 0.9) && (l.Header == nil || !l.Sure || l.Titles == 0) && !slices.ContainsFunc(f.rows[1:], func(r Row) bool { return r.Quoted > 0 && len(r.Fields) > 1 })
 }
 
-// cutsTimes reports whether each row is a single time that contains the separator, such as May 4, 2024. A column name may precede the rows.
+// cutsTimes reports whether the separator wrongly splits rows that each hold a single date or time, such as "May 4, 2024". A column name may precede the
+// rows.
 func (f Found) cutsTimes(h Hints) bool {
 	named := len(f.rows[0].Fields) == 1
 	if f.Sep != ',' && (f.Sep != ' ' || !named && !h.Tabular) {
@@ -174,7 +176,7 @@ func (h Hints) undivided(t Text) (f Found) {
 	return f
 }
 
-// quoting returns the best dialect with a separator.
+// quoting returns the dialect with separator sep whose quote and escape characters parse t best.
 func (h Hints) quoting(t Text, sep byte) Found {
 	d := Dialect{Sep: sep, Quote: '"', Padded: isPadded(t.Bytes, sep)}
 	if h.Quote != nil {
@@ -247,8 +249,8 @@ func (f Found) quotes() (quoted, flaws int) {
 	return quoted, flaws
 }
 
-// try scores a dialect. A row counts fully if it has the usual number of fields, and partly if it is a title or lacks the last fields of the header.
-// Fields that have another separator or stray quotes lower the score.
+// try parses t with dialect d and scores the result. A row counts fully if it has the most common number of fields, and partly if it is a title or lacks
+// the last fields of the header. Fields that contain another separator or stray quotes lower the score.
 func try(t Text, d Dialect) Found {
 	f := Found{Dialect: d}
 	f.rows, _ = d.Rows(t, sniffedRows)
@@ -293,7 +295,7 @@ func try(t Text, d Dialect) Found {
 	return f
 }
 
-// uncleanFields returns the number of fields of r that look as if they had to be cut further, or were cut within quotes.
+// uncleanFields returns the number of fields of r that look wrongly split: they contain another separator, or were split inside quotes.
 func uncleanFields(r Row, sep byte) (n int) {
 	for _, f := range r.Fields {
 		if f = strings.TrimSpace(f); r.Quoted == 0 && hasSeparator(f, sep) || strings.Count(f, `"`)%2 == 1 && (f[0] == '"' || f[len(f)-1] == '"') {

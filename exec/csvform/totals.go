@@ -41,7 +41,7 @@ func EndsWithTotals(rows []Row) bool {
 	return false
 }
 
-// IsCalledTotal reports whether one of the first fields of a record is a label such as Total, and others follow it.
+// IsCalledTotal reports whether one of the first three fields of a record is a label such as "Total" and is followed by more fields.
 func (d Dialect) IsCalledTotal(rec []byte) bool {
 	const labelled, longest = 3, 16
 	c := Cutter{Dialect: d}

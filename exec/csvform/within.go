@@ -13,7 +13,8 @@ import (
 // triedStarts is the number of lines that are tried as the start of the first record.
 const triedStarts = 20
 
-// RowsWithin returns the rows of whole lines from within a file whose rows have width fields. It leaves out the rest of a record that began earlier.
+// RowsWithin parses complete lines taken from the middle of a file. width is the number of fields in the file's rows. If the lines begin with the tail
+// of a multi-line record, that tail is skipped.
 func (d Dialect) RowsWithin(lines []byte, comment string, width int) []Row {
 	best, least := lines, math.MaxInt
 	for rest, tried := lines, 0; len(rest) > 0 && tried < triedStarts && least > 0 && d.Quote != 0 && bytes.IndexByte(lines, d.Quote) >= 0; tried++ {
@@ -42,7 +43,7 @@ func (d Dialect) RowsWithin(lines []byte, comment string, width int) []Row {
 	return rows
 }
 
-// beginsWithin reports whether lines can be the end of a record that began before them: they close its quote.
+// beginsWithin reports whether lines could be the tail of an earlier record, because they contain an odd number of unescaped quotes.
 func beginsWithin(lines []byte, d Dialect) bool {
 	quotes := bytes.Count(lines, []byte{d.Quote})
 	if d.Escape != 0 {
@@ -51,8 +52,8 @@ func beginsWithin(lines []byte, d Dialect) bool {
 	return quotes%2 == 1
 }
 
-// Revised returns d, which reads the start of a file, with quotes if only later rows have them, and with backslashes as escapes if only they
-// explain the quotes in one of its parts.
+// Revised adjusts d, the dialect detected at the start of a file, using samples from the rest of the file (parts). It enables quoting if only later rows
+// have quoted fields. It enables backslash escapes if they explain the quotes in the samples better.
 func Revised(d Dialect, parts [][]byte, h Hints) Dialect {
 	if d.Quote == 0 && h.Quote == nil && d.Sep != ' ' && d.needsQuotes(parts) {
 		d.Quote = '"'

@@ -28,7 +28,7 @@ func DaysOf(year, month, day int) int32 {
 	return int32(era*146097 + doe - 719468)
 }
 
-// Civil is the inverse of DaysOf.
+// Civil converts days since 1970-01-01 to a year, month and day. It is the inverse of DaysOf.
 func Civil(days int32) (year, month, day int) {
 	z := int(days) + 719468
 	era := z / 146097
@@ -68,7 +68,7 @@ func DaysIn(year, month int) int {
 	return 31
 }
 
-// AddMonths adds months to a date; a day that the new month lacks becomes its last.
+// AddMonths adds months to a date. If the resulting month is too short for the day, the result is the last day of that month.
 func AddMonths(days int32, months int) int32 {
 	y, m, d := Civil(days)
 	n := y*12 + m - 1 + months
@@ -80,7 +80,7 @@ func AddMonths(days int32, months int) int32 {
 	return DaysOf(y, m, min(d, DaysIn(y, m)))
 }
 
-// SplitSecond returns the day of a second since 1970 and the second of that day.
+// SplitSecond splits seconds since 1970-01-01 into whole days and the second within the day.
 func SplitSecond(sec int64) (days int32, second int) {
 	d := sec / secondsPerDay
 	s := sec % secondsPerDay
@@ -90,8 +90,8 @@ func SplitSecond(sec int64) (days int32, second int) {
 	return int32(d), int(s)
 }
 
-// FromJulian returns the day whose proleptic Gregorian date equals the historical date of day d. Before 1582-10-15, the historical date is the Julian
-// date.
+// FromJulian rebases the day number d from the hybrid Julian-Gregorian calendar to the proleptic Gregorian calendar, keeping the year, month and day.
+// Only dates before 1582-10-15 change.
 func FromJulian(d int32) int32 {
 	const firstGregorian = -141427 // 1582-10-15
 	if d >= firstGregorian {

@@ -6,8 +6,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// ParseDate reads yyyy-M-d with leading spaces and any tail that does not begin with a digit, as both CAST and LazySimple do: 2020-1-1,
-// 2020-01-01T10:00:00 and 2020-01-01abc are the first of January.
+// ParseDate parses a date of the form yyyy-M-d, as both CAST and Hive's LazySimpleSerDe do. It ignores leading spaces and any trailing text that does
+// not begin with a digit, so 2020-1-1, 2020-01-01T10:00:00 and 2020-01-01abc are the same date.
 func ParseDate(b []byte) (days int32, ok bool) {
 	days, _, ok = scanDate(b)
 	return days, ok
@@ -33,7 +33,7 @@ func scanDate(b []byte) (days int32, rest []byte, ok bool) {
 	return DaysOf(y, m, d), b, true
 }
 
-// scanDigits reads at least one digit and no more than most digits.
+// scanDigits parses the decimal digits at the start of b, up to the number given by most. ok is false if there is no digit.
 func scanDigits(b []byte, most int) (v int, rest []byte, ok bool) {
 	i := 0
 	for i < len(b) && i < most && b[i] >= '0' && b[i] <= '9' {
@@ -43,7 +43,7 @@ func scanDigits(b []byte, most int) (v int, rest []byte, ok bool) {
 	return v, b[i:], i > 0
 }
 
-// clock is the time of day in the text of a timestamp, with its zone.
+// clock is the parsed time of day of a timestamp string, with its time zone.
 type clock struct {
 	second int
 	nano   int32
@@ -52,7 +52,7 @@ type clock struct {
 	brief  bool   // no seconds
 }
 
-// scanClock reads H:m[:s[.f…]] and leaves the rest in zone.
+// scanClock parses a time of the form H:m[:s[.f…]] and stores the remaining text in c.zone.
 func scanClock(b []byte) (c clock, ok bool) {
 	h, b, ok := scanDigits(b, 2)
 	if !ok || len(b) == 0 || b[0] != ':' || h > 23 {
@@ -90,10 +90,13 @@ func scanClock(b []byte) (c clock, ok bool) {
 	return c, true
 }
 
-// ParseTimestamp parses a timestamp by the rules of CAST. A date alone is midnight. Otherwise a space or T and H:m[:s[.f]] follow. Fraction digits after
-// the ninth are dropped. For an invalid time such as 25:00:00, and for the forms 01:02 and 01:02:03Z, Hive returns midnight of the day. Here, an invalid
-// time fails, and the two forms are parsed. If the separator is a space, a zone is dropped, as in Hive. If it is T, an offset is applied, and the result
-// is in UTC.
+// ParseTimestamp parses a timestamp by the rules of CAST. A date alone means midnight. Otherwise the date is followed by a space or T, and H:m[:s[.f]].
+// Fraction digits after the ninth are dropped.
+//
+// Hive returns midnight for an invalid time such as 25:00:00, and for the forms 01:02 and 01:02:03Z. ParseTimestamp instead rejects an invalid time and
+// parses those two forms.
+//
+// If the separator is a space, a time zone is ignored, as in Hive. If it is T, an offset is applied and the result is in UTC.
 func ParseTimestamp(b []byte) (ts decimal128.Num, ok bool) {
 	b = TrimBlanks(b)
 	days, rest, ok := scanDate(b)
@@ -124,8 +127,9 @@ func ParseTimestamp(b []byte) (ts decimal128.Num, ok bool) {
 	return TimestampOf(sec, c.nano), sec >= MinSecond && sec <= MaxSecond
 }
 
-// ParseTimestampLazy parses a timestamp as LazySimple does: yyyy-M-d, a space or T, H:m:s and up to nine fractional digits. Hive accepts no zone. Here Z
-// and offsets are converted to UTC, and zoned is set so that the reader can count them. As in ISO 8601, and unlike in Hive, the seconds may be missing.
+// ParseTimestampLazy parses a timestamp as Hive's LazySimpleSerDe does: yyyy-M-d, a space or T, H:m:s and up to nine fractional digits. Unlike Hive, it
+// also accepts Z or an offset; it then converts the time to UTC and sets zoned, so that the caller can count such values. Also unlike Hive, it allows
+// the seconds to be omitted, as ISO 8601 does.
 func ParseTimestampLazy(b []byte) (ts decimal128.Num, zoned, ok bool) {
 	days, rest, ok := scanDate(b)
 	if !ok || len(rest) < 2 || (rest[0] != ' ' && rest[0] != 'T') {
@@ -239,7 +243,7 @@ func zoneOffset(b []byte) (int, bool) {
 	}
 }
 
-// zoneName reports whether b looks like a region: America/New_York.
+// zoneName reports whether b looks like a region-based time zone name, such as America/New_York.
 func zoneName(b []byte) bool {
 	slash := false
 	for _, c := range b {
@@ -254,7 +258,7 @@ func zoneName(b []byte) bool {
 	return slash
 }
 
-// ParseYearMonth reads an interval such as 1-2 or -1-2 in months.
+// ParseYearMonth parses a year-month interval such as 1-2 or -1-2, and returns its length in months.
 func ParseYearMonth(b []byte) (int32, bool) {
 	neg, b := sign(TrimBlanks(b))
 	y, b, ok := scanDigits(b, 9)
@@ -271,7 +275,7 @@ func ParseYearMonth(b []byte) (int32, bool) {
 	return int32(y*12 + m), true
 }
 
-// ParseDayTime reads an interval such as 1 02:03:04.5 in nanoseconds.
+// ParseDayTime parses a day-time interval such as 1 02:03:04.5, and returns its length in nanoseconds.
 func ParseDayTime(b []byte) (decimal128.Num, bool) {
 	neg, b := sign(TrimBlanks(b))
 	d, b, ok := scanDigits(b, 10)

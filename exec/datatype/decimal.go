@@ -21,7 +21,7 @@ var pow10of = func() (p [MaxPrecision + 1]decimal128.Num) {
 // Pow10 returns 10^n, 0 ≤ n ≤ 38.
 func Pow10(n int) decimal128.Num { return pow10of[n] }
 
-// AppendDecimal appends n×10^-scale in plain digits with all of its scale: 1.10.
+// AppendDecimal appends n×10^-scale without an exponent and with exactly scale fractional digits, such as 1.10.
 func AppendDecimal(dst []byte, n decimal128.Num, scale int) []byte {
 	var buf [48]byte
 	neg := n.Sign() < 0
@@ -80,8 +80,8 @@ func AppendDecimalTrimmed(dst []byte, n decimal128.Num, scale int) []byte {
 	return dst
 }
 
-// ParseDecimal reads a number such as -12.5e3 as decimal(p,s): surrounding spaces are dropped, digits beyond the scale are rounded half up. It is not ok
-// if the text is not a number, has too many digits before the point, or, as in Hive, an exponent of three digits.
+// ParseDecimal parses a number such as -12.5e3 as decimal(p,s). It ignores surrounding spaces and rounds digits beyond the scale half up. It returns
+// false if the text is not a number, has too many digits before the point or, as in Hive, has an exponent of three or more digits.
 func ParseDecimal(b []byte, p, s int) (decimal128.Num, bool) {
 	b = TrimBlanks(b)
 	neg := false
@@ -128,7 +128,8 @@ func ParseDecimal(b []byte, p, s int) (decimal128.Num, bool) {
 	return n, true
 }
 
-// gather parses the first keep digits of text, which may contain a point, and rounds half up. ok is false for more than 38 digits.
+// gather parses the leading digits of text as an integer, ignoring a decimal point and rounding half up. keep is the number of digits to use. It returns
+// false if the result has more than 38 digits.
 func gather(text []byte, keep int) (decimal128.Num, bool) {
 	if keep < 0 {
 		return decimal128.Num{}, true
@@ -166,7 +167,7 @@ func gather(text []byte, keep int) (decimal128.Num, bool) {
 	return n, true
 }
 
-// exponent parses the end of a number: either nothing, or e and a whole number, which is limited to ±9999.
+// exponent parses the exponent at the end of a number. b must be empty, or "e" followed by an integer. The result is clamped to ±9999.
 func exponent(b []byte) (int, bool) {
 	if len(b) == 0 {
 		return 0, true
@@ -195,7 +196,7 @@ func exponent(b []byte) (int, bool) {
 	return v, true
 }
 
-// RescaleDecimal returns n of scale from as decimal(p,to), rounded half up. It is not ok if it has more than p digits.
+// RescaleDecimal converts n, whose scale is given by from, to decimal(p,to), rounding half up. It returns false if the result has more than p digits.
 func RescaleDecimal(n decimal128.Num, from, p, to int) (decimal128.Num, bool) {
 	neg := n.Sign() < 0
 	if neg {

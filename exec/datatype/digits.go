@@ -17,7 +17,8 @@ const (
 	MaxDigits = 12
 )
 
-// secondDigits is the part of a type that declares its fractional-second precision. The zero value declares none.
+// secondDigits is embedded in the timestamp and time types to hold their declared fractional-second precision. The zero value means that none is
+// declared.
 type secondDigits struct {
 	digits   int
 	declared bool
@@ -25,7 +26,7 @@ type secondDigits struct {
 
 func (f secondDigits) declaredDigits() (int, bool) { return f.digits, f.declared }
 
-// name returns the name of a type with the digits after its first word.
+// name returns a type name with the declared precision, if any, inserted between first and rest, as in "timestamp(3) with time zone".
 func (f secondDigits) name(first, rest string) string {
 	if !f.declared {
 		return first + rest
@@ -41,8 +42,8 @@ func Digits(t arrow.DataType) (n int, ok bool) {
 	return 0, false
 }
 
-// WithDigits returns t with n fractional-second digits if t is a timestamp or time, with or without a zone of its own. Other types are returned
-// unchanged.
+// WithDigits returns t with n fractional-second digits if t is a timestamp or time type, including the "with time zone" variants. Other types are
+// returned unchanged.
 func WithDigits(t arrow.DataType, n int) arrow.DataType {
 	f := secondDigits{n, true}
 	switch t.(type) {
@@ -72,7 +73,7 @@ func WithoutDigits(t arrow.DataType) arrow.DataType {
 // IsTimestamp reports whether t is a timestamp without a zone, of any precision.
 func IsTimestamp(t arrow.DataType) bool { _, ok := t.(*TimestampType); return ok }
 
-// IsTimestampTZ reports whether t is a timestamp with a zone of its own, of any precision.
+// IsTimestampTZ reports whether t is timestamp with time zone, of any precision.
 func IsTimestampTZ(t arrow.DataType) bool { _, ok := t.(*TimestampTZType); return ok }
 
 // DigitUnit returns the value, in nanoseconds, of the last fractional-second digit at the given precision.
@@ -90,7 +91,7 @@ func RoundDigits(v decimal128.Num, digits int) decimal128.Num {
 	return TimestampOf(sec, nano)
 }
 
-// appendDigits appends a point and the first digits of nano, or nothing for no digits.
+// appendDigits appends a decimal point and the given number of fractional-second digits of nano. It appends nothing if digits is 0.
 func appendDigits(dst []byte, nano int32, digits int) []byte {
 	if digits > 0 {
 		dst = append(dst, '.')
@@ -101,7 +102,8 @@ func appendDigits(dst []byte, nano int32, digits int) []byte {
 	return dst
 }
 
-// AppendTimestampAs appends a stored timestamp with the digits that t declares. If it declares none, there are three, or more if ts has more.
+// AppendTimestampAs appends a stored timestamp as text, with the fractional-second precision that t declares. If t declares none, it writes three
+// fractional digits, or more if ts needs them.
 func AppendTimestampAs(dst []byte, ts decimal128.Num, t arrow.DataType) []byte {
 	sec, nano := SplitTimestamp(ts)
 	digits, declared := Digits(t)

@@ -5,13 +5,15 @@ import (
 	"strconv"
 )
 
-// AppendDouble appends v as Java's Double.toString writes it: with the fewest digits that read back as v, but see largeWhole.
+// AppendDouble appends v in the format of Java's Double.toString. It uses the fewest digits that parse back to v, except for the large integers
+// described at largeWhole.
 func AppendDouble(dst []byte, v float64) []byte { return appendJavaFloat(dst, v, 64) }
 
 // AppendFloat is AppendDouble for Java's Float.toString.
 func AppendFloat(dst []byte, v float32) []byte { return appendJavaFloat(dst, float64(v), 32) }
 
-// appendJavaFloat writes plain digits for values from 1e-3 to below 1e7, else d.dddE±n. There is always a digit after the point.
+// appendJavaFloat appends v in Java's format: in plain notation if its magnitude is at least 1e-3 and below 1e7, and as d.dddE±n otherwise. There is
+// always a digit after the point.
 func appendJavaFloat(dst []byte, v float64, bits int) []byte {
 	switch {
 	case math.IsNaN(v):
@@ -89,8 +91,9 @@ func appendJavaFloat(dst []byte, v float64, bits int) []byte {
 	return append(dst, exp...)
 }
 
-// largeWhole returns the digits that Java, until version 18, writes for a whole number with more digits than the type can represent. It leaves out
-// the last digits: 1234567890 as a float is 1.23456794E9. pow is the power of ten of the last digit. ok is false for other numbers.
+// largeWhole returns the digits that Java, until version 18, prints for an integer with more digits than the floating-point type can represent. Java
+// omits only the last digits: 1234567890 as a float is 1.23456794E9. pow is the power of ten of the last digit returned. ok is false for all other
+// numbers.
 func largeWhole(abs float64, bits int) (digits uint64, pow int, ok bool) {
 	precision := 53
 	if bits == 32 {
@@ -125,8 +128,8 @@ func appendSmallest(dst []byte, v float64, bits int) []byte {
 // pow10 holds the powers of ten that float64 represents exactly.
 var pow10 = [...]float64{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22}
 
-// ParseDouble reads a double as Java's Double.parseDouble does: surrounding spaces are dropped, a suffix d or f is allowed, so are NaN, Infinity and
-// hexadecimal with a p exponent; 1e400 is Infinity. CAST and LazySimple agree.
+// ParseDouble parses a double as Java's Double.parseDouble does. It ignores surrounding spaces and accepts a suffix d or f, NaN, Infinity, and
+// hexadecimal with a p exponent. A value that overflows, such as 1e400, is Infinity. CAST and Hive's LazySimpleSerDe use the same rules.
 func ParseDouble(b []byte) (float64, bool) {
 	b = TrimBlanks(b)
 	if v, ok := ParseShortDouble(b); ok {
@@ -159,7 +162,7 @@ func ParseDouble(b []byte) (float64, bool) {
 	return v, err == nil || math.IsInf(v, 0)
 }
 
-// ParseFloat is ParseDouble for float. It rounds only once.
+// ParseFloat is like ParseDouble, but returns a float32. It avoids the error of rounding twice, first to float64 and then to float32.
 func ParseFloat(b []byte) (float32, bool) {
 	v, ok := ParseDouble(b)
 	if !ok {
@@ -217,8 +220,8 @@ func ParseShortDouble(b []byte) (float64, bool) {
 	return v, true
 }
 
-// javaFloatSyntax reports whether b, without its sign, is a number in Java's grammar: Go's own also accepts underscores, "inf" and hexadecimal without
-// exponent.
+// javaFloatSyntax reports whether b, which has no sign, is a floating-point number in Java's syntax. The check is needed because Go's parser also
+// accepts underscores, "inf" and hexadecimal without an exponent.
 func javaFloatSyntax(b []byte) bool {
 	if len(b) > 0 {
 		switch b[len(b)-1] {

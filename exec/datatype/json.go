@@ -11,14 +11,14 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 )
 
-// JSONStyle writes values of all types as valid JSON, which Hive's text of nested values is not.
+// JSONStyle is a NestedStyle that writes values of all types as valid JSON. Hive's own text format for nested values is not valid JSON.
 type JSONStyle struct {
 	Zone    *time.Location // whose clock shows points in time
 	Trimmed bool           // decimals have no zeros at the end of their fraction
 }
 
-// Append appends value i of a. Keys of maps are strings, and a union is an object whose key is the tag. Binary is written in base64. Other values that
-// JSON does not have, such as times, NaN and infinities, are strings with their text. Bytes of a string that are not UTF-8 become U+FFFD.
+// Append appends value i of a as JSON. Map keys become strings, a union becomes an object whose key is the tag, and binary is written in base64. Other
+// values that JSON cannot represent, such as times, NaN and infinities, become strings. Invalid UTF-8 in a string is replaced with U+FFFD.
 func (s JSONStyle) Append(dst []byte, a arrow.Array, i int) []byte {
 	return AppendNested(dst, a, i, s)
 }
@@ -47,7 +47,7 @@ func (s JSONStyle) AppendScalar(dst []byte, a arrow.Array, i int) []byte {
 	return s.appendQuoted(dst, a, i)
 }
 
-// AppendKey implements NestedStyle: a key is a string with the text of the value.
+// AppendKey implements NestedStyle. It writes the text of the value as a JSON string.
 func (s JSONStyle) AppendKey(dst []byte, a arrow.Array, i int) []byte {
 	switch v := a.(type) {
 	case *array.String:
@@ -76,7 +76,7 @@ func (s JSONStyle) appendText(dst []byte, a arrow.Array, i int) []byte {
 	return AppendTextIn(dst, a, i, s.Zone)
 }
 
-// AppendJSONString is AppendQuoted with U+FFFD for bytes that are not UTF-8.
+// AppendJSONString is like AppendQuoted, but replaces invalid UTF-8 with U+FFFD.
 func AppendJSONString(dst []byte, s string) []byte {
 	if !utf8.ValidString(s) {
 		s = strings.ToValidUTF8(s, "\ufffd")

@@ -5,8 +5,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 )
 
-// NestedStyle captures the differences between the notations that write nested values with the brackets of JSON: JSON itself, Hive's text and Trino's
-// protocol.
+// NestedStyle defines a notation for nested values. It covers the differences between the notations that use JSON-like brackets: JSON itself, Hive's
+// text format and Trino's protocol.
 type NestedStyle interface {
 	// AppendScalar appends value i of a, which is neither NULL nor nested.
 	AppendScalar(dst []byte, a arrow.Array, i int) []byte
@@ -26,7 +26,7 @@ const (
 	StructAsArray                             // the values only
 )
 
-// AppendNested appends value i of a, which can have any type, in a style. The style is a type parameter so that passing it allocates nothing.
+// AppendNested appends value i of a, which can have any type, in the given style. The style is a type parameter so that passing it does not allocate.
 func AppendNested[S NestedStyle](dst []byte, a arrow.Array, i int, style S) []byte {
 	if _, void := a.(*array.Null); void || a.IsNull(i) {
 		return append(dst, "null"...)

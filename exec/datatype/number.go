@@ -13,9 +13,9 @@ func TrimBlanks(b []byte) []byte {
 	return b
 }
 
-// ParseInt parses a whole number as Hive does: an optional sign, digits, and a fraction that is checked and dropped ("1.9" is 1, ".5" is 0). With lazy
-// set, spaces around it are not allowed, as in LazySimple; CAST ignores them. A number outside bigint is not ok. The caller checks narrower ranges with
-// FitsInt.
+// ParseInt parses an integer as Hive does: an optional sign, digits, and an optional fraction that is validated and dropped ("1.9" is 1, ".5" is 0). If
+// lazy is set, surrounding spaces are an error, as in Hive's LazySimpleSerDe; otherwise they are ignored, as in CAST. It returns false for a number
+// outside the range of bigint. The caller checks narrower ranges with FitsInt.
 func ParseInt(b []byte, lazy bool) (int64, bool) {
 	if !lazy {
 		b = TrimBlanks(b)
@@ -95,7 +95,7 @@ func ParseBoolCast(b []byte) bool {
 	return true
 }
 
-// ParseBool reads TRUE and FALSE in any case, as LazySimple does; with extended also T, F, 1 and 0.
+// ParseBool parses TRUE or FALSE, ignoring case, as Hive's LazySimpleSerDe does. If extended is set, it also accepts T, F, 1 and 0.
 func ParseBool(b []byte, extended bool) (v, ok bool) {
 	switch len(b) {
 	case 1:

@@ -54,7 +54,7 @@ func (p *typeParser) expect(c byte) error {
 	return diag.Errorf(diag.Type, "type %q: expected %q at byte %d", p.s, string(c), p.i)
 }
 
-// until returns the trimmed text before the first of stops, and does not consume the stop.
+// until consumes and returns the text before the next byte that is in stops, with surrounding spaces trimmed. It does not consume that byte.
 func (p *typeParser) until(stops string) string {
 	p.skip()
 	start := p.i

@@ -6,8 +6,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// Plain returns the Arrow type that stores t: wrappers of this package, also nested ones, are
-// replaced. Arrow's builders and IPC know plain types only.
+// Plain returns the built-in Arrow type in which values of t are stored. It replaces this package's wrapper types, including nested ones, because
+// Arrow's builders and IPC support only built-in types.
 func Plain(t arrow.DataType) arrow.DataType { return MapLeaves(t, plainLeaf) }
 
 func plainLeaf(t arrow.DataType) arrow.DataType {
@@ -40,7 +40,7 @@ func MapLeaves(t arrow.DataType, f func(arrow.DataType) arrow.DataType) arrow.Da
 	return f(t)
 }
 
-// PlainSchema returns s with every field's type Plain.
+// PlainSchema returns s with Plain applied to the type of every field.
 func PlainSchema(s *arrow.Schema) *arrow.Schema {
 	fields := make([]arrow.Field, len(s.Fields()))
 	for i, f := range s.Fields() {
@@ -78,12 +78,12 @@ func relabelData(d arrow.ArrayData, t arrow.DataType) *array.Data {
 	return array.NewData(t, d.Len(), d.Buffers(), children, d.NullN(), d.Offset())
 }
 
-// NewBuilder returns a builder of the plain form of t. Finish gives the array its type back.
+// NewBuilder returns an Arrow builder for Plain(t). Use Finish to get the result as an array of type t.
 func NewBuilder(mem memory.Allocator, t arrow.DataType) array.Builder {
 	return array.NewBuilder(mem, Plain(t))
 }
 
-// Finish ends b, a builder of NewBuilder(mem, t), and returns its array as type t.
+// Finish returns the array that b has built, labelled as type t. b must come from NewBuilder with the same type.
 func Finish(b array.Builder, t arrow.DataType) arrow.Array {
 	a := b.NewArray()
 	defer a.Release()

@@ -14,9 +14,9 @@ import (
 // Text returns value i of a as AppendText writes it.
 func Text(a arrow.Array, i int) string { return string(AppendText(nil, a, i)) }
 
-// AppendText appends value i of a as Hive shows it in a cell of a result: booleans as true and false, doubles as
-// Java writes them, decimals with all their digits, char padded to its length, arrays, maps and structs
-// as JSON in which everything but numbers and booleans is quoted. NULL is NULL at the top and null inside. Points in time are shown in UTC.
+// AppendText appends value i of a as Hive displays it in a query result. Booleans are true and false, doubles use Java's format, decimals have all their
+// digits, and char is padded to its length. Arrays, maps and structs are written like JSON, with everything except numbers and booleans quoted. A NULL
+// is "NULL" at the top level and "null" inside a nested value. Points in time are shown in UTC.
 func AppendText(dst []byte, a arrow.Array, i int) []byte { return AppendTextIn(dst, a, i, time.UTC) }
 
 // AppendTextIn is AppendText, but writes points in time as local times of zone.
@@ -33,7 +33,7 @@ func AppendTextIn(dst []byte, a arrow.Array, i int, zone *time.Location) []byte 
 	return appendScalar(dst, a, i, zone)
 }
 
-// TextAppender returns AppendTextIn for the values of a that are not NULL. It looks at the type only once.
+// TextAppender returns a function that appends a non-NULL value of a as AppendTextIn does. It inspects the type only once instead of for each value.
 func TextAppender(a arrow.Array, zone *time.Location) func(dst []byte, i int) []byte {
 	switch v := a.(type) {
 	case *array.Int32:
@@ -61,8 +61,8 @@ func Padded(a *array.String, i int) string {
 	return v
 }
 
-// AppendCastText appends value i of a in the form of CAST to string. It differs from AppendText in TRUE and FALSE, and in char, which is not
-// padded. It appends nothing for NULL.
+// AppendCastText appends value i of a as CAST to string formats it. Unlike AppendText, it writes booleans as TRUE and FALSE, does not pad char, and
+// appends nothing for NULL.
 func AppendCastText(dst []byte, a arrow.Array, i int, zone *time.Location) []byte {
 	if a.DataType().ID() == arrow.NULL || a.IsNull(i) {
 		return dst
@@ -132,7 +132,7 @@ func appendScalar(dst []byte, a arrow.Array, i int, zone *time.Location) []byte 
 	return append(dst, a.ValueStr(i)...)
 }
 
-// hiveStyle writes nested values as Hive's SerDeUtils does: numbers, also as keys of maps, intervals and bytes are not quoted.
+// hiveStyle is the NestedStyle of Hive's SerDeUtils. It does not quote numbers (even as map keys), intervals or binary values.
 type hiveStyle struct{ zone *time.Location }
 
 // Structs implements NestedStyle.

@@ -56,8 +56,8 @@ func TimeOf(v decimal128.Num) decimal128.Num {
 	return TimestampOf(int64(second), nano)
 }
 
-// ZonedTimeOf returns the stored form of the time of day of local on a clock that is offset seconds ahead of UTC. The upper half is the time of day
-// in UTC, so that values are ordered by it. The lower half is the offset.
+// ZonedTimeOf returns the stored form of a time with time zone, given the local time and its offset from UTC in seconds. The upper 64 bits hold the time
+// of day in UTC, so that values sort by it. The lower 64 bits hold the offset.
 func ZonedTimeOf(local decimal128.Num, offset int32) decimal128.Num {
 	utc := TimeOf(local.Sub(TimestampOf(int64(offset), 0)))
 	return decimal128.New(int64(utc.LowBits()), uint64(offset+secondsPerDay))

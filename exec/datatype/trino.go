@@ -6,8 +6,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 )
 
-// TrinoName returns the name of t in Trino and Athena: row(a integer, b varchar). If sent is true, the name is for clients, which receive intervals and
-// untyped NULLs as strings.
+// TrinoName returns the name of t in Trino and Athena, such as row(a integer, b varchar). If sent is true, it returns the type that clients see, in
+// which intervals and untyped NULLs are strings.
 func TrinoName(t arrow.DataType, sent bool) string {
 	scalar := func(t arrow.DataType) string {
 		name := Name(t)
@@ -22,8 +22,8 @@ func TrinoName(t arrow.DataType, sent bool) string {
 	return TrinoNameFunc(t, scalar, func(field string) string { return field })
 }
 
-// TrinoNameFunc is TrinoName with the caller's names for the types that are not nested, and for the fields of rows. It returns "" if scalar returns ""
-// for any part of t.
+// TrinoNameFunc is like TrinoName, but calls scalar to name each non-nested type and field to format each field name of a row. It returns "" if scalar
+// returns "" for any part of t.
 func TrinoNameFunc(t arrow.DataType, scalar func(arrow.DataType) string, field func(name string) string) string {
 	var parts []string
 	complete := true

@@ -85,7 +85,7 @@ type Char struct {
 // JSONType is Trino's json: a string whose casts read and write JSON. Use JSON.
 type JSONType struct{ arrow.StringType }
 
-// Name, String and Fingerprint of the wrappers: the Hive name.
+// The Name, String and Fingerprint methods of the wrapper types return the Hive type name.
 func (t *TimestampType) Name() string         { return t.String() }
 func (t *TimestampType) String() string       { return t.name("timestamp", "") }
 func (t *TimestampType) Fingerprint() string  { return t.String() }
@@ -156,7 +156,7 @@ func IsNested(t arrow.DataType) bool {
 	return t.ID() == arrow.LIST || t.ID() == arrow.MAP || t.ID() == arrow.STRUCT
 }
 
-// fieldName returns the name of a struct's field for the name of a type, in backticks if Parse needs them.
+// fieldName formats the name of a struct field for use in a type name. It adds backticks if Parse would need them.
 func fieldName(name string) string {
 	if strings.ContainsAny(name, ":<>,`") || strings.TrimSpace(name) != name {
 		return "`" + strings.ReplaceAll(name, "`", "``") + "`"
@@ -228,7 +228,7 @@ func Name(t arrow.DataType) string {
 	}
 }
 
-// nanosPerSecond splits timestamps and day-time intervals.
+// nanosPerSecond is the number of nanoseconds in a second. Timestamps and day-time intervals are stored in nanoseconds.
 const nanosPerSecond = 1_000_000_000
 
 // TimestampOf returns the stored form of sec seconds and nano nanoseconds (0 ≤ nano < 1e9) since 1970-01-01 00:00:00.

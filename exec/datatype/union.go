@@ -10,8 +10,8 @@ import (
 // unionMark is a key in the metadata of a uniontype's first field. It distinguishes the type from a struct.
 const unionMark = "uniontype"
 
-// Union returns uniontype<members>. It is stored as a struct. The first field is the tag, a tinyint with the index of the value's member. The
-// members follow as tag_0, tag_1, …; all except that one are NULL.
+// Union returns the type uniontype<members>, which is stored as a struct. The first field is the tag, a tinyint that gives the index of the active
+// member. The members follow as tag_0, tag_1 and so on; all but the active member are NULL.
 func Union(members ...arrow.DataType) arrow.DataType {
 	fields := []arrow.Field{{Name: "tag", Type: TinyInt, Nullable: true, Metadata: arrow.NewMetadata([]string{unionMark}, []string{""})}}
 	for i, t := range members {
@@ -20,7 +20,7 @@ func Union(members ...arrow.DataType) arrow.DataType {
 	return arrow.StructOf(fields...)
 }
 
-// UnionMembers returns the fields of the members of t; false if it is not a uniontype.
+// UnionMembers returns the struct fields that hold the members of the union type t. ok is false if t is not a uniontype.
 func UnionMembers(t arrow.DataType) (members []arrow.Field, ok bool) {
 	s, ok := t.(*arrow.StructType)
 	if !ok || !isUnion(s) {

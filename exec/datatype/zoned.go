@@ -16,10 +16,10 @@ type TimestampTZType struct {
 	secondDigits
 }
 
-// TimestampTZ is a type of Athena's dialect only.
+// TimestampTZ is the type timestamp with time zone, which exists only in the Athena dialect.
 var TimestampTZ arrow.DataType = &TimestampTZType{}
 
-// withZone ends the names of the types whose values have a zone of their own.
+// withZone is the name suffix of the types whose values each carry a time zone.
 const withZone = " with time zone"
 
 func (t *TimestampTZType) Name() string        { return t.String() }
@@ -34,7 +34,7 @@ type Zoned struct {
 	Zone   []byte // as ZoneTitle names it
 }
 
-// zonedHead is the length of the data before the name of the zone.
+// zonedHead is the number of bytes that precede the time zone name in a stored TimestampTZ value.
 const zonedHead = 16
 
 // AppendZoned appends the stored form of the point in time ts in the given zone. The byte order of stored values matches their chronological order.
@@ -82,7 +82,8 @@ func appendZonedText(dst, b []byte, t arrow.DataType) []byte {
 	return append(append(dst, ' '), z.Zone...)
 }
 
-// AppendISO appends a stored timestamp in ISO 8601 with the digits of AppendTimestampAs: 2020-01-05T01:02:03.500.
+// AppendISO appends a stored timestamp in ISO 8601 format, such as 2020-01-05T01:02:03.500. It writes the same number of fractional digits as
+// AppendTimestampAs.
 func AppendISO(dst []byte, ts decimal128.Num, t arrow.DataType) []byte {
 	start := len(dst)
 	dst = AppendTimestampAs(dst, ts, t)

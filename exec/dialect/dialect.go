@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// Dialect says how statements are parsed and what they mean. Definitions (CREATE TABLE with columns, ALTER, SHOW, …) follow Hive in all dialects,
-// as in Athena.
+// Dialect determines how statements are parsed and what they mean. DDL statements (CREATE TABLE with columns, ALTER, SHOW, …) follow Hive in all
+// dialects, as they do in Athena.
 type Dialect struct {
 	Name string // as the setting winnow.dialect has it
 
@@ -82,7 +82,7 @@ func (d Dialect) Settings() map[string]string {
 	return map[string]string{settings.Dialect.Key: d.Name}
 }
 
-// Definitions returns the dialect in which d's definitions are read.
+// Definitions returns the dialect that is used to parse DDL statements when the session's dialect is d.
 func (d Dialect) Definitions() Dialect {
 	if !d.PlainTexts {
 		return d

@@ -8,9 +8,11 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// NewCall returns a call of the scalar function called name (in any case, or an alias) with args. It adds casts where the function needs other types.
-// The error is a *diag.Error located at the span at, with code Unknown if there is no such function, and Type if it does not accept the arguments. if(c,
-// a, b) becomes a Case.
+// NewCall returns a call of the named scalar function, adding casts where the function needs other argument types. The name is case-insensitive and may
+// be an alias. A call of if(c, a, b) becomes a Case.
+//
+// The error is a *diag.Error at the given span. Its code is Unknown if there is no such function, and Type if the function does not accept the
+// arguments.
 func NewCall(name string, args []Expr, at diag.Span) (Expr, error) {
 	if len(args) == 1 {
 		switch name {

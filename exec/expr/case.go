@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// piece is the value of one branch for the rows that took it.
+// piece holds the result of one CASE branch for the rows that took that branch.
 type piece struct {
 	v     funcs.Vec
 	rows  []int32 // of the input, if v has values only for these
@@ -83,7 +83,7 @@ func (s *cursor) branch(c *funcs.Ctx, e Expr, yes truth) (p piece, err error) {
 	return p, err
 }
 
-// merge returns the values of the pieces, which together have n rows, in row order.
+// merge combines the results of the branches of a CASE into one Arrow array of n rows, in row order.
 func merge(mem memory.Allocator, t arrow.DataType, pieces []piece, n int) arrow.Array {
 	switch t.ID() {
 	case arrow.INT32, arrow.FLOAT32, arrow.DATE32:
@@ -163,7 +163,7 @@ func mergeValues[T arrow.FixedWidthType](mem memory.Allocator, pieces []piece, n
 	return data
 }
 
-// mergeValidity returns the bitmap of merge's values, nil if no piece has a NULL, and the number of NULLs.
+// mergeValidity returns the validity bitmap of merge's result and the number of NULLs. The bitmap is nil if no branch produced a NULL.
 func mergeValidity(mem memory.Allocator, pieces []piece, n int) (*memory.Buffer, int) {
 	if !slices.ContainsFunc(pieces, func(p piece) bool { return p.v.NullN() > 0 }) {
 		return nil, 0

@@ -7,8 +7,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// Common evaluates several expressions over a batch, and keeps the values of their common parts until Done or the next batch. The expressions are from
-// one call of Prepare or AllFromProto. The zero value is ready to use. Only one goroutine at a time may use it.
+// Common evaluates several expressions over a batch and caches the values of their common subexpressions until Done is called or the batch changes. The
+// expressions must come from a single call of Prepare or AllFromProto. The zero value is ready to use. A Common is not safe for concurrent use.
 type Common struct {
 	batch arrow.Record
 	in    *input
@@ -49,7 +49,7 @@ func (c *Common) EvalAll(ctx *funcs.Ctx, es []Expr, b arrow.Record) ([]arrow.Arr
 	return out, nil
 }
 
-// Done releases the values of a batch.
+// Done releases the values cached for the current batch.
 func (c *Common) Done() {
 	if c.in != nil {
 		c.in.release()

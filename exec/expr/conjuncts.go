@@ -20,8 +20,9 @@ func flat(op string, es []Expr) []Expr {
 	return out
 }
 
-// Factor returns conjuncts that are together equivalent to e, also in three-valued logic. Conjuncts that are in all branches of an OR are moved out
-// of it: (a AND x) OR (a AND y) becomes a, x OR y. If one branch has only such conjuncts, the OR is dropped: a OR (a AND x) becomes a.
+// Factor returns conjuncts whose AND is equivalent to e, even in three-valued logic. A conjunct that occurs in all branches of an OR is factored out: (a
+// AND x) OR (a AND y) becomes the two conjuncts a and (x OR y). If one branch consists only of such conjuncts, the OR is dropped: a OR (a AND x) becomes
+// a.
 func Factor(e Expr) []Expr {
 	var out []Expr
 	for _, c := range Conjuncts(e) {

@@ -44,7 +44,8 @@ func callCost(e *Call) int {
 	return parseCost
 }
 
-// lookupCost returns the cost of finding a value of type t among the distinct ones and of copying its result, or 0 if that is not supported.
+// lookupCost returns the per-row cost of evaluating once per distinct value of type t: looking up the row's value and copying the result. It returns 0
+// if the type does not support this.
 func lookupCost(t arrow.DataType) int {
 	switch t.ID() {
 	case arrow.STRING, arrow.BINARY:
@@ -55,7 +56,8 @@ func lookupCost(t arrow.DataType) int {
 	return 0
 }
 
-// worthDistinct reports whether evaluating the expression that n describes costs clearly more than looking up its source among the distinct values.
+// worthDistinct reports whether the expression that n describes is expensive enough to evaluate only once per distinct value of its source (see notes).
+// It must cost clearly more than the lookup.
 func worthDistinct(n *notes) bool {
 	lookup := lookupCost(n.source.Type())
 	if datatype.IsNested(n.of.Type()) { // copying an array costs about as much as splitting a string
@@ -64,7 +66,8 @@ func worthDistinct(n *notes) bool {
 	return lookup > 0 && n.cost >= 2*lookup
 }
 
-// harmless reports whether e may be computed for rows that do not need it: it cannot fail or warn, and costs less than copying its columns.
+// harmless reports whether e may also be evaluated for rows that do not need it. That is the case if e cannot fail or warn, and costs less than copying
+// the selected rows of its columns.
 func (in *input) harmless(e Expr) bool {
 	call, ok := e.(*Call)
 	if !ok {

@@ -12,13 +12,13 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// dictionary holds the distinct values of a source expression (see notes) in one input.
+// dictionary is the dictionary encoding of a source expression (see notes) over one input: its distinct values and a code for each row.
 type dictionary struct {
 	firsts *input  // the first row with each value; distinctRows keeps their order, so that the first error is the same
 	codes  []int32 // for each row, the row of firsts with its value
 }
 
-// repeats records, across batches, what is known about how much the values of a source repeat.
+// repeats tracks, across batches, whether the values of a source expression (see notes) repeat often enough for dictionary encoding to pay off.
 type repeats struct {
 	cost  int          // of the most expensive expression of it
 	pause atomic.Int64 // rows until distinct values are searched again
@@ -30,7 +30,7 @@ const (
 	sampleRows      = 1024 // a search ends after so many rows if hardly any value has repeated
 )
 
-// computeDistinct is compute, but only once for each distinct value of the source if that saves time.
+// computeDistinct is like compute, but evaluates e only once per distinct value of its source (see notes) if that is faster.
 func computeDistinct(c *funcs.Ctx, e Expr, n *notes, in *input) (funcs.Vec, error) {
 	d, err := in.dictionary(c, n)
 	if err != nil {
@@ -47,7 +47,8 @@ func computeDistinct(c *funcs.Ctx, e Expr, n *notes, in *input) (funcs.Vec, erro
 	return funcs.Vec{Array: vec.Take(c.Mem, v.Array, d.codes)}, nil
 }
 
-// dictionary returns the distinct values of the source of n, or nil if its expression is better computed for each row.
+// dictionary returns the dictionary encoding of n.source over the rows of the input. It returns nil if evaluating the expression for each row is
+// cheaper.
 func (in *input) dictionary(c *funcs.Ctx, n *notes) (*dictionary, error) {
 	if in.distinct || in.n < minDistinctRows {
 		return nil, nil
@@ -86,7 +87,7 @@ func (in *input) dictionary(c *funcs.Ctx, n *notes) (*dictionary, error) {
 }
 
 // distinctRows dictionary-encodes a. firsts holds the first row with each distinct value, and codes holds each row's index into firsts. NULL counts as a
-// value. Both are nil if the number of distinct values exceeds most, or if the first rows suggest that it will.
+// value. Both results are nil if the number of distinct values exceeds the limit given by most, or if a sample of the first rows suggests that it will.
 func distinctRows(a arrow.Array, most int) (firsts, codes []int32) {
 	values, hasNulls := storedOf(a), a.NullN() > 0
 	// A slot holds the upper half of a hash and the code plus 1. The table starts small so that it fits in the CPU cache when there are few values.
@@ -138,7 +139,7 @@ func rehashed(old []uint64, size int) []uint64 {
 	return table
 }
 
-// stored is a view of the bytes of string or fixed-width values.
+// stored gives access to the raw bytes of the values in a string or fixed-width Arrow array.
 type stored struct {
 	data    []byte
 	offsets []int32 // nil if the width is fixed

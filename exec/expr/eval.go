@@ -92,7 +92,7 @@ func EvalArray(c *funcs.Ctx, e Expr, b arrow.Record) (arrow.Array, error) {
 	return arrays[0], nil
 }
 
-// Expand returns v as an array of n values. The caller releases it, and v too.
+// Expand returns v as an Arrow array of n values, repeating the value if v is constant. The caller must release both the result and v.
 func Expand(c *funcs.Ctx, v funcs.Vec, n int) (arrow.Array, error) {
 	if !v.Const || n == 1 {
 		v.Retain()
@@ -161,7 +161,7 @@ func eval(c *funcs.Ctx, e Expr, in *input) (funcs.Vec, error) {
 	return v, err
 }
 
-// compute is eval for each row of in.
+// compute evaluates e for every row of the input. Unlike eval, it neither reuses a cached value of e nor deduplicates the rows.
 func compute(c *funcs.Ctx, e Expr, in *input) (funcs.Vec, error) {
 	switch e := e.(type) {
 	case *Column:
@@ -213,7 +213,7 @@ func computeCall(c *funcs.Ctx, e *Call, in *input) (funcs.Vec, error) {
 	return funcs.Vec{Array: a, Const: constant}, nil
 }
 
-// located attaches the span at to err if err is a *diag.Error that has no span yet.
+// located returns err with the given span attached, if err is a *diag.Error that has no span yet. Otherwise it returns err unchanged.
 func located(err error, at diag.Span) error {
 	if d, ok := err.(*diag.Error); ok && d.Span == (diag.Span{}) {
 		placed := *d

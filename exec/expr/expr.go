@@ -28,7 +28,7 @@ type Column struct {
 	At    diag.Span
 }
 
-// Literal is a constant: an array of one value.
+// Literal is a constant, stored as an Arrow array with one value.
 type Literal struct {
 	Value arrow.Array
 	At    diag.Span
@@ -55,8 +55,8 @@ type Call struct {
 	notes *notes
 }
 
-// Lambda is x -> Body. The Index of a column in Body counts the parameters and then the captured arguments of the call. Body uses no other columns,
-// so code that visits or rewrites expressions can skip it.
+// Lambda is a lambda expression, x -> Body. In Body, Column.Index numbers the parameters first and then the arguments that the enclosing call has
+// captured. Body uses no other columns, so code that visits or rewrites expressions can skip it.
 type Lambda struct {
 	Params []Param
 	Body   Expr
@@ -68,8 +68,7 @@ type Param struct {
 	T    arrow.DataType
 }
 
-// CastName is the Name of a Call that casts its one argument to T. The user's CAST and implicit
-// conversions are the same.
+// CastName is the Name of a Call that casts its single argument to T. Explicit CASTs and implicit conversions use the same name.
 const CastName = "cast"
 
 // When is one branch of a Case.

@@ -55,7 +55,7 @@ func (in *input) releaseColumns() {
 	in.taken = nil
 }
 
-// release frees the copied columns and computed values. in can be used again.
+// release frees the copied columns and cached values. The input remains usable.
 func (in *input) release() {
 	in.releaseColumns()
 	for _, v := range in.values {
@@ -69,7 +69,7 @@ func (in *input) release() {
 	in.values, in.dictionaries = nil, nil
 }
 
-// column returns the values of col, retained.
+// column returns the values of col for the rows of the input. The caller must release the array.
 func (in *input) column(c *funcs.Ctx, col *Column) (arrow.Array, error) {
 	if col.Index < 0 || int64(col.Index) >= in.batch.NumCols() {
 		return nil, diag.At(col.At, diag.Internal, "column %q has index %d in a batch of %d columns", col.Name, col.Index, in.batch.NumCols())
@@ -93,7 +93,8 @@ func (in *input) column(c *funcs.Ctx, col *Column) (arrow.Array, error) {
 	return in.taken[col.Index], nil
 }
 
-// holder returns the smallest input that includes in and has the value of e, or nil.
+// holder returns the nearest input, starting with the receiver and going up through its parents, that has a cached value of e. It returns nil if there
+// is none.
 func (in *input) holder(e Expr) *input {
 	for ; in != nil; in = in.parent {
 		if _, ok := in.values[e]; ok {
@@ -103,7 +104,7 @@ func (in *input) holder(e Expr) *input {
 	return in
 }
 
-// known returns the value of e, retained, if it has been computed for these rows.
+// known returns the cached value of e for the rows of the input, or false if e has not been computed for them. The caller must release the value.
 func (in *input) known(c *funcs.Ctx, e Expr) (funcs.Vec, bool) {
 	holder := in.holder(e)
 	if holder == nil {

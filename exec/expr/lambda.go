@@ -21,8 +21,8 @@ type LambdaSource struct {
 	At   diag.Span
 }
 
-// NewLambdaCall is NewCall for a function with lambdas, which are its last arguments. Values that a body reads from the row, or computes only from
-// the row, become further arguments of the call.
+// NewLambdaCall is like NewCall for a higher-order function, whose last arguments are lambdas. Columns that a lambda body reads, and subexpressions that
+// depend only on such columns, are captured as additional arguments of the call.
 func NewLambdaCall(name string, args []Expr, lambdas []LambdaSource, at diag.Span) (Expr, error) {
 	f := funcs.FindScalar(name)
 	if f == nil || f.Params == nil {
@@ -104,8 +104,8 @@ func openWith(types []arrow.DataType, name string, src LambdaSource) (openLambda
 	return l, err
 }
 
-// capture returns body with its parameters numbered and the columns that it reads moved to captures. If ahead is set, subexpressions that do not depend
-// on the parameters are moved there too.
+// capture rewrites a lambda body so that it refers to its parameters by index, and moves the outer columns that it reads to captures. If ahead is set,
+// it also moves subexpressions that do not depend on the parameters.
 func capture(body Expr, params []*Column, ahead bool, captures *[]Expr) Expr {
 	isParam := func(e Expr) bool {
 		c, ok := e.(*Column)
@@ -157,7 +157,8 @@ func capture(body Expr, params []*Column, ahead bool, captures *[]Expr) Expr {
 	return close(body, ahead)
 }
 
-// captured adds e to captures and returns the column that has its value in a body with params parameters.
+// captured adds e to captures unless it is already there, and returns the column through which the lambda body reads it. params is the number of
+// parameters of the lambda.
 func captured(e Expr, params int, captures *[]Expr) Expr {
 	at := slices.IndexFunc(*captures, func(x Expr) bool { return Equal(x, e) })
 	if at < 0 {

@@ -51,7 +51,7 @@ func NewLiteral(v any, t arrow.DataType, at diag.Span) (*Literal, error) {
 	return &Literal{Value: datatype.Finish(b, t), At: at}, nil
 }
 
-// literal is NewLiteral for a value that fits the type.
+// literal is like NewLiteral, but panics if v does not fit the type.
 func literal(t arrow.DataType, v any) *Literal {
 	l, err := NewLiteral(v, t, diag.Span{})
 	if err != nil {

@@ -77,7 +77,7 @@ func markShared(e Expr, used map[Expr]bool) {
 	})
 }
 
-// preparer finds equal expressions, given that their subexpressions are already unified, and fills in their notes.
+// preparer holds the state of Prepare. It merges equal expressions, from the leaves up, and fills in their notes.
 type preparer struct {
 	first   map[string]Expr // by description
 	number  map[Expr]int
@@ -85,7 +85,7 @@ type preparer struct {
 	paths   map[Expr][]*Call  // by the JSON text that they read
 }
 
-// unify returns the one prepared expression that is equal to e.
+// unify returns the canonical prepared expression that is equal to e, creating it if necessary.
 func (p *preparer) unify(e Expr) Expr {
 	id := p.describe(e)
 	if one, ok := p.first[id]; ok {
@@ -141,7 +141,7 @@ func (p *preparer) describe(e Expr) string {
 	return string(id)
 }
 
-// annotate completes n, which so far describes the expression without its subexpressions.
+// annotate adds the information from the subexpressions to n, which on entry describes only the expression's own operation.
 func (p *preparer) annotate(n *notes) {
 	own := n.volatile
 	counted := map[Expr]bool{}
@@ -195,7 +195,7 @@ func extracts(e, source Expr) bool {
 	return call.json != nil || call.Args[0] == source && datatype.IsNested(source.Type())
 }
 
-// jsonPaths are calls that read paths of the same JSON text.
+// jsonPaths is a group of calls that extract different paths from the same JSON string.
 type jsonPaths struct {
 	calls  []*Call
 	reader *funcs.JSONReader

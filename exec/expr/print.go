@@ -16,7 +16,7 @@ var infix = map[string]string{
 	"and": " AND ", "or": " OR ", "like": " LIKE ", "rlike": " RLIKE ",
 }
 
-// Print returns e as SQL, for EXPLAIN and messages. Operators that are operands have parentheses.
+// Print returns e as SQL, for EXPLAIN and messages. Nested operator expressions are enclosed in parentheses.
 func Print(e Expr) string {
 	var b strings.Builder
 	write(&b, e, false)
@@ -107,7 +107,7 @@ func writeList(b *strings.Builder, list []Expr, sep string, inner bool) {
 	}
 }
 
-// shown is how many bytes of a constant Print writes.
+// shown is the maximum number of bytes of a constant that Print writes.
 const shown = 200
 
 func writeLiteral(b *strings.Builder, a arrow.Array) {

@@ -9,7 +9,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// selected returns the array that a column selects from, and the rows of that array that belong to in. Both are nil if the column has been copied.
+// selected returns, for a column of a vec.Selection batch, the underlying Arrow array and the indexes of the input's rows in that array. Both results
+// are nil if the column has already been copied.
 func (in *input) selected(column int) (source arrow.Array, rows []int32) {
 	rec, ok := in.batch.(*vec.Selection)
 	if !ok || column < 0 || int64(column) >= rec.NumCols() || in.taken[column] != nil {
@@ -21,8 +22,9 @@ func (in *input) selected(column int) (source arrow.Array, rows []int32) {
 	return source, rows
 }
 
-// selectedDictionary returns a dictionary for the source of n if the source is a column that selects the same rows many times, as happens after a join
-// or with a dictionary-encoded file. This needs no hashing and avoids copying the column, so it pays off even for a string comparison.
+// selectedDictionary returns a dictionary encoding of n.source if it is a column whose selection refers to the same underlying rows many times, as
+// happens after a join or with a dictionary-encoded file. Otherwise it returns nil. This encoding needs no hashing and avoids copying the column, so it
+// pays off even for a string comparison.
 func (in *input) selectedDictionary(n *notes) *dictionary {
 	col, ok := n.source.(*Column)
 	if !ok || n.cost < textCost && !datatype.IsText(col.T) {
@@ -46,9 +48,9 @@ func (in *input) selectedDictionary(n *notes) *dictionary {
 	return in.dictionaries[col]
 }
 
-// repeatedRows encodes rows, which are indexes into an array of n values. The code of a row is its distance from the smallest row, and firsts holds the
-// first position of each code. A code that does not occur gets position 0, so that only values that occur in some row are computed. Both results are nil
-// unless there are at most half as many codes as rows.
+// repeatedRows dictionary-encodes rows, a list of indexes into an array of n values. The code of an index is its distance from the smallest index, and
+// firsts holds the position in rows at which each code first occurs. An unused code gets position 0, so that only values that occur in some row are
+// computed. Both results are nil unless there are at most half as many codes as rows.
 func repeatedRows(rows []int32, n int) (firsts, codes []int32) {
 	least, most, limit := int32(0), int32(n-1), int32(len(rows)/2)
 	if n > len(rows)/16 {

@@ -100,7 +100,7 @@ func (t truth) without(other truth) truth {
 	return out
 }
 
-// take returns the bits of rows.
+// take returns a new bitmap that consists of the bits of t at the given rows.
 func (t truth) take(rows []int32) truth {
 	out := allFalse(len(rows))
 	for i, r := range rows {

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// Walk calls f for e and, while f returns true, for its parts, from the top down.
+// Walk traverses e from the top down and calls f for each expression. If f returns false, Walk skips the children of that expression.
 func Walk(e Expr, f func(Expr) bool) {
 	if !f(e) {
 		return
@@ -18,8 +18,8 @@ func Walk(e Expr, f func(Expr) bool) {
 	}
 }
 
-// Children returns the expressions directly below e: a Call's arguments; a Case's conditions and values
-// in turn, then Else.
+// Children returns the direct subexpressions of e. For a Call, these are its arguments. For a Case, they are the condition and value of each branch,
+// followed by Else.
 func Children(e Expr) []Expr {
 	switch e := e.(type) {
 	case *Call:
@@ -92,8 +92,8 @@ func IsVolatile(e Expr) bool {
 	return found
 }
 
-// Equal reports whether a and b are the same expression, without regard to their spans. Columns are the same if their IDs are. rand() is the same
-// expression as rand().
+// Equal reports whether a and b are structurally equal, ignoring their spans. Columns are compared by ID. Volatile calls are not treated specially, so
+// rand() equals rand().
 func Equal(a, b Expr) bool {
 	if a == b {
 		return true

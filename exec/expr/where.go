@@ -13,7 +13,7 @@ type cursor struct {
 	open truth   // of the rows of in
 }
 
-// newCursor returns a cursor over the rows of in that are set in open. The caller releases it.
+// newCursor returns a cursor over the rows of the input whose bit is set in the bitmap open. The caller must release the cursor.
 func newCursor(in *input, open truth) *cursor { return &cursor{top: in, in: in, open: open} }
 
 func (s *cursor) release() {
@@ -22,12 +22,12 @@ func (s *cursor) release() {
 	}
 }
 
-// sparse is the threshold for copying rows: if fewer than one in this many rows are open, copying them is cheaper than computing even a comparison for
-// all rows.
+// sparse is the threshold for copying rows. If fewer than one in this many rows are still undecided, copying those rows is cheaper than evaluating even
+// a comparison for all rows.
 const sparse = 8
 
-// test returns the open rows of s.in for which e is true. It first narrows s.in to the open rows, unless e can harmlessly be computed for the other rows
-// too.
+// test returns the undecided rows of s.in for which e is true. It first restricts s.in to the undecided rows, unless e can harmlessly be evaluated for
+// the other rows too.
 func (s *cursor) test(c *funcs.Ctx, e Expr) (truth, error) {
 	if count := s.open.count(); count < s.in.n && (count*sparse < s.in.n || !s.in.harmless(e)) {
 		sel := s.open.rows()
@@ -59,7 +59,7 @@ func (s *cursor) widen(t truth) truth {
 	return out
 }
 
-// where returns the rows of in that are set in open and for which e is true. It may evaluate e for the other rows too.
+// where returns a bitmap of the input rows whose bit is set in open and for which e is true. It may evaluate e for the other rows too.
 func where(c *funcs.Ctx, e Expr, in *input, open truth) (truth, error) {
 	if n := notesOf(e); n != nil && n.connective {
 		return whereConnected(c, e.(*Call), n, in, open)
@@ -76,7 +76,7 @@ func where(c *funcs.Ctx, e Expr, in *input, open truth) (truth, error) {
 	return t, err
 }
 
-// whereConnected implements the function where for AND and OR.
+// whereConnected handles AND and OR expressions for the where function.
 func whereConnected(c *funcs.Ctx, e *Call, n *notes, in *input, open truth) (truth, error) {
 	d, err := in.dictionary(c, n)
 	switch {
@@ -96,7 +96,7 @@ func whereConnected(c *funcs.Ctx, e *Call, n *notes, in *input, open truth) (tru
 	return whereAny(c, e.Args, in, open)
 }
 
-// whereAll implements the function where for the AND of conds.
+// whereAll is like the where function, for the AND of conds.
 func whereAll(c *funcs.Ctx, conds []Expr, in *input, open truth) (truth, error) {
 	s := newCursor(in, open)
 	defer s.release()
@@ -112,7 +112,7 @@ func whereAll(c *funcs.Ctx, conds []Expr, in *input, open truth) (truth, error) 
 	return s.widen(s.open), nil
 }
 
-// whereAny implements the function where for the OR of conds.
+// whereAny is like the where function, for the OR of conds.
 func whereAny(c *funcs.Ctx, conds []Expr, in *input, open truth) (truth, error) {
 	s := newCursor(in, open)
 	defer s.release()

@@ -52,7 +52,7 @@ func FromProto(p *winnowpb.Expr) (Expr, error) {
 	return prepared(e), nil
 }
 
-// AllFromProto is FromProto for a list. Its expressions share their common parts.
+// AllFromProto is like FromProto for a list of expressions. The results share their common subexpressions.
 func AllFromProto(list []*winnowpb.Expr) ([]Expr, error) {
 	es, err := allFromProto(list, 0)
 	if err == nil {
@@ -228,7 +228,7 @@ func literalFromProto(p *winnowpb.Literal, t arrow.DataType) (arrow.Array, error
 	return nil, diag.Errorf(diag.Protocol, "invalid plan: a literal of type %s holds a value of another type", datatype.Name(t))
 }
 
-// integerAs returns v as the Go value that stores one value of t.
+// integerAs converts v to the Go type that stores values of t. It returns false if v does not fit, or if t is not stored as an integer.
 func integerAs(v int64, t arrow.DataType) (any, bool) {
 	switch t.ID() {
 	case arrow.INT8:

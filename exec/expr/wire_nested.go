@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// nestedToIPC writes one nested value as an Arrow IPC stream of one plain column.
+// nestedToIPC serializes one nested value as an Arrow IPC stream with a single column, whose type is converted with datatype.Plain.
 func nestedToIPC(a arrow.Array) []byte {
 	plain := datatype.Relabel(a, datatype.Plain(a.DataType()))
 	defer plain.Release()

@@ -17,8 +17,8 @@ import (
 // This file has the code that aggregates share: access to arguments, growing slices of states, and arrays of results and partial states. The
 // aggregates are in agg_*.go.
 
-// nullView reports whether row i is NULL without an interface call. The zero value has no NULLs. The methods of all views take pointers, since even
-// an inlined call would copy the view for each row.
+// nullView provides NULL checks on a vector without interface calls. The zero value has no NULLs. The methods of all view types have pointer receivers,
+// because even an inlined call would otherwise copy the view for each row.
 type nullView struct {
 	bits      []byte
 	off, mask int
@@ -66,7 +66,7 @@ func fixedOf[T arrow.FixedWidthType](v Vec) fixed[T] {
 // at returns the value of row i, which must not be NULL.
 func (f *fixed[T]) at(i int) T { return f.vals[i&f.mask] }
 
-// fixedAt returns the value of v in row i, for callers that need only a few.
+// fixedAt returns the value of v in row i. It is meant for callers that read only a few rows.
 func fixedAt[T arrow.FixedWidthType](v Vec, i int) T { return operand[T](v)[v.At(i)] }
 
 // fixedReader returns a function that returns the value of v in a row.
@@ -78,7 +78,7 @@ func fixedReader[T arrow.FixedWidthType](v Vec) func(i int) T {
 // presentRows is how many rows eachPresent copies at a time.
 const presentRows = 512
 
-// eachPresent calls f with the groups and values of the rows of v that are not NULL, so that the loops of f need no test for NULL.
+// eachPresent calls f with the group numbers and values of the non-NULL rows of v, so that f does not need to check for NULL.
 func eachPresent[T arrow.FixedWidthType](groups []uint32, v Vec, f func(groups []uint32, values []T)) {
 	if v.NullN() == v.Len() {
 		return
@@ -128,7 +128,7 @@ func copyPresent[T arrow.FixedWidthType](toGroups []uint32, to []T, groups []uin
 	return n
 }
 
-// present returns 1 if row i is not NULL and otherwise 0, without a branch on the row.
+// present returns 1 if row i is not NULL, and 0 otherwise. It does not branch on the row's validity bit.
 func (w *nullView) present(i int) int {
 	if w.bits == nil {
 		return 1
@@ -159,8 +159,8 @@ func sizeOf[T any](s []T) int64 {
 	return int64(cap(s)) * int64(unsafe.Sizeof(t))
 }
 
-// fixedArray returns an array of type t whose value i is vals[i], or NULL where valid[i] is false;
-// valid nil means no NULL. t must be stored as T.
+// fixedArray returns an Arrow array of type t whose value i is vals[i], or NULL if valid[i] is false. A nil valid means that there are no NULLs. t must
+// be stored as T.
 func fixedArray[T arrow.FixedWidthType](mem memory.Allocator, t arrow.DataType, vals []T, valid []bool) arrow.Array {
 	data := bufferOf(mem, arrow.GetBytes(vals))
 	defer data.Release()
@@ -173,7 +173,7 @@ func fixedArray[T arrow.FixedWidthType](mem memory.Allocator, t arrow.DataType, 
 	return array.MakeFromData(d)
 }
 
-// structArray returns a struct of type t from its fields' arrays, which it releases.
+// structArray builds an Arrow struct array of type t with n rows from the arrays of its fields. It releases the field arrays.
 func structArray(t arrow.DataType, n int, fields ...arrow.Array) arrow.Array {
 	children := make([]arrow.ArrayData, len(fields))
 	for i, f := range fields {
@@ -185,8 +185,8 @@ func structArray(t arrow.DataType, n int, fields ...arrow.Array) arrow.Array {
 	return array.MakeFromData(d)
 }
 
-// listArray returns a list of type t: list g has the values from ends[g-1] (0 for the first) to
-// ends[g]. valid is as for fixedArray. It releases values.
+// listArray builds an Arrow list array of type t, in which list g holds values[ends[g-1]:ends[g]] and the first list starts at 0. valid marks the
+// non-NULL lists, as in fixedArray. It releases values.
 func listArray(mem memory.Allocator, t arrow.DataType, ends []int32, valid []bool, values arrow.Array) arrow.Array {
 	defer values.Release()
 	offsets := bufferOf(mem, arrow.GetBytes(append([]int32{0}, ends...)))
@@ -207,7 +207,7 @@ func bufferOf(mem memory.Allocator, b []byte) *memory.Buffer {
 	return buf
 }
 
-// validityOf returns the bitmap of valid and the number of NULLs; no bitmap if there are none.
+// validityOf converts valid to an Arrow validity bitmap and returns it with the number of NULLs. The bitmap is nil if there are no NULLs.
 func validityOf(mem memory.Allocator, valid []bool) (*memory.Buffer, int) {
 	nulls := 0
 	for _, ok := range valid {
@@ -229,13 +229,13 @@ func validityOf(mem memory.Allocator, valid []bool) (*memory.Buffer, int) {
 	return buf, nulls
 }
 
-// listOf returns the values of the list array a. List i has the values from offset(i) to before offset(i+1).
+// listOf returns the elements of the Arrow list array a, and a function that returns the half-open range of the elements of list i.
 func listOf(a arrow.Array) (values arrow.Array, offset func(i int) (int, int)) {
 	offsets := offsetsOf(a)
 	return a.(array.ListLike).ListValues(), func(i int) (int, int) { return int(offsets[i]), int(offsets[i+1]) }
 }
 
-// offsetsOf returns where each list or map of a begins among its values, and where the last one ends.
+// offsetsOf returns the offsets of an Arrow list or map array: the index of the first element of each list or map, followed by the end of the last one.
 func offsetsOf(a arrow.Array) []int32 {
 	if a.Len() == 0 {
 		return []int32{0}
@@ -243,8 +243,8 @@ func offsetsOf(a arrow.Array) []int32 {
 	return arrow.GetOffsets[int32](a.Data(), 1)
 }
 
-// spread returns the group of each element of a list array, given the group of each list, and the elements themselves, starting at the first one that a
-// list refers to.
+// spread flattens an Arrow list array for aggregation. Given the group number of each list, it returns the group number of each element, and the
+// elements themselves. Elements that precede the first list are omitted.
 func spread(groups []uint32, lists arrow.Array) ([]uint32, Vec) {
 	values, offset := listOf(lists)
 	if lists.Len() == 0 {
@@ -291,7 +291,8 @@ func doubleArg(name string, args []Arg, i int) error {
 	return badArg(name, i, "a number", t)
 }
 
-// constDoubles returns the constant argument i, a number or an array of numbers. many reports whether it is an array. A NULL in it is an error.
+// constDoubles returns the value of argument i, which must be a constant number or a constant array of numbers. many reports whether it is an array. A
+// NULL argument or element is an error.
 func constDoubles(name string, args []Arg, i int) (vals []float64, many bool, err error) {
 	c := args[i].Const
 	if c == nil || c.DataType().ID() == arrow.NULL || c.IsNull(0) {

@@ -18,7 +18,7 @@ type histogram struct {
 	rng    javaRandom
 }
 
-// binChunk is a run of neighbouring bins in the order of x.
+// binChunk is a run of adjacent histogram bins, sorted by x.
 type binChunk struct {
 	x, y []float64
 	gap  float64 // the least between neighbours here, and from the last to the next chunk's first
@@ -31,7 +31,7 @@ const (
 	chunkBins = 256
 )
 
-// add counts a value.
+// add adds the value v to the histogram, which is limited to the given number of bins.
 func (h *histogram) add(v float64, bins int) {
 	if len(h.chunks) == 0 {
 		h.chunks, h.rng = []binChunk{{}}, newJavaRandom(histogramSeed)
@@ -71,7 +71,8 @@ func (h *histogram) measureFrom(c, i int) {
 	}
 }
 
-// measure finds the narrowest gap of chunk c. It is only needed after the first trim.
+// measure recomputes the smallest gap between adjacent bins in chunk c. It does nothing before the first trim, because the gaps are not needed until
+// then.
 func (h *histogram) measure(c int) {
 	if !h.gaps || c >= len(h.chunks) {
 		return
@@ -88,7 +89,7 @@ func (h *histogram) measure(c int) {
 	h.chunks[c].gap = gap
 }
 
-// trim joins the nearest bins until at most bins are left.
+// trim merges the closest pairs of bins until no more than the given number of bins remain.
 func (h *histogram) trim(bins int) {
 	if h.n > bins && !h.gaps {
 		h.gaps = true
@@ -101,8 +102,8 @@ func (h *histogram) trim(bins int) {
 	}
 }
 
-// nearest returns the first of the two nearest bins. Each tie with the least gap so far draws a random
-// number, as in Hive; chunks whose gaps are all wider have none.
+// nearest finds the closest pair of adjacent bins and returns the position of the first bin. As in Hive, each tie with the smallest gap so far consumes
+// a random number. Chunks whose gaps are all wider contain no ties and are skipped.
 func (h *histogram) nearest() (chunk, bin int) {
 	least, ties := math.Inf(1), 0
 	for c := range h.chunks {

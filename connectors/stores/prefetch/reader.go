@@ -10,7 +10,8 @@ import (
 // partsAhead is how many parts of a long range are requested concurrently.
 const partsAhead = 4
 
-// reader returns a range part by part. It stores the context because Read has none.
+// reader reads a byte range of an object as a sequence of parts, each fetched by its own request. It stores the context because Read has no parameter
+// for it.
 type reader struct {
 	q      *Queue
 	ctx    context.Context
@@ -24,7 +25,8 @@ type reader struct {
 	used     int // consumed bytes of the first part
 }
 
-// Open returns a reader of n bytes of o from off. It reports false, and opens nothing, if the range is short and was not announced.
+// Open returns a reader for n bytes of o, starting at offset off. It returns false and opens nothing if the range is short and was not announced with
+// Expect.
 func (q *Queue) Open(ctx context.Context, limit *Limit, o connectors.Object, off, n int64) (io.ReadCloser, bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -48,7 +50,7 @@ func (q *Queue) Open(ctx context.Context, limit *Limit, o connectors.Object, off
 	return r, true
 }
 
-// opened records that a reader has reached p: its task is running, and needs none of the parts before it.
+// opened records that a reader has reached part p. This means that the task that announced p is running and no longer needs the parts before p.
 func (q *Queue) opened(p *part) {
 	s := p.of
 	if !s.opened {
@@ -66,7 +68,8 @@ func (q *Queue) opened(p *part) {
 	}
 }
 
-// request requests the next parts of the range: one if none is in progress, and more if there is memory. The caller holds the queue's mu.
+// request starts requests for the next parts of the range. It always requests one part if the reader has none, and requests more while the memory budget
+// allows. The caller must hold r.q.mu.
 func (r *reader) request() {
 	ahead := partsAhead
 	if r.of.maxUnread > 0 {
@@ -85,7 +88,7 @@ func (r *reader) request() {
 	}
 }
 
-// Read returns bytes of the first part, or waits for them.
+// Read copies bytes from the current part into b. It blocks until some have arrived.
 func (r *reader) Read(b []byte) (int, error) {
 	if err := r.ctx.Err(); err != nil {
 		return 0, err
@@ -122,7 +125,8 @@ func (r *reader) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// ready returns the bytes that have arrived after offset used and, if no more will arrive, the reason.
+// ready returns the bytes of p that have arrived so far, skipping the number of bytes given by used. If no more bytes will arrive, the error gives the
+// reason.
 func (p *part) ready(used int) ([]byte, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

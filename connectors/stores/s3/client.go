@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 )
 
-// connection is a client of the SDK with its configuration.
+// connection holds an AWS SDK client for S3 and its configuration.
 type connection struct {
 	client    *s3.Client
 	options   s3.Options // of client
@@ -23,7 +23,7 @@ type connection struct {
 	creds     *awsclient.Credentials // nil: requests are not signed
 }
 
-// connect reads the AWS configuration. It sends nothing.
+// connect loads the AWS configuration and creates a client. It sends no requests.
 func connect(cfg Config, m *sys.Machine) (*connection, error) {
 	awsCfg, transport, err := awsclient.Load(awsclient.Config{Region: cfg.Region, Profile: cfg.Profile, Stall: cfg.Stall}, m)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// methods maps the values of settings.Encryption to those of the header.
+// methods maps the values of settings.Encryption to the values of S3's server-side encryption header.
 var methods = map[string]types.ServerSideEncryption{
 	settings.EncryptS3:       types.ServerSideEncryptionAes256,
 	settings.EncryptKMS:      types.ServerSideEncryptionAwsKms,
@@ -51,7 +51,7 @@ func (b *bucket) encryptionOf(ctx context.Context) (encryption, error) {
 		WithHint("set %s=SSE-KMS", settings.Encryption.Key)
 }
 
-// encrypt makes an upload request the encryption that the session of ctx has set for the bucket.
+// encrypt sets the encryption fields of an upload request to the options that the session in ctx has configured for the bucket.
 func (b *bucket) encrypt(ctx context.Context, in *transfermanager.UploadObjectInput) error {
 	e, err := b.encryptionOf(ctx)
 	if err != nil {

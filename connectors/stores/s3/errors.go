@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// explain turns err, the last error of do, into a user-facing error that names path.
+// explain converts err, an error returned by bucket.do, into a user-facing error that mentions path.
 func (b *bucket) explain(err error, path string) error {
 	if awsclient.Code(err) == "NoSuchBucket" {
 		return diag.Errorf(diag.NotFound, "no bucket %q at %s", b.name, b.conn.where())
@@ -19,8 +19,8 @@ func (b *bucket) explain(err error, path string) error {
 	return awsclient.Explain(err, path, b.conn.where())
 }
 
-// explainArchived returns the error for an object that cannot be read before it is restored. settings.Archived helps only for objects that a listing
-// shows as archived, and listings do not show the archive tiers of Intelligent-Tiering.
+// explainArchived returns the error for an archived object, which must be restored before it can be read. The setting settings.Archived helps only if a
+// listing shows the object as archived, and listings do not show the archive tiers of S3 Intelligent-Tiering.
 func (b *bucket) explainArchived(ctx context.Context, state *types.InvalidObjectState, path string) error {
 	err := diag.Errorf(diag.Denied, "%s is archived: %w", path, awsclient.Reason(state))
 	set := settings.OfBucket(settings.Archived, b.name).Get(settings.FromContext(ctx))
@@ -30,7 +30,7 @@ func (b *bucket) explainArchived(ctx context.Context, state *types.InvalidObject
 	return err.WithHint("restore it, or skip archived objects: set %s=%s", settings.Archived.Key, strings.ToUpper(settings.SkipArchived))
 }
 
-// status returns the HTTP status of the response behind err, or 0.
+// status returns the HTTP status code of the response that caused err, or 0 if there was no response.
 func status(err error) int {
 	if re := awsclient.Response(err); re != nil {
 		return re.StatusCode

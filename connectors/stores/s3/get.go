@@ -74,8 +74,8 @@ func (b *bucket) address(ctx context.Context) (*address, error) {
 	return at, nil
 }
 
-// get requests the bytes from first to last of o, in the version that o names. It does not use the SDK's client, which needs three times the CPU
-// for a small object. Its errors have the form of the SDK's.
+// get sends a GET request for the byte range [first, last] of the object version that o identifies. It bypasses the SDK's client, which needs three
+// times as much CPU for a small object. Its errors have the same form as the SDK's errors.
 func (b *bucket) get(ctx context.Context, key string, o connectors.Object, first, last int64) (*http.Response, error) {
 	at, err := b.address(ctx)
 	if err != nil {
@@ -138,7 +138,7 @@ func (b *bucket) sign(ctx context.Context, req *http.Request, at *address) (err 
 	})
 }
 
-// longestError is how much of an error document is read.
+// longestError is the maximum number of bytes read from the body of an error response.
 const longestError = 64 << 10
 
 // responseError converts an error response to an error.

@@ -21,8 +21,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// List yields the objects below prefix, and the object with that name; see connectors.Store. The empty markers "folder/" of some tools do not count
-// as objects.
+// List yields the objects under prefix, and also the object whose name is exactly prefix; see connectors.Store. It omits the empty "folder/" marker
+// objects that some tools create.
 func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
 		b, key, base, err := s.locate(prefix)
@@ -69,7 +69,7 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 	}
 }
 
-// metadata requests the metadata of the object called key; nil if there is none.
+// metadata sends a HEAD request for the object with the given key. It returns nil if the object does not exist.
 func (b *bucket) metadata(ctx context.Context, key string) (out *s3.HeadObjectOutput, err error) {
 	err = b.do(ctx, "s3.list", 3*b.s.cfg.Stall, func(ctx context.Context, region func(*s3.Options)) (err error) {
 		out, err = b.conn.client.HeadObject(ctx, &s3.HeadObjectInput{Bucket: &b.name, Key: &key}, region)
@@ -81,7 +81,7 @@ func (b *bucket) metadata(ctx context.Context, key string) (out *s3.HeadObjectOu
 	return out, err
 }
 
-// head returns the object called key. The result is empty if there is none.
+// head returns the size, ETag and modification time of the object with the given key. It returns the zero Object if the object does not exist.
 func (b *bucket) head(ctx context.Context, base, key string) (connectors.Object, error) {
 	out, err := b.metadata(ctx, key)
 	if err != nil || out == nil {
@@ -92,8 +92,9 @@ func (b *bucket) head(ctx context.Context, base, key string) (connectors.Object,
 	}, nil
 }
 
-// named finds the object called key in a listing, for users who may not request its metadata. Reading it then fails with a clear error. Users who
-// may not list it either see nothing, as with a grant for the objects below a folder.
+// named looks up an object by listing its key. It is the fallback for users who lack permission for a HEAD request; reading the object then fails with a
+// clear error. If listing the key is denied too, as with a grant that covers only the objects under a folder, named returns the zero Object and no
+// error.
 func (b *bucket) named(ctx context.Context, base, key string) (connectors.Object, error) {
 	pages := pager{b: b, listing: listing{base: base, prefix: key}}
 	page, _, err := pages.next(ctx)
@@ -139,7 +140,7 @@ func (s *Store) ListPages(ctx context.Context, folder, after string) iter.Seq2[c
 	}
 }
 
-// ListDir yields one level of a folder; see connectors.DirLister.
+// ListDir yields the direct children of a folder; see connectors.DirLister.
 func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
 		b, key, base, err := s.locate(dir)
@@ -158,7 +159,7 @@ func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Ob
 	}
 }
 
-// listing says which objects to list.
+// listing holds the parameters of a request to list objects.
 type listing struct {
 	base      string // of the paths, "s3://bucket/"
 	prefix    string // of the keys
@@ -170,7 +171,7 @@ type listing struct {
 // unordered reports whether the bucket is a directory bucket, which lists its objects in any order.
 func (b *bucket) unordered() bool { return strings.HasSuffix(b.name, "--x-s3") }
 
-// sorted returns a complete listing, sorted by the bytes of the paths.
+// sorted returns all objects of a listing, sorted bytewise by path.
 func (b *bucket) sorted(ctx context.Context, l listing) (all []connectors.Object, err error) {
 	for o, err := range b.pages(ctx, l) {
 		if err != nil {
@@ -182,7 +183,7 @@ func (b *bucket) sorted(ctx context.Context, l listing) (all []connectors.Object
 	return all, nil
 }
 
-// objects yields a listing in the order of the paths' bytes.
+// objects yields the objects of a listing, sorted bytewise by path.
 func (b *bucket) objects(ctx context.Context, l listing) iter.Seq2[connectors.Object, error] {
 	if !b.unordered() {
 		return b.pages(ctx, l)
@@ -201,7 +202,7 @@ func (b *bucket) objects(ctx context.Context, l listing) iter.Seq2[connectors.Ob
 	}
 }
 
-// pages yields the pages of a listing as they arrive.
+// pages yields the objects of a listing, page by page as the responses arrive.
 func (b *bucket) pages(ctx context.Context, l listing) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
 		pages := pager{b: b, listing: l}
@@ -232,8 +233,8 @@ func (b *bucket) pages(ctx context.Context, l listing) iter.Seq2[connectors.Obje
 	}
 }
 
-// pager requests one page after the other. It uses IsTruncated and never the size of a page, because a page can be empty in the middle of a
-// listing.
+// pager requests the pages of a listing in sequence. It detects the end by IsTruncated and never by the size of a page, because a page in the middle of
+// a listing can be empty.
 type pager struct {
 	b *bucket
 	listing
@@ -242,7 +243,7 @@ type pager struct {
 	seen    map[string]bool // tokens that were used
 }
 
-// next returns the entries of the next page, sorted by their bytes, and whether there are more.
+// next returns the entries of the next page, sorted bytewise by path, and reports whether more pages follow.
 func (p *pager) next(ctx context.Context) ([]connectors.Object, bool, error) {
 	in := &s3.ListObjectsV2Input{
 		Bucket: &p.b.name, Prefix: &p.prefix, ContinuationToken: p.token,
@@ -293,7 +294,7 @@ func (p *pager) next(ctx context.Context) ([]connectors.Object, bool, error) {
 	return page, true, nil
 }
 
-// entries merges the objects and the folders of a page. Both are sorted.
+// entries merges the objects and the folders (common prefixes) of a response page into one list. Both inputs are already sorted.
 func (p *pager) entries(out *s3.ListObjectsV2Output) ([]connectors.Object, error) {
 	text := func(s *string) (string, error) { return aws.ToString(s), nil }
 	if out.EncodingType == types.EncodingTypeUrl {
@@ -341,7 +342,8 @@ func inArchive(o types.Object) bool {
 	return o.StorageClass == types.ObjectStorageClassGlacier || o.StorageClass == types.ObjectStorageClassDeepArchive
 }
 
-// archiveOf returns how the session treats an object, given the object's storage class.
+// archiveOf returns the archive state of an object, such as readable, archived or skipped. The state depends on the object's storage class and restore
+// status, and on the session's value of settings.Archived.
 func (p *pager) archiveOf(o *types.Object) connectors.Archive {
 	restored := o.RestoreStatus != nil && o.RestoreStatus.RestoreExpiryDate != nil
 	switch {
@@ -357,7 +359,7 @@ func (p *pager) archiveOf(o *types.Object) connectors.Archive {
 	return connectors.Readable
 }
 
-// version returns an ETag unchanged, or "" for an empty one (`""`).
+// version returns the ETag unchanged, except that it converts an empty quoted ETag (`""`) to the empty string.
 func version(etag *string) string {
 	if v := aws.ToString(etag); v != `""` {
 		return v
@@ -365,5 +367,5 @@ func version(etag *string) string {
 	return ""
 }
 
-// sameTime compares two times of an object; a header has no fractions of a second.
+// sameTime reports whether two modification times are equal to the second. HTTP headers do not carry fractions of a second.
 func sameTime(a, b time.Time) bool { return a.Truncate(time.Second).Equal(b.Truncate(time.Second)) }

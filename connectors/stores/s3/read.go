@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/client/awsclient"
 )
 
-// Expect reads ranges ahead; see connectors.Expecter.
+// Expect prefetches the given ranges; see connectors.Expecter.
 func (s *Store) Expect(ctx context.Context, ranges []connectors.Range, few bool) {
 	for len(ranges) > 0 {
 		b, _, err := s.object(ranges[0].Path)
@@ -42,9 +42,9 @@ func sameBucket(a, b string) bool {
 	return false
 }
 
-// OpenRange returns a reader of n bytes of o from off; see connectors.Store. If a response breaks or stalls, the reader continues after the last good
-// byte of the same version. Ranges that were announced by Expect have been read ahead, and long ranges are read with several concurrent requests (see
-// package prefetch).
+// OpenRange returns a reader for n bytes of o, starting at offset off; see connectors.Store. If a response is interrupted or stalls, the reader resumes
+// after the last byte received, from the same object version. Ranges announced with Expect are prefetched, and long ranges are read with several
+// concurrent requests (see package prefetch).
 func (s *Store) OpenRange(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func (s *Store) OpenRange(ctx context.Context, o connectors.Object, off, n int64
 	return s.addToCache(o, off, n, r), nil
 }
 
-// openCached opens a range in the cache. It returns nil if the cache does not have it.
+// openCached returns a reader for a range of o from the cache, or nil if the range is not cached.
 func (s *Store) openCached(o connectors.Object, off, n int64) io.ReadCloser {
 	if s.cfg.Cache == nil || n == 0 {
 		return nil
@@ -88,7 +88,7 @@ func (s *Store) addToCache(o connectors.Object, off, n int64, r io.ReadCloser) i
 	return s.cfg.Cache.Tee(o, off, n, r)
 }
 
-// openPart opens a range for the queue. Its reader sends the first request when it is read.
+// openPart opens a byte range on behalf of the prefetch queue. The returned reader sends no request until it is first read.
 func (s *Store) openPart(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error) {
 	b, key, err := s.object(o.Path)
 	if err != nil {
@@ -100,8 +100,8 @@ func (s *Store) openPart(ctx context.Context, o connectors.Object, off, n int64)
 	return s.addToCache(o, off, n, newStream(ctx, b, key, o, off, n)), nil
 }
 
-// stream reads one range with one request. If that breaks, another request continues from there. The context is stored because Read has no
-// parameter for it.
+// stream reads one byte range with one GET request. If the response is interrupted, a new request resumes at the same position. The context is stored
+// because Read has no parameter for it.
 type stream struct {
 	ctx      context.Context
 	b        *bucket
@@ -118,7 +118,7 @@ func newStream(ctx context.Context, b *bucket, key string, o connectors.Object, 
 	return &stream{ctx: ctx, b: b, key: key, o: o, pos: off, end: off + n}
 }
 
-// Read returns bytes of the response. If the response has broken, it sends a new request.
+// Read reads from the response body. If the response was interrupted, it sends a new request for the rest of the range.
 func (r *stream) Read(p []byte) (int, error) {
 	if err := r.ctx.Err(); err != nil {
 		return 0, err
@@ -148,7 +148,7 @@ func (r *stream) Read(p []byte) (int, error) {
 	return n, r.explain(err)
 }
 
-// reopen sends the first request.
+// reopen sends the stream's first request, with retries.
 func (r *stream) reopen() error {
 	return r.explain(r.b.do(r.ctx, "s3.get", 0, func(context.Context, func(*s3.Options)) error {
 		err := r.open()
@@ -238,7 +238,7 @@ func (r *stream) fromBody(p []byte) (int, error) {
 	}
 }
 
-// explain turns err into an error for the reader. It is ErrChanged if the listed version no longer exists.
+// explain converts err into the error that Read returns. The result wraps connectors.ErrChanged if the object version that was listed no longer exists.
 func (r *stream) explain(err error) error {
 	if err == nil {
 		return nil
@@ -260,7 +260,7 @@ func (r *stream) explain(err error) error {
 	return r.b.explain(err, r.o.Path)
 }
 
-// drop ends the open request.
+// drop cancels the current request and closes its response body.
 func (r *stream) drop() {
 	if r.cancel != nil {
 		r.cancel()

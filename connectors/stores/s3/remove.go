@@ -53,7 +53,7 @@ func (s *Store) Remove(ctx context.Context, path string) error {
 	return flush(1)
 }
 
-// remove deletes keys. It retries those that the server could not delete for the moment.
+// remove deletes the objects with the given keys. It retries the keys for which the server reports a temporary failure.
 func (b *bucket) remove(ctx context.Context, keys []string) error {
 	left := append([]string(nil), keys...)
 	return b.do(ctx, "s3.put", 3*b.s.cfg.Stall, func(ctx context.Context, region func(*s3.Options)) error {

@@ -14,13 +14,13 @@ import (
 
 const payerHeader = "X-Amz-Request-Payer"
 
-// pays reports whether the session of ctx pays for requests to the bucket.
+// pays reports whether the session in ctx has enabled Requester Pays for the bucket.
 func (b *bucket) pays(ctx context.Context) bool {
 	return settings.OfBucket(settings.RequesterPays, b.name).Get(settings.FromContext(ctx))
 }
 
-// pathStyle reports whether the bucket is named in the path of its URLs. The session's setting has the highest precedence, then the server's rejection
-// of path style, then the configuration.
+// pathStyle reports whether requests use path-style URLs, which have the bucket name in the path instead of the host. The session's setting decides if
+// it is set. Otherwise the client configuration applies, unless the server has rejected path style.
 func (b *bucket) pathStyle(ctx context.Context) bool {
 	if style, ok := settings.OfBucket(settings.PathStyle, b.name).Lookup(settings.FromContext(ctx)); ok {
 		return style
@@ -67,7 +67,8 @@ func (h headers) HandleFinalize(ctx context.Context, in middleware.FinalizeInput
 	return next.HandleFinalize(ctx, in)
 }
 
-// sum adds MD5, the only checksum that all servers support, to a request with a body. Amazon's own servers get a newer one.
+// sum is an SDK client option that adds an MD5 checksum to a request with a body. MD5 is the only checksum that all S3-compatible servers support.
+// Requests to Amazon S3 itself use a newer checksum instead.
 func (b *bucket) sum(o *s3.Options) {
 	if b.conn.endpoint == "" {
 		return
@@ -75,7 +76,8 @@ func (b *bucket) sum(o *s3.Options) {
 	o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error { return smithyhttp.AddContentChecksumMiddleware(stack) })
 }
 
-// idleTimeout cancels a request if no byte of its response arrives for a given time. Before the response begins, the transport has its own timeout.
+// idleTimeout cancels a request if no byte of its response arrives for a given time. The wait for the start of the response is covered by the
+// transport's own timeout.
 type idleTimeout struct {
 	limit  time.Duration
 	timer  *time.Timer
@@ -105,7 +107,7 @@ type idleBody struct {
 	p *idleTimeout
 }
 
-// Read restarts the timeout with each piece that arrives.
+// Read reads from the response body and restarts the idle timeout whenever data arrives.
 func (b idleBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if n > 0 {

@@ -18,10 +18,10 @@ var (
 	errCut         = errors.New("the response ended early")
 )
 
-// maxMoves is how many times a request follows its bucket to another region.
+// maxMoves is the maximum number of times that a request is redirected to another region.
 const maxMoves = 2
 
-// classify returns how to handle the error of an attempt, or nil if there is no error.
+// classify classifies the error of a request attempt, which determines whether the request is retried. It returns nil if err is nil.
 func classify(err error) *awsclient.Failure {
 	f := awsclient.Classify(err)
 	if f != nil && f.Class == awsclient.Final && (errors.Is(err, errBadResponse) || errors.Is(err, errStall) || errors.Is(err, errCut)) {
@@ -30,8 +30,10 @@ func classify(err error) *awsclient.Failure {
 	return f
 }
 
-// do calls call until it succeeds, is refused, or the time is up. point is the name of a fault point that tests use. limit is the timeout of one
-// attempt, or 0 for none. The error is that of the last attempt, as returned by the SDK; explain converts it for the user.
+// do runs call and retries it until it succeeds, the server refuses the request, or the retry period ends. The parameter point names the fault injection
+// point for tests. The parameter limit is the timeout of one attempt, or 0 for none.
+//
+// do returns the SDK's error from the last attempt; use explain to convert it into a user-facing error.
 func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call func(ctx context.Context, o func(*s3.Options)) error) error {
 	if err := b.service.Enter(); err != nil {
 		return err
@@ -100,11 +102,11 @@ func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call
 	return err
 }
 
-// expecting matches the correct region in a server's error message.
+// expecting extracts the bucket's actual region from a server's error message.
 var expecting = lazyregexp.New(`expecting '([a-z0-9-]+)'`)
 
-// moveTo learns from the response to a failed request that the bucket is in another region, or that its name must be in the host. It reports whether
-// the route now differs from the one that was tried, even if another request has changed it first.
+// moveTo updates the bucket's route if the response to a failed request shows that the bucket is in another region, or that the bucket name must be in
+// the host name. It reports whether the current route differs from tried, even if a concurrent request made the change first.
 func (b *bucket) moveTo(err error, tried route) bool {
 	region := ""
 	if re := awsclient.Response(err); re != nil {

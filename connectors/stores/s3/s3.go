@@ -55,7 +55,7 @@ type Store struct {
 	buckets map[string]*bucket
 }
 
-// New returns a Store that connects at the first use, with m's dialler.
+// New returns a Store that connects on first use, with the dialler of m.
 func New(cfg Config, m *sys.Machine) *Store {
 	if cfg.RetryFor == 0 {
 		cfg.RetryFor = defaultRetryFor
@@ -85,7 +85,7 @@ type bucket struct {
 	at *address // nil until the first read
 }
 
-// route describes how to address a bucket, as learned from the server's responses.
+// route describes how to address a bucket: its region and URL style, as learned from the server's responses.
 type route struct {
 	region string // "" until the bucket has said that it is elsewhere
 	hosted bool   // the server has refused the bucket's name in a path
@@ -103,7 +103,7 @@ func isBucketName(name string) bool {
 	return len(name) > 0 && len(name) <= 255 && !strings.Contains(name, "..")
 }
 
-// locate returns the bucket of path, the key, and the text of path before the key.
+// locate splits path into its bucket and key. The result base is the part of path before the key, such as "s3://bucket/".
 func (s *Store) locate(path string) (b *bucket, key, base string, err error) {
 	name, key, err := connectors.SplitBucket(path)
 	if strings.Contains(name, "@") {

@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Swap returns a writer of an object that replaces only the version old; see connectors.Swapper. If the server supports no conditional writes or no
-// ETags, it is the same as Create.
+// Swap returns a writer for an object that is stored only if the current version is still old; see connectors.Swapper. If the server does not support
+// conditional writes or ETags, Swap behaves like Create.
 func (s *Store) Swap(ctx context.Context, path string, old *connectors.Object) (io.WriteCloser, error) {
 	var only condition
 	switch {
@@ -29,8 +29,11 @@ func (s *Store) Swap(ctx context.Context, path string, old *connectors.Object) (
 // condition has the headers of a conditional write. The zero value makes the write unconditional.
 type condition struct{ ifMatch, ifNoneMatch *string }
 
-// commit makes one attempt at the request that makes the object visible. send sends that request with a condition. If an earlier response was lost, that
-// request may have succeeded and be the reason why this one is refused. The object's metadata shows whether that happened.
+// commit makes one attempt to send the final request of an upload, which makes the object visible. The callback send sends that request with the given
+// precondition.
+//
+// If the response to an earlier attempt was lost, that attempt may have succeeded and so cause this one to be refused. commit checks the object's
+// metadata to detect this case.
 func (u *uploader) commit(ctx context.Context, region func(*s3.Options), send func(condition) error) error {
 	err := send(u.only)
 	if u.only != (condition{}) && (awsclient.Code(err) == "NotImplemented" || status(err) == http.StatusNotImplemented) {

@@ -29,8 +29,8 @@ const (
 	writerKey = "winnow-write"
 )
 
-// Create returns a writer of a new object, which replaces an existing one; see connectors.Store. Nothing appears before Close. A small object is
-// sent by Close in one request, and a large one in parts that Close joins. The writer is a connectors.Aborter.
+// Create returns a writer for a new object, which replaces any existing object at path; see connectors.Store. The object is not visible before Close.
+// Close sends a small object in one request; a large object uses a multipart upload, which Close completes. The writer implements connectors.Aborter.
 func (s *Store) Create(ctx context.Context, path string) (io.WriteCloser, error) {
 	return s.create(ctx, path, condition{})
 }
@@ -68,7 +68,7 @@ func (s *Store) create(ctx context.Context, path string, only condition) (io.Wri
 	return w, nil
 }
 
-// writer is an unfinished object. The context is stored because Write and Close have no parameter for it.
+// writer writes an object whose upload is in progress. The context is stored because Write and Close have no parameter for it.
 type writer struct {
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -154,7 +154,7 @@ type uploader struct {
 	settings      map[string]string // the session's, also for requests that the manager sends after the session has ended
 }
 
-// send sends one request. Each attempt sends body, if there is one, from its start.
+// send sends one request, with retries. If body is not nil, it is rewound before each attempt.
 func (u *uploader) send(ctx context.Context, body io.Reader, call func(context.Context, func(*s3.Options)) error) error {
 	ctx = settings.NewContext(ctx, u.settings)
 	limit := 3 * u.b.s.cfg.Stall
@@ -240,7 +240,7 @@ func (u *uploader) AbortMultipartUpload(ctx context.Context, in *s3.AbortMultipa
 	return out, err
 }
 
-// with returns opts and more in a new slice, because several parts share opts.
+// with returns the concatenation of opts and more. It does not append in place, because the uploads of several parts share opts.
 func with(opts []func(*s3.Options), more ...func(*s3.Options)) []func(*s3.Options) {
 	return append(opts[:len(opts):len(opts)], more...)
 }

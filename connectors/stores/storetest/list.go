@@ -49,7 +49,7 @@ func listPrefixes(f *fixture) {
 	f.wantNames("half a name", f.list("a/y/zz"))
 }
 
-// listLazy stops a listing in the middle, and runs one sequence twice.
+// listLazy checks that a listing can be stopped early and that the same iterator can then be run again.
 func listLazy(f *fixture) {
 	for _, n := range []string{"a", "b", "c"} {
 		f.write(n, n)

@@ -167,7 +167,7 @@ func (f *fixture) wantContent(name, want string) {
 	}
 }
 
-// pattern returns n bytes in which no two neighbouring parts are equal.
+// pattern returns n deterministic pseudo-random bytes, so that neighbouring ranges have different contents.
 func pattern(n int) []byte {
 	b := make([]byte, n)
 	x := uint32(1)

@@ -57,7 +57,7 @@ func New() *Server {
 	return f
 }
 
-// Close breaks all connections and waits until no request is being handled.
+// Close closes all client connections and waits for the running request handlers to finish.
 func (f *Server) Close() {
 	f.http.CloseClientConnections()
 	f.http.Close()
@@ -119,8 +119,8 @@ func (f *Server) Uploads() (begun, left int) {
 	return len(f.meta), len(f.uploads)
 }
 
-// Before sets a hook that sees each request first and returns true if it has sent the response itself. The hook may be nil. Requests that their clients
-// have abandoned can still be running when Before is called.
+// Before installs a hook that is called before each request is handled. The hook returns true if it has sent the response itself, and may be nil.
+// Requests that their clients have abandoned may still be running when Before is called.
 func (f *Server) Before(before func(w http.ResponseWriter, r *http.Request) bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -138,7 +138,7 @@ func (f *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// Answer sends the correct response to a request.
+// Answer sends the normal response to a request, without calling the Before hook.
 func (f *Server) Answer(w http.ResponseWriter, r *http.Request) {
 	bucket, key, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 	if bucket != "b" {
@@ -181,7 +181,7 @@ func storedHeaders(h http.Header) http.Header {
 	return out
 }
 
-// overtaken reports whether a write has a condition that does not hold.
+// overtaken reports whether the If-Match or If-None-Match precondition of a write request fails.
 func (f *Server) overtaken(r *http.Request, key string) bool {
 	o, exists := f.objects[key]
 	version := r.Header.Get("If-Match")
