@@ -47,8 +47,8 @@ func newBloom(n int64) []byte {
 	return f
 }
 
-// bloomBits calls f with each bit of a filter that a value with this hash sets, as a byte of the filter and a mask, until f returns false. The
-// filter must be valid: see bloomWhole.
+// bloomBits calls f for each bit that the given hash maps to in a Bloom filter, until f returns false. Each bit is passed as a byte index into the
+// filter and a mask. The filter must be well-formed; see bloomWhole.
 func bloomBits(filter []byte, hash uint64, f func(at int, mask byte) bool) {
 	h1, h2 := int32(hash), int32(hash>>32)
 	blocks := binary.BigEndian.Uint32(filter[1:]) / bloomBlock
@@ -162,7 +162,7 @@ func bindBloom(args []Arg) (AggBound, error) {
 	return AggBound{Casts: casts, Type: datatype.Binary, Partial: datatype.Binary, New: func(*Ctx) State { return &bloomState{n: n} }}, nil
 }
 
-// bloomState holds a filter for each group. A group's filter is nil until its first value.
+// bloomState holds a Bloom filter for each group. A group's filter is nil until its first value is added.
 type bloomState struct {
 	n       int64
 	filters [][]byte
@@ -171,7 +171,7 @@ type bloomState struct {
 
 func (s *bloomState) Grow(n int) { s.filters = grow(s.filters, n) }
 
-// filter returns the filter of g.
+// filter returns the Bloom filter of group g, creating it if necessary.
 func (s *bloomState) filter(g uint32) []byte {
 	if s.filters[g] == nil {
 		s.filters[g] = newBloom(s.n)

@@ -7,10 +7,11 @@ import (
 	"slices"
 )
 
-// bulkHistogram is a histogram of Ben-Haim and Tom-Tov for many bins. It collects as many values as it has bins, sorts them, and merges them with
-// the bins in one pass. A value therefore costs the same for any number of bins. The histogram is exact while there are no more different values
-// than bins. Beyond that it keeps up to twice as many bins and joins many narrow ones at a time instead of one by one, so the last digits can
-// differ from Hive's.
+// bulkHistogram is a variant of the streaming histogram of Ben-Haim and Tom-Tov for large numbers of bins. It buffers as many values as it has bins,
+// sorts them, and merges them into the bins in one pass, so the cost per value does not depend on the number of bins.
+//
+// The histogram is exact as long as there are no more distinct values than bins. Beyond that, it keeps up to twice as many bins and merges many close
+// pairs at a time instead of one by one, so the last digits of a result can differ from Hive's.
 type bulkHistogram struct {
 	x, y    []float64 // bins in the order of x
 	waiting []bin
@@ -25,7 +26,7 @@ type bulkScratch struct {
 	sample []float64
 }
 
-// add counts a value, which is not NaN.
+// add adds the value v, which must not be NaN, to the histogram.
 func (h *bulkHistogram) add(v float64, bins int, s *bulkScratch) {
 	h.waiting = append(h.waiting, bin{v, 1})
 	if len(h.waiting) >= bins {
@@ -33,7 +34,7 @@ func (h *bulkHistogram) add(v float64, bins int, s *bulkScratch) {
 	}
 }
 
-// merge adds the bins (x, y), in the order of x, of another histogram.
+// merge adds the bins of another histogram, given as centres x in ascending order and heights y.
 func (h *bulkHistogram) merge(x, y []float64, bins int, s *bulkScratch) {
 	if 2*len(x) < len(h.x) { // too few to pass over all bins for
 		for i, v := range x {
@@ -87,7 +88,7 @@ func (h *bulkHistogram) take(out merger, i, bins int, s *bulkScratch) {
 	h.x, h.y = append(h.x[:0], x...), append(h.y[:0], y...)
 }
 
-// merger appends bins in order, and combines those with the same x.
+// merger builds a sorted list of histogram bins, combining bins that have the same x.
 type merger struct {
 	x, y []float64
 	n    int
@@ -110,8 +111,8 @@ func (m *merger) push(x, y float64) {
 // shrinkSample is the number of gaps that are sampled to decide which gaps are narrow.
 const shrinkSample = 512
 
-// shrink joins neighbours in place until at most bins are left. A pass joins a bin at most once, with the next one, if the gap between them is one
-// of the narrowest.
+// shrink merges adjacent bins in place until no more than the given number of bins remain. Each pass merges a bin with its successor if the gap between
+// them is among the smallest. No bin is merged twice in one pass.
 func (s *bulkScratch) shrink(x, y []float64, bins int) ([]float64, []float64) {
 	for harder := 1; len(x) > bins; {
 		need := len(x) - bins
@@ -136,7 +137,7 @@ func (s *bulkScratch) shrink(x, y []float64, bins int) ([]float64, []float64) {
 	return x, y
 }
 
-// narrow returns an estimate of the n-th narrowest gap between neighbouring values of x.
+// narrow estimates the n-th smallest gap between adjacent values of x, using a sample.
 func (s *bulkScratch) narrow(x []float64, n int) float64 {
 	if n >= len(x) {
 		return math.Inf(1)
@@ -156,7 +157,8 @@ func (h *bulkHistogram) size() int64 { return sizeOf(h.x) + sizeOf(h.y) + sizeOf
 // radixFrom is the minimum number of bins for which a radix sort is faster than a comparison sort.
 const radixFrom = 256
 
-// sortBins sorts b by x. No x is NaN. It uses scratch, and returns it, grown to the length of b.
+// sortBins sorts b by x, which must not be NaN. It uses scratch as temporary space and returns it for reuse, grown to the length of b if that was
+// needed.
 func sortBins(b, scratch []bin) []bin {
 	if len(b) < radixFrom {
 		slices.SortFunc(b, func(p, q bin) int { return cmp.Compare(p.x, q.x) })
@@ -186,10 +188,10 @@ func sortBins(b, scratch []bin) []bin {
 	return scratch
 }
 
-// The number of digits by which distributeBins sorts, and their size.
+// The number of radix digits by which distributeBins sorts, and the number of bits in each digit.
 const binDigits, binDigitBits = 3, 11
 
-// distributeBins is a radix sort of b by the digits of x from bit shift on. scratch has the length of b.
+// distributeBins radix-sorts b by the bits of x, ignoring the bits below position shift. scratch must have the same length as b.
 func distributeBins(b, scratch []bin, shift uint) {
 	const mask = 1<<binDigitBits - 1
 	var counts [binDigits][mask + 1]uint32

@@ -116,7 +116,7 @@ func (s *collectState) take(mem memory.Allocator, idx []int32) arrow.Array {
 	return s.valuesByGroup.take(mem, idx)
 }
 
-// lists returns a list of values for each group; empty ones are NULL unless keepEmpty.
+// lists returns an Arrow list array with the values of each group. An empty list becomes NULL unless keepEmpty is set.
 func (s *collectState) lists(mem memory.Allocator, keepEmpty bool) arrow.Array {
 	idx, ends := s.order()
 	var valid []bool
@@ -214,7 +214,7 @@ func joinAggregate(name string, aliases []string, doc, separator string) Aggrega
 	}}
 }
 
-// joinState is the state of an aggregate that joins the collected strings.
+// joinState is the state of an aggregate that concatenates a group's strings with a separator.
 type joinState struct {
 	collectState
 	sep []byte

@@ -83,7 +83,7 @@ func (s *countState) Update(groups []uint32, args []Vec) error {
 	return nil
 }
 
-// nullViews returns the views of those arguments that have NULLs.
+// nullViews returns a nullView for each argument that contains NULLs.
 func nullViews(args []Vec) (views []nullView) {
 	for _, a := range args {
 		if w := nullsOf(a); w.bits != nil {
@@ -149,7 +149,7 @@ func boolAggregate(name string, aliases []string, doc string, all bool) Aggregat
 	}
 }
 
-// boolState is AND or OR over booleans.
+// boolState is the state of an aggregate that computes the AND or the OR of booleans.
 type boolState struct {
 	all  bool // AND
 	val  []bool

@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// exactSum sums and counts bigints or decimals. It adds in 64 bits and moves any overflow to a 192-bit sum. As a result, a total that fits never
-// overflows on the way, whatever the order of the rows.
+// exactSum is the aggregate state that sums and counts bigints or decimals. It adds in 64 bits and carries any overflow into a 192-bit sum. If the final
+// total fits the result type, no intermediate sum can overflow, whatever the order of the rows.
 type exactSum struct {
 	groups []narrowSum
 	rest   []int192 // by group; it ends after the last group that needs it
@@ -26,7 +26,7 @@ type exactSum struct {
 
 type narrowSum struct{ sum, n int64 }
 
-// int192 is an integer of three words, the lowest first.
+// int192 is a 192-bit integer, stored as three words with the least significant first.
 type int192 [3]uint64
 
 const int192Bytes = 24
@@ -46,14 +46,15 @@ func (a int192) big() *big.Int {
 	return n.Lsh(n, 64).Add(n, new(big.Int).SetUint64(a[0]))
 }
 
-// exactSumType carries a count and a sum between tasks. rest is an int192, or empty for zero.
+// exactSumType is the type of the partial state of an exactSum, which is sent between tasks. Its field rest holds the overflow as an int192, or is empty
+// if that is zero.
 var exactSumType = datatype.Struct(
 	arrow.Field{Name: "n", Type: datatype.BigInt},
 	arrow.Field{Name: "sum", Type: datatype.BigInt},
 	arrow.Field{Name: "rest", Type: datatype.Binary},
 )
 
-// readSums computes a result from sums and counts.
+// readSums computes an aggregate's result column from the sums and counts in an exactSum.
 type readSums func(s *exactSum, mem memory.Allocator) (arrow.Array, error)
 
 // boundExact returns an aggregate whose state is an exactSum. out is the type of its result, and read computes the result.
@@ -72,7 +73,7 @@ func (s *exactSum) addRest(g uint32, v int192) {
 	s.rest[g].add(v)
 }
 
-// add adds v to p if that does not overflow, and reports whether it did.
+// add adds v to the 64-bit sum. It returns false and leaves the sum unchanged if the addition would overflow.
 func (p *narrowSum) add(v int64) bool {
 	sum := p.sum + v
 	if (sum^p.sum)&(sum^v) < 0 {
@@ -82,7 +83,8 @@ func (p *narrowSum) add(v int64) bool {
 	return true
 }
 
-// addWide adds a value that does not fit the narrow sum of group g. It moves that sum too, to make room for the next values.
+// addWide adds a 128-bit value that does not fit the 64-bit sum of group g to the group's 192-bit sum. It also moves the 64-bit sum there, to make room
+// for the next values.
 func (s *exactSum) addWide(g uint32, lo uint64, hi int64) {
 	p := &s.groups[g]
 	s.addRest(g, int192Of(lo, hi))
@@ -184,7 +186,7 @@ func (s *exactSum) Merge(groups []uint32, partial arrow.Array) error {
 	return nil
 }
 
-// isNarrow reports whether the narrow sum of group g is the group's entire sum.
+// isNarrow reports whether the sum of group g is held entirely in its 64-bit part.
 func (s *exactSum) isNarrow(g int) bool { return g >= len(s.rest) || s.rest[g] == int192{} }
 
 func (s *exactSum) Partial(mem memory.Allocator) (arrow.Array, error) {
@@ -245,7 +247,8 @@ func bigintSum(s *exactSum, mem memory.Allocator) (arrow.Array, error) {
 	return fixedArray(mem, datatype.BigInt, out, valid), nil
 }
 
-// decimalResults returns a column of type t with the value of each group that has rows. A value with too many digits is NULL, as in Hive.
+// decimalResults returns a decimal column of type t that holds value(g) for each group g. The result is NULL for a group without rows and, as in Hive,
+// for a value with too many digits.
 func decimalResults(s *exactSum, mem memory.Allocator, t arrow.DataType, value func(g int) (decimal128.Num, bool)) arrow.Array {
 	limit := decimal128.GetScaleMultiplier(int(t.(*arrow.Decimal128Type).Precision))
 	below := limit.Negate()
@@ -278,7 +281,8 @@ func sumOf(t arrow.DataType) readSums {
 	}
 }
 
-// meanOf divides the exact sum by the count and rounds half up. digits is the scale of t minus the scale of the arguments.
+// meanOf returns a function that computes each group's mean as a decimal of type t, by dividing the exact sum by the count and rounding half up. digits
+// is the scale of t minus the scale of the arguments.
 func meanOf(t arrow.DataType, digits int) readSums {
 	shift := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(digits)), nil)
 	return func(s *exactSum, mem memory.Allocator) (arrow.Array, error) {

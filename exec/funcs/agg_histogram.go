@@ -44,8 +44,8 @@ var histograms = []Aggregate{
 // defaultBins is Hive's default number of bins of percentile_approx.
 const defaultBins = 10_000
 
-// manyBins is the minimum number of bins for which percentile_approx processes its values in bulk. With fewer bins, it joins them one value at a time in
-// Hive's order, at a cost that grows with the number of bins.
+// manyBins is the minimum number of bins for which percentile_approx uses a bulkHistogram. With fewer bins, it adds one value at a time in the same way
+// as Hive, at a cost that grows with the number of bins.
 const manyBins = 1000
 
 func bindPercentileApprox(args []Arg) (AggBound, error) {
@@ -84,7 +84,7 @@ func bindPercentileApprox(args []Arg) (AggBound, error) {
 	return b, nil
 }
 
-// percentArg is constDoubles for values between 0 and 1.
+// percentArg is like constDoubles, but also checks that the values are between 0 and 1.
 func percentArg(name string, args []Arg, i int) ([]float64, bool, error) {
 	ps, many, err := constDoubles(name, args, i)
 	if err != nil {
@@ -121,7 +121,7 @@ type histogramState struct {
 
 func (s *histogramState) Grow(n int) { s.h = grow(s.h, n) }
 
-// Update ignores NaN, which has no position among the bins.
+// Update adds the values to the histograms of their groups. It ignores NaN, which has no position among the bins.
 func (s *histogramState) Update(groups []uint32, args []Vec) error {
 	in := fixedOf[float64](args[0])
 	for i, g := range groups {
@@ -178,7 +178,7 @@ func (s *histogramState) Final(mem memory.Allocator) (arrow.Array, error) {
 	return binsArray(mem, x, y, ends, valid), nil
 }
 
-// binsArray returns a column of type binsType with bins. ends and valid are as for listArray.
+// binsArray builds a column of type binsType from the bin centres x and heights y. ends and valid delimit the rows, as in listArray.
 func binsArray(mem memory.Allocator, x, y []float64, ends []int32, valid []bool) arrow.Array {
 	bins := structArray(binsType.(*arrow.ListType).Elem(), len(x),
 		fixedArray(mem, datatype.Double, x, nil), fixedArray(mem, datatype.Double, y, nil))
@@ -193,7 +193,7 @@ func (s *histogramState) Size() int64 {
 	return n
 }
 
-// percentileApprox reads percentiles from the histogram.
+// percentileApprox is the state of percentile_approx with few bins. It reads the percentiles from a histogram.
 type percentileApprox struct {
 	histogramState
 	percentiles
@@ -216,7 +216,7 @@ func (s *percentileApprox) Final(mem memory.Allocator) (arrow.Array, error) {
 	}), nil
 }
 
-// percentileBulk is percentile_approx with many bins.
+// percentileBulk is the state of percentile_approx with at least manyBins bins.
 type percentileBulk struct {
 	bins int
 	percentiles
@@ -226,7 +226,7 @@ type percentileBulk struct {
 
 func (s *percentileBulk) Grow(n int) { s.h = grow(s.h, n) }
 
-// Update ignores NaN, which has no position among the bins.
+// Update adds the values to the histograms of their groups. It ignores NaN, which has no position among the bins.
 func (s *percentileBulk) Update(groups []uint32, args []Vec) error {
 	in := fixedOf[float64](args[0])
 	for i, g := range groups {

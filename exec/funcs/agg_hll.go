@@ -14,8 +14,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sketch estimates the number of distinct hashes by HyperLogLog. While there are few hashes, it stores a set of codes instead of registers, and is
-// nearly exact. Its form depends only on the set of hashes, so the estimate does not depend on their order or on how they were merged.
+// sketch is a HyperLogLog sketch, which estimates the number of distinct hashes. While there are few hashes, it uses a sparse representation, a set of
+// shortened hashes called codes, and is nearly exact. Its contents depend only on the set of hashes, so the estimate does not depend on their order or
+// on how sketches were merged.
 type sketch struct {
 	// codes is a hash set with open addressing. A code is the first codeBits of a hash and, below them, the rank of the bits after the
 	// register's index. 0 is a free slot.
@@ -44,7 +45,7 @@ func (s *sketch) raise(code uint32) {
 	*r = max(*r, uint8(code&(1<<rankBits-1)))
 }
 
-// add adds a code and returns by how many bytes s has grown.
+// add adds a code (a shortened hash) to the sketch and returns the number of bytes by which the sketch has grown.
 func (s *sketch) add(code uint32) (grown int) {
 	if s.registers != nil {
 		s.raise(code)
@@ -77,7 +78,7 @@ func (s *sketch) useRegisters() (grown int) {
 	return s.moveTo(sketch{registers: new([registers]uint8)})
 }
 
-// moveTo adds the codes of s to the empty sketch to, replaces s with it, and returns the growth in bytes.
+// moveTo copies the codes of s into the given empty sketch and then replaces s with that sketch. It returns the number of bytes by which s has grown.
 func (s *sketch) moveTo(to sketch) (grown int) {
 	for _, code := range s.codes {
 		if code != 0 {
@@ -91,8 +92,8 @@ func (s *sketch) moveTo(to sketch) (grown int) {
 	return grown
 }
 
-// estimate uses linear counting for codes. For registers it uses the improved estimator of Ertl ("New cardinality estimation algorithms for
-// HyperLogLog sketches", 2017), without its correction for counts near 2^64.
+// estimate returns the estimated number of distinct hashes. For the sparse representation, it uses linear counting. For registers, it uses Ertl's
+// improved estimator ("New cardinality estimation algorithms for HyperLogLog sketches", 2017), without the correction for counts near 2^64.
 func (s *sketch) estimate() int64 {
 	if s.registers == nil {
 		const kinds = 1 << codeBits
@@ -115,7 +116,8 @@ func (s *sketch) estimate() int64 {
 	return int64(math.Round(registers * registers / (2 * math.Ln2) / sum))
 }
 
-// distinctState is the state of approx_distinct. A partial state contains either the registers or, in fewer bytes, the codes.
+// distinctState is the state of approx_distinct: one HyperLogLog sketch per group. A partial state contains either the sketch's registers or its
+// smaller, sparse set of codes.
 type distinctState struct {
 	s     []sketch
 	bytes int // of codes and registers

@@ -7,8 +7,8 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// bindIntervalTotal binds the sum or the mean of intervals of type t. They are added exactly, as whole numbers of nanoseconds or months. read is
-// given the type of these numbers.
+// bindIntervalTotal binds sum or avg for intervals of type t. The intervals are added exactly, as integer numbers of nanoseconds or months. The callback
+// read receives the type of those numbers and returns the function that computes the result.
 func bindIntervalTotal(t arrow.DataType, read func(arrow.DataType) readSums) AggBound {
 	number := datatype.Decimal(datatype.MaxPrecision, 0)
 	b := boundExact(number, nil, read(number))

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// extremes are min and max.
+// extremes lists the aggregates min and max.
 var extremes = []Aggregate{
 	{
 		Name: "max", IgnoresDistinct: true,
@@ -102,7 +102,7 @@ func newExtreme[T ordered](t arrow.DataType, greatest bool) func(*Ctx) State {
 
 func (s *minMax[T]) Grow(n int) { s.val, s.seen = grow(s.val, n), grow(s.seen, n) }
 
-// v != v is true only for NaN, which is greater than every number.
+// Update updates the minimum or maximum of each group. The test v != v detects NaN, which is greater than every number.
 func (s *minMax[T]) Update(groups []uint32, args []Vec) error {
 	eachPresent(groups, args[0], func(groups []uint32, values []T) {
 		best, seen := s.val, s.seen
@@ -135,7 +135,7 @@ func (s *minMax[T]) Final(mem memory.Allocator) (arrow.Array, error) {
 
 func (s *minMax[T]) Size() int64 { return sizeOf(s.val) + sizeOf(s.seen) }
 
-// extremeDecimal is min or max of types that are stored in 128 bits: decimals, timestamps, day-time intervals.
+// extremeDecimal is the state of min or max over types that are stored in 128 bits: decimals, timestamps and day-time intervals.
 type extremeDecimal struct {
 	t        arrow.DataType
 	greatest bool
@@ -237,7 +237,7 @@ func bytesOf(v Vec) byteView {
 	return b
 }
 
-// at returns the bytes of row i, which must not be NULL; they belong to the array.
+// at returns the bytes of row i, which must not be NULL. The result points into the Arrow array's buffer.
 func (b *byteView) at(i int) []byte {
 	i &= b.mask
 	return b.data[b.offsets[i]:b.offsets[i+1]]
@@ -249,7 +249,7 @@ func bytesReader(v Vec) func(i int) []byte {
 	return in.at
 }
 
-// bytesArray returns an array of type t, which is stored as String or Binary; valid is as for fixedArray.
+// bytesArray builds an Arrow array of type t from vals. t must be stored as String or Binary. valid marks the non-NULL values, as in fixedArray.
 func bytesArray(mem memory.Allocator, t arrow.DataType, vals [][]byte, valid []bool) (arrow.Array, error) {
 	total := 0
 	for _, v := range vals {

@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// moments are the aggregates made of means and squared deviations. They follow Welford's and Pébay's
-// one-pass formulas, as Hive does, so that no difference of large sums is ever taken.
+// moments lists the aggregates that are computed from means and squared deviations, such as variance. Like Hive, they use the one-pass formulas of
+// Welford and Pébay, which avoid subtracting large sums.
 var moments = []Aggregate{
 	momentAggregate("var_pop", []string{"variance"}, "var_pop(x): the population variance of x", func(m Moment) (float64, bool) {
 		return m.sxx / m.n(), m.count > 0
@@ -74,7 +74,8 @@ var moments = []Aggregate{
 	},
 }
 
-// Moment holds the count, means and sums of squared (co)deviations of pairs. For single values it uses only the x part.
+// Moment holds the count, the means, and the sums of squared deviations and of products of deviations for a set of (x, y) pairs. For single values, only
+// the x fields are used.
 type Moment struct {
 	count         int64
 	mx, my        float64
@@ -159,8 +160,8 @@ var momentType = datatype.Struct(
 	arrow.Field{Name: "sxy", Type: datatype.Double},
 )
 
-// momentState is the state of every aggregate of moments. result computes the aggregate's value from it, or returns false for NULL. Pairs are (y,
-// x).
+// momentState is the state of all aggregates that are based on Moment. Its result function computes the aggregate's value, or returns false for NULL.
+// Aggregates with two arguments receive them in the order (y, x).
 type momentState struct {
 	m      []Moment
 	result func(Moment) (float64, bool)
@@ -289,7 +290,7 @@ func (s *pairAvg) updateRun(groups []uint32, x Vec, from, to int) error {
 	return s.State.Update(groups, []Vec{{Array: part}})
 }
 
-// geometricMean averages logarithms.
+// geometricMean is the state of the geometric mean, which it computes by averaging logarithms.
 type geometricMean struct{ avgDouble }
 
 func (s *geometricMean) Update(groups []uint32, args []Vec) error {

@@ -44,7 +44,7 @@ var ngrams = []Aggregate{
 var ngramsType = datatype.Array(datatype.Struct(
 	arrow.Field{Name: "ngram", Type: datatype.Array(datatype.String)}, arrow.Field{Name: "estfrequency", Type: datatype.Double}))
 
-// constIntArg is constInt with limits. A missing argument is an error too.
+// constIntArg is like constInt, but also returns an error if the argument is missing or outside the range [least, most].
 func constIntArg(name string, args []Arg, i int, least, most int64) (int, error) {
 	if i >= len(args) {
 		return 0, wantArgs(name, args, i+1, i+2)
@@ -56,7 +56,8 @@ func constIntArg(name string, args []Arg, i int, least, most int64) (int, error)
 	return int(n), err
 }
 
-// contextArg returns the words of argument 1 and which of them are placeholders (NULL). At least one must be a placeholder.
+// contextArg returns the words of the context argument of context_ngrams, args[1]. open marks the words that are NULL, which act as placeholders. At
+// least one word must be a placeholder.
 func contextArg(args []Arg) (words []string, open []bool, err error) {
 	if err := wantArgs("context_ngrams", args, 3, 4); err != nil {
 		return nil, nil, err
@@ -119,7 +120,7 @@ type ngramState struct {
 	bytes   int64
 }
 
-// wordSeparator separates the words of an n-gram. The byte does not occur in text.
+// wordSeparator separates the words of an n-gram in a map key. The byte does not occur in valid UTF-8.
 const wordSeparator = "\xff"
 
 func (s *ngramState) Grow(n int) { s.count = grow(s.count, n) }

@@ -48,8 +48,8 @@ var exactPercentiles = []Aggregate{
 	},
 }
 
-// descending is the third argument that Hive adds to percentile_cont and percentile_disc for WITHIN GROUP (ORDER BY x DESC). 1 or no argument means
-// ascending.
+// descending is the value of the third argument that Hive adds to percentile_cont and percentile_disc for WITHIN GROUP (ORDER BY x DESC). A value of 1,
+// or no third argument, means ascending order.
 const descending = 0
 
 func bindPercentile(name string, args []Arg, pick pickFunc) (AggBound, error) {
@@ -106,7 +106,7 @@ func tallyBound(args []Arg, ps []float64, many, desc bool, pick pickFunc) AggBou
 // sortedFunc is the type of AggBound.OfSorted.
 type sortedFunc func(mem memory.Allocator, groups int, open func(int) int64, at func(int64) float64) arrow.Array
 
-// pickFunc returns the percentile p, from 0 to 1, of n sorted values. at(i) returns value i, from 0.
+// pickFunc computes the percentile p (between 0 and 1) of n sorted values. at(i) returns the value at the zero-based index i.
 type pickFunc func(p float64, n int64, at func(i int64) float64) float64
 
 // interpolate computes percentile and percentile_cont.
@@ -129,7 +129,7 @@ func least(p float64, n int64, at func(i int64) float64) float64 {
 	return at(int64(math.Ceil(p * float64(n-1))))
 }
 
-// tallyType is the type of a tally's partial state: a list of distinct values, encoded as words, with their counts.
+// tallyType is the type of a tally's partial state: a list of distinct values, each encoded by tally.word, with their counts.
 var tallyType = datatype.Array(datatype.Struct(arrow.Field{Name: "v", Type: datatype.BigInt}, arrow.Field{Name: "n", Type: datatype.BigInt}))
 
 // compactAt is the number of rows at which a tally is first compacted.
@@ -138,8 +138,9 @@ const compactAt = 1 << 17
 // counted records how often a value occurs in a group. A count too large for n is split over several entries.
 type counted struct{ group, n uint32 }
 
-// tally counts the distinct values of each group, encoded as 64-bit words that sort like the values. It stores rows in order of arrival. Whenever their
-// number has tripled, it sorts them and joins equal ones, so that its memory depends on the distinct values.
+// tally counts how often each distinct value occurs in each group. Values are encoded as 64-bit words that sort in the same order. New rows are appended
+// unsorted; whenever the number of rows has tripled, they are sorted and duplicates are merged. Memory use therefore depends on the number of distinct
+// values.
 type tally struct {
 	doubles bool // else the values are integers
 	rows    []vec.Keyed[counted]
@@ -164,7 +165,7 @@ func (t *tally) Update(groups []uint32, args []Vec) error {
 	return nil
 }
 
-// word encodes the value with the given bits as an order-preserving word. NaN sorts after all numbers.
+// word converts the raw bits of an integer or double to a uint64 that sorts in the same order as the value. NaN sorts after all numbers.
 func (t *tally) word(bits uint64) uint64 {
 	switch {
 	case !t.doubles:
@@ -175,7 +176,7 @@ func (t *tally) word(bits uint64) uint64 {
 	return bits ^ (uint64(int64(bits)>>63) | signBit)
 }
 
-// value is the reverse of word.
+// value decodes a result of the word method back to the number.
 func (t *tally) value(word uint64) float64 {
 	if !t.doubles {
 		return float64(int64(word ^ signBit))
@@ -192,7 +193,7 @@ func (t *tally) reserve(n int) {
 	t.rows = grow(t.rows, len(t.rows)+n)[:len(t.rows)]
 }
 
-// compact sorts by group and value and joins equal values.
+// compact sorts the rows by group and value, and merges the counts of equal values.
 func (t *tally) compact() {
 	if t.sorted == len(t.rows) {
 		return

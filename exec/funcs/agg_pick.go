@@ -65,7 +65,7 @@ func bestAggregate(name string, aliases []string, doc string, greatest bool) Agg
 	}}
 }
 
-// bestBound binds an aggregate that returns the x, of type t, of the row with the greatest or least y.
+// bestBound binds an aggregate like max_by(x, y) or min_by(x, y), which returns x from the row with the greatest or least y. t is the type of x.
 func bestBound(t arrow.DataType, greatest bool) AggBound {
 	partial := datatype.Struct(arrow.Field{Name: "key", Type: datatype.Binary}, arrow.Field{Name: "x", Type: t})
 	return AggBound{Type: t, Partial: partial, New: func(*Ctx) State {
@@ -73,7 +73,8 @@ func bestBound(t arrow.DataType, greatest bool) AggBound {
 	}}
 }
 
-// bestState keeps the x of the row with the greatest or least y. It compares the sort keys of y. With one argument, x is y.
+// bestState is the state of max_by(x, y) and min_by(x, y). For each group, it keeps x from the row with the greatest or least y, comparing the sort keys
+// of y. If there is only one argument, it serves as both x and y.
 type bestState struct {
 	best     valuePerGroup
 	keys     [][]byte // sort key of each group's best y
@@ -110,7 +111,7 @@ func (s *bestState) Update(groups []uint32, args []Vec) error {
 	return nil
 }
 
-// offer makes row i the best of group g if its key is better than the best so far.
+// offer records row i as the best row of group g if its sort key beats the group's best key so far.
 func (s *bestState) offer(g uint32, i int, key []byte) {
 	if s.best.has(g) {
 		if c := bytes.Compare(key, s.keys[g]); c == 0 || c > 0 != s.greatest {

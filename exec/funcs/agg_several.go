@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// severalBest implement max(x, n), max_by(x, y, n) and the same with min, for a positive constant n. The result is an array of the x of the n rows
-// with the best y that is not NULL, the best first, or NULL without such a row. Of rows that tie, the earlier comes first.
+// severalBest implements max(x, n), min(x, n), max_by(x, y, n) and min_by(x, y, n) for a positive constant n. The result is an array of the x values
+// from the n rows with the greatest (or least) non-NULL y, best first. It is NULL if there is no such row. If rows tie, the earlier row comes first.
 var severalBest = []Aggregate{severalAggregate("several max", true), severalAggregate("several min", false)}
 
 func severalAggregate(name string, greatest bool) Aggregate {
@@ -37,8 +37,8 @@ func severalAggregate(name string, greatest bool) Aggregate {
 	}}
 }
 
-// severalState collects candidate rows and trims each group to its best ones whenever the number of candidates has doubled. After that, most rows cost a
-// single comparison with the worst row retained for their group.
+// severalState is the state of the top-n aggregates in severalBest. It collects candidate rows, and trims each group to its best n rows whenever the
+// number of candidates has doubled. After that, most rows cost a single comparison with the worst row retained for their group.
 type severalState struct {
 	valuesByGroup               // the x of the candidates
 	ys            chunkedValues // and their y
@@ -94,7 +94,7 @@ func (s *severalState) offer(groups []uint32, x, y Vec) {
 	}
 }
 
-// cut keeps the best candidates of each group, in the order of groups and y.
+// cut discards all but the best candidates of each group, and sorts the rest by group and y.
 func (s *severalState) cut() {
 	if len(s.of) == s.kept {
 		return
@@ -129,5 +129,5 @@ func (s *severalState) Final(mem memory.Allocator) (arrow.Array, error) {
 	return listArray(mem, datatype.Array(s.t), ends, filled(ends), s.take(mem, idx)), nil
 }
 
-// Size counts the y values twice to allow for their sort keys.
+// Size returns the memory use of the state. It counts the y values twice to allow for their sort keys.
 func (s *severalState) Size() int64 { return s.valuesByGroup.Size() + 2*s.ys.bytes + sizeOf(s.worst) }

@@ -25,7 +25,7 @@ var shapes = []Aggregate{
 // shape holds the count, the mean and the sums of the second to fourth powers of the deviations.
 type shape struct{ n, mean, m2, m3, m4 float64 }
 
-// merge adds the values of o by Pébay's formulas, as Moment does.
+// merge combines the moments of o into s with Pébay's formulas, like Moment.Merge.
 func (s *shape) merge(o shape) {
 	if s.n == 0 {
 		*s = o

@@ -66,7 +66,7 @@ func columnsOfArgs(args []Vec, n int) []arrow.Array {
 	return cols
 }
 
-// checksumState adds up hashes.
+// checksumState is the state of the checksum aggregate, which sums the hashes of a group's values.
 type checksumState struct {
 	sum  []int64
 	seen []bool
@@ -128,7 +128,7 @@ func (s *frequency) Update(groups []uint32, args []Vec) error {
 	return s.count(groups, args[0], nil)
 }
 
-// count adds the values of v, each once or with the count given in times.
+// count adds the non-NULL values of v to the counts of their groups. Row i counts times[i] times, or once if times is nil.
 func (s *frequency) count(groups []uint32, v Vec, times []int64) error {
 	if nulls := nullsOf(v); nulls.bits != nil {
 		var rows []int32
@@ -178,8 +178,8 @@ func (s *frequency) prune() {
 	_ = s.count(groups, Vec{Array: values}, n) // cannot fail, nor prune again
 }
 
-// top returns the indexes of the k most frequent values of each group (all if k is 0), and the end of each group. The most frequent values are
-// first; equally frequent ones keep their order.
+// top returns the indexes of the k most frequent values of each group, or of all values if k is 0. ends holds the position in idx at which each group
+// ends. Within a group, the most frequent values come first, and ties are ordered by value.
 func (s *frequency) top(k int) (idx, ends []int32) {
 	all, last := s.order()
 	values := s.array()

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// sums are sum and avg.
+// sums lists the aggregates sum and avg.
 var sums = []Aggregate{
 	{
 		Name: "sum",
@@ -52,8 +52,7 @@ func bindSum(args []Arg) (AggBound, error) {
 	return b, doubleArg("sum", args, 0)
 }
 
-// sumDouble adds doubles one after the other, as Hive does; the last digits depend on the order of
-// the rows.
+// sumDouble is the state of sum over doubles. It adds them sequentially, as Hive does, so the last digits depend on the order of the rows.
 type sumDouble struct {
 	sum  []float64
 	seen []bool
@@ -102,7 +101,7 @@ func (s *sumText) Update(groups []uint32, args []Vec) error {
 	return nil
 }
 
-// inSeconds changes an aggregate over doubles into one over timestamps, which it converts to seconds since 1970-01-01 00:00:00.
+// inSeconds adapts an aggregate over doubles to accept timestamps, which it converts to seconds since 1970-01-01 00:00:00.
 func inSeconds(b AggBound) AggBound {
 	inner := b.New
 	b.Casts = nil
@@ -159,7 +158,7 @@ var avgType = datatype.Struct(
 	arrow.Field{Name: "sum", Type: datatype.Double},
 )
 
-// avgDouble is the mean of doubles.
+// avgDouble is the state of avg over doubles.
 type avgDouble struct {
 	sum []float64
 	n   []int64

@@ -61,14 +61,14 @@ func (p *chunkedValues) take(mem memory.Allocator, idx []int32) arrow.Array {
 	return vec.Interleave(mem, p.t, p.chunks, refs)
 }
 
-// keep drops all values but those at the indexes idx, which it puts in that order.
+// keep retains only the values at the indexes idx, in that order.
 func (p *chunkedValues) keep(idx []int32) {
 	kept := p.take(heap, idx)
 	*p = chunkedValues{t: p.t}
 	p.addArray(kept)
 }
 
-// places returns the position of each value.
+// places returns the chunk and row of each stored value.
 func (p *chunkedValues) places() []vec.Ref {
 	out := make([]vec.Ref, 0, p.len)
 	for b, c := range p.chunks {
@@ -79,7 +79,7 @@ func (p *chunkedValues) places() []vec.Ref {
 	return out
 }
 
-// texts returns a function that returns the bytes of a string or binary value. The bytes belong to the chunkedValues.
+// texts returns a function that returns the bytes of string or binary value i. The bytes point into the chunks of p.
 func (p *chunkedValues) texts() func(i int32) []byte {
 	if len(p.chunks) == 1 {
 		all := bytesOf(Vec{Array: p.chunks[0]})
@@ -127,7 +127,7 @@ type valuesByGroup struct {
 
 func (s *valuesByGroup) Grow(n int) { s.groups = max(s.groups, n) }
 
-// order returns the indexes of the values sorted by group, in their original order within a group, and the end of each group in that list.
+// order returns the indexes of the values, stably sorted by group. ends holds the position in idx at which each group ends.
 func (s *valuesByGroup) order() (idx []int32, ends []int32) {
 	ends = make([]int32, s.groups+1)
 	for _, g := range s.of {
@@ -145,7 +145,7 @@ func (s *valuesByGroup) order() (idx []int32, ends []int32) {
 	return idx, ends[:s.groups]
 }
 
-// filled reports for each list whether it has elements. ends are the ends of the lists.
+// filled reports for each list whether it is non-empty, given the end offsets of the lists.
 func filled(ends []int32) []bool {
 	out := make([]bool, len(ends))
 	before := int32(0)
@@ -178,13 +178,13 @@ func (k *valuePerGroup) grow(n int) {
 // has reports whether group g has a value.
 func (k *valuePerGroup) has(g uint32) bool { return k.refs[g].Batch >= 0 }
 
-// pick stores row i of the current batch as the value of group g. flush must follow for the same batch.
+// pick selects row i of the current batch as the value of group g. The caller must then call flush with the same batch.
 func (k *valuePerGroup) pick(g uint32, i int) {
 	k.refs[g] = vec.Ref{Batch: int32(len(k.chunks)), Row: int32(len(k.idx))}
 	k.idx = append(k.idx, int32(i))
 }
 
-// flush copies the values that were picked from v.
+// flush copies the values that pick has selected from the batch v.
 func (k *valuePerGroup) flush(v Vec) {
 	if len(k.idx) == 0 {
 		return
@@ -228,15 +228,15 @@ type groupValues struct {
 	numbers []uint32 // of the pairs of the last rows
 }
 
-// add assigns numbers to the (group, value) pairs of groups and v, including NULL values. It returns the rows that have new pairs, in the order of their
-// numbers.
+// add assigns a number to the (group, value) pair of each row, treating NULL as a value. It returns the rows that introduced a new pair, in the order of
+// the pairs' numbers.
 func (p *groupValues) add(groups []uint32, v Vec) []int32 {
 	p.keys.Set(append(columnsOfArgs([]Vec{v}, len(groups)), vec.IDColumn(groups)), len(groups))
 	p.numbers = vec.Sized(p.numbers, len(groups))
 	return p.table.Insert(&p.keys, p.numbers)
 }
 
-// fieldsOf returns the fields of a struct array as arguments.
+// fieldsOf returns the fields of an Arrow struct array as a list of Vecs.
 func fieldsOf(a arrow.Array) []Vec {
 	s := a.(*array.Struct)
 	out := make([]Vec, s.NumField())

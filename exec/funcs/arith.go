@@ -110,8 +110,8 @@ func integerArith[T integer](op string, t arrow.DataType) Kernel {
 	return loopKernel[T](op, t)
 }
 
-// dividing returns the kernel of an integer division operator. The result is NULL if the divisor is 0. The function one computes a single row, and loop
-// computes the same for all rows when the divisor is a positive constant.
+// dividing returns the kernel of an integer division operator. The result is NULL if the divisor is 0. The callback named one computes a single row;
+// loop is the fast path that computes all rows when the divisor is a positive constant.
 func dividing[T integer](t arrow.DataType, loop func(out, a []T, b T), one func(a, b T) (T, bool)) Kernel {
 	byRow := tryFixed2(t, func(a, b T) (T, bool) {
 		if b == 0 {
@@ -129,7 +129,8 @@ func dividing[T integer](t arrow.DataType, loop func(out, a []T, b T), one func(
 	}
 }
 
-// divide returns a/b and a%b without a division, which is slow. inverse is MaxUint64/b: the quotient that it gives is at most 1 too small.
+// divide returns a/b and a%b, using a multiplication instead of a slow division instruction. inverse must be MaxUint64/b. Multiplying by it gives a
+// quotient that is at most 1 too small, which divide corrects.
 func divide(a int64, b, inverse uint64) (quotient, remainder int64) {
 	sign := a >> 63
 	size := uint64(a ^ sign - sign)
@@ -174,7 +175,7 @@ func floatArith[T floating](op string, t arrow.DataType) Kernel {
 	return loopKernel[T](op, t)
 }
 
-// nonZero avoids an infinite intermediate where the result will be NULL.
+// nonZero returns b, or 1 if b is 0. It avoids dividing by zero in rows whose result will be NULL anyway.
 func nonZero[T floating](b T) T {
 	if b == 0 {
 		return 1
@@ -182,7 +183,7 @@ func nonZero[T floating](b T) T {
 	return b
 }
 
-// operand returns the stored values of v: as many as rows, or one if v is constant.
+// operand returns the stored values of v as a slice: one value per row, or a single value if v is constant.
 func operand[T arrow.FixedWidthType](v Vec) []T {
 	if v.Len() == 0 {
 		return nil
@@ -289,7 +290,7 @@ func bindDiv(args []Arg) (Bound, error) {
 	return out, nil
 }
 
-// bindSign binds negative and positive.
+// bindSign binds the unary operators - and +, whose function names are "negative" and "positive".
 func bindSign(name string) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 1, 1); err != nil {

@@ -10,7 +10,8 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// decimalArith returns the kernel of a op b with the result rounded half up to t; NULL if it does not fit.
+// decimalArith returns the kernel of the operator op for decimals of types a and b. The result is rounded half up to type t, and is NULL if it does not
+// fit.
 func decimalArith(op string, a, b, t arrow.DataType) Kernel {
 	if k := exactArith(op, a, b, t); k != nil {
 		return k
@@ -18,7 +19,8 @@ func decimalArith(op string, a, b, t arrow.DataType) Kernel {
 	return checkedArith(op, a, b, t)
 }
 
-// checkedArith is decimalArith for all types. Nearly all values fit into 128 bits; the others are computed with big.Int.
+// checkedArith is the general case of decimalArith, which works for any decimal types. Nearly all values fit in 128 bits; the others are computed with
+// big.Int.
 func checkedArith(op string, a, b, t arrow.DataType) Kernel {
 	d := decimalOp{}
 	_, d.s1 = precision(a)
@@ -41,8 +43,8 @@ func checkedArith(op string, a, b, t arrow.DataType) Kernel {
 	return tryFixed2(t, f)
 }
 
-// decimalOp holds the scales of the operands, and the precision and scale of the result. up1 and up2 are the numbers of digits by which the operands are
-// moved to the larger of their scales.
+// decimalOp holds the scales of the two operands of a decimal operation, and the precision and scale of the result. up1 and up2 are the powers of ten by
+// which the operands are multiplied to reach a common scale.
 type decimalOp struct{ s1, s2, p, s, up1, up2 int }
 
 // raise returns v×10^d. It returns false if the result may reach 10^37, above which a sum could overflow 128 bits.
@@ -132,7 +134,7 @@ func scaled(v decimal128.Num, d int) *big.Int {
 	return b.Mul(b, new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(d)), nil))
 }
 
-// round rounds v, whose scale is from, to the result type. It returns false if v does not fit.
+// round rescales v from the given scale to the result type, rounding if necessary. It returns false if the result does not fit.
 func (d *decimalOp) round(v *big.Int, from int) (decimal128.Num, bool) {
 	switch {
 	case d.s > from:
@@ -152,7 +154,7 @@ func quoHalfUp(a, b *big.Int) *big.Int {
 	return q
 }
 
-// fitBig returns v if it has at most p digits.
+// fitBig converts v to a 128-bit decimal. It returns false if v has more than p digits.
 func fitBig(v *big.Int, p int) (decimal128.Num, bool) {
 	if v.CmpAbs(datatype.Pow10(p).BigInt()) >= 0 {
 		return decimal128.Num{}, false

@@ -9,9 +9,9 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// exactArith returns the kernel of + - or * over decimals of types a and b if results need no rounding and fit t for most rows at least. The kernel
-// is one loop over the stored values, without a call or a check per row. It also computes rows that are NULL. The result is nil if results must be
-// rounded, or for other operators.
+// exactArith returns a fast kernel for +, - or * over decimals of types a and b. It applies if the results need no rounding and fit type t for at least
+// most rows. The kernel is a single loop over all stored values, including NULL rows, with no call or check per row. exactArith returns nil if results
+// must be rounded, or for any other operator.
 func exactArith(op string, a, b, t arrow.DataType) Kernel {
 	p1, s1 := precision(a)
 	p2, s2 := precision(b)
@@ -36,7 +36,7 @@ func exactArith(op string, a, b, t arrow.DataType) Kernel {
 	return nil
 }
 
-// sumKernel adds or subtracts operands whose scales are up1 and up2 less than the scale of t.
+// sumKernel returns a kernel that adds or subtracts two decimals. It first multiplies the operands by 10^up1 and 10^up2 to bring them to the scale of t.
 func sumKernel(t arrow.DataType, up1, up2 int, minus bool) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[decimal128.Num](c, t, n, args[0], args[1])
@@ -51,7 +51,7 @@ func sumKernel(t arrow.DataType, up1, up2 int, minus bool) Kernel {
 	}
 }
 
-// addAll sets out to a + b. An operand has a value for each row, or one for all, as in the other loops.
+// addAll sets out[i] to a[i] + b[i]. As in the other loops of this file, an operand with a single value is a constant that applies to all rows.
 func addAll(out, a, b []decimal128.Num) {
 	switch {
 	case len(a) == len(out) && len(b) == len(out):
@@ -111,7 +111,7 @@ func multiplyBy(out, a []decimal128.Num, y decimal128.Num) (small bool) {
 	return wide == 0
 }
 
-// raiseAll returns v times 10^digits. It uses room as the output buffer.
+// raiseAll returns the values of v multiplied by 10^digits. It may store the result in the buffer room.
 func raiseAll(v []decimal128.Num, digits int, room []decimal128.Num) []decimal128.Num {
 	if digits == 0 {
 		return v
@@ -160,10 +160,10 @@ func smallProductKernel(t arrow.DataType, d decimalOp) Kernel {
 
 func fits64(v decimal128.Num) bool { return beyond64(v) == 0 }
 
-// beyond64 returns 0 if v fits into 64 bits.
+// beyond64 returns 0 if v fits in 64 bits, and a non-zero value otherwise.
 func beyond64(v decimal128.Num) int64 { return v.HighBits() ^ int64(v.LowBits())>>63 }
 
-// maskOf returns a mask for row numbers. With it a constant operand is read at index 0 for every row.
+// maskOf returns a mask to apply to row indexes when reading v. The mask is 0 if v is a constant, so that every row reads v[0], and all ones otherwise.
 func maskOf(v []decimal128.Num) int {
 	if len(v) == 1 {
 		return 0

@@ -11,11 +11,11 @@ import (
 // some row has no result.
 type pairLoop[T any] func(out, a, b []T) bool
 
-// pairRows is how many rows a pairLoop gets at a time, and so how often a constant is repeated.
+// pairRows is the number of rows passed to a pairLoop at a time. A constant operand is expanded to this length.
 const pairRows = 256
 
-// foldKernel applies loop to the first two arguments, then to that result and the third, and so on. A batch that loop rejects is passed to byRow, which
-// may be nil if loop never rejects a batch.
+// foldKernel returns a kernel that applies loop to the first two arguments, then to that result and the third argument, and so on. If loop returns
+// false, the batch is computed by the fallback kernel byRow, which may be nil if loop never returns false.
 func foldKernel[T arrow.FixedWidthType](t arrow.DataType, loop pairLoop[T], byRow Kernel) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o, operands := newFixed[T](c, t, n, args...), make([][]T, len(args))
@@ -67,7 +67,8 @@ func xorLoop[T integer](out, a, b []T) bool {
 	return true
 }
 
-// shiftLoop returns the loop of one of Java's shifts. U is the unsigned counterpart of T, and mask is its width in bits minus 1.
+// shiftLoop returns the pairLoop for the named bit shift, with Java's semantics. U is the unsigned counterpart of T, and mask is its width in bits minus
+// 1.
 func shiftLoop[T int32 | int64, U uint32 | uint64](name string, mask U) pairLoop[T] {
 	return func(out, a, b []T) bool {
 		switch name {
@@ -88,7 +89,8 @@ func shiftLoop[T int32 | int64, U uint32 | uint64](name string, mask U) pairLoop
 	}
 }
 
-// addExactly is the pairLoop for checked addition. It rejects a sum that overflows, which shows as a sign that differs from the signs of both operands.
+// addExactly is the pairLoop for checked addition. It returns false if a sum overflows, which it detects by a sign that differs from the signs of both
+// operands.
 func addExactly[T integer](out, a, b []T) bool {
 	var overflow T
 	for i := range out {
@@ -109,7 +111,7 @@ func subExactly[T integer](out, a, b []T) bool {
 	return overflow >= 0
 }
 
-// mulExactly is the pairLoop for checked multiplication. It rejects products that overflow or come close to the 64-bit limit.
+// mulExactly is the pairLoop for checked multiplication. It returns false if a product overflows or comes close to the 64-bit limit.
 func mulExactly[T integer](out, a, b []T) bool {
 	for i := range out {
 		wide, estimate := int64(a[i])*int64(b[i]), float64(a[i])*float64(b[i])

@@ -77,8 +77,8 @@ func bindTimeArith(op string, a, b arrow.DataType) (Bound, bool) {
 	return out, true
 }
 
-// hiveSecond returns the seconds of a time as Hive subtracts them. Before 1970, Hive rounds the seconds toward zero and then adds the fraction, so
-// a time with a fraction is a second later (testdata/queries/hive_values.txtar, "times before 1970 are subtracted").
+// hiveSecond adjusts a timestamp to match the way Hive subtracts timestamps. Before 1970, Hive rounds the seconds toward zero and then adds the
+// fraction, so a time with a fraction ends up one second later. See "times before 1970 are subtracted" in testdata/queries/hive_values.txtar.
 func hiveSecond(v decimal128.Num) decimal128.Num {
 	if v.Sign() >= 0 {
 		return v
@@ -91,7 +91,7 @@ func hiveSecond(v decimal128.Num) decimal128.Num {
 
 func isMoment(t arrow.DataType) bool { return isDate(t) || isTimestamp(t) || isLTZ(t) || isTZ(t) }
 
-// swapped exchanges the two arguments of b.
+// swapped returns b with the order of its two arguments reversed.
 func swapped(b Bound) Bound {
 	k := b.Kernel
 	b.Casts = []arrow.DataType{b.Casts[1], b.Casts[0]}
@@ -99,8 +99,8 @@ func swapped(b Bound) Bound {
 	return b
 }
 
-// addNanos returns the kernel that adds, or with sign -1 subtracts, nanoseconds; with bounded, NULL
-// outside the years 1 to 9999.
+// addNanos returns a kernel that adds a number of nanoseconds to a value, or subtracts it if sign is -1. If bounded is set, a result outside the years 1
+// to 9999 is NULL.
 func addNanos(t arrow.DataType, sign int, bounded bool) Kernel {
 	return tryFixed2(t, func(v, d decimal128.Num) (decimal128.Num, bool) {
 		if sign < 0 {

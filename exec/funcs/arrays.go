@@ -41,7 +41,8 @@ func elementType(name string, args []Arg, i int) (arrow.DataType, error) {
 	return nil, badArg(name, i, "an array", args[i].Type)
 }
 
-// bindElementOf binds f(array, value): the value must convert to the type of the elements.
+// bindElementOf checks the arguments of a function f(array, value) and returns their casts and the element type. The value must be convertible to the
+// element type.
 func bindElementOf(name string, args []Arg) ([]arrow.DataType, arrow.DataType, error) {
 	if err := wantArgs(name, args, 2, 2); err != nil {
 		return nil, nil, err
@@ -86,7 +87,8 @@ func bindArrayPosition(args []Arg) (Bound, error) {
 	}}, err
 }
 
-// finderOf returns a function that returns the position, from 1, of the value of row i in the list of row i, or 0.
+// finderOf returns a function that searches the list in row i for the value in row i. The function returns the one-based position, or 0 if the value is
+// not found.
 func finderOf(list, value Vec) func(i int) int {
 	values, offset := listOf(list.Array)
 	nulls, text := nullsOf(value), false
@@ -139,7 +141,7 @@ func compareNullsFirst(values arrow.Array, a, b int32) int {
 	return vec.Compare(values, int(a), values, int(b))
 }
 
-// sortedBy appends the elements of list i in the order of compare.
+// sortedBy appends to take the indexes of the elements of list i, stably sorted by compare.
 func sortedBy(take []int32, offset func(int) (int, int), i int, compare func(a, b int32) int) []int32 {
 	base := len(take)
 	from, to := offset(i)
@@ -243,7 +245,7 @@ func bindArrayRemove(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// bindArraySlice returns an empty array if the slice goes beyond the end, as Hive does.
+// bindArraySlice binds array_slice. As in Hive, the result is an empty array if the slice extends past the end of the array.
 func bindArraySlice(args []Arg) (Bound, error) {
 	if err := wantArgs("array_slice", args, 3, 3); err != nil {
 		return Bound{}, err

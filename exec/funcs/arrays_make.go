@@ -11,7 +11,7 @@ import (
 // maxSequence is the largest number of elements of a sequence.
 const maxSequence = 1_000_000
 
-// series is a function that generates an array of values in equal steps.
+// series describes a SQL function, such as sequence, that generates an array of evenly spaced values.
 type series struct {
 	name string
 	most int64 // elements
@@ -148,7 +148,7 @@ func (f series) bindTimes(args []Arg) (Bound, error) {
 	return bound, nil
 }
 
-// leadsAway reports whether the step of row i has the wrong direction to get from the start time to the end time.
+// leadsAway reports whether the step in row i has the wrong sign, so that a sequence from the start time would never reach the end time.
 func leadsAway(args []Vec, i int, from, to decimal128.Num) bool {
 	sign := 1
 	if len(args) > 2 && isYearMonth(args[2].DataType()) {
@@ -209,7 +209,7 @@ func bindZip(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// zippedLists holds the elements of several columns of lists, side by side.
+// zippedLists holds the elements of several list columns, aligned by position within each row.
 type zippedLists struct {
 	elems [][]int32 // per list: the index of its value at each position, or -1
 	row   []int32   // the row of each place
@@ -217,14 +217,15 @@ type zippedLists struct {
 	valid []bool
 }
 
-// zipLists combines lists by position. The result is as long as the longest list of a row, and NULL if one of them is NULL.
+// zipLists aligns the elements of several list columns by position. In each row, the result is as long as the longest list, and is NULL if any of the
+// lists is NULL.
 func zipLists(c *Ctx, lists []Vec, n int) zippedLists {
 	strict := strictValidity(c.Mem, n, lists...)
 	defer strict.release()
 	return zipRows(c, lists, n, &strict)
 }
 
-// zipRows is zipLists with NULL for the rows that are NULL in rows. In other rows, a list that is NULL is empty.
+// zipRows is like zipLists, but the validity passed as rows determines which results are NULL. In the other rows, a NULL list is treated as empty.
 func zipRows(c *Ctx, lists []Vec, n int, rows *validity) zippedLists {
 	z := zippedLists{elems: make([][]int32, len(lists)), ends: make([]int32, n), valid: make([]bool, n)}
 	for _, a := range lists {
@@ -262,7 +263,7 @@ func zipRows(c *Ctx, lists []Vec, n int, rows *validity) zippedLists {
 	return z
 }
 
-// columns returns the elements of each of the lists that were zipped.
+// columns returns one Arrow array for each zipped list column, with its elements in the aligned order.
 func (z zippedLists) columns(c *Ctx, lists []Vec) []arrow.Array {
 	columns := make([]arrow.Array, len(lists))
 	for k, a := range lists {
@@ -272,7 +273,8 @@ func (z zippedLists) columns(c *Ctx, lists []Vec) []arrow.Array {
 	return columns
 }
 
-// ZipElements is the name of a table function that only plans use: posexplode of several arrays side by side, with NULL where one has ended.
+// ZipElements is the name of an internal table function that occurs only in plans. It works like posexplode over several arrays in parallel, and pads
+// the shorter arrays with NULL.
 const ZipElements = "zip elements"
 
 var zipElements = []Table{{Name: ZipElements, Bind: func(args []Arg) (TableBound, error) {

@@ -92,8 +92,8 @@ func bindArrayNgrams(args []Arg) (Bound, error) {
 	}), nil
 }
 
-// arraysOfParts binds a function of an array and a number that returns arrays of the array's elements. The callback each calls add once per result
-// array, with the positions of its elements.
+// arraysOfParts binds a function that takes an array and a number and returns an array of subarrays. The callback, each, must call add once per subarray
+// with the positions of its elements in the input array.
 func arraysOfParts(inner arrow.DataType, casts []arrow.DataType, each func(size, n int, add func(places []int)) error) Bound {
 	t := datatype.Array(inner)
 	return Bound{Casts: casts, Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
@@ -272,7 +272,7 @@ func placeOfKey(keys arrow.Array, from, to int64, others arrow.Array, i int) int
 	return -1
 }
 
-// sortParams implements Params for array_sort(a, (x, y) -> -1, 0 or 1).
+// sortParams returns the parameter types of the comparator lambda in array_sort(a, (x, y) -> …). It implements Scalar.Params.
 func sortParams(args []Arg, i, _ int) ([]arrow.DataType, error) {
 	if i != 1 {
 		return nil, diag.Errorf(diag.Type, "array_sort takes an array and one lambda, array_sort(a, (x, y) -> …)")
@@ -322,8 +322,8 @@ func bindSortBy(args []Arg) (Bound, error) {
 	}}, err
 }
 
-// runMerger merges the sorted runs of all rows in lockstep, with one comparison per pair of runs in each step, because a lambda is evaluated for many
-// values at a time.
+// runMerger performs a merge sort of the arrays of all rows in lockstep. Each step makes one comparison for every pair of sorted runs, because the
+// comparator lambda is evaluated for many values at a time.
 type runMerger struct {
 	x     exploded
 	elem  []int32 // the elements in the order so far
@@ -331,7 +331,7 @@ type runMerger struct {
 	pairs []runPair
 }
 
-// runPair is two adjacent runs. The elements from left to middle and from right to end have not been merged yet.
+// runPair is a pair of adjacent sorted runs that are being merged. The elements in [left, middle) and [right, end) have not been merged yet.
 type runPair struct {
 	left, middle, right, end int32 // places in elem
 	out                      int32 // the next place in runMerger.out
@@ -356,7 +356,8 @@ func (m *runMerger) begin(width int32) bool {
 	return len(m.pairs) > 0
 }
 
-// heads returns the next elements of each pair that is still being merged. If there are none, the round is over.
+// heads returns the next two elements to compare, and the row, for each pair of runs that is still being merged. If the results are empty, the merge
+// round is complete.
 func (m *runMerger) heads() (left, right, rows []int32) {
 	for _, p := range m.pairs {
 		left, right, rows = append(left, m.elem[p.left]), append(right, m.elem[p.right]), append(rows, p.row)
@@ -367,7 +368,8 @@ func (m *runMerger) heads() (left, right, rows []int32) {
 	return left, right, rows
 }
 
-// step takes the smaller head of each pair; signs[i] is above 0 if that is the head of the right run. Pairs that are done are dropped.
+// step moves the smaller of the two leading elements of each pair of runs to the output. signs[i] is positive if the right run of pair i has the smaller
+// element. Pairs that are fully merged are removed.
 func (m *runMerger) step(signs []int64) {
 	open := m.pairs[:0]
 	for i, p := range m.pairs {

@@ -53,8 +53,8 @@ func bindListOf(name string, args []Arg, pick func(values arrow.Array) func(take
 	}}, nil
 }
 
-// bindRange binds a function of an array and some integers. part returns the range of elements that the result keeps, given the size of the array and
-// the integers.
+// bindRange binds a function that takes an array and integer arguments and returns a slice of the array. numbers is the count of integer arguments. The
+// callback part computes the range of elements to keep from the size of the array and those arguments.
 func bindRange(name string, args []Arg, numbers int, part func(size int64, arg func(k int) int64) (from, to int64, err error)) (Bound, error) {
 	if err := wantArgs(name, args, numbers+1, numbers+1); err != nil {
 		return Bound{}, err
@@ -185,8 +185,9 @@ func splitToMap(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})
 }
 
-// sortElements implements ORDER BY in an aggregate. It returns the first fields of an array of structs, sorted by the other fields. A constant says
-// how to sort by each field: a or d for ascending or descending, then f or l for NULLs first or last. An n at the end leaves NULLs out.
+// sortElements is the internal function that implements ORDER BY inside an aggregate. It sorts an array of structs by all fields but the first, and
+// returns an array of the first fields. A constant string gives two letters per sort field: "a" or "d" for ascending or descending, then "f" or "l" for
+// NULLs first or last. A final "n" omits NULLs from the result.
 var sortElements = []Scalar{{Name: "sort elements", Bind: func(args []Arg) (Bound, error) {
 	how, _ := constText(args, 1)
 	l, ok := args[0].Type.(*arrow.ListType)
@@ -214,7 +215,8 @@ var sortElements = []Scalar{{Name: "sort elements", Bind: func(args []Arg) (Boun
 	}}, nil
 }}}
 
-// fieldOrder compares structs by their fields from the second on. how is the constant of sortElements.
+// fieldOrder returns a function that compares two structs by all fields but the first. how gives the sort directions, in the format described at
+// sortElements.
 func fieldOrder(fields *array.Struct, how string) func(a, b int32) int {
 	type key struct {
 		values                       arrow.Array

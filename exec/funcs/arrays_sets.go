@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// These functions decide which elements of the first array a set function keeps, by whether the second array has them.
+// These functions decide whether a set function keeps an element of its first array, given whether the second array contains that element.
 func keepFirst(bool) bool      { return true }
 func keepAbsent(in bool) bool  { return !in }
 func keepPresent(in bool) bool { return in }

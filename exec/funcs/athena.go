@@ -78,7 +78,7 @@ func strictBind(t arrow.DataType, k Kernel, params ...param) bindFunc {
 	return strict("function", "", t, k, params...).Bind
 }
 
-// defaulting wraps bind to supply a default, the constant text as type t, when the last of n arguments is missing.
+// defaulting wraps bind, a function of n arguments, so that the last argument is optional. Its default is the constant given by text, with type t.
 func defaulting(n int, t arrow.DataType, text string, bind bindFunc) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		if len(args) != n-1 {
@@ -138,7 +138,7 @@ func orFail(k Kernel, problem string) Kernel {
 	}
 }
 
-// formatSome is Sprintf for a format that may not use all arguments.
+// formatSome is a minimal Sprintf for string arguments and the verbs %[n]s and %[n]q. Unlike Sprintf, it allows the format to leave arguments unused.
 func formatSome(format string, texts []any) string {
 	for i, t := range texts {
 		mark := "%[" + itoa(i+1) + "]"
@@ -244,7 +244,8 @@ func Guarded(t arrow.DataType, k Kernel) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) { return part(c, args, 0, n) }
 }
 
-// splitByText splits at a literal string, not at a pattern. The optional third argument is the maximum number of parts.
+// splitByText is the kernel of Athena's split, whose delimiter is a literal string rather than a regular expression. The optional third argument is the
+// maximum number of parts.
 func splitByText(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s, d := stringsOf(args[0]), stringsOf(args[1])
 	if len(args) == 2 && !args[0].Const && args[1].Const && !args[1].Null(0) && len(d.at(0)) == 1 {
@@ -264,12 +265,13 @@ func splitByText(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})
 }
 
-// withRegex binds a kernel whose second argument is a pattern.
+// withRegex binds a string function whose second argument is a regular expression.
 func withRegex(k regexKernel, params ...param) bindFunc {
 	return regexFunc("regexp_extract", "", datatype.String, k, params...).Bind
 }
 
-// regexpFind returns the whole match, or the group given by the third argument. Without a match it returns NULL.
+// regexpFind is the kernel of Athena's regexp_extract. It returns the whole match, or the group given by the third argument, and NULL if there is no
+// match.
 func regexpFind(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
 	s, pattern := stringsOf(args[0]), stringsOf(args[1])
 	return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
@@ -319,7 +321,7 @@ func bindAthenaSubstr(args []Arg) (Bound, error) {
 	return b, nil
 }
 
-// digestOf binds a hash function that returns bytes. Hive's function of this name returns hexadecimal digits.
+// digestOf binds the named hash function so that it returns binary. Hive's function of the same name returns hexadecimal digits.
 func digestOf(name string) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		b, err := hiveScalar(name).Bind(args)
@@ -356,7 +358,7 @@ func hexValue(b byte) byte {
 	return b | 0x20 - 'a' + 10
 }
 
-// percentPattern compiles a pattern of date_format and date_parse.
+// percentPattern compiles a MySQL-style pattern, such as %Y-%m-%d, for date_format and date_parse.
 func percentPattern(name, pattern string) compiled {
 	return compileAs(name, pattern, javatime.NewMySQL)
 }

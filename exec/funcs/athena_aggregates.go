@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 )
 
-// athenaAggregates are the aggregates with another meaning in Athena's dialect.
+// athenaAggregates lists the aggregates that behave differently in the Athena dialect.
 var athenaAggregates = []Aggregate{
 	{Name: dialect.Athena.Functions + "stddev", Bind: hiveAggregate("stddev_samp")},
 	{Name: dialect.Athena.Functions + "variance", Bind: hiveAggregate("var_samp")},
@@ -47,8 +47,8 @@ func hiveAggregate(name string) func(args []Arg) (AggBound, error) {
 	}
 }
 
-// percentileAsIs binds a percentile that is one of the values; the type is bigint for integers. place returns the index of the value for percentile
-// p of n values.
+// percentileAsIs binds a percentile aggregate that returns one of the input values instead of interpolating. For integer input, the result is bigint.
+// The callback place returns the index of percentile p among n sorted values.
 func percentileAsIs(name string, args []Arg, place func(p float64, n int64) int64) (AggBound, error) {
 	pick := func(p float64, n int64, at func(i int64) float64) float64 { return at(place(p, n)) }
 	b, err := bindPercentile(name, args, pick)
@@ -62,7 +62,7 @@ func percentileAsIs(name string, args []Arg, place func(p float64, n int64) int6
 	return recast(b, to), nil
 }
 
-// recast returns b with results cast to type to.
+// recast returns b with its results cast to the given type.
 func recast(b AggBound, to arrow.DataType) AggBound {
 	k := castKernel(b.Type, to)
 	if k == nil || datatype.Equal(b.Type, to) {

@@ -92,7 +92,7 @@ func ieee[T floating](op string, t arrow.DataType) Kernel {
 	return foldKernel(t, divideLoop[T], nil)
 }
 
-// checked returns the kernel of the integer operator op. The result is NULL on overflow.
+// checked returns the kernel of the integer operator op with overflow checking. The result is NULL on overflow.
 func checked[T integer](op string, t arrow.DataType) Kernel {
 	switch op {
 	case "+":
@@ -118,7 +118,7 @@ func wideDecimal(t arrow.DataType) arrow.DataType {
 	return datatype.Decimal(intWidth(t), 0)
 }
 
-// athenaDecimal returns the type of a op b.
+// athenaDecimal returns the result type of the operator op for decimals of types a and b, by Trino's rules.
 func athenaDecimal(op string, a, b arrow.DataType) arrow.DataType {
 	p1, s1 := precision(a)
 	p2, s2 := precision(b)
@@ -184,7 +184,7 @@ func athenaTimeArith(op string, a, b arrow.DataType) (Bound, bool) {
 	return Bound{}, false
 }
 
-// timesInterval multiplies an interval by a number, or divides it.
+// timesInterval binds the multiplication of an interval by a number, or the division if divide is set.
 func timesInterval(a, b arrow.DataType, divide bool) Bound {
 	bound := Bound{Casts: []arrow.DataType{a, datatype.Double}, Type: a}
 	scale := func(v, n float64) float64 {
@@ -230,7 +230,7 @@ func bindSubscript(args []Arg) (Bound, error) {
 	return b, err
 }
 
-// checkedElement is listElement that fails if the index is outside the array.
+// checkedElement is like listElement with one-based indexes, but its kernel returns an error if the index is outside the array.
 func checkedElement(t arrow.DataType) Kernel {
 	k := listElement(t, true)
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {

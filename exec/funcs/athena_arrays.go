@@ -100,7 +100,7 @@ func bindRepeatArray(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// bindConcatArrays binds a || b for strings, and for arrays, where one operand can be a single element.
+// bindConcatArrays binds a || b, which concatenates strings or arrays. For arrays, one operand can be a single element.
 func bindConcatArrays(args []Arg) (Bound, error) {
 	at := slices.IndexFunc(args, func(a Arg) bool { return a.Type.ID() == arrow.LIST })
 	if at < 0 {

@@ -142,7 +142,7 @@ func parseTruth(b []byte) (v, ok bool) {
 	return false, false
 }
 
-// then applies k to the result of first.
+// then returns a kernel that runs first and passes its result to k.
 func then(first, k Kernel) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		out, err := first(c, args, n)
@@ -154,7 +154,7 @@ func then(first, k Kernel) Kernel {
 	}
 }
 
-// roundedTo rounds numbers to an integer type, half away from zero. The result is NULL if it does not fit.
+// roundedTo returns a kernel that rounds numbers to an integer type, half away from zero. The result is NULL if it does not fit.
 func roundedTo(from, to arrow.DataType) Kernel {
 	var number Kernel
 	bits := to.(arrow.FixedWidthDataType).BitWidth()

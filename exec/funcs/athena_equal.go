@@ -8,8 +8,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// athenaEqual implements = for arrays, maps and rows, and the operators that compare the same way. A nested NULL is unknown, so the result is NULL
-// unless another part differs. IS DISTINCT FROM, GROUP BY and DISTINCT treat NULLs as equal, as in the Hive dialect.
+// athenaEqual implements = and the operators based on it, such as nullif, for arrays, maps and rows. A nested NULL is unknown, so the result is NULL
+// unless some other element differs. IS DISTINCT FROM, GROUP BY and DISTINCT treat NULLs as equal, as in the Hive dialect.
 var athenaEqual = []Scalar{
 	{Name: "=", Bind: func(args []Arg) (Bound, error) {
 		b, err := bindCompare("=")(args)
@@ -28,7 +28,7 @@ var athenaEqual = []Scalar{
 	}},
 }
 
-// equalParts compares two arguments of the same nested type.
+// equalParts is the kernel of Athena's = for two arguments of the same nested type.
 func equalParts(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	o := newBools(c, n, args...)
 	a, b := args[0], args[1]
@@ -46,7 +46,8 @@ func equalParts(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return o.finish(), nil
 }
 
-// likeness is the result of a comparison. The values are in order of precedence: a difference outweighs a NULL.
+// likeness is the three-valued result of an equality test: equal, unknown (because of a NULL) or different. When the results for several elements are
+// combined, the greatest wins, so a difference takes precedence over a NULL.
 type likeness int
 
 const (

@@ -86,7 +86,7 @@ func parseJSONPlace(path string) (jsonPlace, error) {
 	return place, nil
 }
 
-// find returns the value at p in doc. ok is false if there is none, or if doc is malformed before that place.
+// find returns the span of the JSON value at path p in doc. It returns false if there is no such value, or if doc is malformed before that value.
 func (p jsonPlace) find(doc []byte) (span, bool) {
 	s := jsonScanner{b: doc}
 	for _, name := range p {
@@ -159,7 +159,7 @@ func bindAtPath(name string, t arrow.DataType, write func(w *jsonWriter, dst, do
 	}
 }
 
-// placeArg is a path given as the second argument of a function. It is parsed only once if it is constant.
+// placeArg is the JSON path argument of a function, which is its second argument. A constant path is parsed only once.
 type placeArg struct {
 	constant bool
 	place    jsonPlace
@@ -192,7 +192,8 @@ func (p placeArg) of(v Vec) func(i int) (jsonPlace, error) {
 	}
 }
 
-// scalarAsWritten appends a string without quotes, or a number, true or false unchanged. It returns false for other values.
+// scalarAsWritten appends the JSON scalar v as plain text: a string unquoted and unescaped, and a number, true or false unchanged. It returns false for
+// null, objects and arrays.
 func scalarAsWritten(dst, v []byte) ([]byte, bool) {
 	switch v[0] {
 	case '"':
@@ -214,7 +215,7 @@ func sortedJSON(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})(c, args, n)
 }
 
-// jsonSize returns the number of members or elements of a value, and 0 for other values.
+// jsonSize returns the number of members of a JSON object or elements of a JSON array, and 0 for a scalar.
 func jsonSize(doc []byte, v span) int64 {
 	n := int64(0)
 	s := jsonScanner{b: doc[:v.to], i: v.from}
@@ -258,7 +259,8 @@ func bindJSONSize(args []Arg) (Bound, error) {
 	}}, err
 }
 
-// jsonElement computes json_array_get(json, i), counted from 0, or from the end if i is negative. As in Trino, a string loses its quotes.
+// jsonElement is the kernel of json_array_get(json, i). The index is zero-based, and a negative index counts from the end. As in Trino, a string element
+// is returned without its quotes.
 func jsonElement(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	docs, index := bytesOf(args[0]), fixedOf[int64](args[1])
 	var w jsonWriter

@@ -14,7 +14,7 @@ var athenaMaps = []Scalar{
 	{Name: "multimap_from_entries", Bind: bindMultimap},
 }
 
-// bindMapJoin binds map_join(array of maps): one map with all pairs. If a key occurs several times, the last pair wins.
+// bindMapJoin binds map_join, which merges an array of maps into one map. If a key occurs several times, the last value wins.
 func bindMapJoin(args []Arg) (Bound, error) {
 	if err := wantArgs("map_concat", args, 1, 1); err != nil {
 		return Bound{}, err
@@ -52,7 +52,7 @@ func bindMapJoin(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// bindMultimap binds multimap_from_entries(array of rows of two fields): a map from each first field to the array of its second fields.
+// bindMultimap binds multimap_from_entries, which takes an array of (key, value) rows and returns a map from each key to the array of its values.
 func bindMultimap(args []Arg) (Bound, error) {
 	const name = "multimap_from_entries"
 	if err := wantArgs(name, args, 1, 1); err != nil {

@@ -20,8 +20,8 @@ var athenaRounding = []Scalar{
 	{Name: "sign", Bind: ofOwnType("sign", signOf, func(v, _ int64) (int64, bool) { return int64(order(v, 0)), true })},
 }
 
-// ofOwnType binds a function of one number whose result keeps the argument's type, unlike that of the Hive function of the same name. The callbacks
-// double and integer compute it; decimals use Hive's implementation.
+// ofOwnType binds a numeric function of one argument whose result has the argument's type, unlike the Hive function of the same name. The callbacks
+// named double and integer compute the result for floating-point and integer arguments. Decimals use Hive's implementation.
 func ofOwnType(name string, double func(float64) float64, integer func(v, _ int64) (int64, bool)) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		if len(args) != 1 {
@@ -47,7 +47,8 @@ func ofOwnType(name string, double func(float64) float64, integer func(v, _ int6
 	}
 }
 
-// ofInteger binds f for a first argument of the integer type t. If there are two arguments, f receives the second as d.
+// ofInteger binds f as a function whose first argument and result have the integer type t. args is the number of arguments; if it is 2, f receives the
+// second argument as d.
 func ofInteger(name string, t arrow.DataType, args int, f func(v, d int64) (int64, bool)) Bound {
 	var k Kernel
 	switch t.ID() {
@@ -140,7 +141,7 @@ func bindAthenaRound(args []Arg) (Bound, error) {
 	return hiveScalar("round").Bind(args)
 }
 
-// roundBinary rounds v to d digits after the point.
+// roundBinary rounds v to d digits after the decimal point, using floating-point arithmetic.
 func roundBinary(v float64, d int64) float64 {
 	scale := math.Pow(10, float64(d))
 	r := math.Floor(math.Abs(v)*scale+0.5) / scale

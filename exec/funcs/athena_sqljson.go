@@ -20,7 +20,8 @@ var sqlJSON = []Scalar{
 	{Name: JSONByPath, Bind: bindJSONByPath},
 }
 
-// bindJSONMade binds a constructor of a JSON object, from alternating names and values, or of a JSON array, from values.
+// bindJSONMade binds json_object, which takes alternating names and values, or json_array, which takes values. open and shut are the brackets that
+// enclose the result.
 func bindJSONMade(name string, open, shut byte) bindFunc {
 	object := open == '{'
 	return func(args []Arg) (Bound, error) {

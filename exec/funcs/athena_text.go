@@ -75,7 +75,7 @@ func appendShortNumber(dst []byte, v float64) []byte {
 	return append(strconv.AppendFloat(dst, math.Round(v*scale)/scale, 'f', -1, 64), units[unit]...)
 }
 
-// bindReplaceByLambda binds regexp_replace(s, p, x -> …). The lambda gets the groups of each match as an array.
+// bindReplaceByLambda binds regexp_replace(s, p, x -> …). The lambda receives the capture groups of each match as an array.
 func bindReplaceByLambda(args []Arg) (Bound, error) {
 	if len(args) != 3 || args[2].Lambda == nil {
 		return defaulting(3, datatype.String, "", hiveBind("regexp_replace"))(args)

@@ -18,7 +18,8 @@ var athenaURLs = []Scalar{
 	{Name: "url_extract_parameter", Bind: strictBind(datatype.String, urlParameter(parseURI), anyText, anyText)},
 }
 
-// ofURI binds a function that returns a percent-decoded part of a URI. A + is left unchanged, and so is a part with a stray %.
+// ofURI binds a function that returns a percent-decoded component of a URI. A plus sign is not decoded. A component with an invalid percent escape is
+// returned unchanged.
 func ofURI(part func(u *url) string) bindFunc {
 	return strictBind(datatype.String, urlRows(parseURI, func(dst []byte, u *url) ([]byte, bool) {
 		if out, ok := appendPercentDecoded(dst, part(u), '+'); ok {
@@ -28,7 +29,8 @@ func ofURI(part func(u *url) string) bindFunc {
 	}), anyText)
 }
 
-// parseURI splits a URL or the target of a request. A string that contains spaces is accepted as a target only if it begins with a slash.
+// parseURI splits a URL or an HTTP request target into its components. A string that contains spaces is accepted as a request target only if it begins
+// with a slash.
 func parseURI(s string) (u url, ok bool) {
 	s = strings.TrimSpace(s)
 	if u, ok = parseURL(s); ok {

@@ -39,7 +39,8 @@ var athenaZoned = []Scalar{
 
 func isTZ(t arrow.DataType) bool { _, ok := t.(*datatype.TimestampTZType); return ok }
 
-// aZoned accepts dates and timestamps. Those without a zone get the session's.
+// aZoned is a parameter that accepts dates and timestamps and casts them to timestamp with time zone. A value without a zone gets the session's time
+// zone.
 var aZoned = param{what: "a timestamp", cast: func(t arrow.DataType) arrow.DataType {
 	if isMoment(t) || isVoid(t) {
 		return datatype.TimestampTZ
@@ -62,7 +63,7 @@ func (z *zoneCache) get(name []byte) *time.Location {
 	return z.zone
 }
 
-// castZoned returns the kernel of a cast from or to a timestamp with its own zone, or nil if there is no such cast.
+// castZoned returns the kernel of a cast from or to timestamp with time zone, or nil if there is no such cast.
 func castZoned(from, to arrow.DataType) Kernel {
 	switch {
 	case isTZ(to):
@@ -79,7 +80,7 @@ func castZoned(from, to arrow.DataType) Kernel {
 	return nil
 }
 
-// castToZoned casts to a timestamp with time zone. Only string input is rounded to the precision of to.
+// castToZoned returns the kernel of a cast to timestamp with time zone. It rounds to the precision of the target type only if the input is a string.
 func castToZoned(from, to arrow.DataType) Kernel {
 	switch {
 	case datatype.IsText(from):
@@ -99,7 +100,8 @@ func zonedToFixed[R arrow.FixedWidthType](to arrow.DataType, f func(datatype.Zon
 	return textToFixed(to, func(b []byte) (R, bool) { return f(datatype.SplitZoned(b)), true })
 }
 
-// fixedToZoned returns a kernel that produces timestamps in the session's zone. instant receives a value and that zone.
+// fixedToZoned returns a kernel that converts fixed-width values to timestamps with the session's time zone. The callback instant converts one value to
+// a point in time, given that zone.
 func fixedToZoned[A arrow.FixedWidthType](to arrow.DataType, instant func(A, *time.Location) decimal128.Num) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		return fixedToText(to, func(dst []byte, v A) []byte {
@@ -108,7 +110,8 @@ func fixedToZoned[A arrow.FixedWidthType](to arrow.DataType, instant func(A, *ti
 	}
 }
 
-// textToZoned returns a kernel for parse, which returns the local time and the name of its zone, or no name for the session's zone.
+// textToZoned returns a kernel that converts strings to timestamps with time zone. The callback parse returns the local time and the zone name; an empty
+// name means the session's time zone.
 func textToZoned(to arrow.DataType, parse func([]byte) (decimal128.Num, []byte, bool)) Kernel {
 	digits := digitsOr(to)
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
@@ -130,7 +133,7 @@ func textToZoned(to arrow.DataType, parse func([]byte) (decimal128.Num, []byte, 
 // nanosTZ is the type that the functions whose names end in _nanos return.
 var nanosTZ = datatype.WithDigits(datatype.TimestampTZ, datatype.StoredDigits)
 
-// bindFromISO binds a function that reads ISO 8601 as type to. It drops fractional digits beyond the precision of to.
+// bindFromISO binds a function that parses an ISO 8601 string as the given timestamp type. Fractional digits beyond that type's precision are dropped.
 func bindFromISO(to arrow.DataType) bindFunc {
 	unit := datatype.DigitUnit(digitsOr(to))
 	k := textToZoned(to, func(b []byte) (decimal128.Num, []byte, bool) {
@@ -181,8 +184,8 @@ func parseISO(b []byte) (ts decimal128.Num, zone []byte, ok bool) {
 	return ts, zone, ok && bytes.IndexByte(zone, '/') < 0
 }
 
-// bindInZone binds a function of a time and a zone. The result is the same point in time in that zone. With local set, it is the point in time at
-// which the clock of the zone shows the same local time.
+// bindInZone binds a function that takes a timestamp and a time zone, and returns the same point in time in that zone. If local is set, it keeps the
+// wall-clock time instead and attaches the zone to it.
 func bindInZone(name string, local bool) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		if !local && len(args) > 0 && datatype.IsTimeOfDay(args[0].Type) {
@@ -295,7 +298,7 @@ func bindFromSeconds(args []Arg) (Bound, error) {
 	}}, err
 }
 
-// offsetZones returns a function that returns the zone of row i, which is the given hours and minutes ahead of UTC.
+// offsetZones returns a function that returns the fixed-offset time zone for row i, whose offset from UTC is given by hours and minutes.
 func offsetZones(hours, minutes Vec) func(i int) (*time.Location, error) {
 	const most = 14 * 60 // minutes, as in Trino
 	h, m := fixedOf[int64](hours), fixedOf[int64](minutes)
@@ -311,7 +314,7 @@ func offsetZones(hours, minutes Vec) func(i int) (*time.Location, error) {
 	}
 }
 
-// bindOffsetPart binds a function for a part of the offset from UTC of a timestamp or time.
+// bindOffsetPart binds a function that returns a component, such as the hours, of the UTC offset of a timestamp or time.
 func bindOffsetPart(name string, part func(offset int32) int32) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		if len(args) == 1 && isTimeTZ(args[0].Type) {
@@ -339,19 +342,20 @@ func bindZoneName(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.String, Kernel: k}, err
 }
 
-// ofOwnClock binds a function whose result and whose argument at index at are times. For a time with its own zone, the function operates on the local
-// time in that zone.
+// ofOwnClock adapts bind, a function that takes and returns a timestamp, to accept a timestamp with time zone as args[at]. The function then operates on
+// the local time in that value's zone.
 func ofOwnClock(at int, bind bindFunc) bindFunc {
 	return zonedResult(at, bind, datatype.Zoned.Local, fromLocal)
 }
 
-// ofInstant is ofOwnClock for functions that add fixed durations, such as hours, which do not depend on clock changes.
+// ofInstant is like ofOwnClock, but the function operates on the point in time. It is for functions that add fixed durations, such as hours, which must
+// not be affected by daylight saving changes.
 func ofInstant(at int, bind bindFunc) bindFunc {
 	return zonedResult(at, bind, datatype.Zoned.Instant, func(v decimal128.Num, _ *time.Location) decimal128.Num { return v })
 }
 
-// zonedResult adapts bind to accept a timestamp with time zone as the argument at index at. The function in converts the argument to a timestamp, and
-// out converts the result back to an instant.
+// zonedResult adapts bind to accept a timestamp with time zone as args[at]. The callback named in converts that argument to a plain timestamp, and the
+// callback named out converts the result back to a point in time.
 func zonedResult(at int, bind bindFunc, in func(datatype.Zoned) decimal128.Num, out func(decimal128.Num, *time.Location) decimal128.Num) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		if at >= len(args) || !isTZ(args[at].Type) {
@@ -393,7 +397,8 @@ func zonedResult(at int, bind bindFunc, in func(datatype.Zoned) decimal128.Num, 
 	}
 }
 
-// ofDays wraps bind, a function of a unit and times, to reject units shorter than a day when all the times are dates.
+// ofDays wraps bind, a function that takes a time unit and dates or timestamps. The wrapper rejects units shorter than a day if all of those arguments
+// are dates.
 func ofDays(name string, bind bindFunc) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		dates, others := 0, 0
@@ -427,7 +432,7 @@ func bindAthenaDateAdd(args []Arg) (Bound, error) {
 	return withDigitsOf(b, t, 2, args[2].Type), err
 }
 
-// bindAddToZoned binds date_add(unit, n, t) for a t that may have its own zone.
+// bindAddToZoned binds date_add(unit, n, t), where t may be a timestamp with time zone.
 func bindAddToZoned(args []Arg) (Bound, error) {
 	bind := ofDays("date_add", hiveBind("date_add"))
 	if len(args) != 3 || !isTZ(args[2].Type) {

@@ -60,7 +60,7 @@ var xxhash64 = strictBind(datatype.Binary, mapText(datatype.Binary, func(dst, v 
 	return binary.BigEndian.AppendUint64(dst, xxhash.Sum64(v))
 }), onlyBytes)
 
-// hmacOf returns the entry of an HMAC function of a message and a key. The key is usually constant.
+// hmacOf returns the definition of a SQL function that computes the HMAC of a message with a key. It is optimized for the usual case of a constant key.
 func hmacOf(name, doc string, digest func() hash.Hash) Scalar {
 	return strict(name, doc, datatype.Binary, func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		x, keys := bytesOf(args[0]), bytesOf(args[1])
@@ -77,7 +77,7 @@ func hmacOf(name, doc string, digest func() hash.Hash) Scalar {
 	}, onlyBytes, onlyBytes)
 }
 
-// fromBytes returns the entry of a function that decodes a value from exactly size bytes.
+// fromBytes returns the definition of a SQL function that decodes a value from a binary argument of exactly size bytes.
 func fromBytes[R arrow.FixedWidthType](name, doc string, t arrow.DataType, size int, f func([]byte) R) Scalar {
 	return strict(name, doc, t, func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o, b := newFixed[R](c, t, n, args[0]), bytesOf(args[0])

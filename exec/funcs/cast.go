@@ -68,8 +68,8 @@ func castKernel(from, to arrow.DataType) Kernel {
 	return castToTime(from, to)
 }
 
-// castInside makes the kernel of b cast the first n arguments itself. It is for functions whose result depends on the types before those casts, which a
-// worker would otherwise not see.
+// castInside moves the casts of the first n arguments into the kernel of b. It is for functions whose result depends on the argument types before those
+// casts. A worker binds the function again, and would otherwise see only the types after the casts.
 func castInside(b Bound, args []Arg, n int) (Bound, error) {
 	casts := make([]Kernel, n)
 	for i := range casts {
@@ -95,7 +95,7 @@ func castInside(b Bound, args []Arg, n int) (Bound, error) {
 	return b, nil
 }
 
-// relabelKernel returns the stored values of its argument as type t.
+// relabelKernel returns a kernel that reinterprets its argument as type t without changing the stored values.
 func relabelKernel(t arrow.DataType) Kernel {
 	return func(_ *Ctx, args []Vec, _ int) (arrow.Array, error) { return datatype.Relabel(args[0].Array, t), nil }
 }
@@ -241,7 +241,7 @@ func decimalToDouble(v decimal128.Num, scale int) float64 {
 	return f
 }
 
-// decimalsToFloats is decimalToDouble for each value, without a call for those that a double holds exactly.
+// decimalsToFloats converts each value as decimalToDouble does. It avoids the call for values whose unscaled integer a double can represent exactly.
 func decimalsToFloats[R floating](out []R, in []decimal128.Num, scale int) {
 	out, unit := out[:len(in)], math.Pow10(scale)
 	for i, v := range in {
@@ -319,7 +319,7 @@ func castToDecimal(from, to arrow.DataType) Kernel {
 	return nil
 }
 
-// boolToFixed returns a kernel that maps true to the value one and false to 0.
+// boolToFixed returns a kernel that maps false to 0 and true to the value passed as the parameter one.
 func boolToFixed[R arrow.FixedWidthType](t arrow.DataType, one R) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[R](c, t, n, args[0])

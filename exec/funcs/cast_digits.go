@@ -37,7 +37,7 @@ func castToDigits(from, to arrow.DataType) Kernel {
 	return then(k, rounded(to))
 }
 
-// rounded returns a kernel that rounds timestamps to the precision of the type to. The timestamps have a zone if that type has one.
+// rounded returns a kernel that rounds timestamps to the precision of the given type. Its input must have a time zone if that type has one.
 func rounded(to arrow.DataType) Kernel {
 	digits := digitsOr(to)
 	if !isTZ(to) {
@@ -55,8 +55,9 @@ func rounded(to arrow.DataType) Kernel {
 	}
 }
 
-// withDigitsOf gives the result of b, if it is a timestamp, the precision that t declares. The precision comes from the argument at index at, whose type
-// is arg. A cast of that argument preserves its precision, because a worker rebinds the function from the types after the casts.
+// withDigitsOf gives the result of b, if it is a timestamp, the fractional-second precision that t declares. That precision originates from the
+// function's argument at the given index, whose type is arg. Any cast of that argument is changed to preserve the precision, because a worker rebinds
+// the function from the types after the casts.
 func withDigitsOf(b Bound, t arrow.DataType, at int, arg arrow.DataType) Bound {
 	if !isTimestamp(b.Type) && !isTZ(b.Type) {
 		return b
@@ -72,7 +73,7 @@ func withDigitsOf(b Bound, t arrow.DataType, at int, arg arrow.DataType) Bound {
 	return b
 }
 
-// keepingDigits binds a function whose result has the precision of the argument at index at.
+// keepingDigits wraps bind so that a timestamp result has the same fractional-second precision as args[at].
 func keepingDigits(at int, bind bindFunc) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		b, err := bind(args)
@@ -83,7 +84,8 @@ func keepingDigits(at int, bind bindFunc) bindFunc {
 	}
 }
 
-// shiftedType returns the type of a timestamp of type t plus an interval. A day-time interval can have any fractional-second precision.
+// shiftedType returns the result type of adding an interval to a timestamp of type t. A day-time interval can have any fractional-second precision, so
+// the result then declares none.
 func shiftedType(t, interval arrow.DataType) arrow.DataType {
 	if isDayTime(interval) {
 		return datatype.WithoutDigits(t)
@@ -91,7 +93,8 @@ func shiftedType(t, interval arrow.DataType) arrow.DataType {
 	return t
 }
 
-// WithRoomFor returns t with enough fractional-second precision, including in nested types, that casting values of type v to it does not round them.
+// WithRoomFor widens the fractional-second precision of t, including in nested types, so that values of type v can be cast to the result without
+// rounding.
 func WithRoomFor(t, v arrow.DataType) arrow.DataType {
 	if datatype.Equal(t, v) {
 		return t

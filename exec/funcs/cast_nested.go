@@ -8,10 +8,11 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// castNested casts arrays, maps and structs with the same structure part by part, and fields of structs by position.
+// castNested returns the kernel of a cast between arrays, maps or structs of the same shape. It casts each element, key and value, and matches struct
+// fields by position.
 func castNested(from, to arrow.DataType) Kernel { return castParts(from, to, castKernel) }
 
-// castParts is castNested with another cast for the parts.
+// castParts is like castNested, but calls cast to get the kernels for the elements, keys, values and fields.
 func castParts(from, to arrow.DataType, cast func(from, to arrow.DataType) Kernel) Kernel {
 	var children []Kernel
 	add := func(f, t arrow.DataType) bool {
@@ -53,7 +54,8 @@ func castParts(from, to arrow.DataType, cast func(from, to arrow.DataType) Kerne
 	}
 }
 
-// castChildren rebuilds d as type to with its parts cast. The caller releases it.
+// castChildren returns the nested Arrow array d converted to the given type, by applying one kernel to each child array. The caller must release the
+// result.
 func castChildren(c *Ctx, d arrow.ArrayData, to arrow.DataType, kernels []Kernel) (arrow.ArrayData, error) {
 	var parts []arrow.ArrayData
 	defer func() {

@@ -128,7 +128,8 @@ func inRange(v decimal128.Num) (decimal128.Num, bool) {
 	return v, v.GreaterEqual(lo) && v.LessEqual(hi)
 }
 
-// timestampToInt returns the seconds since 1970, rounded down. The timestamp is a local time of the session's zone.
+// timestampToInt returns a kernel that converts a timestamp to seconds since 1970, rounded down. It interprets the timestamp as a local time in the
+// session's time zone.
 func timestampToInt[R integer](to arrow.DataType) Kernel {
 	return zonedKernel(to, func(v decimal128.Num, z *time.Location) R {
 		sec, _ := datatype.SplitTimestamp(v)
@@ -136,7 +137,7 @@ func timestampToInt[R integer](to arrow.DataType) Kernel {
 	})
 }
 
-// dayOf returns the day of a timestamp.
+// dayOf returns the date of a timestamp, as days since 1970-01-01.
 func dayOf(v decimal128.Num) int32 {
 	sec, _ := datatype.SplitTimestamp(v)
 	d, _ := datatype.SplitSecond(sec)
@@ -146,7 +147,7 @@ func dayOf(v decimal128.Num) int32 {
 // midnight returns the timestamp at which a day begins.
 func midnight(day int32) decimal128.Num { return datatype.TimestampOf(int64(day)*86400, 0) }
 
-// zonedKernel returns a kernel for f, which gets the session's time zone.
+// zonedKernel returns a kernel that calls f with each value and the session's time zone.
 func zonedKernel[A, R arrow.FixedWidthType](to arrow.DataType, f func(A, *time.Location) R) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		return mapFixed(to, func(v A) R { return f(v, c.Session.Zone) })(c, args, n)
@@ -160,8 +161,8 @@ func toLocal(v decimal128.Num, zone *time.Location) decimal128.Num {
 	return datatype.TimestampOf(sec+int64(offset), nano)
 }
 
-// fromLocal returns the instant at which clocks in zone show v. If they show v twice, it returns the first instant. If they skip v, it moves v
-// forward by the gap, as java.time does.
+// fromLocal converts v, a local time in zone, to a point in time. If the local time occurs twice because of a clock change, it returns the earlier
+// instant. If the local time is skipped, it moves v forward by the length of the gap, as java.time does.
 func fromLocal(v decimal128.Num, zone *time.Location) decimal128.Num {
 	sec, nano := datatype.SplitTimestamp(v)
 	return datatype.TimestampOf(localToUTC(sec, zone), nano)
@@ -181,7 +182,7 @@ func localToUTC(sec int64, zone *time.Location) int64 {
 	return utc
 }
 
-// textToInstant reads a timestamp in the session's zone unless the text names another.
+// textToInstant returns a kernel that parses strings as points in time. It uses the session's time zone unless the string names one.
 func textToInstant(to arrow.DataType) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		name, zone := "", c.Session.Zone // of the row before: LoadLocation reads a file

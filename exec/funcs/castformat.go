@@ -41,7 +41,7 @@ func bindCastFormat(args []Arg) (Bound, error) {
 	return Bound{}, diag.Errorf(diag.Type, "CAST with FORMAT cannot convert %s to %s", datatype.Name(from), datatype.Name(to)).WithHint("FORMAT converts between strings and dates or timestamps")
 }
 
-// formatCache compiles patterns and keeps the last one.
+// formatCache compiles datetime format patterns and caches the most recent one.
 type formatCache struct {
 	text    string
 	pattern []element

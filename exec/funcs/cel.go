@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// userCode computes an expression in another language. CREATE FUNCTION … LANGUAGE cel stores a call of it.
+// userCode defines the SQL function cel, which evaluates a CEL expression. CREATE FUNCTION … LANGUAGE cel stores a call of it.
 //
 // CEL (cel.dev) was chosen from Starlark, CEL and WebAssembly. WebAssembly is the fastest, but nobody writes it by hand. Starlark reads better in
 // long programs and was about as fast (measured for one if, one split and one concatenation: CEL and Starlark were within a factor of 1.6). But
@@ -25,7 +25,8 @@ var userCode = []Scalar{
 		Bind: bindCEL},
 }
 
-// CELCall returns the SQL that computes source over params, to be stored as the body of a function.
+// CELCall returns a SQL call of the function cel that evaluates the CEL expression source over params. It is stored as the body of a user-defined
+// function.
 func CELCall(source, returns string, params []string) string {
 	quote := func(s string) string {
 		return "'" + strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\n", `\n`, "\r", `\r`, "\t", `\t`).Replace(s) + "'"
@@ -34,7 +35,7 @@ func CELCall(source, returns string, params []string) string {
 	return "cel(" + strings.Join(parts, ", ") + ")"
 }
 
-// maxCELCost limits the cost of one row. A unit is about one step or ten bytes of text.
+// maxCELCost limits the cost of evaluating a CEL expression for one row. One unit is about one evaluation step or ten bytes of text.
 const maxCELCost = 100_000
 
 // celType returns the type to which an argument of type t is cast, and the corresponding CEL type. Types that CEL lacks are cast to the closest one that
@@ -55,14 +56,14 @@ func celType(t arrow.DataType) (cast arrow.DataType, typ *cel.Type) {
 	return datatype.String, cel.StringType
 }
 
-// CompileCEL checks source, an expression over names of the given types, whose value is cast to returns. The error is a *diag.Error with the line
-// and column in source.
+// CompileCEL checks that source is a valid CEL expression. Its variables are given by names, with the types in params, and its value is cast to the type
+// given by returns. The error is a *diag.Error with the line and column in source.
 func CompileCEL(source string, names []string, params []arrow.DataType, returns arrow.DataType) error {
 	_, _, err := compileCEL(source, names, params, returns)
 	return err
 }
 
-// compileCEL returns the program and the type of its values.
+// compileCEL is like CompileCEL, but also returns the compiled program and the type of its result.
 func compileCEL(source string, names []string, params []arrow.DataType, returns arrow.DataType) (cel.Program, arrow.DataType, error) {
 	options := celFunctions()
 	for i, name := range names {
@@ -154,7 +155,8 @@ func bindCEL(args []Arg) (Bound, error) {
 	return b, nil
 }
 
-// celKernel computes program, which returns values of type t. Its arguments are those after the first three.
+// celKernel returns a kernel that evaluates a CEL program whose result has type t. The program's variables are the arguments of cel after the first
+// three.
 func celKernel(program cel.Program, names []string, t arrow.DataType) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		args = args[3:]
@@ -185,7 +187,7 @@ func celKernel(program cel.Program, names []string, t arrow.DataType) Kernel {
 	}
 }
 
-// celValue returns value i of a, of one of celType's types.
+// celValue returns value i of a as a Go value for CEL. The type of a must be one that celType casts to.
 func celValue(a arrow.Array, i int) any {
 	switch a := a.(type) {
 	case *array.Int64:
@@ -202,7 +204,7 @@ func celValue(a arrow.Array, i int) any {
 	return nil
 }
 
-// appendCEL appends v to b; false if v is an error or NULL.
+// appendCEL appends the CEL value v to b. It returns false if v is an error or null.
 func appendCEL(b array.Builder, v ref.Val) bool {
 	switch v := v.(type) {
 	case types.Int:
@@ -297,7 +299,8 @@ func substringOf(s string, from, to int64) ref.Val {
 	return types.String(r[from:to])
 }
 
-// celCost computes the cost of the functions in celFunctions from the text that they read and return. CEL itself computes the rest.
+// celCost computes the cost of the functions in celFunctions from the length of the strings that they read and return. CEL itself computes the cost of
+// all other functions.
 type celCost struct{}
 
 func (celCost) CallCost(function, _ string, args []ref.Val, result ref.Val) *uint64 {

@@ -23,7 +23,7 @@ func intWidth(t arrow.DataType) int {
 	return 0
 }
 
-// precision returns t as decimal(p,s); integers have scale 0.
+// precision returns the precision and scale of a decimal or integer type. Integers have scale 0.
 func precision(t arrow.DataType) (p, s int) {
 	if d, ok := t.(*arrow.Decimal128Type); ok {
 		return int(d.Precision), int(d.Scale)
@@ -41,8 +41,9 @@ func commonDecimal(a, b arrow.DataType) arrow.DataType {
 	return datatype.Decimal(whole+s, s)
 }
 
-// commonNumber returns the common type of two numbers: the wider integer type, or decimal if one is decimal and none is floating. Hive treats float
-// as wider than decimal, so 1.0 - x stays a float. intFloat is the result for float and an integer.
+// commonNumber returns the common type of two numeric types. For two integers, it is the wider type. If one type is decimal and neither is
+// floating-point, it is a decimal. Hive treats float as wider than decimal, so 1.0 - x is a float if x is. For a float and an integer, the result is
+// intFloat.
 func commonNumber(a, b, intFloat arrow.DataType) arrow.DataType {
 	fa, fb := datatype.IsFloating(a), datatype.IsFloating(b)
 	switch {
@@ -106,9 +107,9 @@ func CommonArith(a, b arrow.DataType) (arrow.DataType, error) {
 	return nil, noCommon(a, b)
 }
 
-// CommonCompare returns the type in which two values are compared. A string and a number or boolean are compared as double, a string and a date or
-// timestamp as the latter, a date and a timestamp as timestamp, and a date and a number as string. Arrays and structs are compared element by element.
-// The error is a *diag.Error with code Type.
+// CommonCompare returns the type to which two values are cast for comparison. A string and a number or boolean are compared as double. A string and a
+// date or timestamp are compared as that date or timestamp type. A date and a timestamp are compared as timestamp, and a date and a number as string.
+// Arrays and structs are compared element by element. The error is a *diag.Error with code Type.
 func CommonCompare(a, b arrow.DataType) (arrow.DataType, error) {
 	if isVoid(a) {
 		a = b
@@ -233,8 +234,8 @@ func commonText(a, b arrow.DataType) arrow.DataType {
 	return datatype.String
 }
 
-// commonNested applies common to the parts of two nested types. It returns nil if the types have different shapes. Fields of structs are matched by
-// position and keep the names of a.
+// commonNested returns the common type of two nested types, by applying common to their element, key, value or field types. It returns nil if the types
+// have different shapes. Struct fields are matched by position and keep their names from a.
 func commonNested(a, b arrow.DataType, common func(a, b arrow.DataType) (arrow.DataType, error)) (arrow.DataType, error) {
 	switch a := a.(type) {
 	case *arrow.MapType:
@@ -273,7 +274,8 @@ func commonNested(a, b arrow.DataType, common func(a, b arrow.DataType) (arrow.D
 	return nil, nil
 }
 
-// CanImplicit reports whether a value of type from can be used without CAST where type to is wanted: as an argument, in a branch, in INSERT.
+// CanImplicit reports whether values of the first type can be converted to the second without an explicit CAST, as happens for function arguments, CASE
+// branches and INSERT.
 func CanImplicit(from, to arrow.DataType) bool {
 	switch {
 	case isVoid(from) || datatype.Equal(from, to):

@@ -39,7 +39,7 @@ func bindArray(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// zipped interleaves the values of args into one array, row by row.
+// zipped interleaves the values of args into one Arrow array: all arguments of row 0, then all arguments of row 1, and so on.
 func zipped(mem memory.Allocator, t arrow.DataType, args []Vec, n int) arrow.Array {
 	arrays, refs := make([]arrow.Array, len(args)), make([]vec.Ref, n*len(args))
 	for k, a := range args {
@@ -169,7 +169,7 @@ func bindIndex(args []Arg) (Bound, error) {
 	return indexBy("[ ]", args)
 }
 
-// indexBy binds a[i] and m[k] for name.
+// indexBy binds the array subscript a[i] and the map lookup m[k]. name is the function name to use in error messages.
 func indexBy(name string, args []Arg) (Bound, error) {
 	key := args[1].Type
 	switch t := args[0].Type.(type) {
@@ -270,7 +270,7 @@ func bindGetField(args []Arg) (Bound, error) {
 	return Bound{}, err
 }
 
-// fieldOfStruct returns field k. The fields of a NULL struct are NULL.
+// fieldOfStruct returns a kernel that extracts field k of a struct. The result is NULL if the struct is NULL.
 func fieldOfStruct(k int) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		field := vec.Field(c.Mem, args[0].Array.(*array.Struct), k)
@@ -348,8 +348,8 @@ func bindMapPart(name string, part int) func([]Arg) (Bound, error) {
 	}
 }
 
-// takeLists returns a list column of type t. pick appends the indexes of the values that are the elements of row i. Rows with a NULL among args are
-// NULL, without a call of pick.
+// takeLists builds a list column of type t from the elements in values. For each row i, the callback pick appends the indexes of that row's elements. A
+// row in which any of args is NULL becomes NULL, without a call of pick.
 func takeLists(c *Ctx, t arrow.DataType, args []Vec, n int, values arrow.Array, pick func(take []int32, i int) []int32) arrow.Array {
 	strict := strictValidity(c.Mem, n, args...)
 	defer strict.release()

@@ -42,7 +42,7 @@ func bindCompare(op string) func([]Arg) (Bound, error) {
 	}
 }
 
-// castsTo returns a Casts slice that casts n arguments to t. String types are not cast.
+// castsTo returns a value for Bound.Casts that casts each of n arguments to t.
 func castsTo(t arrow.DataType, n int) []arrow.DataType {
 	casts := make([]arrow.DataType, n)
 	for i := range casts {
@@ -51,7 +51,8 @@ func castsTo(t arrow.DataType, n int) []arrow.DataType {
 	return casts
 }
 
-// compareType is CommonCompare for an operator. Types without an order are refused.
+// compareType is like CommonCompare, but also returns an error if the operator op does not support the common type, for example because the type has no
+// order.
 func compareType(op string, a, b arrow.DataType) (arrow.DataType, error) {
 	t, err := CommonCompare(a, b)
 	if err != nil {
@@ -64,7 +65,7 @@ func compareType(op string, a, b arrow.DataType) (arrow.DataType, error) {
 	return t, nil
 }
 
-// compareKernel compares two arguments of type t, which may be constant.
+// compareKernel returns the kernel of the comparison op for two arguments of type t, either of which may be constant.
 func compareKernel(op string, t arrow.DataType) Kernel {
 	if isVoid(t) {
 		return nullKernel(datatype.Bool)
@@ -173,7 +174,7 @@ func lessBits(dst []byte, a, b Vec, n int) {
 	}
 }
 
-// equalLoop compares stored values; an operand with a single value is a constant.
+// equalLoop sets the bits of dst for the rows in which a and b are equal. An operand with a single value is a constant.
 func equalLoop[T comparable](dst []byte, a, b []T, n int) {
 	switch {
 	case n == 0:
@@ -330,7 +331,7 @@ func orderExact(v int64, text []byte) (int, bool) {
 	return order(datatype.FloatKey(float64(v)), datatype.FloatKey(d)), ok
 }
 
-// parseWhole parses a string that spells out a bigint with all its digits, such as 12 or 12.00.
+// parseWhole parses a string that represents a bigint exactly, without an exponent, such as 12 or 12.00.
 func parseWhole(text []byte) (int64, bool) {
 	whole, fraction, _ := bytes.Cut(datatype.TrimBlanks(text), []byte{'.'})
 	if len(whole) == 0 || len(bytes.TrimLeft(fraction, "0")) > 0 {
@@ -349,7 +350,7 @@ func order(a, b int64) int {
 	return 0
 }
 
-// holds reports whether a op b is true, given their order.
+// holds reports whether the comparison op is true for two values, given their order: negative, zero or positive.
 func holds(op string, order int) bool {
 	switch op {
 	case "=", "<=>":

@@ -44,8 +44,8 @@ func choose(c *Ctx, t arrow.DataType, args []Vec, n int, pick func(i int) int) a
 	return vec.Interleave(c.Mem, t, arrays, refs)
 }
 
-// commonArgs returns the common type of the arguments from index from on. It applies common to them one after the other. The error names the
-// argument that does not fit the ones before it.
+// commonArgs returns the common type of args[from:], by folding their types with common. The error names the first argument that is incompatible with
+// the preceding ones.
 func commonArgs(name string, args []Arg, from int, common func(a, b arrow.DataType) (arrow.DataType, error)) (arrow.DataType, error) {
 	if len(args) <= from {
 		return datatype.Void, nil
@@ -132,7 +132,7 @@ func bindNullif(args []Arg) (Bound, error) {
 	return bindNullifBy(args, func(t arrow.DataType) Kernel { return compareKernel("=", t) })
 }
 
-// bindNullifBy is bindNullif with another kernel for values of one type.
+// bindNullifBy is like bindNullif, but calls compare to get the equality kernel for the arguments' common type.
 func bindNullifBy(args []Arg, compare func(arrow.DataType) Kernel) (Bound, error) {
 	if err := wantArgs("nullif", args, 2, 2); err != nil {
 		return Bound{}, err
@@ -191,7 +191,7 @@ func castVec(c *Ctx, k Kernel, v Vec, n int) (Vec, error) {
 	return Vec{Array: a, Const: v.Const}, err
 }
 
-// bindExtremeOf binds greatest (sign 1) and least. Text with numbers is compared as double, as in Hive.
+// bindExtremeOf binds greatest if sign is 1, and least otherwise. As in Hive, a mix of strings and numbers is compared as double.
 func bindExtremeOf(name string, sign int) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 1, -1); err != nil {

@@ -122,15 +122,15 @@ func (u timeUnit) between(a, b decimal128.Num) int64 {
 	return n / u.months
 }
 
-// floorTo returns the entry of floor_unit for one unit.
+// floorTo returns the definition of the SQL function that rounds a time down to the given unit, such as floor_day.
 func floorTo(unit string) Scalar {
 	name := "floor_" + unit
 	u := timeUnits[unit]
 	return strict(name, name+"(t): t truncated to the start of its "+unit, datatype.Timestamp, mapFixed(datatype.Timestamp, u.floor), aTimestamp)
 }
 
-// bindFloorUnit binds a function of a time and a unit. unitAt is the position of the unit. A date stays a date if the unit is at least a day,
-// except for FLOOR and CEIL, which return timestamps.
+// bindFloorUnit binds a function that rounds a time down to a unit, or up if up is set. unitAt is the index of the unit argument. For a date and a unit
+// of at least a day, the result is a date, except that FLOOR and CEIL always return timestamps.
 func bindFloorUnit(name string, unitAt int, up bool) func(args []Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 2, 2); err != nil {
@@ -166,7 +166,7 @@ func bindFloorUnit(name string, unitAt int, up bool) func(args []Arg) (Bound, er
 	}
 }
 
-// ceil returns ts if a unit begins there, else the start of the next unit.
+// ceil rounds ts up to the start of the next unit, unless ts is already at the start of a unit.
 func (u timeUnit) ceil(ts decimal128.Num) (decimal128.Num, bool) {
 	down := u.floor(ts)
 	if down == ts {
@@ -175,8 +175,8 @@ func (u timeUnit) ceil(ts decimal128.Num) (decimal128.Num, bool) {
 	return u.add(down, 1)
 }
 
-// bindWindowStart binds a function that returns the start of the window that contains a time. Its arguments are the time, the window width and an
-// optional origin, which defaults to epoch.
+// bindWindowStart binds a function that returns the start of the fixed-width time window that contains a given time. Its arguments are the time, the
+// window width and an optional origin. The default origin is epoch, in days since 1970.
 func bindWindowStart(name string, timeAt, widthAt int, epoch int32) func(args []Arg) (Bound, error) {
 	anInterval := param{what: "an interval", cast: func(t arrow.DataType) arrow.DataType {
 		if isInterval(t) {
@@ -225,7 +225,8 @@ func windowStart(name string, o *fixedOut[decimal128.Num], ts fixed[decimal128.N
 	return nil
 }
 
-// monthWindowStart handles widths in months. Windows begin at the day of the month and the time of origin.
+// monthWindowStart computes window starts for widths given in months. The windows begin on the same day of the month and at the same time of day as the
+// origin.
 func monthWindowStart(name string, o *fixedOut[decimal128.Num], ts fixed[decimal128.Num], width Vec, origin func(i int) decimal128.Num) error {
 	widths := fixedOf[int32](width)
 	month := timeUnit{months: 1}

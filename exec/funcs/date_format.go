@@ -25,7 +25,7 @@ var dateFormats = []Scalar{
 	{Name: "strftime", Doc: "strftime(t, format): formats t with a strftime format; strftime(timestamp '2020-01-05 13:00:00', '%d.%m.%y %H') is '05.01.20 13'", Bind: bindStrftime},
 }
 
-// simpleDates reports whether patterns have the syntax of Java's SimpleDateFormat, which is a setting of Hive.
+// simpleDates reports whether the session's Hive setting selects the syntax of Java's SimpleDateFormat for date patterns.
 func simpleDates(c *Ctx) bool {
 	return settings.DateFormatter.Get(c.Session.Settings) == "simple"
 }
@@ -37,7 +37,7 @@ type patternArg struct {
 	java, simple compiled
 }
 
-// compiled is a compiled format, or the error of its pattern.
+// compiled is the result of compiling a date pattern: a format or an error.
 type compiled struct {
 	f   *javatime.Format
 	err error
@@ -51,7 +51,7 @@ func compileAs(name, pattern string, compile func(string) (*javatime.Format, err
 	return compiled{f: f}
 }
 
-// newPatternArg prepares argument i.
+// newPatternArg returns a patternArg for argument i, and compiles the pattern immediately if it is constant.
 func newPatternArg(name string, args []Arg, i int) *patternArg {
 	p := &patternArg{name: name}
 	if s, ok := constText(args, i); ok {
@@ -85,7 +85,8 @@ func (p *patternArg) of(c *Ctx, v Vec) func(i int) (*javatime.Format, error) {
 	}
 }
 
-// orWarn reports an error in a pattern as a warning, since Hive returns NULL.
+// orWarn turns a pattern compilation error into a warning and returns false, because Hive returns NULL for an invalid pattern. If err is nil, it returns
+// f and true.
 func orWarn(c *Ctx, f *javatime.Format, err error) (*javatime.Format, bool) {
 	if err != nil {
 		c.Warn(err.Error())
@@ -173,7 +174,7 @@ func bindUnixTimestamp(name string, least int) func(args []Arg) (Bound, error) {
 	}
 }
 
-// constant returns the kernel of a function without arguments.
+// constant returns the kernel of a function without arguments. The kernel calls f once and repeats the result for every row.
 func constant[R arrow.FixedWidthType](t arrow.DataType, f func(c *Ctx) R) Kernel {
 	return func(c *Ctx, _ []Vec, n int) (arrow.Array, error) {
 		o := newFixed[R](c, t, n)
@@ -185,7 +186,7 @@ func constant[R arrow.FixedWidthType](t arrow.DataType, f func(c *Ctx) R) Kernel
 	}
 }
 
-// unixOfText reads y-M-d H:m:s, with the seconds and without a zone, as Hive does.
+// unixOfText converts strings of the form y-M-d H:m:s to Unix time. As in Hive, the seconds are required and a time zone is not allowed.
 func unixOfText(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return textToFixed(datatype.BigInt, func(b []byte) (int64, bool) {
 		ts, zoned, ok := datatype.ParseTimestampLazy(datatype.TrimBlanks(b))
@@ -288,7 +289,8 @@ func bindSparkPattern(name string, args []Arg) (Bound, error) {
 	}}, err
 }
 
-// formatArg is the second argument of a function, a pattern whose syntax no setting changes. It is compiled once if it is constant.
+// formatArg is the date pattern in the second argument of a function. Unlike with patternArg, its syntax does not depend on a setting. A constant
+// pattern is compiled only once.
 type formatArg struct {
 	name     string
 	compile  func(string) (*javatime.Format, error)

@@ -38,5 +38,5 @@ func nowTo(c *Ctx, digits int) decimal128.Num {
 	return datatype.TimestampOf(c.Session.Now.Unix(), int32(c.Session.Now.Nanosecond())/unit*unit)
 }
 
-// today returns the session's date when the statement began.
+// today returns the date, in the session's time zone, on which the statement began.
 func today(c *Ctx) int32 { return dayOf(toLocal(nowTo(c, 0), c.Session.Zone)) }

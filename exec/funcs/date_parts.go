@@ -55,7 +55,8 @@ var (
 	aTimestamp = timeAs(datatype.Timestamp)
 )
 
-// datePart returns the entry of a function for a part of a date. ofMonths returns that part of an interval; it can be nil.
+// datePart returns the definition of a SQL function that extracts a field, such as the year, from a date. The optional callback ofMonths extracts the
+// same field from a year-month interval.
 func datePart(names, doc string, of func(day int32) int32, ofMonths func(months int32) int32) Scalar {
 	f := strict(names, doc, datatype.Int, nil, aDay)
 	f.Bind = func(args []Arg) (Bound, error) {
@@ -87,7 +88,8 @@ func isoWeek(d int32) int32 {
 	return (thursday-datatype.DaysOf(y, 1, 1))/7 + 1
 }
 
-// clockPart returns the entry of a function for a part of the time of day: the seconds divided by unit, modulo wrap.
+// clockPart returns the definition of a SQL function that extracts a field, such as the hour, from a time. The field is the second of the day divided by
+// unit, modulo wrap.
 func clockPart(name, doc string, unit, wrap int) Scalar {
 	return Scalar{Name: name, Doc: doc, Bind: func(args []Arg) (Bound, error) {
 		ofSecond := func(sec int64) int32 {
@@ -125,7 +127,7 @@ func bindMillisecond(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.Int, Kernel: mapFixed(datatype.Int, part)}, err
 }
 
-// spanPart is clockPart for a day-time interval, rounded toward zero.
+// spanPart extracts a field from a day-time interval: its length in seconds divided by unit, rounded toward zero, modulo wrap.
 func spanPart(v decimal128.Num, unit, wrap int) int32 {
 	q, _ := datatype.QuoRem(v, decimal128.FromI64(1e9))
 	return int32(int64(q.LowBits()) / int64(unit) % int64(wrap))

@@ -102,7 +102,7 @@ func bindDateDiff(args []Arg) (Bound, error) {
 	}}, err
 }
 
-// addMonthsSticky adds months to a day. The result for the last day of a month is the last day of a month.
+// addMonthsSticky adds months to a date. If the date is the last day of its month, the result is also the last day of a month.
 func addMonthsSticky(day int32, months int64) (int32, bool) {
 	if months > 12*10000 || months < -12*10000 {
 		return 0, false
@@ -174,7 +174,8 @@ func bindMonthsBetween(args []Arg) (Bound, error) {
 	}}, err
 }
 
-// monthsBetween returns a whole number for equal days of the month, and for two last days of months, whatever the time of day.
+// monthsBetween returns the number of months from b to a, with a fraction. If both fall on the same day of the month, or both on the last day of a
+// month, the result is a whole number regardless of the time of day.
 func monthsBetween(a, b decimal128.Num) float64 {
 	sa, _ := datatype.SplitTimestamp(a)
 	sb, _ := datatype.SplitTimestamp(b)
@@ -277,7 +278,7 @@ func bindTruncNumber(args []Arg) (Bound, error) {
 	return b, nil
 }
 
-// truncKernel returns the kernel of trunc for one type of number. If the number of digits is NULL, it is 0, as in Hive.
+// truncKernel returns the kernel of trunc for one numeric type. As in Hive, a NULL number of digits is treated as 0.
 func truncKernel[T arrow.FixedWidthType](t arrow.DataType, f func(x T, digits int) T) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[T](c, t, n, args[0])
@@ -326,7 +327,7 @@ func truncText(text []byte, x float64, digits int) float64 {
 	return v
 }
 
-// cutDecimal sets the last digits of v to zero.
+// cutDecimal returns v with the given number of least significant decimal digits set to zero.
 func cutDecimal(v decimal128.Num, digits int) decimal128.Num {
 	switch {
 	case digits <= 0:

@@ -58,7 +58,8 @@ func bindNow(name string, t arrow.DataType, k Kernel) func(args []Arg) (Bound, e
 	}
 }
 
-// bindZoneShift binds a function of a time and a zone. An integer is interpreted as milliseconds since 1970, and any other number as seconds.
+// bindZoneShift binds a function that converts a time to or from a named time zone, using shift. If the time is given as an integer, it is interpreted
+// as milliseconds since 1970; any other number is interpreted as seconds.
 func bindZoneShift(name string, shift func(decimal128.Num, *time.Location) decimal128.Num) func(args []Arg) (Bound, error) {
 	return bindSessionShift(name, func(v decimal128.Num, zone, _ *time.Location) decimal128.Num { return shift(v, zone) })
 }
@@ -154,7 +155,7 @@ func (z zoneArg) of(v Vec) func(i int) (*time.Location, error) {
 	}
 }
 
-// load returns the zone called name. Hive reads every unknown name as UTC; here only an empty name is UTC.
+// load returns the time zone with the given name. An empty name means UTC. An unknown name is an error, whereas Hive treats it as UTC.
 func (z zoneArg) load(name string) (*time.Location, error) {
 	if strings.TrimSpace(name) == "" {
 		return time.UTC, nil
@@ -177,7 +178,7 @@ func fromMillis(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})(c, args, n)
 }
 
-// fromISO reads a date, or a date and time with or without a zone.
+// fromISO is a kernel that parses ISO 8601 strings as timestamps. It accepts a date, or a date and time with an optional UTC offset.
 func fromISO(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return textToFixed(datatype.Timestamp, func(b []byte) (decimal128.Num, bool) {
 		v, region, fixed, ok := datatype.ParseInstant(b)
@@ -191,7 +192,7 @@ func fromISO(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})(c, args, n)
 }
 
-// isoDate reads a date as isoDay does.
+// isoDate is a kernel that parses strings as dates with isoDay.
 func isoDate(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return textToFixed(datatype.Date, isoDay)(c, args, n)
 }

@@ -153,7 +153,7 @@ func bindCipher(name string, f func(dst, v, key []byte) ([]byte, bool)) func([]A
 	}
 }
 
-// encrypt pads v to whole blocks, encrypts each block separately and appends the result. Hive's AES does not use chaining.
+// encrypt appends the AES encryption of v to dst. Like Hive, it pads v to whole blocks and encrypts each block separately (ECB mode).
 func encrypt(dst, v, key []byte) ([]byte, bool) {
 	block, err := aes.NewCipher(key)
 	if err != nil {

@@ -33,7 +33,8 @@ var distributions = []Scalar{
 	{Name: "cosine_similarity", Doc: "cosine_similarity(a, b): the cosine of the angle between two vectors, given as maps of numbers; cosine_similarity(map('x', 1.0), map('x', 2.0)) is 1.0", Bind: bindCosine},
 }
 
-// ofDoubles returns the entry of a function of n doubles. If the arguments are invalid, the second result of f describes the values that it accepts.
+// ofDoubles returns the definition of a SQL function of n double arguments. If the arguments are invalid, f returns a description of the valid values as
+// its second result.
 func ofDoubles(name, doc string, n int, f func(v []float64) (float64, string)) Scalar {
 	return Scalar{Name: name, Doc: doc, Bind: doubles(name, n, datatype.Double, func(c *Ctx, args []Vec, rows int) (arrow.Array, error) {
 		o := newFixed[float64](c, datatype.Double, rows, args...)

@@ -29,7 +29,7 @@ var userAgentType = datatype.Struct(
 	arrow.Field{Name: "os", Type: datatype.String}, arrow.Field{Name: "device", Type: datatype.String},
 	arrow.Field{Name: "is_bot", Type: datatype.Bool})
 
-// userAgentKernel parses each distinct string in the batch only once, because a log has few distinct user agents.
+// userAgentKernel is the kernel of parse_user_agent. It parses each distinct string in the batch only once, because a log has few distinct user agents.
 func userAgentKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return oncePerText(c, userAgentType, args[0], n, func(b *array.StructBuilder, s string) bool {
 		ua := useragent.Parse(s)
@@ -112,7 +112,8 @@ type geoRecord struct {
 	Organization string `maxminddb:"autonomous_system_organization"`
 }
 
-// geoFile is the database of one bound call. It is opened with the first batch, which supplies the file name.
+// geoFile is the MaxMind database used by one bound call of geoip. It is opened when the first batch is evaluated, because the file name is not known
+// earlier.
 type geoFile struct {
 	once sync.Once
 	db   *maxminddb.Reader
@@ -161,7 +162,7 @@ func bindGeoIP(args []Arg) (Bound, error) {
 	}}, err
 }
 
-// appendGeo appends the data of db about ip. It returns false if there is none.
+// appendGeo looks up ip in db and appends the result to b. It returns false if the address is not found.
 func appendGeo(b *array.StructBuilder, db *maxminddb.Reader, ip netip.Addr) (bool, error) {
 	res := db.Lookup(ip)
 	if err := res.Err(); err != nil || !res.Found() {

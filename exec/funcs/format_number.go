@@ -21,14 +21,14 @@ var formatting = []Scalar{
 	{Name: "printf", Aliases: []string{"format"}, Doc: "printf(format, a, …): formats the arguments with a java.util.Formatter format string; printf('%05d|%s', 42, 'x') is '00042|x'", Bind: bindPrintf},
 }
 
-// digitText is a number as sign, digits and the position of the point, which is before digits[point].
+// digitText is a decimal number stored as a sign and a string of digits. The decimal point is just before digits[point].
 type digitText struct {
 	negative bool
 	digits   []byte
 	point    int
 }
 
-// setText reads plain decimal text.
+// setText sets d from a decimal number written without an exponent.
 func (d *digitText) setText(text []byte) {
 	d.negative = len(text) > 0 && text[0] == '-'
 	text = bytes.TrimLeft(text, "-")
@@ -43,7 +43,7 @@ func (d *digitText) setText(text []byte) {
 	}
 }
 
-// round rounds d to places decimals: half away from zero, or half to even.
+// round rounds d to the given number of decimal places. Ties are rounded to even if toEven is set, and away from zero otherwise.
 func (d *digitText) round(places int, toEven bool) {
 	keep := d.point + places
 	if keep >= len(d.digits) {
@@ -68,7 +68,7 @@ func (d *digitText) round(places int, toEven bool) {
 	d.point++
 }
 
-// at returns the digit of 10^k.
+// at returns the digit of d whose place value is 10^k.
 func (d *digitText) at(k int) byte {
 	if i := d.point - 1 - k; i >= 0 && i < len(d.digits) {
 		return d.digits[i]
@@ -331,7 +331,8 @@ func appendNotFinite(dst []byte, v float64) []byte {
 	return append(dst, "NaN"...)
 }
 
-// formatsOf returns a function for the format of row i. It caches the most recent format.
+// formatsOf returns a function that returns the number format for row i. v holds patterns if pattern is set, and numbers of decimal places otherwise.
+// The function caches the most recent format.
 func formatsOf(v Vec, pattern bool) func(i int) (*decimalFormat, error) {
 	var f *decimalFormat
 	if pattern {

@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// Vec is one argument of a kernel: an array, or one value for all rows.
+// Vec is one argument of a kernel: an Arrow array with a value for each row, or a single constant value for all rows.
 type Vec struct {
 	arrow.Array
 	Const bool // Array has one value, the same for all rows
@@ -50,7 +50,7 @@ func (s *Session) Athena() bool { return dialect.Of(s.Settings) == dialect.Athen
 // zone offset, used by times without a zone. Results of those functions can be cached as long as Period does not change.
 func (s *Session) Period() int64 { return int64(s.Now.Year())<<32 + int64(s.offset()) }
 
-// offset returns the seconds by which the session's clock is ahead of UTC.
+// offset returns the UTC offset of the session's time zone, in seconds, at the start of the statement.
 func (s *Session) offset() int32 {
 	_, offset := s.Now.In(s.Zone).Zone()
 	return int32(offset)
@@ -72,8 +72,8 @@ type Ctx struct {
 	Open func(ctx context.Context, path string) (io.ReadCloser, int64, error)
 }
 
-// Kernel computes a function for n rows. args have the types in Bound.Casts. The result has n values, or one if every argument is Const. The caller
-// releases it, and the arguments too.
+// Kernel computes a function for n rows. The arguments have the types in Bound.Casts. The result has n values, or one if every argument is Const. The
+// caller must release both the result and the arguments.
 type Kernel func(c *Ctx, args []Vec, n int) (arrow.Array, error)
 
 // Arg describes an argument to Bind: its type, and its value if it is constant.
@@ -84,8 +84,8 @@ type Arg struct {
 	Lambda *Lambda
 }
 
-// Lambda is a bound lambda, x -> body. The arguments of body are the parameters, followed by the values that it captured from the row. A kernel
-// gets the captured values after its own arguments.
+// Lambda is a bound lambda expression, x -> body. Body receives the lambda's parameters, followed by the values that the lambda captures from the row.
+// The kernel of the enclosing function receives the captured values after its own arguments.
 type Lambda struct {
 	Params []arrow.DataType
 	Body   Kernel
@@ -168,7 +168,8 @@ func (b *AggBound) Result(s State, mem memory.Allocator) (arrow.Array, error) {
 	return s.Final(mem)
 }
 
-// Aggregate is a function of many rows. NULL arguments reach State; the aggregate skips them.
+// Aggregate is an aggregate function, which computes one value from many rows. NULL arguments are passed to its State, which is responsible for skipping
+// them.
 type Aggregate struct {
 	Name    string
 	Aliases []string
@@ -205,7 +206,7 @@ type WindowBound struct {
 	Part WindowPart
 }
 
-// WindowPart says which other data a window function needs to compute the values of a part of a partition.
+// WindowPart describes what a window function needs in order to compute a partition in parts, when the partition is too large for memory.
 type WindowPart struct {
 	// Parts is set if a row's value needs at most Back rows before it and Ahead rows after it.
 	Parts       bool

@@ -40,7 +40,7 @@ func bindHash(name string, f hashFunc) func([]Arg) (Bound, error) {
 	}
 }
 
-// orZero is f, but returns 0 for NULL.
+// orZero returns f(a, i), or 0 if the value is NULL.
 func orZero(f hashFunc, a arrow.Array, i int) int32 {
 	if vec.IsNull(a, i) {
 		return 0
@@ -84,7 +84,7 @@ func hashValue(a arrow.Array, i int) int32 {
 
 func fold64(v uint64) int32 { return int32(v>>32) ^ int32(v) }
 
-// hashBytes returns Java's hash of the UTF-8 bytes of a string, which are signed.
+// hashBytes continues the Java-style hash h over the UTF-8 bytes of s, treating the bytes as signed.
 func hashBytes(h int32, s string) int32 {
 	for i := range len(s) {
 		h = h*31 + int32(int8(s[i]))
@@ -114,7 +114,7 @@ func hashDecimal(t arrow.DataType, v decimal128.Num) int32 {
 	return fold64(uint64(sec)<<30 | uint64(nano))
 }
 
-// stripZeros drops trailing zeros of the fraction.
+// stripZeros removes the trailing fractional zeros of a decimal, and returns the new unscaled value and scale.
 func stripZeros(v decimal128.Num, scale int) (decimal128.Num, int) {
 	ten := decimal128.FromI64(10)
 	for scale > 0 {

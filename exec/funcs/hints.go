@@ -6,8 +6,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// NoFunction returns the error, without a span, for a name that is not a function of the expected kind. known lists the valid names. If name is another
-// engine's name for a winnow function, the hint gives winnow's name; otherwise it gives the most similar name in known.
+// NoFunction returns the error, without a span, for an unknown function name. The parameter what describes the kind of function that was expected, and
+// known lists the valid names. If name is another engine's name for a winnow function, the hint gives winnow's name; otherwise it gives the most similar
+// name in known.
 func NoFunction(what, name string, known []string) *diag.Error {
 	err := diag.Errorf(diag.Unknown, "no %s %q", what, name)
 	name = strings.ToLower(name)
@@ -48,7 +49,7 @@ const (
 	hiveOnly     = "Hive uses it internally, and it has no meaning here"
 )
 
-// foreignName is a function that has another name in other engines.
+// foreignName maps the names that other engines use for a function to the equivalent in winnow.
 type foreignName struct {
 	there string // names, separated by spaces
 	here  string
@@ -58,7 +59,7 @@ func (s foreignName) has(name string) bool {
 	return strings.Contains(" "+s.there+" ", " "+name+" ")
 }
 
-// foreignNames are names of Trino, Athena, DuckDB, Spark and ClickHouse that winnow does not have.
+// foreignNames lists function names from Trino, Athena, DuckDB, Spark and ClickHouse that winnow does not have, with their equivalents.
 var foreignNames = []foreignName{
 	{"parsedatetimebesteffort parsedatetime", "try_strptime(s, format, …), from_iso8601_timestamp(s) or cast(s as timestamp)"},
 	{"formatdatetime to_char", "date_format(x, pattern)"},

@@ -49,8 +49,8 @@ func bindIn(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.Bool, Kernel: s.kernel}, nil
 }
 
-// inType returns the type in which IN compares: the common type of all values, or string if a string is compared with a list of strings and other
-// values, as in Hive.
+// inType returns the type in which IN compares its operands. This is normally their common type. As in Hive, it is string if the left side is a string
+// and the list mixes strings with other values.
 func inType(args []Arg) (arrow.DataType, error) {
 	first := args[0].Type
 	if !slices.ContainsFunc(args, func(a Arg) bool { return !datatype.IsTimeOfDay(a.Type) && !isVoid(a.Type) }) {
@@ -150,10 +150,10 @@ func (s *inSet) collect(args []Vec) {
 	}
 }
 
-// fewValues is the largest number of constants that are compared one by one.
+// fewValues is the maximum length of an IN list whose constants are compared one by one instead of through a hash set.
 const fewValues = 8
 
-// comparesInBulk reports whether comparing x with a constant costs much less than a lookup for each row.
+// comparesInBulk reports whether a vectorized comparison of x with a constant costs much less than a hash lookup for each row.
 func comparesInBulk(x Vec) bool {
 	t := x.DataType()
 	return !x.Const && (datatype.IsInteger(t) || t.ID() == arrow.STRING || t.ID() == arrow.DATE32 || t.ID() == arrow.DECIMAL128)

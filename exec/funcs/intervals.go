@@ -19,7 +19,8 @@ var computedIntervals = []Scalar{
 		Bind: bindIntervalOf("interval_of_months", datatype.YearMonth, tryFixed2(datatype.YearMonth, wholeMonths))},
 }
 
-// bindIntervalOf binds a function of a number and the size of its unit. The number is cast to nine decimal places, so the kernel gets billionths.
+// bindIntervalOf binds a function that builds an interval from a number of units and the size of the unit. The number is cast to a decimal with scale 9,
+// so the kernel receives it in billionths.
 func bindIntervalOf(name string, t arrow.DataType, k Kernel) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		return Bound{Casts: []arrow.DataType{datatype.Decimal(28, 9), datatype.Int}, Type: t, Kernel: k}, wantArgs(name, args, 2, 2)

@@ -7,9 +7,9 @@ import (
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// memberFinder finds the values of several sequences of keys in the JSON texts of a column. It copies several texts at a time into a chunk for the
-// vector scanner, and checks each distinct sequence of tokens only once. Texts with rare syntax, such as line breaks or escapes in keys, go to
-// jsonScanner.
+// memberFinder finds the values at several key paths in the JSON documents of a column. It copies several documents at a time into a chunk for the
+// vectorized scanner, and validates each distinct sequence of tokens only once. Documents with unusual syntax, such as line breaks or escapes in keys,
+// fall back to jsonScanner.
 type memberFinder struct {
 	members []jsonKey  // a tree; the first is the whole text
 	paths   [][]int    // for each query, the members that its keys lead through
@@ -29,7 +29,7 @@ type memberFinder struct {
 	doc    []byte
 }
 
-// jsonKey is a wanted member of an object.
+// jsonKey is a member of a JSON object that a memberFinder searches for.
 type jsonKey struct {
 	name       string
 	parent     int
@@ -80,7 +80,7 @@ func newMemberFinder(queries []*JSONQuery) *memberFinder {
 	return f
 }
 
-// begin starts an iteration, with next, over the n rows of texts.
+// begin starts an iteration over the n JSON documents in texts. Call next to advance to each document.
 func (f *memberFinder) begin(texts byteView, n int) {
 	f.texts, f.row, f.n, f.chunk, f.at = texts, 0, n, f.chunk[:0], 0
 }
@@ -92,7 +92,8 @@ func (f *memberFinder) text(row int) []byte {
 	return f.texts.at(row)
 }
 
-// next returns the text of the next row. regular reports whether the text begins with a valid object in which no wanted key occurs twice.
+// next advances to the next row, finds the requested members in it, and returns its JSON document. regular reports whether the document begins with a
+// valid object in which no requested key occurs twice.
 func (f *memberFinder) next() (doc []byte, regular bool) {
 	f.doc = f.text(f.row)
 	if f.tokens != nil && len(f.doc) < longJSON {
@@ -123,7 +124,8 @@ func (f *memberFinder) scanChunk() {
 	f.events, f.odd = f.tokens.Events, f.numbers.Odd(f.tokens, f.chunk)
 }
 
-// byTokens finds the members of the next text of the chunk. It returns false if the text is not regular (see next) or uses rare syntax.
+// byTokens finds the requested members in the next document of the chunk, using the vectorized scanner's tokens. It returns false if the document is not
+// regular (see next) or uses unusual syntax.
 func (f *memberFinder) byTokens() bool {
 	start, first, end := f.at, f.token, f.at+len(f.doc)
 	f.at, f.token = end+1, f.tokens.Tokens(end)
@@ -161,8 +163,10 @@ func (f *memberFinder) validNumbers(end int) bool {
 	return ok
 }
 
-// key records the value after a colon if its key is that of member, or of another member with the same ending. The text starts at byte start and at
-// token first, and in comes from the text's outline. key returns false if the member occurs twice.
+// key handles the key that ends before the given colon. If it is the name of member, or of another requested member with the same keyEnding, key records
+// the position of the value. It returns false if that member occurs twice.
+//
+// The document begins at byte start and at token number first. The slice in, from the document's outline, gives the enclosing object of each token.
 func (f *memberFinder) key(member int32, colon, start, first int, in []int32) bool {
 	b, token := f.chunk, f.tokens.Tokens(colon)-first
 	m := &f.members[member]
@@ -201,7 +205,8 @@ func (f *memberFinder) key(member int32, colon, start, first int, in []int32) bo
 	return true
 }
 
-// byBytes uses the bytewise scanner to find the members below object, whose value is at s. It returns false if the value is not regular (see next).
+// byBytes finds the requested children of the member with index object, using the bytewise scanner s, which is positioned at that member's value. It
+// returns false if the value is not regular (see next).
 func (f *memberFinder) byBytes(s *jsonScanner, object int) bool {
 	return s.members(func(key []byte, escaped bool, v span) bool {
 		for _, child := range f.members[object].children {
@@ -226,7 +231,8 @@ const (
 	memberFound
 )
 
-// value returns the value that the keys of a query select in the current text. regular is the result that next returned for that text.
+// value returns the value at the key path of the given query in the current document. found is memberFound, memberMissing or memberUnknown. regular must
+// be the result that next returned for the document.
 func (f *memberFinder) value(query int, regular bool) (v span, found int) {
 	if !regular {
 		return v, memberUnknown

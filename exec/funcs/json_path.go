@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// jsonPath is a path as get_json_object reads it: Hive's own subset, with its oddities.
+// jsonPath is a parsed path of get_json_object. It follows Hive's subset of JSONPath, including its quirks.
 type jsonPath struct {
 	steps []jsonStep
 	bad   bool // matches nothing
 	root  byte // '{' or '[': what the whole text must be; 0: either
 }
 
-// jsonStep is a key, if named is set, and then indexes.
+// jsonStep is one step of a jsonPath: an object key, if named is set, followed by any number of array indexes.
 type jsonStep struct {
 	key   string
 	named bool
@@ -59,7 +59,7 @@ func parseJSONPath(text string, quotes bool) *jsonPath {
 	return p
 }
 
-// keys returns the keys of p before its first index.
+// keys returns the object keys at the start of p, up to its first array index.
 func (p *jsonPath) keys() (keys []string) {
 	for _, step := range p.steps {
 		if !step.named {
@@ -80,7 +80,7 @@ func isPathByte(c byte) bool {
 	return strings.IndexByte("_-: \t\n\v\f\r", c) >= 0
 }
 
-// pathIndexes returns the [n] and [*] of a piece of a path.
+// pathIndexes returns the array indexes [n] in a fragment of a JSON path. The wildcard [*] is returned as -1.
 func pathIndexes(piece string) []int {
 	var out []int
 	for {
@@ -148,7 +148,7 @@ func quotedJSONPath(p *jsonPath, rest string) *jsonPath {
 	return p
 }
 
-// jsonFinder finds paths in JSON texts. It reuses its buffers for all rows.
+// jsonFinder evaluates a jsonPath against JSON documents. It reuses its buffers across rows.
 type jsonFinder struct {
 	doc  []byte
 	vals []span // what the path leads to so far
@@ -182,7 +182,7 @@ func (f *jsonFinder) find(doc []byte, p *jsonPath) bool {
 	return f.follow(steps)
 }
 
-// findFrom is find for a valid text in which the key of the first of steps has the value v.
+// findFrom is like find for a document that is known to be valid, and in which the key of steps[0] has already been found with the value v.
 func (f *jsonFinder) findFrom(doc []byte, v span, steps []jsonStep) bool {
 	f.doc, f.vals, f.list = doc, append(f.vals[:0], v), false
 	return doc[v.from] != 'n' && f.indexes(steps[0].index) && f.follow(steps[1:])
@@ -198,7 +198,8 @@ func (f *jsonFinder) follow(steps []jsonStep) bool {
 	return true
 }
 
-// member sets the result to the value of key, the last step, in the object at s. A null is not a result.
+// member looks up key in the object at which s is positioned, and makes its value the current result. It returns false if the object is malformed, or if
+// the key is missing or null.
 func (f *jsonFinder) member(s *jsonScanner, key string) bool {
 	found := span{}
 	ok := s.members(func(k []byte, escaped bool, v span) bool {
@@ -216,7 +217,8 @@ func (f *jsonFinder) member(s *jsonScanner, key string) bool {
 
 func (f *jsonFinder) at(v span) *jsonScanner { return &jsonScanner{b: f.doc[:v.to], i: v.from} }
 
-// key moves from an object to its member, or from a list to the members of its objects. If members are arrays, it joins them. It leaves out nulls.
+// key applies an object key to the current result. For an object, it selects that member. For a list, it selects that member of each object in the list,
+// concatenates members that are arrays, and omits nulls.
 func (f *jsonFinder) key(key string) bool {
 	if !f.list {
 		switch v := f.vals[0]; f.doc[v.from] {
@@ -253,7 +255,8 @@ func (f *jsonFinder) key(key string) bool {
 	return len(f.vals) > 0
 }
 
-// indexes applies the steps [n] and [*] one after the other. If one value is left, the result is that value and not a list.
+// indexes applies a sequence of array indexes, [n] or [*], to the current result. If a single value remains, the result is that value rather than a
+// list.
 func (f *jsonFinder) indexes(index []int) bool {
 	if len(index) == 0 {
 		return true
@@ -282,8 +285,8 @@ func (f *jsonFinder) indexes(index []int) bool {
 	return len(f.vals) > 0
 }
 
-// element adds element n of the array v, or all elements, to f.tmp. It skips values that are not arrays. It returns false if the array is too
-// short.
+// element appends element n of the JSON array v to f.tmp, or all elements if n is negative. It does nothing if v is not an array. It returns false if
+// the array is too short.
 func (f *jsonFinder) element(v span, n int) bool {
 	if f.doc[v.from] != '[' {
 		return true

@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// JSONQuery computes a string from the value at a path in a JSON text. The dialects differ on malformed texts, duplicate keys, and arrays where objects
-// are expected. They agree on all other texts, for which a JSONReader can follow the leading keys of the path.
+// JSONQuery computes a string from the value at a path in a JSON document. The SQL dialects differ only on malformed documents, duplicate keys, and
+// arrays where objects are expected. For all other documents, a JSONReader can therefore look up the leading keys of the path regardless of the dialect.
 type JSONQuery struct {
 	t arrow.DataType
 	// keys are the names with which the path begins. The result is NULL if an object lacks one of them.
@@ -28,10 +28,11 @@ type jsonScratch struct {
 	path   pathRun
 }
 
-// pathParser parses a path and returns the query that a function runs for it.
+// pathParser parses a JSON path and returns the JSONQuery with which a SQL function evaluates it.
 type pathParser func(path string) (*JSONQuery, error)
 
-// atJSONPath sets the kernel of f, a function of a JSON text and a path. An invalid path is an error only for the rows that use it.
+// atJSONPath returns f, a SQL function of a JSON document and a path, with a kernel that evaluates the path with parse. An invalid path is an error only
+// for the rows that use it.
 func atJSONPath(parse pathParser, f Scalar) Scalar {
 	bind := f.Bind
 	f.Bind = func(args []Arg) (Bound, error) {
@@ -67,7 +68,7 @@ func pathOfEachRow(parse pathParser, t arrow.DataType) Kernel {
 	}
 }
 
-// JSONReader computes several queries in one pass over each text. Several goroutines may use it.
+// JSONReader evaluates several JSON queries in one pass over each document. It is safe for concurrent use.
 type JSONReader struct {
 	queries []*JSONQuery
 	idle    atomic.Pointer[memberFinder]
@@ -147,7 +148,7 @@ var jsonMembers = []Scalar{{Name: JSONMember, Bind: func(args []Arg) (Bound, err
 	return Bound{Casts: casts, Type: q.t, JSON: q, Kernel: q.kernel()}, nil
 }}}
 
-// membersQuery returns the query of JSONMember.
+// membersQuery returns the JSONQuery that implements the function JSONMember for the given keys.
 func membersQuery(keys []string) *JSONQuery {
 	write := func(s *jsonScratch, dst, doc []byte, v span) ([]byte, bool) { return s.writer.scalarText(dst, doc, v) }
 	return &JSONQuery{t: datatype.String, keys: keys, inMember: write, inText: func(s *jsonScratch, dst, doc []byte) (_ []byte, ok bool) {

@@ -17,7 +17,7 @@ const ParseJSONAs = "json_parse as"
 
 var parseJSONAs = []Scalar{{Name: ParseJSONAs, Bind: bindJSONRead(ParseJSONAs, func(t arrow.DataType) Kernel { return readJSON(t, true, true) })}}
 
-// bindJSONRead binds a function of a string and the name of its result's type.
+// bindJSONRead binds a function that parses a JSON string as the type that is named by its second, constant argument.
 func bindJSONRead(name string, kernel func(arrow.DataType) Kernel) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		casts, err := takes(name, args, []param{anyText, onlyText})
@@ -103,7 +103,8 @@ func newJSONColumn(b array.Builder, t arrow.DataType) jsonColumn {
 	return c
 }
 
-// jsonReader appends the nodes of its tree to builders of Hive types. A value that does not fit its type is NULL.
+// jsonReader converts the nodes of a parsed jsonTree to values of Hive types and appends them to Arrow builders. A value that does not fit its type
+// becomes NULL.
 type jsonReader struct {
 	jsonWriter
 	text   []byte
@@ -149,7 +150,7 @@ func (r *jsonReader) read(c *jsonColumn, k int32) {
 	c.b.AppendNull()
 }
 
-// fields reads the fields of a struct from an object by their names, or from an array in their order.
+// fields appends the fields of a struct from node k. It matches the members of a JSON object by name, and the elements of a JSON array by position.
 func (r *jsonReader) fields(c *jsonColumn, k int32) {
 	nodes, base := r.tree.nodes, len(r.found)
 	r.found = append(r.found, make([]int32, len(c.parts))...)
@@ -202,7 +203,8 @@ func (r *jsonReader) pairs(c *jsonColumn, k int32) {
 	r.members = r.members[:base]
 }
 
-// scalar appends node k, which begins with kind and is not null, to c, whose type is not nested. It returns false if the value does not fit.
+// scalar appends the non-null JSON node k to c, whose type is not nested. kind is the first byte of the node. It returns false if the value does not fit
+// the type.
 func (r *jsonReader) scalar(c *jsonColumn, k int32, kind byte) bool {
 	if v := r.tree.text(k); kind == '"' && !(r.trino && c.json) {
 		r.text = appendUnescaped(r.text[:0], v[1:len(v)-1])

@@ -11,7 +11,7 @@ import (
 // maxJSONDepth is the maximum nesting depth of JSON values. Deeper values count as malformed.
 const maxJSONDepth = 1000
 
-// span is the range [from, to) of bytes of a JSON text, with one complete value.
+// span is the byte range [from, to) of one complete value in a JSON document.
 type span struct{ from, to int }
 
 // jsonScanner reads a JSON text in place. It accepts the same texts as Hive's parser: RFC 8259, and also raw control characters in strings, and a
@@ -104,7 +104,7 @@ func unhexDigit(c byte) rune {
 	return -1
 }
 
-// skip reads one value of any kind.
+// skip consumes one JSON value of any kind, and reports whether it is valid.
 func (s *jsonScanner) skip() bool {
 	switch s.next() {
 	case '"':
@@ -132,7 +132,7 @@ func (s *jsonScanner) word(w string) bool {
 	return s.atEnd()
 }
 
-// atEnd reports whether a number or keyword ends here.
+// atEnd reports whether the scanner is at the end of the input or at a byte that may follow a number or keyword.
 func (s *jsonScanner) atEnd() bool {
 	if s.i == len(s.b) {
 		return true
@@ -217,7 +217,7 @@ func (s *jsonScanner) members(f func(key []byte, escaped bool, v span) bool) boo
 	}
 }
 
-// elements reads an array. It calls f, if not nil, for each element, and treats its result like members.
+// elements reads a JSON array. It calls f, if not nil, for each element. If f returns false, elements stops and returns false.
 func (s *jsonScanner) elements(f func(v span) bool) bool {
 	if s.next() != '[' || s.depth >= maxJSONDepth {
 		return false
@@ -248,7 +248,7 @@ func (s *jsonScanner) elements(f func(v span) bool) bool {
 	}
 }
 
-// appendUnescaped appends the text of raw, the inside of a JSON string, without escapes.
+// appendUnescaped decodes the escapes in raw, the text between the quotes of a JSON string, and appends the result to dst.
 func appendUnescaped(dst, raw []byte) []byte {
 	for {
 		back := bytes.IndexByte(raw, '\\')

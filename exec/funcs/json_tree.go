@@ -18,7 +18,7 @@ type jsonNode struct {
 
 const jsonNodeSize = 16
 
-// parse reads the first value of b, which becomes node 0. It returns false if there is none.
+// parse parses the first JSON value in b, which becomes node 0. It returns false if b does not start with a valid value.
 func (t *jsonTree) parse(b []byte) bool {
 	t.b, t.nodes = b, t.nodes[:0]
 	return t.value(t.blanks(0), 0) > 0
@@ -88,7 +88,7 @@ func (t *jsonTree) str(from int) int {
 	}
 }
 
-// parts reads an object or array.
+// parts parses the JSON object or array that starts at offset from.
 func (t *jsonTree) parts(from, depth int) int {
 	if depth >= maxJSONDepth {
 		return 0

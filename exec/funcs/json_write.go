@@ -69,7 +69,8 @@ func (w *jsonWriter) node(dst []byte, k int32) []byte {
 	return append(dst, ']')
 }
 
-// compact is a single-pass version of value for b, a valid object or array. It returns false if anything other than string escapes may need to change.
+// compact is a single-pass fast path of the value method for b, a valid JSON object or array. It returns false if anything other than string escapes
+// might need to be rewritten.
 func (w *jsonWriter) compact(dst, b []byte) ([]byte, bool) {
 	const mostKeys = 128
 	keys := w.keys[:0] // the hashes of the keys of all open objects, with 0 before those of each
@@ -172,8 +173,8 @@ func (w *jsonWriter) object(dst []byte, k int32) []byte {
 	return append(dst, '}')
 }
 
-// pushMembers appends the members of the object at node k to w.members, and returns the index of the first. If unique is set, a duplicate key keeps its
-// first position and its last value, and the members are sorted if w sorts.
+// pushMembers appends the members of the object at node k to w.members, and returns the index of the first one. If unique is set, a duplicate key keeps
+// its first position and its last value, and the members are sorted if w.sorted is set.
 func (w *jsonWriter) pushMembers(k int32, unique bool) (base int) {
 	nodes, base := w.tree.nodes, len(w.members)
 	w.places.reset()
@@ -259,7 +260,8 @@ func hasFraction(number []byte) bool {
 	return false
 }
 
-// scalarText appends the text of value v of doc as functions return it: strings without quotes, objects and arrays as JSON. ok is false for null.
+// scalarText appends the JSON value v in the form that SQL functions return: a string without its quotes, and an object or array as JSON. ok is false
+// for null.
 func (w *jsonWriter) scalarText(dst, doc []byte, v span) (out []byte, ok bool) {
 	switch b := doc[v.from:v.to]; b[0] {
 	case '"':

@@ -92,7 +92,7 @@ func (v *validity) release() {
 	}
 }
 
-// build returns an array of n rows from v and the other buffers, which it releases.
+// build returns an Arrow array of type t that consists of the validity bitmap v and the given buffers. It releases the buffers.
 func (v *validity) build(t arrow.DataType, buffers ...*memory.Buffer) arrow.Array {
 	mask, nulls := v.finish()
 	all := append([]*memory.Buffer{mask}, buffers...)
@@ -153,7 +153,7 @@ func (o *boolOut) set(i int) { o.bits[i>>3] |= 1 << (i & 7) }
 // finish returns the column; the caller releases it.
 func (o *boolOut) finish() arrow.Array { return o.validity.build(datatype.Bool, o.data) }
 
-// textOut is a result column of strings or binary values. Each row is ended by add or addNull.
+// textOut builds a result column of strings or binary values. Each row is completed by a method such as end or addNull.
 type textOut struct {
 	validity
 	textRoom
@@ -172,8 +172,8 @@ func newText(c *Ctx, t arrow.DataType, n int, args ...Vec) *textOut {
 	return o
 }
 
-// guessSize returns a little more than the size of the string arguments, which most results do not exceed. It is 0 if they are so small that growing
-// costs nothing.
+// guessSize estimates the size of a string result as a little more than the size of the string arguments, which most results do not exceed. It returns 0
+// if the arguments are so small that growing the buffer on demand is cheap.
 func guessSize(c *Ctx, n int, args []Vec) int {
 	const least = 1 << 14
 	size := 0
@@ -198,7 +198,7 @@ func (o *textOut) release() {
 	}
 }
 
-// addAll appends values that are stored consecutively in text. ends holds their end offsets, in a buffer in which text starts at offset from.
+// addAll appends several values that are stored consecutively in text. ends holds their end offsets, and from is the offset that corresponds to text[0].
 func (o *textOut) addAll(text []byte, from int32, ends []int32) {
 	shift := int32(len(o.data)) - from
 	for _, end := range ends[:len(ends)-1] {
@@ -239,7 +239,7 @@ func tooMuchText(n int) error {
 	return diag.Errorf(diag.Limit, "%w: one column would take %d MiB of strings", vec.ErrOutgrown, n>>20)
 }
 
-// mapAll returns a kernel for a loop over all stored values, including those of rows that are NULL. The result for NULL is NULL.
+// mapAll returns a kernel that calls loop once with all stored values, including those of NULL rows. A NULL input gives a NULL result.
 func mapAll[A, R arrow.FixedWidthType](t arrow.DataType, loop func(out []R, in []A)) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[R](c, t, n, args[0])

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// keyPlaces numbers the distinct keys of one map, array or object. It allocates nothing when it is reused for the next one.
+// keyPlaces assigns consecutive numbers to the distinct keys of one map, array or JSON object. It can be reset and reused without allocating.
 type keyPlaces struct {
 	keys []string
 	seen uint64         // a bit for the fingerprint of each key: most new keys need no comparison
@@ -36,7 +36,7 @@ func fingerprint(key string) uint64 {
 	return 1 << ((uint64(n) | uint64(key[0])<<8 | uint64(key[n/2])<<16 | uint64(key[n-1])<<24) * 0x9e3779b97f4a7c15 >> 58)
 }
 
-// find returns the number of key, from 0, or -1.
+// find returns the zero-based number of key, or -1 if key has not been added.
 func (p *keyPlaces) find(key string) int {
 	if p.seen&fingerprint(key) == 0 {
 		return -1
@@ -74,7 +74,7 @@ func (p *keyPlaces) add(key string) (place int, isNew bool) {
 	return place, true
 }
 
-// valueKeys provides a key for each value of an array. Equal values have equal keys, and all NULLs share one key.
+// valueKeys provides a hashable string key for each value of an Arrow array. Equal values have equal keys, and all NULLs share one key.
 type valueKeys struct {
 	values  arrow.Array
 	offsets []int32 // of strings that are their own keys
@@ -82,7 +82,8 @@ type valueKeys struct {
 	data    []byte  // the strings or integers; else the keys that have been encoded since reset
 }
 
-// newValueKeys returns the keys of values, which can be compared with those of others, an array of the same type.
+// newValueKeys returns the keys for the array values. They are encoded so that they can be compared with the keys for others, a second array of the same
+// type.
 func newValueKeys(values, others arrow.Array) valueKeys {
 	k, t := valueKeys{values: values}, values.DataType()
 	switch {
@@ -116,13 +117,13 @@ func (k *valueKeys) reset() {
 	}
 }
 
-// valueSet is a set of some values of an array.
+// valueSet is a set of values from one Arrow array, which are added by index.
 type valueSet struct {
 	keys   valueKeys
 	places keyPlaces
 }
 
-// newValueSet returns an empty set, in which the keys of others can be looked up.
+// newValueSet returns an empty set for elements of the array values. Elements of the array others can be looked up in it too.
 func newValueSet(values, others arrow.Array) *valueSet {
 	return &valueSet{keys: newValueKeys(values, others)}
 }

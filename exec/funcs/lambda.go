@@ -34,7 +34,8 @@ var lambdas = []Scalar{
 		Params: pairParams("transform_keys"), Bind: bindMapTransform("transform_keys", 0)},
 }
 
-// elementParams returns the Params of f(array, x -> e). If indexed is set, the call may also be f(array, (x, i) -> e).
+// elementParams returns the Scalar.Params function for a higher-order function of the form f(array, x -> e). If indexed is set, the lambda may also take
+// the element's index: f(array, (x, i) -> e).
 func elementParams(name string, indexed bool) func([]Arg, int, int) ([]arrow.DataType, error) {
 	return func(args []Arg, i, given int) ([]arrow.DataType, error) {
 		if i != 1 {
@@ -73,7 +74,8 @@ func zipParams(args []Arg, i, _ int) ([]arrow.DataType, error) {
 	return []arrow.DataType{x, y}, err
 }
 
-// wantLambdas checks that args consists of plain ordinary arguments followed by between least and most lambdas.
+// wantLambdas checks that args consists of ordinary arguments followed by lambdas. plain is the required number of ordinary arguments, and the number of
+// lambdas must be in the range [least, most].
 func wantLambdas(name string, args []Arg, plain, least, most int) error {
 	if err := wantArgs(name, args, plain+least, plain+most); err != nil {
 		return err
@@ -120,7 +122,8 @@ func explodeLists(list Vec, n int) exploded {
 	return x
 }
 
-// storedElements returns the number of elements from the first to the last of the lists or maps of v.
+// storedElements returns the total number of elements stored for the lists or maps in v, measured from the start offset of its first row to the end
+// offset of its last.
 func storedElements(v Vec) int {
 	if v.Len() == 0 {
 		return 0
@@ -131,7 +134,7 @@ func storedElements(v Vec) int {
 	return to - from
 }
 
-// take returns values at the elements of x; the caller releases it.
+// take returns the entries of the child array values that correspond to the elements of x. The caller must release the result.
 func (x exploded) take(c *Ctx, values arrow.Array) Vec {
 	return Vec{Array: takeElements(c.Mem, values, x.elem)}
 }
@@ -164,7 +167,7 @@ func (l *Lambda) eval(c *Ctx, params []Vec, captures []Vec, rows []int32) (arrow
 	return l.Body(c, args, len(rows))
 }
 
-// over computes l over the elements of the list in args[0], with the rest of args captured.
+// over evaluates l for each element of the lists in args[0]. The remaining args are the values that l captures.
 func (l *Lambda) over(c *Ctx, args []Vec, n int) (exploded, arrow.Array, error) {
 	x := explodeLists(args[0], n)
 	values, _ := listOf(args[0].Array)
@@ -229,7 +232,8 @@ func bindFilter(args []Arg) (Bound, error) {
 	}}, wantCondition("filter", args, 1)
 }
 
-// bindMatch binds a function that searches for an element for which the condition equals sought. If not is set, it negates the result.
+// bindMatch binds a function that reports whether a lambda condition has the value given by sought for any element of an array. If the flag not is set,
+// the result is negated.
 func bindMatch(name string, sought, not bool) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if err := wantLambdas(name, args, 1, 1, 1); err != nil {

@@ -65,7 +65,7 @@ func bindReduce(args []Arg) (Bound, error) {
 	return b, nil
 }
 
-// reducer computes reduce. It computes step k for all rows with at least k elements at once.
+// reducer computes the higher-order function reduce. It evaluates step k together for all rows whose arrays have at least k elements.
 type reducer struct {
 	step, result *Lambda // result may be nil
 	state        arrow.DataType

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// likes are LIKE and its forms with several patterns.
+// likes lists LIKE and its variants, including those with several patterns.
 var likes = []Scalar{
 	{Name: "like", Doc: "s LIKE p [ESCAPE c]: whether the whole of s matches p, in which % matches any sequence of characters and _ matches one character; 'abc' like 'a%' is true", Bind: bindLike("like", false)},
 	{Name: "likeany", Aliases: []string{"like any"}, Doc: "s LIKE ANY (p, …): whether s matches any of the patterns, or NULL if a pattern is NULL", Bind: bindLikeMany("likeany", true)},
@@ -32,7 +32,8 @@ type likePattern struct {
 	holes    []int
 }
 
-// likeSegment is literal text with holes, the _ wildcards, which match any character. Holes are stored as sorted byte indexes.
+// likeSegment is the part of a LIKE pattern between two % wildcards. It consists of literal text with holes, which are the _ wildcards that match any
+// single character. The holes are stored as sorted byte indexes.
 type likeSegment struct {
 	text  []byte
 	holes []int
@@ -73,7 +74,7 @@ func (p *likePattern) compile(source []byte, escape rune) *likePattern {
 	return p
 }
 
-// pieces returns the literal strings before, between and after the holes.
+// pieces returns the literal strings before, between and after the segment's _ wildcards.
 func (g *likeSegment) pieces() [][]byte {
 	var out [][]byte
 	from := 0
@@ -83,7 +84,8 @@ func (g *likeSegment) pieces() [][]byte {
 	return append(out, g.text[from:])
 }
 
-// required returns the longest literal that the pattern has to search for, or nil. If sufficient is true, every value that contains the literal matches.
+// required returns the longest literal between % wildcards, which every matching value must contain, or nil if there is none. If sufficient is true,
+// every value that contains the literal matches.
 func (p *likePattern) required() (literals *textsearch.Set, sufficient bool) {
 	last := len(p.segments) - 1
 	var longest []byte

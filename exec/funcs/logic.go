@@ -44,7 +44,8 @@ func bindLogic(op string) func([]Arg) (Bound, error) {
 	}
 }
 
-// logicKernel computes a byte of the bitmap, eight rows, at a time. yes and no mark the rows that are true and false; the others are NULL.
+// logicKernel returns the kernel of AND, or of OR if the flag is set. It works on bitmaps, eight rows at a time. Its bitmaps yes and no mark the rows
+// that are true and false; the other rows are NULL.
 func logicKernel(or bool) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		size := int(bitutil.BytesForBits(int64(n)))
@@ -115,7 +116,7 @@ func bindNotLogic(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// nullTest returns the entry of isnull (if want is true) or isnotnull.
+// nullTest returns the definition of the SQL function isnull if want is true, and of isnotnull otherwise.
 func nullTest(name, doc string, want bool) Scalar {
 	return Scalar{Name: name, Doc: doc, Bind: func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 1, 1); err != nil {
@@ -138,7 +139,8 @@ func nullTest(name, doc string, want bool) Scalar {
 	}}
 }
 
-// truthTest returns the entry of a test that a boolean equals want, such as IS TRUE. If the parameter is is false, the test is negated.
+// truthTest returns the definition of a SQL function, such as IS TRUE, that tests whether a boolean equals want. If the last parameter is false, the
+// test is negated, as in IS NOT TRUE.
 func truthTest(name, doc string, want, is bool) Scalar {
 	return Scalar{Name: name, Doc: doc, Bind: func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 1, 1); err != nil {

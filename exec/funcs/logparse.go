@@ -30,8 +30,9 @@ const clfPattern = `^(?<client>\S+) (?<ident>\S+) (?<user>.*?) \[(?<time>[^\]]*)
 
 const syslogPattern = `^(?:<(?<priority>\d{1,3})>)?(?:(?<version>\d) )?(?<time>[A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d|\d{4}-\d\d-\d\dT\S+|-) (?<host>\S+) (?<app>[^\s:\[]+)(?:\[(?<pid>\d+)\]: ?|: ?| (?<procid>\S+) (?<id>\S+) (?:-|(?<data>\[.*?\])) ?)(?<message>.*)$`
 
-// pairsKernel returns a kernel that parses key-value pairs. Pairs are either separated by spaces, with optionally double-quoted values, or split by the
-// delimiters in arguments 2 and 3. The last of duplicate keys wins, and a key without a value maps to the empty string.
+// pairsKernel returns a kernel that parses key-value pairs into a map. If logfmt is set, the pairs are separated by spaces and values may be
+// double-quoted. Otherwise the second and third arguments give the delimiters. The last of duplicate keys wins, and a key without a value maps to the
+// empty string.
 func pairsKernel(logfmt bool) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		s := stringsOf(args[0])
@@ -52,7 +53,7 @@ func pairsKernel(logfmt bool) Kernel {
 	}
 }
 
-// pairList holds the pairs of one row, ordered by the first occurrence of each key.
+// pairList holds the key-value pairs parsed from one row, ordered by the first occurrence of each key.
 type pairList struct {
 	keys, values []string
 	at           map[string]int // once there are many
@@ -174,7 +175,8 @@ func bindNamedGroups(name, pattern string) func([]Arg) (Bound, error) {
 	}
 }
 
-// namedGroups returns the groups that matched. names[g-1] is the name of group g, or "".
+// namedGroups returns a kernel that matches re against each string and returns the named groups that matched as a map. names[g-1] is the name of group
+// g, or "" if it has none.
 func namedGroups(re *javaregex.Regexp, names []string) Kernel {
 	return (&regexArg{fixed: re}).kernel(func(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
 		s := stringsOf(args[0])

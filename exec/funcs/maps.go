@@ -8,8 +8,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// uniqueMap builds maps from lists of pairs. If a key occurs several times in a list, the pair has the position of the first and the value of the
-// last. Pairs without a key are left out.
+// uniqueMap builds a map column from lists of key-value pairs. If a key occurs several times in a list, its entry keeps the position of the first
+// occurrence and the value of the last. Pairs with a NULL key are omitted.
 func uniqueMap(mem memory.Allocator, t *arrow.MapType, ends []int32, valid []bool, keys, values arrow.Array) arrow.Array {
 	keyAt, valueAt := make([]int32, 0, keys.Len()), make([]int32, 0, keys.Len())
 	out, nulls := make([]int32, len(ends)), nullsOf(Vec{Array: keys})
@@ -69,7 +69,7 @@ func mapLookup(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return vec.Take(c.Mem, items, take), nil
 }
 
-// lookUpInConstant returns the value of each key in the one map of m, which may be large.
+// lookUpInConstant looks up each key of wanted in m, a constant map that may be large, and returns the values.
 func lookUpInConstant(c *Ctx, m *array.Map, wanted Vec, n int) arrow.Array {
 	set, keys := newValueSet(m.Keys(), wanted.Array), newValueKeys(wanted.Array, m.Keys())
 	pairs := []int32{-1} // by 1 + the place of the key

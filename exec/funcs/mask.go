@@ -24,7 +24,8 @@ var masks = []Scalar{
 		mapText(datatype.String, func(dst, v []byte) []byte { s := sha256.Sum256(v); return hex.AppendEncode(dst, s[:]) }), onlyText),
 }
 
-// maskRange returns which of length characters are masked: [from, to).
+// maskRange returns the range [from, to) of the characters to mask in a value of the given length. n is the count argument of functions such as
+// mask_first_n.
 type maskRange func(length, n int) (from, to int)
 
 func maskAll(length, _ int) (int, int)       { return 0, length }
@@ -90,7 +91,7 @@ func maskedText(t arrow.DataType) (masked arrow.DataType, width int) {
 	return datatype.String, 0
 }
 
-// readMasker reads the constant arguments after the first.
+// readMasker builds a masker from the optional constant arguments that follow the first argument of a mask function.
 func readMasker(name string, args []Arg, counted bool) (masker, error) {
 	m := masker{upper: 'X', lower: 'x', digit: 'n', other: -1, number: 1, day: 1, n: 4}
 	i := 1

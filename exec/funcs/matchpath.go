@@ -21,7 +21,7 @@ var paths = []Window{{
 // maxPathRows limits the total number of rows in all paths of one partition.
 const maxPathRows = 1 << 24
 
-// symbol is a part of a pattern.
+// symbol is one element of a matchpath pattern: a condition with an optional quantifier, * or +.
 type symbol struct {
 	cond int // which condition
 	many byte
@@ -64,7 +64,7 @@ func bindMatchPath(args []Arg) (WindowBound, error) {
 	return WindowBound{Casts: casts, Type: t, New: func(c *Ctx) WindowState { return &matchState{mem: c.Mem, t: t, symbols: symbols} }}, nil
 }
 
-// matchState finds the path of each row.
+// matchState is the state of matchpath. For each row, it finds the sequence of rows (the path) that starts there and matches the pattern.
 type matchState struct {
 	mem     memory.Allocator
 	t       arrow.DataType
@@ -116,9 +116,9 @@ func (s *matchState) Eval(args []Vec, at WindowRows) (arrow.Array, error) {
 	return listArray(s.mem, s.t, ends, valid, vec.Take(s.mem, x.Array, rows)), nil
 }
 
-// match returns the number of rows in the path that begins at row i, or 0. As in Hive, a symbol matches as many rows as it can, and there is no
-// backtracking. + does not match the last row of a partition, and * matches it even if its condition is false there (the former is in
-// ptf_matchpath.q of Hive's tests).
+// match returns the number of rows in the path that begins at row i, or 0 if the pattern does not match there. As in Hive, quantifiers are greedy and
+// there is no backtracking. Also as in Hive, + does not match the last row of a partition (see ptf_matchpath.q in Hive's tests), while * matches that
+// row even if its condition is false.
 func (s *matchState) match(i, n int) int {
 	row := i
 	for _, sym := range s.symbols {

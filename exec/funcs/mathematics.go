@@ -58,7 +58,8 @@ func doubles(name string, n int, t arrow.DataType, k Kernel) func([]Arg) (Bound,
 	}
 }
 
-// inDomain returns the entry of a function of one double. If the result is NaN and the argument is not, the result is NULL.
+// inDomain returns the definition of a SQL function of one double. The result is NULL outside the function's domain, that is, if f returns NaN for an
+// argument that is not NaN.
 func inDomain(name, doc string, f func(float64) float64) Scalar {
 	k := tryFixed(datatype.Double, func(x float64) (float64, bool) {
 		v := f(x)
@@ -67,7 +68,7 @@ func inDomain(name, doc string, f func(float64) float64) Scalar {
 	return Scalar{Name: name, Doc: doc, Bind: oneDouble(name, datatype.Double, k)}
 }
 
-// positiveOnly is inDomain for a function that is also NULL at 0.
+// positiveOnly is like inDomain for a function that is defined only for positive numbers. The result is NULL for zero and negative arguments.
 func positiveOnly(name, doc string, f func(float64) float64) Scalar {
 	k := tryFixed(datatype.Double, func(x float64) (float64, bool) { return f(x), x > 0 || x != x })
 	return Scalar{Name: name, Doc: doc, Bind: oneDouble(name, datatype.Double, k)}
@@ -268,7 +269,7 @@ func bindRand(args []Arg) (Bound, error) {
 	return Bound{Casts: castsTo(datatype.BigInt, 1), Type: datatype.Double, Kernel: s.kernel}, nil
 }
 
-// seeded continues the sequence of java.util.Random from batch to batch.
+// seeded is the state of a seeded random number function. It continues the sequence of java.util.Random from one batch to the next.
 type seeded struct {
 	mu  sync.Mutex
 	gen *javaRandom

@@ -95,7 +95,7 @@ func ipPrefix(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 
 func isAddress(t arrow.DataType) bool { _, ok := t.(*datatype.IPAddressType); return ok }
 
-// castAddress casts between an address and text or its 16 bytes; nil if there is no such cast.
+// castAddress returns the kernel of a cast between ipaddress and a string or a 16-byte binary value. It returns nil if there is no such cast.
 func castAddress(from, to arrow.DataType) Kernel {
 	switch {
 	case datatype.IsText(from):

@@ -72,7 +72,7 @@ func upper(b []byte) {
 	}
 }
 
-// appendUnhex reads hexadecimal digits; an odd number of them gets a leading 0.
+// appendUnhex decodes the hexadecimal digits in v and appends the bytes to dst. An odd number of digits is padded with a leading 0.
 func appendUnhex(dst, v []byte) ([]byte, bool) {
 	var high byte
 	half := len(v)%2 == 1
@@ -137,8 +137,8 @@ func bindConv(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// appendConv follows Hive's UDFConv. The number ends at the first character that is not a digit. It has 64 bits, unsigned unless to is negative,
-// and on overflow is the largest number.
+// appendConv converts num from one base to another, as Hive's UDFConv does, and appends the result. Parsing stops at the first character that is not a
+// digit. The value has 64 bits and is unsigned unless the target base is negative. On overflow, it saturates at the maximum.
 func appendConv(dst, num []byte, from, to int) ([]byte, bool) {
 	base := to
 	if base < 0 {
