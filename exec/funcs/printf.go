@@ -29,7 +29,7 @@ type formatSpec struct {
 // maxFormatWidth bounds the width and precision of one value.
 const maxFormatWidth = 1 << 20
 
-// parseFormat reads a format of java.util.Formatter.
+// parseFormat parses a format string in the syntax of java.util.Formatter.
 func parseFormat(format string) ([]formatSpec, error) {
 	var specs []formatSpec
 	next, last := 0, 0
@@ -195,7 +195,7 @@ func printfKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})
 }
 
-// printer writes the arguments of one call; text and digits are scratch buffers.
+// printer formats the arguments of one printf call. Its fields text and num are scratch buffers.
 type printer struct {
 	c    *Ctx
 	args []Vec
@@ -286,7 +286,7 @@ func valueHash(a arrow.Array, i int) int32 {
 
 func foldHash(bits uint64) int32 { return int32(bits ^ bits>>32) }
 
-// javaHash returns String.hashCode of text without surrogate pairs.
+// javaHash returns the result of Java's String.hashCode for s, provided that s contains no characters that need surrogate pairs.
 func javaHash(s string) int32 {
 	h := int32(0)
 	for _, r := range s {
@@ -321,7 +321,7 @@ func (s *formatSpec) pad(dst, text []byte) []byte {
 	return dst
 }
 
-// bits writes an integer's two's complement.
+// bits appends the integer in row i of v in two's complement, in octal (%o) or hexadecimal (%x).
 func (p *printer) bits(dst []byte, s *formatSpec, v Vec, i int) []byte {
 	bits := uint64(int64At(v.Array, v.At(i)))
 	if w := v.DataType().(arrow.FixedWidthDataType).BitWidth(); w < 64 {
@@ -343,7 +343,7 @@ func (p *printer) bits(dst []byte, s *formatSpec, v Vec, i int) []byte {
 	return p.words(dst, &formatSpec{width: s.width, precision: -1, minus: s.minus, upper: s.upper})
 }
 
-// number writes p.num with places decimals, sign, commas and padding.
+// number appends p.num with the sign, commas and padding that s specifies. places is the number of digits after the decimal point.
 func (p *printer) number(dst []byte, s *formatSpec, places int) []byte {
 	d := &p.num
 	head, tail := s.sign(d.negative)
@@ -368,7 +368,7 @@ func (p *printer) number(dst []byte, s *formatSpec, places int) []byte {
 	return s.signed(dst, head, body, tail)
 }
 
-// sign returns the text before and after a number.
+// sign returns the text that goes before and after a number to show its sign, such as "-" or a pair of parentheses.
 func (s *formatSpec) sign(negative bool) (head, tail string) {
 	switch {
 	case negative && s.paren:
@@ -443,7 +443,7 @@ func floatDigits(dst []byte, v float64, bits int) []byte {
 	return strconv.AppendFloat(dst, v, 'f', -1, bits)
 }
 
-// scientific writes d.ddde+xx.
+// scientific appends p.num in scientific notation (d.ddde+xx).
 func (p *printer) scientific(dst []byte, s *formatSpec, places int) []byte {
 	d := &p.num
 	f := decimalFormat{minInt: 1}
@@ -471,7 +471,8 @@ func (p *printer) scientific(dst []byte, s *formatSpec, places int) []byte {
 	return s.signed(dst, head, body, tail)
 }
 
-// hexadecimal writes %a: 0x1.8p-3. Subnormal numbers are written as 0x0.8p-1022, unless a precision rounds them.
+// hexadecimal appends v in the %a format, such as 0x1.8p-3. Subnormal numbers are written in the form 0x0.8p-1022, unless s specifies a precision to
+// round them to.
 func (p *printer) hexadecimal(dst []byte, s *formatSpec, v float64) []byte {
 	head, tail := s.sign(math.Signbit(v))
 	v = math.Abs(v)

@@ -20,14 +20,15 @@ func (c *Ctx) Alive() {
 	}
 }
 
-// everyFewRows is Alive for slow loops over rows. i is the row.
+// everyFewRows calls Alive once every 64 rows. Slow loops over rows call it with the row index i.
 func (c *Ctx) everyFewRows(i int) {
 	if i&63 == 63 {
 		c.Alive()
 	}
 }
 
-// scratch charges the quota for a slice that has grown from had to has elements of size bytes each. It returns has.
+// scratch charges the memory quota for the growth of a slice. had and has are the old and new number of elements, and size is the size of one element in
+// bytes. It returns has.
 func (c *Ctx) scratch(had, has, size int) int {
 	if has != had {
 		c.Quota.SetScratch(c.Quota.Scratch() + int64(has-had)*int64(size))

@@ -57,7 +57,8 @@ func regexFunc(names, doc string, t arrow.DataType, k regexKernel, params ...par
 	return f
 }
 
-// tooHard reports whether a match failed with an error, which makes the row NULL. It records err as a warning.
+// tooHard reports whether err, the error from a regular expression match, is non-nil, and if so records it as a warning. The result for such a row is
+// NULL.
 func tooHard(c *Ctx, err error) bool {
 	if err != nil {
 		c.Warn(err.Error())

@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/exec/javaregex"
 )
 
-// regexArg is the pattern argument of one bound call. A constant pattern is compiled when the call is bound, and others when they occur. A kernel
-// may run in several goroutines, so it borrows searchers for each batch.
+// regexArg is the pattern argument of one bound function call. A constant pattern is compiled when the call is bound; other patterns are compiled as
+// they are encountered in the rows. Because a kernel may run in several goroutines, it borrows a set of searchers for each batch.
 type regexArg struct {
 	fixed *javaregex.Regexp
 	idle  sync.Pool // of *searchers
@@ -51,7 +51,7 @@ func (r *regexArg) kernel(k regexKernel) Kernel {
 	}
 }
 
-// maxSearcherBytes bounds the memory for the patterns of a column.
+// maxSearcherBytes limits the memory used to cache compiled patterns when the pattern argument is not constant.
 const maxSearcherBytes = 64 << 20
 
 // searchers caches a searcher for each recent pattern of a regexArg.
@@ -66,7 +66,7 @@ type searchers struct {
 
 func (s *searchers) release() { s.owner.idle.Put(s) }
 
-// at returns the searcher of a pattern, or nil and a warning if the pattern is bad.
+// at returns the searcher for pattern. If the pattern is invalid, it records a warning and returns nil.
 func (s *searchers) at(c *Ctx, pattern string) *javaregex.Searcher {
 	c.Alive() // a match may take half a second
 	if s.fixed != nil {

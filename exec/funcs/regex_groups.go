@@ -12,7 +12,8 @@ var regexGroups = []Scalar{
 	{Name: "regexp_groups", Doc: "regexp_groups(s, re, group, …): a struct of several capturing groups from a single match, each as regexp_extract returns it; regexp_groups('a=1', '(.)=(.)', 2, 1).col1 is '1'", Bind: bindRegexGroups(true)},
 }
 
-// bindRegexGroups binds regexp_groups. Without a match its fields are empty if orEmpty is set, else NULL.
+// bindRegexGroups returns the bind function of regexp_groups. If the pattern does not match, the fields of the result are empty strings if orEmpty is
+// set, and NULL otherwise.
 func bindRegexGroups(orEmpty bool) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		casts, err := takes("regexp_groups", args, []param{anyText, anyText, whole, whole.repeated()})

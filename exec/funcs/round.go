@@ -180,7 +180,7 @@ func (r rounder) float(v float64, d, bits int) float64 {
 	return math.Copysign(f, v)
 }
 
-// decimal rounds to d digits and returns the result in the scale of its type.
+// decimal rounds v to d decimal places and returns it at the scale of the result type.
 func (r rounder) decimal(v decimal128.Num, d int) (decimal128.Num, bool) {
 	drop := r.s - d
 	if drop <= 0 {

@@ -56,7 +56,7 @@ func sentencesKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return listArray(c.Mem, wordLists, ends, rows, sentences), nil
 }
 
-// addWords adds the words of one sentence.
+// addWords splits the sentence s into words and adds each word as an item.
 func (t *textItems) addWords(s []byte) {
 	var last []byte // the break before
 	open, hyphen := false, false

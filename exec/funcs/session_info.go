@@ -26,7 +26,8 @@ var sessionInfo = []Scalar{
 	refused("reflect"), refused("reflect2"), refused("java_method"),
 }
 
-// currentCatalog returns Hive's name for its catalog, or the one that SHOW CATALOGS lists for Trino's clients.
+// currentCatalog returns the catalog name for the session's dialect: "hive" in Hive's dialect, and in Athena's dialect the name that SHOW CATALOGS lists
+// for Trino clients.
 func currentCatalog(s *Session) string {
 	if settings.Dialect.Get(s.Settings) == "athena" {
 		return "winnow"

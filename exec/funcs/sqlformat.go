@@ -10,7 +10,7 @@ import (
 
 // This file has the datetime patterns of SQL:2016 for CAST … FORMAT: YYYY-MM-DD HH24:MI:SS.FF3.
 
-// element is one part of a pattern: a field by its name, a run of separators or quoted text.
+// element is one part of a date and time format pattern. It is a named field, a run of separators, or quoted text.
 type element struct {
 	field string // in upper case, "" for text
 	text  string // separators or quoted text; for a field, as written: its case is that of names
@@ -32,7 +32,7 @@ var sqlFields = []struct {
 
 const separators = "-./,';: "
 
-// compileSQLFormat reads a pattern. Its error is a *diag.Error with code BadValue.
+// compileSQLFormat parses a date and time format pattern. Any error is a *diag.Error with code BadValue.
 func compileSQLFormat(pattern string) ([]element, error) {
 	var out []element
 	fill, exact := true, false
@@ -75,7 +75,7 @@ func compileSQLFormat(pattern string) ([]element, error) {
 	return out, nil
 }
 
-// quotedText reads up to the closing quote. A backslash quotes the next byte.
+// quotedText returns the text of p up to the closing double quote, and the rest of p after that quote. A backslash escapes the next byte.
 func quotedText(p string) (text, rest string, ok bool) {
 	var b strings.Builder
 	for i := 0; i < len(p); i++ {
@@ -188,7 +188,7 @@ func appendName(dst []byte, name string, e element, width int) []byte {
 	return dst
 }
 
-// appendHalf writes AM or PM in the form of the field.
+// appendHalf appends AM or PM, with the letter case and periods that the field e has in the pattern.
 func appendHalf(dst []byte, e element, pm bool) []byte {
 	for i, c := range e.text {
 		if i == 0 {
@@ -217,7 +217,7 @@ func appendDigits(dst []byte, v int, e element) []byte {
 	return append(dst, buf[i:]...)
 }
 
-// appendFraction writes the given number of digits for FF1 to FF9, and all digits for FF.
+// appendFraction appends the fraction of a second. The fields FF1 to FF9 specify the number of digits; FF writes all digits except trailing zeros.
 func appendFraction(dst []byte, nano int32, e element) []byte {
 	start := len(dst)
 	for unit := int32(100_000_000); len(dst)-start < e.width; unit /= 10 {

@@ -13,7 +13,7 @@ type sqlReader struct {
 	now int // the year that fills a year of less than four digits
 }
 
-// parseSQLFormat parses all of in. Parts that the pattern does not have are 1 for month and day, and 0 for the time.
+// parseSQLFormat parses the whole input according to pattern. If the pattern omits them, the month and day default to 1 and the time fields to 0.
 func parseSQLFormat(in []byte, pattern []element, now int) (m fields, ok bool) {
 	r := sqlReader{in: bytes.TrimSpace(in), now: now}
 	m = fields{year: now, month: 1, day: 1}
@@ -157,7 +157,8 @@ func (r *sqlReader) number(width int) (v, digits int, ok bool) {
 	return v, digits, digits > 0
 }
 
-// name parses one of names, in any case, and returns its position, from 1. If short is set, it parses the first three letters.
+// name parses one of names, ignoring case, and returns its 1-based position in names. If short is set, it expects only the first three letters of the
+// name.
 func (r *sqlReader) name(names []string, short bool) (int, bool) {
 	for i, n := range names {
 		if short {

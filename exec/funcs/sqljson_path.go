@@ -38,7 +38,7 @@ const (
 	pathStartsWith
 )
 
-// pathNode is an expression with the steps that follow it, or a predicate.
+// pathNode is a node in the syntax tree of a JSON path. It is either a predicate, or an expression together with the steps applied to its result.
 type pathNode struct {
 	op          pathOp
 	sign        string // the operator as written
@@ -70,7 +70,7 @@ type pathStep struct {
 	filter *pathNode
 }
 
-// maxPathParts limits the operands of a path, and with them the depth of its evaluation.
+// maxPathParts limits the number of operands in a path, which also limits the recursion depth of its evaluation.
 const maxPathParts = 1000
 
 type pathReader struct {
@@ -84,7 +84,7 @@ type pathReader struct {
 	err        *diag.Error
 }
 
-// parseSQLPath parses a path that may use the variables. A path without a mode is lax.
+// parseSQLPath parses an SQL/JSON path. variables lists the variable names that the path may refer to. The mode defaults to lax.
 func parseSQLPath(text string, variables []string) (*sqlPath, error) {
 	r := &pathReader{text: text, variables: variables}
 	p := &sqlPath{strict: r.word("strict")}
@@ -143,7 +143,7 @@ func (r *pathReader) expect(sign string) {
 	}
 }
 
-// name reads a name without quotes. A minus sign before a letter is a part of it: content-type.
+// name reads an unquoted name. A hyphen followed by a letter is part of the name, as in content-type.
 func (r *pathReader) name() string {
 	from := r.i
 	for ; r.i < len(r.text); r.i++ {
@@ -182,7 +182,7 @@ func (r *pathReader) quoted() string {
 	}
 }
 
-// value checks that n produces items and returns it.
+// value records an error if n is a predicate rather than a value expression. It returns n.
 func (r *pathReader) value(n *pathNode) *pathNode {
 	if n.isPredicate() {
 		r.fail("found a condition where a value is expected", `put the condition into a filter: 'lax $?(@.a == 1)'`)
@@ -322,7 +322,7 @@ func (r *pathReader) variable(name string) *pathNode {
 	return &pathNode{op: pathVariable, variable: k}
 }
 
-// step reads the rest of a step that begins with sign.
+// step parses a path step whose opening token, sign, has already been consumed.
 func (r *pathReader) step(sign string) pathStep {
 	switch sign {
 	case "?":

@@ -50,7 +50,7 @@ const (
 	pathFailed
 )
 
-// bindPlainPath binds JSON_VALUE or JSON_QUERY without clauses, which a JSONReader can compute together with others.
+// bindPlainPath binds JSON_VALUE or JSON_QUERY without clauses. A JSONReader can evaluate such a call together with other calls on the same document.
 func bindPlainPath(function string) bindFunc {
 	call := &pathCall{function: function, t: datatype.String}
 	return atJSONPath(func(text string) (*JSONQuery, error) {
@@ -206,7 +206,8 @@ func (p *pathCall) texts(c *Ctx, args []Vec, path *sqlPath, outcomes []pathOutco
 
 var nullItem = []byte("null")
 
-// pass sets the variables to their values in row i. NULL is JSON's null, but no item at all with FORMAT JSON.
+// pass sets the PASSING variables to their values in row i. An SQL NULL becomes JSON null, or an empty sequence if the variable is declared with FORMAT
+// JSON.
 func (p *pathCall) pass(variables [][]byte, values []byteView, i int) pathFault {
 	for k := range values {
 		if values[k].nulls.at(i) {
@@ -243,7 +244,7 @@ func (p *pathCall) otherwise(dst []byte, clause string, why pathFault) ([]byte, 
 	return dst, false, nil
 }
 
-// write appends the result for the items or the fault that a path produced.
+// write appends the result of the function, given the items or the fault that evaluating its path produced.
 func (p *pathCall) write(w *jsonWriter, dst []byte, items [][]byte, fault pathFault) ([]byte, pathOutcome, pathFault) {
 	switch {
 	case fault != "":

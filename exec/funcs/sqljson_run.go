@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// pathRun evaluates paths of the SQL standard. An item is a valid JSON text without surrounding whitespace: a part of the document, or a computed value.
-// The items of all open expressions are on one stack. The buffers are reused from row to row.
+// pathRun evaluates SQL/JSON paths. Evaluation produces items. An item is valid JSON text without surrounding whitespace, and is either a part of the
+// document or a computed value. All expressions that are being evaluated keep their items on one shared stack. The buffers are reused from row to row.
 type pathRun struct {
 	variables [][]byte // nil is an empty sequence
 
@@ -27,10 +27,11 @@ type pathRun struct {
 // pathFault says why a path has no result. It is empty if the path has one.
 type pathFault string
 
-// spareItems is how far the number of items that a path holds may exceed its document's size in bytes. Only paths that repeat items reach this limit.
+// spareItems is the constant term in the limit on the number of items during the evaluation of a path; the rest of the limit is twice the document's
+// size in bytes. Only paths that repeat items reach this limit.
 const spareItems = 1 << 20
 
-// run returns the items of a path in doc. They are valid until the next call.
+// run evaluates p on doc and returns the resulting items. They are valid until the next call.
 func (r *pathRun) run(p *sqlPath, doc []byte) ([][]byte, pathFault) {
 	v, ok := jsonPlace(nil).find(doc)
 	if !ok {
@@ -41,7 +42,8 @@ func (r *pathRun) run(p *sqlPath, doc []byte) ([][]byte, pathFault) {
 	return r.items, fault
 }
 
-// runBelowKeys is run for a document in which the keys of the path lead to member.
+// runBelowKeys is like run, but skips the leading steps listed in p.keys. The caller has already followed those keys in doc and passes the value that it
+// found as member.
 func (r *pathRun) runBelowKeys(p *sqlPath, doc, member []byte) ([][]byte, pathFault) {
 	r.begin(p, doc)
 	r.items = append(r.items, member)
@@ -53,7 +55,7 @@ func (r *pathRun) begin(p *sqlPath, doc []byte) {
 	r.strict, r.document, r.objects, r.items, r.made = p.strict, doc, 0, r.items[:0], r.made[:0]
 }
 
-// push adds the items of n to the stack.
+// push evaluates n and pushes the resulting items onto the stack.
 func (r *pathRun) push(n *pathNode) (fault pathFault) {
 	base := len(r.items)
 	switch n.op {
@@ -102,7 +104,7 @@ func (r *pathRun) unwrap(base int) {
 // drop removes the items from base up to end.
 func (r *pathRun) drop(base, end int) { r.items = append(r.items[:base], r.items[end:]...) }
 
-// pushElements adds the elements of an array, or any other item itself.
+// pushElements pushes the elements of item if it is a JSON array, and item itself otherwise.
 func (r *pathRun) pushElements(item []byte) {
 	if item[0] != '[' {
 		r.items = append(r.items, item)
@@ -115,7 +117,7 @@ func (r *pathRun) pushElements(item []byte) {
 	})
 }
 
-// eachMember calls f for the members of an object. The key is the inside of a JSON string.
+// eachMember calls f for each member of a JSON object. The key is passed without its quotes and is not unescaped.
 func eachMember(object []byte, f func(key []byte, escaped bool, value []byte)) {
 	s := jsonScanner{b: object}
 	s.members(func(key []byte, escaped bool, v span) bool {
@@ -285,7 +287,7 @@ func (r *pathRun) method(name string, item []byte) pathFault {
 	return r.pushNumber(v)
 }
 
-// pushPairs adds the result of keyvalue().
+// pushPairs implements the keyvalue() method. For each member of the object item, it pushes an object with the member's name and value and an id.
 func (r *pathRun) pushPairs(item []byte) pathFault {
 	if item[0] != '{' {
 		return "keyvalue() is applied to an item that is not an object"
@@ -299,7 +301,7 @@ func (r *pathRun) pushPairs(item []byte) pathFault {
 	return ""
 }
 
-// pushMade adds the item that was appended to r.made.
+// pushMade pushes a computed item. made must be r.made with the item appended; it becomes the new r.made.
 func (r *pathRun) pushMade(made []byte) {
 	r.items, r.made = append(r.items, made[len(r.made):]), made
 }

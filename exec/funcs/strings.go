@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textsearch"
 )
 
-// stringFuncs lists the functions from strings to strings. Positions and lengths count characters (code points), from 1.
+// stringFuncs lists the basic string functions. Positions and lengths are measured in characters (code points), and positions start at 1.
 var stringFuncs = []Scalar{
 	{Name: "concat", Aliases: []string{"||"}, Doc: "concat(a, …): the arguments concatenated, or NULL if any argument is NULL; concat('a', 1, true) is 'a1TRUE'", Bind: bindConcat},
 	{Name: "concat_ws", Doc: "concat_ws(sep, s, …): joins strings and the elements of string arrays with sep, skipping NULLs; concat_ws(',', 'a', NULL, 'b') is 'a,b'", Bind: bindConcatWS},
@@ -162,7 +162,8 @@ func lengthKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return o.finish(), nil
 }
 
-// slice returns the range of substr(s, pos, count) in a string of length characters. pos counts from 1, or from the end if it is negative.
+// slice returns the range of characters that substr(s, pos, count) selects, given the length of s in characters. pos starts at 1, or counts from the end
+// if it is negative.
 func slice(length, pos, count int64) (from, to int64) {
 	if pos > length || -pos > length || count < 1 {
 		return 0, 0
@@ -351,7 +352,7 @@ func appendReverse(dst, v []byte) []byte {
 	return dst
 }
 
-// replaceKernel computes Java's String.replace: an empty from matches before every character and at the end.
+// replaceKernel computes replace like Java's String.replace: an empty search string matches before every character and at the end.
 func replaceKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s, from, to := bytesOf(args[0]), bytesOf(args[1]), bytesOf(args[2])
 	return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
@@ -375,7 +376,8 @@ func replaceKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})
 }
 
-// translateKernel computes translate. It caches the mapping for the last from and to, which are usually constant.
+// translateKernel computes translate(s, from, to). It caches the character mapping for the most recent from and to arguments, which are usually
+// constant.
 func translateKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s, from, to := bytesOf(args[0]), bytesOf(args[1]), bytesOf(args[2])
 	var lastFrom, lastTo []byte
@@ -397,8 +399,8 @@ func translateKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})
 }
 
-// translation maps each character of from to the one at the same position of to, or to -1 if to is shorter. If from has a character twice, its first
-// position counts.
+// translation builds the character mapping of translate. Each character in the first argument maps to the character at the same position in the second,
+// or to -1 if the second is too short. If a character occurs twice in the first argument, its first occurrence is used.
 func translation(from, to []byte) map[rune]rune {
 	table := map[rune]rune{}
 	out := []rune(string(to))

@@ -37,8 +37,8 @@ func caseKernel(up bool) Kernel {
 	}
 }
 
-// hasSimpleCase reports whether r is in one of the common ranges in which the other case of a character is one character, regardless of context: most of
-// Latin-1, Cyrillic, punctuation and symbols, the scripts of East Asia, and emoji.
+// hasSimpleCase reports whether r is in one of the common Unicode ranges where case conversion maps one character to one character, regardless of
+// context. These ranges cover most of Latin-1, Cyrillic, punctuation and symbols, the East Asian scripts, and emoji.
 func hasSimpleCase(r rune) bool {
 	return r < 0x130 && r != 'ß' || 0x400 <= r && r < 0x530 || 0x2000 <= r && r < 0xFB00 || r >= 0x1F000
 }
@@ -57,8 +57,8 @@ func appendFolded(dst, v []byte) []byte {
 	return dst
 }
 
-// changeCase copies the values of v and calls ascii once to convert the ASCII letters in all of them. For a value that contains non-ASCII characters, it
-// calls other, which appends the value with those characters converted.
+// changeCase returns a copy of the strings in v with their letter case converted. It calls the function ascii once to convert the ASCII letters of all
+// strings. For each string that contains non-ASCII characters, it calls the function other, which appends the string with those characters converted.
 func changeCase(c *Ctx, v Vec, n int, ascii func([]byte), other func(dst, v []byte) []byte) (arrow.Array, error) {
 	o, in := newText(c, datatype.String, n, v), bytesOf(v)
 	for o.row < n {

@@ -44,7 +44,7 @@ var textCodes = []Scalar{
 	}), anyText),
 }
 
-// appendUnbase64 accepts both alphabets of RFC 4648 and ignores other characters, as Hive's decoder does.
+// appendUnbase64 appends the base64 decoding of v. Like Hive's decoder, it accepts both alphabets of RFC 4648 and ignores other characters.
 func appendUnbase64(dst, v []byte) []byte {
 	acc, bits := uint32(0), 0
 	for _, c := range v {
@@ -179,7 +179,7 @@ func appendUTF16(dst, v []byte, set charset) ([]byte, bool) {
 	return dst, true
 }
 
-// maxLevenshtein bounds the work on one pair: the product of the lengths.
+// maxLevenshtein limits the work of computing the edit distance of two strings, measured as the product of their lengths.
 const maxLevenshtein = 1 << 28
 
 func levenshteinKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
@@ -217,7 +217,7 @@ func levenshteinKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return o.finish(), nil
 }
 
-// appendSoundex encodes the letters of v. If a letter beyond A to Z occurs, the result is NULL.
+// appendSoundex appends the Soundex code of v. It returns false, which makes the result NULL, if v contains a non-ASCII character.
 func appendSoundex(dst, v []byte) ([]byte, bool) {
 	const codes = "01230120022455012623010202" // of A to Z
 	start, last := len(dst), byte(0)

@@ -72,8 +72,8 @@ func textTest(f func(s, t []byte) bool) Kernel {
 	}
 }
 
-// rowsWith calls f for the rows of v that may contain one of the literals, or for all rows if literals is nil. It searches all values as one string,
-// which is faster than searching each separately. If has is true, the row is known to contain a literal.
+// rowsWith calls f for each row of v that may contain one of the literals, or for every row if literals is nil. It searches the values of all rows as
+// one string, which is faster than searching each separately. The argument has of f is true if the row is known to contain a literal.
 func rowsWith(literals *textsearch.Set, v Vec, n int, f func(i int, has bool)) {
 	if literals == nil || v.Const || n == 0 {
 		for i := range n {
@@ -120,8 +120,8 @@ func instrKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return intRows(c, args, n, func(i int) int32 { return int32(instr(s.at(i), sub.at(i), pos(i), nth(i))) })
 }
 
-// instr returns the position, from 1, of the nth sub in s that begins at or after character pos. If pos is not positive, it searches backwards from
-// character length+1+pos. Occurrences can overlap.
+// instr returns the 1-based position of the nth occurrence of sub in s that begins at or after character pos. If pos is not positive, it searches
+// backwards from character length+1+pos. Occurrences can overlap.
 func instr(s, sub []byte, pos, nth int64) int {
 	if pos == 1 && nth == 1 && len(s) > 0 {
 		if at := bytes.Index(s, sub); at >= 0 {

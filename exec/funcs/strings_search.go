@@ -27,7 +27,7 @@ func bindSearch(args []Arg) (Bound, error) {
 	return b, err
 }
 
-// searchRows returns which rows match q. It tests only the rows that contain the rarest literal of q.
+// searchRows returns a boolean column that indicates which rows match q. It tests only the rows that contain the rarest literal of q.
 func searchRows(c *Ctx, q *words.Query, args []Vec, n int) arrow.Array {
 	o := newBools(c, n, args...)
 	in := bytesOf(args[0])

@@ -62,7 +62,7 @@ func explode(c *Ctx, v Vec, n int, place bool) (row []int32, cols []arrow.Array,
 	return row, append(cols, takeElements(c.Mem, values, take)), nil
 }
 
-// positions returns the index of each element in its row, from 0.
+// positions returns the 0-based position of each list element within its list. row gives the input row that each element belongs to.
 func positions(c *Ctx, row []int32) arrow.Array {
 	pos, next, last := newFixed[int32](c, datatype.Int, len(row)), int32(0), int32(-1)
 	for j, r := range row {
@@ -74,7 +74,8 @@ func positions(c *Ctx, row []int32) arrow.Array {
 	return pos.finish()
 }
 
-// elementsOf returns, for each element of the lists of v, its row and its index among all elements.
+// elementsOf flattens the lists in v. For each element, row holds the input row that it belongs to, and take holds its index among the elements of all
+// lists.
 func elementsOf(c *Ctx, v Vec, n int) (row, take []int32) {
 	offsets, nulls := offsetsOf(v.Array), nullsOf(v)
 	counted := c.scratch(0, storedElements(v), 8) // of their capacity, as scratch
@@ -124,7 +125,8 @@ func bindInline(args []Arg) (TableBound, error) {
 	}}, nil
 }
 
-// bindSchema binds a function whose arguments the planner derives from the query: the number of its columns, and the name and type of each.
+// bindSchema binds get_sql_schema. The planner derives the arguments from the query that the user passed: they are the number of columns in that query,
+// followed by the name and type of each column.
 func bindSchema(args []Arg) (TableBound, error) {
 	b, err := bindStack(args)
 	if err != nil || len(b.Columns) != 2 {
@@ -184,7 +186,8 @@ func bindStack(args []Arg) (TableBound, error) {
 	}}, nil
 }
 
-// stacked returns column k of stack's result: the values k, k+width, … of each input row. If those values are constant, it returns them only once.
+// stacked returns column k of the result of stack, which consists of the values k, k+width, … of each input row. If all those values are constant, it
+// returns them only once instead of once per input row.
 func stacked(c *Ctx, t arrow.DataType, values []Vec, n, rows, k, width int) arrow.Array {
 	null := Vec{Array: datatype.Nulls(c.Mem, t, 1), Const: true}
 	defer null.Release()
@@ -275,7 +278,7 @@ func bindJSONTuple(args []Arg) (TableBound, error) {
 	}}, err
 }
 
-// memberQuery is the pathParser of json_tuple, whose paths are one key. It never fails.
+// memberQuery is the pathParser of json_tuple, where each path is a single object key. It never fails.
 func memberQuery(key string) (*JSONQuery, error) { return membersQuery([]string{key}), nil }
 
 func bindURLTuple(args []Arg) (TableBound, error) {

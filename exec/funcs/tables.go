@@ -16,7 +16,7 @@ type family[F any] struct {
 	list  []F
 }
 
-// internal is the title of functions that are only used in plans. They are not listed.
+// internal is the title of the family of functions that are used only in plans. These functions are omitted from function listings.
 const internal = ""
 
 // scalarFamilies, aggregateFamilies, windowFamilies and tableFamilies together list all functions. A new family is one line here; a new function is one

@@ -82,7 +82,7 @@ func strict(names, doc string, t arrow.DataType, k Kernel, params ...param) Scal
 	}}
 }
 
-// bytesLike is strict for a function with a binary result if its first argument is binary, and a string result if not.
+// bytesLike is like strict, but for a function whose result is binary if its first argument is binary, and a string otherwise.
 func bytesLike(names, doc string, k func(t arrow.DataType) Kernel, params ...param) Scalar {
 	f := strict(names, doc, datatype.String, nil, params...)
 	bind := f.Bind
@@ -141,7 +141,7 @@ func textRows(c *Ctx, t arrow.DataType, args []Vec, n int, f func(dst []byte, i 
 	})
 }
 
-// tryTextRows is textRows for an f that may fail.
+// tryTextRows is like textRows, but f may return an error.
 func tryTextRows(c *Ctx, t arrow.DataType, args []Vec, n int, f func(dst []byte, i int) ([]byte, bool, error)) (arrow.Array, error) {
 	o := newText(c, t, n, args...)
 	for i := range n {
@@ -212,7 +212,7 @@ func runeOffset(s []byte, k int) int {
 
 func isASCIIBytes(s []byte) bool { return textsearch.ASCIIPrefix(s) == len(s) }
 
-// all returns the bytes of all values.
+// all returns the bytes of all values as one contiguous slice.
 func (b *byteView) all() []byte {
 	if len(b.offsets) == 0 {
 		return nil

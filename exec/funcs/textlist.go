@@ -35,7 +35,7 @@ type textItems struct {
 	counted int // of the capacity of ends, as scratch
 }
 
-// sizedTextItems returns a column with room for the given number of items and bytes. The caller finishes or releases it.
+// sizedTextItems returns a column builder with capacity for the given number of items and bytes. The caller must call finish or release on it.
 func sizedTextItems(c *Ctx, items, size int) textItems {
 	t := textItems{textRoom: textRoom{c: c}, ends: make([]int32, 0, items), valid: make([]bool, 0, items)}
 	t.reserve(size)
@@ -109,7 +109,7 @@ func textListRows(c *Ctx, args []Vec, n int, f func(items *textItems, i int) (ok
 	return listArray(c.Mem, datatype.Array(datatype.String), ends, rows, values), nil
 }
 
-// splitAtByte splits each value of v at the byte sep. It counts the pieces first, so that it writes each only once.
+// splitAtByte splits each value of v at the byte sep. It counts the pieces first, so that each piece is written only once.
 func splitAtByte(c *Ctx, v Vec, n int, sep byte) arrow.Array {
 	in := bytesOf(v)
 	lists := newFixed[int32](c, datatype.Int, n+1)
@@ -147,7 +147,7 @@ func splitAtByte(c *Ctx, v Vec, n int, sep byte) arrow.Array {
 	return array.MakeFromData(d)
 }
 
-// textMapRows returns a map<string,string> column. f adds the same number of keys and values.
+// textMapRows returns a map<string,string> column. f adds the entries of row i, and must add as many keys as values.
 func textMapRows(c *Ctx, args []Vec, n int, f func(keys, values *textItems, i int) (ok bool, err error)) (arrow.Array, error) {
 	valid := strictValidity(c.Mem, n, args...)
 	defer valid.release()
@@ -178,7 +178,7 @@ func textMapRows(c *Ctx, args []Vec, n int, f func(keys, values *textItems, i in
 	return mapArray(c.Mem, datatype.Map(datatype.String, datatype.String).(*arrow.MapType), ends, rows, k, v), nil
 }
 
-// mapArray returns a map of type t, with ends and valid as for listArray. It releases keys and values.
+// mapArray returns an Arrow map array of type t. ends and valid have the same meaning as for listArray. It releases keys and values.
 func mapArray(mem memory.Allocator, t *arrow.MapType, ends []int32, valid []bool, keys, values arrow.Array) arrow.Array {
 	return listArray(mem, t, ends, valid, structArray(t.Elem(), keys.Len(), keys, values))
 }

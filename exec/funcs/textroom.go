@@ -12,7 +12,8 @@ type textRoom struct {
 	buffers []*memory.Buffer // data is in the last, unless append has moved it. The others stay, since kernels may hold slices of them.
 }
 
-// Less data than minPredicted is too little to predict from. Growth beyond maxReused is left to append.
+// These thresholds, in bytes, control how a textRoom grows. With less data than minPredicted, it does not try to predict the final size. Growth beyond
+// maxReused is left to append.
 const (
 	minPredicted = 1 << 12
 	maxReused    = 1 << 22
@@ -30,7 +31,7 @@ func (r *textRoom) reserve(size int) {
 	r.limit = size - size/64
 }
 
-// grow makes room for all rows, given that data already holds the first done of them.
+// grow enlarges the buffer to the size predicted for the whole column. rows is the total number of rows, and done is the number already in r.data.
 func (r *textRoom) grow(done, rows int) {
 	size := len(r.data)
 	if size >= minPredicted && size < maxReused/2 && done < rows {
@@ -52,7 +53,7 @@ func (r *textRoom) inBuffer() bool {
 	return len(r.buffers) > 0 && len(r.data) > 0 && &r.data[0] == &r.buffers[len(r.buffers)-1].Bytes()[0]
 }
 
-// buffer returns a buffer that holds r.data. The caller releases it, and r too.
+// buffer returns an Arrow buffer that holds r.data. The caller must release both the buffer and r.
 func (r *textRoom) buffer() *memory.Buffer {
 	if r.inBuffer() && len(r.data) > cap(r.data)/2 {
 		b := r.buffers[len(r.buffers)-1]

@@ -18,7 +18,7 @@ func isTimeTZ(t arrow.DataType) bool { _, ok := t.(*datatype.TimeTZType); return
 // clockReader returns the local time of a stored value, and its offset from UTC.
 type clockReader func(v decimal128.Num) (local decimal128.Num, offset int32)
 
-// clockOf returns the reader for a time or a timestamp that is stored as a number.
+// clockOf returns the clockReader for type t, which is a time or timestamp type whose values are stored as numbers.
 func clockOf(c *Ctx, t arrow.DataType) clockReader {
 	switch zone := c.Session.Zone; {
 	case isTimeTZ(t):
@@ -89,7 +89,7 @@ func castTime(from, to arrow.DataType) Kernel {
 	return nil
 }
 
-// commonTime returns the type that holds the values of two time types.
+// commonTime returns a time type that can represent the values of both a and b.
 func commonTime(a, b arrow.DataType) arrow.DataType {
 	if isTimeTZ(b) {
 		a, b = b, a
@@ -97,7 +97,8 @@ func commonTime(a, b arrow.DataType) arrow.DataType {
 	return datatype.WithDigits(a, max(digitsOr(a), digitsOr(b)))
 }
 
-// timeDifference binds a function that computes the time from a to b. Those are its last two arguments, and both are cast to a common type.
+// timeDifference binds a function that computes the difference between two times. The times are the last two arguments of the function and have the
+// types a and b. Both are cast to a common type.
 func timeDifference[R arrow.FixedWidthType](to, a, b arrow.DataType, f func(a, b decimal128.Num) R) Bound {
 	t := commonTime(a, b)
 	if isTimeTZ(t) {
@@ -107,7 +108,7 @@ func timeDifference[R arrow.FixedWidthType](to, a, b arrow.DataType, f func(a, b
 	return Bound{Casts: castsTo(t, 2), Type: to, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) { return k(c, args[len(args)-2:], n) }}
 }
 
-// bindTimeOfDayArith binds a + b, or with sign -1 a - b, for a time a. ok is false if b has an unsuitable type.
+// bindTimeOfDayArith binds a + b, or a - b if sign is -1, where a is a time of day. ok is false if b has an unsuitable type.
 func bindTimeOfDayArith(sign int, a, b arrow.DataType) (bound Bound, ok bool) {
 	if sign < 0 && datatype.IsTimeOfDay(b) {
 		return timeDifference(datatype.DayTime, a, b, decimal128.Num.Sub), true
@@ -212,7 +213,8 @@ func bindTimeInZone(name string, args []Arg) (Bound, error) {
 	}}, err
 }
 
-// aClock is aTimestamp for functions of the time of day. They get a time as the nanoseconds since midnight, like a timestamp of 1970-01-01.
+// aClock is like aTimestamp, but also accepts a time of day. The function receives a time as nanoseconds since midnight, which is the same as a
+// timestamp on 1970-01-01.
 var aClock = param{what: "a date, timestamp, time or string", cast: func(t arrow.DataType) arrow.DataType {
 	if datatype.IsTimeOfDay(t) {
 		return datatype.WithDigits(datatype.Time, digitsOr(t))

@@ -122,7 +122,8 @@ func opened(t arrow.DataType) arrow.DataType {
 	return t
 }
 
-// openUnions returns d without the tags of unions, as type to, which opened returned. The values are not copied; the caller releases the result.
+// openUnions removes the tag field from each union in d. The parameter to is the result type, as computed by the function opened. The values are not
+// copied. The caller releases the result.
 func openUnions(d arrow.ArrayData, to arrow.DataType) arrow.ArrayData {
 	kids := d.Children()
 	if _, ok := datatype.UnionMembers(d.DataType()); ok {

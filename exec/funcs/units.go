@@ -35,7 +35,7 @@ var spans = map[string]float64{
 	"ns": 1e-9, "us": 1e-6, "µs": 1e-6, "μs": 1e-6, "ms": 1e-3, "s": 1, "sec": 1, "m": 60, "min": 60, "h": 3600, "d": 86400, "w": 7 * 86400,
 }
 
-// parseDuration parses numbers with units and returns their sum. A number without a unit is not a duration.
+// parseDuration parses a sequence of numbers with units, such as "1h 30m", and returns their sum in seconds. It rejects a number without a unit.
 func parseDuration(v []byte) (float64, bool) {
 	text := strings.ToLower(strings.TrimSpace(string(v)))
 	text, negative := strings.CutPrefix(text, "-")
@@ -184,7 +184,8 @@ func bindSparkline(args []Arg) (Bound, error) {
 	}}, err
 }
 
-// numberArrays checks that there are count arguments and that argument i is an array of numbers and returns array<double>.
+// numberArrays checks the arguments of a function that takes an array of numbers. count is the required number of arguments, and i is the index of the
+// array argument. It returns the type array<double>.
 func numberArrays(name string, args []Arg, count, i int) (arrow.DataType, error) {
 	if err := wantArgs(name, args, count, count); err != nil {
 		return nil, err

@@ -47,7 +47,8 @@ func parseURL(s string) (u url, ok bool) {
 	return splitURL(s[:colon], s[colon+1:])
 }
 
-// parseReference splits a URL that may lack its protocol and host, such as the target of a request. Without a protocol it must have no spaces.
+// parseReference splits a URL that may lack its protocol and host, such as the target of an HTTP request. A URL without a protocol must not contain
+// spaces.
 func parseReference(s string) (url, bool) {
 	s = strings.TrimFunc(s, func(r rune) bool { return r <= ' ' })
 	if colon := protocolLength(s); colon > 0 && colon < len(s) && s[colon] == ':' {
@@ -105,7 +106,7 @@ func splitURL(protocol, s string) (u url, ok bool) {
 	return u, len(u.port) < 10
 }
 
-// protocolLength returns the length of the longest name of a protocol that s begins with.
+// protocolLength returns the length of the longest prefix of s that is a syntactically valid protocol name.
 func protocolLength(s string) int {
 	for i := range len(s) {
 		c := s[i]
@@ -127,7 +128,7 @@ func (u *url) javaKnows() bool {
 	return false
 }
 
-// part returns a part by parse_url's name for it.
+// part returns the component of u that parse_url calls name, such as HOST or PATH.
 func (u *url) part(name string) (string, bool) {
 	switch name {
 	case "HOST":
@@ -153,7 +154,8 @@ func (u *url) part(name string) (string, bool) {
 	return "", false
 }
 
-// parameter returns the value of the first key= in the query. If there is none and bare is true, a key without = counts, and its value is empty.
+// parameter returns the value of the first key=value pair with the given key in the query string. If there is no such pair and bare is true, it also
+// accepts the key without "=" and returns an empty value for it.
 func (u *url) parameter(key string, bare bool) (_ string, found bool) {
 	for rest, more := u.query, u.hasQuery; more; {
 		var pair string
@@ -212,7 +214,7 @@ func (p *urlParser) get(s, part, key string, keyed bool) (string, bool) {
 	return u.part(part)
 }
 
-// parameter looks a key up in the query. As in Hive a key is a regular expression: (&|^)key=([^&]*).
+// parameter returns the value of key in the query string of u. As in Hive, the key is treated as part of the regular expression (&|^)key=([^&]*).
 func (p *urlParser) parameter(u *url, key string) (string, bool) {
 	if key != p.key {
 		p.key, p.keyRE = key, nil
@@ -256,7 +258,7 @@ func urlRows(parse func(string) (url, bool), write func(dst []byte, u *url) ([]b
 	}
 }
 
-// urlPort returns the kernel of url_extract_port for URLs that parse splits.
+// urlPort returns the kernel of url_extract_port. The kernel uses parse to split each URL.
 func urlPort(parse func(string) (url, bool)) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		s := stringsOf(args[0])
@@ -274,7 +276,7 @@ func urlPort(parse func(string) (url, bool)) Kernel {
 	}
 }
 
-// urlParameter returns the kernel of url_extract_parameter for URLs that parse splits.
+// urlParameter returns the kernel of url_extract_parameter. The kernel uses parse to split each URL.
 func urlParameter(parse func(string) (url, bool)) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		s, key := stringsOf(args[0]), stringsOf(args[1])
@@ -301,7 +303,8 @@ func urlParameter(parse func(string) (url, bool)) Kernel {
 
 func appendURLDecoded(dst, v []byte) ([]byte, bool) { return appendPercentDecoded(dst, v, ' ') }
 
-// appendPercentDecoded appends v with each %xx replaced by its byte, and each + by plus.
+// appendPercentDecoded appends v with each %xx escape decoded and each '+' replaced by the byte given as plus. It returns false if an escape is
+// malformed.
 func appendPercentDecoded[T string | []byte](dst []byte, v T, plus byte) ([]byte, bool) {
 	from := 0
 	for i := 0; i < len(v); i++ {

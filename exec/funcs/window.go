@@ -94,7 +94,7 @@ func bindNotNull(name string, args []Arg, sign int) (WindowBound, error) {
 	return b, nil
 }
 
-// partition describes the rows [from, to) that are in memory, out of a partition with total rows.
+// partition describes one window partition. The rows [from, to) are the part of it that is in memory, and total is its full row count.
 type partition struct {
 	from, to, total int
 	origin          int // the index of its first row if all rows were in memory
@@ -103,7 +103,7 @@ type partition struct {
 // place returns how many rows of the partition come before row i.
 func (p partition) place(i int) int { return i - p.origin }
 
-// each yields the wanted rows with their partitions.
+// each yields the index of each row from at.From up to at.To, together with the partition that contains the row.
 func (at *WindowRows) each(yield func(int, partition) bool) {
 	k, _ := slices.BinarySearch(at.Starts, int32(at.From)+1)
 	for i := at.From; i < at.To; k++ {
@@ -225,7 +225,7 @@ type shiftState struct {
 	source  func(i int) int
 }
 
-// sources returns, for each of n rows, the row whose value it gets. That row may not exist.
+// sources returns a function that maps each of the n rows to the row whose value lag or lead returns for it. The resulting index may be out of range.
 func (s *shiftState) sources(args []Vec, n int) func(i int) int {
 	x, distance := args[0], func(int) int { return s.by }
 	if s.varies {

@@ -33,7 +33,7 @@ var xpaths = []Scalar{
 // maxXPathNodes is the largest number of nodes that xpath returns.
 const maxXPathNodes = 1_000_000
 
-// xmlRows evaluates one call. It compiles the path once, and caches the last document that it parsed.
+// xmlRows evaluates one call of an XPath function. It compiles the path once, and caches the last document that it parsed.
 type xmlRows struct {
 	xml  stringView
 	expr *xpath.Expr

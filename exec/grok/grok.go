@@ -15,7 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// Limits of an expression after its patterns are inserted. Custom patterns can refer to each other cyclically.
+// These constants limit the nesting depth and size of an expression when its named patterns are expanded. Custom patterns can refer to each other
+// cyclically.
 const (
 	maxDepth = 30
 	maxBytes = 256 << 10
@@ -57,15 +58,15 @@ func Compile(text, custom string, flags javaregex.Flags) (*Expression, error) {
 	return &Expression{re, c.groups}, nil
 }
 
-// compiler writes an expression out as a regular expression.
+// compiler translates a grok expression into a regular expression.
 type compiler struct {
 	patterns map[string]string
 	out      strings.Builder
 	groups   []Group
 }
 
-// groupName returns a name for group i that java.util.regex accepts. Names of columns can have underscores, and several groups can have the same
-// name.
+// groupName returns a name for group i that java.util.regex accepts. The user's own names cannot be used, because column names can contain underscores
+// and several groups can have the same name.
 func groupName(i int) string { return "g" + strconv.Itoa(i) }
 
 // open writes the start of a capturing group.
@@ -116,7 +117,7 @@ func (c *compiler) expand(text string, depth int) error {
 	}
 }
 
-// namedGroup matches the start of a named group of the expression itself.
+// namedGroup matches the start of a named group written in regular expression syntax: (?<name> or (?P<name>.
 var namedGroup = lazyregexp.New(`\(\?P?<([A-Za-z][A-Za-z0-9_]*)>`)
 
 // renameGroups writes text, a part of a regular expression, with its named groups renamed by groupName.

@@ -1,7 +1,7 @@
 package grok
 
-// patterns are the patterns that every expression may use, one per line: the name, a space, the regular expression. They match what Logstash's core
-// patterns of the same names match, in forms that take time linear in the text.
+// patterns defines the built-in patterns that every expression may use. Each line contains a name, a space and a regular expression. The patterns match
+// the same text as Logstash's core patterns of the same names, but are written so that matching takes linear time.
 const patterns = `USERNAME [a-zA-Z0-9._-]+
 USER %{USERNAME}
 EMAILLOCALPART [a-zA-Z0-9!#$%&'*+\-/=?^_{|}~.]+

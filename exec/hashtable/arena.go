@@ -2,8 +2,8 @@ package hashtable
 
 import "github.com/winnowdb/winnow/exec/vec"
 
-// arena stores strings one after another in chunks that never move, so it grows without copying. The position of a string is the number of
-// its chunk and its offset there.
+// arena stores strings one after another in chunks that never move, so it grows without copying. The position of a string consists of its chunk number
+// and its offset within that chunk.
 type arena struct {
 	chunks [][]byte
 	next   int    // the number of chunks in use
@@ -27,7 +27,7 @@ func (a *arena) add(s []byte) uint64 {
 	return place
 }
 
-// nextChunk moves to the next chunk, and allocates it unless it has room for n bytes.
+// nextChunk advances to the next chunk. It reuses an existing chunk that has room for n bytes, and allocates one otherwise.
 func (a *arena) nextChunk(n int) {
 	if a.next == len(a.chunks) {
 		a.chunks = append(a.chunks, nil)
@@ -43,7 +43,7 @@ func (a *arena) nextChunk(n int) {
 // reset removes all strings and keeps the memory.
 func (a *arena) reset() { *a = arena{chunks: a.chunks} }
 
-// at returns the long string of a stored pair.
+// at returns the string that p refers to. p must represent a long string, one that is stored in the arena rather than inline.
 func (a *arena) at(p pair) []byte {
 	return a.chunks[p.a>>32][uint32(p.a):][:uint32(p.b)]
 }

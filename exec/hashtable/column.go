@@ -7,8 +7,9 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// column stores one key column of a table, indexed by key number. A string is stored as a pair. For a string of up to maxInline bytes, the pair holds
-// its bytes and then its length. For a longer string, it holds its position in the table's arena and then longString plus its length.
+// column stores one key column of a table, indexed by key number. Each string is represented by a 16-byte value of type pair. A string of up to
+// maxInline bytes is stored inline: the pair holds its bytes, followed by its length. For a longer string, the pair holds its position in the table's
+// arena, followed by the sum of longString and its length.
 type column struct {
 	width int // as in keyColumn
 	data  []byte
@@ -24,7 +25,8 @@ const (
 // inlineMasks consists of pairBytes bytes of all ones followed by as many zero bytes. The mask for n bytes begins n bytes before the middle.
 const inlineMasks = "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"
 
-// inline returns the pair for the first n bytes of b. It has no branches, since the lengths of strings are hard to predict.
+// inline packs the first n bytes of b and the length n into a pair, the 16-byte representation of a short string. It has no branches, because string
+// lengths are hard for the CPU to predict.
 func inline(b *[pairBytes]byte, n int) pair {
 	mask := (*[pairBytes]byte)(unsafe.Add(unsafe.Pointer(unsafe.StringData(inlineMasks)), pairBytes-n))
 	return pair{
@@ -33,13 +35,13 @@ func inline(b *[pairBytes]byte, n int) pair {
 	}
 }
 
-// inlineCopy is inline for a string that has no readable bytes after it.
+// inlineCopy is like inline, but copies s first. It is for strings where the memory after the end of s cannot be read.
 func inlineCopy(s []byte) pair {
 	var b [pairBytes]byte
 	return inline(&b, copy(b[:], s))
 }
 
-// length returns the length of the string of a stored pair.
+// length returns the length of the string that p represents.
 func (p pair) length() int {
 	n := p.b >> lengthShift
 	if p.b >= longString {
@@ -48,7 +50,7 @@ func (p pair) length() int {
 	return int(n)
 }
 
-// extend returns b with n more bytes of undefined value. New memory has room for at least room bytes.
+// extend returns b extended by n uninitialized bytes. If it has to allocate, room is the minimum capacity of the new slice.
 func extend(b []byte, n, room int) []byte {
 	if len(b)+n <= cap(b) {
 		return b[:len(b)+n]
@@ -58,7 +60,7 @@ func extend(b []byte, n, room int) []byte {
 	return grown[:copy(grown, b)+n]
 }
 
-// add appends the given rows of from. count is the number of values in the column so far, and room is the expected total.
+// add appends the given rows of the source column to c. count is the number of values in c so far, and room is the expected total.
 func (c *column) add(from *keyColumn, rows []int32, count, room int, long *arena) {
 	width := from.width
 	if width == stringWidth {
@@ -81,7 +83,7 @@ func (c *column) add(from *keyColumn, rows []int32, count, room int, long *arena
 	}
 }
 
-// gatherBytes is gather for values of width bytes.
+// gatherBytes is like gather, but for byte slices that hold fixed-size values. width is the size of one value in bytes.
 func gatherBytes[I int32 | uint32](to, from []byte, width int, rows []I) {
 	switch width {
 	case 1:
@@ -97,7 +99,7 @@ func gatherBytes[I int32 | uint32](to, from []byte, width int, rows []I) {
 	}
 }
 
-// gather copies the given rows of from to the start of the slice to.
+// gather sets to[j] to from[rows[j]] for each index j of rows.
 func gather[T any, I int32 | uint32](to, from []T, rows []I) {
 	to = to[:len(rows)]
 	for j, i := range rows {
@@ -120,7 +122,8 @@ func addStrings(to []pair, from *keyColumn, rows []int32, long *arena) {
 	}
 }
 
-// compare marks the matched rows of s whose value in from differs from the stored key that they were matched with.
+// compare checks, for one key column, the rows of s that have a candidate match in the table. It marks a row as rejected if its input value differs from
+// the stored value of the candidate key.
 func (c *column) compare(s *step, from *keyColumn, long *arena) {
 	switch from.width {
 	case stringWidth:
@@ -196,6 +199,6 @@ func compareStrings(s *step, keys []pair, from *keyColumn, long *arena) {
 	}
 }
 
-// cachedBytes is the largest amount of memory that is likely to be in the CPU cache. If the long strings take more, a branch-free loop prefetches the
-// strings of a step before they are compared.
+// cachedBytes is the largest amount of memory that is likely to be in the CPU cache. If the long strings in a table's arena exceed this size, a
+// branch-free loop prefetches the strings needed for a group of rows (a step) before they are compared.
 const cachedBytes = 256 << 10

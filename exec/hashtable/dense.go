@@ -7,8 +7,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 )
 
-// denseIndex finds the number of an integer key by its distance from the smallest key. It needs no hashes and no comparisons, and keys that come in
-// order read its memory in order.
+// denseIndex maps an integer key to its key number through an array indexed by the key's offset from the smallest key. It needs no hashing and no
+// comparisons, and sorted keys access the array sequentially.
 type denseIndex struct {
 	// numbers has the number of each key plus one, or 0. The last two entries are for keys outside of the range, always 0, and for NULL.
 	numbers []uint32
@@ -23,7 +23,8 @@ const (
 	maxDense    = 1 << 28
 )
 
-// insertDense is Insert by the dense index. It returns false if the keys must go to the slots.
+// insertDense implements Insert with the dense index. It returns false if the dense index cannot be used and the keys must be inserted into the hash
+// slots.
 func (t *Table) insertDense(k *Keys, ids []uint32) bool {
 	if len(k.columns) != 1 || k.columns[0].width == stringWidth || k.columns[0].width > 8 {
 		return false
@@ -54,8 +55,8 @@ func (t *Table) insertDense(k *Keys, ids []uint32) bool {
 	return true
 }
 
-// reindex builds the dense index for the table's keys and those of the rows of c. If they are too far apart it builds the slots instead, and
-// returns false.
+// reindex rebuilds the dense index so that it covers both the stored keys and the keys in c. If the range of the keys is too wide, it builds the hash
+// slots instead and returns false.
 func (t *Table) reindex(c *keyColumn, rows int) bool {
 	d, stored := &t.dense, keyColumn{width: c.width, data: t.columns[0].data, null: as[int8](t.columns[0].null)}
 	least, most := stored.bounds(c.bounds(math.MaxInt64, math.MinInt64))
@@ -86,7 +87,7 @@ func (t *Table) reindex(c *keyColumn, rows int) bool {
 	return true
 }
 
-// hashStored inserts the table's keys, whose only column is c, into the slots.
+// hashStored inserts the keys already stored in the table into the hash slots. c is the table's only key column.
 func (t *Table) hashStored(c *keyColumn) {
 	entries := make([]uint64, t.count)
 	c.hash(entries)
@@ -107,7 +108,7 @@ func (d *denseIndex) find(c *keyColumn, ids []int32) {
 	}
 }
 
-// locate sets entries to the index in numbers for each row of c. It reports whether all keys are in the range.
+// locate sets entries[i] to the index in d.numbers for row i of c. It reports whether all keys are within the range that d covers.
 func (d *denseIndex) locate(c *keyColumn, entries []uint32) bool {
 	outside := uint32(len(d.numbers) - 2)
 	switch c.width {
@@ -132,7 +133,7 @@ func distances[T integer](to []uint32, keys []T, base int64, most uint32) {
 	}
 }
 
-// bounds returns the range from least to most, widened to the values of c that are not NULL.
+// bounds widens the range [least, most] to include all non-NULL values of c and returns the new range.
 func (c *keyColumn) bounds(least, most int64) (int64, int64) {
 	switch c.width {
 	case 1:

@@ -5,10 +5,10 @@ import (
 	"math/bits"
 )
 
-// nullHash changes the hash of a row with a NULL, whose value counts as zero or as the empty string.
+// nullHash is XORed into the hash of a row for a NULL value. Without it, NULL would hash like zero or the empty string.
 const nullHash = 0x9e3779b97f4a7c15
 
-// wordsHash continues hash h with two words. It mixes them by multiplications to 128 bits, as wyhash does.
+// wordsHash mixes the 64-bit words a and b into the hash h. It uses 128-bit multiplication, as wyhash does.
 func wordsHash(h, a, b uint64) uint64 {
 	return mix(mix(h^a^oddWord, b^otherWord)^0x8ebc6af09c88c6e3, 0x589965cc75374cc3)
 }
@@ -48,9 +48,11 @@ const (
 	otherWord = 0xe7037ed1a0b428db
 )
 
-// bytesHash hashes 16 bytes at a time by a multiplication to 128 bits, as wyhash does (Wang Yi, version 4). It is inlined, and takes half the time of
-// xxh3 on keys as long as a URL. The last block may overlap the one before: keys of similar length then take the same branches, which the processor
-// predicts well. A loop over the blocks would end after a different number of iterations for each key.
+// bytesHash hashes b in 16-byte blocks with 128-bit multiplication, as wyhash does (Wang Yi, version 4). It is inlined, and takes half the time of xxh3
+// on keys as long as a URL.
+//
+// The last block may overlap the previous one, so that keys of similar length take the same branches, which the processor predicts well. A loop over the
+// blocks would end after a different number of iterations for each key.
 func bytesHash(b []byte) uint64 {
 	n, h := uint64(len(b)), uint64(oddWord)
 	var first, last uint64
@@ -85,12 +87,12 @@ func bytesHash(b []byte) uint64 {
 	return mix(hi^oddWord^n, lo^otherWord)
 }
 
-// blockHash continues hash h with the first 16 bytes of b.
+// blockHash mixes the first 16 bytes of b into the hash h.
 func blockHash(h uint64, b []byte) uint64 {
 	return mix(binary.LittleEndian.Uint64(b)^otherWord, binary.LittleEndian.Uint64(b[8:])^h)
 }
 
-// mix multiplies two words and folds the product.
+// mix multiplies a and b and returns the XOR of the high and low halves of the 128-bit product.
 func mix(a, b uint64) uint64 {
 	hi, lo := bits.Mul64(a, b)
 	return hi ^ lo

@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Keys holds the keys of a batch of rows and their hashes. The hashes are the same on all machines, because nodes exchange rows by them. Keys uses the
-// memory of the columns, so they must not be released before the last Insert or Find.
+// Keys holds the keys of a batch of rows and their hashes. The hashes are the same on all machines, because they determine which node a row is sent to.
+// Keys refers to the memory of the input columns, so the columns must not be released before the last call of Insert or Find.
 type Keys struct {
 	rows    int
 	columns []keyColumn
@@ -20,7 +20,7 @@ type Keys struct {
 	hashed  bool
 }
 
-// keyColumn is a column in a form in which equal values have equal bytes. The value of a NULL is zero or the empty string.
+// keyColumn is a key column normalized so that equal values have equal bytes. A NULL is stored as zero or as the empty string.
 type keyColumn struct {
 	width   int     // bytes of a value, or stringWidth
 	data    []byte  // the values
@@ -33,7 +33,7 @@ type keyColumn struct {
 	nested     vec.KeyBuffer
 }
 
-// stringWidth is the width of a column of strings.
+// stringWidth is the special width value that marks a column of strings.
 const stringWidth = 0
 
 type integer interface{ int8 | int16 | int32 | int64 }
@@ -49,7 +49,7 @@ func as[T integer | pair](b []byte) []T {
 	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(b))), len(b)/int(unsafe.Sizeof(v)))
 }
 
-// Set replaces the keys with the n rows of cols. They are hashed only if a table needs the hashes.
+// Set replaces the keys with the n rows of cols. Their hashes are computed later, and only if a table needs them.
 func (k *Keys) Set(cols []arrow.Array, n int) {
 	k.rows, k.hashed, k.columns = n, false, vec.Sized(k.columns, len(cols))
 	if n == 0 {
@@ -66,7 +66,7 @@ func (k *Keys) Hash(cols []arrow.Array, n int) []uint64 {
 	return k.Hashes()
 }
 
-// Hashes returns the hash of each key. They are valid until other keys are set.
+// Hashes returns the hash of each key. The result is valid until the keys are replaced.
 func (k *Keys) Hashes() []uint64 {
 	if k.hashed {
 		return k.hashes

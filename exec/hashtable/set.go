@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// Set assigns numbers to distinct rows like a Table, and can return them as columns. The zero value has no rows.
+// Set assigns numbers to distinct rows like a Table, and can also return the distinct rows as Arrow columns. The zero value is an empty set.
 type Set struct {
 	table Table
 	keys  Keys
@@ -19,8 +19,8 @@ type Set struct {
 	pairs []pair        // buffer of Column
 }
 
-// firstValues holds the first value seen for each key of a column in which equal values can differ in representation: NaNs, 0 and -0, and maps in a
-// different order. It is on the Go heap, so that a Set needs no release.
+// firstValues holds the first value seen for each key in one column. It is needed for types whose equal values can differ in representation: NaNs, 0 and
+// -0, and maps with their entries in a different order. The values are on the Go heap, so that a Set does not have to be released.
 type firstValues struct {
 	chunks []arrow.Array
 	refs   []vec.Ref
@@ -30,7 +30,7 @@ type firstValues struct {
 // smallChunk is the size in bytes below which a chunk of firstValues is joined with the next.
 const smallChunk = 16 << 10
 
-// Add is Table.Insert for the rows of cols. The number of rows is len(ids).
+// Add inserts the rows of cols, with the same results as Table.Insert. The number of rows is len(ids).
 func (s *Set) Add(cols []arrow.Array, ids []uint32) []int32 {
 	s.keys.Set(cols, len(ids))
 	fresh := s.table.Insert(&s.keys, ids)
@@ -67,10 +67,10 @@ func (f *firstValues) add(a arrow.Array) {
 	f.chunks = append(f.chunks, a)
 }
 
-// Hashes returns the hashes of the rows of the last Add, whose columns must not have been released.
+// Hashes returns the hashes of the rows passed to the last call of Add. The columns passed to that call must not have been released.
 func (s *Set) Hashes() []uint64 { return s.keys.Hashes() }
 
-// AlwaysHash is Table.AlwaysHash.
+// AlwaysHash disables the dense index of the underlying table; see Table.AlwaysHash.
 func (s *Set) AlwaysHash(always bool) { s.table.AlwaysHash(always) }
 
 // Len returns the number of distinct rows.
@@ -82,7 +82,7 @@ func (s *Set) Reset() {
 	s.first = nil
 }
 
-// Size returns the memory of the rows in bytes.
+// Size returns the memory used by the set, in bytes.
 func (s *Set) Size() int64 {
 	n := s.table.Size()
 	for _, f := range s.first {
@@ -100,7 +100,7 @@ func (s *Set) Columns(mem memory.Allocator, types []arrow.DataType, numbers []ui
 	return out
 }
 
-// Column is Columns for column c alone, which has type t.
+// Column is like Columns, but returns only column c, which has type t.
 func (s *Set) Column(mem memory.Allocator, c int, t arrow.DataType, numbers []uint32) arrow.Array {
 	n := len(numbers)
 	switch {

@@ -13,13 +13,13 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// Table is a hash table from keys to their numbers, with open addressing. A slot holds the upper half of the key's hash, its tag, and below
-// that the key's number plus one. The keys are stored column by column. If they are single integers that are close together, a denseIndex
-// takes the place of the slots.
+// Table is an open-addressing hash table that maps keys to their numbers. The upper half of a slot holds the tag, which is the upper half of the key's
+// hash. The lower half holds the key's number plus one. The keys are stored column by column. If the keys are single integers that are close together, a
+// denseIndex is used instead of the slots.
 //
-// Insert and Find take many rows through each loop before the next loop, without branches that depend on keys: they find slots by tags
-// alone, and then compare one column after the other. While one row waits for memory, others are worked on. Several goroutines may call Find
-// after the last Insert.
+// Insert and Find are vectorized: each loop processes many rows before the next loop starts, and no branch depends on a key. They first find slots by
+// tag alone, and then compare the keys one column at a time. This lets the CPU work on other rows while one row waits for memory. Several goroutines may
+// call Find after the last Insert.
 type Table struct {
 	slots    []uint64 // empty while dense is used
 	shift    uint     // 32 minus the number of bits of a slot's index
@@ -73,11 +73,11 @@ func (t *Table) Size() int64 {
 	return n
 }
 
-// slotOf returns the first slot for hash h. It mixes the upper half again, since the rows of one task or spilled part share some bits of
-// their hashes.
+// slotOf returns the first slot to probe for hash h. It remixes the upper half of h, because all rows of one task or spilled partition have some hash
+// bits in common.
 func slotOf(h uint64, shift uint) uint32 { return uint32(h>>32) * 0x9e3779b1 >> (shift & 31) }
 
-// step holds the state of the rows that are looked up together.
+// step holds the probing state of a group of up to stepRows rows that are looked up together.
 type step struct {
 	from     int // the first row
 	hashes   []uint64
@@ -107,8 +107,8 @@ func (l *rowList) add(i uint8) {
 
 func (s *step) reject(i uint8) { s.rejected[i], s.anyOther = true, true }
 
-// Insert sets ids to the number of each row's key and adds new keys. It returns the rows with new keys, in the order of their numbers; they
-// are valid until the next call.
+// Insert adds the keys of k that are not yet in the table, and sets ids[i] to the number of the key in row i. It returns the indexes of the rows that
+// added a new key, ordered by key number. The result is valid until the next call.
 func (t *Table) Insert(k *Keys, ids []uint32) []int32 {
 	t.fresh = vec.Sized(t.fresh, k.rows+1)[:0]
 	if k.rows == 0 {
@@ -167,7 +167,7 @@ func (t *Table) Find(k *Keys, ids []int32) {
 	}
 }
 
-// begin moves all rows of s to their first slots.
+// begin starts the probing by positioning each row of s at the first slot for its hash.
 func (t *Table) begin(s *step) {
 	slots, shift := t.slots, t.shift
 	for i, h := range s.hashes {
@@ -177,7 +177,7 @@ func (t *Table) begin(s *step) {
 	s.pending.n = len(s.hashes)
 }
 
-// resume continues the probing of the rejected rows after their current slots.
+// resume continues probing for the rows that verify rejected, starting at the slot after each row's current one.
 func (t *Table) resume(s *step) {
 	for i := range s.hashes {
 		if s.rejected[i] {
@@ -198,7 +198,8 @@ func (t *Table) advance(s *step) {
 	}
 }
 
-// search moves the pending rows on to a slot that has their tag or is free. It returns the number of rows at a free slot.
+// search advances each pending row until it reaches a slot that is free or contains the row's hash tag. It returns the number of rows that stopped at a
+// free slot.
 func (t *Table) search(s *step) (free int) {
 	rows, matched, hashes := s.pending.n, 0, s.hashes
 	for s.pending.n > 0 {
@@ -218,7 +219,8 @@ func (t *Table) search(s *step) (free int) {
 	return rows - matched
 }
 
-// claim adds the keys of the rows at free slots. A row is matched instead if an earlier one has taken a slot with its tag.
+// claim inserts the keys of the rows that stopped at a free slot. If an earlier row has meanwhile filled a slot with the same hash tag, the row is
+// instead treated as a candidate match for that slot.
 func (t *Table) claim(s *step, k *Keys) {
 	var free [stepRows]uint8
 	n := 0
@@ -255,7 +257,8 @@ func (t *Table) store(k *Keys, rows []int32) {
 	t.count += len(rows)
 }
 
-// verify reports whether all matched rows have the keys of their slots. It rejects the others.
+// verify compares the key of each row whose hash tag matched with the key stored for that slot. It marks the rows that differ as rejected, and reports
+// whether all keys were equal.
 func (t *Table) verify(s *step, k *Keys) bool {
 	for c := 0; c < len(t.columns) && s.matched.n > 0; c++ {
 		t.columns[c].compare(s, &k.columns[c], &t.long)
@@ -295,7 +298,8 @@ func (t *Table) reserve(n int) {
 	t.place(old[:used])
 }
 
-// zeroed returns n zeros, in the memory of s if it has room. It writes them even to new memory: a page that is read first is mapped twice.
+// zeroed returns a slice of n zeros, reusing s if it has enough capacity. It clears even newly allocated memory, because a page that is read before it
+// is written is mapped twice.
 func zeroed[T uint32 | uint64](s []T, n int) []T {
 	if cap(s) < n {
 		s = arrow.GetData[T](extend(nil, n*int(unsafe.Sizeof(s[0])), 0))[:n:n]
@@ -304,7 +308,7 @@ func zeroed[T uint32 | uint64](s []T, n int) []T {
 	return s[:n]
 }
 
-// place puts entries, the contents of slots, into free slots.
+// place inserts each entry into a free slot. The entries have the format of a slot: a hash tag and a key number.
 func (t *Table) place(entries []uint64) {
 	slots, shift, mask := t.slots, t.shift, uint32(len(t.slots)-1)
 	for _, e := range entries {

@@ -32,7 +32,7 @@ func (b *bitReader) sourceError(atEnd error) error {
 	return atEnd
 }
 
-// want reads input until acc has n bytes or the source ends. n is small.
+// want reads from the source until the input buffer holds n unread bytes or the source ends. n must be small.
 func (b *bitReader) want(n int) {
 	for b.end-b.pos < n && b.srcErr == nil {
 		// Bytes in acc can be returned to the source, so they are kept.
@@ -58,7 +58,7 @@ func (b *bitReader) fill() {
 	b.srcErr = io.ErrNoProgress
 }
 
-// refill fills acc with input, if there is any.
+// refill loads as much of the remaining input as fits into the bit accumulator b.acc.
 func (b *bitReader) refill() {
 	b.want(8)
 	for b.have < 56 && b.pos < b.end {
@@ -68,7 +68,7 @@ func (b *bitReader) refill() {
 	}
 }
 
-// drop removes n bits from acc, which must have them.
+// drop removes n bits from the bit accumulator, which must contain at least that many.
 func (b *bitReader) drop(n uint) {
 	b.acc >>= n & 63
 	b.have -= n
@@ -86,7 +86,7 @@ func (b *bitReader) bits(n uint) (uint, error) {
 	return v, nil
 }
 
-// align drops the rest of a byte and empties acc.
+// align discards the bits up to the next byte boundary and returns the whole bytes in the bit accumulator to the input.
 func (b *bitReader) align() {
 	b.pos -= int(b.have >> 3)
 	b.acc, b.have = 0, 0
@@ -113,10 +113,10 @@ func (b *bitReader) take(n int) ([]byte, error) {
 	return h, nil
 }
 
-// back returns the last n bytes to the input.
+// back unreads the last n bytes.
 func (b *bitReader) back(n int) { b.pos -= n }
 
-// skip passes over n bytes and adds them to sum.
+// skip consumes n bytes and updates the CRC-32 checksum sum with them.
 func (b *bitReader) skip(n int, sum *uint32) error {
 	for n > 0 {
 		if len(b.peek(1)) == 0 {
@@ -131,7 +131,7 @@ func (b *bitReader) skip(n int, sum *uint32) error {
 	return nil
 }
 
-// skipString passes over bytes up to a NUL and adds them to sum.
+// skipString consumes a NUL-terminated string and updates the CRC-32 checksum sum with it.
 func (b *bitReader) skipString(sum *uint32) error {
 	for {
 		c, err := b.take(1)

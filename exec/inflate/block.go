@@ -13,7 +13,7 @@ type tables struct {
 // preBits is the maximum length of the codes that encode the code lengths.
 const preBits = 7
 
-// preOrder is the order in which the file lists the lengths of those codes.
+// preOrder is the order in which a dynamic block header lists the lengths of the codes that encode the code lengths.
 var preOrder = [...]uint8{16, 17, 18, 0, 8, 7, 9, 6, 10, 5, 11, 4, 12, 3, 13, 2, 14, 1, 15}
 
 // fixed builds the tables of a block with fixed codes.
@@ -44,7 +44,7 @@ func (t *tables) fixed() {
 	t.isFixed = true
 }
 
-// dynamic reads the codes of a block.
+// dynamic reads the header of a block with dynamic Huffman codes and builds its decoding tables.
 func (z *Reader) dynamic() error {
 	h, err := z.bits(14)
 	if err != nil {

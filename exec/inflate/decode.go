@@ -2,7 +2,7 @@ package inflate
 
 import "encoding/binary"
 
-// The margins that one iteration of decodeTwin needs: input that has been read ahead, and room for its output.
+// One iteration of decodeTwin needs inMargin bytes of buffered input and outMargin bytes of free output space.
 const (
 	inMargin  = 16
 	outMargin = 8 + 258 + 32
@@ -18,7 +18,8 @@ const (
 	stopCorrupt             // a code that is not assigned, or a distance beyond the start
 )
 
-// decodeTwin decodes symbols of a block as long as input and output have their margins. Each iteration decodes a few literals, a match, or both.
+// decodeTwin is the pure Go version of the fast decoding loop. It decodes symbols of a block while at least inMargin bytes of input and outMargin bytes
+// of output space remain. Each iteration decodes a few literals, a match, or both.
 func (z *Reader) decodeTwin() stop {
 	in, out := z.in[:z.end], z.out[:]
 	pos, w := z.pos, z.w
@@ -114,7 +115,7 @@ func (z *Reader) decodeTwin() stop {
 	return why
 }
 
-// repeat copies bytes to out[w:end] from less than 16 bytes before.
+// repeat copies an overlapping match into out[w:end]. The source begins at index from, which is less than 16 bytes before w.
 func repeat(out []byte, w, from, end int) {
 	// Each copy produces as many correct bytes as the distance, which then doubles.
 	for w < end && w-from < 16 {
@@ -174,7 +175,7 @@ func (z *Reader) decodeOne() stop {
 	return stopMargin
 }
 
-// lookUp returns the entry of the next code and the length of the code in bits.
+// lookUp decodes the next Huffman code in acc. It returns the table entry for the code and the length of the code in bits.
 func lookUp(table []uint32, width uint, acc uint64) (e uint32, bits uint) {
 	e = table[acc&(1<<width-1)]
 	if e&(flagOdd|flagLink) != flagOdd|flagLink {
@@ -184,7 +185,8 @@ func lookUp(table []uint32, width uint, acc uint64) (e uint32, bits uint) {
 	return e, width + uint(e&takenMask)
 }
 
-// extra consumes a code of bits bits with the entry e, and returns its extra bits.
+// extra consumes a length or distance code and returns the value of its extra bits. e is the table entry for the code, and bits is the total number of
+// bits to consume.
 func (z *Reader) extra(e uint32, bits uint) int {
 	n := uint(e&takenMask) - uint(e>>extraShift&15)
 	v := int(z.acc >> (bits - n) & (1<<n - 1))

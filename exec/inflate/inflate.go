@@ -1,6 +1,6 @@
-// Package inflate decompresses gzip: several members in a row, with any padding after them. Its errors say exactly where and how a file is damaged.
-// It accepts and refuses the same streams as the standard library, except that names in headers can be long, and is about three times as fast. It
-// does not compress.
+// Package inflate decompresses gzip files, including files with several concatenated members and with padding at the end. Its errors say exactly where
+// and how a file is damaged. It accepts and rejects the same streams as the standard library, except that it allows long names in headers, and it is
+// about three times as fast. It does not compress.
 //
 // Read Reader first.
 package inflate
@@ -12,7 +12,7 @@ import (
 	"io"
 )
 
-// Errors of damaged files. All data that was returned before is correct.
+// These errors report a damaged file. All data returned before the error is correct.
 var (
 	ErrTruncated = errors.New("gzip ends early")
 	ErrHeader    = errors.New("gzip has an invalid or unsupported header")
@@ -21,8 +21,8 @@ var (
 	ErrLength    = errors.New("gzip has a wrong length")
 )
 
-// Sizes of the buffers. The window holds the data that matches can refer to. Until it is full, it also holds decompressed data that has not been
-// returned yet. It fits into the L2 cache.
+// These constants are the sizes of the buffers. The output window holds the history that matches can refer to, followed by decompressed data that has
+// not been returned yet. The window fits in the L2 cache.
 const (
 	history  = 32 << 10
 	bodySize = 128 << 10
@@ -53,7 +53,7 @@ type Reader struct {
 	rest     []byte // lent by Next, not yet taken by Read
 }
 
-// state is the part of the file that comes next.
+// state identifies the part of the gzip file that the Reader expects next.
 type state int
 
 const (
@@ -86,8 +86,8 @@ func (z *Reader) Reset(r io.Reader) {
 // Offset returns the file offset of the first unused byte or, after an error, the offset at which the error occurred.
 func (z *Reader) Offset() int64 { return z.offset() }
 
-// Trailing returns how many bytes follow the last member, and whether all of them are NUL; it is known once
-// io.EOF has been returned.
+// Trailing returns the number of bytes after the last gzip member, and whether all of them are NUL. The results are valid only after the Reader has
+// returned io.EOF.
 func (z *Reader) Trailing() (n int64, nuls bool) { return z.trailing, z.nuls }
 
 // Read implements io.Reader.
@@ -103,8 +103,8 @@ func (z *Reader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// Peek returns the next bytes of Read without consuming them: at least n bytes for a small n, or fewer at the end or before an error. They are
-// valid until the next call.
+// Peek returns the next n bytes that Read would return, without consuming them. n must be small. The result is shorter at the end of the file or before
+// an error. It is valid until the next call.
 func (z *Reader) Peek(n int) []byte {
 	if len(z.rest) == 0 {
 		z.rest, _ = z.Next() // the error is met again
@@ -112,8 +112,8 @@ func (z *Reader) Peek(n int) []byte {
 	return z.rest[:min(n, len(z.rest))]
 }
 
-// Next returns the next bytes, at least one, in the Reader's own buffer: they are valid until the next call. io.EOF means that the file ended
-// correctly. Another error comes from this package or from the source.
+// Next returns the next decompressed bytes, at least one. The result points into the Reader's own buffer and is valid until the next call. io.EOF means
+// that the file ended correctly. Any other error is either one of this package's errors or an error from the source.
 func (z *Reader) Next() ([]byte, error) {
 	if z.w > z.limit() {
 		z.slide()
@@ -129,10 +129,10 @@ func (z *Reader) Next() ([]byte, error) {
 	return nil, z.err
 }
 
-// limit returns the length that out may have when a decoding step begins.
+// limit returns the highest write position in z.out at which a decoding step may begin.
 func (z *Reader) limit() int { return len(z.out) - outMargin }
 
-// slide moves the history to the front.
+// slide moves the most recent output, which later matches can refer to, to the front of the window.
 func (z *Reader) slide() {
 	from := z.w - history
 	copy(z.out, z.out[from:z.w])
@@ -315,7 +315,7 @@ func (z *Reader) copyStored() error {
 	return nil
 }
 
-// decode continues a block of codes until the block ends or the window is full.
+// decode continues decoding a Huffman-coded block until the block ends or the window is full.
 func (z *Reader) decode() error {
 	for z.w <= z.limit() {
 		z.want(inMargin)

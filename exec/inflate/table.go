@@ -2,8 +2,8 @@ package inflate
 
 import "math/bits"
 
-// Sizes of the tables. One lookup decodes codes of up to that many bits. The rest of a longer code is looked up in a second table after the main
-// one. The second tables have a maximum size (zlib's enough.c).
+// These constants give the sizes of the decoding tables. One lookup decodes a code of up to litBits or distBits bits. The rest of a longer code is
+// looked up in a secondary table that is stored after the main table. The total size of the secondary tables is bounded (see zlib's enough.c).
 const (
 	litBits   = 10
 	distBits  = 9
@@ -23,11 +23,11 @@ const (
 //	bit 12      it is a link to a second table
 //	bit 13      it is the end of the block
 //	bit 14      bit 12 or bit 13 is set, or it is an unassigned code
-//	bit 15      it has more than literals: a length, a distance, or one of the cases of bit 14
-//	bits 16-31  the literals; or the first literal or 0, and the length less 3; or the distance; or the index of the second table
+//	bit 15      it is not only literals: it has a length, a distance, or one of the cases of bit 14
+//	bits 16-31  the literals; or the first literal or 0, and the length minus 3; or the distance; or the index of the second table
 //
-// A literal and the code after it share an entry if both fit into the bits of a lookup. An entry of a length without a literal has the length less
-// 3 in its upper byte too.
+// A literal and the code after it share an entry if both fit into the bits of a lookup. An entry for a length without a literal also stores the
+// length minus 3 in its upper byte.
 const (
 	takenMask  = 63
 	countShift = 6
@@ -39,7 +39,7 @@ const (
 	unassigned = flagCopy | flagOdd
 )
 
-// Lengths and distances of the codes beyond the literals, and their extra bits (RFC 1951, 3.2.5).
+// These tables give the base value and the number of extra bits of each length code and distance code (RFC 1951, 3.2.5).
 var (
 	lengthBase  = [...]uint16{3, 4, 5, 6, 7, 8, 9, 10, 11, 13, 15, 17, 19, 23, 27, 31, 35, 43, 51, 59, 67, 83, 99, 115, 131, 163, 195, 227, 258}
 	lengthExtra = [...]uint8{0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 1, 1, 2, 2, 2, 2, 3, 3, 3, 3, 4, 4, 4, 4, 5, 5, 5, 5, 0}
@@ -47,7 +47,7 @@ var (
 	distExtra   = [...]uint8{0, 0, 0, 0, 1, 1, 2, 2, 3, 3, 4, 4, 5, 5, 6, 6, 7, 7, 8, 8, 9, 9, 10, 10, 11, 11, 12, 12, 13, 13}
 )
 
-// litEntry returns the entry of a literal or length symbol without its code's bits.
+// litEntry returns the table entry for a literal or length symbol. The entry does not yet include the length of the symbol's Huffman code; see withCode.
 func litEntry(symbol int) uint32 {
 	switch {
 	case symbol < endSymbol:
@@ -61,7 +61,7 @@ func litEntry(symbol int) uint32 {
 	return unassigned
 }
 
-// distEntry returns the entry of a distance symbol without its code's bits.
+// distEntry returns the table entry for a distance symbol. The entry does not yet include the length of the symbol's Huffman code; see withCode.
 func distEntry(symbol int) uint32 {
 	if symbol >= maxDist {
 		return unassigned
@@ -69,7 +69,7 @@ func distEntry(symbol int) uint32 {
 	return uint32(distBase[symbol])<<16 | flagCopy | uint32(distExtra[symbol])
 }
 
-// withCode adds n bits of code to an entry.
+// withCode returns the table entry e adjusted for a Huffman code that is n bits long.
 func withCode(e uint32, n int) uint32 { return e + uint32(n)<<extraShift + uint32(n) }
 
 // symbolEntries are the entries of all symbols, computed once for each Reader.
@@ -93,8 +93,9 @@ func newSymbolEntries() symbolEntries {
 	return s
 }
 
-// build fills table, which is indexed by the first width bits, for codes with the given lengths. It returns false if the code is over-subscribed or
-// incomplete. As in zlib, it accepts no code at all, and a single code of one bit. Unassigned codes then have an entry that marks them.
+// build fills a decoding table for the Huffman code with the given code lengths. width is the number of input bits that index the table. build returns
+// false if the code is over-subscribed or incomplete. As in zlib, two incomplete codes are accepted: an empty code, and a single code of one bit. The
+// unused bit patterns are then marked as unassigned.
 func build(table []uint32, width int, lengths []uint8, entries []uint32) bool {
 	var count, offset [maxCode + 1]int
 	for _, n := range lengths {
@@ -135,7 +136,7 @@ func build(table []uint32, width int, lengths []uint8, entries []uint32) bool {
 	return true
 }
 
-// builder fills one table. code is the next code, with its first bit in the lowest position.
+// builder fills one decoding table. Its field code holds the next Huffman code in bit-reversed order, with the first bit in the lowest position.
 type builder struct {
 	table   []uint32
 	width   int
@@ -146,7 +147,7 @@ type builder struct {
 	next    int // in sorted
 }
 
-// degenerate fills the table of a block without codes, or with a single code, which is one bit: 0.
+// degenerate fills the table for the two special cases: a block with no codes, and a block whose only code is the single bit 0.
 func (b *builder) degenerate(longest int) {
 	even, odd := uint32(unassigned), uint32(unassigned)
 	if longest == 1 {
@@ -157,7 +158,8 @@ func (b *builder) degenerate(longest int) {
 	}
 }
 
-// short fills in the codes of at most width bits. For each further bit it appends a copy of the filled part.
+// short fills in the codes of at most b.width bits, shortest first. Before each longer code length, it doubles the filled part of the table by copying
+// it.
 func (b *builder) short() {
 	filled := 1
 	for n := 1; n <= b.width; n++ {
@@ -182,7 +184,7 @@ func (b *builder) advance(n int) {
 	b.code = b.code&(top-1) | top
 }
 
-// long adds the codes with more than width bits. Codes with the same first bits share a second table.
+// long fills in the codes of more than b.width bits. Codes whose first b.width bits are equal share a secondary table.
 func (b *builder) long(longest int) {
 	prefix, start, end, behind := -1, 0, 1<<b.width, 0
 	for n := b.width + 1; n <= longest; n++ {
@@ -206,7 +208,8 @@ func (b *builder) long(longest int) {
 	}
 }
 
-// pair joins each literal with the next code if both fit into width bits.
+// pair merges the entry of each literal with the entry of the code that follows it, so that one lookup decodes both. It does so only if the two codes
+// together fit in the table's index width.
 func pair(table []uint32, width int) {
 	// Iterate from the end, because the entry for the following bits has a lower index and must not be joined yet.
 	for i := len(table) - 1; i >= 0; i-- {

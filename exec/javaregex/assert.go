@@ -18,8 +18,8 @@ func isBoundWord(r rune) bool {
 	return boundWords().has(r)
 }
 
-// holds reports whether assertion n is true between two characters. For $ without the flag m it reports the end of any line, so the caller must check
-// that it is the last line.
+// holds reports whether assertion n is true between the characters before and after. For $ without the m flag, it returns true at the end of any line,
+// so the caller must check that the line is the last one.
 func (n *node) holds(before, after rune) bool {
 	endsLine := func(r rune) bool { return r == '\n' || !n.unix && terminators.has(r) }
 	insideCRLF := !n.unix && before == '\r' && after == '\n'

@@ -11,8 +11,8 @@ const (
 // byteSet records for each byte whether it is in a set.
 type byteSet [256]bool
 
-// bytesOf returns the ASCII members of s, and all bytes of 0x80 and above if s has a non-ASCII member (high). all reports whether s then contains all
-// characters outside ASCII.
+// bytesOf converts a character set to a byte set. out contains the ASCII members of s. If s has any non-ASCII member, high is true and out also contains
+// all bytes of 0x80 and above. The result all reports whether s contains every non-ASCII character.
 func bytesOf(s set) (out *byteSet, high, all bool) {
 	out = &byteSet{}
 	for i := 0; i < len(s); i += 2 {
@@ -76,15 +76,16 @@ type program struct {
 	spare int      // budget besides that for the length of the text
 }
 
-// compiler turns a pattern into code.
+// compiler translates a parsed pattern into instructions for a Matcher.
 type compiler struct {
 	code []instruction
 	want func(group int) bool
 	ok   bool
 }
 
-// compile returns the program that matches whole strings (full) or substrings, and captures the groups that want selects. It is nil if the pattern has
-// parts that a Matcher does not support, such as \G, \X and repetitions of a part that can be empty.
+// compile compiles the pattern to a program for a Matcher. The program matches whole strings if full is set, and substrings otherwise. It captures the
+// groups for which want returns true. compile returns nil if the pattern uses a construct that a Matcher does not support, such as \G, \X, or the
+// repetition of a subpattern that can match the empty string.
 func (re *Regexp) compile(full bool, want func(group int) bool) *program {
 	if re.looping {
 		return nil
@@ -104,7 +105,8 @@ func (re *Regexp) compile(full bool, want func(group int) bool) *program {
 	return p
 }
 
-// unusualBackref reports whether n is a back-reference that ignores case or has no group, or a group with a reference to itself.
+// unusualBackref reports whether n involves a back-reference that a Matcher does not support. That is the case if n is a case-insensitive
+// back-reference, a back-reference to a group that does not exist, or a group that contains a reference to itself.
 func (re *Regexp) unusualBackref(n *node) bool {
 	if n.op == opCapture {
 		return n.any(func(s *node) bool { return s.op == opBackref && s.group == n.group })
@@ -155,7 +157,7 @@ func (c *compiler) node(n *node) {
 	}
 }
 
-// sequence combines consecutive characters into one literal.
+// sequence compiles a concatenation of subpatterns, combining consecutive literal characters into one instruction.
 func (c *compiler) sequence(subs []*node) {
 	text := ""
 	for _, s := range subs {
@@ -217,7 +219,7 @@ func (c *compiler) inner(n *node) {
 
 func (n *node) behind() bool { return n.op == opLook && !n.ahead }
 
-// width returns bounds of the number of bytes that n matches. most is above maxBehind if there is no bound.
+// width returns lower and upper bounds on the number of bytes that n matches. If there is no upper bound, most is greater than maxBehind.
 func width(n *node) (least, most int) {
 	switch n.op {
 	case opLook:

@@ -7,8 +7,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// class parses a class in brackets. If consume is false, it parses the rest of a class after && and stops before the "]". The code has the structure of
-// java.util.regex.Pattern, because its rules for ^, && and nesting are documented nowhere else.
+// class parses a character class in brackets. If consume is false, it parses the rest of a class after && and stops before the "]". The code follows the
+// structure of java.util.regex.Pattern, because Java's rules for ^, && and nesting are documented nowhere else.
 func (p *parser) class(consume bool) (set, error) {
 	if err := p.enter(); err != nil {
 		return nil, err
@@ -352,7 +352,7 @@ func (p *parser) braced(start int) (rune, error) {
 	return n, nil
 }
 
-// utf16 reads XXXX of \uXXXX; a surrogate pair written this way is one character.
+// utf16 parses the four hexadecimal digits of a \uXXXX escape. Two such escapes that form a surrogate pair yield one character.
 func (p *parser) utf16(start int) (rune, error) {
 	n, err := p.hex(start, 4)
 	if err != nil || !utf16.IsSurrogate(n) || p.look(0) != '\\' || p.look(1) != 'u' {

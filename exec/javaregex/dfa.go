@@ -9,15 +9,16 @@ import (
 // maxDFABytes bounds the memory of the states of a DFA.
 const maxDFABytes = 2 << 20
 
-// Entries of the table that are not states.
+// These special entries of the transition table do not refer to a state.
 const (
 	unknown  int32 = -1 - iota // not computed yet
 	accepted                   // a match ends before this character
 	rejected                   // no match can follow
 )
 
-// dfa runs an NFA with one table lookup for each character. A state stands for a set of NFA states, and is built when the input first reaches it. When
-// the states fill their memory, all are dropped. So a character costs at most one step of the NFA, however many states the pattern has.
+// dfa is a lazily built DFA that simulates an NFA with one table lookup per character. Each DFA state represents a set of NFA states, and is built when
+// the input first reaches it. When the states exceed their memory limit, all of them are discarded. A character therefore costs at most one step of the
+// NFA, however many states the pattern has.
 type dfa struct {
 	*nfa
 	// table has a row for each state, and a state is identified by the offset of its row. The columns are the classes, the end of the text, and a column
@@ -96,7 +97,8 @@ func (d *dfa) search(text []byte, from int) (earliest int, found bool) {
 	}
 }
 
-// run follows the table from position p for as long as its entries are states. earliest moves to the last position with an idle state.
+// run follows the transition table from position p until it reaches the end of text or an entry that is not a state. It returns the state and position
+// reached. The third result is earliest, advanced to the last position at which the DFA was idle, meaning that no match was in progress.
 func (d *dfa) run(text []byte, state int32, p, earliest int) (int32, int, int) {
 	table, columns, idle := d.table, &d.columns, int32(len(contexts))*d.stride
 	for ; ; p++ {
@@ -114,7 +116,7 @@ func (d *dfa) run(text []byte, state int32, p, earliest int) (int32, int, int) {
 	}
 }
 
-// step computes the entry of a state for the character r, which has the given column.
+// step computes the transition from state on the character r. column is the column of r in the transition table.
 func (d *dfa) step(state, column int32, r rune) int32 {
 	key := d.keys[state/d.stride]
 	next := rejected
@@ -137,7 +139,8 @@ func (d *dfa) step(state, column int32, r rune) int32 {
 	return next
 }
 
-// advance sets d.next to the NFA states that follow those of key, or the start, after the character r. It reports whether a match ends before r.
+// advance sets d.next to the NFA states that are reached by reading r, either from the NFA states encoded in key or from the start state. It reports
+// whether a match ends before r.
 func (d *dfa) advance(key string, r rune) bool {
 	before := contexts[key[0]]
 	d.stack, d.next = append(d.stack[:0], d.start), d.next[:0]

@@ -5,7 +5,7 @@ import (
 	"unicode/utf16"
 )
 
-// subjects describes the input strings for which a linear program has the same matches as the Java pattern.
+// subjects describes the conditions that an input string must meet for the linear engine (Go's regexp) to find the same matches as Java.
 type subjects struct {
 	noFinalTerminator bool // the text must not end with a line terminator, nor be empty if lines is set
 	plainLines        bool // … must have no line terminator but \n
@@ -13,8 +13,8 @@ type subjects struct {
 	lines             bool // the pattern has ^ under the flag m
 }
 
-// emitter writes a parsed pattern in the syntax of an engine: Go's regexp if linear is set, else
-// regexp2's. Sets carry all flags, so neither engine's own flags, classes or dot are used.
+// emitter writes a parsed pattern in the syntax of another regular expression engine: Go's regexp if linear is set, and regexp2 otherwise. The flags
+// have already been applied to the character sets, so the output does not use the target engine's own flags, predefined classes or dot.
 type emitter struct {
 	out    []byte
 	linear bool
@@ -180,7 +180,8 @@ func (e *emitter) assertion(n *node) {
 	}
 }
 
-// exactAssertion writes an assertion as Java's nodes Dollar, Caret, UnixDollar, UnixCaret and Bound define it.
+// exactAssertion writes an assertion with exactly Java's semantics, as defined by the Dollar, Caret, UnixDollar, UnixCaret and Bound nodes of
+// java.util.regex.Pattern.
 func (e *emitter) exactAssertion(n *node) {
 	const ends = `\r\u0085\u2028\u2029`
 	switch n.assert {

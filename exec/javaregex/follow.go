@@ -9,7 +9,7 @@ import (
 
 // This file finds the bytes that can come next at each choice of a program, so that a Matcher does not try branches that would fail immediately.
 
-// analyse completes a program after its code has been generated.
+// analyse runs after code generation and precomputes facts that speed up matching, such as the bytes that can follow each repetition.
 func (p *program) analyse(backrefs bool) {
 	for i := range p.code {
 		switch in := &p.code[i]; in.op {
@@ -41,7 +41,8 @@ func (s *byteSet) overlaps(t *byteSet) bool {
 	return false
 }
 
-// follow returns the bytes at which the code beginning at start may match, and whether it may match at the end of the text.
+// follow returns the set of bytes with which a match of the code at instruction start can begin. atEnd reports whether that code can match at the end of
+// the text.
 func (p *program) follow(start int) (next *byteSet, atEnd bool) {
 	const maxVisited = 200 // keeps the time for all instructions linear
 	next = &byteSet{}
@@ -89,7 +90,8 @@ func (p *program) follow(start int) (next *byteSet, atEnd bool) {
 	return next, atEnd || anything
 }
 
-// classify assigns the sets of repetitions, and the sets after ambiguous repetitions, to the available classes.
+// classify chooses the byte sets for which the matcher builds bitmaps of the text. The candidates are the set of each repetition and, for a repetition
+// whose end is ambiguous, the set of bytes that can follow it. Only a limited number of bitmaps (textscan classes) is available.
 func (m *Matcher) classify() {
 	var sets []byteSet
 	class := func(s *byteSet) int {

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textsearch"
 )
 
-// Bounds of the search for literals in a pattern.
+// These constants limit the analysis that extracts literals from a pattern.
 const (
 	maxAnalysed  = 5000 // size of the pattern
 	maxSpellings = 4    // of one character; more make too many literals that are too short
@@ -34,7 +34,8 @@ func shortest(literals []textsearch.Literal) int {
 	return len(slices.MinFunc(literals, func(a, b textsearch.Literal) int { return len(a.Text) - len(b.Text) }).Text)
 }
 
-// rarity scores literals: the fewer strings contain them, the higher the score. It is zero if every string contains them.
+// rarity estimates how selective a set of literals is: the fewer strings contain one of them, the higher the score. The score is zero if every string
+// contains one.
 func rarity(literals []textsearch.Literal) int {
 	return max(min(shortest(literals), 8)*textsearch.MaxLiterals*2-len(literals), 0)
 }
@@ -103,8 +104,8 @@ func (f literalFinder) sequence(parts []*node) beginnings {
 	return b
 }
 
-// spellings returns the characters of a small set. Two characters that differ in one bit, as the upper and lower case of most letters do, become one
-// literal.
+// spellings returns the characters of a small set as literals. Two characters that differ in only one bit, as the upper and lower case of most letters
+// do, are merged into one literal that ignores that bit.
 func spellings(s set) beginnings {
 	var out []textsearch.Literal
 	for i := 0; i < len(s); i += 2 {
@@ -133,7 +134,8 @@ func oneBitApart(a, b textsearch.Literal) bool {
 	return a.Ignore == b.Ignore && a.Text[:last] == b.Text[:last] && bits.OnesCount8(a.Text[last]^b.Text[last]) == 1
 }
 
-// required returns the rarest set of literals such that a string that matches n contains one of them, at or after the start of the match.
+// required returns a set of literals of which every string that matches n must contain at least one, at or after the start of the match. If there are
+// several such sets, it returns the most selective.
 func (f literalFinder) required(n *node) []textsearch.Literal {
 	best := f.beginnings(n).literals
 	consider := func(literals []textsearch.Literal) {
@@ -169,7 +171,7 @@ func (f literalFinder) required(n *node) []textsearch.Literal {
 
 func isOneLiteral(b beginnings) bool { return b.complete && len(b.literals) == 1 }
 
-// findLiterals sets the literals that searches look for.
+// findLiterals extracts from the pattern the literals that searches use to skip text that cannot match, and stores them in re.
 func (re *Regexp) findLiterals() {
 	if size(re.root) > maxAnalysed {
 		return

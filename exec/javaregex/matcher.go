@@ -8,8 +8,9 @@ import (
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// Matcher matches a pattern as Java does, with backtracking. In most patterns for logs, a repetition ends where its set ends, so little backtracking is
-// needed. After too many steps it gives up, and another engine must match the string. It is not safe for concurrent use.
+// Matcher is a backtracking matcher with Java's semantics. In most patterns for logs, a repetition simply ends at the first character outside its set,
+// so little backtracking is needed. If a match takes too many steps, the Matcher gives up, and the caller must use another engine for that string. A
+// Matcher is not safe for concurrent use.
 type Matcher struct {
 	*program
 	classes  *textscan.Classes
@@ -21,8 +22,10 @@ type Matcher struct {
 	retries  []retry
 }
 
-// Matcher returns a matcher for whole strings (full, like FullMatch) or for their prefixes, or nil if it cannot run the pattern. The matcher captures
-// the groups that want selects. It matches many strings that are parts of one byte slice, and finds the ends of repetitions with bitmaps of that slice.
+// Matcher returns a matcher for the pattern, or nil if a Matcher cannot run the pattern. If full is set, it matches whole strings, like FullMatch;
+// otherwise it matches prefixes. It captures the groups for which want returns true.
+//
+// The matcher is meant for many strings that are all parts of one byte slice. It finds the ends of repetitions with bitmaps computed over that slice.
 func (re *Regexp) Matcher(full bool, want func(group int) bool) *Matcher {
 	m := re.compile(full, want).matcher()
 	if m != nil {
@@ -31,7 +34,7 @@ func (re *Regexp) Matcher(full bool, want func(group int) bool) *Matcher {
 	return m
 }
 
-// matcher returns a matcher without bitmaps, or nil if p is nil.
+// matcher returns a Matcher for p that does not use bitmaps to find the ends of repetitions. It returns nil if p is nil.
 func (p *program) matcher() *Matcher {
 	if p == nil {
 		return nil
@@ -39,7 +42,8 @@ func (p *program) matcher() *Matcher {
 	return &Matcher{program: p}
 }
 
-// retry is a backtracking point: another end of a run, the other branch of a split, or an earlier value of a slot.
+// retry is an entry of the backtracking stack. It records alternative end positions of a repetition, the untried branch of a split instruction, or the
+// previous value of a capture slot.
 type retry struct {
 	pc     int
 	pos    int // of a split; of a run the first end to try; of a slot its value
@@ -57,7 +61,7 @@ const (
 	Unsure // undecided: use a Searcher
 )
 
-// The limits of a Matcher. Costs are measured in bytes read by a repetition.
+// These constants limit the work of a Matcher. The unit of cost is one byte read by a repetition.
 const (
 	retryCost     = 8       // of an attempt, a branch, or going back
 	budgetPerByte = 96      // Go's regexp takes about as long
@@ -65,15 +69,16 @@ const (
 	maxRetries    = 1 << 16 // backtracking points stored at one time
 )
 
-// Reset prepares the matcher for parts of b. It retains b.
+// Reset prepares the matcher to match substrings of b. It keeps a reference to b.
 func (m *Matcher) Reset(b []byte) {
 	m.b = b
 	m.blocks = m.classes.Classify(m.blocks, b)
 }
 
-// Match matches the text from byte from to byte to. It sets the two offsets in group for each group that it finds, like FullMatch does for the whole
-// text, and leaves those of other groups unchanged. If the text does not match here, that says nothing about a match further on; Match then returns
-// Unsure, unless the Matcher is for whole strings.
+// Match matches the pattern against b[from:to], where b is the slice passed to Reset. For each capturing group that it finds, it stores the start and
+// end offsets in group, as FullMatch does; the offsets of other groups are left unchanged.
+//
+// A Matcher for prefixes returns Unsure instead of NotMatched, because the pattern might still match later in the text.
 func (m *Matcher) Match(group []int, from, to int) Verdict {
 	m.begin(from, to)
 	v := m.attempt(group, from)
@@ -103,8 +108,8 @@ func (m *Matcher) attempt(group []int, at int) Verdict {
 	return v
 }
 
-// afterFailure returns the next position to try after an attempt at position at has failed. If the pattern begins with a run, attempts inside the
-// run would only try the same ends again.
+// afterFailure returns the next start position to try after a match attempt at the given position has failed. If the pattern begins with an unbounded
+// repetition, it skips the text that the repetition covers, because attempts there would only try the same end positions again.
 func (m *Matcher) afterFailure(at int) int {
 	if m.lead >= 0 {
 		if in := &m.code[m.lead]; in.op == codeRun {
@@ -116,8 +121,8 @@ func (m *Matcher) afterFailure(at int) int {
 	return nextRune(m.b[:m.to], at)
 }
 
-// run executes the code from pc at position p, up to the end of the pattern or of an inner body, and returns the position reached. It backtracks only to
-// retries that it added itself.
+// run executes the program from instruction pc at text position p, and returns the position reached. It stops at the end of the pattern, or at the end
+// of the current look-around or atomic group. It uses only the backtracking points that it pushed itself.
 func (m *Matcher) run(group []int, pc, p int) (int, Verdict) {
 	code, to, base := m.code, m.to, len(m.retries)
 	b := m.b[:to]
@@ -248,7 +253,7 @@ func (m *Matcher) inner(group []int, pc, p int) (int, Verdict) {
 	return p, NotMatched
 }
 
-// runOfRunes matches the run of characters at pc starting at position p, and returns its preferred end.
+// runOfRunes matches the repetition of a character set at instruction pc, starting at text position p. It returns the end position to try first.
 func (m *Matcher) runOfRunes(pc, p int) (int, bool) {
 	in := &m.code[pc]
 	lo, count := m.runes(in, p, in.min)
@@ -262,7 +267,8 @@ func (m *Matcher) runOfRunes(pc, p int) (int, bool) {
 	return m.choose(pc, lo, hi)
 }
 
-// runes reads at most limit characters of the set of a run (-1: no limit). It returns the position after them, and their number.
+// runes consumes characters that are in the set of the repetition instruction in, starting at p. limit is the maximum number of characters, or -1 for no
+// limit. It returns the end position and the number of characters consumed.
 func (m *Matcher) runes(in *instruction, p, limit int) (end, count int) {
 	b, set := m.b[:m.to], in.set
 	if limit < 0 {
@@ -282,7 +288,7 @@ func (m *Matcher) runes(in *instruction, p, limit int) (end, count int) {
 	return p, count
 }
 
-// end returns the furthest position at which a run that starts at p can end.
+// end returns the furthest position at which the repetition in can end if it starts at p.
 func (m *Matcher) end(in *instruction, p, to int) int {
 	if in.max >= 0 {
 		to = min(to, p+in.max)
@@ -306,8 +312,8 @@ func (m *Matcher) end(in *instruction, p, to int) int {
 	return p
 }
 
-// choose returns the preferred end of repetition pc between lo and hi, at which the next part of the pattern can begin. It stores the other ends
-// for backtracking.
+// choose picks the end position to try first for the repetition at instruction pc. It considers the positions from lo to hi at which the rest of the
+// pattern can begin, and saves the untried positions for backtracking.
 func (m *Matcher) choose(pc, lo, hi int) (int, bool) {
 	in := &m.code[pc]
 	if in.greed == lazy {
@@ -324,7 +330,7 @@ func (m *Matcher) choose(pc, lo, hi int) (int, bool) {
 	return q, q >= lo
 }
 
-// lastEnd returns the last position from lo to hi where the part after a run can begin, or lo-1 if there is none.
+// lastEnd returns the last position in [lo, hi] at which the pattern after the given repetition can begin, or lo-1 if there is none.
 func (m *Matcher) lastEnd(in *instruction, lo, hi int) int {
 	b, next := m.b[:m.to], in.next
 	if hi == len(b) {
@@ -339,7 +345,7 @@ func (m *Matcher) lastEnd(in *instruction, lo, hi int) int {
 	return hi
 }
 
-// firstEnd returns the first position from lo to hi where the part after a run can begin, or hi+1 if there is none.
+// firstEnd returns the first position in [lo, hi] at which the pattern after the given repetition can begin, or hi+1 if there is none.
 func (m *Matcher) firstEnd(in *instruction, lo, hi int) int {
 	if in.nextAt >= 0 {
 		lo = textscan.Find(m.blocks, in.nextAt, lo, hi)

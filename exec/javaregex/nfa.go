@@ -5,11 +5,11 @@ import (
 	"unicode/utf8"
 )
 
-// maxNFA is the number of states of the largest NFA.
+// maxNFA is the maximum number of states of an NFA.
 const maxNFA = 100_000
 
-// nfa decides whether a string contains a match, but not where, so the order of alternatives does not matter. Parts of a pattern that it cannot express
-// are replaced by parts that match more.
+// nfa is a nondeterministic automaton that decides whether a string contains a match. It does not locate the match, so the order of alternatives does
+// not matter. Constructs that it cannot express are approximated by constructs that match more strings.
 type nfa struct {
 	states   []nfaState // state 0 accepts
 	start    int32
@@ -24,13 +24,14 @@ type nfa struct {
 	samples []rune  // a character of each class
 }
 
-// nfaState reads a character of a set, checks an assertion, or (node is nil) continues at both next and other.
+// nfaState is a state of an nfa. Depending on its node, it consumes a character of a set or checks an assertion. If node is nil, it branches to both
+// next and other.
 type nfaState struct {
 	node        *node
 	next, other int32
 }
 
-// newNFA returns nil if the pattern is too large.
+// newNFA builds the NFA for a parsed pattern. It returns nil if the pattern is too large.
 func newNFA(root *node) *nfa {
 	if size(root) > maxNFA {
 		return nil
@@ -100,7 +101,7 @@ func (a *nfa) repeat(body *node, least, most int, next int32) int32 {
 	return first
 }
 
-// classify divides the characters into classes.
+// classify partitions the characters into equivalence classes, so that no part of the pattern distinguishes two characters of the same class.
 func (a *nfa) classify() {
 	var sets []set
 	seen := map[*rune]bool{}
@@ -167,7 +168,7 @@ func (a *nfa) classOf(r rune) int32 {
 // contexts holds a sample character for each category of preceding character that assertions distinguish.
 var contexts = [...]rune{' ', noRune, 'a', '\n', '\r', 0x85}
 
-// contextOf returns the index in contexts of the kind of r.
+// contextOf returns the index in contexts of the category that r belongs to.
 func (a *nfa) contextOf(r rune) int32 {
 	switch {
 	case !a.asserts:

@@ -289,7 +289,7 @@ func (p *parser) atom() (*node, error) {
 	}
 }
 
-// char returns the set of c alone, or of its cases.
+// char returns the set that the literal character c matches: only c, or all its case variants in case-insensitive mode.
 func (p *parser) char(c rune) set {
 	if p.flags.icase {
 		return one(c).fold(p.flags.ucase)
@@ -364,7 +364,7 @@ func (p *parser) number() (int, bool) {
 	return n, p.i > start
 }
 
-// size returns the length of n with all repetitions written out, or maxSize+1 if it is longer.
+// size returns the number of nodes in n after expanding all counted repetitions, or maxSize+1 if that number exceeds maxSize.
 func size(n *node) int {
 	total := 1
 	for _, s := range n.subs {

@@ -15,19 +15,20 @@ import (
 // only for some strings: $ before a final line terminator, ^ and $ with the flag m next to \r, and \b next to non-ASCII letters. Other strings go to
 // regexp2.
 
-// Bounds of one match on the backtracking engine; beyond them a match fails with ErrTooHard.
+// These constants limit the time and stack size of one match on the backtracking engine. A match that exceeds them fails with ErrTooHard.
 const (
 	matchTimeout = 500 * time.Millisecond
 	matchStack   = 1 << 20 // integers
 )
 
-// linearEngine is a pattern in Go's regexp.
+// linearEngine is a pattern compiled for Go's regexp package, which matches in linear time.
 type linearEngine struct {
 	*regexp.Regexp
 	need subjects
 }
 
-// linearEngine compiles the pattern between before and after for Go's regexp.
+// linearEngine compiles the pattern for Go's regexp package, with the string before prepended and the string after appended. It returns nil if that
+// package cannot run the pattern.
 func (re *Regexp) linearEngine(before, after string) *linearEngine {
 	e := emit(re.root, re.groups, true)
 	if !e.ok {
@@ -40,7 +41,7 @@ func (re *Regexp) linearEngine(before, after string) *linearEngine {
 	return &linearEngine{compiled, e.need}
 }
 
-// backtracking compiles the pattern between before and after for regexp2.
+// backtracking compiles the pattern for regexp2, with the string before prepended and the string after appended. It returns nil if compilation fails.
 func (re *Regexp) backtracking(before, after string) *regexp2.Regexp {
 	text := before + string(emit(re.root, re.groups, false).out) + after
 	slow, err := regexp2.Compile(text, regexp2.OptionMaxBacktrackingStackSize(matchStack))
@@ -51,7 +52,7 @@ func (re *Regexp) backtracking(before, after string) *regexp2.Regexp {
 	return slow
 }
 
-// suits reports whether the engine exists and gives correct results for s.
+// suits reports whether e is non-nil and gives the same results as Java for s.
 func (e *linearEngine) suits(s string) bool {
 	if e == nil {
 		return false
@@ -79,7 +80,7 @@ func endsLine(s string) bool {
 	return strings.HasSuffix(s, "\u0085") || strings.HasSuffix(s, "\u2028") || strings.HasSuffix(s, "\u2029")
 }
 
-// plainMatch is Searcher.Match.
+// plainMatch is the fallback for Searcher.Match. It uses Go's regexp or regexp2.
 func (re *Regexp) plainMatch(s string) (bool, error) {
 	if fast := re.fast(); fast.suits(s) {
 		return fast.MatchString(s), nil
@@ -96,12 +97,12 @@ func (re *Regexp) plainMatch(s string) (bool, error) {
 	return ok, err
 }
 
-// plainFind is Searcher.Find. It appends the offsets to dst.
+// plainFind is the fallback for Searcher.Find. It uses Go's regexp or regexp2, and appends the offsets to dst.
 func (re *Regexp) plainFind(dst []int, s string) ([]int, error) {
 	return re.firstMatch(dst, s, re.fast(), re.slow)
 }
 
-// plainFullMatch is Searcher.FullMatch. It appends the offsets to dst.
+// plainFullMatch is the fallback for Searcher.FullMatch. It uses Go's regexp or regexp2, and appends the offsets to dst.
 func (re *Regexp) plainFullMatch(dst []int, s string) ([]int, error) {
 	return re.firstMatch(dst, s, re.fastFull(), re.slowFull)
 }
@@ -129,7 +130,7 @@ func (re *Regexp) firstMatch(dst []int, s string, fast *linearEngine, backtracki
 	return re.offsets(dst, m), nil
 }
 
-// plainEach is Searcher.Each.
+// plainEach is the fallback for Searcher.Each. It uses Go's regexp or regexp2.
 func (re *Regexp) plainEach(s string, f func(m []int) bool) error {
 	switch fast := re.fast(); {
 	case !fast.suits(s) || re.looping || re.leftward && re.nullable:
@@ -211,8 +212,8 @@ func (re *Regexp) offsets(dst []int, m *regexp2.Match) []int {
 	return dst
 }
 
-// bounded runs a search on the backtracking engine, and returns ErrTooHard if it exceeds its limits twice. Time also passes while the process is
-// stopped, so one failure says nothing about the text.
+// bounded runs a search on the backtracking engine and retries it once if it exceeds its limits. It returns ErrTooHard if both attempts fail. A single
+// timeout is not conclusive, because the clock keeps running while the process is suspended.
 func bounded(search func() error) error {
 	for range 2 {
 		if search() == nil {

@@ -16,7 +16,7 @@ func asciiPunct() set   { return set{'!', '/', ':', '@', '[', '`', '{', '~'} }
 // boundWord returns the characters that \b treats as word characters: letters, digits and their marks, of any script.
 func boundWord() set { return table(unicode.L, unicode.Nd, unicode.Mn).union(one('_')) }
 
-// uniWord returns the set \w with the flag U.
+// uniWord returns the characters that \w matches under the U flag.
 func uniWord() set {
 	return table(unicode.L, unicode.Nl, unicode.Other_Alphabetic, unicode.M, unicode.Nd, unicode.Pc, unicode.Join_Control)
 }
@@ -25,7 +25,7 @@ func assigned() set {
 	return table(unicode.L, unicode.M, unicode.N, unicode.P, unicode.S, unicode.Z, unicode.Cc, unicode.Cf, unicode.Co, unicode.Cs)
 }
 
-// posix returns a POSIX class of \p{…}: ASCII only, unless the flag U makes it Unicode's.
+// posix returns the characters of a POSIX class such as \p{Alpha}. The class contains only ASCII characters unless unicodeClass (the U flag) is set.
 func posix(name string, unicodeClass bool) (set, bool) {
 	if unicodeClass {
 		switch name {
@@ -86,7 +86,7 @@ func posix(name string, unicodeClass bool) (set, bool) {
 	return nil, false
 }
 
-// binaryProperty returns a Unicode property of \p{Is…}; name in upper case.
+// binaryProperty returns the characters that have a binary Unicode property, as in \p{Is…}. name must be in upper case.
 func binaryProperty(name string) (set, bool) {
 	switch name {
 	case "ALPHABETIC":
@@ -121,7 +121,7 @@ func binaryProperty(name string) (set, bool) {
 	return nil, false
 }
 
-// category returns a general category of Unicode, by Java's names.
+// category returns the characters of the Unicode general category that Java knows by the given name.
 func category(name string) (set, bool) {
 	switch name {
 	case "LC":

@@ -25,7 +25,7 @@ import (
 // Flags are the compile flags of java.util.regex.Pattern that callers need.
 type Flags uint8
 
-// The flags; (?i), (?s), … in a pattern do the same.
+// These flags have the same effect as the inline flags (?i), (?s) and so on.
 const (
 	CaseInsensitive Flags = 1 << iota // ASCII letters only, unless UnicodeCase
 	DotAll                            // . also matches line terminators
@@ -119,8 +119,8 @@ func (re *Regexp) Literal() string { return re.literal }
 // String returns the pattern.
 func (re *Regexp) String() string { return re.pattern }
 
-// Engine returns the name of the engine for the pattern: "literal", "linear" or "backtracking". With a linear pattern, individual strings can still need
-// the other engine; see plain.go.
+// Engine returns the name of the engine for the pattern: "literal", "linear" or "backtracking". Even if the result is "linear", some input strings may
+// need the backtracking engine; see plain.go.
 func (re *Regexp) Engine() string {
 	switch {
 	case re.literal != "":

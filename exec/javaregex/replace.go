@@ -6,19 +6,19 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Replacement is a parsed replacement text of Java's Matcher.replaceAll. $1 and ${name} are replaced by groups, and a character after a backslash
-// is plain text.
+// Replacement is a parsed replacement string in the syntax of Java's Matcher.replaceAll. $1 and ${name} refer to capturing groups, and a backslash
+// escapes the next character.
 type Replacement struct {
 	parts []part
 }
 
-// part is literal text, or a group if group is not negative.
+// part is one piece of a Replacement. It is a reference to a capturing group if group is not negative, and literal text otherwise.
 type part struct {
 	text  string
 	group int
 }
 
-// Replacement parses text against the groups of re. Its error is a *diag.Error with the code Syntax.
+// Replacement parses a replacement string whose group references refer to the groups of re. Any error is a *diag.Error with the code Syntax.
 func (re *Regexp) Replacement(text string) (*Replacement, error) {
 	r := &Replacement{}
 	var lit strings.Builder
@@ -54,8 +54,8 @@ func (r *Replacement) literal(lit *strings.Builder) {
 	}
 }
 
-// reference parses the group after a $. It returns the group and the offset after it. Digits belong to the number while a group with that number
-// exists.
+// reference parses the group reference that follows a $, at text[i:]. It returns the group number and the offset after the reference. It consumes
+// further digits only as long as they form the number of an existing group.
 func (re *Regexp) reference(text string, i int) (group, end int, err error) {
 	bad := func(format string, args ...any) (int, int, error) {
 		e := diag.Errorf(diag.Syntax, format, args...)

@@ -20,7 +20,7 @@ func (re *Regexp) Searcher() *Searcher {
 	return &Searcher{Regexp: re, group: make([]int, 2*re.groups+2)}
 }
 
-// bytesIn returns the bytes of s, which must not be changed.
+// bytesIn returns the bytes of s without copying them. The caller must not modify them.
 func bytesIn(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
 
 // Size estimates the memory of the searcher and its pattern, in bytes.
@@ -33,7 +33,7 @@ func (s *Searcher) Size() int {
 	return n
 }
 
-// decider returns the DFA, or nil if there is none for this text.
+// decider returns the DFA that decides whether text contains a match. It returns nil if the pattern has no DFA or the DFA cannot be used for this text.
 func (s *Searcher) decider(text string) *dfa {
 	if s.dfa == nil {
 		a := s.nfa()
@@ -81,8 +81,8 @@ func (s *Searcher) Match(text string) (bool, error) {
 	return s.plainMatch(text)
 }
 
-// Find returns the byte offsets of the first match in text and of its groups: two for group 0, 1, …, and -1 for a group that did not participate. The
-// result is nil if there is no match.
+// Find returns the byte offsets of the first match in text, or nil if there is no match. The result holds a start and an end offset for each group,
+// beginning with group 0, the whole match. The offsets are -1 for a group that did not participate.
 func (s *Searcher) Find(text string) ([]int, error) {
 	if s.literal != "" {
 		at := strings.Index(text, s.literal)
@@ -109,7 +109,7 @@ func (s *Searcher) Find(text string) ([]int, error) {
 	return s.plainFind(s.group[:0], text)
 }
 
-// FullMatch is Find for a match of all of text (Java's Matcher.matches).
+// FullMatch is like Find, but the pattern must match all of text (Java's Matcher.matches).
 func (s *Searcher) FullMatch(text string) ([]int, error) {
 	if s.whole == nil {
 		s.whole = s.wholeProgram().matcher()
@@ -129,8 +129,8 @@ func (s *Searcher) FullMatch(text string) ([]int, error) {
 	return s.plainFullMatch(s.group[:0], text)
 }
 
-// Each calls f with the offsets of every match in text, from left to right, until f returns false. The matches are those of repeated Matcher.find:
-// after a match, an empty one may follow at its end. f must not keep m.
+// Each calls f with the offsets of every match in text, from left to right, until f returns false. It finds the same matches as repeated calls of Java's
+// Matcher.find, so an empty match may directly follow another match. f must not retain m.
 func (s *Searcher) Each(text string, f func(m []int) bool) error {
 	if s.required != s.prefixes && s.lacksLiterals(text) {
 		return nil
@@ -194,7 +194,7 @@ func (s *Searcher) refutes(text string, from int) bool {
 	return !found
 }
 
-// begin prepares the matcher for text, with one budget for all its matches. It returns false if the pattern has no matcher.
+// begin prepares the backtracking matcher for text. All matches in text share one work budget. It returns false if a Matcher cannot run the pattern.
 func (s *Searcher) begin(text string) bool {
 	if s.part == nil {
 		if s.part = s.partProgram().matcher(); s.part == nil {
@@ -206,8 +206,9 @@ func (s *Searcher) begin(text string) bool {
 	return true
 }
 
-// next finds the first match at or after position at. The matcher tries each position at which a match can begin. That is fastest while attempts
-// succeed or fail early. Once they have cost more than the DFA would, the DFA decides whether to go on, and skips the text without a match.
+// next finds the first match at or after the given position. It runs the backtracking matcher at each position where a match can begin, which is fastest
+// as long as attempts succeed or fail early. Once the attempts have cost more than a DFA scan would, it uses the DFA to decide whether any match remains
+// and to skip text that cannot contain one.
 func (s *Searcher) next(text string, at int) Verdict {
 	m, b := s.part, bytesIn(text)
 	from, budget, decided := at, m.budget, false

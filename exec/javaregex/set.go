@@ -5,7 +5,7 @@ import (
 	"unicode"
 )
 
-// set is a set of characters: sorted, disjoint ranges lo, hi, lo, hi, … (both ends included).
+// set is a set of characters, stored as sorted, disjoint, inclusive ranges: lo, hi, lo, hi, and so on.
 type set []rune
 
 var (
@@ -23,7 +23,7 @@ var (
 
 func one(r rune) set { return set{r, r} }
 
-// normal sorts the ranges of s and joins those that touch.
+// normal returns s with its ranges sorted and with overlapping or adjacent ranges merged.
 func (s set) normal() set {
 	type span struct{ lo, hi rune }
 	spans := make([]span, 0, len(s)/2)
@@ -71,7 +71,7 @@ func (s set) has(r rune) bool {
 	return found || i%2 == 1
 }
 
-// single returns the only character of s.
+// single returns the character in s if s contains exactly one.
 func (s set) single() (rune, bool) {
 	if len(s) == 2 && s[0] == s[1] {
 		return s[0], true
@@ -79,7 +79,8 @@ func (s set) single() (rune, bool) {
 	return 0, false
 }
 
-// fold adds the other case of every character. It handles only ASCII letters, or all letters by Unicode's simple folding.
+// fold returns s extended by the case variants of its characters. If unicodeCase is set, it uses Unicode simple case folding; otherwise it handles only
+// ASCII letters.
 func (s set) fold(unicodeCase bool) set {
 	out := slices.Clone(s)
 	for i := 0; i < len(s); i += 2 {
@@ -105,7 +106,7 @@ func (s set) fold(unicodeCase bool) set {
 
 const maxFold = 0x1E943
 
-// table returns the characters of t.
+// table returns the set of all characters in the given Unicode range tables.
 func table(ts ...*unicode.RangeTable) set {
 	var out set
 	for _, t := range ts {

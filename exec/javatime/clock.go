@@ -32,7 +32,7 @@ func sundayDay(days int32) int { return isoDay(days)%7 + 1 }
 
 func (c *clock) dayOfYear() int { return int(c.days-datatype.DaysOf(c.year, 1, 1)) + 1 }
 
-// week returns the year and number of the week; the week of January 1 is the first.
+// week returns the week-based year and the week number by the US rules: weeks begin on Sunday, and week 1 is the week that contains January 1.
 func (c *clock) week() (year, week int) {
 	first := c.days - int32(sundayDay(c.days)) + 1
 	if y, _, _ := datatype.Civil(first + 6); y > c.year {
@@ -42,7 +42,7 @@ func (c *clock) week() (year, week int) {
 	return c.year, (c.dayOfYear()-1+sundayDay(jan1)-1)/7 + 1
 }
 
-// isoWeek returns the year and number of the week as ISO 8601 counts them: those of its Thursday.
+// isoWeek returns the ISO 8601 week-based year and week number. A week belongs to the year that contains its Thursday.
 func (c *clock) isoWeek() (year, week int) {
 	thursday := c.days - int32(isoDay(c.days)) + 4
 	year, _, _ = datatype.Civil(thursday)
@@ -99,7 +99,7 @@ func (c *clock) value(f field) int64 {
 	return c.timeValue(f)
 }
 
-// timeValue is value for the fields of the time of day.
+// timeValue returns the value of a time-of-day field. It is a helper of clock.value.
 func (c *clock) timeValue(f field) int64 {
 	h := c.second / 3600
 	switch f {

@@ -26,7 +26,7 @@ func needsZone(items []item) bool {
 	return false
 }
 
-// compiler builds items.
+// compiler translates a pattern into a list of items.
 type compiler struct {
 	items []item
 	open  []int // optional parts that are open
@@ -75,8 +75,8 @@ func (c *compiler) add(it item) {
 	c.last = -1
 }
 
-// num appends a number. If it has a fixed width, a number of variable width before it leaves enough digits for it: in yyyyMMdd the year ends four digits
-// before the end.
+// num appends a numeric item. If the item has a fixed width and directly follows a number of variable width, it reserves its digits, so that parsing the
+// earlier number does not consume them. In yyyyMMdd, for example, the year leaves the last four digits for MM and dd.
 func (c *compiler) num(it item) {
 	if c.last >= 0 && it.least == it.most && it.signs == noSign {
 		c.items[c.last].reserved += it.most
@@ -104,12 +104,13 @@ func (c *compiler) year(f field, n int) {
 	}
 }
 
-// plainFields are the letters of numbers of one or two digits.
+// plainFields maps pattern letters to the fields that are written as numbers of one or two digits.
 var plainFields = map[byte]field{
 	'd': dayOfMonth, 'h': clockHour12, 'H': hour, 'k': clockHour, 'K': hour12, 'm': minute, 's': second,
 }
 
-// nameFields are the letters of fields that are numbers with one or two letters, and names with three or more.
+// nameFields maps pattern letters to the fields that can be written as a number or as a name. One or two repetitions of the letter select the number,
+// and three or more select the name.
 var nameFields = map[byte]field{
 	'M': month, 'L': month, 'Q': quarter, 'q': quarter, 'E': dayOfWeek, 'e': localDayOfWeek, 'c': localDayOfWeek, 'G': era,
 }

@@ -1,6 +1,8 @@
-// Package javatime formats and parses times by patterns: those of Java's DateTimeFormatter (yyyy-MM-dd HH:mm:ss), as in Hive 4, those of Java's
-// SimpleDateFormat, as in Hive 1 to 3, and those of strftime and MySQL with % letters. Names are English. Weeks are those of the United States:
-// they begin on Sunday, and the week of January 1 is the first. Both are the rules of a Java process with the locale en_US.
+// Package javatime formats and parses times according to patterns. It supports the pattern syntaxes of Java's DateTimeFormatter (yyyy-MM-dd HH:mm:ss) as
+// in Hive 4, Java's SimpleDateFormat as in Hive 1 to 3, and the % directives of strftime and MySQL.
+//
+// It behaves like a Java process with the locale en_US: month and day names are English, weeks begin on Sunday, and the week that contains January 1 is
+// the first.
 //
 // Read Format first.
 package javatime
@@ -10,7 +12,7 @@ import (
 	_ "time/tzdata" // zones on machines without a zone database
 )
 
-// Format is a compiled pattern. It does not change and may be shared.
+// Format is a compiled pattern. It is immutable and safe for concurrent use.
 type Format struct {
 	items  []item
 	simple bool // SimpleDateFormat's rules
@@ -19,7 +21,8 @@ type Format struct {
 	zoned  bool // writing needs the zone's name or offset
 }
 
-// Append appends the time sec seconds and nano nanoseconds after 1970-01-01 00:00:00 UTC as a local time in zone.
+// Append formats an instant as a local time in zone and appends it to dst. sec and nano give the instant as seconds and nanoseconds since 1970-01-01
+// 00:00:00 UTC.
 func (f *Format) Append(dst []byte, sec int64, nano int32, zone *time.Location) []byte {
 	offset := 0
 	abbreviation := "UTC"
@@ -40,7 +43,8 @@ func (f *Format) Append(dst []byte, sec int64, nano int32, zone *time.Location) 
 	return dst
 }
 
-// AppendLocal appends a local time, sec seconds and nano nanoseconds after 1970-01-01 00:00:00. Pattern letters for a time zone print zone.
+// AppendLocal formats a wall-clock time and appends it to dst. sec and nano give the time as seconds and nanoseconds since 1970-01-01 00:00:00. zone is
+// used only for pattern letters that print a time zone.
 func (f *Format) AppendLocal(dst []byte, sec int64, nano int32, zone *time.Location) []byte {
 	if !f.zoned {
 		zone = time.UTC
@@ -62,7 +66,7 @@ func (f *Format) Parse(text []byte, zone *time.Location) (sec int64, nano int32,
 	return p.instant(local, zone), nano, true
 }
 
-// ParseZone is Parse, but also returns the zone in text, or zone if text has none.
+// ParseZone is like Parse, but also returns the time zone that text specifies. If text specifies none, it returns the zone argument.
 func (f *Format) ParseZone(text []byte, zone *time.Location) (sec int64, nano int32, in *time.Location, ok bool) {
 	var p parsed
 	local, nano, ok := f.read(text, &p)
@@ -135,7 +139,7 @@ var limits = [fieldCount][2]int64{
 	century: {0, 99},
 }
 
-// kind is how an item is written and read.
+// kind determines how a pattern item is formatted and parsed.
 type kind uint8
 
 const (
@@ -151,7 +155,7 @@ const (
 	optional       // the items from the next to end
 )
 
-// width is the length of a name.
+// width selects the form of a name, such as a month name: short, full or narrow.
 type width uint8
 
 const (

@@ -6,8 +6,8 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// jodaNumbers maps Joda-Time's pattern letters for numbers other than years to items. An item holds the maximum number of digits to read, unless the
-// pattern has more letters than that.
+// jodaNumbers maps Joda-Time's pattern letters for numeric fields other than years to items. Each item gives the maximum number of digits to parse;
+// repeating the letter more often than that raises the maximum.
 var jodaNumbers = map[byte]item{
 	'C': {field: century, most: 2}, 'w': {field: isoWeek, most: 2}, 'e': {field: dayOfWeek, most: 1}, 'D': {field: dayOfYear, most: 3},
 	'M': {field: month, most: 2}, 'd': {field: dayOfMonth, most: 2}, 'K': {field: hour12, most: 2}, 'h': {field: clockHour12, most: 2},
@@ -17,11 +17,12 @@ var jodaNumbers = map[byte]item{
 // jodaYears holds Joda-Time's letters for years, and DateTimeFormatter's u.
 var jodaYears = map[byte]field{'y': year, 'Y': yearOfEra, 'x': isoWeekYear, 'u': year}
 
-// jodaNames holds Joda-Time's letters for names. M is a name if it is repeated at least three times.
+// jodaNames maps Joda-Time's pattern letters to the fields that are written as names. M selects the month name only if it is repeated at least three
+// times.
 var jodaNames = map[byte]field{'G': era, 'a': ampm, 'E': dayOfWeek, 'M': month}
 
-// NewJoda compiles a pattern of Joda-Time, for Trino's parse_datetime and format_datetime. Letters that Joda-Time does not have have their
-// DateTimeFormatter meaning. Numbers need no leading zeros, and missing fields are those of 1970-01-01 00:00.
+// NewJoda compiles a Joda-Time pattern, for Trino's parse_datetime and format_datetime. Letters that Joda-Time does not define have the same meaning as
+// in DateTimeFormatter. When parsing, leading zeros are optional, and missing fields are taken from 1970-01-01 00:00.
 func NewJoda(pattern string) (*Format, error) {
 	c := compiler{last: -1}
 	parts := Tokens(pattern)
@@ -38,7 +39,7 @@ func NewJoda(pattern string) (*Format, error) {
 // jodaYear is the default year for input without a year. It applies to Joda-Time patterns and to MySQL patterns, which Trino parses with Joda-Time.
 const jodaYear = 1970
 
-// isJodaNumber reports whether t has the letters of a number.
+// isJodaNumber reports whether the token t denotes a numeric field in a Joda-Time pattern.
 func isJodaNumber(t Token) bool {
 	_, number := jodaNumbers[t.Letter]
 	_, year := jodaYears[t.Letter]
@@ -102,7 +103,7 @@ func (p *parsed) resolveJoda() (local int64, nano int32, ok bool) {
 	return local, int32(p.vals[nanoOfSecond]), ok && local >= datatype.MinSecond && local <= datatype.MaxSecond
 }
 
-// jodaDate returns the day that the fields name.
+// jodaDate returns the date that the parsed fields specify under Joda-Time's rules, in days since 1970-01-01.
 func (p *parsed) jodaDate() (days int32, ok bool) {
 	y := int64(jodaYear)
 	if p.is(month) || p.is(dayOfMonth) { // a day without a year may be 29 February

@@ -1,6 +1,6 @@
 package javatime
 
-// names holds the English names of fields: [width][value - first].
+// names holds the English names of field values. It is indexed by field, by width, and by the value minus the field's minimum.
 var names = [fieldCount][3][]string{
 	month: {
 		{"Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"},
@@ -30,8 +30,8 @@ func nameOf(f field, w width, v int64) string {
 	return ""
 }
 
-// matchName returns the value whose name is at the start of text, in any case, and the length of the name. It finds the longest name. ok is false
-// if there is none, or if names of this width are ambiguous.
+// matchName finds the longest name of a value of field f at the start of text, ignoring case. It returns the value and the length of the name. ok is
+// false if no name matches, or if names of width w are ambiguous.
 func matchName(f field, w width, text []byte) (v int64, n int, ok bool) {
 	if w == narrow && (f == month || f == dayOfWeek) {
 		return 0, 0, false

@@ -19,7 +19,7 @@ type parsed struct {
 
 func (p *parsed) is(f field) bool { return p.has&(1<<f) != 0 }
 
-// set sets a field, unless it already has a different value.
+// set sets field f to v. It returns false if the field already has a different value.
 func (p *parsed) set(f field, v int64) bool {
 	if p.is(f) {
 		return p.vals[f] == v
@@ -28,7 +28,7 @@ func (p *parsed) set(f field, v int64) bool {
 	return true
 }
 
-// parseItems reads items from text and returns what follows.
+// parseItems parses text according to items, stores the fields in p, and returns the remaining text.
 func (f *Format) parseItems(items []item, text []byte, p *parsed) (rest []byte, ok bool) {
 	for i := 0; i < len(items); i++ {
 		it := &items[i]
@@ -49,7 +49,7 @@ func (f *Format) parseItems(items []item, text []byte, p *parsed) (rest []byte, 
 	return text, true
 }
 
-// parse reads the item from the beginning of text and returns what follows.
+// parse parses the item at the start of text, stores its value in p, and returns the remaining text.
 func (it *item) parse(text []byte, p *parsed) (rest []byte, ok bool) {
 	switch it.kind {
 	case literal:
@@ -114,7 +114,8 @@ func (it *item) parse(text []byte, p *parsed) (rest []byte, ok bool) {
 	return text[n:], true
 }
 
-// parseNumber reads the item's number and returns it and its length. If easy is true, one digit is enough.
+// parseNumber parses the item's number at the start of text, and returns its value and its length in bytes. If easy is true, the item's minimum number
+// of digits is not enforced, and one digit is enough.
 func (it *item) parseNumber(text []byte, easy bool) (v int64, n int, ok bool) {
 	start, negative, positive, least := 0, false, false, it.least
 	if easy {
@@ -231,7 +232,8 @@ func parseGMT(text []byte) (seconds, n int, ok bool) {
 	return seconds, n + k, ok
 }
 
-// instant returns the seconds since 1970 in UTC of a local time.
+// instant converts a local time to seconds since 1970-01-01 UTC. It uses the parsed offset or time zone if there is one, and the zone argument
+// otherwise.
 func (p *parsed) instant(local int64, zone *time.Location) int64 {
 	switch {
 	case p.hasOffset:
@@ -242,8 +244,8 @@ func (p *parsed) instant(local int64, zone *time.Location) int64 {
 	return ToUTC(local, zone)
 }
 
-// resolve returns the local time for the fields by the rules of DateTimeFormatter's style SMART: a day after the end of its month becomes the last
-// day, 24:00 is the next midnight, and all fields must agree.
+// resolve combines the parsed fields into a local time, following DateTimeFormatter's SMART resolver style. A day beyond the end of its month becomes
+// the last day of the month, 24:00 is the next midnight, and all fields must be consistent.
 func (p *parsed) resolve() (local int64, nano int32, ok bool) {
 	if !p.inLimits() {
 		return 0, 0, false
@@ -276,7 +278,7 @@ func (p *parsed) inLimits() bool {
 	return true
 }
 
-// date returns the day that the fields name.
+// date returns the date that the parsed fields specify, in days since 1970-01-01.
 func (p *parsed) date() (days int32, ok bool) {
 	if p.is(yearOfEra) {
 		y := p.vals[yearOfEra]
@@ -318,8 +320,8 @@ func (p *parsed) date() (days int32, ok bool) {
 	return 0, false
 }
 
-// time returns the time of day in seconds (86400 for 24:00) and nanoseconds. The result is midnight unless the hour and every smaller field, down to the
-// smallest one that was read, are known.
+// time returns the time of day in seconds (86400 for 24:00) and nanoseconds. The result is midnight if the parsed fields do not include the hour, or if
+// they have a gap, such as seconds without minutes.
 func (p *parsed) time() (sec int64, nano int32, ok bool) {
 	if p.is(clockHour) && !p.set(hour, p.vals[clockHour]%24) || p.is(clockHour12) && !p.set(hour12, p.vals[clockHour12]%12) {
 		return 0, 0, false

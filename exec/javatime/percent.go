@@ -8,8 +8,8 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// NewPercent compiles a pattern of strftime and strptime, such as %Y-%m-%d %H:%M:%S, with the letters of DuckDB and Python. Parsing is lenient:
-// numbers need no leading zeros, names can be short or long, and missing fields are those of 1900-01-01 00:00.
+// NewPercent compiles a strftime or strptime pattern, such as %Y-%m-%d %H:%M:%S, with the directives of DuckDB and Python. Parsing is lenient: leading
+// zeros are optional, names can be short or long, and missing fields are taken from 1900-01-01 00:00.
 func NewPercent(pattern string) (*Format, error) {
 	return newPercent(pattern, strftimeLetters, strftimeShort, 1900)
 }
@@ -20,7 +20,7 @@ func NewMySQL(pattern string) (*Format, error) {
 	return newPercent(pattern, mysqlLetters, mysqlShort, jodaYear)
 }
 
-// strftimeShort and mysqlShort hold the letters that abbreviate a sequence of other letters.
+// strftimeShort and mysqlShort map each shorthand directive, such as %T, to the directives that it expands to.
 var (
 	strftimeShort = map[byte]string{
 		'T': "%H:%M:%S", 'R': "%H:%M", 'D': "%m/%d/%y", 'F': "%Y-%m-%d", 'c': "%a %b %e %H:%M:%S %Y", 'x': "%Y-%m-%d", 'X': "%H:%M:%S", 'r': "%I:%M:%S %p",
@@ -105,7 +105,7 @@ func newPercent(pattern string, letters map[byte]item, shorthand map[byte]string
 	return f, nil
 }
 
-// complete sets the fields that are missing from the input, and reports whether the day exists.
+// complete fills in defaults for the fields that are missing from the input. It reports whether the day exists in its month.
 func (p *parsed) complete(defaultYear int) bool {
 	if p.is(isoWeekYear) && p.is(isoWeek) {
 		return true

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// simpleFields holds the letters of SimpleDateFormat for fields. z, Z and X are zones.
+// simpleFields maps the pattern letters of SimpleDateFormat to fields. It omits z, Z and X, which denote time zones.
 var simpleFields = map[byte]field{
 	'G': era, 'y': yearOfEra, 'Y': weekYear, 'M': month, 'L': month, 'w': week, 'W': weekOfMonth, 'D': dayOfYear,
 	'd': dayOfMonth, 'F': alignedDay, 'E': dayOfWeek, 'u': dayOfWeek, 'a': ampm, 'H': hour, 'k': clockHour,
@@ -162,7 +162,7 @@ func (it *item) parseSimple(text []byte, abut bool, p *parsed) (rest []byte, ok 
 	return text[n:], true
 }
 
-// centuryOf returns the number to add to a year of two digits, so that it is between 80 years ago and 20 years ahead.
+// centuryOf returns the amount to add to the two-digit year v so that the year falls between 80 years ago and 20 years from now.
 func centuryOf(v int64) int64 {
 	from := int64(time.Now().Year() - 80)
 	century := from / 100 * 100
@@ -205,7 +205,7 @@ func (it *item) parseSimpleZone(text []byte, p *parsed) (rest []byte, ok bool) {
 	return text[n:], true
 }
 
-// lenient returns a local time for the present fields. Missing fields are those of 1970-01-01 00:00.
+// lenient combines the parsed fields into a local time by SimpleDateFormat's lenient rules. Missing fields are taken from 1970-01-01 00:00.
 func (p *parsed) lenient() (local int64, nano int32) {
 	get := func(f field, otherwise int64) int64 {
 		if p.is(f) {

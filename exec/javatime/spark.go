@@ -1,7 +1,8 @@
 package javatime
 
-// NewSpark compiles a pattern of Spark's to_date and to_timestamp, which has the letters of DateTimeFormatter. Unlike with New, missing fields are those
-// of 1970-01-01 00:00, a fraction may have fewer digits than letters, and a day after the end of its month is rejected.
+// NewSpark compiles a pattern for Spark's to_date and to_timestamp, which use the pattern letters of DateTimeFormatter. Parsing differs from New in
+// three ways: missing fields are taken from 1970-01-01 00:00, a fraction may have fewer digits than the pattern has letters, and a day beyond the end of
+// its month is rejected.
 func NewSpark(pattern string) (*Format, error) {
 	f, err := New(pattern)
 	if err != nil {
@@ -19,7 +20,7 @@ func NewSpark(pattern string) (*Format, error) {
 	return f, nil
 }
 
-// completeSpark is complete for Spark's patterns, in which minutes and seconds need no hour.
+// completeSpark fills in missing fields like parsed.complete, but for Spark's patterns, which allow minutes and seconds without an hour.
 func (p *parsed) completeSpark() bool {
 	if !p.is(hour) && !p.is(clockHour) && !p.is(hour12) && !p.is(clockHour12) {
 		p.set(hour, p.vals[ampm]*12)

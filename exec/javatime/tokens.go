@@ -18,12 +18,12 @@ type Token struct {
 // errUnclosed is the error returned by the pattern syntaxes that reject an Unclosed Token.
 var errUnclosed = errors.New("pattern has an unclosed quote")
 
-// Tokens divides a pattern of SimpleDateFormat or Joda-Time into its parts. Two quotes mean one, inside quotes and outside. The caller decides what
-// the letters mean.
+// Tokens splits a SimpleDateFormat or Joda-Time pattern into tokens. Two consecutive single quotes denote one literal quote, both inside and outside
+// quoted text. The caller decides what the letters mean.
 func Tokens(pattern string) []Token { return tokens(pattern, false) }
 
 // tokens implements Tokens. If formatter is true, it follows the rules of DateTimeFormatter, where a quote begins quoted text even if a second quote
-// follows, so that four quotes mean one and not two.
+// follows. Four consecutive quotes then denote one literal quote rather than two.
 func tokens(pattern string, formatter bool) []Token {
 	var out []Token
 	for rest := pattern; rest != ""; {

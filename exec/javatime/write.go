@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// append appends the item's value of c. Optional parts are always written: every field is known.
+// append formats the item for the time c and appends it to dst. Optional sections are always written, because every field of c is known.
 func (it *item) append(dst []byte, c *clock) []byte {
 	if it.bare {
 		if title := datatype.ZoneTitle(c.zone); title[0] == '+' || title[0] == '-' {
@@ -76,8 +76,8 @@ func appendFraction(dst []byte, nano int32, digits int) []byte {
 	return dst
 }
 
-// appendOffset appends an offset. form is Java's name for its format: parts in capital letters are always written, and mm and ss only if they are
-// not 0.
+// appendOffset appends a UTC offset. form is the name of the offset format in Java, such as +HH:MM:ss. Its upper-case parts are always written, and mm
+// and ss only if they are not zero.
 func appendOffset(dst []byte, seconds int, form, zero string) []byte {
 	if seconds == 0 {
 		return append(dst, zero...)
@@ -105,7 +105,7 @@ func appendOffset(dst []byte, seconds int, form, zero string) []byte {
 	return appendPadded(dst, int64(s), 2)
 }
 
-// appendGMT appends GMT+8:30, or with all its digits GMT+08:30.
+// appendGMT appends a UTC offset in the form GMT+8:30, or GMT+08:30 if w is full.
 func appendGMT(dst []byte, seconds int, w width) []byte {
 	dst = append(dst, "GMT"...)
 	if seconds == 0 {

@@ -8,7 +8,8 @@ import (
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 
-// LoadZone is timezone.Load for functions. It names offsets as java.util.TimeZone does, and does not accept Go's names for the machine's zone.
+// LoadZone is like timezone.Load, but for the time zone arguments of SQL functions. It names fixed offsets as java.util.TimeZone does. It rejects "" and
+// "Local", so the machine's own zone cannot be selected by its Go name.
 func LoadZone(name string) (*time.Location, error) {
 	switch name {
 	case "GMT":
@@ -47,7 +48,7 @@ func ToUTC(local int64, zone *time.Location) int64 {
 	return local - after
 }
 
-// toUTCLate is ToUTC, but returns the later of two possible instants, as GregorianCalendar does.
+// toUTCLate is like ToUTC, but returns the later instant for an ambiguous time, as Java's GregorianCalendar does.
 func toUTCLate(local int64, zone *time.Location) int64 {
 	if after := offsetAt(local+86400, zone); offsetAt(local-after, zone) == after {
 		return local - after
@@ -61,8 +62,8 @@ func offsetAt(sec int64, zone *time.Location) int64 {
 	return int64(offset)
 }
 
-// offsetOfName returns the offset that a zone's abbreviation means, such as -5 h for EST in
-// America/New_York, summer or winter.
+// offsetOfName returns the UTC offset in seconds that an abbreviation denotes in zone, regardless of the season. For example, EST in America/New_York is
+// always -5 hours.
 func offsetOfName(abbreviation string, zone *time.Location) int {
 	for _, month := range []time.Month{time.January, time.July} {
 		if name, offset := time.Date(2020, month, 1, 0, 0, 0, 0, zone).Zone(); name == abbreviation {
@@ -89,7 +90,8 @@ var zoneNames = []struct{ short, long, region string }{
 	{"IST", "India Standard Time", "Asia/Kolkata"}, {"JST", "Japan Standard Time", "Asia/Tokyo"}, {"KST", "Korean Standard Time", "Asia/Seoul"},
 }
 
-// shortZone returns an abbreviation as Java writes it; the zone database has bare offsets for many zones.
+// shortZone returns a time zone abbreviation as Java writes it. For many zones the time zone database has only a numeric offset as the abbreviation;
+// shortZone converts it to the form GMT+03:00.
 func shortZone(abbreviation string) string {
 	if seconds, n, ok := timezone.ScanOffset([]byte(abbreviation)); ok && n == len(abbreviation) {
 		return string(appendGMT(nil, seconds, full))
@@ -97,7 +99,7 @@ func shortZone(abbreviation string) string {
 	return abbreviation
 }
 
-// longZone returns the long name of a zone, or its short one.
+// longZone returns the long name of a time zone, or its short name if no long name is known.
 func longZone(abbreviation, id string) string {
 	if abbreviation == "CST" && strings.HasPrefix(id, "Asia/") {
 		return "China Standard Time"

@@ -12,7 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Directive returns the names in a line such as "#Fields: date time c-ip", as W3C's extended format and Zeek write it; nil for other lines.
+// Directive returns the field names in a line such as "#Fields: date time c-ip", as found in the W3C extended log format and in Zeek logs. It returns
+// nil for any other line.
 func Directive(line string) []string {
 	const word = "#fields"
 	if len(line) <= len(word) || !strings.EqualFold(line[:len(word)], word) || line[len(word)] != ':' && line[len(word)] != '\t' {
@@ -25,7 +26,7 @@ func Directive(line string) []string {
 	return names
 }
 
-// LastDirective returns the last directive in lines, a sequence of whole lines, including its line break. It returns nil if there is none.
+// LastDirective returns the last #Fields line in lines, including its line break, or nil if there is none. lines must consist of whole lines.
 func LastDirective(lines []byte) []byte {
 	for end := len(lines); ; {
 		if end = bytes.LastIndexByte(lines[:end], '#'); end < 0 {
@@ -40,7 +41,8 @@ func LastDirective(lines []byte) []byte {
 	}
 }
 
-// Places returns the index in known of each of names, and known extended by the names that it lacked. Case and punctuation are ignored.
+// Places looks up each element of names in the list known, ignoring case and punctuation. It returns the index of each name, and the list with any
+// missing names appended. The indexes refer to the extended list.
 func Places(known, names []string) (places []int, all []string) {
 	all = slices.Clip(known)
 	plain := make([]string, len(known))
@@ -67,7 +69,8 @@ type Order struct {
 	MaxLine   int
 }
 
-// Reorderer reads the files of one table, one after the other, with the same buffers.
+// Reorderer rewrites log files so that their fields are in the order that a table expects. It reads the files one after the other and reuses its
+// buffers.
 type Reorderer struct{ r reordered }
 
 // NewReorderer returns a Reorderer that puts fields into the order o.
@@ -75,8 +78,9 @@ func NewReorderer(o Order) *Reorderer {
 	return &Reorderer{reordered{Order: o, in: bufio.NewReaderSize(nil, 64<<10)}}
 }
 
-// Reader returns text with the fields of each record in the table's order, whichever order the last directive above the record gives them.
-// Fields that the table lacks follow the others, and warn names them. The reader is valid until the next call.
+// Reader returns a reader that yields text with the fields of each record rearranged into the table's order. The original order of a record is given by
+// the last #Fields line above it. Fields for which the table has no column are moved to the end and reported through warn. The reader is valid until the
+// next call.
 func (o *Reorderer) Reader(path string, text io.Reader, warn func(string)) io.Reader {
 	r := &o.r
 	r.in.Reset(text)
@@ -118,7 +122,8 @@ func (r *reordered) Read(p []byte) (int, error) {
 	return r.out.Read(p)
 }
 
-// inOrder returns the buffered lines up to the next comment, at most most bytes, if their fields are in order.
+// inOrder returns the buffered whole lines before the next comment, which can be passed through unchanged. The parameter most limits their total size in
+// bytes. It returns nil if the fields currently need reordering.
 func (r *reordered) inOrder(most int) []byte {
 	if r.places != nil {
 		return nil
@@ -175,7 +180,7 @@ func (r *reordered) add(line []byte) {
 	r.out.Write(end)
 }
 
-// directive applies the field order of a comment line, if the line names the fields.
+// directive updates the current field order if the comment line is a #Fields line.
 func (r *reordered) directive(line string) {
 	if line == r.usual { // as in most files
 		r.places = nil

@@ -1,5 +1,5 @@
-// Package logfields finds the columns of fields that a log names itself: by key=value pairs in a line, or by a line such as #Fields above the
-// records. Readers and the inference of tables share it, so that both give a field the same name.
+// Package logfields maps fields to table columns for logs that name their own fields, either with key=value pairs in each line or with a header line
+// such as #Fields. It is shared by the file readers and by schema inference, so that both give a field the same name.
 //
 // Read Splitter first.
 package logfields
@@ -18,8 +18,8 @@ type field struct {
 	escaped    bool // the value has backslashes that escape
 }
 
-// next returns the first field of b at or after position at; its start is len(b) if there is none. If grouped is true, a string in quotes, brackets or
-// braces is one field.
+// next returns the first field of b at or after the given position. If there is none, the start of the result is len(b). If grouped is true, a string in
+// quotes, brackets or braces is one field.
 func next(b []byte, at int, grouped bool) field {
 	for at < len(b) && b[at] <= ' ' {
 		at++
@@ -94,7 +94,7 @@ func appendUnescaped(dst, b []byte) []byte {
 	return dst
 }
 
-// maxKey is the length of the longest key that gives a column its name.
+// maxKey is the maximum length of a key that can be used as a column name.
 const maxKey = 64
 
 // isKey reports whether the text before an equals sign is a name, and not a part of a URL or of other text.
@@ -102,7 +102,7 @@ func isKey(b []byte) bool {
 	return len(b) <= maxKey && b[0] != '/' && !bytes.ContainsAny(b, `?&"';,<>`) && !bytes.Contains(b, []byte("://"))
 }
 
-// appendName appends the name of a key's column: in lower case, with one underscore for the punctuation between words.
+// appendName appends the column name for key. The name is in lower case, and each run of punctuation between words becomes one underscore.
 func appendName(dst, key []byte) []byte {
 	start, gap := len(dst), false
 	for len(key) > 0 {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Style determines how fields without a key are handled. A key that is repeated in a line also counts as such a field.
+// Style determines how fields without a key are handled. If a key is repeated in a line, its later occurrences are treated as fields without a key.
 type Style uint8
 
 // The styles.
@@ -16,7 +16,7 @@ const (
 	Dropped               // another column has all of the text
 )
 
-// Unnamed is the column of the fields without a key.
+// Unnamed is the name of the column that collects the fields without a key.
 const Unnamed = "unnamed"
 
 const (
@@ -44,8 +44,8 @@ type Splitter struct {
 	loose  []field // buffer: the fields for Unnamed
 }
 
-// NewSplitter returns a splitter for the columns called names. taken are the names of the table's other columns: a key with such a name belongs to
-// the column NAME_2. A key with the name of a partition column belongs to NAME_in_file.
+// NewSplitter returns a splitter for the columns with the given names. taken lists the names of the table's other columns. A key NAME that collides with
+// one of those is assigned to the column NAME_2, and a key that collides with a partition column is assigned to NAME_in_file.
 func NewSplitter(style Style, names, taken []string) *Splitter {
 	s := &Splitter{Names: names, style: style, taken: taken, byName: map[string]int{}, Spans: make([]int, 2*len(names))}
 	for i, name := range names { // later loops win
@@ -67,7 +67,7 @@ func NewSplitter(style Style, names, taken []string) *Splitter {
 	return s
 }
 
-// Split finds the values in line[from:to].
+// Split splits line[from:to] into fields and assigns them to columns. It stores the result in s.Text, s.Spans and the related fields of s.
 func (s *Splitter) Split(line []byte, from, to int) {
 	s.Text, s.loose = append(s.Text[:0], line...), s.loose[:0]
 	s.Pairs, s.Paired, s.Unknown = 0, 0, false
@@ -122,7 +122,8 @@ func (s *Splitter) pair(line []byte, f field) bool {
 	return s.set(i, from, len(s.Text))
 }
 
-// join appends the fields without a key to the column Unnamed, after any value that a key of that name has assigned to it.
+// join sets the column Unnamed to the fields without a key, separated by spaces. If the line also has a key with that column's name, the value of that
+// key comes first.
 func (s *Splitter) join(line []byte) {
 	s.name = append(s.name[:0], Unnamed...)
 	i := s.column(s.name)

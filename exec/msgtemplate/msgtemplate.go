@@ -6,13 +6,13 @@ package msgtemplate
 
 import "bytes"
 
-// Mask is the placeholder for a variable part. There is only one placeholder, because an ID that happens to contain no letter must not produce a
-// different template than similar IDs.
+// Mask is the placeholder for a variable part of a message. All kinds of variable parts share it, so that an ID that happens to contain only digits
+// produces the same template as similar IDs that contain letters.
 const Mask = "<*>"
 
-// Append appends the template of message to dst. It masks words with a digit, IDs without digits, email addresses, host names, units of sizes, the
-// values of a query string, and the names of months and weekdays within a time. Masks with only punctuation between them become one. It allocates
-// nothing.
+// Append appends the template of message to dst. It replaces the following with Mask: words that contain a digit, IDs without digits, email addresses,
+// host names, size units, query string values, and month and weekday names within a timestamp. Masks that are separated only by punctuation are merged.
+// Append does not allocate.
 func Append(dst, message []byte) []byte {
 	maskEnd := -1 // in dst, of the last mask
 	for at := 0; at < len(message); {
@@ -48,7 +48,7 @@ func joins(between []byte) bool {
 	return len(between) <= 2 && len(bytes.Trim(between, " .,:-+/_")) == 0
 }
 
-// next returns the end of the part that begins with the word at start, and whether the part is variable.
+// next scans the token that begins at text[start]. It returns the end of the token, and whether the token is variable and should be masked.
 func next(text []byte, start int) (end int, variable bool) {
 	if text[start] >= 0x80 {
 		return skip(text, start, foreign), false // some scripts have no space before a number
@@ -93,7 +93,8 @@ func addressEnd(text []byte, start int) int {
 	return 0
 }
 
-// isUnit reports whether a word is a unit that programs choose by the size of the number before it.
+// isUnit reports whether word is a size unit such as kB or MiB. Such a unit is variable, because programs choose it according to the magnitude of the
+// value.
 func isUnit(word []byte) bool {
 	switch string(word) {
 	case "B", "kB", "KB", "MB", "GB", "TB", "KiB", "MiB", "GiB", "TiB":
@@ -102,7 +103,7 @@ func isUnit(word []byte) bool {
 	return false
 }
 
-// inQueryString reports whether text ends with the name of a parameter of a URL.
+// inQueryString reports whether text ends with the name of a URL query parameter.
 func inQueryString(text []byte) bool {
 	at := len(text) - 1
 	for at >= 0 && classes[text[at]]&(letter|digit|inAddress) != 0 {
@@ -111,8 +112,8 @@ func inQueryString(text []byte) bool {
 	return at >= 0 && (text[at] == '?' || text[at] == '&')
 }
 
-// groupsEnd returns the end of the hexadecimal groups at start, as in a UUID, an IPv6 address or a MAC address, or 0. Some of the groups may
-// have no digit.
+// groupsEnd returns the end of the sequence of hexadecimal groups that begins at start, as in a UUID, an IPv6 address or a MAC address. It returns 0 if
+// there is no such sequence. Some groups may consist only of letters.
 func groupsEnd(text []byte, start int) int {
 	const mostGroups = 16
 	end, groups, digits := 0, 0, false
@@ -135,8 +136,8 @@ func groupsEnd(text []byte, start int) int {
 	return 0
 }
 
-// isClassName reports whether a word with digits is a name such as Http2Exception or AmazonS3Client: parts that begin with a capital, and one
-// short number within.
+// isClassName reports whether a word that contains digits looks like a class name, such as Http2Exception or AmazonS3Client. Such a name consists of
+// capitalized parts with one short number between them.
 func isClassName(word []byte) bool {
 	number := skip(word, 0, letter)
 	rest := skip(word, number, digit)
@@ -179,7 +180,7 @@ func isTimeName(word []byte) bool {
 	return false
 }
 
-// digitFollows reports whether text continues with a number, also after the name of a month.
+// digitFollows reports whether text begins with a number, after skipping separators and an optional month name.
 func digitFollows(text []byte) bool {
 	text = bytes.TrimLeft(text, " ,/-")
 	if len(text) > 3 && isTimeName(text[:3]) {
@@ -214,7 +215,7 @@ var classes = func() (t [256]uint8) {
 	return t
 }()
 
-// skip returns the position of the first byte at or after the index at that is in none of the classes.
+// skip returns the index of the first byte in text[at:] that belongs to none of the byte classes in the bit mask class. The index is relative to text.
 func skip(text []byte, at int, class uint8) int {
 	for at < len(text) && classes[text[at]]&class != 0 {
 		at++

@@ -13,8 +13,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// The results of expressions over one batch may use these fractions of a query's memory, within limits. If the results of several rows are too large,
-// fewer rows are tried. One row may use rowPart.
+// These constants limit the memory for the results of expressions. The results for one batch may use 1/batchPart of the query's memory, clamped to the
+// range from minBatchBytes to maxBatchBytes. If they are too large, the evaluation is retried with fewer rows. A single row may use 1/rowPart of the
+// query's memory, but at least minRowBytes.
 const (
 	batchPart     = 32
 	minBatchBytes = 1 << 20
@@ -31,7 +32,8 @@ func (b *Budget) BatchBytes() int64 {
 	return min(max(b.limit/batchPart, minBatchBytes), maxBatchBytes)
 }
 
-// While a row is sent to another task, memory holds about six copies of it. A row may therefore use only this fraction of a query's memory.
+// A row that is sent to another task may use only 1/sentRowPart of the query's memory, or minSentRow bytes if that is more. The reason is that about six
+// copies of the row exist while it is being sent.
 const (
 	sentRowPart = 4
 	minSentRow  = 16 << 20
@@ -94,7 +96,7 @@ func NewBatchSize(env *Env, es []expr.Expr) BatchSize {
 	return p
 }
 
-// makesLong reports whether e can return values longer than its arguments.
+// makesLong reports whether e can return values longer than its arguments. It assumes this of any function call with a variable-width result.
 func makesLong(e expr.Expr) (found bool) {
 	expr.Walk(e, func(e expr.Expr) bool {
 		if c, ok := e.(*expr.Call); ok {
@@ -126,8 +128,8 @@ func (p *BatchSize) Adapt(in, out, bytes int64) {
 	}
 }
 
-// Each calls f with the rows of rec in suitably sized parts, and calls the function then after each part. f returns the size of its results in bytes. If
-// f fails, it must not have retained anything.
+// Each splits rec into slices of a suitable size. For each slice it calls f, followed by the function then. f returns the size of its results in bytes.
+// If f fails, it must not have retained anything, because it may be called again with fewer rows.
 func (p *BatchSize) Each(rec arrow.Record, f func(arrow.Record) (int64, error), then func() error) error {
 	for at, n := int64(0), rec.NumRows(); at < n; {
 		to := min(at+p.Rows, n)
@@ -157,7 +159,7 @@ type BatchMapper struct {
 	at  int64        // its next row
 }
 
-// Map returns the next batch that f returns for rows of the input. It skips batches without rows.
+// Map applies f to the next rows of the input and returns the resulting batch. It skips empty results.
 func (p *BatchMapper) Map(ctx context.Context, f func(arrow.Record) (arrow.Record, error)) (out arrow.Record, err error) {
 	for {
 		if p.Env.Slot.Yield(); ctx.Err() != nil {

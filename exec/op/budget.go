@@ -25,10 +25,10 @@ type Budget struct {
 // NewBudget returns a budget of limit bytes; 0 means no limit.
 func NewBudget(limit int64) *Budget { return &Budget{limit: limit} }
 
-// Query returns the budget of one query within b, which may be nil. Close ends it.
+// Query returns a child budget of b for one query. b may be nil. Call Close on the result when the query ends.
 func (b *Budget) Query(limit int64) *Budget { return &Budget{limit: limit, of: b} }
 
-// Operator returns the budget of one operator. It has the limit of b and counts the memory of the operator.
+// Operator returns a child budget of b that tracks the memory of one operator. It has the same limit as b.
 func (b *Budget) Operator() *Budget {
 	if b == nil {
 		return nil
@@ -36,7 +36,7 @@ func (b *Budget) Operator() *Budget {
 	return b.Query(b.limit)
 }
 
-// Close returns all bytes of a query to the process.
+// Close releases all bytes reserved in a query's budget back to the budget of the process.
 func (b *Budget) Close() { b.Grow(-b.Used()) }
 
 // Grow reserves n bytes, or releases them if n is negative. It returns false if the budget is exceeded. The bytes are counted in any case: the
@@ -81,8 +81,8 @@ type entry struct {
 // NewShared returns an empty Shared.
 func NewShared() *Shared { return &Shared{m: map[any]*entry{}, pools: map[any]*sync.Pool{}} }
 
-// Do returns the value of key. The first caller builds it while the others release their slots and wait. If that fails, all of them get the error, and
-// the next caller tries again.
+// Do returns the shared value for key. The first caller creates it by calling build, while concurrent callers release their execution slots and wait. If
+// build fails, all of them get the error, and the next caller tries again.
 func (s *Shared) Do(slot *slots.Slot, key any, build func() (any, error)) (any, error) {
 	s.mu.Lock()
 	e, found := s.m[key]
@@ -134,8 +134,8 @@ func (s *Shared) Close() error {
 	return errors.Join(errs...)
 }
 
-// Allocator returns the allocator of the query, which reuses the buffers that its tasks release. A page of new memory costs more than filling it
-// with values.
+// Allocator returns the query's allocator, which reuses the buffers that its tasks release. Reuse matters because obtaining a new page of memory costs
+// more than filling it with values.
 func (s *Shared) Allocator(mem memory.Allocator) memory.Allocator {
 	if s == nil {
 		return vec.NewPoolAllocator(mem)
@@ -157,7 +157,7 @@ func (s *Shared) Shrink() {
 	}
 }
 
-// Pool returns the free list of key: memory that one task leaves for the next. If s is nil, nothing is shared.
+// Pool returns the pool for key, through which one task passes reusable memory to the next. If s is nil, it returns a new, unshared pool.
 func (s *Shared) Pool(key any) *sync.Pool {
 	if s == nil {
 		return new(sync.Pool)

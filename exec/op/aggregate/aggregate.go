@@ -20,9 +20,9 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// aggregate groups the rows of its input. When its table outgrows the memory budget, it has two options. If another task merges the output anyway,
-// aggregate returns the table as it is and starts an empty one. Otherwise it spills the partial states, split by the hash of their keys, and merges them
-// part by part at the end.
+// aggregate is the hash aggregation operator. What it does when its group table exceeds the memory budget depends on the phase. If another task will
+// merge the output anyway, it emits the groups so far and starts an empty table. Otherwise it spills the partial states, partitioned by the hash of
+// their keys, and merges one partition at a time at the end.
 type aggregate struct {
 	op.Unary
 	aggSpec
@@ -178,7 +178,7 @@ func bindCall(c *winnowpb.AggCall, merges bool) (*boundCall, error) {
 	return call, err
 }
 
-// mergeArgs returns the arguments that a call had before its rows became partial states.
+// mergeArgs reconstructs the types and constant values of the original arguments of c, for a phase whose input is partial states rather than rows.
 func mergeArgs(c *winnowpb.AggCall) ([]funcs.Arg, error) {
 	out := make([]funcs.Arg, len(c.ArgTypes))
 	for i, name := range c.ArgTypes {
@@ -264,9 +264,12 @@ func (a *aggregate) read(ctx context.Context) error {
 	return nil
 }
 
-// A partial aggregation gives up if the number of groups exceeds uselessPercent percent of the rows after at least trialRows rows or a full batch. It
-// then passes passFactor times as many rows through, each as its own group, and tries again. States of wideState bytes or more cost much more to send
-// than their keys cost to hash, so their trial is wideTrials times as long, which finds keys that repeat only after many rows.
+// These constants control adaptive partial aggregation. After a trial of trialRows rows, or one full batch if that is smaller, a partial aggregation
+// stops grouping if the number of groups exceeds uselessPercent percent of the rows. It then passes passFactor times as many rows through, each as its
+// own group, before it tries again.
+//
+// States of wideState bytes or more cost much more to send than their keys cost to hash. Their trial is therefore wideTrials times as long, which
+// detects keys that repeat only after many rows.
 const (
 	trialRows      = 8 << 10
 	uselessPercent = 95
@@ -275,7 +278,8 @@ const (
 	wideTrials     = 16
 )
 
-// givesUp reports whether the table should be returned now because grouping does not reduce the rows enough. rows is the number of rows just added.
+// givesUp reports whether the groups in the table should be emitted now, because grouping does not reduce the number of rows enough. rows is the number
+// of rows just added.
 func (a *aggregate) givesUp(rows int) bool {
 	if a.table.passes {
 		a.passRows -= rows
@@ -293,7 +297,8 @@ func (a *aggregate) givesUp(rows int) bool {
 	return true
 }
 
-// nextRows returns the next rows of the input. Their keys and arguments take about the memory of one batch, since memory is checked only after them.
+// nextRows returns the next rows of the input. It limits their number so that their evaluated keys and arguments need about the memory of one batch,
+// because memory use is checked only after the rows have been processed.
 func (a *aggregate) nextRows(ctx context.Context) (arrow.Record, error) {
 	if a.rec != nil && a.at == a.rec.NumRows() {
 		a.drop()
@@ -326,7 +331,7 @@ func (a *aggregate) drop() {
 	}
 }
 
-// checkMemory spills or returns the table if it has outgrown the budget. rows is the number of rows just added.
+// checkMemory spills the group table, or starts emitting it, if it has exceeded the memory budget. rows is the number of rows just added.
 func (a *aggregate) checkMemory(rows int) error {
 	if a.unmeasured += rows; 2*a.unmeasured < a.Env.BatchRows && a.table.unmeasured < a.Env.Budget.BatchBytes() {
 		return nil
@@ -345,7 +350,7 @@ func (a *aggregate) checkMemory(rows int) error {
 	return a.memory.LimitError("an aggregation")
 }
 
-// output starts returning the table.
+// output starts emitting the groups of the current table. f produces the column of each aggregate call.
 func (a *aggregate) output(f stateColumn) (err error) {
 	a.reader, err = a.table.read(a.OutSchema, f)
 	if err == nil {

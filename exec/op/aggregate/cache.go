@@ -9,8 +9,9 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// groupCache maps short keys to their groups. A short key is one or two columns of short strings or integers, such as flags and codes. Most tables have
-// few distinct keys of this kind. A cached key is two words, and its bytes are not hashed. Each slot holds the last key stored in it.
+// groupCache is a direct-mapped cache from short keys to their group numbers. A short key is one or two columns of short strings or integers, such as
+// flags and codes; most tables have few distinct keys of this kind. Each key is packed into two 64-bit words, so its bytes need not be hashed. Each slot
+// holds the key that was last stored in it.
 type groupCache struct {
 	keys   [cacheSlots][2]uint64
 	groups [cacheSlots]uint32
@@ -27,7 +28,7 @@ const (
 	firstProbe      = 64 // is how many rows to look up first
 )
 
-// encode sets words to the keys of the n rows of cols. It returns false if the keys do not fit.
+// encode packs the keys of the n rows of cols into s.words, one 64-bit word per row and column. It returns false if the keys do not fit.
 func (s *groupCache) encode(cols []arrow.Array, n int) bool {
 	if len(cols) > 2 {
 		return false
@@ -64,10 +65,11 @@ func (s *groupCache) encode(cols []arrow.Array, n int) bool {
 	return true
 }
 
-// nullWord encodes NULL. Zero marks an empty slot.
+// nullWord is the packed form of NULL. It is not zero, because zero marks an empty slot.
 const nullWord = 1 << 63
 
-// encodeNumbers is encodeTexts for numbers. A word has the lower seven bytes of the number, and a one above them.
+// encodeNumbers packs each integer into a word. The lower seven bytes of the word hold the number, and the top byte is 1. It returns false if a number
+// does not fit.
 func encodeNumbers[T ~int8 | ~int16 | ~int32 | ~int64](words []uint64, values []T) bool {
 	above := int64(0)
 	for i, v := range values[:len(words)] {
@@ -77,8 +79,8 @@ func encodeNumbers[T ~int8 | ~int16 | ~int32 | ~int64](words []uint64, values []
 	return above == 0
 }
 
-// encodeTexts sets the word of each row. A word holds the bytes of the string, and above them its length plus one. It returns false if a string is too
-// long.
+// encodeTexts packs each string of col into a word. The lower bytes of the word hold the string, and the top byte holds its length plus one. It returns
+// false if a string is too long.
 func encodeTexts(words []uint64, col *array.String) bool {
 	offsets, data := col.ValueOffsets(), col.ValueBytes()
 	if len(data) > maxCachedText*len(words) {
@@ -119,7 +121,7 @@ func cacheSlot(a, b uint64) uint64 {
 	return (a*0x9e3779b97f4a7c15 ^ b*0xc2b2ae3d27d4eb4f) >> (64 - cacheBits)
 }
 
-// find sets ids to the groups of the rows [from, to) whose keys are cached. It returns the other rows.
+// find looks up the rows [from, to) in the cache and stores their group numbers in ids. It returns the rows whose keys are not cached.
 func (s *groupCache) find(ids []uint32, from, to int) (missed []int32) {
 	ids, missed = ids[from:to], s.missed[:0]
 	first, second := s.words[0][from:][:len(ids)], s.words[1][from:][:len(ids)]

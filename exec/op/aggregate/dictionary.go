@@ -12,8 +12,9 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// dictionary assigns codes to the values of string keys that come from one side of a join or from the dictionary of a file. The group table stores the
-// code instead of the strings. Batches repeat such rows without copying them, so their strings are read once, however often they occur.
+// dictionary assigns integer codes to the values of string grouping keys, so that the group table can store a code instead of the strings. It is used
+// for keys that come from one side of a join or from a dictionary-encoded file column. Batches refer to such values by row index without copying them,
+// so each source row's strings are read only once, however often the row occurs.
 type dictionary struct {
 	keys    []int // positions among the keys of the aggregation
 	columns []int // the same as columns of the input
@@ -26,10 +27,11 @@ type dictionary struct {
 	codes   []uint32
 }
 
-// maxSourceRows limits the size of a join side whose codes are cached, since each task has its own cache.
+// maxSourceRows is the maximum number of rows in a join input for which a dictionary caches the code of each row. The limit is needed because each task
+// has its own cache.
 const maxSourceRows = 1 << 18
 
-// newDictionaries returns a dictionary for each side of a join that has string keys of rec, and whose rows are likely to repeat.
+// newDictionaries returns one dictionary for each join input that supplies string keys to rec and whose rows are likely to repeat.
 func newDictionaries(env *op.Env, keys []expr.Expr, rec arrow.Record) (out []*dictionary) {
 	var lists [][]int32
 	for k, key := range keys {
@@ -64,7 +66,7 @@ func ascends(rows []int32) bool {
 
 func sameList(a, b []int32) bool { return len(a) > 0 && len(b) > 0 && &a[0] == &b[0] }
 
-// encode returns the code of each row of rec. It is valid until the next call.
+// encode returns an Arrow array with the code of each row of rec. The array is valid until the next call.
 func (d *dictionary) encode(env *op.Env, rec arrow.Record) arrow.Array {
 	rows := d.selectedRows(rec)
 	if rows == nil {
@@ -97,8 +99,8 @@ func (d *dictionary) encode(env *op.Env, rec arrow.Record) arrow.Array {
 	return vec.IDColumn(codes)
 }
 
-// selectedRows sets sources to the arrays that the columns of rec select from, and returns the selected rows. It returns nil unless all columns select
-// the same rows.
+// selectedRows handles a record whose key columns are selections of rows from other Arrow arrays. It stores those arrays in d.sources and returns the
+// selected row indexes. It returns nil unless all key columns select the same rows.
 func (d *dictionary) selectedRows(rec arrow.Record) []int32 {
 	first, rows := vec.Selected(rec, d.columns[0])
 	sources := make([]arrow.Array, len(d.columns))
@@ -115,7 +117,7 @@ func (d *dictionary) selectedRows(rec arrow.Record) []int32 {
 	return rows
 }
 
-// add sets codes to the codes of the rows of cols.
+// add adds the rows of cols to the dictionary and stores their codes in d.codes.
 func (d *dictionary) add(cols []arrow.Array) {
 	d.codes = vec.Sized(d.codes, cols[0].Len())
 	for _, row := range d.values.Add(cols, d.codes) {
@@ -136,7 +138,7 @@ func (d *dictionary) release() {
 	d.sources = nil
 }
 
-// useDictionaries decides from the first rows of g which keys it stores as codes.
+// useDictionaries decides which keys g stores as dictionary codes, based on rec, the first batch of rows.
 func (g *groupTable) useDictionaries(rec arrow.Record) {
 	g.dictionaries, g.plainKeys = newDictionaries(g.env, g.spec.keys, rec), nil
 	for k, key := range g.spec.keys {
@@ -150,7 +152,8 @@ func (g *groupTable) isEncoded(key int) bool {
 	return slices.ContainsFunc(g.dictionaries, func(d *dictionary) bool { return slices.Contains(d.keys, key) })
 }
 
-// storedKeys is keysOf for the keys in the hash table. It returns the plain keys first, and then the code of each dictionary.
+// storedKeys implements keysOf for groups whose keys are in the hash table. The hash table stores the unencoded keys first, followed by one code for
+// each dictionary. storedKeys decodes the codes and returns the keys in their original order.
 func (g *groupTable) storedKeys(numbers []uint32) []arrow.Array {
 	out, c := make([]arrow.Array, len(g.types)), 0
 	for k, t := range g.types {
@@ -169,7 +172,7 @@ func (g *groupTable) storedKeys(numbers []uint32) []arrow.Array {
 	return out
 }
 
-// decodedSize returns an upper bound on the bytes that the strings of the dictionaries take once they are copied for each group.
+// decodedSize returns an upper bound on the size in bytes of the dictionary-encoded keys after they are decoded to one copy per group.
 func (g *groupTable) decodedSize() (n int64) {
 	for _, d := range g.dictionaries {
 		n += d.widest * int64(g.n)
@@ -177,7 +180,8 @@ func (g *groupTable) decodedSize() (n int64) {
 	return n
 }
 
-// partitions returns the number of partitions by which g returns its groups, or 0 if it does not have the hashes of their keys.
+// partitions returns the number of output partitions into which g divides its groups. It returns 0 if g cannot partition them because it lacks the
+// hashes of their keys.
 func (g *groupTable) partitions() int {
 	if g.passes || len(g.dictionaries) > 0 {
 		return 0

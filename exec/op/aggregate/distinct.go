@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// distinctArgs holds the distinct arguments of a DISTINCT call for each group. The call's state gets them at the end: a state must not
-// count arguments that are spilled and counted again.
+// distinctArgs holds the distinct argument values of a DISTINCT aggregate call for each group. The values are added to the aggregate's state only at the
+// end; otherwise a value that is spilled would be counted twice.
 type distinctArgs struct {
 	*groupMemory // its keys are the arguments
 	env          *op.Env
@@ -26,7 +26,7 @@ func newDistinctArgs(env *op.Env, call int, c *boundCall, grouped bool) *distinc
 	return s
 }
 
-// add adds arguments: row i belongs to group ids[i]. It includes NULLs, which the state can ignore.
+// add adds a batch of argument values, where row i belongs to group ids[i]. NULLs are included; the aggregate's state may ignore them later.
 func (s *distinctArgs) add(ids []uint32, args []funcs.Vec) error {
 	cols := make([]arrow.Array, 0, len(args)+1)
 	defer func() { vec.ReleaseAll(cols) }()

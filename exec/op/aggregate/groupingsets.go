@@ -69,7 +69,7 @@ func (g *groupingSets) Next(ctx context.Context) (arrow.Record, error) {
 	return op.NewRecord(g.OutSchema, append(cols, groupingIDs(g.Env, set, n)), n)
 }
 
-// groupingIDs returns a column that repeats the grouping__id of set n times.
+// groupingIDs returns a column of n rows, each of which holds the grouping__id of the given grouping set.
 func groupingIDs(env *op.Env, set *winnowpb.GroupingSets_Set, n int) arrow.Array {
 	return vec.FixedColumn(env.Mem, datatype.BigInt, n, 8*n, nil, func(b []byte) {
 		for i, ids := 0, arrow.GetData[int64](b); i < n; i++ {

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// stateColumn returns the column of a call: partialOf or finalOf.
+// stateColumn converts the states of an aggregate call to an output column. It is either partialOf or finalOf.
 type stateColumn func(*boundCall, funcs.State, memory.Allocator) (arrow.Array, error)
 
 func partialOf(_ *boundCall, s funcs.State, mem memory.Allocator) (arrow.Array, error) {
@@ -22,7 +22,8 @@ func finalOf(c *boundCall, s funcs.State, mem memory.Allocator) (arrow.Array, er
 	return c.bound.Result(s, mem)
 }
 
-// groupReader returns the rows of a group table in batches: keys, then results. It never holds a second copy of all keys.
+// groupReader returns the groups of a group table in batches, with the key columns followed by the aggregate results. It never holds a second copy of
+// all keys.
 type groupReader struct {
 	table  *groupTable
 	schema *arrow.Schema
@@ -38,7 +39,7 @@ type groupReader struct {
 	partition     int   // partition of the last batch
 }
 
-// read returns a reader that takes ownership of g. f returns the column of a call.
+// read returns a reader that takes ownership of g. f converts the states of each aggregate call to its output column.
 func (g *groupTable) read(schema *arrow.Schema, f stateColumn) (*groupReader, error) {
 	o := &groupReader{table: g, schema: schema, batch: g.env.RowsPerBatch(int64(g.n), g.size()+g.decodedSize()), partitions: g.partitions()}
 	g.order = g.order[:0]
@@ -58,8 +59,9 @@ func (g *groupTable) read(schema *arrow.Schema, f stateColumn) (*groupReader, er
 	return o, nil
 }
 
-// partitionsByKeys returns the number of partitions of out if it is partitioned by its first n columns, as between the phases of an
-// aggregation, and otherwise 0. A table hashes its keys anyway, so batches of one partition each need not be hashed or copied again.
+// partitionsByKeys returns the number of partitions of out if out is hash-partitioned by its first n columns, as it is between the phases of an
+// aggregation. Otherwise it returns 0. The group table hashes its keys anyway, so it can emit batches that each belong to one partition and need not be
+// hashed or copied again.
 func partitionsByKeys(out *winnowpb.Output, n int) int {
 	if out.GetKind() != winnowpb.Output_HASH || len(out.Keys) != n || n == 0 {
 		return 0
@@ -72,8 +74,8 @@ func partitionsByKeys(out *winnowpb.Output, n int) int {
 	return int(out.Partitions)
 }
 
-// partitionRows is how many groups of each partition are sorted together. The keys of the groups are in the order of the table. With few
-// groups at a time, their memory is still in the processor's cache when the last partition is copied.
+// partitionRows is the average number of groups per partition that nextPartitions sorts at a time. Keys are stored in table order, so copying each
+// partition passes over the same range of memory. With few groups at a time, that range is still in the CPU cache when the last partition is copied.
 const partitionRows = 2 << 10
 
 // nextPartitions sorts the next groups by partition.
@@ -97,7 +99,7 @@ func (o *groupReader) nextPartitions() {
 	o.partition, o.cutAt = 0, o.at
 }
 
-// inSequence returns the n numbers from, from+1, … in the slice to, reusing its memory.
+// inSequence returns a slice of n consecutive numbers that starts with the value of from. It reuses the memory of its first argument.
 func inSequence(to []uint32, from, n int) []uint32 {
 	to = vec.Sized(to, n)
 	for i := range to {
@@ -163,7 +165,7 @@ func (o *groupReader) release() {
 	o.table.release()
 }
 
-// OutputPartition returns the output partition of the last batch, or -1 if the batch can have rows of several.
+// OutputPartition returns the output partition of the last batch, or -1 if the batch may contain rows of several partitions.
 func (a *aggregate) OutputPartition() int {
 	if a.reader != nil && a.reader.partitions > 0 {
 		return a.reader.partition

@@ -16,8 +16,9 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// rollup computes the partial states of grouping sets from the partial states grouped by all keys. Each set merges the groups of a parent, a set with
-// more keys, so that most sets see few rows. A table that outgrows the budget is returned early, since another task merges the output in any case.
+// rollup computes the partial states of grouping sets from partial states that are grouped by all keys. Each set is computed by merging the groups of
+// its parent, which is a set with more keys, so most sets process few rows. A group table that exceeds the memory budget is emitted early, since another
+// task merges the output in any case.
 type rollup struct {
 	op.Unary
 	keys    int         // how many of the first columns are keys
@@ -67,7 +68,8 @@ func newRollup(env *op.Env, schema *arrow.Schema, pb *winnowpb.GroupingSets, in 
 	return r, nil
 }
 
-// parentOf returns the set with the fewest keys among those before set i that have all its keys.
+// parentOf returns the grouping set from which set i is computed. Among the earlier sets that contain all keys of set i, it is the one with the fewest
+// keys. If there is none, it is the input.
 func (r *rollup) parentOf(i int) *setGroups {
 	for p := i - 1; p >= 0; p-- {
 		if !slices.ContainsFunc(r.sets[i].columns, func(c uint32) bool { return !slices.Contains(r.sets[p].columns, c) }) {
@@ -101,8 +103,8 @@ func (r *rollup) Next(ctx context.Context) (arrow.Record, error) {
 	return nil, context.Cause(ctx)
 }
 
-// startReading starts returning a table when one is due: the largest table if memory is short, or the first table once the input has ended. Only sets
-// after the sets being read can still grow.
+// startReading starts emitting the group table of a grouping set if necessary. It picks the largest table if memory is short, or the first table once
+// the input has ended. Only the tables of sets that come after those being emitted can still grow.
 func (r *rollup) startReading() error {
 	after := -1
 	if len(r.reading) > 0 {
@@ -142,7 +144,8 @@ func (r *rollup) startReading() error {
 	return err
 }
 
-// nextGroups returns the next groups and their set, with the columns of the input. rec is nil at the end of a table or of the input.
+// nextGroups returns the next batch of groups, in the column layout of the input, and the grouping set that they belong to. rec is nil at the end of a
+// group table or of the input.
 func (r *rollup) nextGroups(ctx context.Context) (from *setGroups, rec arrow.Record, err error) {
 	if len(r.reading) == 0 {
 		if rec, err = r.Input.Next(ctx); errors.Is(err, io.EOF) {
@@ -168,7 +171,7 @@ func (r *rollup) nextGroups(ctx context.Context) (from *setGroups, rec arrow.Rec
 	return s, rec, err
 }
 
-// feed merges groups of a set into the tables of its children.
+// feed merges rec, a batch of groups of the given grouping set, into the tables of that set's children.
 func (r *rollup) feed(from *setGroups, rec arrow.Record) error {
 	for _, s := range from.children {
 		if s.table == nil {

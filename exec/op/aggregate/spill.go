@@ -54,7 +54,7 @@ func (a *aggregate) spillTable(table *groupTable) error {
 	}
 }
 
-// keyColumns returns the keys as columns of partial.
+// keyColumns returns references to the key columns in a.partial, the schema of the partial states.
 func (a *aggregate) keyColumns() []expr.Expr { return columnsOf(a.partial)[:len(a.keys)] }
 
 // columnsOf returns an expression for each column of a schema.
@@ -66,8 +66,8 @@ func columnsOf(s *arrow.Schema) []expr.Expr {
 	return out
 }
 
-// spillDistinct writes the arguments of DISTINCT call i to disk, as rows of keys and arguments. An aggregation without calls removes the
-// duplicates from each part of them later.
+// spillDistinct writes the argument values of DISTINCT call i to disk, as rows of keys and arguments. Later, an aggregation that only groups removes the
+// duplicates from each spilled partition.
 func (a *aggregate) spillDistinct(i int) error {
 	set := a.table.distinct[i]
 	if set == nil {
@@ -94,8 +94,8 @@ func (a *aggregate) spillDistinct(i int) error {
 	})
 }
 
-// finishSpilled ends an aggregation that has spilled. It spills the rest and turns distinct arguments into partial states. After that the
-// parts can be merged.
+// finishSpilled handles the end of the input for an aggregation that has spilled. It spills the remaining groups and converts the spilled DISTINCT
+// arguments to partial states. After that the spilled partitions can be merged.
 func (a *aggregate) finishSpilled(ctx context.Context) error {
 	if err := a.spill(); err != nil {
 		return err
@@ -117,8 +117,8 @@ func (a *aggregate) finishSpilled(ctx context.Context) error {
 	return nil
 }
 
-// countDistinct updates states with the distinct arguments of call i, which parts returns. Without keys these are the states of the table.
-// With keys they are in other tables, which are spilled.
+// countDistinct reads the deduplicated arguments of DISTINCT call i from parts and adds them to aggregate states. Without grouping keys, it updates the
+// states of a.table. With grouping keys, it updates temporary group tables, which it then spills.
 func (a *aggregate) countDistinct(ctx context.Context, i int, parts *op.SpilledParts) error {
 	spec := a.aggSpec
 	spec.keys = a.keyColumns()
@@ -158,7 +158,7 @@ func (a *aggregate) countDistinct(ctx context.Context, i int, parts *op.SpilledP
 	return a.spillTable(table)
 }
 
-// openPart returns the aggregation of one part, which merges its partial states.
+// openPart returns the operator that merges the partial states of one spilled partition.
 func (a *aggregate) openPart(inputs []op.Operator) op.Operator {
 	spec := aggSpec{keys: a.keyColumns(), partialInput: true, partial: a.partial}
 	for i, c := range a.calls {

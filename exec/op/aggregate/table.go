@@ -44,7 +44,8 @@ type groupMemory struct {
 	order       []uint32
 }
 
-// groupMemoryKey is the key of a free list of group memory in Env.Shared. Each use has its own list, since their sizes differ.
+// groupMemoryKey identifies a pool of reusable groupMemory values in Env.Shared. The group table and each DISTINCT call have separate pools, because
+// their sizes differ.
 type groupMemoryKey struct {
 	distinctCall int // the number of a DISTINCT call, from 1; 0: the groups themselves
 }
@@ -59,7 +60,7 @@ func acquireMemory(env *op.Env, key groupMemoryKey) *groupMemory {
 	return m
 }
 
-// A table larger than maxKept bytes, or larger than this fraction of the query's memory, is not kept for the next task.
+// A hash table is not kept for reuse by the next task if it is larger than maxKept bytes or than 1/keptPart of the query's memory limit.
 const (
 	maxKept  = 32 << 20
 	keptPart = 64
@@ -136,7 +137,7 @@ func (g *groupTable) updateStates(rec arrow.Record) error {
 	return nil
 }
 
-// assignGroups sets ids to the group of each row, and adds new groups.
+// assignGroups sets g.ids to the group number of each row of rec, adding new groups as needed.
 func (g *groupTable) assignGroups(rec arrow.Record) error {
 	n := int(rec.NumRows())
 	g.ids = vec.Sized(g.ids, n)
@@ -167,7 +168,7 @@ func (g *groupTable) assignGroups(rec arrow.Record) error {
 	return nil
 }
 
-// assign is assignGroups for the columns of the keys.
+// assign implements assignGroups, given the evaluated key columns.
 func (g *groupTable) assign(cols []arrow.Array) {
 	switch n := len(g.ids); {
 	case g.passes:
@@ -184,8 +185,8 @@ func (g *groupTable) assign(cols []arrow.Array) {
 	}
 }
 
-// assignCached sets ids to the groups of rows with short keys. It hashes only keys that are not in the cache. It looks up a few rows first,
-// since most other rows have the same keys.
+// assignCached sets g.ids for rows whose keys are short enough for the groupCache. It hashes only keys that are not in the cache. It starts with a few
+// rows, because most of the remaining rows have the same keys and then hit the cache.
 func (g *groupTable) assignCached(cols []arrow.Array) {
 	for from, n := 0, firstProbe; from < len(g.ids); from, n = from+n, 2*n {
 		if g.n > maxCachedGroups {
@@ -209,7 +210,7 @@ func (g *groupTable) assignCached(cols []arrow.Array) {
 	}
 }
 
-// assignSame sets ids for rows that all have the same keys, such as the rows of a file that are grouped by its partition.
+// assignSame sets g.ids for a batch whose rows all have the same key, such as the rows of one file when the query groups by a partition column.
 func (g *groupTable) assignSame(cols []arrow.Array) {
 	first := vec.SliceAll(cols, 0, 1)
 	defer vec.ReleaseAll(first)
@@ -234,7 +235,8 @@ func (g *groupTable) insertKeys(cols []arrow.Array, ids []uint32) {
 	}
 }
 
-// addEmptyGroup adds the group that exists without rows, such as a grand total. Only the task with the partition of its keys adds it.
+// addEmptyGroup adds the group that exists even if there are no input rows, such as a grand total. Only the task responsible for the hash partition of
+// that group's keys adds it.
 func (g *groupTable) addEmptyGroup() error {
 	cols, err := op.EvalAll(g.env, g.spec.emptyGroup, array.NewRecord(arrow.NewSchema(nil, nil), nil, 1))
 	if err != nil {
@@ -343,10 +345,11 @@ func releaseAll(args []funcs.Vec) {
 	}
 }
 
-// evaluator is expr.Eval, or a function that evaluates shared calls once.
+// evaluator evaluates an expression on a batch. It is either expr.Eval or a variant that evaluates common subexpressions only once.
 type evaluator = func(*funcs.Ctx, expr.Expr, arrow.Record) (funcs.Vec, error)
 
-// size returns about how many bytes the table uses until all results are returned. States count twice, because they are copied then.
+// size estimates the number of bytes that the table needs until all results have been returned. The aggregate states are counted twice, because
+// producing the results copies them.
 func (g *groupTable) size() int64 {
 	n := 2 * g.stateBytes()
 	if g.passes {

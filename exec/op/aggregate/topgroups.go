@@ -15,12 +15,12 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// topGroupsFilter drops partial states of groups that cannot be among the top groups by their sum, such as a count. It helps if a query needs only
-// few of many groups.
+// topGroupsFilter drops the partial states of groups that cannot be among the top groups when ranked by an additive aggregate, such as a count. It helps
+// if a query needs only a few of many groups.
 //
-// The hashes of the keys are divided into buckets. A group's sum is at most the sum of its bucket, as in a count-min sketch (Cormode and
-// Muthukrishnan, J. Algorithms 55, 2005). The largest states of different buckets give a sum that enough groups reach, a threshold as in
-// TPUT (Cao and Wang, PODC 2004). Groups in buckets below the threshold are dropped.
+// The groups are divided into buckets by the hash of their keys. A group's sum is at most the sum of its bucket, as in a count-min sketch (Cormode and
+// Muthukrishnan, J. Algorithms 55, 2005). The largest partial states of different buckets yield a threshold that enough groups are known to reach, as in
+// TPUT (Cao and Wang, PODC 2004). Groups in buckets whose sum is below the threshold are dropped.
 type topGroupsFilter struct {
 	op.Unary
 	keys  []expr.Expr
@@ -52,8 +52,8 @@ const (
 	rowsPerBucket = 8
 )
 
-// newTopGroupsFilter wraps the input of the aggregation a, dropping groups that cannot be among the top groups (as many as most) by the result of a
-// call. a must merge partial states.
+// newTopGroupsFilter returns a filter on the input of the aggregation a, which must merge partial states. call is the index of the aggregate call by
+// which groups are ranked, and most is the number of top groups that the query needs.
 func newTopGroupsFilter(a *aggregate, call, most int) *topGroupsFilter {
 	return &topGroupsFilter{
 		Unary: op.Unary{Env: a.Env, Input: a.Input, OutSchema: a.Input.Schema()}, keys: a.keys, sum: a.calls[call].args[0], limit: most, memory: op.NewReservation(a.Env.Budget),
@@ -160,7 +160,7 @@ func (c *topGroupsFilter) findThreshold() int64 {
 	return first[0]
 }
 
-// keepTop returns the rows of rec in buckets that reach the threshold, or nil if there are none. It takes over rec.
+// keepTop returns the rows of rec whose buckets reach the threshold, or nil if there are none. It takes ownership of rec.
 func (c *topGroupsFilter) keepTop(rec arrow.Record, hashes []uint64) arrow.Record {
 	var rows []int32
 	for i, h := range hashes {

@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 )
 
-// topKeyFilter drops groups that a sort with a limit does not need. It works if the first sort key is the result of a call. It avoids building
-// columns of keys that are dropped.
+// topKeyFilter drops groups that a downstream sort with a limit does not need. It applies if the first sort key is the result of an aggregate call. It
+// saves building the key columns for the dropped groups.
 type topKeyFilter struct {
 	filter op.TopKeyFilter
 	call   int
@@ -28,7 +28,7 @@ func (a *aggregate) PushTopKey(column int, f op.TopKeyFilter, every bool) {
 	}
 }
 
-// unboundedBatch is how many groups are returned at a time until the sort can exclude some.
+// unboundedBatch is the number of groups per output batch until the downstream sort has seen enough rows to exclude groups.
 const unboundedBatch = 1024
 
 // batchGroups returns how many groups to test together.
@@ -39,7 +39,8 @@ func (f *topKeyFilter) batchGroups() int {
 	return unboundedBatch
 }
 
-// candidates returns the ids of the groups that can still be among the first rows. ids are consecutive, starting at from.
+// candidates returns the subset of ids whose groups can still be among the top rows of the sort. ids must be consecutive group numbers, and from is the
+// first of them.
 func (f *topKeyFilter) candidates(states []arrow.Array, from int, ids []uint32) []uint32 {
 	if !f.filter.Bounded() {
 		return ids

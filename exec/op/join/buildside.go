@@ -28,13 +28,14 @@ type buildSide struct {
 	memory  op.Reservation
 }
 
-// indexID identifies a lookup of a join in all tasks: by its number, and by the arguments of lookup.forNulls.
+// indexID identifies an index of the build side across all tasks. It consists of the number of the lookup and the NULL masks that were passed to
+// lookup.forNulls.
 type indexID struct {
 	lookup      int
 	left, right uint8
 }
 
-// index finds the candidates of one lookup.
+// index is an index of the build side for one lookup. It finds the right rows that may match a left row.
 type index struct {
 	keys     *keyIndex     // nil: no row can match
 	ranges   *rangeIndex   // nil: all rows of a key are candidates
@@ -44,7 +45,7 @@ type index struct {
 // fewCandidates is the number of rows per key up to which testing each row is faster than searching.
 const fewCandidates = 8
 
-// build returns the build side of recs. It takes over recs.
+// build returns the build side that holds the rows of recs. It takes ownership of recs.
 func (j *join) build(recs []arrow.Record) (*buildSide, error) {
 	b := &buildSide{
 		memory: op.NewReservation(j.env.Budget), keySets: make([]*colbuf.KeySet, len(j.base.keys.right)),
@@ -74,8 +75,8 @@ func (j *join) build(recs []arrow.Record) (*buildSide, error) {
 	return b, nil
 }
 
-// indexOf returns the index of a lookup. It returns the base index if a value of the lookup cannot be computed for some row: that is an error
-// only if the residual needs the value too.
+// indexOf returns the index for lookup l, building it if necessary. If an expression of l fails for some row, it falls back to the base index on the
+// join keys. Such a failure must be an error only if the residual condition also needs that value.
 func (b *buildSide) indexOf(env *op.Env, id indexID, l *lookup) (*index, error) {
 	env.Slot.Without(b.mu.Lock)
 	defer b.mu.Unlock()
@@ -97,7 +98,7 @@ func (b *buildSide) indexOf(env *op.Env, id indexID, l *lookup) (*index, error) 
 
 func badValue(err error) bool { return err != nil && diag.KindOf(err) == diag.BadValue }
 
-// masksOf returns the nullMasks of the rows for a lookup.
+// masksOf returns the combinations of NULL keys that occur in the build side for lookup l, as computed by nullMasks. It caches the result.
 func (b *buildSide) masksOf(env *op.Env, number int, l *lookup) (masks []uint8, err error) {
 	env.Slot.Without(b.mu.Lock)
 	defer b.mu.Unlock()
@@ -156,11 +157,11 @@ func newIndex(env *op.Env, l *lookup, rec arrow.Record) (*index, error) {
 	return x, nil
 }
 
-// searchesStrings reports whether l finds its candidates by their literals. Equality keys are preferred if there are any.
+// searchesStrings reports whether l finds candidate rows by substring search. Equality keys take precedence if l has any.
 func (l *lookup) searchesStrings() bool { return l.substring != nil && len(l.keys.left) == 0 }
 
-// evalWhere evaluates values for the rows of rec that meet conds. rows is nil if all do, and arrays is nil if none does. The caller releases
-// the arrays.
+// evalWhere evaluates the expressions in values for the rows of rec that satisfy conds. rows lists those rows, and is nil if all rows qualify. arrays is
+// nil if no row qualifies. The caller releases the arrays.
 func evalWhere(env *op.Env, conds, values []expr.Expr, rec arrow.Record) (rows []int32, arrays []arrow.Array, err error) {
 	if len(conds) > 0 {
 		if rows, err = expr.EvalBool(env.Funcs, expr.All(conds), rec); err != nil || len(rows) == 0 {

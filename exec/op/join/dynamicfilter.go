@@ -10,11 +10,12 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// maxFilterValues is the maximum number of build rows for which columns with one value per file are filtered.
+// maxFilterValues is the maximum number of build rows for which a dynamic filter provides all key values. Those values are used to filter on columns
+// that are constant within a file.
 const maxFilterValues = 1 << 20
 
-// pushFilters passes a dynamic filter for each key to the left input. Call it when the right input is known and before the first row of the
-// left one is read.
+// pushFilters passes a dynamic filter for each join key to the left input. It must be called after the right input has been read and before the first
+// left row is read.
 func (j *join) pushFilters() error {
 	if !j.matchesOnly() {
 		return nil

@@ -20,7 +20,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// join looks up the rows of the left input in indexes of the right input.
+// join is the join operator. It builds indexes on the right input and probes them with the rows of the left input.
 type join struct {
 	env         *op.Env
 	node        uint32
@@ -54,7 +54,7 @@ type joinSpec struct {
 	wholeRight  *buildSummary // of the whole right input, for a part of a spilled join; nil: the table has it all
 }
 
-// buildSummary holds the facts about the right input that IN needs for rows without a match.
+// buildSummary holds the facts about the right input that decide whether IN is false or NULL for a left row without a match.
 type buildSummary struct{ hasRows, hasNulls bool }
 
 // New returns the operator of a Join node.
@@ -85,7 +85,7 @@ func New(env *op.Env, n *winnowpb.Node, left, right op.Operator) (op.Operator, e
 	return j, j.setOutput(pb.Output)
 }
 
-// baseLookupOf returns the keys and the residual of a join.
+// baseLookupOf returns the base lookup of a join, which consists of its equality keys and its residual condition.
 func baseLookupOf(pb *winnowpb.Join) (l lookup, err error) {
 	l.sets = rowMatched
 	k := &l.keys
@@ -193,7 +193,7 @@ func (j *join) Next(ctx context.Context) (arrow.Record, error) {
 	}
 }
 
-// joinTable returns the next batch of the join of the left input with the table.
+// joinTable returns the next batch from joining the left input with j.table, the build side in memory.
 func (j *join) joinTable(ctx context.Context) (arrow.Record, error) {
 	if j.table.rows == 0 && j.matchesOnly() && j.chunks == nil {
 		return nil, io.EOF
@@ -207,7 +207,7 @@ func (j *join) joinTable(ctx context.Context) (arrow.Record, error) {
 	return j.rightRows()
 }
 
-// rightRows returns the right rows without a match, or for RIGHT_SEMI those with one.
+// rightRows returns the next batch of right rows that have no match. For a RIGHT_SEMI join, it returns the rows that have a match instead.
 func (j *join) rightRows() (arrow.Record, error) {
 	if !j.marksRight() {
 		return nil, io.EOF
@@ -224,7 +224,8 @@ func (j *join) rightRows() (arrow.Record, error) {
 	return j.selectPairs(j.schema, j.output, nil, nil, right), nil
 }
 
-// selectPairs returns pairs of rows: left rows of rec and right rows of the table. columns must be ascending. A nil list of rows produces NULLs.
+// selectPairs returns a batch of joined rows. Output row i combines row left[i] of rec with row right[i] of the build side. If left or right is nil, the
+// columns of that side are NULL. columns lists the output columns and must be ascending.
 func (j *join) selectPairs(schema *arrow.Schema, columns []int, rec arrow.Record, left, right []int32) arrow.Record {
 	n := max(len(left), len(right))
 	out := vec.NewSelection(j.env.Mem, schema, n)

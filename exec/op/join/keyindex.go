@@ -25,7 +25,7 @@ type keyIndex struct {
 // hashRows is how many keys are encoded at a time while an index is built.
 const hashRows = 4096
 
-// newKeyIndex returns the index of n rows, at least one.
+// newKeyIndex builds an index on the n rows of keys. n must be at least 1.
 func newKeyIndex(env *op.Env, keys []arrow.Array, nullSafe []bool, n int) *keyIndex {
 	x := &keyIndex{}
 	ids, groups := make([]int32, n), 1
@@ -48,7 +48,8 @@ func newKeyIndex(env *op.Env, keys []arrow.Array, nullSafe []bool, n int) *keyIn
 	return x
 }
 
-// insert numbers the keys in a hash table. The first rows show whether most keys are distinct, so that the table need not grow.
+// insert adds the keys to a hash table and stores their numbers in ids. If the first rows indicate that most keys are distinct, it sizes the table in
+// advance so that it need not grow.
 func (x *keyIndex) insert(env *op.Env, keys []arrow.Array, ids []int32) {
 	var hash hashtable.Keys
 	add := func(from int) {
@@ -71,7 +72,7 @@ func (x *keyIndex) insert(env *op.Env, keys []arrow.Array, ids []int32) {
 	}
 }
 
-// placeUnique sets order to the row of each key. It returns false if a key has two rows.
+// placeUnique handles the case of unique keys by setting x.order[k] to the row with key number k. It returns false if a key occurs in more than one row.
 func (x *keyIndex) placeUnique(ids []int32, groups int) bool {
 	x.order, x.longest = make([]int32, groups), 1
 	fill(x.order, -1)
@@ -119,7 +120,7 @@ func (x *keyIndex) renumber(rows []int32) {
 	}
 }
 
-// find sets ids to the numbers of keys, or -1 for unknown keys and NULLs. It uses the memory of hash.
+// find sets ids to the key number of each row, or to -1 for unknown keys and NULLs. hash is used as scratch space.
 func (x *keyIndex) find(keys []arrow.Array, nullSafe []bool, hash *hashtable.Keys, ids []int32) {
 	switch {
 	case x.perfect != nil:
@@ -154,7 +155,8 @@ func (x *keyIndex) size() int64 {
 	return n
 }
 
-// dropNulls sets ids to -1 for rows with NULL in a key that = compares. It reports whether there are any.
+// dropNulls sets ids to -1 for rows that have NULL in a key that is not null-safe (compared with = rather than <=>). It reports whether there are any
+// such rows.
 func dropNulls(ids []int32, keys []arrow.Array, nullSafe []bool) (found bool) {
 	for k, a := range keys {
 		if !nullSafe[k] {

@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 )
 
-// lookup is one way to find candidate pairs without testing all of them. Its parts are taken from the condition of the join. They only narrow
-// the search: the residual decides whether a candidate is a match.
+// lookup is a strategy for finding candidate pairs of left and right rows without testing every pair. Its keys, bounds and other parts are derived from
+// the join condition. They only reduce the number of candidates; the residual condition decides whether a candidate is a match.
 type lookup struct {
 	keys keyPairs
 	// maybe holds keys that must be equal unless one of them is NULL, as NOT IN compares rows.
@@ -40,7 +40,7 @@ type bound struct {
 	lower, strict bool // lower: right is at least left
 }
 
-// maxMaybe is the maximum number of nullable keys that are looked up. Each set of NULL keys that occurs needs an index of its own.
+// maxMaybe is the maximum number of keys in lookup.maybe. The limit is needed because each combination of NULL keys that occurs needs its own index.
 const maxMaybe = 5
 
 // analyzer derives lookups from join conditions.
@@ -50,7 +50,8 @@ type analyzer struct {
 	repeats bool
 }
 
-// lookups returns ways to find the matches of base, whose residual is not nil, with fewer candidates. It returns nil if there are none.
+// lookups returns lookups that find the same matches as base but produce fewer candidates, or nil if there are none. base must have a residual
+// condition.
 func (a analyzer) lookups(base lookup) []*lookup {
 	if expr.IsVolatile(base.residual) {
 		return nil
@@ -70,8 +71,8 @@ func (a analyzer) lookups(base lookup) []*lookup {
 	return []*lookup{&all}
 }
 
-// branches returns a lookup for each branch of conds[at]. It returns nil if that condition is not an OR, or if a branch narrows nothing. A pair belongs
-// to the first branch that is true for it.
+// branches returns one lookup for each branch of the OR condition conds[at]. It returns nil if that condition is not an OR, or if some branch adds no
+// condition that an index can use. A pair of rows that satisfies several branches is matched by the first of them.
 func (a analyzer) branches(common lookup, conds []expr.Expr, at int) (out []*lookup) {
 	branches := expr.Disjuncts(conds[at])
 	if len(branches) < 2 {
@@ -103,7 +104,7 @@ func (l *lookup) parts() int {
 	return n
 }
 
-// narrowed returns l with the conditions of conds that an index can use.
+// narrowed returns l extended by those conditions in conds that an index can use.
 func (a analyzer) narrowed(l lookup, conds []expr.Expr) lookup {
 	for _, c := range conds {
 		call, _ := c.(*expr.Call)
@@ -133,7 +134,8 @@ func (a analyzer) narrowed(l lookup, conds []expr.Expr) lookup {
 // mirrored maps each comparison that an index can use to the equivalent comparison with swapped arguments.
 var mirrored = map[string]string{"=": "=", "<=>": "<=>", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
 
-// comparison returns c as "left name right", if it compares a value of each side. right is an expression over the right rows alone.
+// comparison decomposes c if it compares a value of the left input with a value of the right input. name is the operator, oriented so that c is
+// equivalent to "left name right". The column indexes in the result right are relative to the right input.
 func (a analyzer) comparison(c expr.Expr) (left, right expr.Expr, name string, ok bool) {
 	call, isCall := c.(*expr.Call)
 	if !isCall || mirrored[call.Name] == "" || len(call.Args) != 2 {
@@ -149,7 +151,8 @@ func (a analyzer) comparison(c expr.Expr) (left, right expr.Expr, name string, o
 	return left, a.overRight(right), name, true
 }
 
-// comparedAsStored reports whether values of two types compare as their stored forms do. A bigint and a string, for example, do not.
+// comparedAsStored reports whether values of types a and b can be compared directly in their stored representation. That is not true of a bigint and a
+// string, for example.
 func comparedAsStored(a, b arrow.DataType) bool {
 	return datatype.Equal(a, b) && a.ID() != arrow.NULL || datatype.IsText(a) && op.StoredAlike(a, b)
 }
@@ -174,7 +177,7 @@ func (a analyzer) side(e expr.Expr) (sides int) {
 	return sides
 }
 
-// overRight returns e, which reads the right columns of pairs, as an expression over the right rows.
+// overRight rewrites e, which refers to right columns by their position in a joined row, to refer to them by their position in the right input.
 func (a analyzer) overRight(e expr.Expr) expr.Expr { return shifted(e, -a.lefts) }
 
 // shifted returns e with its column indexes increased by the given offset. The columns also get IDs, which expr.Equal uses to distinguish them.
@@ -191,7 +194,8 @@ func shifted(e expr.Expr, by int) expr.Expr {
 	})
 }
 
-// unknown returns the lookup for pairs whose whole condition is true or NULL, which IN distinguishes from false.
+// unknown returns a lookup that finds the pairs of rows for which the whole join condition is true or NULL. IN needs it to distinguish a NULL result
+// from false.
 func (a analyzer) unknown(base lookup) (*lookup, error) {
 	l := &lookup{sets: rowUnknown}
 	var m expr.Builder
@@ -213,8 +217,8 @@ func (a analyzer) unknown(base lookup) (*lookup, error) {
 	return l, m.Err
 }
 
-// forNulls returns l for left and right rows whose keys in maybe are NULL exactly where the bits of their masks are set. Keys that are NULL on
-// neither side must be equal.
+// forNulls specializes l for one combination of NULLs in the keys of l.maybe. left and right are bit masks that say which of those keys are NULL in the
+// left and in the right row. Keys that are NULL on neither side become equality keys.
 func (l *lookup) forNulls(left, right uint8) (*lookup, error) {
 	out := *l
 	out.maybe = keyPairs{}
@@ -230,7 +234,8 @@ func (l *lookup) forNulls(left, right uint8) (*lookup, error) {
 	return &out, m.Err
 }
 
-// nullMasks returns the sets of keys that are NULL together in some row of rec, each as a mask with a bit per key.
+// nullMasks returns the distinct combinations of NULL keys that occur in the rows of rec. Each combination is a bit mask in which bit i is set if key i
+// is NULL.
 func nullMasks(env *op.Env, keys []expr.Expr, rec arrow.Record) ([]uint8, error) {
 	masks := make([]uint8, rec.NumRows())
 	for i, key := range keys {

@@ -7,20 +7,20 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 )
 
-// perfectHash maps integer keys to their distance from the smallest key. No key is hashed, stored or compared. It works if the keys are close together;
-// some numbers then have no key.
+// perfectHash numbers integer keys by their offset from the smallest key. No key is hashed, stored or compared. It is suitable if the keys are close
+// together. Gaps between keys leave some numbers unused.
 type perfectHash struct {
 	min  int64
 	size int // how many numbers there are
 }
 
-// A perfect hash may use this many numbers per key. A table of up to minSlots numbers is worthwhile for any keys.
+// A perfectHash may cover a range of slotsPerKey numbers per key, plus minSlots. A range of up to minSlots is worthwhile however few keys there are.
 const (
 	slotsPerKey = 8
 	minSlots    = 1 << 14
 )
 
-// newPerfectHash returns a perfect hash for keys, or nil if they have another type or are too far apart.
+// newPerfectHash returns a perfect hash for keys. It returns nil if the keys are not integers or dates, or if their range is too wide.
 func newPerfectHash(keys arrow.Array) *perfectHash {
 	lo, hi := int64(math.MaxInt64), int64(math.MinInt64)
 	switch a := keys.(type) {
@@ -54,7 +54,7 @@ func valueRange[T ~int8 | ~int16 | ~int32 | ~int64](a arrow.Array, v []T) (lo, h
 	return lo, hi
 }
 
-// find sets ids to the number of each value, or -1 if it has none. Results for NULL are undefined.
+// find sets ids to the number of each key, or to -1 if the key is outside the range. The result for a NULL is undefined.
 func (k *perfectHash) find(keys arrow.Array, ids []int32) {
 	switch a := keys.(type) {
 	case *array.Int8:

@@ -11,7 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// probe finds the matches of left rows. Indexes give candidate pairs. Those for which the residual condition is true are matches.
+// probe finds the matching right rows for each left row. It gets candidate pairs from the indexes and keeps the pairs for which the residual condition
+// is true.
 type probe struct {
 	j       *join
 	rec     arrow.Record // the current left batch
@@ -26,16 +27,16 @@ type probe struct {
 	open    map[*index]*openRows
 }
 
-// pass is one search for candidates of the left batch.
+// pass is one search for the candidate matches of the current left batch, using one lookup.
 type pass struct {
 	*lookup
 	id indexID
 }
 
-// baseLookup is the number of the lookup by the keys alone.
+// baseLookup is the lookup number of the base lookup, which uses only the join's equality keys.
 const baseLookup = -1
 
-// The state of a left row. 0: no match.
+// These flags make up the match state of a left row. Zero means that the row has no match.
 const (
 	rowMatched = 1 << iota
 	rowUnknown // the condition is NULL for a pair
@@ -60,7 +61,7 @@ func (p *probe) close() {
 // maxSpans limits the total number of literals found in the strings of one batch.
 const maxSpans = 1 << 22
 
-// nextLeft advances to the next left rows. A batch has room for each of them with one right row.
+// nextLeft advances to the next left rows. It takes only as many as fit in one output batch if each is joined with one right row.
 func (p *probe) nextLeft(ctx context.Context) (err error) {
 	rec := p.rest
 	if p.rest = nil; rec == nil {
@@ -92,7 +93,7 @@ func (p *probe) nextLeft(ctx context.Context) (err error) {
 	return p.planPasses()
 }
 
-// planPasses sets the passes of the batch.
+// planPasses sets p.passes to the searches that the current left batch needs.
 func (p *probe) planPasses() error {
 	j := p.j
 	p.passes, p.begun = p.passes[:0], false
@@ -118,7 +119,8 @@ func (p *probe) planPasses() error {
 	return p.addPasses(len(j.lookups), j.unknown)
 }
 
-// addPasses adds a pass for l, or one for each combination of NULLs in its keys that the rows of the two sides have.
+// addPasses adds a pass for l. If l has keys that match NULL (l.maybe), it instead adds one pass for each combination of NULL keys that occurs in the
+// left and right rows.
 func (p *probe) addPasses(number int, l *lookup) error {
 	if len(l.maybe.left) == 0 {
 		p.passes = append(p.passes, pass{l, indexID{lookup: number}})
@@ -165,7 +167,7 @@ func (p *probe) next(ctx context.Context) (arrow.Record, error) {
 	return p.matchCandidates(current)
 }
 
-// candidates sets pairs to the next candidates of a pass, about one batch. It reports whether they are the last ones.
+// candidates sets p.pairs to the next candidate pairs of a pass, about one batch of them. It reports whether the pass is finished.
 func (p *probe) candidates(current pass) (last bool, err error) {
 	j := p.j
 	p.pairs.left, p.pairs.right = p.pairs.left[:0], p.pairs.right[:0]
@@ -197,8 +199,8 @@ func (p *probe) candidates(current pass) (last bool, err error) {
 	return p.search.done(), nil
 }
 
-// begin starts the search of a pass. If a value of its lookup cannot be computed for some row, all rows with equal keys are candidates: that is an
-// error only if the residual needs the value too.
+// begin starts the search for a pass. If an expression of the pass's lookup fails for some row, it falls back to treating all rows with equal join keys
+// as candidates. Such a failure must be an error only if the residual condition also needs that value.
 func (p *probe) begin(current pass) error {
 	j := p.j
 	if current.id.lookup != baseLookup {
@@ -215,7 +217,7 @@ func (p *probe) begin(current pass) error {
 	return p.search.begin(j.env, &j.base, j.table.base, p.rec, p.decided())
 }
 
-// decided returns the states of the left rows if one match is enough for each, else nil.
+// decided returns the match states of the left rows if the join needs only one match per left row. Otherwise it returns nil.
 func (p *probe) decided() []uint8 {
 	if p.j.leftOnly() {
 		return p.state
@@ -223,7 +225,7 @@ func (p *probe) decided() []uint8 {
 	return nil
 }
 
-// markFound marks the left rows with equal keys on the right.
+// markFound marks each left row as matched if its key occurs in x.
 func (p *probe) markFound(x *keyIndex) error {
 	if err := p.search.findKeys(p.j.env, p.j.base.keys, x, p.rec); err != nil {
 		return err
@@ -235,7 +237,7 @@ func (p *probe) markFound(x *keyIndex) error {
 	return nil
 }
 
-// matchUnique lists the pairs of the whole batch if no key has two rows on the right.
+// matchUnique sets p.pairs to the candidate pairs of the whole left batch. It requires the keys of the right input to be unique.
 func (p *probe) matchUnique(x *keyIndex) error {
 	if err := p.search.findKeys(p.j.env, p.j.base.keys, x, p.rec); err != nil {
 		return err
@@ -251,7 +253,8 @@ func (p *probe) matchUnique(x *keyIndex) error {
 	return nil
 }
 
-// matchCandidates finds the matches among the candidates. It returns them if the join returns pairs.
+// matchCandidates applies the residual condition of l to the candidate pairs and records the matches. If the join outputs pairs of rows, it returns the
+// joined rows.
 func (p *probe) matchCandidates(l *lookup) (arrow.Record, error) {
 	j, left, right := p.j, p.pairs.left, p.pairs.right
 	if len(left) > 0 && l.residual != nil {
@@ -282,8 +285,8 @@ func (p *probe) matchCandidates(l *lookup) (arrow.Record, error) {
 	return j.selectPairs(j.schema, j.output, p.rec, left, right), nil
 }
 
-// finishBatch returns the left rows whose result depends on all their candidates, such as rows without a match, or nil if there are none. It ends the
-// batch.
+// finishBatch ends the current left batch. It returns the output rows that can be determined only after all candidates have been tested, such as left
+// rows without a match. It returns nil if there are none.
 func (p *probe) finishBatch() (arrow.Record, error) {
 	defer p.release()
 	j := p.j
@@ -307,7 +310,8 @@ func (p *probe) finishBatch() (arrow.Record, error) {
 	return p.leftRows(0), nil
 }
 
-// markUnknown marks the rows for which IN with one key is not false: all rows if the right side has a NULL, otherwise the rows whose key is NULL.
+// markUnknown marks the left rows for which a single-key IN is NULL rather than false if there is no match. These are all rows if the right input
+// contains a NULL, and otherwise the rows whose key is NULL.
 func (p *probe) markUnknown() error {
 	t, whole := p.j.table, p.j.wholeRight
 	if whole == nil {
@@ -342,7 +346,7 @@ func (p *probe) leftRows(state uint8) arrow.Record {
 	return p.j.selectPairs(p.j.schema, p.j.output, p.rec, rows[:n], nil)
 }
 
-// mark returns the left rows and whether each has a match.
+// mark returns the left rows with an added boolean column that says whether each row has a match.
 func (p *probe) mark() arrow.Record {
 	j := p.j
 	out := vec.NewSelection(j.env.Mem, j.schema, len(p.state))

@@ -11,9 +11,9 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// rangeIndex finds the rows of a key whose values are within bounds. The rows of each key are sorted by one value, so bounds on that value are found by
-// binary search. A bound on a second value, such as the end of an interval, is found by a search in a tree of maximums. Both take logarithmic time for
-// each row that they find, however the intervals overlap.
+// rangeIndex finds, among the rows with a given key, those that satisfy range conditions. The rows of each key are sorted by a first value, so bounds on
+// that value are resolved by binary search. A bound on a second value, such as the end of an interval, is resolved with a maxTree. Both searches take
+// logarithmic time per row found, no matter how the intervals overlap.
 type rangeIndex struct {
 	sorted []int64 // the first value, by position in the order of the key index
 	first  scale
@@ -23,8 +23,8 @@ type rangeIndex struct {
 	second scale
 }
 
-// splitBounds returns the bounds on the value to sort by, and a bound on another value, or nil if there is none. It prefers a value with bounds at both
-// ends.
+// splitBounds chooses the right-side expression by which a rangeIndex sorts its rows, preferring one that has both a lower and an upper bound. first
+// holds the bounds on that expression. second is a bound on a different expression, or nil if there is none.
 func splitBounds(bounds []bound) (first []bound, second *bound) {
 	by := bounds[0].right
 	for _, b := range bounds {
@@ -43,7 +43,8 @@ func splitBounds(bounds []bound) (first []bound, second *bound) {
 	return first, second
 }
 
-// newRangeIndex sorts the rows of each key of x by first. second may be nil. Neither has NULLs, and x has a key with several rows.
+// newRangeIndex builds a rangeIndex by sorting the rows of each key of x by the values in the array first. The array second may be nil. Neither array
+// may contain NULLs, and x must have a key with several rows.
 func newRangeIndex(x *keyIndex, first, second arrow.Array, secondIsLower bool) *rangeIndex {
 	r := &rangeIndex{first: newScale(first), sorted: make([]int64, len(x.order))}
 	values := r.first.numbers(first, nil)
@@ -78,14 +79,15 @@ func newRangeIndex(x *keyIndex, first, second arrow.Array, secondIsLower bool) *
 	return r
 }
 
-// negate reverses the order of numbers, without overflow.
+// negate replaces each number with its bitwise complement, which reverses their ordering without the risk of overflow.
 func negate(v []int64) {
 	for i := range v {
 		v[i] = ^v[i]
 	}
 }
 
-// limits returns, for each value of a (the left side of b), the smallest or largest number that the bound allows. It reuses the memory of to.
+// limits converts the values in a, which are the left side of b, to inclusive limits on the scale s. Each limit is the smallest number that a lower
+// bound allows, or the largest that an upper bound allows. The result reuses the memory of the last argument.
 func limits(s scale, b bound, a arrow.Array, to []int64) []int64 {
 	to = s.numbers(a, to)
 	for i, v := range to {
@@ -99,7 +101,8 @@ func limits(s scale, b bound, a arrow.Array, to []int64) []int64 {
 	return to
 }
 
-// narrow shortens spans to the positions whose first value is within the limit of their row.
+// narrow shrinks each span to the positions whose sort value satisfies the limit for the span's left row. lower says whether limits holds lower or upper
+// limits.
 func (r *rangeIndex) narrow(spans []span, lower bool, limits []int64) {
 	var b bisection
 	for some := range slices.Chunk(spans, lanes) {
@@ -123,8 +126,8 @@ func (r *rangeIndex) narrow(spans []span, lower bool, limits []int64) {
 	}
 }
 
-// skipShort moves the start of spans past the positions before which no second value reaches the floor of their row. Intervals that do not
-// overlap leave one position at most, so it looks at the last few positions first.
+// skipShort advances the start of each span to the first position at which r.reach, the running maximum of the second value, is at least the floor for
+// the span's left row. It checks the last few positions first, because at most one position remains if the intervals do not overlap.
 func (r *rangeIndex) skipShort(spans []span, floors []int64) {
 	const few = 4
 	var b bisection
@@ -150,12 +153,12 @@ type bisection struct {
 	least    [lanes]int64
 }
 
-// set makes search i look for the first position in [from, to) whose value is at least least.
+// set configures search i to find the first position in [from, to) whose value is greater than or equal to the last argument.
 func (b *bisection) set(i int, from, to int32, least int64) {
 	b.at[i], b.size[i], b.least[i] = from, to-from, least
 }
 
-// run returns the position that each of the first n searches finds, or the end of its range. No branch depends on the values.
+// run runs searches 0 to n-1 and returns the position that each finds, or the end of its range if it finds none. No branch depends on the values.
 func (b *bisection) run(values []int64, n int) []int32 {
 	at, sizes, least := b.at[:n], b.size[:n], b.least[:n]
 	last := int32(len(values) - 1) // an empty stretch can begin after it
@@ -186,7 +189,7 @@ func (r *rangeIndex) release() {
 	r.second.release()
 }
 
-// maxTree finds values that reach a floor.
+// maxTree is a tree of maximums over a slice of values. It finds the next value that is at least a given floor.
 type maxTree struct {
 	values []int64
 	// nodes is a complete binary tree whose second half holds the maximum of each block of blockValues values. Node i holds the larger of nodes 2i and
@@ -219,7 +222,7 @@ func (t *maxTree) next(p, to int32, floor int64) int32 {
 	return p
 }
 
-// nextBlock is next for the numbers of blocks.
+// nextBlock returns the first block number in [block, to) whose maximum is at least floor. If there is none, it returns the end of that range.
 func (t *maxTree) nextBlock(block, to int32, floor int64) int32 {
 	leaves := len(t.nodes) / 2
 	i := leaves + int(block)
