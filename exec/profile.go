@@ -14,15 +14,16 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// selfTimer measures the time of an operator without that of its inputs. One goroutine runs all operators, so the time of the inputs is the
-// sum of the calls made within a call.
+// selfTimer measures the time spent in an operator itself, excluding its inputs. All operators of a task run in one goroutine, so the time of the inputs
+// is the total time of the calls nested within the operator's call.
 type selfTimer struct{ children time.Duration }
 
 // textReader is an operator that decodes text.
 type textReader interface{ DecodedBytes() int64 }
 
-// profiled measures an operator: rows, bytes and its own time. The bytes are those of the decoded text for a scan, and those of the batches
-// for other operators. profiled also turns the panics that package vec uses for batches that are too large into errors.
+// profiled wraps an operator and measures its rows, its bytes and the time spent in the operator itself. For a scan, the bytes are the size of the
+// decoded text; for other operators, they are the size of the output batches. profiled also converts to errors the panics with which package vec reports
+// oversized batches.
 type profiled struct {
 	op.Operator
 	env    *op.Env

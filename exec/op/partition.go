@@ -21,8 +21,8 @@ func Partition(_ context.Context, env *Env, out *winnowpb.Output, rec arrow.Reco
 	return PartitionBy(env, keys, rec, uint64(out.Partitions), 0)
 }
 
-// PartitionBy splits rec into parts by the hash of keys. shift skips the lower bits of the hash, so that parts can be split again. If the
-// rows are in the order of their parts already, the parts share the memory of rec.
+// PartitionBy splits rec by the hash of keys into the given number of partitions. shift is the number of low hash bits to ignore, so that a partition
+// can be split again by other bits. If the rows are already ordered by partition, the results share the memory of rec.
 func PartitionBy(env *Env, keys []expr.Expr, rec arrow.Record, parts uint64, shift uint) ([]arrow.Record, error) {
 	cols, err := EvalAll(env, keys, rec)
 	if err != nil {

@@ -7,7 +7,8 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 )
 
-// DynamicFilter holds the values of one join key on the build side. Rows of the other side with another value are not in the result.
+// DynamicFilter holds the values that one join key has on the build side. Probe-side rows with any other value cannot be in the result, so they can be
+// dropped early.
 type DynamicFilter struct {
 	// Keys is the set of values, for tests while records are decoded. It is nil if the plan does not request it or the type does not allow it.
 	Keys *colbuf.KeySet
@@ -34,7 +35,7 @@ func PushFilter(o Operator, e expr.Expr, f *DynamicFilter) error {
 	return nil
 }
 
-// TopKeyFilter filters rows by the first key of a sort with a limit. It rejects rows that cannot be among the first ones.
+// TopKeyFilter filters rows by the first key of a sort with a limit (top-N). It rejects rows that cannot be among the top rows.
 type TopKeyFilter interface {
 	// Limit returns the limit of the sort.
 	Limit() int64
@@ -46,13 +47,13 @@ type TopKeyFilter interface {
 	Candidates(keys arrow.Array) []int32
 }
 
-// TopKeyTarget is an operator that leaves out rows which the sort above it would drop, or passes the filter on to its input. every is true
-// if all rows of the operator reach the sort.
+// TopKeyTarget is an operator that accepts a TopKeyFilter. It either omits rows that the sort above it would drop, or passes the filter on to its input.
+// The parameter every is true if all output rows of the operator reach the sort.
 type TopKeyTarget interface {
 	PushTopKey(column int, f TopKeyFilter, every bool)
 }
 
-// PushTopKey passes f, on the values of e, to o. Nothing happens if e is not a column or o accepts no such filters.
+// PushTopKey passes f, which filters the values of e, to o. Nothing happens if e is not a column or o is not a TopKeyTarget.
 func PushTopKey(o Operator, e expr.Expr, f TopKeyFilter, every bool) {
 	if column, ok := e.(*expr.Column); ok {
 		if t, ok := As[TopKeyTarget](o); ok {
@@ -61,13 +62,13 @@ func PushTopKey(o Operator, e expr.Expr, f TopKeyFilter, every bool) {
 	}
 }
 
-// partitioned is an operator that can return batches with rows of only one output partition.
+// partitioned is implemented by operators that can return batches whose rows all belong to one output partition.
 type partitioned interface {
 	// OutputPartition returns the partition of the last batch, or -1 if it can have rows of several.
 	OutputPartition() int
 }
 
-// PartitionOf returns the output partition of the last batch of o, or -1 if the batch can have rows of several.
+// PartitionOf returns the output partition of the last batch of o, or -1 if the batch may contain rows of several partitions.
 func PartitionOf(o Operator) int {
 	if p, ok := As[partitioned](o); ok {
 		return p.OutputPartition()

@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// NewRecord returns a batch with n rows. It takes over cols, even if it fails. A column whose type only has another name, such as string
-// for varchar, gets the type of the schema.
+// NewRecord returns a batch with n rows. It takes ownership of cols, even if it fails. A column whose type is stored like the schema's type but has a
+// different name, such as string instead of varchar, is relabelled with the schema's type.
 func NewRecord(s *arrow.Schema, cols []arrow.Array, n int) (arrow.Record, error) {
 	defer vec.ReleaseAll(cols)
 	if len(cols) != len(s.Fields()) {
@@ -56,7 +56,7 @@ func StoredAlike(a, b arrow.DataType) bool {
 	return true
 }
 
-// KeepRows returns the given rows of rec, or nil if there are none. It takes over rec.
+// KeepRows returns the given rows of rec, or nil if there are none. It takes ownership of rec.
 func KeepRows(env *Env, rec arrow.Record, rows []int32) arrow.Record {
 	if len(rows) == int(rec.NumRows()) {
 		return rec

@@ -4,7 +4,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Reservation is the share of one operator in the memory budget.
+// Reservation tracks the memory that one operator has reserved from a Budget.
 type Reservation struct {
 	budget       *Budget
 	held         int64
@@ -31,8 +31,8 @@ func (h *Reservation) Add(n int64) { h.Set(h.held + n) }
 // Free returns all bytes to the budget.
 func (h *Reservation) Free() { h.Set(0) }
 
-// An operator with less than minSpill bytes, or less than this fraction of a small budget, does not spill. In that case other operators hold the memory,
-// and spilling would not help.
+// An operator does not spill if it holds less than minSpill bytes or 1/minSpillPart of the budget, whichever is smaller. In that case other operators
+// hold the memory, and spilling would not help.
 const (
 	minSpill     = 1 << 20
 	minSpillPart = 8
@@ -46,7 +46,7 @@ func (h *Reservation) ShouldSpill() bool {
 	return h.held >= min(minSpill, h.budget.Limit()/minSpillPart)
 }
 
-// Hints for errors that report a query as too large for winnow. The coordinator appends another remedy if one is available.
+// These hints are attached to errors that report a query as too large for winnow. The coordinator appends another remedy if one is available.
 const (
 	MoreMemory = "give queries more memory (--memory)"
 	FewerRows  = "filter rows before the join"
@@ -55,8 +55,8 @@ const (
 // minLimit is how many bytes an operator may always hold if it cannot spill.
 const minLimit = 64 << 20
 
-// LimitError returns an error if an operator that can no longer spill holds more than the query's budget, or more than half of it while the query as a
-// whole is far beyond its budget. The parameter what names the operator.
+// LimitError checks the memory of an operator that cannot spill any further. It returns an error if the operator holds more than the query's budget. If
+// the query as a whole is far over its budget, the limit is half the budget. The parameter what names the operator in the error message.
 func (h *Reservation) LimitError(what string) error {
 	if h.budget == nil || h.budget.Limit() == 0 || h.withinBudget {
 		return nil

@@ -21,10 +21,10 @@ func NewRowStore(env *Env, schema *arrow.Schema) *RowStore {
 	return &RowStore{env: env, schema: schema}
 }
 
-// maxSmall is how many small batches are merged into one.
+// maxSmall is the number of consecutive small batches that a RowStore collects before it merges them into one.
 const maxSmall = 64
 
-// Add appends n rows. It takes over cols.
+// Add appends n rows. It takes ownership of cols.
 func (s *RowStore) Add(cols []arrow.Array, n int) error {
 	rec, err := NewRecord(s.schema, cols, n)
 	if err != nil {
@@ -46,7 +46,7 @@ func (s *RowStore) Add(cols []arrow.Array, n int) error {
 	return nil
 }
 
-// Column returns the values of column c at the rows refs, in that order.
+// Column returns the values of column c for the rows that refs identifies, in the order of refs.
 func (s *RowStore) Column(c int, refs []vec.Ref) arrow.Array {
 	arrays := make([]arrow.Array, len(s.Records))
 	for i, r := range s.Records {

@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 )
 
-// SpilledParts runs an operator whose rows do not fit in memory. Add splits the rows of each input into spill files by the hash of their
-// keys. Next then runs a new operator for each part, on the files with the same hashes.
+// SpilledParts runs an operator whose input does not fit in memory, one hash partition at a time. Add distributes the rows of each input over spill
+// files by the hash of their keys. Next then runs a new operator for each partition, on that partition's file of each input.
 type SpilledParts struct {
 	env     *Env
 	depth   int // how often the rows have been split before
@@ -29,7 +29,7 @@ const (
 	MaxSpillDepth = 4
 )
 
-// NewSpilledParts returns parts without rows. open returns the operator of one part. inputs are the schemas of its inputs.
+// NewSpilledParts returns an empty SpilledParts. open creates the operator for one partition, and inputs holds the schemas of that operator's inputs.
 func NewSpilledParts(env *Env, depth int, open func(inputs []Operator) Operator, inputs ...*arrow.Schema) *SpilledParts {
 	p := &SpilledParts{env: env, depth: depth, open: open, schemas: inputs, rows: make([]int64, len(inputs))}
 	for range inputs {
@@ -38,7 +38,7 @@ func NewSpilledParts(env *Env, depth int, open func(inputs []Operator) Operator,
 	return p
 }
 
-// Add writes the rows of rec, from the given input, to the parts of their keys. The caller still owns rec.
+// Add writes each row of rec, a batch of the given input, to the partition that the hash of its keys selects. The caller still owns rec.
 func (p *SpilledParts) Add(input int, keys []expr.Expr, rec arrow.Record) error {
 	// The exchange and earlier splits have used the lower bits.
 	shift := 16 + 8*uint(p.depth)
@@ -80,7 +80,7 @@ func (p *SpilledParts) Share(input int) ([]*SpillFile, error) {
 	return files, errors.Join(errs...)
 }
 
-// Borrow sets the rows of an input to those of shared files.
+// Borrow makes the given input read from files that another task has shared with Share.
 func (p *SpilledParts) Borrow(input int, files []*SpillFile) {
 	for i, f := range files {
 		if f != nil {
@@ -90,7 +90,7 @@ func (p *SpilledParts) Borrow(input int, files []*SpillFile) {
 	}
 }
 
-// Next returns the next batch of the parts, or io.EOF at the end. No rows may be added after the first call.
+// Next returns the next output batch, processing one partition after another, or io.EOF at the end. No rows may be added after the first call.
 func (p *SpilledParts) Next(ctx context.Context) (arrow.Record, error) {
 	for p != nil {
 		if p.part == nil && !p.openNext() {
@@ -108,7 +108,7 @@ func (p *SpilledParts) Next(ctx context.Context) (arrow.Record, error) {
 	return nil, io.EOF
 }
 
-// openNext opens the next part with rows. It returns false if there is none.
+// openNext opens the operator for the next non-empty partition. It returns false if there is none.
 func (p *SpilledParts) openNext() bool {
 	for len(p.files[0]) > 0 {
 		inputs, rows := make([]Operator, len(p.files)), false

@@ -27,7 +27,7 @@ type Progress struct {
 // NewCounters returns counters at zero.
 func NewCounters() *Counters { return &Counters{stats: &winnowpb.Stats{}} }
 
-// Add adds s.
+// Add adds s to the task's statistics.
 func (c *Counters) Add(s *winnowpb.Stats) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -38,7 +38,8 @@ func (c *Counters) Add(s *winnowpb.Stats) {
 	}
 }
 
-// Reading records how far the open range has been read. Its bytes and rows count only for Progress, until bytes or rows are added.
+// Reading records how far the current file range has been read. The bytes and rows in p are provisional: they appear only in the result of Progress, and
+// are cleared by the next Add that reports bytes or rows read.
 func (c *Counters) Reading(p Progress) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -71,7 +72,7 @@ func (c *Counters) Snapshot() *winnowpb.Stats {
 // maxBad is the maximum number of columns with bad values that are listed. Further columns only add to the total.
 const maxBad = 100
 
-// MergeStats adds src to dst, except for its summaries of files.
+// MergeStats adds the statistics in src to dst. It does not copy src.Summaries.
 func MergeStats(dst, src *winnowpb.Stats) {
 	dst.Files += src.Files
 	dst.FilesSkipped += src.FilesSkipped
@@ -121,7 +122,8 @@ func MergeStats(dst, src *winnowpb.Stats) {
 	}
 }
 
-// mergeStray keeps the worse of two strays of the same column and kind, and only its warning. The order of the calls does not matter.
+// mergeStray adds s, a report of rows with an out-of-range time, to dst. If dst already has a report of the same kind for the same column, it keeps only
+// the more severe one and that report's warning. The result does not depend on the order of the calls.
 func mergeStray(dst *winnowpb.Stats, s *winnowpb.Stray) {
 	warning := func(s *winnowpb.Stray) string { return s.What + ": " + s.Mend }
 	at := slices.IndexFunc(dst.Strays, func(have *winnowpb.Stray) bool {

@@ -59,7 +59,7 @@ func Drain(ctx context.Context, in Operator, add func(arrow.Record) error) error
 	}
 }
 
-// SchemaOfTypes returns a schema for types whose columns need no names.
+// SchemaOfTypes returns a schema with one column for each type, for uses where column names do not matter.
 func SchemaOfTypes(types []arrow.DataType) *arrow.Schema {
 	fields := make([]arrow.Field, len(types))
 	for i, t := range types {

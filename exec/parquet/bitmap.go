@@ -12,7 +12,7 @@ const (
 	wordPad  = 9  // bytes after a bitmap that such loads and stores touch
 )
 
-// bitsAt returns at least wordBits bits of b, starting at index bit. Bits past the end of b are 0.
+// bitsAt returns a word with at least wordBits bits of b, starting at the given bit index. Bits past the end of b are 0.
 func bitsAt(b []byte, bit int) uint64 {
 	from := b[bit>>3:]
 	if len(from) < 8 {
@@ -43,28 +43,28 @@ type bitmap struct {
 // begin clears the bitmap and makes room for n bits.
 func (m *bitmap) begin(n int) { m.b, m.n = vec.Sized(m.b, n/8+wordPad), 0 }
 
-// add adds the n lowest bits of w, at most wordBits.
+// add appends the n lowest bits of w. n must not exceed wordBits.
 func (m *bitmap) add(w uint64, n int) {
 	at, used := m.b[m.n>>3:], m.n&7
 	binary.LittleEndian.PutUint64(at, uint64(at[0])&lowBits(used)|w&lowBits(n)<<used)
 	m.n += n
 }
 
-// addRun adds n bits of w, whose bits are all the same.
+// addRun appends n equal bits. w must be all zeros or all ones, and determines their value.
 func (m *bitmap) addRun(w uint64, n int) {
 	for ; n > 0; n -= wordBits {
 		m.add(w, min(n, wordBits))
 	}
 }
 
-// addFrom adds n bits of b that start at index from.
+// addFrom appends n bits of b, starting at the bit index given by from.
 func (m *bitmap) addFrom(b []byte, from, n int) {
 	for ; n > 0; from, n = from+wordBits, n-wordBits {
 		m.add(bitsAt(b, from), min(n, wordBits))
 	}
 }
 
-// addCodes adds a bit for each code, which is set unless the code is that of NULL.
+// addCodes appends one validity bit for each dictionary code. The bit is set unless the code is 0, which represents NULL.
 func (m *bitmap) addCodes(codes []uint32) {
 	for len(codes) > 0 {
 		n, w := min(len(codes), wordBits), uint64(0)
@@ -76,7 +76,8 @@ func (m *bitmap) addCodes(codes []uint32) {
 	}
 }
 
-// readLevels sets m to n one-bit levels from b. Bit-packed runs of such levels are already a bitmap.
+// readLevels decodes n one-bit levels from b, which is in the RLE/bit-packed hybrid encoding, into m. Bit-packed runs of such levels are already a
+// bitmap and are simply copied.
 func (m *bitmap) readLevels(b []byte, n int) error {
 	m.begin(n)
 	for h := newHybrid(b, 1); m.n < n; h.left, h.count = 0, 0 {
@@ -91,8 +92,9 @@ func (m *bitmap) readLevels(b []byte, n int) error {
 	return nil
 }
 
-// spread expands v in place. Its first values, whose number is there, move to the positions whose bits are set in valid, starting at bit index from. The
-// other positions become zero.
+// spread inserts gaps for NULLs into v, in place. On entry, the non-NULL values are packed at the start of v, and the parameter there is their count.
+// spread moves them to the positions whose bits are set in the bitmap valid, and sets the other positions to zero. The parameter from is the index of
+// the bit that corresponds to v[0].
 func spread[T any](v []T, there int, valid []byte, from int) {
 	const fewNulls = 8 // of a word: the values between them are moved together
 	var zero T

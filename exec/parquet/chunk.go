@@ -14,7 +14,7 @@ const (
 	readAhead  = 32 << 10 // unless the header of a page is longer
 )
 
-// pieces reads a part of a file in ranges of a fixed size, so that no request is open for long.
+// pieces reads a section of a file with a series of fixed-size range requests, so that no request stays open for long.
 type pieces struct {
 	src       Source
 	off, left int64
@@ -61,7 +61,7 @@ func (p *pieces) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// Close ends an open request.
+// Close closes the current range request, if any.
 func (p *pieces) Close() error {
 	if p.cur == nil {
 		return nil
@@ -71,7 +71,7 @@ func (p *pieces) Close() error {
 	return err
 }
 
-// skip skips n bytes. Bytes beyond the open request are not fetched.
+// skip skips n bytes. Skipped bytes beyond the current range request are not fetched.
 func (p *pieces) skip(n int64) error {
 	if p.cur != nil && n < p.have {
 		_, err := io.CopyN(io.Discard, p, n)
@@ -87,7 +87,7 @@ func (p *pieces) skip(n int64) error {
 	return nil
 }
 
-// open begins to read the pages of a leaf in row group g.
+// open starts reading the pages of the leaf column n in row group g.
 func (p *pages) open(g int, n *node) error {
 	f := p.of.file
 	group := f.meta.RowGroups[g]

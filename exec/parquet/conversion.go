@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// conversion converts the values of a leaf to a table column's different type, as after ALTER TABLE … CHANGE COLUMN. A value that the type cannot hold
-// becomes NULL, as in Hive and Trino.
+// conversion converts the values of a Parquet leaf column to the table column's type when the two differ, as after ALTER TABLE … CHANGE COLUMN. A value
+// that the target type cannot represent becomes NULL, as in Hive and Trino.
 type conversion struct {
 	from, to arrow.DataType // the leaf is read as from
 	cast     funcs.Kernel
@@ -25,8 +25,8 @@ type conversion struct {
 	lost     string // the first value that has become NULL
 }
 
-// readAs returns a reader for the values of a leaf, and the conversion that gives them type t, or nil if none is needed. The reader is nil if the values
-// cannot be read as t.
+// readAs returns a reader for the values of the leaf column c, and the conversion of those values to type t. The conversion is nil if none is needed.
+// The reader is nil if the values cannot be read as t.
 func readAs(c *schema.Column, t arrow.DataType, cal calendar) (values, *conversion) {
 	if v := newValues(c, t, cal); v != nil {
 		return v, nil
@@ -79,7 +79,7 @@ func converts(from, to arrow.DataType) bool {
 	return datatype.IsNumeric(from) && datatype.IsNumeric(to)
 }
 
-// Holds reports whether the new type, is, preserves every value that was written with the old type, was.
+// Holds reports whether a column's new type (the first argument) can represent every value written with its old type (the second argument).
 func Holds(is, was arrow.DataType) bool {
 	switch was := was.(type) {
 	case *arrow.MapType:
@@ -117,7 +117,8 @@ func digits(t arrow.DataType) (before, after int32, ok bool) {
 	return map[arrow.Type]int32{arrow.INT8: 3, arrow.INT16: 5, arrow.INT32: 10, arrow.INT64: 19}[t.ID()], 0, true
 }
 
-// exactly returns a kernel that converts to the integer type t. CAST would wrap large numbers around and cut fractions off; here they become NULL.
+// exactly returns a kernel that converts numbers to the integer type t without loss. Values that are too large or have a fraction become NULL, whereas
+// CAST would wrap or truncate them.
 func exactly[A int64 | float32 | float64](t arrow.DataType) funcs.Kernel {
 	switch t.ID() {
 	case arrow.INT8:
@@ -149,7 +150,7 @@ func wholeNumbers[A int64 | float32 | float64, R int8 | int16 | int32 | int64](t
 	}
 }
 
-// finishAs returns the n values that v has collected as an array of type t. k is nil if they need no conversion.
+// finishAs returns the n values that v has collected as an Arrow array of type t. k is the conversion to apply, or nil if none is needed.
 func finishAs(mem memory.Allocator, v values, k *conversion, t arrow.DataType, valid []byte, n int) (arrow.Array, error) {
 	if k != nil {
 		t = k.from

@@ -6,11 +6,13 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// mostDictionary limits the size in bytes of a dictionary that batches select from, because that dictionary is a copy.
+// mostDictionary is the maximum size in bytes of a dictionary that Reader.Selected exposes as an Arrow array. The limit exists because that array is a
+// copy of the dictionary.
 const mostDictionary = 8 << 20
 
-// Selected returns the given rows of column i as positions in an array of its distinct strings. The array is the same for many batches, and valid until
-// Next; the positions are valid until the next call. Both are nil if the column has no such dictionary, or if Values is cheaper.
+// Selected returns the given rows of string column i in dictionary form: source is an Arrow array of the distinct strings, and positions holds each
+// row's index into it. The same array is returned for many batches, but is only guaranteed to be valid until Next is called. positions is valid until
+// the next call of Selected. Both results are nil if the column has no suitable dictionary, or if Values is cheaper.
 func (r *Reader) Selected(i int, rows []int32) (source arrow.Array, positions []int32, err error) {
 	c := r.cols[i]
 	if c == nil || c.values != nil {

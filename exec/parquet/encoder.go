@@ -14,7 +14,7 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// Size limits of pages and dictionaries. A page ends with the batch that fills it, so it contains whole rows.
+// These constants limit the sizes of pages and dictionaries. A page ends only after the batch that fills it, so it contains whole rows.
 const (
 	pageBytes       = 1 << 20
 	pageEntries     = 20000
@@ -22,7 +22,7 @@ const (
 	sampleValues    = 1000    // from so many on, the first batch shows whether values repeat
 )
 
-// encoder builds the pages of one leaf in a row group.
+// encoder builds the pages of one leaf column in a row group.
 type encoder struct {
 	*compressor
 	maxDef, maxRep int16
@@ -95,7 +95,7 @@ func (e *encoder) keepsDictionary(n int) bool {
 	return false
 }
 
-// addFixed adds values of width bytes each.
+// addFixed adds the fixed-size values in raw. width is the size of one value in bytes.
 func (e *encoder) addFixed(raw []byte, width int) {
 	n := len(raw) / width
 	if e.indexed {
@@ -110,7 +110,8 @@ func (e *encoder) addFixed(raw []byte, width int) {
 	e.values += int64(n)
 }
 
-// addTexts adds the strings at the given positions, skipping -1, from an array with the offsets ends and the bytes data.
+// addTexts adds the strings at the given positions of an Arrow string array, whose offsets and bytes are given by ends and data. Positions of -1 are
+// skipped.
 func (e *encoder) addTexts(ends []int32, data []byte, positions []int32) {
 	if !e.indexed {
 		e.plain = slices.Grow(e.plain, int(ends[len(ends)-1]-ends[0])+4*len(positions))
@@ -139,7 +140,7 @@ func (e *encoder) addTexts(ends []int32, data []byte, positions []int32) {
 	e.values += int64(n)
 }
 
-// endBatch adds the levels of the values that have been added, and ends the page if it is full.
+// endBatch adds the definition and repetition levels of the values just added, and ends the page if it is full.
 func (e *encoder) endBatch(levels entries) error {
 	if e.def = append(e.def, levels.def...); e.maxRep > 0 {
 		e.rep = append(e.rep, levels.rep...)
@@ -153,7 +154,7 @@ func (e *encoder) endBatch(levels entries) error {
 	return err
 }
 
-// endPage encodes and compresses the open page.
+// endPage encodes and compresses the page that is being built.
 func (e *encoder) endPage() error {
 	if len(e.def) == 0 {
 		return nil
@@ -176,7 +177,8 @@ func (e *encoder) endPage() error {
 	return err
 }
 
-// page returns a page in its stored form. fields are the fields of the header that is specific to its kind.
+// page compresses body and returns it with its page header, as it is stored in the file. fields holds the values of the header fields that are specific
+// to the page kind.
 func (e *encoder) page(kind int, body []byte, fields ...int) ([]byte, error) {
 	packed, err := e.compress(body)
 	if err != nil {
@@ -199,7 +201,7 @@ func (e *encoder) page(kind int, body []byte, fields ...int) ([]byte, error) {
 	return append(b, packed...), nil
 }
 
-// compressor holds the state that the leaves of a file share to build their pages.
+// compressor holds the codec and buffers that all leaf columns of a file share to build their pages.
 type compressor struct {
 	codec        compress.Compression
 	body, packed []byte

@@ -9,7 +9,8 @@ import (
 	"github.com/apache/arrow/go/v15/parquet"
 )
 
-// byteStreamSplit is an encoding that the library has no name for: the first bytes of all values, then all second bytes, and so on.
+// byteStreamSplit is the BYTE_STREAM_SPLIT encoding, for which the Arrow Parquet library has no constant. It stores the first bytes of all values, then
+// all second bytes, and so on.
 const byteStreamSplit parquet.Encoding = 9
 
 // unknownEncoding is the error for an encoding that this package does not support, at least for the column's type.
@@ -17,7 +18,7 @@ type unknownEncoding parquet.Encoding
 
 func (e unknownEncoding) Error() string { return fmt.Sprintf("encoding %d is not supported", int32(e)) }
 
-// countValues counts the values of the open page.
+// countValues returns the number of non-NULL values in the current page.
 func (l *leaf) countValues() int {
 	if l.valid != nil {
 		return countBits(l.valid, 0, l.left)
@@ -34,7 +35,7 @@ func (l *leaf) countValues() int {
 	return n
 }
 
-// decoded returns the values of the open page, which are in another encoding, as PLAIN.
+// decoded converts data, the values of the current page, from the given encoding to the PLAIN encoding.
 func (l *leaf) decoded(encoding parquet.Encoding, data []byte) ([]byte, error) {
 	physical, w, n := l.node.col.PhysicalType(), width(l.node.col), l.countValues()
 	switch {
@@ -68,7 +69,7 @@ func (l *leaf) decoded(encoding parquet.Encoding, data []byte) ([]byte, error) {
 	return nil, unknownEncoding(encoding)
 }
 
-// joinStreams reads n values of w bytes in the encoding BYTE_STREAM_SPLIT.
+// joinStreams decodes n values of w bytes each from the BYTE_STREAM_SPLIT encoding.
 func joinStreams(data []byte, n, w int) ([]byte, error) {
 	if len(data)/w < n {
 		return nil, errCut
@@ -123,8 +124,9 @@ func sumDeltas[T int32 | int64](data []byte, n int) (out []T, rest []byte, err e
 	return out, in.b, nil
 }
 
-// joinTexts decodes strings that are preceded by their delta-encoded lengths. Each string is appended to a prefix of the previous one. w is the result
-// of width.
+// joinTexts decodes delta-encoded strings to the PLAIN encoding. data holds the delta-encoded lengths of the suffixes, followed by the suffixes. String
+// i consists of the first prefixes[i] bytes of the previous string, followed by its own suffix. w is the fixed length of the values, or 0 if their
+// length varies.
 func joinTexts(prefixes []int32, data []byte, w int) ([]byte, error) {
 	lengths, data, err := sumDeltas[int32](data, len(prefixes))
 	if err != nil {
@@ -148,7 +150,8 @@ func joinTexts(prefixes []int32, data []byte, w int) ([]byte, error) {
 	return out, nil
 }
 
-// cutLevels returns the n levels at the start of a page of version 1, in the form that hybrid reads, and the rest of the page.
+// cutLevels splits b, the data of a version 1 page, after its first section of n levels. It returns the levels in the RLE/bit-packed hybrid encoding,
+// and the rest of the page.
 func cutLevels(b []byte, encoding parquet.Encoding, n int, most int16) (levels, rest []byte, err error) {
 	switch {
 	case most == 0:

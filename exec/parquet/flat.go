@@ -30,8 +30,8 @@ func (r *Reader) Codes(i int, rows []int32) (Coded, error) {
 	return Coded{Codes: c.codes, Size: c.leaves[0].known + 1}, nil
 }
 
-// Dictionary returns the values of all codes of column i, which has codes in this batch. The first value is NULL. The caller releases the array. It is
-// nil if it would be too large.
+// Dictionary returns the dictionary of column i as an Arrow array indexed by code. Element 0 is NULL. The column must be dictionary-encoded in the
+// current batch. The caller releases the array. The result is nil if the array would be too large.
 func (r *Reader) Dictionary(i int) (out arrow.Array, err error) {
 	c := r.cols[i]
 	if t, ok := c.leaves[0].values.(*texts); ok && len(t.dict.data)+copied*c.leaves[0].known > mostText {
@@ -44,8 +44,8 @@ func (r *Reader) Dictionary(i int) (out arrow.Array, err error) {
 	return out, err
 }
 
-// SkipCoded makes Next skip the rows after the current batch for as long as column i encodes them with the same dictionary. Column i must have codes in
-// this batch. Nothing more can be read from the batch afterwards.
+// SkipCoded makes Next skip the rows after the current batch for as long as column i encodes them with the same dictionary. Column i must be
+// dictionary-encoded in the current batch. Nothing more can be read from the current batch afterwards.
 func (r *Reader) SkipCoded(i int) error {
 	c := r.cols[i]
 	l := c.leaves[0]
@@ -76,7 +76,7 @@ type scratch struct {
 	valid     bitmap // of the array under way
 }
 
-// among returns the index in all of each row in some.
+// among returns, for each element of the second list of rows, its index in the first list. The second list must be a subset of the first.
 func (s *scratch) among(all, some []int32) []int32 {
 	s.positions = vec.Sized(s.positions, int(all[len(all)-1])+1+len(some))
 	out, position := s.positions[:len(some)], s.positions[len(some):]
@@ -87,10 +87,10 @@ func (s *scratch) among(all, some []int32) []int32 {
 	return out
 }
 
-// span returns the number of rows from the first of rows to the last.
+// span returns the length of the row range that the ascending indexes in rows cover, including any gaps.
 func span(rows []int32) int { return int(rows[len(rows)-1]-rows[0]) + 1 }
 
-// codesOf returns the codes of rows of c, one after the other.
+// codesOf returns the dictionary codes of c for the given rows, as a contiguous slice.
 func (s *scratch) codesOf(c *column, rows []int32) []uint32 {
 	if span(rows) == len(rows) {
 		return c.codes[rows[0]:][:len(rows)]
@@ -100,7 +100,7 @@ func (s *scratch) codesOf(c *column, rows []int32) []uint32 {
 	return s.picked
 }
 
-// decode returns the values of codes. nulls says whether some may be NULL.
+// decode looks up codes in the dictionary of c and returns the values as an Arrow array. nulls says whether any of the codes may represent NULL.
 func (s *scratch) decode(c *column, codes []uint32, nulls bool) (arrow.Array, error) {
 	if err := c.leaves[0].values.pick(codes); err != nil {
 		return nil, err
@@ -111,7 +111,7 @@ func (s *scratch) decode(c *column, codes []uint32, nulls bool) (arrow.Array, er
 	return s.finish(c, len(codes))
 }
 
-// finish returns the n values that have been collected for c. valid is empty or has a bit for each.
+// finish returns the n values that have been collected for c as an Arrow array. s.valid must either be empty or hold a validity bit for each value.
 func (s *scratch) finish(c *column, n int) (arrow.Array, error) {
 	var valid []byte
 	if countBits(s.valid.b, 0, s.valid.n) < s.valid.n {
@@ -120,7 +120,8 @@ func (s *scratch) finish(c *column, n int) (arrow.Array, error) {
 	return c.bound.finish(valid, n)
 }
 
-// readFlat reads rows of a non-nested column. It reads their codes if all rows are encoded with one dictionary, and their values otherwise.
+// readFlat reads the given rows of a non-nested column. If all of them are encoded with the same dictionary, it reads only their dictionary codes;
+// otherwise it reads their values.
 func (r *Reader) readFlat(c *column, rows []int32) error {
 	l := c.leaves[0]
 	r.valid.begin(len(rows))
@@ -169,13 +170,13 @@ func (r *Reader) readFlat(c *column, rows []int32) error {
 	return err
 }
 
-// advance notes that n entries of the open page have been consumed.
+// advance records that n entries of the current page have been consumed.
 func (c *column) advance(n int) {
 	l := c.leaves[0]
 	c.row, l.left, l.at = c.row+int64(n), l.left-n, l.at+n
 }
 
-// seek makes row the next entry of the open page.
+// seek advances c to the given row of the row group, skipping or opening pages as needed.
 func (c *column) seek(row int64) (err error) {
 	l := c.leaves[0]
 	for c.row+int64(l.left) <= row {
@@ -205,7 +206,7 @@ func (c *column) seek(row int64) (err error) {
 	return err
 }
 
-// valuesIn returns how many of the next n entries of a flat column have a value.
+// valuesIn returns the number of non-NULL values among the next n entries of a non-nested column.
 func (l *leaf) valuesIn(n int) int {
 	if l.valid == nil {
 		return n
@@ -213,7 +214,8 @@ func (l *leaf) valuesIn(n int) int {
 	return countBits(l.valid, l.at, n)
 }
 
-// valuePositions returns, for each non-NULL row, its position among the remaining values of the open page. The first row must be the page's next entry.
+// valuePositions returns, for each non-NULL row, its position among the remaining values of the current page. The first row must be the page's next
+// entry.
 func (s *scratch) valuePositions(l *leaf, rows []int32) []int32 {
 	s.positions = vec.Sized(s.positions, len(rows))
 	out, first := s.positions, rows[0]
@@ -236,10 +238,11 @@ func (s *scratch) valuePositions(l *leaf, rows []int32) []int32 {
 	return out[:n]
 }
 
-// sparse is the ratio of entries to wanted rows at which it pays to unpack codes individually.
+// sparse is the threshold for unpacking dictionary codes individually. That is faster than unpacking them all if at most one in this many entries is
+// requested.
 const sparse = 12
 
-// takeCodes sets the codes of rows, which are in the open page and begin with its next entry.
+// takeCodes stores the dictionary codes of the given rows in codes. The rows must be in the current page, and the first must be the page's next entry.
 func (s *scratch) takeCodes(l *leaf, rows []int32, codes []uint32) error {
 	n := span(rows)
 	there := l.valuesIn(n)
@@ -267,7 +270,7 @@ func (s *scratch) takeCodes(l *leaf, rows []int32, codes []uint32) error {
 	return nil
 }
 
-// takeValues adds the values of rows, which are in the open page and begin with its next entry.
+// takeValues adds the values of the given rows to l.values. The rows must be in the current page, and the first must be the page's next entry.
 func (s *scratch) takeValues(l *leaf, rows []int32) (err error) {
 	n, from := span(rows), s.valid.n
 	there := l.valuesIn(n)

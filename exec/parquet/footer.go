@@ -56,9 +56,9 @@ func (f *File) parseFooter(footer []byte) error {
 	})
 }
 
-// withoutNewTypes returns a footer without the logical types that are newer than the library, such as geometry, variant and other units of time, for
-// which the library rejects the whole file. Such columns are read as they are stored. Their statistics are removed too, since the order of their values
-// is not known.
+// withoutNewTypes returns a copy of footer without the logical types that the Arrow Parquet library does not know, such as geometry, variant and newer
+// time units. The library would otherwise reject the whole file. The affected columns are read as their physical type. Their statistics are removed too,
+// since the sort order of their values is unknown.
 func withoutNewTypes(footer []byte) ([]byte, error) {
 	ctx, buffer := context.Background(), thrift.NewTMemoryBuffer()
 	buffer.Write(footer)
@@ -92,8 +92,9 @@ func withoutNewTypes(footer []byte) ([]byte, error) {
 	return buffer.Bytes(), err
 }
 
-// succeeds reports whether a call of the library neither fails nor panics.
+// succeeds runs a call into the Arrow Parquet library and reports whether it returned without an error or a panic.
 func succeeds(call func() error) bool { return new(File).guard(call) == nil }
 
-// newLike returns a new value of a type that cannot be named, because its package is internal to the library.
+// newLike returns a pointer to a new zero value of the type that its argument points to. It is for types that cannot be named here, because their
+// package is internal to the Arrow Parquet library.
 func newLike[T any](*T) *T { return new(T) }

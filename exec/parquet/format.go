@@ -23,7 +23,7 @@ type Format struct {
 	times   string
 }
 
-// NewFormat checks the columns and properties of a table, whose keys are in lower case.
+// NewFormat validates the columns and properties of a table and returns the format for writing its files. The keys of props must be in lower case.
 func NewFormat(columns []Column, props map[string]string) (*Format, error) {
 	f := &Format{columns: columns}
 	for _, name := range []string{props[property.ParquetCompression.Key], props[property.WriteCompression.Key], props[property.Compression.Key], "snappy"} {
@@ -61,7 +61,7 @@ func codec(name string) (compress.Compression, bool) {
 	return 0, false
 }
 
-// outColumn is a column, or a part of one, that is written.
+// outColumn describes a column that is being written, or a nested part of one, such as a struct field or a list element.
 type outColumn struct {
 	name     string // for messages: with what it is in
 	typ      arrow.DataType
@@ -85,8 +85,8 @@ func (f *Format) schema() ([]*outColumn, error) {
 	return out, nil
 }
 
-// column returns the outColumn that writes values of type t below nodes with the given levels. name is the column's own name, and path is its name in
-// messages.
+// column returns the outColumn that writes values of type t. def and rep are the definition and repetition levels of its parent. name is the column's
+// own name, and path is the name used in error messages.
 func (f *Format) column(name, path string, t arrow.DataType, def, rep int16, required bool) (*outColumn, error) {
 	repetition := parquet.Repetitions.Required
 	if !required {
@@ -145,7 +145,7 @@ func unwritten(path string, t arrow.DataType) error {
 	return diag.Errorf(diag.Unsupported, "column %s of type %s cannot be written to Parquet", path, datatype.Name(t)).WithHint("cast it to string")
 }
 
-// leaf returns how Parquet stores the primitive type t. The logical type is nil if Parquet cannot store t.
+// leaf returns the Parquet physical type, logical type and fixed length for the primitive type t. The logical type is nil if Parquet cannot store t.
 func (f *Format) leaf(t arrow.DataType) (parquet.Type, schema.LogicalType, int) {
 	none := schema.NoLogicalType{}
 	switch t := t.(type) {
@@ -196,7 +196,7 @@ func (f *Format) leaf(t arrow.DataType) (parquet.Type, schema.LogicalType, int) 
 	return 0, nil, 0
 }
 
-// decimalBytes returns the number of bytes for p digits and a sign.
+// decimalBytes returns the number of bytes needed to store a signed decimal of precision p.
 func decimalBytes(p int) int {
 	n := 1
 	for limit := datatype.Pow10(p).BigInt(); limit.BitLen() >= 8*n; n++ {
@@ -214,7 +214,7 @@ func (c *outColumn) each(f func(*outColumn)) {
 	}
 }
 
-// repeats reports whether the values of a leaf are so similar that a dictionary could save much space.
+// repeats reports whether the type of the leaf column c tends to have repeated values, so that dictionary encoding could save much space.
 func (c *outColumn) repeats() bool {
 	switch c.typ.ID() {
 	case arrow.STRING, arrow.BINARY, arrow.INT8, arrow.INT16, arrow.INT32, arrow.DATE32:

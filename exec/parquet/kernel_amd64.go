@@ -23,7 +23,7 @@ func unpackWide(b []byte, bit, width int, dst []uint32) int {
 	return groups * 8
 }
 
-// spreadCodes is a vectorized spread for codes. valid must have wordPad bytes of padding after its bits.
+// spreadCodes is a vectorized version of spread for dictionary codes. valid must have wordPad bytes of padding after its bits.
 func spreadCodes(v []uint32, there int, valid []byte, from int) {
 	if groups := len(v) / 8; groups > 0 && hasVectors() {
 		head := len(v) % 8

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// leaf reads the pages of one leaf of a row group.
+// leaf reads the pages of one leaf column in a row group. A leaf column is a primitive column of the Parquet schema.
 type leaf struct {
 	node   *node
 	values values
@@ -41,7 +41,7 @@ type leaf struct {
 	pageBits bitmap     // memory of valid
 }
 
-// nextHeader returns the header of the next page with entries, or nil if there is none. It reads the dictionary on the way.
+// nextHeader returns the header of the next data page, or nil if there is none. If it encounters a dictionary page first, it loads the dictionary.
 func (l *leaf) nextHeader() (*page, error) {
 	for {
 		p, err := l.pages.peek()
@@ -95,7 +95,7 @@ func (l *leaf) openV1(p *page) error {
 	return l.open(p, reps, defs, b)
 }
 
-// open reads the levels of a page and finds its values.
+// open prepares a page for reading. It decodes the repetition and definition levels in reps and defs, and sets up the decoding of the values in data.
 func (l *leaf) open(p *page, reps, defs, data []byte) (err error) {
 	l.beginPage(data)
 	if most := l.node.col.MaxRepetitionLevel(); most > 0 {

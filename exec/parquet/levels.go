@@ -7,7 +7,7 @@ import (
 	"unsafe"
 )
 
-// errCut is the error for a page that ends before its values.
+// errCut is the error for a page that ends before all its values have been read.
 var errCut = errors.New("a page ends before its values do")
 
 // hybrid decodes the RLE/bit-packed hybrid encoding, which is used for small numbers such as levels and dictionary indexes. They are stored as runs of
@@ -24,7 +24,7 @@ type hybrid struct {
 
 func newHybrid(data []byte, width int) hybrid { return hybrid{data: data, width: width} }
 
-// next reads the header of the next run or of the next groups.
+// next reads the header of the next RLE run or bit-packed run.
 func (h *hybrid) next() error {
 	head, n := binary.Uvarint(h.data)
 	if n <= 0 || head>>1 > 1<<31 {
@@ -55,9 +55,10 @@ func (h *hybrid) next() error {
 	return nil
 }
 
-// shortRun returns the length and value of the run at the start of b, and the remaining bytes, if the length is encoded in one byte. Otherwise n is 0.
-// Columns whose adjacent values are often equal consist of such runs, so the function is kept small enough to be inlined. size is the number of bytes
-// per value.
+// shortRun parses a short run at the start of b, which is an RLE run whose length is encoded in one byte. It returns the run's length and value, and the
+// remaining bytes. n is 0 if b does not start with a short run. size is the number of bytes per value.
+//
+// Columns whose adjacent values are often equal consist of such runs, so the function is kept small enough to be inlined.
 func shortRun(b []byte, size int) (n int, value uint32, rest []byte) {
 	if len(b) < 5 || b[0]&0x81 != 0 {
 		return 0, 0, b
@@ -65,10 +66,11 @@ func shortRun(b []byte, size int) (n int, value uint32, rest []byte) {
 	return int(b[0] >> 1), binary.LittleEndian.Uint32(b[1:]) & uint32(lowBits(8*size)), b[1+size:]
 }
 
-// longestShortRun is an upper bound on the length of a short run.
+// longestShortRun is an upper bound on the length of a run that shortRun accepts.
 const longestShortRun = 64
 
-// fillShortRuns is fill for the short runs that come next, as long as dst has room for the longest. It returns the rest of dst.
+// fillShortRuns is a fast path of fill. It decodes consecutive short runs (see shortRun) as long as dst has room for the longest possible one. It
+// returns the unfilled rest of dst.
 func (h *hybrid) fillShortRuns(dst []uint32) []uint32 {
 	data, size := h.data, (h.width+7)/8
 	for len(dst) > longestShortRun {
@@ -87,7 +89,7 @@ func (h *hybrid) fillShortRuns(dst []uint32) []uint32 {
 	return dst
 }
 
-// run consumes the next run of at least n equal numbers and returns its value. ok is false if there is no such run.
+// run consumes the next n numbers if they all belong to one RLE run, and returns their value. Otherwise ok is false.
 func (h *hybrid) run(n int) (value uint32, ok bool, err error) {
 	if h.left == 0 && h.count == 0 {
 		if err := h.next(); err != nil {
@@ -136,7 +138,8 @@ func repeat(dst []uint32, v uint32) {
 	}
 }
 
-// fillSome consumes n numbers and decodes into dst only the ones at the ascending positions listed in at, as fill does.
+// fillSome is like fill, but consumes n numbers and decodes only some of them into dst. The slice at lists the positions of those numbers in ascending
+// order.
 func (h *hybrid) fillSome(dst []uint32, at []int32, n int) error {
 	for done, k := 0, 0; done < n; {
 		switch {
@@ -174,7 +177,8 @@ func (h *hybrid) fillSome(dst []uint32, at []int32, n int) error {
 	return nil
 }
 
-// unpack decodes numbers of width bits, starting at index bit, and adds one to each.
+// unpack decodes bit-packed numbers from b into dst and adds one to each. width is the number of bits per number, and bit is the bit offset of the first
+// number.
 func unpack(b []byte, bit, width int, dst []uint32) {
 	n := unpackWide(b, bit, width, dst)
 	dst, bit = dst[n:], bit+n*width

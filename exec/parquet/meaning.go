@@ -15,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// naturalLeaf returns the type that fits all values of a leaf. Points in time are timestamps with local time zone if the file marks them as such; INT96
-// has no mark. Times of day and UUIDs are strings.
+// naturalLeaf returns the SQL type that can represent all values of the leaf column c. A timestamp maps to timestamp with local time zone if the file
+// marks it as an instant; INT96 timestamps have no such mark. Times of day and UUIDs map to string.
 func naturalLeaf(c *schema.Column) arrow.DataType {
 	switch l := c.LogicalType().(type) {
 	case schema.StringLogicalType, schema.EnumLogicalType, schema.JSONLogicalType, schema.UUIDLogicalType, *schema.TimeLogicalType,
@@ -70,7 +70,7 @@ func naturalLeaf(c *schema.Column) arrow.DataType {
 	return datatype.Binary
 }
 
-// width returns the length of the values of a leaf in the encoding PLAIN; 0 if each value has a length before it.
+// width returns the size in bytes of one PLAIN-encoded value of the leaf column c. It returns 0 if the values are length-prefixed.
 func width(c *schema.Column) int {
 	switch c.PhysicalType() {
 	case parquet.Types.Int32, parquet.Types.Float:
@@ -85,7 +85,7 @@ func width(c *schema.Column) int {
 	return 0
 }
 
-// newValues returns a reader for the values of a leaf as type t; it is nil unless t can represent all of them without a conversion.
+// newValues returns a reader for the values of the leaf column c as type t. It returns nil unless t can represent all those values without a conversion.
 func newValues(c *schema.Column, t arrow.DataType, cal calendar) values {
 	w, natural := width(c), naturalLeaf(c)
 	switch t := t.(type) {
@@ -132,7 +132,8 @@ func newValues(c *schema.Column, t arrow.DataType, cal calendar) values {
 	return nil
 }
 
-// newIntegers reads integers that are not wider than T.
+// newIntegers returns a reader that reads the leaf column c as integers of type T. It returns nil if the column's natural type is not an integer type or
+// is wider than T.
 func newIntegers[T int8 | int16 | int32 | int64](c *schema.Column, natural arrow.DataType) values {
 	var zero T
 	size := binary.Size(zero)
@@ -161,7 +162,7 @@ func newIntegers[T int8 | int16 | int32 | int64](c *schema.Column, natural arrow
 	}}
 }
 
-// fromInt32 reads integers of 32 bits, and reports whether all fit.
+// fromInt32 converts the 32-bit integers in b to T and stores them in out. It reports whether all of them fit in T.
 func fromInt32[T int8 | int16 | int32 | int64](out []T, b []byte) bool {
 	lost := int32(0)
 	for i, v := range view[int32](b)[:len(out)] {
@@ -171,7 +172,8 @@ func fromInt32[T int8 | int16 | int32 | int64](out []T, b []byte) bool {
 	return lost == 0
 }
 
-// scaled returns a reader of signed integers of the leaf, which it multiplies by unit; nil if the leaf has none.
+// scaled returns a function that decodes the signed integers of the leaf column c and multiplies each by unit. It returns nil if the column does not
+// store signed integers.
 func scaled(c *schema.Column, unit int64) func([]decimal128.Num, []byte) bool {
 	switch physical := c.PhysicalType(); {
 	case isUnsigned(c):
@@ -219,7 +221,8 @@ func isWideDecimal(c *schema.Column) bool {
 	return ok && l.Precision() > datatype.MaxPrecision
 }
 
-// newDecimals reads decimals in any physical form that have the scale of t, and not more digits.
+// newDecimals returns a reader for a decimal column of any physical type. It returns nil unless the column has the same scale as t and at most t's
+// precision.
 func newDecimals(c *schema.Column, natural arrow.DataType, t *arrow.Decimal128Type) values {
 	if d, ok := natural.(*arrow.Decimal128Type); !ok || d.Scale != t.Scale || d.Precision > t.Precision {
 		return nil
@@ -227,7 +230,7 @@ func newDecimals(c *schema.Column, natural arrow.DataType, t *arrow.Decimal128Ty
 	return &fixed[decimal128.Num]{width: width(c), read: wholeNumber(c), all: scaled(c, 1)}
 }
 
-// wholeNumber returns a function that reads the integers of a leaf, or its decimals without the point.
+// wholeNumber returns a function that decodes one value of the leaf column c as an integer. For a decimal column, the result is the unscaled value.
 func wholeNumber(c *schema.Column) func(b []byte) (decimal128.Num, bool) {
 	unsigned := isUnsigned(c)
 	switch c.PhysicalType() {

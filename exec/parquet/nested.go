@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// bound pairs a node of a file's schema with the column, or part of a column, into which it is read.
+// bound binds a node of a file's schema to the table column, or nested part of a column, into which the node is read.
 type bound struct {
 	*node
 	typ   arrow.DataType
@@ -22,7 +22,7 @@ type bound struct {
 	where *leaf    // its levels show where there are values
 }
 
-// bindNode binds n to the type t and appends the leaves to read to leaves. It returns nil if the values of n cannot be read as t.
+// bindNode binds n to the type t, and appends the leaf columns that must be read to *leaves. It returns nil if the values of n cannot be read as t.
 func (f *File) bindNode(n *node, t arrow.DataType, fields []string, leaves *[]*leaf) *bound {
 	b := &bound{node: n, typ: t}
 	first := len(*leaves)
@@ -80,7 +80,7 @@ func (f *File) bindNode(n *node, t arrow.DataType, fields []string, leaves *[]*l
 	return b
 }
 
-// levelsOf returns a leaf that is read only for its levels.
+// levelsOf returns a reader for the leaf column n that is needed only for its definition and repetition levels.
 func levelsOf(n *node) *leaf {
 	return &leaf{node: n, values: newValues(n.col, naturalLeaf(n.col), calendar{})}
 }
@@ -94,7 +94,8 @@ func (n *node) kid(name string) *node {
 	return nil
 }
 
-// within returns the paths below field name, and whether the field is needed. A nil slice means all fields.
+// within narrows paths, a list of dotted paths of needed struct fields, to the field with the given name. It returns the paths relative to that field,
+// and whether the field is needed at all. In both the argument and the result, a nil slice means all fields.
 func within(paths []string, name string) (below []string, wanted bool) {
 	if paths == nil {
 		return nil, true
@@ -164,7 +165,7 @@ func (l *leaf) read(n int) error {
 	return nil
 }
 
-// take adds n entries of the open page.
+// take reads the next n entries of the current page, adding their levels and values to those collected for the batch.
 func (l *leaf) take(n int) (err error) {
 	there := n
 	most := l.node.col.MaxDefinitionLevel()
@@ -203,7 +204,7 @@ func (l *leaf) take(n int) (err error) {
 	return l.values.pick(l.codes)
 }
 
-// data returns an array with the entries that have been read.
+// data builds Arrow array data from the entries that have been read for b.
 func (b *bound) data() (arrow.ArrayData, error) {
 	n, valid := b.valid()
 	switch b.kind {
@@ -270,7 +271,7 @@ func (b *bound) data() (arrow.ArrayData, error) {
 // errNullKey is the error for a map key that became NULL in a conversion.
 var errNullKey = errors.New("a key is NULL")
 
-// finish returns the n values that have been collected for a leaf. valid is as for values.finish.
+// finish returns the n values that have been collected for a leaf column as an Arrow array. valid has the same meaning as for values.finish.
 func (b *bound) finish(valid []byte, n int) (arrow.Array, error) {
 	return finishAs(b.where.pages.of.opts.Mem, b.where.values, b.where.change, b.typ, valid, n)
 }
@@ -320,7 +321,7 @@ func (b *bound) valid() (int, []byte) {
 	return n, bits[:(n+7)/8]
 }
 
-// atLeast returns a bitmap of the levels that are >= from, or nil if all are.
+// atLeast returns a bitmap in which bit i is set if levels[i] >= from. It returns nil if all bits would be set.
 func atLeast(levels []int16, from int16) []byte {
 	bits := make([]byte, (len(levels)+7)/8)
 	there := 0

@@ -32,8 +32,8 @@ type page struct {
 	data               []byte
 }
 
-// pages reads the pages of a column. The library has a reader for them too, but it makes another copy of each page, does not support lz4, and
-// trusts the headers of damaged files.
+// pages reads the pages of a column chunk. The Arrow Parquet library's page reader is not used because it makes an extra copy of each page, does not
+// support LZ4, and trusts the headers of damaged files.
 type pages struct {
 	of    *Reader
 	r     *bufio.Reader
@@ -51,7 +51,7 @@ func (h *page) indexed() bool {
 	return h.encoding == parquet.Encodings.PlainDict || h.encoding == parquet.Encodings.RLEDict
 }
 
-// peek returns the header of the next page, which read or skip consumes. It returns io.EOF at the end of the column.
+// peek returns the header of the next page without consuming the page; call read or skip to consume it. It returns io.EOF at the end of the column.
 func (p *pages) peek() (*page, error) {
 	h := &p.cur
 	if p.ahead {
@@ -174,7 +174,8 @@ func (h *page) read(t *compact) {
 	})
 }
 
-// first parses the header of a page of version 1. The header of a dictionary page begins with the same fields.
+// first returns a callback for compact.fields that parses the header of a version 1 data page. It also handles the header of a dictionary page, which
+// begins with the same fields.
 func (h *page) first(t *compact) func(int, byte) bool {
 	return func(id int, kind byte) bool {
 		switch {
@@ -213,14 +214,14 @@ func (h *page) second(t *compact) func(int, byte) bool {
 	}
 }
 
-// compact parses the parts of Thrift's compact protocol that headers use.
+// compact is a parser for the subset of Thrift's compact protocol that page headers use.
 type compact struct {
 	b     []byte
 	bad   bool // it is none, or it ends too early; then b is empty
 	depth int  // of the value that is being skipped
 }
 
-// Types of fields.
+// These constants are the field types of Thrift's compact protocol.
 const (
 	compactTrue = iota + 1
 	compactFalse
@@ -279,7 +280,7 @@ func (c *compact) fields(f func(id int, kind byte) bool) {
 	}
 }
 
-// skip skips a value, which may be of a field that is newer than this package.
+// skip skips a value of the given Thrift type. This allows headers to contain fields that are newer than this package.
 func (c *compact) skip(kind byte) {
 	if c.depth++; c.depth > mostDepth {
 		c.bad = true

@@ -30,7 +30,7 @@ func Object(ctx context.Context, store connectors.Store, o connectors.Object) So
 	return &object{ctx, store, o}
 }
 
-// object stores the context because Source has none.
+// object implements Source for an object in a store. It stores a context because the methods of Source have no context parameter.
 type object struct {
 	ctx     context.Context
 	store   connectors.Store
@@ -91,7 +91,8 @@ func (f *File) Rows() int64 { return f.meta.NumRows }
 // GroupRows returns the number of rows in row group g.
 func (f *File) GroupRows(g int) int64 { return f.meta.RowGroups[g].NumRows }
 
-// Columns returns the columns as a table would have them: names in lower case, and the types that hold all values.
+// Columns returns the file's columns as they would be declared in a table. The names are in lower case, and each type can represent all values of its
+// column.
 func (f *File) Columns() []arrow.Field {
 	out := make([]arrow.Field, len(f.fields))
 	for i, n := range f.fields {
@@ -100,10 +101,11 @@ func (f *File) Columns() []arrow.Field {
 	return out
 }
 
-// Untyped returns the number of leaves of column i that have no type in this file and contain only NULL. Columns reports them as strings.
+// Untyped returns the number of leaf columns within column i that have no type in this file and contain only NULL. The Columns method reports them as
+// strings.
 func (f *File) Untyped(i int) int { return f.fields[i].untyped() }
 
-// Named returns the file with its leading columns renamed to names and the other columns dropped.
+// Named returns a copy of f whose leading columns are renamed to names. The remaining columns are dropped.
 func (f *File) Named(names []string) *File {
 	named := *f
 	named.fields = make([]*node, min(len(names), len(f.fields)))
@@ -129,7 +131,8 @@ func encrypted(path string) *diag.Error {
 		WithHint("rewrite it without encryption, using the engine that created it")
 }
 
-// guard calls do, which uses the library, and turns its panics into errors. Errors that do not come from the source mean that the file is damaged.
+// guard calls the function do, which uses the Arrow Parquet library, and converts its panics to errors. An error that does not come from the Source is
+// taken to mean that the file is damaged.
 func (f *File) guard(do func() error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -150,10 +153,10 @@ func (f *File) guard(do func() error) (err error) {
 	return damaged(f.path, "%s", plainText(err.Error()))
 }
 
-// plainText returns a message of the library without its own prefix.
+// plainText removes the "parquet: " prefix from a message of the Arrow Parquet library.
 func plainText(text string) string { return strings.TrimPrefix(text, "parquet: ") }
 
-// sourceError is an error of the source, which is not the file's fault.
+// sourceError wraps an I/O error from the Source, to distinguish it from errors caused by the file's contents.
 type sourceError struct{ err error }
 
 func (e *sourceError) Error() string { return e.err.Error() }

@@ -33,11 +33,11 @@ type Options struct {
 	Unfit func(message string) error
 }
 
-// Reader reads row groups of a file in batches. It decodes a column only when it is asked for, and only the rows that are asked for: pages
-// without such a row are not decompressed. It is used by one goroutine.
+// Reader reads the row groups of a file in batches. It decodes only the columns and rows that the caller requests, and does not decompress pages that
+// contain no requested row. It is not safe for concurrent use.
 //
-// Rows are given as ascending positions in the batch, at least one. When a column is asked for again in the same batch, the rows must be among
-// those of the first time, whose slice must be unchanged.
+// Methods that take rows expect a non-empty, ascending list of positions in the batch. If a column is requested again in the same batch, the rows must
+// be a subset of those in the first request, and the slice passed in the first request must be unchanged.
 type Reader struct {
 	file    *File
 	src     Source
@@ -58,7 +58,7 @@ type Reader struct {
 // ErrTooLong is the error for a batch whose strings are too long. No data is lost: Next returns the same rows again in smaller batches.
 var ErrTooLong = errors.New("the strings of a batch are too long")
 
-// column is a needed column.
+// column holds the reading state of one requested column.
 type column struct {
 	bound  *bound
 	leaves []*leaf
@@ -76,8 +76,8 @@ type column struct {
 	rows   []int32
 }
 
-// NewReader returns a reader of columns. A column that the file does not have is NULL. The error names a column whose values cannot be of the
-// table's type, and both types.
+// NewReader returns a reader for the columns in want. A column that the file does not have is read as NULL. If a column's values cannot be read as the
+// table's type, the error names the column and both types.
 func (f *File) NewReader(src Source, want []Column, opts Options) (*Reader, error) {
 	if opts.Mem == nil {
 		opts.Mem = vec.UninitializedAllocator{}
@@ -130,7 +130,8 @@ func (f *File) find(name string) *node {
 	return nil
 }
 
-// bind returns the column of the file for c; nil if there is none, or if it has only NULL and no type.
+// bind returns the reading state for the file's column that matches c. It returns nil if the file has no such column, or if the column is untyped and
+// contains only NULL.
 func (f *File) bind(c Column) (*column, error) {
 	n := f.find(c.Name)
 	if n == nil || n.isVoid() {
@@ -161,7 +162,7 @@ func (r *Reader) CheckTexts() error {
 	return nil
 }
 
-// mostBatch limits the bytes of a batch, if the file has information about the length of its rows.
+// mostBatch limits the size of a batch in bytes. It applies if the file's metadata allows the size of a row to be estimated.
 const mostBatch = 32 << 20
 
 // Begin goes to the start of row group g.
@@ -177,7 +178,7 @@ func (r *Reader) Begin(g int) error {
 	return r.rewind()
 }
 
-// Width returns the bytes that column i has for each row of the row group, before compression.
+// Width returns the average uncompressed size in bytes per row of column i in the current row group.
 func (r *Reader) Width(i int) float64 {
 	if r.cols[i] == nil {
 		return 0
@@ -191,7 +192,7 @@ func (r *Reader) Width(i int) float64 {
 	return size / float64(max(1, r.groupRows))
 }
 
-// rewind closes the open requests of all columns. A column starts over when it is next read.
+// rewind closes the pending range requests of all columns. The next read of a column starts again at the beginning of the row group.
 func (r *Reader) rewind() (err error) {
 	for c, l := range r.leaves {
 		c.forget()
@@ -203,7 +204,7 @@ func (r *Reader) rewind() (err error) {
 	return err
 }
 
-// forget drops what has been read of the batch.
+// forget discards the data of c that has been read for the current batch.
 func (c *column) forget() {
 	if c.values != nil {
 		c.values.Release()
@@ -243,7 +244,7 @@ func (r *Reader) Values(i int, rows []int32) (out arrow.Array, err error) {
 	return c.values, nil
 }
 
-// narrow sets the values of c to those of rows, which have been read.
+// narrow sets c.values to the values of the given rows, which must be among the rows already read.
 func (r *Reader) narrow(c *column, rows []int32) (err error) {
 	before := c.values
 	switch {
@@ -262,7 +263,7 @@ func (r *Reader) narrow(c *column, rows []int32) (err error) {
 	return err
 }
 
-// read reads the given rows of c, unless the batch has been read.
+// read reads the given rows of c, unless c has already been read for the current batch.
 func (r *Reader) read(c *column, rows []int32) (err error) {
 	if c.read {
 		return nil
@@ -289,7 +290,7 @@ func (r *Reader) read(c *column, rows []int32) (err error) {
 	return err
 }
 
-// reading calls do, which reads column i, and adds context to its errors.
+// reading calls the function do, which reads column i, and adds context to its errors.
 func (r *Reader) reading(i int, do func() error) error {
 	retry := false
 	err := r.file.guard(func() error {

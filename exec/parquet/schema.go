@@ -10,10 +10,10 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// node is a column of a file, or a part of one: an item, a key, a field.
+// node is a column in a file's schema, or a nested part of one, such as a list item, a map key or a struct field.
 //
-// Files store nested values as levels. Each entry of a leaf has a definition level, which is the depth down to which there is a value, and a
-// repetition level, which is the depth of the list that the entry continues; 0 begins a row.
+// Parquet encodes nesting with two levels for each entry of a leaf column. The definition level is the depth down to which the entry's path is not NULL.
+// The repetition level is the depth of the list that the entry continues; 0 begins a new row.
 type node struct {
 	name string // in lower case
 	kind nodeKind
@@ -51,7 +51,7 @@ func (f *File) readSchema() error {
 	return nil
 }
 
-// node returns the node of s below nodes with these levels. It is nil for an invalid schema.
+// node converts the Parquet schema node s. def, rep and item are the levels inherited from the parent of s. It returns nil for an invalid schema.
 func (f *File) node(s schema.Node, def, rep, item int16, leaves *int, depth int) *node {
 	switch s.RepetitionType() {
 	case parquet.Repetitions.Optional:
@@ -64,7 +64,7 @@ func (f *File) node(s schema.Node, def, rep, item int16, leaves *int, depth int)
 	return f.value(s, def, rep, item, leaves, depth)
 }
 
-// value is like node, for a schema node that def already accounts for.
+// value is like File.node, but expects the levels to include the repetition type of s already.
 func (f *File) value(s schema.Node, def, rep, item int16, leaves *int, depth int) *node {
 	if depth > mostDepth {
 		return nil
@@ -116,14 +116,14 @@ func (n *node) with(kids ...*node) *node {
 	return n
 }
 
-// isItem reports whether entry, which repeats, is itself the item of the list called name: files of old writers have only two levels. In the
-// standard's three levels it is a group with the item, which does not repeat.
+// isItem reports whether the repeated node entry is itself the item of the list with the given name. That is the case in the two-level list layout of
+// old writers. In the standard three-level layout, entry is a group that contains the item as a non-repeated field.
 func isItem(entry schema.Node, name string) bool {
 	g, ok := entry.(*schema.GroupNode)
 	return !ok || g.NumFields() != 1 || g.Field(0).RepetitionType() == parquet.Repetitions.Repeated || g.Name() == "array" || g.Name() == name+"_tuple"
 }
 
-// first returns the first leaf of n. Its levels show where n has values.
+// first returns the first leaf column below n. The levels of that leaf show where n has values.
 func (n *node) first() *node {
 	for n.kind != leafNode {
 		n = n.kids[0]
@@ -131,12 +131,12 @@ func (n *node) first() *node {
 	return n
 }
 
-// isVoid reports whether n has the logical type UNKNOWN. It has only NULL, and so it fits every type.
+// isVoid reports whether n has the logical type UNKNOWN. Such a column contains only NULL, so it can be read as any type.
 func (n *node) isVoid() bool {
 	return n.kind == leafNode && n.col.LogicalType().Equals(schema.NullLogicalType{})
 }
 
-// untyped counts the leaves of n that are void.
+// untyped returns the number of leaf columns below n that have the logical type UNKNOWN.
 func (n *node) untyped() (count int) {
 	if n.isVoid() {
 		return 1

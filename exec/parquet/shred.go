@@ -16,7 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// entries holds Parquet's entries for a column: one for each value, and one for each empty or NULL list and struct.
+// entries holds the position and levels of each Parquet entry of a column. There is one entry for each value, and one for each empty or NULL list and
+// each NULL struct.
 type entries struct {
 	at  []int32 // the place of the value in its array; none: -1
 	def []int16
@@ -31,7 +32,7 @@ func everyRow(n int) entries {
 	return e
 }
 
-// write writes the entries of a.
+// write writes the values of the Arrow array a that e refers to, descending recursively into nested types.
 func (c *outColumn) write(a arrow.Array, e entries) error {
 	e, err := c.nulls(a, e)
 	if err != nil {
@@ -60,7 +61,8 @@ func (c *outColumn) write(a arrow.Array, e entries) error {
 	return c.out.endBatch(e)
 }
 
-// nulls ends the entries that are NULL in a, and raises the definition level of the others.
+// nulls returns e updated for the NULLs in the Arrow array a. Entries that refer to a NULL are marked as having no value, and the definition level of
+// the other entries is raised.
 func (c *outColumn) nulls(a arrow.Array, e entries) (entries, error) {
 	c.buf.at, c.buf.def = vec.Sized(c.buf.at, len(e.at)), vec.Sized(c.buf.def, len(e.at))
 	out := entries{at: c.buf.at, def: c.buf.def, rep: e.rep}
@@ -81,7 +83,7 @@ func (c *outColumn) nulls(a arrow.Array, e entries) (entries, error) {
 	return out, nil
 }
 
-// items returns the entries of the items of lists.
+// items expands e, whose entries refer to the lists in a, to entries that refer to the items of those lists.
 func (c *outColumn) items(a array.ListLike, e entries) entries {
 	var out entries
 	for i, at := range e.at {
@@ -116,7 +118,7 @@ type buffers struct {
 	raw []byte
 }
 
-// pickAll returns f of each value that the entries refer to, using buf as storage.
+// pickAll applies f to each value that the entries refer to and returns the results, using buf as storage.
 func pickAll[S, T any](buf *[]T, values []S, e entries, f func(S) T) []T {
 	out := (*buf)[:0]
 	for _, at := range e.at {
@@ -232,7 +234,7 @@ func valueAt(a *array.Decimal128, v decimal128.Num) int {
 	return 0
 }
 
-// toInt96 returns a timestamp as nanoseconds of a Julian day.
+// toInt96 converts a timestamp to Parquet's INT96 form: the nanoseconds within the day, followed by the Julian day number.
 func toInt96(v decimal128.Num) (out parquet.Int96) {
 	const unixEpoch, daySeconds = 2440588, 86400
 	sec, nano := datatype.SplitTimestamp(v)
@@ -245,7 +247,7 @@ func toInt96(v decimal128.Num) (out parquet.Int96) {
 	return out
 }
 
-// addBigEndians adds decimals as numbers of size bytes.
+// addBigEndians adds decimals to the encoder as big-endian numbers. size is the number of bytes per number.
 func (c *outColumn) addBigEndians(values []decimal128.Num, e entries, size int) {
 	all := c.buf.raw[:0]
 	for _, at := range e.at {

@@ -9,7 +9,7 @@ import (
 )
 
 // unsnap decompresses a Snappy block into dst, which must have exactly the decompressed length. Numeric columns compress to short literals and copies in
-// an order that a processor cannot predict, so unlike the library, the loop for them does not branch on the element kind.
+// an order that a processor cannot predict. Unlike the s2 library, the loop that handles these short elements therefore does not branch on their kind.
 func unsnap(dst, src []byte) error {
 	const slack = 96 // bytes that one step of the loop may touch
 	_, s := binary.Uvarint(src)

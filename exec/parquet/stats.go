@@ -54,8 +54,9 @@ func (f *File) Bounds(g int, c Column) Bounds {
 	return out
 }
 
-// Summary returns the minimum and maximum of column c in the file, or nil, and the number of its distinct values, or 0. That number is known only if it
-// is small compared with the row count of each group, so that the groups probably have the same values.
+// Summary returns the minimum and maximum of column c in the file, and an estimate of its number of distinct values. The minimum and maximum are nil if
+// unknown, and the number is 0 if unknown. The number is reported only if it is small compared with the row count of each row group, because the row
+// groups then probably contain the same values.
 func (f *File) Summary(c Column) (least, largest arrow.Array, distinct int64) {
 	n := f.find(c.Name)
 	if n == nil || n.kind != leafNode {
@@ -79,7 +80,7 @@ func (f *File) Summary(c Column) (least, largest arrow.Array, distinct int64) {
 	return least, largest, distinct
 }
 
-// ordered reports whether the bounds of a physical type are numbers in its own order.
+// ordered reports whether t is a numeric physical type, whose minimum and maximum statistics follow the type's own numeric order.
 func ordered(t parquet.Type) bool {
 	switch t {
 	case parquet.Types.Int32, parquet.Types.Int64, parquet.Types.Float, parquet.Types.Double:
@@ -88,7 +89,7 @@ func ordered(t parquet.Type) bool {
 	return false
 }
 
-// bound returns a value of the statistics as type t, or nil if that is not possible.
+// bound decodes value, the minimum or maximum from the statistics of n, to a one-element Arrow array of type t. It returns nil if that is not possible.
 func (f *File) bound(n *node, t arrow.DataType, value []byte) arrow.Array {
 	cal := f.calendar()
 	v, change := readAs(n.col, t, cal)

@@ -87,7 +87,7 @@ func (t *texts) skip(b []byte, n int) ([]byte, error) {
 	return b[n*t.width:], nil
 }
 
-// most returns the bytes that the batch may have.
+// most returns the maximum number of bytes of string data in the batch.
 func (t *texts) most() int {
 	if t.limited {
 		return mostText
@@ -107,17 +107,19 @@ func (t *texts) begin(n int) {
 	}
 }
 
-// copied is the number of bytes that are copied for each short value. That is faster than copying the exact length. The next value overwrites the
-// surplus.
+// copied is the fixed number of bytes that are copied for each short string, which is faster than copying its exact length. The next string overwrites
+// the excess bytes.
 const copied = 32
 
-// copyShort copies copied bytes. The compiler would emit a function call for a single copy of more than 16 bytes.
+// copyShort copies 32 bytes (the constant copied) from src to dst. It uses two 16-byte copies, because the compiler would emit a function call for a
+// single copy of more than 16 bytes.
 func copyShort(dst, src []byte) {
 	*(*[16]byte)(dst) = [16]byte(src)
 	*(*[16]byte)(dst[16:]) = [16]byte(src[16:])
 }
 
-// append adds n values of b to l, which has room for their ends and may grow to most bytes. It returns the rest of b.
+// append decodes n values from b, appends them to l, and returns the rest of b. l must have room for n more end offsets. The parameter most limits the
+// size of l's data in bytes.
 func (t *texts) append(l *textList, b []byte, n, most int) ([]byte, error) {
 	at, pos, data := len(l.data), 0, l.data[:cap(l.data)]
 	ends := l.ends[len(l.ends):][:n]

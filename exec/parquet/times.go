@@ -23,8 +23,8 @@ const (
 	nanosPerDay   = 86400 * 1_000_000_000
 )
 
-// prolepticKey is the key in a file's footer in which Hive records whether its dates before 1582-10-15 are Gregorian. Without it Hive reads them as
-// Julian.
+// prolepticKey is the footer key under which Hive records whether dates before 1582-10-15 use the proleptic Gregorian calendar. If the key is missing,
+// Hive reads such dates as Julian.
 const prolepticKey = "writer.date.proleptic"
 
 // calendar describes how the writer of a file stored dates and times, as far as Hive and Spark record that in the footer.
@@ -67,7 +67,7 @@ func (cal calendar) date(b []byte) (int32, bool) {
 	return day, true
 }
 
-// fromJulian is datatype.FromJulian for the day of a timestamp.
+// fromJulian converts the date part of a timestamp from the Julian calendar; see datatype.FromJulian.
 func fromJulian(n decimal128.Num) decimal128.Num {
 	if n.Sign() >= 0 {
 		return n
@@ -77,7 +77,8 @@ func fromJulian(n decimal128.Num) decimal128.Num {
 	return datatype.TimestampOf(int64(datatype.FromJulian(day))*86400+int64(second), nano)
 }
 
-// newTimes reads timestamps. Points in time become a timestamp as their wall clock in UTC, or in the writer's zone if Hive names it.
+// newTimes returns a reader for a timestamp column. If an instant is read as a timestamp without time zone, the result is its wall-clock time in UTC, or
+// in the writer's time zone if Hive recorded one.
 func newTimes(c *schema.Column, t arrow.DataType, cal calendar) values {
 	if c.PhysicalType() == parquet.Types.Int96 {
 		_, wall := t.(*datatype.TimestampType)
@@ -125,7 +126,7 @@ func times(v, by int64) decimal128.Num {
 	return decimal128.New(int64(hi)-by&(v>>63), lo)
 }
 
-// inZone returns the wall clock of a point in time.
+// inZone converts the instant n to its wall-clock time in zone.
 func inZone(n decimal128.Num, zone *time.Location) decimal128.Num {
 	sec, nano := datatype.SplitTimestamp(n)
 	_, offset := time.Unix(sec, 0).In(zone).Zone()

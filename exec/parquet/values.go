@@ -11,7 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// values collects the values of a leaf in the engine's form.
+// values decodes the values of a leaf column and collects them in the engine's representation.
 type values interface {
 	// use sets the allocator for values, and release frees the memory that no array owns.
 	use(mem memory.Allocator)
@@ -94,7 +94,8 @@ func (f *fixed[T]) some(b []byte, n int, at []int32) (rest []byte, err error) {
 	return b[n*w:], err
 }
 
-// eachText consumes n length-prefixed values of b and calls f with the bytes that start at each value listed in at.
+// eachText consumes n length-prefixed values of b and returns the remaining bytes. For each value whose index is listed in the slice at, it calls f with
+// the part of b that starts at that value.
 func eachText(b []byte, n int, at []int32, f func(stored []byte) error) (rest []byte, err error) {
 	next := 0
 	for _, i := range at {
@@ -160,7 +161,7 @@ func (f *fixed[T]) append(out []T, b []byte, n int) ([]T, []byte, error) {
 	return out, b, nil
 }
 
-// showRaw formats a number that did not fit, for a message.
+// showRaw formats the raw bytes of an out-of-range number for an error message.
 func showRaw(b []byte) string {
 	switch len(b) {
 	case 4:
@@ -297,7 +298,7 @@ func newData(t arrow.DataType, n int, valid []byte, buffers ...*memory.Buffer) a
 	return d
 }
 
-// grow returns s with room for n more, in memory that is not cleared. s cannot be used afterwards.
+// grow returns s with capacity for n more elements. New memory is not zeroed. The original s must not be used afterwards.
 func grow[T any](mem memory.Allocator, s []T, n int) []T {
 	if cap(s)-len(s) >= n {
 		return s
@@ -310,7 +311,8 @@ func grow[T any](mem memory.Allocator, s []T, n int) []T {
 	return out
 }
 
-// resize returns n values in the memory of s, or in new memory with room to spare. The contents of s are lost.
+// resize returns a slice of length n. It reuses the memory of s if possible, and otherwise allocates new memory with spare capacity. The contents of s
+// are lost.
 func resize[T any](mem memory.Allocator, s []T, n int) []T {
 	if cap(s) < n {
 		s = grow(mem, s[:0], n+n/8)
@@ -335,7 +337,7 @@ func bufferOf[T any](mem memory.Allocator, s []T) *memory.Buffer {
 	return memory.NewBufferWithAllocator(bytesOf(s), mem)
 }
 
-// bytesOf returns the memory of s, whose type has no pointers.
+// bytesOf reinterprets the memory of s as bytes. T must not contain pointers.
 func bytesOf[T any](s []T) []byte {
 	size := int(unsafe.Sizeof(*new(T)))
 	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(s))), cap(s)*size)[:len(s)*size]

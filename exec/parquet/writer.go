@@ -19,7 +19,8 @@ const (
 	mostBound  = 4096      // bytes of a value in the statistics
 )
 
-// Writer writes the rows of one file. The library has a writer too, which costs several times as much; only its footer is used.
+// Writer writes the rows of one Parquet file. It uses the Arrow Parquet library only for the footer, because the library's writer is several times as
+// expensive.
 type Writer struct {
 	compressor
 	out    *bufio.Writer // it keeps the first error for Flush
@@ -32,7 +33,7 @@ type Writer struct {
 	held   int64
 }
 
-// NewWriter returns a writer of a file to w, which the caller closes after the Writer.
+// NewWriter returns a Writer that writes a Parquet file to w. The caller closes w after closing the Writer.
 func (f *Format) NewWriter(w io.Writer) (*Writer, error) {
 	cols, err := f.schema()
 	if err != nil {
@@ -98,7 +99,7 @@ func (w *Writer) Write(rec arrow.Record) error {
 // Held returns the approximate bytes of the rows that are buffered until their row group ends.
 func (w *Writer) Held() int64 { return w.held }
 
-// Flush ends the open row group.
+// Flush writes the buffered rows as a row group.
 func (w *Writer) Flush() error {
 	defer w.beginGroup()
 	if w.rows == 0 {
@@ -165,12 +166,14 @@ func (w *Writer) Close() error {
 	return w.out.Flush()
 }
 
-// appendNew appends a new value of a type that is internal to the library, and returns it.
+// appendNew appends a pointer to a new zero value to list and returns it. It is for types that are internal to the Arrow Parquet library and cannot be
+// named here.
 func appendNew[T any](list *[]*T) *T {
 	*list = append(*list, new(T))
 	return (*list)[len(*list)-1]
 }
 
-// setAs sets a number of a type that is internal to the library, and appendAs appends one.
+// setAs converts v and stores it through the given pointer; appendAs similarly appends to a slice. They are for numeric types that are internal to the
+// Arrow Parquet library and cannot be named here.
 func setAs[T, V ~int32 | ~int64](to *T, v V)      { *to = T(v) }
 func appendAs[T, V ~int32 | ~int64](to *[]T, v V) { *to = append(*to, T(v)) }

@@ -12,7 +12,8 @@ import (
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// separated returns the format CSV or TSV. It quotes as in RFC 4180, and only values that contain a separator, a quote or a line break.
+// separated returns the Writer constructor for CSV or TSV with the separator sep. Values are quoted as in RFC 4180, but only if they contain the
+// separator, a quote or a line break.
 func separated(sep byte) func(*bufio.Writer, *arrow.Schema, Options) Writer {
 	return func(w *bufio.Writer, schema *arrow.Schema, o Options) Writer {
 		c := o.Cells

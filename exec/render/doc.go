@@ -1,5 +1,5 @@
-// Package render turns results into text: rows in the output formats, and the warnings of a statement. It knows nothing of where the text goes; the
-// width of a terminal is an option.
+// Package render formats query results as text: the rows in the various output formats, and the warnings of a statement. It does not depend on where the
+// text is written; the terminal width is passed as an option.
 //
 // Read NewWriter first.
 package render

@@ -73,7 +73,7 @@ func NewWriter(w *bufio.Writer, format string, schema *arrow.Schema, o Options) 
 	return formats[format](w, schema, o), nil
 }
 
-// BufferSize is the size of the buffer through which Write writes. If Write is given a bufio.Writer of that size, it uses that one.
+// BufferSize is the size of the output buffer that Write uses. If Write is given a bufio.Writer of this size, it does not add another buffer.
 const BufferSize = 64 << 10
 
 // Write writes a whole result to w. After an error, the rows that are still in the buffer are not flushed.
@@ -117,7 +117,7 @@ func Batches(ctx context.Context, next func(context.Context) (arrow.Record, erro
 // IsNull reports whether value i of a is NULL. All values of a void array are NULL, although Arrow has no bitmap for them.
 func IsNull(a arrow.Array, i int) bool { return a.DataType().ID() == arrow.NULL || a.IsNull(i) }
 
-// Cells turns single values into text.
+// Cells formats individual values as text.
 type Cells struct {
 	Null string         // the text of NULL
 	Zone *time.Location // the time zone in which timestamps are shown

@@ -52,8 +52,8 @@ func (j *jsonArray) Close() error {
 	return err
 }
 
-// jsonObjects returns a writer that writes one object per row, each preceded by start. Numbers, booleans and nested values are written as JSON, and
-// other values as text, including NaN and infinities.
+// jsonObjects returns a writer that writes one JSON object per row, each preceded by the string start. Numbers, booleans and nested values are written
+// as native JSON values. All other values, including NaN and infinities, are written as JSON strings.
 func jsonObjects(w *bufio.Writer, schema *arrow.Schema, c Cells, start string) *rowWriter {
 	classes := textscan.NewClasses(func(b byte) bool { return !plainInJSON(b) })
 	r := &rowWriter{w: w, after: "}", null: "null", cell: func(a arrow.Array) cellFunc {
@@ -85,7 +85,8 @@ func jsonObjects(w *bufio.Writer, schema *arrow.Schema, c Cells, start string) *
 	return r
 }
 
-// jsonNames returns the keys of an object. Columns with the same name get distinct keys, because JSON readers keep only one value per key.
+// jsonNames returns the encoded JSON object key for each column of schema. Columns with the same name get distinct keys, because JSON readers keep only
+// one value per key.
 func jsonNames(schema *arrow.Schema) [][]byte {
 	var out [][]byte
 	taken := map[string]bool{}

@@ -20,8 +20,9 @@ type layout struct {
 	widths, shown []int
 }
 
-// layOut fits a table with the given rows to a terminal. The message column matters most to readers, so it takes up to half of the width while other
-// strings are truncated, and it is never hidden. Numbers and times are not truncated, because a prefix of them is meaningless.
+// layOut fits a table with the given rows to a terminal whose width is given by cells. The message column matters most to readers, so it may take up to
+// half of the width while other strings are truncated, and it is never hidden. Numbers and timestamps are not truncated, because a partial value is
+// meaningless.
 func layOut(schema *arrow.Schema, rows [][]string, cells int) layout {
 	var l layout
 	var floors []int
@@ -68,7 +69,8 @@ func (l *layout) width() int {
 	return n
 }
 
-// shrink narrows the widest columns, but not below their floors, and reports whether the table then fits.
+// shrink narrows the widest columns until the table fits the terminal width given by cells. floors holds the minimum width of each column. It returns
+// false if the table still does not fit.
 func (l *layout) shrink(floors []int, cells int) bool {
 	for _, j := range l.shown {
 		l.widths[j] = min(l.widths[j], cells)
@@ -88,7 +90,8 @@ func (l *layout) shrink(floors []int, cells int) bool {
 	return true
 }
 
-// messageColumn returns the text column that is named like a message, or else the one with the most words; -1 if none has several words.
+// messageColumn returns the index of the column that most likely holds the log message. That is the string column named message or msg, or else the
+// string column with the most words. It returns -1 if there is no such name and no value has several words.
 func messageColumn(schema *arrow.Schema, rows [][]string) int {
 	found, most := -1, 0
 	for j, f := range schema.Fields() {

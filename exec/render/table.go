@@ -111,7 +111,7 @@ func (t *tableWriter) line(row []string) error {
 	return t.w.WriteByte('\n')
 }
 
-// Truncate shortens s to w cells, the last one an ellipsis.
+// Truncate shortens s to at most w terminal cells. If it removes anything, the result ends with an ellipsis.
 func Truncate(s string, w int) string {
 	if Width(s) <= w {
 		return s

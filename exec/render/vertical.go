@@ -8,7 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 )
 
-// verticalWriter writes a line per value.
+// verticalWriter writes the vertical format, which shows each value on its own line.
 type verticalWriter struct {
 	w       *bufio.Writer
 	schema  *arrow.Schema

@@ -43,7 +43,7 @@ func (n notice) String() string {
 // path matches an absolute path or a URL.
 var path = lazyregexp.New(`(^|[\s"(])/|://`)
 
-// variable matches the parts in which warnings of one kind differ: paths, strings of the data and numbers.
+// variable matches the parts that differ between warnings of the same kind: paths, quoted strings from the data, and numbers.
 var variable = lazyregexp.New(`"(?:[^"\\]|\\.)*"|\S*/\S*|\d+`)
 
 // notices returns the warnings of a statement, one line for each kind. Warnings about wrong rows come first.
@@ -102,7 +102,8 @@ func Warnings(stats *winnowpb.Stats) []string {
 // WarningHeader is the name of the HTTP headers and gRPC trailers that carry the warnings of a statement.
 const WarningHeader = "winnow-warning"
 
-// HeaderWarnings returns the first warnings as values of WarningHeader: printable ASCII, and short enough for the limits of clients and proxies.
+// HeaderWarnings returns up to MaxWarnings warnings as values for WarningHeader. Each value is escaped to printable ASCII and truncated to stay within
+// the header size limits of clients and proxies.
 func HeaderWarnings(stats *winnowpb.Stats) []string {
 	const maxBytes = 600
 	all := Warnings(stats)

@@ -13,14 +13,15 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// scale maps values to integers that preserve their order relative to the right side's values. Numbers and times map to themselves. Other values are
-// ranked: the right side's value of rank i maps to 2i+1, and values between two of them map to even numbers.
+// scale maps values to int64 numbers for range searches. The mapping preserves how a value compares with the values of the join's right input. Numbers
+// and times are converted directly. Other types are ranked: the right input's value of rank i maps to 2i+1, and a value between two such values maps to
+// the even number between them.
 type scale struct {
 	values arrow.Array // of the right side; nil: values are not ranked
 	ranked []int32     // a row of each distinct value, in ascending order
 }
 
-// newScale returns the scale for values without NULLs.
+// newScale returns the scale for the given values of the right input, which must not contain NULLs.
 func newScale(values arrow.Array) scale {
 	switch a := values.(type) {
 	case *array.Int8, *array.Int16, *array.Int32, *array.Int64, *array.Date32, *array.Float32, *array.Float64:
@@ -45,7 +46,8 @@ func comparer(a, b arrow.Array) func(i, j int32) int {
 	return func(i, j int32) int { return vec.Compare(a, int(i), b, int(j)) }
 }
 
-// numbers returns the numbers of the values of a. Those of NULLs are undefined. It uses the memory of to.
+// numbers maps each value of the Arrow array a to its number on the scale. The result for a NULL is undefined. It reuses the memory of its second
+// argument.
 func (s scale) numbers(a arrow.Array, to []int64) []int64 {
 	to = vec.Sized(to, a.Len())
 	if s.values != nil {
@@ -87,7 +89,8 @@ func widen[T ~int8 | ~int16 | ~int32](to []int64, values []T) {
 	}
 }
 
-// orderFloats gives NaN the largest number, and both zeros the same one.
+// orderFloats maps floating-point values to integers with the same ordering. NaN is ordered after all other values, and 0 and -0 map to the same
+// integer.
 func orderFloats[T float32 | float64](to []int64, values []T) {
 	for i, v := range values {
 		switch n := int64(math.Float64bits(math.Abs(float64(v)))); {

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// search lists the candidate pairs of one left batch in one index, a part at a time.
+// search enumerates the candidate pairs that one index yields for one left batch. It returns them incrementally.
 type search struct {
 	index  *index
 	spans  []span  // the candidates that have not been listed
@@ -27,7 +27,7 @@ type search struct {
 	lastRow []int32
 }
 
-// span is a range of candidates for a left row, given as positions in the order of a key index.
+// span is a range of candidate right rows for one left row. from and to are positions in keyIndex.order.
 type span struct{ row, from, to int32 }
 
 // findKeys sets ids to the key number of each row of rec.
@@ -42,7 +42,7 @@ func (s *search) findKeys(env *op.Env, keys keyPairs, x *keyIndex, rec arrow.Rec
 	return nil
 }
 
-// begin finds the candidates of the rows of rec in x, the index of l. decided is as for list.
+// begin starts a search by finding the candidates for the rows of rec in x, which is the index for lookup l. See search.list for the meaning of decided.
 func (s *search) begin(env *op.Env, l *lookup, x *index, rec arrow.Record, decided []uint8) error {
 	s.index, s.spans, s.floors, s.at, s.kept, s.quota = x, s.spans[:0], s.floors[:0], 0, 0, 1
 	if x.keys == nil {
@@ -126,7 +126,7 @@ func (s *search) findSpans(env *op.Env, l *lookup, rec arrow.Record) error {
 	return nil
 }
 
-// findLimits sets limits to those of b for each row of rec, and drops the spans of rows for which it is NULL.
+// findLimits sets s.limits to the limit that the bound b imposes for each row of rec. It drops the spans of rows for which the limit is NULL.
 func (s *search) findLimits(env *op.Env, numbers scale, b bound, rec arrow.Record) error {
 	a, err := expr.EvalArray(env.Funcs, b.left, rec)
 	if err != nil {
@@ -146,10 +146,11 @@ func (s *search) done() bool { return len(s.spans) == 0 }
 // pairs holds candidate pairs: rows of the left batch and of the build side.
 type pairs struct{ left, right []int32 }
 
-// list appends candidates to out until it has want of them, or a round ends.
+// list appends candidate pairs to out. It stops when out holds the number of pairs given by want, or at the end of a round, which is one pass over all
+// spans.
 //
-// If decided is not nil, one match is enough for a left row, and rows with a state other than 0 have one. Rounds then take a few candidates of
-// each row, more each time. If open is not nil, one match is enough for a right row.
+// If decided is not nil, one match per left row is enough, and a nonzero element of decided marks a row that already has a match. Each round then takes
+// only a few candidates per row, more in each later round. If open is not nil, one match per right row is enough.
 func (s *search) list(out *pairs, want int, decided []uint8, open *openRows) {
 	for s.at < len(s.spans) && len(out.left) < want {
 		sp, room := &s.spans[s.at], int32(want-len(out.left))
@@ -204,7 +205,8 @@ func (s *search) take(out *pairs, sp *span, n int32, open *openRows) {
 	}
 }
 
-// openRows finds the positions of an index whose rows have no match yet. It skips over each matched row about once.
+// openRows finds the positions in an index whose right rows have no match yet. It remembers runs of matched rows, so that it visits each of them only
+// about once.
 type openRows struct {
 	matched []bool  // per right row
 	skip    []int32 // per position: how many positions, starting there, are known to be matched

@@ -14,8 +14,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// setOp computes INTERSECT and EXCEPT. It counts the distinct rows of the right input, and then decides for each row of the left one. If
-// the table does not fit in memory, both inputs are split by the hash of their rows.
+// setOp computes INTERSECT and EXCEPT. It counts the occurrences of each distinct right row in a hash table, and then looks up each left row to decide
+// whether to return it. If the table does not fit in memory, both inputs are spilled, partitioned by the hash of their rows.
 type setOp struct {
 	env         *op.Env
 	schema      *arrow.Schema
@@ -34,7 +34,7 @@ type setOp struct {
 	spilled *op.SpilledParts // nil: the table fits in memory
 }
 
-// seen marks rows that have been decided, if the result has no duplicates.
+// seen is the value in setOp.counts for a row that has already been handled. It is used only without ALL, where the result has no duplicates.
 const seen = -1
 
 // NewSetOp returns the operator of a SetOp node: INTERSECT or EXCEPT.
@@ -61,7 +61,7 @@ func openSetOp(env *op.Env, schema *arrow.Schema, left, right op.Operator, excep
 
 func (s *setOp) Schema() *arrow.Schema { return s.schema }
 
-// insert numbers the rows of rec and adds new ones. It returns the new rows.
+// insert adds the rows of rec to the hash table and stores their numbers in s.ids. It returns the indexes of the rows that were new.
 func (s *setOp) insert(rec arrow.Record) ([]int32, error) {
 	n := int(rec.NumRows())
 	s.ids = vec.Zeroed(s.ids, n)
@@ -147,7 +147,7 @@ func (s *setOp) spillLeft(ctx context.Context) error {
 	return op.Drain(ctx, s.left, func(rec arrow.Record) error { return s.spillRows(0, rec) })
 }
 
-// spillRows writes rec, a batch of the given input, to the parts.
+// spillRows writes rec, a batch of the given input, to the spilled partitions.
 func (s *setOp) spillRows(input int, rec arrow.Record) error {
 	keys := make([]expr.Expr, rec.NumCols())
 	for i := range keys {
@@ -220,7 +220,8 @@ func (s *setOp) filterLeft(ctx context.Context, rec arrow.Record) (arrow.Record,
 	return out, err
 }
 
-// isInResult reports whether a left row is in the result. id is its number, or -1 if it is not on the right.
+// isInResult reports whether a left row belongs to the result. id is the row's number in the hash table, or -1 if the right input does not contain the
+// row.
 func (s *setOp) isInResult(id int32) bool {
 	if id < 0 {
 		return s.except

@@ -16,7 +16,7 @@ import (
 // A right input that does not fit in memory is joined in one of two ways. If it has keys, both inputs are split by their hashes and joined part
 // by part. If it has none, or if most rows of a part have the same key, it is read in chunks, and the left input is read again for each chunk.
 
-// The inputs of the spilled parts.
+// These constants identify the two inputs of a join in op.SpilledParts.
 const (
 	leftInput = iota
 	rightInput
@@ -41,7 +41,8 @@ func (j *join) start(ctx context.Context) (err error) {
 	return j.pushFilters()
 }
 
-// sharedRight is the right input of a broadcast join, as the first task has read it. If it is empty, each task must read the input in chunks.
+// sharedRight is the right input of a broadcast join, read by the first task and shared with the others. The zero value means that nothing could be
+// shared, so each task must read the input itself in chunks.
 type sharedRight struct {
 	table     *buildSide
 	parts     []*op.SpillFile
@@ -52,7 +53,8 @@ type sharedRight struct {
 // sharedKey is the key of a sharedRight in Env.Shared.
 type sharedKey struct{ node uint32 }
 
-// shareRight lets one task build the table, or split the rows into parts, for all tasks of the query in this process.
+// shareRight reads the right input of a broadcast join once for all tasks of the query in this process. One task builds the table, or spills the rows to
+// partitions, and the others use the result.
 func (j *join) shareRight(ctx context.Context) error {
 	read := func() (_ any, err error) {
 		if err := j.readRight(ctx); err != nil || j.chunks != nil {
@@ -87,17 +89,18 @@ func cancelled(err error) bool {
 	return err != nil && (errors.Is(err, context.Canceled) || diag.KindOf(err) == diag.Cancelled)
 }
 
-// maxFilterRows is the maximum number of right rows for a key filter. With more rows, the filter would cost more than it saves.
+// maxFilterRows is the maximum number of right rows for a KEY_FILTER join. With more rows, the filtering would cost more than it saves.
 const maxFilterRows = 1 << 21
 
-// chunkPart sets the minimum size of a chunk as a fraction of the query's memory, regardless of what other operators use. The run time grows with the
-// number of chunks.
+// chunkPart sets the minimum size of a chunk of the right input: a chunk may always use 1/chunkPart of the query's memory, regardless of what other
+// operators use. Small chunks are avoided because the run time grows with the number of chunks.
 const chunkPart = 4
 
 // searchBytes is the approximate memory per row needed while a search index is being built.
 const searchBytes = 80
 
-// readRight reads the right input into the table. If it does not fit, it spills all of it, or reads only the next chunk.
+// readRight reads the right input into j.table. If the input does not fit in memory, readRight either spills all of it to partitions or reads only the
+// next chunk.
 func (j *join) readRight(ctx context.Context) error {
 	var recs []arrow.Record
 	defer func() { vec.ReleaseRecords(recs) }()
@@ -140,12 +143,13 @@ func (j *join) readRight(ctx context.Context) error {
 	return err
 }
 
-// canSplit reports whether parts with equal key hashes can be joined without knowledge of other parts, and whether they would be smaller.
+// canSplit reports whether the join can be partitioned by key hash. That requires that each partition can be joined independently of the others, and
+// that partitioning would make the inputs smaller.
 func (j *join) canSplit() bool {
 	return len(j.base.keys.left) > 0 && j.unknown == nil && j.depth < op.MaxSpillDepth
 }
 
-// splitRight spills recs, which it takes over, and the rest of the right input.
+// splitRight spills recs and the rest of the right input to partitions. It takes ownership of recs.
 func (j *join) splitRight(ctx context.Context, recs []arrow.Record) (err error) {
 	if j.wholeRight == nil {
 		j.wholeRight = &buildSummary{hasRows: true}
@@ -179,7 +183,8 @@ func (j *join) newParts() *op.SpilledParts {
 	return op.NewSpilledParts(j.env, j.depth, j.openPart, j.left.Schema(), j.right.Schema())
 }
 
-// openPart returns the join of one part. A part with most of the rows has one frequent key, and is not split again.
+// openPart returns the join operator for one spilled partition. A partition that holds most of the right rows is assumed to be dominated by one key, and
+// is not split again.
 func (j *join) openPart(inputs []op.Operator) op.Operator {
 	part := &join{env: j.env, node: j.node, schema: j.schema, joinSpec: j.joinSpec, depth: j.depth + 1, left: inputs[leftInput], right: inputs[rightInput]}
 	if f, ok := part.right.(*op.SpillFile); ok && f.Rows() > j.spilled.Rows(rightInput)/4*3 {
@@ -226,7 +231,7 @@ func (j *join) nextChunk(ctx context.Context) error {
 	return j.rewindLeft()
 }
 
-// recall marks those of the next left rows that earlier chunks have matched.
+// recall initializes the match states of the next left rows, marking the rows that found a match in an earlier chunk of the right input.
 func (c *chunks) recall(states []uint8) {
 	if c == nil || c.at == len(c.states) {
 		return

@@ -42,7 +42,7 @@ func (a analyzer) substringOf(call *expr.Call) *substring {
 	return &substring{text, a.overRight(part), name == "like"}
 }
 
-// positionFound returns f for the conditions f > 0 and f <> 0.
+// positionFound returns the function call f if call has the form f > 0 or f <> 0.
 func positionFound(call *expr.Call) (*expr.Call, bool) {
 	if call.Name != ">" && call.Name != "<>" {
 		return nil, false
@@ -52,7 +52,7 @@ func positionFound(call *expr.Call) (*expr.Call, bool) {
 	return f, isCall && isLiteral && zero.Value.IsValid(0) && datatype.Text(zero.Value, 0) == "0"
 }
 
-// longestLiteral returns the longest part of a pattern of LIKE without wildcards and escape characters.
+// longestLiteral returns the longest substring of a LIKE pattern that contains no wildcard or escape character.
 func longestLiteral(pattern string) (longest string) {
 	for part := range strings.FieldsFuncSeq(pattern, func(r rune) bool { return r == '%' || r == '_' || r == '\\' }) {
 		if len(part) > len(longest) {
@@ -65,8 +65,8 @@ func longestLiteral(pattern string) (longest string) {
 // gram is the length in bytes of the n-grams that literals are indexed by. Shorter literals are candidates for all strings.
 const gram = 3
 
-// literalIndex finds which of many literals a string contains, in one pass over it. Each literal is filed under one of its trigrams, the one
-// with the fewest literals so far.
+// literalIndex finds which of many literals occur in a string, in one pass over the string. Each literal is indexed by one of its trigrams: the trigram
+// that had the fewest literals when the literal was added.
 type literalIndex struct {
 	literals []literal
 	heads    []int32 // by the hash of a trigram: its first literal plus one; 0: none
@@ -74,7 +74,7 @@ type literalIndex struct {
 	short    []span // the rows with shorter literals
 }
 
-// literal is a string, and the rows that have it.
+// literal is an entry of a literalIndex. It holds a string to search for and the range of right rows that have this string.
 type literal struct {
 	text     string
 	at       int32 // where its trigram begins
@@ -82,7 +82,8 @@ type literal struct {
 	from, to int32 // positions in the order of the key index
 }
 
-// literalKeys returns the literal of each of parts, which has no NULLs.
+// literalKeys returns the string to search for in each row, given the values of s.part. For a LIKE pattern, that is its longest literal. parts must not
+// contain NULLs.
 func (s *substring) literalKeys(b *array.StringBuilder, parts arrow.Array) arrow.Array {
 	for i := range parts.Len() {
 		text := parts.(*array.String).Value(i)
@@ -127,7 +128,8 @@ func (l *literalIndex) slot(text string, at int) uint32 {
 
 func (l *literalIndex) hash(trigram uint32) uint32 { return trigram * 0x9e3779b1 >> (l.shift & 31) }
 
-// find appends the spans of the literals that each of texts contains. lastRow holds, per literal, the last row that contained it, plus one.
+// find searches each string in texts for the indexed literals, and appends a span of candidate right rows for each literal found. To avoid duplicates,
+// lastRow records for each literal the last row that contained it, plus one.
 func (l *literalIndex) find(spans []span, texts *array.String, lastRow []int32) []span {
 	for row := range int32(texts.Len()) {
 		if texts.IsNull(int(row)) {

@@ -54,7 +54,8 @@ func NewGenerate(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, er
 	return g, err
 }
 
-// Next returns selections of the input, so that its columns are repeated only if they are read.
+// Next returns the next batch. The input columns in it are row selections (vec.Selection), so their values are copied for each generated row only if
+// they are read.
 func (g *generate) Next(ctx context.Context) (arrow.Record, error) {
 	if g.made == nil {
 		rec, err := g.Map(ctx, g.expand)
@@ -141,7 +142,7 @@ func (g *generate) expand(rec arrow.Record) (arrow.Record, error) {
 	return out, nil
 }
 
-// addCycle appends a column that repeats the values of a. It takes over a.
+// addCycle appends a column to out that repeats the values of the Arrow array a cyclically. It takes ownership of a.
 func (g *generate) addCycle(out *vec.Selection, a arrow.Array) {
 	defer a.Release()
 	g.cycle = vec.Sized(g.cycle, int(out.NumRows()))
@@ -154,7 +155,7 @@ func (g *generate) addCycle(out *vec.Selection, a arrow.Array) {
 	out.AddRows(a, g.cycle)
 }
 
-// longestRow returns a positive number of bytes that no row of rec exceeds.
+// longestRow returns an upper bound on the size in bytes of any row of rec. The result is at least 1.
 func longestRow(rec arrow.Record) int64 {
 	size := int64(1)
 	for i := range int(rec.NumCols()) {
@@ -178,7 +179,8 @@ func mostRepeats(rows []int32) int64 {
 	return int64(most)
 }
 
-// withEmpty adds a row of NULLs for each input row without results. idx has the index of each result, -1 for NULLs.
+// withEmpty implements LATERAL VIEW OUTER by adding an output row for each of the n input rows that generated none. rows holds the input row of each
+// generated row. For each output row, out holds its input row, and idx holds the index of the generated row, or -1 for a row of NULLs.
 func withEmpty(rows []int32, n int) (out, idx []int32) {
 	next := 0
 	for i := range int32(n) {

@@ -35,7 +35,7 @@ func NewProject(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, err
 	return &project{mapper, es, onlyColumns(es, in.Schema(), schema)}, nil
 }
 
-// onlyColumns returns the input columns of a projection that computes nothing, else nil.
+// onlyColumns returns the input column index of each expression if the projection only selects columns. Otherwise it returns nil.
 func onlyColumns(es []expr.Expr, in, out *arrow.Schema) (columns []int) {
 	if len(es) != out.NumFields() {
 		return nil

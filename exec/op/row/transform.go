@@ -108,7 +108,7 @@ func delimiter(format map[string]string) byte {
 	return '\t'
 }
 
-// waitDelay is how long to wait for output after the command has ended: its children may still hold it open.
+// waitDelay is how long to wait for more output after the command has exited. Its child processes may still hold the pipe open.
 const waitDelay = 5 * time.Second
 
 func (t *transform) start(ctx context.Context) error {
@@ -144,7 +144,8 @@ func (t *transform) start(ctx context.Context) error {
 	return nil
 }
 
-// output reads the command's standard output. A task that has to yield stops reading, and so the command soon waits too.
+// output reads the command's standard output. While the task yields its execution slot it does not read, so the pipe fills up and the command soon
+// blocks too.
 type output struct {
 	pipe io.Reader
 	slot *slots.Slot
@@ -192,7 +193,7 @@ func (t *transform) feed(ctx context.Context, to io.Writer) error {
 	return err
 }
 
-// appendField appends value i of a without line breaks. w is nil for values that are not nested.
+// appendField appends value i of the Arrow array a as a field, replacing line breaks with spaces. w is nil if the type is not nested.
 func (w *nestedWriter) appendField(line []byte, a arrow.Array, i int) ([]byte, error) {
 	if vec.IsNull(a, i) {
 		return append(line, '\\', 'N'), nil

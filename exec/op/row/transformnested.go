@@ -12,7 +12,8 @@ import (
 	"github.com/winnowdb/winnow/exec/serde"
 )
 
-// nestedTable returns a table of one nested column, with the delimiters of the transform's lines.
+// nestedTable returns a delimited-text table with a single column of the nested type t. It uses the same delimiters as the lines exchanged with the
+// command.
 func nestedTable(t arrow.DataType, props map[string]string) (*serde.Table, error) {
 	format, err := serde.Lookup("delimited")
 	if err != nil {

@@ -39,7 +39,8 @@ func (b badData) cause() string {
 // isError reports whether a bad record or value is an error.
 func (b badData) isError() bool { return b.strict || b.badRecords }
 
-// fault describes the first problem counted in cols that is an error, or returns "". names are the names of the columns.
+// fault returns a description of the first decoding problem counted in cols that the policy treats as an error, or "" if there is none. names holds the
+// column names.
 func (b badData) fault(cols *colbuf.Columns, names []string) string {
 	if !b.strict {
 		if cols.Counts.BadRows > 0 {
@@ -67,8 +68,8 @@ func (b badData) fault(cols *colbuf.Columns, names []string) string {
 	return ""
 }
 
-// damaged returns err, unless err reports a damaged file and the table tolerates such files. In that case it adds a warning. kept describes the part of
-// the file that was read.
+// damaged applies the table's on_bad_file policy to err. If err reports a damaged file and the table tolerates such files, it adds a warning and returns
+// nil. Otherwise it returns err. kept is text for the warning that says how much of the file was read.
 func (b badData) damaged(err error, kept string, counters *op.Counters) error {
 	if diag.KindOf(err) != diag.BadFile || b.onBadFile != "salvage" && b.onBadFile != "skip" {
 		return err

@@ -26,10 +26,10 @@ type buffers struct {
 	reader     *textfile.Reader
 }
 
-// buffersKey is the key of a scan's free list in Env.Shared.
+// buffersKey is the key in Env.Shared of a scan's pool of reusable buffers.
 type buffersKey struct{ scanID uint32 }
 
-// idleBuffers returns the free list of the scan.
+// idleBuffers returns the scan's pool of reusable buffers.
 func (s *scan) idleBuffers() *sync.Pool { return s.env.Shared.Pool(buffersKey{s.spec.ScanId}) }
 
 // acquireBuffers reuses the buffers of an earlier task. It returns false if there are none.

@@ -11,13 +11,13 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// cachedFile is a range whose columns are read from the cache.
+// cachedFile holds the state of a file range whose columns are read from the column cache.
 type cachedFile struct {
 	found   *winnowpb.Findings // of the scan that stored it
 	columns []*diskcache.Blocks
 }
 
-// openCached opens f in the cache. It returns false if the cache does not contain everything that the scan needs.
+// openCached opens f for reading from the column cache. It returns false if the cache does not contain everything that the scan needs.
 func (s *scan) openCached(f *openFile) bool {
 	if !s.caching.GetAgain() && IsPlainLocal(f.rng) || !s.cache.has(f.rng) {
 		return false
@@ -36,7 +36,8 @@ func (s *scan) openCached(f *openFile) bool {
 	return true
 }
 
-// findings returns the cached findings about the records of f, or nil if they are damaged. It must directly follow a call of has(f).
+// findings returns the cached row counts and warnings (Findings) for the range f, or nil if the cache entry is damaged. It must be called directly after
+// c.has(f).
 func (c *columnCache) findings(f *winnowpb.FileRange) *winnowpb.Findings {
 	found := &winnowpb.Findings{}
 	b, err := c.entries[c.records()].Blocks(c.member(c.records(), f)).Next()

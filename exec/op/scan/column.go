@@ -15,7 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// column returns output column i of a batch. Its values come from the data, from the position of the record, or from the file.
+// column returns output column i of a batch. The values come from the decoded data, from the record itself (its offset or text), or from a per-file
+// value such as a partition column.
 func (s *scan) column(i int, c *winnowpb.ScanColumn, data []arrow.Array, rows int) (arrow.Array, error) {
 	t := s.schema.Field(i).Type
 	switch c.Source {
@@ -48,8 +49,8 @@ func (s *scan) column(i int, c *winnowpb.ScanColumn, data []arrow.Array, rows in
 	return vec.Take(s.env.Mem, values, idx), nil
 }
 
-// sameValues reports whether the open file has the same values as the previous one in all columns with one value per file. Batches of such
-// files are cheaper to group.
+// sameValues reports whether the open file and the previous file agree in all per-file columns, such as partition columns. A batch in which those
+// columns are constant is cheaper to group.
 func (s *scan) sameValues() bool {
 	before := s.runs[len(s.runs)-1].file
 	for i, c := range s.spec.Columns {
@@ -66,7 +67,8 @@ func (s *scan) sameValues() bool {
 	return true
 }
 
-// constantText returns a column with value r for all rows of run r. If all runs have the same string, batches share the memory.
+// constantText returns a per-file string column for the current batch. values holds one string for each run of rows in s.runs. If all those strings are
+// equal, the array's memory is shared between batches.
 func (s *scan) constantText(column int, values *array.String, rows int) arrow.Array {
 	text := values.Value(0)
 	for r := range values.Len() {
@@ -85,7 +87,7 @@ func (s *scan) constantText(column int, values *array.String, rows int) arrow.Ar
 	return array.NewSlice(known, 0, int64(rows))
 }
 
-// repeatTexts returns value r for each row of run r.
+// repeatTexts returns an Arrow array in which string r of values is repeated once for each row of runs[r].
 func repeatTexts(values *array.String, runs []fileRun) *array.String {
 	rows, size := 0, 0
 	for r, run := range runs {
@@ -110,7 +112,7 @@ func repeatTexts(values *array.String, runs []fileRun) *array.String {
 	return array.NewStringData(d)
 }
 
-// FileValues returns the values that a column with one value per file has in each of the files.
+// FileValues returns the value of a per-file column, such as a partition column, for each of the files.
 func FileValues(c *winnowpb.ScanColumn, files []*winnowpb.FileRange, t arrow.DataType) (arrow.Array, error) {
 	texts := make([]*string, len(files))
 	for i, f := range files {

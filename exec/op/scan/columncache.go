@@ -13,10 +13,11 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// columnCache finds the decoded columns of a scan in the cache, and stores them there.
+// columnCache reads the decoded columns of a scan from the disk cache, and writes them to it.
 //
-// A pack of ranges has one entry for each decoded column, and one for the findings about the records. Each range is a member of these entries. A
-// block of a column contains the oddities of some rows and then their values.
+// File ranges are cached in groups called packs. A pack has one cache entry for each decoded column, and one for the row counts and warnings (Findings).
+// Each range is a member of all these entries. Each block of a column covers some rows, and contains their decoding anomalies (colbuf.Oddity) followed
+// by their values.
 type columnCache struct {
 	store *diskcache.Cache // nil: the scan uses none
 	table string
@@ -33,7 +34,7 @@ type columnCache struct {
 // usedKey is the key of columnCache.used in Env.Shared.
 type usedKey struct{}
 
-// newColumnCache returns the cache of a scan. It has no store if the scan cannot use one.
+// newColumnCache returns the column cache for a scan. If the scan cannot use the cache, the store field of the result is nil.
 func newColumnCache(store *diskcache.Cache, spec *winnowpb.Scan, need serde.Need) columnCache {
 	if store == nil || serde.IsParquet(spec.Format) || slices.ContainsFunc(spec.Columns, isRecordColumn) {
 		return columnCache{}
@@ -51,7 +52,8 @@ func newColumnCache(store *diskcache.Cache, spec *winnowpb.Scan, need serde.Need
 	return c
 }
 
-// noticesKeys reports whether a scan looks for keys that are not columns. Such a scan cannot use the cache entries of scans that do not look for them.
+// noticesKeys reports whether a scan checks its records for keys that have no column in the table. Such a scan cannot use cache entries written by scans
+// that do not check.
 func noticesKeys(spec *winnowpb.Scan) bool {
 	f, err := serde.Lookup(spec.Format)
 	return err == nil && f.Name != "csv" && f.Name != "delimited" && property.Exact.Get(spec.Properties) && readsAllColumns(spec)
@@ -69,14 +71,14 @@ func (c *columnCache) share(env *op.Env) error {
 // covers reports whether the columns of f can be cached.
 func (c *columnCache) covers(f *winnowpb.FileRange) bool { return c.store != nil && f.Pack != 0 }
 
-// records returns the index of the entry about records.
+// records returns the index of the cache entry that holds the row counts and warnings (Findings). It follows the entries of the columns.
 func (c *columnCache) records() int { return len(c.sums) - 1 }
 
 func (c *columnCache) key(i int) diskcache.Key {
 	return diskcache.Key{Table: c.table, Kind: diskcache.Columns, Sum: c.sums[i], Pack: c.pack}
 }
 
-// open opens the entries of a pack.
+// open opens the cache entries of a pack, which is a group of file ranges that are cached together.
 func (c *columnCache) open(pack uint64) {
 	if pack == c.pack {
 		return
@@ -102,7 +104,8 @@ func (c *columnCache) has(f *winnowpb.FileRange) bool {
 	return true
 }
 
-// member returns the member of entry i for f. The findings of a scan that only counts have a separate version, which only such scans accept.
+// member returns the name and version under which the range f is stored in cache entry i. A scan that only counts rows collects less complete findings,
+// so it stores them under a separate version that only such scans accept.
 func (c *columnCache) member(i int, f *winnowpb.FileRange) diskcache.Member {
 	m := Member(f)
 	if c.onlyCounts && !c.entries[i].Has(m) {
@@ -111,7 +114,7 @@ func (c *columnCache) member(i int, f *winnowpb.FileRange) diskcache.Member {
 	return m
 }
 
-// lost closes the cache entry i, which is damaged, so that the following files are stored again.
+// lost closes cache entry i after it was found to be damaged, so that the remaining files are written to the cache again.
 func (c *columnCache) lost(i int) {
 	c.entries[i].Close()
 	c.entries[i] = nil
@@ -126,11 +129,12 @@ func (c *columnCache) missing(files []*winnowpb.FileRange) []*winnowpb.FileRange
 	return slices.DeleteFunc(slices.Clone(files), c.has)
 }
 
-// hasRoom reports whether the query may store more. A query uses at most half of the cache, so that one large scan does not evict everything and a
-// repeat of the scan still finds that half.
+// hasRoom reports whether the query may write more data to the cache. A query uses at most half of the cache, so that one large scan does not evict
+// everything, and a repeat of that scan still finds the part that was stored.
 func (c *columnCache) hasRoom() bool { return c.used.Load() < c.store.Limit()/2 }
 
-// begin starts a member for f in each entry that lacks it, and returns their writers; nil for the others.
+// begin starts writing the range f to each cache entry that does not contain it yet. It appends one writer per entry to its last argument and returns
+// the result. The writer is nil for an entry that already contains f.
 func (c *columnCache) begin(f *winnowpb.FileRange, into []*diskcache.Writer) []*diskcache.Writer {
 	c.open(f.Pack)
 	for i, e := range c.entries {

@@ -58,7 +58,8 @@ func newColumnMap(spec *winnowpb.Scan, schema *arrow.Schema) (columnMap, error) 
 	return m, nil
 }
 
-// isMapKey reports whether an output column of type out is the value of one key of data column c, a map.
+// isMapKey reports whether the scan column c selects the value of a single key from a map column. declared is the declared type of the data column, and
+// out is the type of the output column.
 func isMapKey(c *winnowpb.ScanColumn, declared string, out arrow.DataType) (bool, error) {
 	if len(c.Path) != 1 {
 		return false, nil
@@ -71,7 +72,8 @@ func isMapKey(c *winnowpb.ScanColumn, declared string, out arrow.DataType) (bool
 	return isMap && datatype.Equal(m.ItemType(), out), nil
 }
 
-// wholeColumn returns the table column number of output column i. It returns false if output column i is not a whole data column.
+// wholeColumn returns the index in the table of the data column that output column i returns. It returns false if the output column is not a data
+// column, or is only one key of a map.
 func (m *columnMap) wholeColumn(i int) (int, bool) {
 	if i >= len(m.from) || m.from[i].decoded < 0 || m.from[i].mapKey >= 0 {
 		return 0, false

@@ -22,8 +22,8 @@ func (s *scan) PushFilter(column int, f *op.DynamicFilter) error {
 	return nil
 }
 
-// addRowFilter makes the decoder test an output column against keys, if it can. Nothing may have been read yet. Filters of lower joins come
-// later but are tested first, since they exclude more rows.
+// addRowFilter makes the decoder drop rows whose value in the given output column is not in keys, if the decoder supports that. It must be called before
+// any row is read. Filters from joins lower in the plan arrive later but are tested first, since they exclude more rows.
 func (s *scan) addRowFilter(column int, keys *colbuf.KeySet) error {
 	data, ok := s.columns.wholeColumn(column)
 	if !ok {

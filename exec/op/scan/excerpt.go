@@ -28,8 +28,8 @@ func OpenFormat(scan *winnowpb.Scan) (*serde.Table, error) {
 	return format.Open(spec)
 }
 
-// openExcerpt is open for a range that carries its own text. The start of the file is read first, as for the file itself, because its header may define
-// the fields. The records in that start are dropped.
+// openExcerpt opens a range whose text is included in the range itself (an excerpt) instead of being read from the store. The excerpt also carries the
+// beginning of the file, which is read first because its header may define the fields. The records in that beginning are dropped.
 func (s *scan) openExcerpt(ctx context.Context, f *openFile) error {
 	e, name := f.rng.Excerpt, textfile.UncompressedName(f.rng.Path) // the text is not compressed any more
 	start, err := s.table.OpenInput(name, bytes.NewReader(e.Start), func(string) {})
@@ -55,8 +55,9 @@ func (s *scan) openExcerpt(ctx context.Context, f *openFile) error {
 	return s.begin(f, f.input, records)
 }
 
-// ofExcerpt returns the part of a chunk that belongs to the records of an excerpt, with its offset in the file; false if there is none. A record that
-// begins in the file's start and continues past it is decoded whole, and has an offset before that of the excerpt.
+// ofExcerpt removes from c the records that belong to the beginning of the file rather than to the excerpt, and converts the chunk's offset to an offset
+// in the file. It returns false if nothing remains. A record that starts in the beginning of the file and continues into the excerpt is kept whole; its
+// offset is then less than that of the excerpt.
 func (f *openFile) ofExcerpt(c textfile.Chunk, framing textfile.Framing) (textfile.Chunk, bool) {
 	for c.Offset < f.dropped {
 		rec, n := c.Data, len(c.Data)

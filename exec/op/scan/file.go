@@ -52,7 +52,7 @@ type openFile struct {
 	skip      int64 // number of next rows that the cache has already provided
 }
 
-// openNext opens the next range in which records begin. It returns false if there is none.
+// openNext opens the next file range that has records to read. It returns false if there is none.
 func (s *scan) openNext(ctx context.Context) (bool, error) {
 	if err := s.files.prefetch(ctx, s.env.Set, &s.cache, s.spec.Limit > 0 || s.env.Task.GetStage().GetLimited()); err != nil {
 		return false, err
@@ -74,7 +74,7 @@ func (s *scan) openNext(ctx context.Context) (bool, error) {
 	}
 }
 
-// open opens rng. It leaves s.file nil if the range has no records to read, because the file can only be read as a whole.
+// open opens rng. It leaves s.file nil if there is nothing to read, which happens if the file cannot be split and rng is not its first range.
 func (s *scan) open(ctx context.Context, rng *winnowpb.FileRange) error {
 	f := &openFile{rng: rng, stats: &winnowpb.Stats{}, found: &winnowpb.Findings{}}
 	if rng.Excerpt != nil {
@@ -86,7 +86,7 @@ func (s *scan) open(ctx context.Context, rng *winnowpb.FileRange) error {
 	return s.openStored(ctx, f)
 }
 
-// openStored is open for a range that is read from its store.
+// openStored opens a range for reading from its store rather than from the cache.
 func (s *scan) openStored(ctx context.Context, f *openFile) error {
 	rng := f.rng
 	if err := s.env.Machine.Fault("scan.open"); err != nil {
@@ -156,7 +156,7 @@ func (s *scan) openWhole(f *openFile) (err error) {
 // minReadAhead is the minimum size at which a compressed file gets a goroutine to decompress it.
 const minReadAhead = 1 << 20
 
-// text returns a reader of the file's text. A large compressed file is decompressed ahead while a core is idle.
+// text returns a reader of the file's text. A large compressed file is decompressed in the background whenever a CPU core is idle.
 func (f *openFile) text() io.Reader {
 	if f.input.Compression == "" || f.input.ByBlock || f.rng.Size < minReadAhead {
 		return f.input
@@ -174,7 +174,7 @@ func (s *scan) begin(f *openFile, src io.Reader, rng textfile.Range) error {
 	return s.beginLearning()
 }
 
-// followForm replaces the reader and the decoders if the table has adopted the form of another file.
+// followForm recreates the reader and the decoders if opening a file has changed the table's record framing or field order; see serde.Table.Forms.
 func (s *scan) followForm() (err error) {
 	if s.forms == s.table.Forms {
 		return nil
@@ -207,7 +207,7 @@ func (s *scan) closeFile() {
 	s.env.Counters.RangeDone(f.rng.Length)
 }
 
-// closeStored closes a range that was read from its store, and completes its findings.
+// closeStored closes a range that was read from its store, and finalizes its counts and warnings.
 func (s *scan) closeStored(f *openFile) {
 	mapped := s.mappedBytes(f)
 	f.close()
@@ -289,13 +289,14 @@ func (f *openFile) located(err error) error {
 	return fmt.Errorf("read %s: %w", f.rng.Path, err)
 }
 
-// undividedCache remembers whether the last file can only be read as a whole. The ranges of one file follow each other.
+// undividedCache remembers whether the most recently checked file is unsplittable, that is, can only be read as a whole. One entry is enough, because
+// the ranges of a file are read consecutively.
 type undividedCache struct {
 	path, etag string
 	whole      bool
 }
 
-// undivided reports whether a file can only be read as a whole, judged by its first bytes. Its first range then reads all of it.
+// undivided reports whether a file is unsplittable, judging by its first bytes. The first range of an unsplittable file reads the whole file.
 func (m *undividedCache) undivided(t *serde.Table, r *rangeReader) (bool, error) {
 	if m.path == r.object.Path && m.etag == r.object.ETag {
 		return m.whole, nil
@@ -309,13 +310,15 @@ func (m *undividedCache) undivided(t *serde.Table, r *rangeReader) (bool, error)
 	return whole, nil
 }
 
-// Bytes to read beyond the end of a range: few at first, which is enough for the last record, then more.
+// These constants are the request sizes for reading past the end of a range. The first request includes beyondRange extra bytes, which is usually enough
+// to complete the last record. Further requests read stepBytes.
 const (
 	beyondRange = 64 << 10
 	stepBytes   = 4 << 20
 )
 
-// rangeReader reads an object from an offset and requests no more than needed. It holds the context because Read has none.
+// rangeReader reads an object in a store from a given offset, and requests no more bytes than needed. It stores a context because Read has no context
+// parameter.
 type rangeReader struct {
 	ctx    context.Context
 	env    *op.Env
@@ -374,7 +377,7 @@ func (r *rangeReader) read(p []byte) (int, error) {
 	}
 }
 
-// Close closes the open request.
+// Close closes the current read request, if any.
 func (r *rangeReader) Close() (err error) {
 	if r.cur == nil {
 		return nil

@@ -31,7 +31,7 @@ type fileFilter struct {
 	matchNull bool
 }
 
-// addFilter skips files whose value of a column is not in f.
+// addFilter applies the dynamic filter f to a per-file column, so that files whose value is not in f are skipped.
 func (q *fileQueue) addFilter(column *winnowpb.ScanColumn, t arrow.DataType, f *op.DynamicFilter) error {
 	values, err := f.Values()
 	if values == nil || err != nil {
@@ -85,7 +85,8 @@ func (q *fileQueue) matches(f *winnowpb.FileRange) (bool, error) {
 	return true, nil
 }
 
-// prefetch announces to the store, once, which files will be read. mayStop means that the scan may stop early.
+// prefetch tells the store which files will be read, so that it can read ahead. Only the first call has an effect. mayStop means that the scan may stop
+// early.
 func (q *fileQueue) prefetch(ctx context.Context, set *connectors.Set, cached *columnCache, mayStop bool) error {
 	if q.stopPrefetch != nil {
 		return nil
@@ -116,11 +117,11 @@ func (q *fileQueue) close() {
 	q.at = len(q.ranges)
 }
 
-// rangeOverlap is the minimum number of bytes that a scan reads before its range, to find the end of the preceding record. Announced ranges also end
-// that much earlier, so that each byte is announced once.
+// rangeOverlap is the minimum number of bytes that a scan reads before its range, to find the end of the preceding record. Ranges passed to the store
+// for prefetching also end that much earlier, so that no byte is prefetched twice.
 const rangeOverlap = 16
 
-// Expect announces to the store which files of a split a task in this process will read soon. n is the node of its scan. A store that supports it
+// Expect tells the store that a task in this process will soon read the files of split. n is the task's scan node. A store that supports prefetching
 // reads ahead until ctx ends.
 func Expect(ctx context.Context, set *connectors.Set, store *diskcache.Cache, n *winnowpb.Node, split *winnowpb.Split) {
 	schema, err := op.SchemaOf(n.Schema)
@@ -134,7 +135,7 @@ func Expect(ctx context.Context, set *connectors.Set, store *diskcache.Cache, n 
 	expect(ctx, set, &cached, split.Files, false)
 }
 
-// expect announces the files that are not cached, in their order. few means that the reader may stop early.
+// expect asks the store to prefetch, in order, the files that are not cached. few means that the reader may stop early.
 func expect(ctx context.Context, set *connectors.Set, cached *columnCache, files []*winnowpb.FileRange, few bool) {
 	if len(files) == 0 {
 		return

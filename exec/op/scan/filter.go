@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 )
 
-// pushFilters moves the filters that the decoder can check to the decoder. If bad values are errors, no filter is moved, because every value must be
-// checked.
+// pushFilters pushes down to the decoder the filters that it can evaluate. If bad values are errors, no filter is pushed down, because every value must
+// be checked.
 func (s *scan) pushFilters() error {
 	if s.bad.isError() {
 		return nil
@@ -34,7 +34,7 @@ func (s *scan) pushFilters() error {
 	return nil
 }
 
-// comparisons maps comparisons to the decoder's form, and to its form with both sides swapped.
+// comparisons maps each SQL comparison operator to the decoder's predicate operator, and to the operator to use if the operands are swapped.
 var comparisons = map[string]struct{ op, flipped colbuf.PredicateOp }{
 	"=":  {colbuf.Equal, colbuf.Equal},
 	"<>": {colbuf.NotEqual, colbuf.NotEqual},
@@ -93,7 +93,8 @@ func (s *scan) predicate(f expr.Expr) (p colbuf.Predicate, ok bool, err error) {
 	return p, false, nil
 }
 
-// knownValues returns the values of an IN list without NULLs, which never match. ok is false for lists of several types.
+// knownValues returns the non-NULL values of an IN list as one Arrow array; NULLs never match. It returns false if the values have different types or a
+// nested type, or are all NULL.
 func knownValues(values []arrow.Array) (arrow.Array, bool, error) {
 	var list []arrow.Array
 	for _, v := range values {
@@ -111,7 +112,7 @@ func knownValues(values []arrow.Array) (arrow.Array, bool, error) {
 	return a, err == nil, err
 }
 
-// likeAffix returns a LIKE pattern as a test for a prefix, a suffix, a substring or a whole string. ok is false for other patterns.
+// likeAffix converts a LIKE pattern to a test for a prefix, a suffix, a substring or equality. ok is false if the pattern has any other form.
 func likeAffix(pattern arrow.Array) (op colbuf.PredicateOp, text arrow.Array, ok bool) {
 	p, isText := pattern.(*array.String)
 	if !isText || p.IsNull(0) {

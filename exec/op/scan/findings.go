@@ -125,7 +125,8 @@ func (f *openFile) warn(text string) {
 // bannerLines is the number of lines that may precede the first entry of a log without a warning.
 const bannerLines = 10
 
-// noteStart warns if the first chunk of a log begins with a lot of text that is not a log entry, or if the file contains only such text.
+// noteStart checks the first chunk of a log file. It warns if the chunk begins with a lot of text that is not a log entry, or if the file contains only
+// such text.
 func (f *openFile) noteStart(framing textfile.Framing, c textfile.Chunk) {
 	entries, ok := framing.(textfile.Entries)
 	if !ok || entries.Begins(c.Data) {
@@ -167,7 +168,7 @@ func (f *openFile) noteChunk(c textfile.Chunk) {
 	}
 }
 
-// flushCounts moves the decoder's counts to the open file.
+// flushCounts moves the decoder's counts of bad rows and values to the findings of the open file.
 func (s *scan) flushCounts() {
 	f := s.file
 	if f == nil {

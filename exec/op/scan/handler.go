@@ -58,7 +58,7 @@ func (h *handlerScan) Close() error {
 	return nil
 }
 
-// countMisfits adds the handler's count of bad values in the columns of the scan.
+// countMisfits adds to the task's statistics the bad values that the handler found in the scanned columns.
 func (h *handlerScan) countMisfits() {
 	m, ok := h.rows.(connectors.Misfits)
 	if !ok || h.counted {
@@ -113,7 +113,8 @@ func (h *handlerScan) open(ctx context.Context) error {
 	return nil
 }
 
-// handlerCast returns the cast from a handler's type to a column's type. Handlers use Arrow's own timestamps.
+// handlerCast returns the kernel that casts from a handler's type to a column's type. Timestamps need special treatment, because handlers use Arrow's
+// native timestamp type rather than winnow's.
 func handlerCast(from, to arrow.DataType) (funcs.Kernel, error) {
 	unit, ok := from.(*arrow.TimestampType)
 	if !ok {

@@ -39,7 +39,7 @@ func Identity(spec *winnowpb.Scan) [sha256.Size]byte {
 	return sha256.Sum256(b)
 }
 
-// onlyPlans reports whether a property is known to have no effect on values, so that changing it does not invalidate the caches.
+// onlyPlans reports whether a table property is known to have no effect on decoded values. Changing such a property does not invalidate the caches.
 func onlyPlans(key string) bool {
 	switch key {
 	case "comment", "transient_lastddltime", "last_modified_time", "last_modified_by", "numfiles", "numrows", "totalsize", "rawdatasize":
@@ -48,7 +48,7 @@ func onlyPlans(key string) bool {
 	return strings.HasPrefix(key, property.TimePrefix) || strings.HasPrefix(key, "projection.")
 }
 
-// Member returns the name and the version of a range in cache entries.
+// Member returns the name and version that identify the file range f within a cache entry.
 func Member(f *winnowpb.FileRange) diskcache.Member {
 	var buf [128]byte
 	b := buf[:0]

@@ -14,8 +14,9 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// learning is the state of a scan that also fills the caches for later queries. The scan decodes without predicates until the batch has a block of
-// pending rows. It then stores their columns, adds them to the summaries, and applies the predicates.
+// learning is the state of a scan that also fills the caches for later queries. Such a scan decodes rows without applying its predicates; these rows are
+// called pending. Once there are enough pending rows for a cache block, the scan writes their columns to the cache, adds them to the file summaries, and
+// then applies the predicates.
 type learning struct {
 	on      bool
 	pending int                 // rows at the end of the batch
@@ -34,7 +35,7 @@ const (
 	tinyFile = 64 << 10
 )
 
-// missedKey is the key in Env.Shared of a flag: the scan has read a file in which no row matched.
+// missedKey is the key in Env.Shared of a flag that is set once the scan has read a file in which no row matched.
 type missedKey struct{ scanID uint32 }
 
 // openCaches prepares the use of the column cache and the building of summaries.
@@ -70,9 +71,11 @@ func IsPlainLocal(f *winnowpb.FileRange) bool {
 
 // beginLearning decides what to cache for the file that was just opened.
 //
-// For a compressed or remote file, decoding is a small part of the time, so its columns and statistics are cached on the first read. For a plain local
-// file, decoding is most of the work, and predicates save much of it. Its statistics are built once the query has read a file that statistics would have
-// excluded, and otherwise when the columns are read again. Its columns are cached when they are read again, and only if that saves enough.
+// For a compressed or remote file, decoding is a small part of the total time, so its columns and statistics are cached on the first read.
+//
+// For an uncompressed local file, decoding is most of the work, and predicates save much of it. Statistics for such a file are built only once the query
+// has read a file that statistics would have excluded, or when the same columns are read a second time. Its columns are cached only on a second read,
+// and only if that saves enough work.
 func (s *scan) beginLearning() error {
 	f, l := s.file, &s.learning
 	if s.caching == nil || s.required != nil {
@@ -136,9 +139,9 @@ func (s *scan) beforeChunk() {
 	l.saved.Save(s.cols)
 }
 
-// takeBack is called if a chunk has incremented counts that belong to no column and no row. A query of fewer columns or rows would not see them all, so
-// the file is not cached. If there are predicates, takeBack also restores the batch to the given rows and counts, and returns true: the chunk must be
-// decoded again with the predicates.
+// takeBack is called if decoding a chunk has incremented counters that cannot be attributed to a column and a row. A later query of fewer columns or
+// rows would have different counts, so takeBack stops caching the file. If the scan has predicates, takeBack also rolls the batch back to the given row
+// count and counters and returns true. The caller must then decode the chunk again with the predicates.
 func (s *scan) takeBack(rows int, counts colbuf.Counts) bool {
 	s.dropColumns()
 	if !s.learning.on || len(s.columns.need.Where) == 0 || s.file.skip > 0 {
@@ -152,7 +155,7 @@ func (s *scan) takeBack(rows int, counts colbuf.Counts) bool {
 	return true
 }
 
-// addPending notes that n more rows are pending, and settles them if they are enough for a block.
+// addPending records that n more rows have been decoded without predicates. It calls settle once there are enough such rows for a cache block.
 func (s *scan) addPending(n int) {
 	l := &s.learning
 	if l.pending += n; l.pending >= min(blockRows, s.batchRows()) || s.cols.Bytes()+s.records.bytes()-l.before >= blockBytes {
@@ -160,7 +163,8 @@ func (s *scan) addPending(n int) {
 	}
 }
 
-// settle adds the pending rows to the column cache and the summaries, and then removes the rows that the predicates reject.
+// settle adds the pending rows, which were decoded without predicates, to the column cache and the summaries. It then removes the rows that the
+// predicates reject.
 func (s *scan) settle() {
 	f, l, n := s.file, &s.learning, s.learning.pending
 	if !l.on || n == 0 {
@@ -194,8 +198,8 @@ func (s *scan) settle() {
 	}
 }
 
-// learned finishes the summaries of the open file and marks its cached columns as complete, where applicable. The file was read to its end without an
-// error.
+// learned is called when the open file has been read to its end without an error. It finishes the file's summaries and marks its cached columns as
+// complete, where applicable.
 func (s *scan) learned() {
 	f, l := s.file, &s.learning
 	if f.summarize && !f.misread {
@@ -208,7 +212,7 @@ func (s *scan) learned() {
 	f.complete = len(l.writers) > 0 && !f.partial && !f.misread
 }
 
-// storeFindings ends the members of f, whose findings are complete.
+// storeFindings writes the final counts and warnings of f to the cache, and finishes writing f in each cache entry.
 func (s *scan) storeFindings(f *openFile) {
 	l := &s.learning
 	var err error

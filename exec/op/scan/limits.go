@@ -20,12 +20,13 @@ type limits struct {
 	maxBytes, bytes int64 // decoded
 }
 
-// newLimits returns the limits of a scan. A task checks the bytes of its own scans, the coordinator the sum of all tasks.
+// newLimits returns the limits of a scan. The byte limit is enforced twice: each task checks its own scans, and the coordinator checks the sum over all
+// tasks.
 func newLimits(maxRows int64, session *winnowpb.Session) limits {
 	return limits{maxRows: maxRows, maxBytes: settings.MaxScanBytes.Get(session.GetSettings())}
 }
 
-// batchRows returns n, or fewer rows if the limit allows no more.
+// batchRows returns n, or the number of rows that remain under the row limit if that is smaller.
 func (l *limits) batchRows(n int) int {
 	if l.maxRows > 0 {
 		return int(min(int64(n), l.maxRows-l.rows))
@@ -41,7 +42,7 @@ func (l *limits) addBytes(n int) error {
 	return nil
 }
 
-// cut returns the rows of rec that the limit allows, and whether they are the last ones. It takes over rec.
+// cut truncates rec to the rows that the row limit allows. last reports whether the limit has been reached. cut takes ownership of rec.
 func (l *limits) cut(rec arrow.Record) (out arrow.Record, last bool) {
 	if left := l.maxRows - l.rows; l.maxRows > 0 && rec.NumRows() >= left {
 		out, last = rec.NewSlice(0, left), true

@@ -7,14 +7,15 @@ import (
 	"github.com/winnowdb/winnow/exec/textfile"
 )
 
-// mappedRange is the range of an open file in memory.
+// mappedRange is the memory-mapped range of the open file.
 type mappedRange struct {
 	connectors.Mapping
 	start int64 // offset in the file
 }
 
-// beginVerbatim is begin for a file whose bytes are its text. Copying them costs more than counting their records, so a scan that only counts uses a
-// mapping if the store has one. Other decoders never use a mapping: they rely on bytes that do not change between two passes.
+// beginVerbatim is like begin, but for a file whose bytes need no decompression or conversion. Copying such bytes costs more than counting their
+// records, so a scan that only counts rows memory-maps the file if the store supports that. Other scans never use a mapping, because their decoders make
+// two passes and rely on the bytes not changing in between.
 func (s *scan) beginVerbatim(f *openFile, src io.Reader, rng textfile.Range) error {
 	store, ok := f.raw.store.(connectors.Mapper)
 	if !ok || s.records != nil || !s.table.TakesMapped(s.columns.need) {
@@ -38,7 +39,7 @@ func (s *scan) beginVerbatim(f *openFile, src io.Reader, rng textfile.Range) err
 	return s.begin(f, f.raw, rng)
 }
 
-// mappedBytes returns how many bytes of the mapping of f, the open file, the reader has passed; 0 if it has none.
+// mappedBytes returns the number of memory-mapped bytes of the open file f that the reader has consumed. It returns 0 if f is not mapped.
 func (s *scan) mappedBytes(f *openFile) int64 {
 	if f.mapped == nil {
 		return 0
@@ -49,7 +50,7 @@ func (s *scan) mappedBytes(f *openFile) int64 {
 // mappedChunks is the number of chunks after which a mapped file is checked for changes.
 const mappedChunks = 16
 
-// decodeSeveral repeats decodeNext, at most until the batch is full.
+// decodeSeveral calls decodeNext up to mappedChunks times. It stops early if the batch is full, the file ends or an error occurs.
 func (s *scan) decodeSeveral() (ended, err error) {
 	for range mappedChunks {
 		if ended, err = s.decodeNext(); ended != nil || err != nil || s.cols.Rows() >= s.full() {

@@ -16,7 +16,7 @@ import (
 // This file stops the scan of a table that was inferred from a sample as soon as it finds records that a different definition would read better. The
 // coordinator adds those records to the sample and reruns the query. Users see these errors only if it is too late for a rerun.
 
-// beginsAgain is the hint for a misfit that no option prevents.
+// beginsAgain is the error hint for data that does not fit the inferred schema, in cases where no option can prevent the error.
 const beginsAgain = "write the rows with CREATE TABLE AS or COPY TO, which can restart with the corrected schema"
 
 // readsAllColumns reports whether a scan reads every data column, as for SELECT *.
@@ -30,8 +30,8 @@ func readsAllColumns(spec *winnowpb.Scan) bool {
 	return len(read) == len(spec.DataColumns) && !spec.Named
 }
 
-// checkHeader is called with the names in the header of a file that are not columns. They matter if the scan reads all columns, or one that the file
-// lacks.
+// checkHeader handles the names in a file's header that are not columns of the table. These unknown names matter if the scan reads all columns, or reads
+// a column that the file lacks.
 func (s *scan) checkHeader(f *openFile, unknown []string) error {
 	if len(unknown) == 0 {
 		return nil
@@ -56,8 +56,8 @@ func (s *scan) checkHeader(f *openFile, unknown []string) error {
 	return nil
 }
 
-// checkFit returns an error if the most recently decoded records do not fit the table's definition. before holds the counts from before these records,
-// and rows is their number.
+// checkFit returns an error if the most recently decoded records do not fit the table's inferred schema. before holds the decoder's counts from before
+// these records, and rows is the number of records.
 func (s *scan) checkFit(records []byte, before colbuf.Counts, rows int64) error {
 	f, now := s.file, &s.cols.Counts
 	for i, name := range s.columns.names {
@@ -98,7 +98,7 @@ func (s *scan) misfit(f *openFile, records []byte, what, hint string) error {
 	return err
 }
 
-// hasBadValues reports whether a value that was decoded since the counts were reset has not fit its type.
+// hasBadValues reports whether any value decoded since the counts were last reset was invalid for its column's type.
 func (s *scan) hasBadValues() bool {
 	for i := range s.cols.Cols {
 		if s.cols.BadValues(i) > 0 {

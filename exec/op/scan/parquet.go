@@ -137,7 +137,7 @@ func (p *parquetScan) Next(ctx context.Context) (arrow.Record, error) {
 	return nil, io.EOF
 }
 
-// nextBatch returns the rows of the reader's next batch that pass the row filters; nil if there is none. io.EOF is the end of the range.
+// nextBatch returns the rows of the reader's next batch that pass the row filters, or nil if no row passes. It returns io.EOF at the end of the range.
 func (p *parquetScan) nextBatch() (arrow.Record, error) {
 	if err := p.env.Machine.Fault("scan.read"); err != nil {
 		return nil, err
@@ -167,7 +167,7 @@ func (p *parquetScan) nextBatch() (arrow.Record, error) {
 	return rec, err
 }
 
-// filtered returns the rows of the reader's batch that pass the row filters; nil if there is none.
+// filtered returns the rows of the reader's current batch that pass the row filters, or nil if no row passes.
 func (p *parquetScan) filtered() (arrow.Record, error) {
 	if err := p.checkBatchTimes(); err != nil {
 		return nil, err
@@ -186,7 +186,7 @@ func (p *parquetScan) filtered() (arrow.Record, error) {
 	return out, nil
 }
 
-// addColumn appends the given rows of output column i to out. The strings of a dictionary are not copied.
+// addColumn appends the given rows of output column i to out. Dictionary-encoded strings are referenced rather than copied.
 func (p *parquetScan) addColumn(out *vec.Selection, i int, rows []int32) error {
 	if _, whole := p.columns.wholeColumn(i); whole && !p.env.Plain {
 		source, positions, err := p.open.rows.Selected(p.columns.from[i].decoded, rows)
@@ -204,7 +204,7 @@ func (p *parquetScan) addColumn(out *vec.Selection, i int, rows []int32) error {
 	return err
 }
 
-// nextGroup begins the next row group that can have rows of the result. It returns io.EOF if there is none.
+// nextGroup starts reading the next row group that may contain matching rows. It returns io.EOF if there is none.
 func (p *parquetScan) nextGroup() error {
 	r := p.open
 	for len(r.groups) > 0 {
@@ -301,7 +301,7 @@ func located(rng *winnowpb.FileRange, err error) error {
 // parquetKey is the key of a file's footer in Env.Shared: all ranges of the file share the footer.
 type parquetKey struct{ path, etag string }
 
-// Number of bytes of a column to fetch per request. Each request to a remote store has a high latency.
+// These constants are the number of bytes of a column to fetch per request. Requests to a remote store are larger, because each has a high latency.
 const (
 	nearPiece = 1 << 20
 	farPiece  = 8 << 20
@@ -353,7 +353,7 @@ func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) er
 	return nil
 }
 
-// slowSource is a file whose reader releases its task's slot while it waits.
+// slowSource wraps a Parquet source so that the task releases its execution slot while it waits for I/O.
 type slowSource struct {
 	parquet.Source
 	slot *slots.Slot
@@ -364,7 +364,7 @@ func (s slowSource) OpenRange(off, n int64) (io.ReadCloser, error) {
 	return s.slot.Open(func() (io.ReadCloser, error) { return s.Source.OpenRange(off, n) })
 }
 
-// unfit reports a value of a file that the type of its column cannot hold.
+// unfit reports a value in a file that the column's type cannot represent. It returns an error in strict mode, and adds a warning otherwise.
 func (p *parquetScan) unfit(message string) error {
 	if p.bad.strict {
 		return diag.Errorf(diag.BadValue, "%s", message).WithHint("without %s such values are NULL", p.bad.cause())

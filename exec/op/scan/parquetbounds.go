@@ -39,7 +39,7 @@ func (p *parquetScan) addPredicates() error {
 	return nil
 }
 
-// mayHave reports whether a row group can contain rows that pass all filters, according to the file's statistics about its values.
+// mayHave reports whether a row group may contain rows that pass all filters, judging by the column statistics in the file.
 func (p *parquetScan) mayHave(f *parquet.File, group int) bool {
 	return !slices.ContainsFunc(p.groupFilters, func(g groupFilter) bool { return !g.mayPass(f.Bounds(group, p.want[g.column])) })
 }
@@ -63,7 +63,8 @@ func mayHold(b parquet.Bounds, c colbuf.Predicate) bool {
 	return false
 }
 
-// within reports whether the condition "x how values[i]" can be true for a value x within bounds.
+// within reports whether some value x within the bounds b can satisfy a comparison with values[i]. The parameter how is the comparison operator, with x
+// on its left.
 func within(b parquet.Bounds, how colbuf.PredicateOp, values arrow.Array, i int) bool {
 	if b.Min != nil && !datatype.Equal(b.Min.DataType(), values.DataType()) || b.Max != nil && !datatype.Equal(b.Max.DataType(), values.DataType()) {
 		return true

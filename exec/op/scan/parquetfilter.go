@@ -38,7 +38,8 @@ type rowFilter struct {
 	passing int     // how many do
 }
 
-// A filter that only saves work is paused for restBatches batches after a batch in which it rejected fewer than one of every worthwhile rows.
+// These constants apply to optional filters, which only save work. If such a filter rejects less than 1/worthwhile of the rows of a batch, it is skipped
+// for the next restBatches batches.
 const (
 	worthwhile  = 8
 	restBatches = 7
@@ -139,8 +140,8 @@ func (p *parquetScan) PushTopKey(column int, f op.TopKeyFilter, _ bool) {
 	})
 }
 
-// filterRows returns the subset of rows, indexes in the reader's batch, that passes the row filters. The filter with the lowest cost per rejected row
-// runs first.
+// filterRows returns the subset of rows that passes the row filters. The elements of rows are indexes into the reader's batch. The filter with the
+// lowest cost per rejected row runs first.
 func (p *parquetScan) filterRows(rows []int32) ([]int32, error) {
 	for _, f := range p.rowFilters {
 		f.rank = p.cost(f) * (f.asked + 2) / (f.asked - f.kept + 1)
@@ -166,7 +167,7 @@ func (p *parquetScan) filterRows(rows []int32) ([]int32, error) {
 	return rows, nil
 }
 
-// cost estimates the work of f for a row, in bytes that are decoded.
+// cost estimates the work of applying f to one row. The unit is the cost of decoding one byte.
 func (p *parquetScan) cost(f *rowFilter) float64 {
 	width := 1.0
 	for _, c := range f.columns {
@@ -202,9 +203,9 @@ func (p *parquetScan) apply(f *rowFilter, rows []int32) ([]int32, error) {
 	return kept, nil
 }
 
-// test calls f.test and reports whether it succeeded. The error of a condition may be about a value that the conditions before it would have rejected,
-// as in x <> 0 and 1 / x > y. After an error, the remaining rows are therefore tested with the conditions as written in the query, which raises only
-// real errors.
+// test calls f.test and returns false if it fails with an error. Such an error may be spurious, because an earlier condition in the query might have
+// rejected the offending row, as in x <> 0 and 1 / x > y. After an error, the scan therefore tests the remaining rows with the conditions in their
+// original order, which raises only real errors.
 func (p *parquetScan) test(f *rowFilter, cols []arrow.Array, buf []int32) ([]int32, bool) {
 	passed, err := f.test(cols, buf)
 	if f.failed = err != nil; f.failed {
@@ -213,8 +214,8 @@ func (p *parquetScan) test(f *rowFilter, cols []arrow.Array, buf []int32) ([]int
 	return passed, !f.failed
 }
 
-// applyToCodes is like apply, but uses the dictionary of the filter's column. ok is false if there is no dictionary, or if testing it would be more
-// work.
+// applyToCodes is like apply, but evaluates f on the dictionary of its column and then filters the rows by their dictionary codes. ok is false if the
+// column has no dictionary, or if testing the dictionary would be more work than testing the rows.
 func (p *parquetScan) applyToCodes(f *rowFilter, rows []int32) (kept []int32, ok bool, err error) {
 	f.coded = false
 	if _, whole := p.columns.wholeColumn(f.columns[0]); !whole || len(f.columns) > 1 {
@@ -249,7 +250,8 @@ func (p *parquetScan) applyToCodes(f *rowFilter, rows []int32) (kept []int32, ok
 	return kept, true, nil
 }
 
-// testDictionary sets which values in the dictionary of a column pass f, and reports whether it could.
+// testDictionary evaluates f on each value in the dictionary of a column and stores the results in f.passes. It returns false if the dictionary is
+// unavailable or the evaluation fails.
 func (p *parquetScan) testDictionary(f *rowFilter, column int) (bool, error) {
 	values, err := p.open.rows.Dictionary(column)
 	if values == nil {
@@ -269,8 +271,8 @@ func (p *parquetScan) testDictionary(f *rowFilter, column int) (bool, error) {
 	return ok, nil
 }
 
-// keepCodes returns, in out, the rows whose codes pass. ok is false if a code is unknown. It writes every row and moves on only if it passes: a
-// branch would be mispredicted too often.
+// keepCodes returns the rows whose dictionary codes are marked in passes, using out as storage. ok is false if a code is out of range. The loop writes
+// every row and advances only past those that pass, because a branch would be mispredicted too often.
 func keepCodes(out, rows []int32, codes []uint32, passes []uint8) (kept []int32, ok bool) {
 	n := 0
 	for _, row := range rows {

@@ -17,9 +17,12 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// requiredLiterals returns a set of literals such that every record that passes the scan's filters on $raw contains one of them, or nil. The other
-// records are not decoded, so their bad values are not counted. The result is nil for a scan that must count all bad values. It is also nil for a scan
-// that tests columns other than its time column: such a scan may have to decode all rows for their statistics, and its counts must not depend on that.
+// requiredLiterals returns a set of literals of which every record that passes the scan's filters on $raw must contain at least one. It returns nil if
+// there is no such set.
+//
+// Records without any of the literals are not decoded, so their bad values are not counted. The result is therefore nil for a scan that must count all
+// bad values. It is also nil for a scan that filters on data columns other than its time column. Such a scan may have to decode all rows to build
+// statistics, and its counts must be the same whether or not it does.
 func (s *scan) requiredLiterals() *textsearch.Set {
 	if s.records == nil || s.bad.isError() || s.spec.Guessed || !settings.Cache.Get(s.env.Task.GetSession().GetSettings()) {
 		return nil
@@ -61,7 +64,8 @@ func (s *scan) testsData() bool {
 	return tests
 }
 
-// literalsOf returns a set of literals such that every string for which function(string, text) is true contains one of them, or nil.
+// literalsOf returns a set of literals of which a string s must contain at least one for the SQL call function(s, text) to be true. It returns nil if
+// there is no such set.
 func literalsOf(function, text string) *textsearch.Set {
 	switch function {
 	case "rlike", "regexp_like":
@@ -86,8 +90,8 @@ func literalsOf(function, text string) *textsearch.Set {
 	return textsearch.NewSet([]textsearch.Literal{textsearch.Exact(text[:min(len(text), textsearch.MaxLength)])})
 }
 
-// decodeCandidates decodes the records of a chunk that contain one of the required literals, and counts the others as left out. If the charset is
-// converted, a non-ASCII byte may become part of a literal, so it counts as a match.
+// decodeCandidates decodes the records of a chunk that contain one of the required literals, and counts the other records as skipped. If the file's
+// charset is converted, it also decodes every record with a non-ASCII byte, because that byte may become part of a literal.
 func (s *scan) decodeCandidates(c textfile.Chunk) error {
 	data, framing := c.Data, s.table.Framing
 	literal, foreign := -1, -1 // the next of each; len(data): there is none

@@ -31,7 +31,7 @@ func (p *parquetScan) reportProgress() {
 	})
 }
 
-// partOf returns done/whole of length, and at most length.
+// partOf returns length scaled by the fraction done/whole, but at most length.
 func partOf(length, done, whole int64) int64 {
 	if done >= whole {
 		return length

@@ -7,8 +7,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Cached reports whether the table of a scan allows statistics, columns and results to be cached. Tables of a metastore were not checked by
-// winnow, so a value that is neither true nor false counts as false.
+// Cached reports whether the table of a scan allows statistics, columns and results to be cached. A value of the cache property that is neither true nor
+// false counts as false. Such values can occur because winnow has not validated the tables of an external metastore.
 func Cached(spec *winnowpb.Scan) bool {
 	cached, err := property.Cache.Read(spec.Properties)
 	return cached && err == nil

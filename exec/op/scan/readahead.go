@@ -12,8 +12,8 @@ const (
 	aheadSize    = 256 << 10
 )
 
-// readAhead reads a source in its own goroutine, a few buffers ahead of Read, as long as a core is idle. A file is then decompressed while its earlier
-// text is parsed. At other times Read reads the source itself. close ends the goroutine.
+// readAhead reads from a source in a background goroutine, a few buffers ahead of Read, as long as a CPU core is idle. This lets a file be decompressed
+// while its earlier text is being parsed. When no core is idle, Read reads from the source directly. The close method stops the goroutine.
 type readAhead struct {
 	src  io.Reader
 	raw  *rangeReader // below src
@@ -27,7 +27,7 @@ type readAhead struct {
 	rest []byte // the unread part of cur
 }
 
-// aheadBuffer is a filled buffer, and the reason why it is not full.
+// aheadBuffer is a buffer filled by a readAhead, together with the error or panic that stopped the filling early, if any.
 type aheadBuffer struct {
 	data   []byte
 	err    error
@@ -42,7 +42,8 @@ func newReadAhead(src io.Reader, raw *rangeReader) *readAhead {
 	return r
 }
 
-// run fills buffers until the source ends, close is called, or a task needs the core. It gives back the core that its caller has borrowed.
+// run fills buffers until the source ends, close is called, or a task needs the CPU core. The caller must have borrowed a core from the pool; run
+// returns it when it ends.
 func (r *readAhead) run(full chan<- aheadBuffer) {
 	defer close(full)
 	defer r.pool.Return()

@@ -58,7 +58,7 @@ func (r *recordColumns) compact(start int, keep []uint32) {
 	}
 }
 
-// finish builds the arrays of a batch. Several columns can use them.
+// finish builds the Arrow arrays of offsets and record text for the current batch. Several output columns can share them.
 func (r *recordColumns) finish() {
 	if r.made[0] == nil {
 		r.made[0], r.made[1] = r.offsets.Finish(), r.lines.Finish()

@@ -1,4 +1,5 @@
-// Package scan reads tables: the files of a task's splits, decoded by the table's format, and the rows of a handler.
+// Package scan implements the operators that read tables. They either decode the files of a task's splits according to the table's format, or read rows
+// from a storage handler.
 //
 // Read New first.
 package scan
@@ -180,19 +181,21 @@ func (s *scan) openDecoder() (err error) {
 	return nil
 }
 
-// allocator returns the pool behind Env.Mem. Columns leave their spare buffers to the garbage collector, so their allocator must not track their memory.
+// allocator returns the pooling allocator that underlies Env.Mem. Column buffers leave their unused memory to the garbage collector instead of freeing
+// it, so they need an allocator that does not track allocations.
 func (s *scan) allocator() memory.Allocator {
 	return s.env.Shared.Allocator(vec.UninitializedAllocator{})
 }
 
-// findChunks sets chunks if the decoder can decode whole chunks and no column needs single records.
+// findChunks sets s.chunks if the decoder can decode whole chunks at once and no output column needs the offset or text of individual records.
 func (s *scan) findChunks() {
 	if s.records == nil {
 		s.chunks, _ = s.decoder.(serde.ChunkDecoder)
 	}
 }
 
-// decodeAsPlanned sets a CSV table to decode the declared types if the plan has them. Otherwise all columns of CSV are strings.
+// decodeAsPlanned makes a CSV table decode its columns to their declared types if the plan expects those types. By default, all columns of a CSV table
+// are strings.
 func (s *scan) decodeAsPlanned(spec *serde.Spec) {
 	if s.format.Name != "csv" {
 		return
@@ -247,7 +250,7 @@ func (s *scan) Next(ctx context.Context) (arrow.Record, error) {
 	return nil, io.EOF
 }
 
-// full returns how many rows a batch should have.
+// full returns the number of rows in a full batch, taking the scan's row limit into account.
 func (s *scan) full() int {
 	if len(s.filters) == 0 {
 		return s.limits.batchRows(s.batchRows())
@@ -255,7 +258,7 @@ func (s *scan) full() int {
 	return s.batchRows()
 }
 
-// batchRows is like full, but ignores the limit.
+// batchRows returns the number of rows in a full batch, ignoring the scan's row limit.
 func (s *scan) batchRows() int {
 	switch {
 	case len(s.spec.Columns) == 0:
@@ -371,7 +374,7 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 	return nil
 }
 
-// addRun notes that the last rows of the batch are from the open file.
+// addRun records that the given number of rows at the end of the batch came from the open file.
 func (s *scan) addRun(rows int) {
 	s.file.matches += int64(rows)
 	if last := len(s.runs) - 1; last >= 0 && s.runs[last].file == s.file.rng {
@@ -423,7 +426,8 @@ func (s *scan) eachRecord(c textfile.Chunk, f func(off int64, rec []byte) error)
 	return nil
 }
 
-// noteRecord stores the offset and text of a record if it has become a row. before is the number of rows before it.
+// noteRecord stores the offset and text of a record if decoding it added a row to the batch. before is the row count of the batch before the record was
+// decoded.
 func (s *scan) noteRecord(before int, off int64, rec []byte) {
 	if s.records != nil && s.cols.Rows() > before {
 		if rng := s.file.rng; off < rng.Offset && rng.Excerpt != nil { // an earlier excerpt had the start of its text
@@ -454,7 +458,7 @@ func (s *scan) batch() (arrow.Record, error) {
 	return array.NewRecord(s.schema, cols, int64(rows)), nil
 }
 
-// filterAndLimit applies the filters and the limit to rec. It takes over rec, and returns nil if no row is left.
+// filterAndLimit applies the filters and the limit to rec. It takes ownership of rec, and returns nil if no row is left.
 func (s *scan) filterAndLimit(rec arrow.Record) (arrow.Record, error) {
 	if len(s.filters) > 0 {
 		rows, err := expr.EvalBool(s.env.Funcs, expr.All(s.filters), rec)
@@ -479,7 +483,7 @@ func (s *scan) filterAndLimit(rec arrow.Record) (arrow.Record, error) {
 	return rec, nil
 }
 
-// endFile closes the open file after err, which is io.EOF at its end.
+// endFile closes the open file after reading it has stopped with err. err is io.EOF if the file was read to its end.
 func (s *scan) endFile(err error) error {
 	f := s.file
 	s.settle()

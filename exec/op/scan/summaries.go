@@ -36,7 +36,7 @@ func (m *summaries) open(s *scan) error {
 	return nil
 }
 
-// add adds rows of the batch.
+// add adds the rows [from, to) of the current batch to the summaries.
 func (m *summaries) add(s *scan, from, to int) {
 	for i, w := range m.wanted {
 		m.builders[i].Add(s.buffered(int(w.Column)), from, to)
@@ -55,7 +55,7 @@ func (s *scan) buffered(column int) *colbuf.Column {
 	return s.cols.Cols[from.decoded]
 }
 
-// finish returns the summaries of f, all of whose rows were added.
+// finish returns the summaries of f. All rows of f must have been added.
 func (m *summaries) finish(scanID uint32, f *winnowpb.FileRange) (out []*winnowpb.FileSummary) {
 	for i, w := range m.wanted {
 		out = append(out, &winnowpb.FileSummary{ScanId: scanID, Path: f.Path, Offset: f.Offset, Of: w, Data: m.builders[i].Finish()})

@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// timeCheck reports the rows whose time is outside the range of their folder. It looks at the batches, so it finds the same rows whether their columns
-// come from a file or from the cache. The zero value checks nothing.
+// timeCheck reports rows whose value in the time column is outside the time range implied by their folder. It examines the decoded batches, so it finds
+// the same rows whether the columns come from a file or from the cache. The zero value checks nothing.
 type timeCheck struct {
 	column  *winnowpb.TimeColumn
 	decoded int // index of the column among the decoded ones
@@ -25,27 +25,27 @@ func newTimeCheck(column *winnowpb.TimeColumn, m *columnMap) timeCheck {
 	return timeCheck{column, decoded, timerange.New(column)}
 }
 
-// mustSee reports whether a data column is the declared time column. The rows that its conditions reject must reach the check, since these are the
-// rows that pruning loses.
+// mustSee reports whether a data column is the declared time column. Conditions on that column must not be pushed into the decoder: the check has to see
+// the rows that they reject, because those are the rows that pruning would lose.
 func (t *timeCheck) mustSee(column int) bool {
 	return t.column != nil && !t.column.Proposed && int(t.column.Column) == column
 }
 
-// count records a range that was read in stats if a declared time column would have avoided reading it.
+// count records in stats that the file of range f was read although declaring a time column would have pruned it. It does nothing for other files.
 func (t *timeCheck) count(f *winnowpb.FileRange, stats *winnowpb.Stats) {
 	if t.column != nil && f.Time.GetRuledOut() && f.Offset == 0 && stats.RowsRead > 0 {
 		stats.FilesRuledOut = map[string]int64{timerange.Key(t.column.Table, t.column.Name): 1}
 	}
 }
 
-// checkRun checks some values of the time column, which are from file f.
+// checkRun checks the rows [from, to) of the Arrow array a, which holds values of the time column from file f.
 func (s *scan) checkRun(a arrow.Array, from, to int, f *winnowpb.FileRange) {
 	if strays := s.times.check.Rows(a, from, to, f); strays != nil {
 		s.env.Counters.Add(&winnowpb.Stats{Strays: strays})
 	}
 }
 
-// checkTimes checks the decoded columns of a batch.
+// checkTimes checks the time column of a batch. decoded holds all decoded columns of the batch.
 func (s *scan) checkTimes(decoded []arrow.Array) {
 	if s.times.column == nil {
 		return
@@ -57,8 +57,8 @@ func (s *scan) checkTimes(decoded []arrow.Array) {
 	}
 }
 
-// checkGroupTimes checks a row group by its minimum and maximum time, even if it will be skipped. It returns true if they are inconclusive, so that the
-// rows must be checked.
+// checkGroupTimes checks the time column of a row group by its minimum and maximum, even if the row group will be skipped. It returns true if those
+// statistics are inconclusive, so that the individual rows must be checked.
 func (p *parquetScan) checkGroupTimes(group int) (needsRows bool) {
 	r := p.open
 	if p.times.column == nil || r.rng.Time == nil {
@@ -73,7 +73,8 @@ func (p *parquetScan) checkGroupTimes(group int) (needsRows bool) {
 	return false
 }
 
-// checkBatchTimes checks all rows of the reader's batch, if their row group needs that. No filter has been applied yet.
+// checkBatchTimes checks the time column in all rows of the reader's batch, if the statistics of the row group were inconclusive. It must be called
+// before any filter is applied.
 func (p *parquetScan) checkBatchTimes() error {
 	r := p.open
 	if !r.timed {

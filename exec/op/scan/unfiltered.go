@@ -6,8 +6,8 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 )
 
-// unfiltered holds rows that the predicates of the decoder have not seen: rows from the cache, and rows that were decoded for it. It applies the
-// predicates as a decoder does, and counts the same odd values.
+// unfiltered holds rows to which the decoder's predicates have not been applied: rows read from the cache, and rows decoded in order to fill the cache.
+// It applies the predicates as a decoder would, and counts the same bad or unusual values.
 type unfiltered struct {
 	conditions []colbuf.Condition
 	parts      []columnPart // by decoded column
@@ -31,8 +31,8 @@ func (u *unfiltered) reset(s *scan) {
 	}
 }
 
-// add adds the next n rows to cols, except for the first skip and those that a predicate rejects. A column with more values than cols has rows already
-// contains the new rows. add returns the number of rows added.
+// add adds the next n rows to cols and returns the number of rows that it added. It omits the leading rows, whose number is given by skip, and the rows
+// that a predicate rejects. If a column already holds more values than cols has rows, the extra values are the new rows, and add filters them in place.
 func (u *unfiltered) add(cols *colbuf.Columns, n, skip int) int {
 	start, kept := cols.Rows(), n
 	rows := u.rows[:0]

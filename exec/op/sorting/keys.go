@@ -15,7 +15,7 @@ type Keys struct {
 	Orders []vec.Order
 }
 
-// NewKeys reads the sort keys of a plan.
+// NewKeys converts the sort keys of a plan node to Keys.
 func NewKeys(keys []*winnowpb.SortKey) (Keys, error) {
 	var o Keys
 	for _, k := range keys {
@@ -29,7 +29,7 @@ func NewKeys(keys []*winnowpb.SortKey) (Keys, error) {
 	return o, nil
 }
 
-// Encode sets buf to the sort keys of rec's rows. Their bytes compare in the order of the rows.
+// Encode sets buf to the encoded sort key of each row of rec. Comparing the encoded keys bytewise gives the sort order of the rows.
 func (o Keys) Encode(env *op.Env, rec arrow.Record, buf *vec.KeyBuffer) error {
 	cols, err := op.EvalAll(env, o.Exprs, rec)
 	if err != nil {
@@ -40,7 +40,7 @@ func (o Keys) Encode(env *op.Env, rec arrow.Record, buf *vec.KeyBuffer) error {
 	return nil
 }
 
-// appendKey appends the key that Encode produces for row i. cols are the values of the keys.
+// appendKey appends the encoded sort key of row i, as Encode would produce it. cols holds the evaluated key expressions.
 func (o Keys) appendKey(dst []byte, cols []arrow.Array, i int) []byte {
 	for k, order := range o.Orders {
 		dst = vec.AppendSortKey(dst, cols[k], i, order.Desc, order.NullsFirst)

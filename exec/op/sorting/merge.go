@@ -15,8 +15,8 @@ import (
 
 // Merge merges sorted inputs. Rows with equal keys come in the order of the inputs.
 //
-// It is a tournament tree with offset-value codes (Conner, 1977). Each node has the loser of its match, with a code that says where and how the
-// loser's key differs from the winner's. Most matches compare only these codes, however long the keys are.
+// It uses a tournament tree with offset-value codes (Conner, 1977). Each node stores the loser of its comparison, with a code that says where and how
+// the loser's key differs from the winner's. Most comparisons need only these codes, however long the keys are.
 type Merge struct {
 	env     *op.Env
 	schema  *arrow.Schema
@@ -45,15 +45,15 @@ func NewMerge(env *op.Env, schema *arrow.Schema, order Keys, in []op.Operator) *
 
 func (m *Merge) Schema() *arrow.Schema { return m.schema }
 
-// player is the current row of an input.
+// player is an entry of the tournament tree. It represents the current row of one input.
 type player struct {
 	code  uint64
 	input int
 }
 
-// The code of a key relative to an earlier key has two halves. The upper half is the inverted index of the first four-byte unit in which the keys
-// differ, and the lower half is that unit of the key. If two keys have different codes relative to the same key, the key with the lower code comes
-// first.
+// These constants define the offset-value code of a key relative to an earlier key. Keys are compared in units of four bytes. The upper half of the code
+// is the inverted index of the first unit in which the keys differ, and the lower half is the key's value in that unit. If two keys have different codes
+// relative to the same key, the key with the lower code comes first.
 const (
 	codeUnit  = 4
 	sameKey   = 0
@@ -61,7 +61,7 @@ const (
 	lastUnit  = math.MaxUint32 - 1
 )
 
-// codeAt returns the code of a key that first differs from an earlier one in byte i.
+// codeAt returns the offset-value code of a key that first differs from an earlier key at byte i.
 func codeAt(key []byte, i int) uint64 {
 	unit := i / codeUnit
 	rest := key[unit*codeUnit:]
@@ -73,7 +73,8 @@ func codeAt(key []byte, i int) uint64 {
 	return uint64(lastUnit-uint32(unit))<<32 | uint64(binary.BigEndian.Uint32(rest))
 }
 
-// codeAfter returns the code of key relative to the earlier key before. No key is a prefix of another.
+// codeAfter returns the offset-value code of key relative to an earlier key, which is the second argument. Neither key may be a proper prefix of the
+// other.
 func codeAfter(key, before []byte) uint64 {
 	i := vec.CommonPrefix(key, before)
 	if i == len(key) {
@@ -84,7 +85,8 @@ func codeAfter(key, before []byte) uint64 {
 
 func (h *cursor) key() []byte { return h.keys.Key(h.row) }
 
-// match returns the winner and the loser of a and b, whose codes are relative to the same key. The loser's code is then relative to the winner.
+// match compares a and b, whose offset-value codes must be relative to the same key. The winner is the row that sorts first. The code of the returned
+// loser is relative to the winner.
 func (m *Merge) match(a, b player) (winner, loser player) {
 	if b.code < a.code || b.code == a.code && b.input < a.input {
 		a, b = b, a
@@ -122,7 +124,7 @@ func (m *Merge) load(ctx context.Context, input int) error {
 	return m.order.Encode(m.env, rec, &h.keys)
 }
 
-// start reads the first batch of each input and plays all matches.
+// start reads the first batch of each input and builds the tournament tree.
 func (m *Merge) start(ctx context.Context) error {
 	n := len(m.inputs)
 	m.started, m.cursors = true, make([]cursor, n)
@@ -146,7 +148,8 @@ func (m *Merge) start(ctx context.Context) error {
 	return nil
 }
 
-// advance moves the input of the winner to its next row, which then plays the losers on its way to the root.
+// advance moves the input that supplied the last output row to its next row. It then updates the tournament tree along the path from that input to the
+// root.
 func (m *Merge) advance(ctx context.Context) error {
 	p := m.tree[0]
 	h := &m.cursors[p.input]
@@ -218,7 +221,7 @@ func (m *Merge) Next(ctx context.Context) (arrow.Record, error) {
 	return vec.InterleaveRecords(m.env.Mem, m.schema, recs, m.refs), nil
 }
 
-// drop ends the merge.
+// drop releases the batches that the merge holds and ends the merge.
 func (m *Merge) drop() {
 	for i := range m.cursors {
 		if rec := m.cursors[i].rec; rec != nil {

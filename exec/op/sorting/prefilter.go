@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// prefilter drops rows that cannot be among the first rows of their partition, before they are sent to another task. It never spills: when it holds too
-// many rows it returns them and starts again. If it drops too little, it passes on the remaining input.
+// prefilter drops rows that cannot be among the top rows of their window partition, before they are sent to another task. It never spills: when it holds
+// too many rows, it emits them and starts again. If it drops too few rows to be worthwhile, it passes the remaining input through unchanged.
 type prefilter struct {
 	op.Unary
 	rows *Sorter
@@ -29,7 +29,8 @@ const (
 	uselessDrop = 5
 )
 
-// NewPrefilter returns an operator that produces, in any order, the first rows of in according to o, and possibly other rows.
+// NewPrefilter returns an operator whose output includes the top rows of its input, as defined by the sort keys o and by first. The output is in no
+// particular order and may include other rows too.
 func NewPrefilter(env *op.Env, in op.Operator, o Keys, first vec.First) op.Operator {
 	return &prefilter{Unary: op.Unary{Env: env, Input: in, OutSchema: in.Schema()}, rows: newSorter(env, in.Schema(), o, first)}
 }
@@ -55,7 +56,7 @@ func (f *prefilter) Next(ctx context.Context) (arrow.Record, error) {
 	}
 }
 
-// fill reads rows until some have to be returned, and sets out.
+// fill reads input until there are rows to emit, and sets f.out to an operator that returns them.
 func (f *prefilter) fill(ctx context.Context) error {
 	s := f.rows
 	for f.out == nil {

@@ -49,7 +49,7 @@ func (s *Sorter) Spill(ctx context.Context) error {
 	return nil
 }
 
-// write writes the rows of the operator from to a new run, up to the limit.
+// write writes the rows of the given operator to a new run on disk. It stops at the sorter's row limit.
 func (s *Sorter) write(ctx context.Context, from op.Operator) error {
 	r, err := op.NewSpillFile(s.env, s.schema)
 	if err != nil {
@@ -101,7 +101,8 @@ func (s *Sorter) Finish(ctx context.Context) (op.Operator, error) {
 	return m, nil
 }
 
-// inMemory returns the rows in memory in order. If they came in order, as they do from a window with the same keys, they are not copied.
+// inMemory returns an operator that yields the rows held in memory, in sorted order. If the rows were added in order, as they are by a window operator
+// with the same keys, they are not copied.
 func (s *Sorter) inMemory() op.Operator {
 	refs := s.sort()
 	if int64(len(refs)) < s.rows || !slices.IsSortedFunc(refs, compareRefs) {

@@ -45,7 +45,8 @@ func newSorter(env *op.Env, schema *arrow.Schema, o Keys, first vec.First) *Sort
 // Schema returns the schema of the rows.
 func (s *Sorter) Schema() *arrow.Schema { return s.schema }
 
-// limit returns the maximum total number of rows wanted, or 0 if that depends on the rows.
+// limit returns the maximum number of rows in the result. It returns 0 if there is no fixed maximum, for example because the limit applies per
+// partition.
 func (s *Sorter) limit() int64 {
 	if s.first.Per > 0 || s.first.By != vec.RowNumber {
 		return 0
@@ -58,7 +59,7 @@ func (s *Sorter) Add(ctx context.Context, rec arrow.Record) error {
 	return s.batch.Each(rec, s.addBatch, func() error { return s.makeRoom(ctx) })
 }
 
-// addBatch adds the rows of rec that may be wanted. It returns the bytes of the keys that it has computed.
+// addBatch adds the rows of rec that can still be in the result. It returns the size in bytes of the keys that it computed.
 func (s *Sorter) addBatch(rec arrow.Record) (int64, error) {
 	rec.Retain()
 	if s.bound != nil {
@@ -70,10 +71,11 @@ func (s *Sorter) addBatch(rec arrow.Record) (int64, error) {
 	return s.keep(rec)
 }
 
-// sortBytes is the memory for each row during a sort: its word and position twice, and its position in the result.
+// sortBytes is the number of bytes that each row needs during a sort. It covers two copies of the row's 64-bit key word and position, plus its position
+// in the result.
 const sortBytes = 40
 
-// keep adds all rows of rec, which it takes over. It returns the bytes of the keys that it has computed.
+// keep adds all rows of rec and takes ownership of rec. It returns the size in bytes of the keys that it computed.
 func (s *Sorter) keep(rec arrow.Record) (int64, error) {
 	cols, err := op.EvalAll(s.env, s.keys.Exprs, rec)
 	if err != nil {
@@ -115,7 +117,7 @@ const (
 	spareBatches = 4
 )
 
-// shouldTruncate reports whether there are enough rows for a truncation to be worth its time.
+// shouldTruncate reports whether enough rows have accumulated to make it worthwhile to sort them and drop those beyond the limit.
 func (s *Sorter) shouldTruncate() bool {
 	if limit := s.limit(); limit > 0 {
 		return (s.rows-int64(min(s.env.BatchRows, spareRows)))/2 > limit
@@ -123,8 +125,8 @@ func (s *Sorter) shouldTruncate() bool {
 	return s.first.Count > 0 && s.rows >= max(keptGrowth*s.kept, spareBatches*int64(s.env.BatchRows))
 }
 
-// belowBound returns the rows of rec that can still be among the first, or nil if there are none. It takes over rec. It looks at the first
-// key alone before it encodes the others.
+// belowBound returns the rows of rec that can still be among the top rows, or nil if there are none. It takes ownership of rec. It filters by the first
+// sort key alone before it encodes the other keys.
 func (s *Sorter) belowBound(rec arrow.Record) (arrow.Record, error) {
 	first, err := expr.EvalArray(s.env.Funcs, s.keys.Exprs[0], rec)
 	if err != nil {
@@ -193,12 +195,12 @@ func (s *Sorter) truncate(ctx context.Context, refs []vec.Ref) error {
 	})
 }
 
-// sort returns the positions of the first rows in order.
+// sort sorts the rows in memory. It returns, in order, the positions of the rows that s.first selects.
 func (s *Sorter) sort() []vec.Ref {
 	return vec.SortRows(s.columns, s.keys.Orders, s.first, s.env.Slot.Yield)
 }
 
-// rowsOf returns the rows refs as an operator, which takes over all memory of the sorter.
+// rowsOf returns an operator that yields the rows identified by refs. The operator takes ownership of the sorter's batches and memory reservation.
 func (s *Sorter) rowsOf(refs []vec.Ref) *sortedRows {
 	p := &sortedRows{env: s.env, schema: s.schema, recs: s.recs, refs: refs, batch: s.env.RowsPerBatch(s.rows, s.memory.Bytes()), memory: s.memory}
 	s.recs, s.memory = nil, op.NewReservation(s.env.Budget)

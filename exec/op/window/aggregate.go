@@ -16,8 +16,9 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// framed computes the values of an aggregate function that a slider cannot compute. Adjacent rows with the same frame share a result. If all frames
-// together have few rows, they are computed directly. Otherwise a tree of partial states computes each frame in logarithmic time.
+// framed computes a windowed aggregate that cannot be computed incrementally by a slider. Adjacent rows with the same frame share a result. If the
+// frames contain few rows in total, each is computed directly from its rows. Otherwise a segment tree of partial states computes each frame in
+// logarithmic time.
 type framed struct {
 	p        *block
 	c        *boundCall
@@ -71,7 +72,7 @@ func (p *block) aggregate(c *boundCall, args []funcs.Vec, from, to []int32, skip
 	return f, nil
 }
 
-// longestValue returns the bytes of the longest value that the aggregate may keep, or 0 if its results have a fixed size.
+// longestValue returns the size in bytes of the longest value that the aggregate's state may retain, or 0 if its results have a fixed size.
 func (f *framed) longestValue() int64 {
 	if fixedSize(f.c.out) {
 		return 0
@@ -154,8 +155,8 @@ func (f *framed) compute(k int) error {
 	}
 }
 
-// firstOnly removes the need for DISTINCT if all frames begin at the start of their partition: only the first row with a value counts then.
-// It returns the rows to skip. ok is false if frames begin elsewhere.
+// firstOnly implements DISTINCT for the case in which all frames begin at the start of their partition. Only the first occurrence of each value then
+// contributes, so firstOnly returns a mask of the rows to skip. It returns false if a frame begins elsewhere.
 func (p *block) firstOnly(args []funcs.Vec, frames []frame, skip []bool) ([]bool, bool, error) {
 	partition := make([]uint32, p.n)
 	for k := range len(p.starts) - 1 {
@@ -188,7 +189,8 @@ func (p *block) firstOnly(args []funcs.Vec, frames []frame, skip []bool) ([]bool
 	return out, true, nil
 }
 
-// distinctRows drops rows whose id and arguments are in seen or occurred before. It adds them to seen.
+// distinctRows removes duplicates from rows and the parallel slice ids. A row is a duplicate if the combination of its id and its arguments is in seen
+// or occurs in an earlier row. New combinations are added to seen.
 func (p *block) distinctRows(seen *hashtable.Table, args []funcs.Vec, rows []int32, ids []uint32) ([]int32, []uint32, error) {
 	cols := []arrow.Array{vec.IDColumn(ids)}
 	defer func() { vec.ReleaseAll(cols) }()
@@ -210,8 +212,8 @@ func (p *block) distinctRows(seen *hashtable.Table, args []funcs.Vec, rows []int
 	return vec.Pick(rows, fresh), vec.Pick(ids, fresh), nil
 }
 
-// checkMemory returns an error if a call needs too much of the query's memory: its tree, its state, and n bytes that are merged into it. A state is
-// copied to compute results.
+// checkMemory returns an error if a call needs too much of the query's memory. It counts the segment tree, state, and n further bytes that are about to
+// be merged into state. The state counts twice, because computing the results copies it.
 func (f *framed) checkMemory(state funcs.State, n int64) error {
 	n += 2 * state.Size()
 	for _, a := range f.nodes {
@@ -221,10 +223,11 @@ func (f *framed) checkMemory(state funcs.State, n int64) error {
 	return f.p.memory.LimitError("a window function")
 }
 
-// directRows is the approximate number of rows that are added to one state.
+// directRows is the approximate number of rows that computeDirectly aggregates in one call.
 const directRows = 1 << 16
 
-// computeDirectly computes some of the first frames from their rows.
+// computeDirectly aggregates the rows of each frame without using the segment tree. It stops after about directRows rows, so it may return results for
+// only a prefix of frames.
 func (f *framed) computeDirectly(frames []frame) (arrow.Array, error) {
 	p := f.p
 	var rows []int32
@@ -291,7 +294,8 @@ func (p *block) update(state funcs.State, args []funcs.Vec, rows []int32, ids []
 	return state.Update(ids, taken)
 }
 
-// makeTree builds the tree of partial states. Node i of level k has the rows [i<<k, (i+1)<<k). levels is the height that the longest frame needs.
+// makeTree builds the segment tree of partial states. Node i of level k covers the rows [i<<k, (i+1)<<k). levels is the height that the longest frame
+// needs.
 func (f *framed) makeTree(levels int) error {
 	p := f.p
 	f.nodes = make([]arrow.Array, 0, levels)
@@ -345,8 +349,8 @@ func (l *level) add(node int32, id int) {
 	l.nodes, l.ids = append(l.nodes, node), append(l.ids, uint32(id))
 }
 
-// mergeNodes computes frames from the largest nodes that they consist of. It merges them from left to right, since some aggregates depend on the
-// order of rows.
+// mergeNodes computes each frame by merging the largest segment tree nodes that cover it. It merges them from left to right, since some aggregates
+// depend on the order of rows.
 func (f *framed) mergeNodes(frames []frame) (arrow.Array, error) {
 	state, err := f.p.newState(f.c, len(frames))
 	if err != nil {
@@ -360,7 +364,7 @@ func (f *framed) mergeNodes(frames []frame) (arrow.Array, error) {
 	return f.final(state)
 }
 
-// mergeSpan adds span number part of each frame to its state.
+// mergeSpan merges one span of each frame into that frame's state. part is the index of the span within the frame.
 func (f *framed) mergeSpan(state funcs.State, frames []frame, part int) error {
 	left, right := make([]level, len(f.nodes)), make([]level, len(f.nodes))
 	for id, one := range frames {

@@ -12,7 +12,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// block holds whole partitions in order, or a chunk of one partition. It computes the calls for the rows [from, to).
+// block holds sorted rows for window computation: either whole partitions or a chunk of one partition. It computes the window function calls for the
+// rows [from, to).
 type block struct {
 	ctx      context.Context
 	env      *op.Env
@@ -34,7 +35,7 @@ type block struct {
 	added  bool                       // rows have been added to the distinct values of the partition
 }
 
-// partitions calls f for the rows [from, to) of each partition.
+// partitions calls f once for each partition, with the range [from, to) of its rows.
 func (p *block) partitions(f func(from, to int32)) {
 	for k := range len(p.starts) - 1 {
 		f(p.starts[k], p.starts[k+1])

@@ -15,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// partitionChunk is the state of a partition that does not fit in memory, between its chunks. A chunk is the rows [from, to) of a block. The block
-// also has other rows that calls look at: before from, rows of earlier chunks; after to, the rows that follow.
+// partitionChunk is the state carried from one chunk to the next for a partition that does not fit in memory. Each chunk is the rows [from, to) of a
+// block. The block also contains context that the window functions need: rows of earlier chunks before the chunk, and the following rows after it.
 type partitionChunk struct {
 	before       arrow.Record                    // the rows that the next block has before its chunk
 	rows, groups int32                           // in earlier chunks
@@ -58,8 +58,8 @@ func (w *window) startChunks(ctx context.Context) error {
 	return nil
 }
 
-// computeChunk computes a chunk from the first n rows of the block: all of them if they are the last of the partition, else as many as
-// possible.
+// computeChunk computes the next chunk from the first n buffered rows, or from fewer if memory is short. If the rows end the partition, which last
+// indicates, it computes all of them. Otherwise it computes as many as it can without seeing later rows.
 func (w *window) computeChunk(ctx context.Context, n int, last bool) error {
 	part := w.chunk
 	if most := max(part.maxRows, part.minRows); part.maxRows > 0 && n > most {
@@ -98,7 +98,8 @@ func (w *window) computeChunk(ctx context.Context, n int, last bool) error {
 	return nil
 }
 
-// chunkEnd returns the end of the chunk. The chunk must be followed by the rows that calls look ahead at, and by at least one row.
+// chunkEnd returns the index at which the chunk in p must end. It leaves at least one row after the chunk, as well as all rows that the calls look ahead
+// to.
 func (w *window) chunkEnd(p *block) (int32, error) {
 	ahead, ties := 1, false
 	for _, c := range w.calls {
@@ -136,7 +137,8 @@ func (w *window) chunkEnd(p *block) (int32, error) {
 	return end, nil
 }
 
-// picked returns a function that reports whether c can return the value of a row. done releases its data.
+// picked returns a function that reports whether the call c may return the value of row i, which with IGNORE NULLS excludes NULL values. The caller must
+// call done to release the function's data.
 func (p *block) picked(c *boundCall) (picks func(i int) bool, done func(), err error) {
 	if !c.ignoreNulls {
 		return func(int) bool { return true }, func() {}, nil
@@ -145,8 +147,8 @@ func (p *block) picked(c *boundCall) (picks func(i int) bool, done func(), err e
 	return func(i int) bool { return c.picks(args[0], i) }, done, err
 }
 
-// startNextChunk prepares the chunk after p, which is done. The block keeps the rows after this chunk, and part.before keeps the rows that calls look
-// back at.
+// startNextChunk prepares for the next chunk after p has been computed. The rows after p's chunk stay buffered, and the earlier rows that calls look
+// back at are saved in p.chunk.before.
 func (w *window) startNextChunk(p *block) error {
 	part := p.chunk
 	for i := p.from; i < p.to; i++ {
@@ -182,7 +184,7 @@ func (w *window) startNextChunk(p *block) error {
 	return nil
 }
 
-// rowsBefore returns the rows of p that calls need for the rows after the chunk.
+// rowsBefore returns the rows of p that must be kept because calls in later chunks look back at them.
 func (w *window) rowsBefore(p *block) ([]int32, error) {
 	back := 0
 	var rows []int32
@@ -222,7 +224,7 @@ func (w *window) rowsBefore(p *block) ([]int32, error) {
 	return slices.Compact(rows), nil
 }
 
-// newState returns n states of c that start with the partial state of earlier chunks.
+// newState returns an aggregate state for c with n groups. Each group is initialized with the partial state of the earlier chunks, if any.
 func (p *block) newState(c *boundCall, n int) (funcs.State, error) {
 	state := c.agg.New(p.env.Funcs)
 	state.Grow(n)
@@ -291,7 +293,7 @@ func (p *block) skipEarlier(c *boundCall, args []funcs.Vec, end int32, skip []bo
 	return p.allBut(rows), nil
 }
 
-// allBut returns all rows but the given ones.
+// allBut returns a mask over the rows of p that is true for every row except the given ones.
 func (p *block) allBut(rows []int32) []bool {
 	out := make([]bool, p.n)
 	for i := range out {
@@ -309,7 +311,7 @@ func (p *block) addRows(state funcs.State, args []funcs.Vec, from, to int32, ski
 	return p.update(state, args, rows, make([]uint32, len(rows)))
 }
 
-// rowsBut returns the rows [from, to) without those to skip. skip may be nil.
+// rowsBut returns the indexes in [from, to) for which skip is false. skip may be nil.
 func rowsBut(skip []bool, from, to int32) []int32 {
 	rows := make([]int32, 0, max(0, to-from))
 	for i := from; i < to; i++ {
@@ -320,8 +322,8 @@ func rowsBut(skip []bool, from, to int32) []int32 {
 	return rows
 }
 
-// computeTotals reads the first partition of the block to compute the partition-wide totals that the calls need. Unless the partition is complete in the
-// block, it spills the rows, and the window then reads them again.
+// computeTotals reads the whole first buffered partition to compute the partition-wide totals that the calls need. If the partition is not completely
+// buffered, it spills the rows as it reads them, and the window operator later reads them back.
 func (w *window) computeTotals(ctx context.Context) error {
 	t := totals{w: w, states: map[*boundCall]funcs.State{}, left: map[*boundCall]int64{}}
 	for _, c := range w.calls {
@@ -346,7 +348,8 @@ func (w *window) computeTotals(ctx context.Context) error {
 	return nil
 }
 
-// eachOfPartition calls add with the rows of the first partition of the block, as computeTotals describes it.
+// eachOfPartition calls add with each batch of the first buffered partition. If the partition is not completely buffered, it reads the rest from the
+// input and spills the rows; see computeTotals.
 func (w *window) eachOfPartition(ctx context.Context, add func(arrow.Record) error) error {
 	if len(w.starts) > 1 || w.ended {
 		left := int64(w.endOf(0))
@@ -430,7 +433,7 @@ func (t *totals) add(ctx context.Context, rec arrow.Record) error {
 	return nil
 }
 
-// pick saves the value of the row that c picks, if p contains that row.
+// pick saves the value that a call such as last_value or nth_value returns for the partition, if the row with that value is in p.
 func (t *totals) pick(p *block, c *boundCall) error {
 	args, done, err := p.args(c)
 	if err != nil {
@@ -456,7 +459,7 @@ func (t *totals) pick(p *block, c *boundCall) error {
 	return nil
 }
 
-// addAllRows adds all rows that c counts to the only group of state.
+// addAllRows adds the rows of p to the single group of state, honouring the FILTER and DISTINCT clauses of c.
 func (p *block) addAllRows(c *boundCall, state funcs.State) error {
 	args, done, err := p.args(c)
 	if err != nil {
@@ -477,7 +480,8 @@ func (p *block) addAllRows(c *boundCall, state funcs.State) error {
 	return p.addRows(state, args, 0, int32(p.n), skip)
 }
 
-// replay returns the spilled batches, then those in rest, then the remaining input.
+// replay is the input of a window operator that can return rows a second time. It returns the spilled batches, then the batches in its rest field, then
+// the remaining input.
 type replay struct {
 	in      op.Operator
 	spilled *op.SpillFile

@@ -15,7 +15,7 @@ import (
 // span is the rows [from, to).
 type span struct{ from, to int32 }
 
-// frame is the rows that a call sees for one row, in order. Only EXCLUDE needs more than one span; the others are empty.
+// frame is the window frame of one row, as ordered spans of rows. More than one span is needed only with EXCLUDE; unused spans are empty.
 type frame [3]span
 
 // frame returns the frame of row i. [from, to) are its bounds before EXCLUDE.
@@ -137,7 +137,7 @@ func (p *block) currentRow(unit winnowpb.Frame_Unit, start bool, out []int32) {
 	}
 }
 
-// maxOffset is larger than any block.
+// maxOffset is a frame offset that exceeds the number of rows in any block.
 const maxOffset = 1 << 32
 
 func rowOffset(env *op.Env, e expr.Expr) (int64, error) {
@@ -163,7 +163,8 @@ func rowOffset(env *op.Env, e expr.Expr) (int64, error) {
 	return max(-maxOffset, min(k, maxOffset)), nil
 }
 
-// groupBound sets a bound of GROUPS frames, which count groups of peers, in the partition [from, to).
+// groupBound computes one bound of a GROUPS frame for each row of the partition [from, to) and stores it in out. k is the offset, counted in groups of
+// peers. start selects the start bound rather than the end bound.
 func (p *block) groupBound(k int64, start bool, out []int32, from, to int32) {
 	var firsts []int32
 	for i := from; i < to; i++ {
@@ -191,8 +192,8 @@ func (p *block) groupBound(k int64, start bool, out []int32, from, to int32) {
 	}
 }
 
-// shiftedBy returns the ORDER BY value plus or minus offset, and the value itself in the same type. Integers get a wider type, so that the
-// sum cannot overflow.
+// shiftedBy returns the two expressions that a RANGE bound compares. at is the ORDER BY value plus or minus offset, and key is the ORDER BY value in the
+// same type. Integers are widened so that the sum cannot overflow.
 func (p *block) shiftedBy(kind winnowpb.Frame_Bound_Kind, offset expr.Expr) (at, key expr.Expr, err error) {
 	if len(p.order.Exprs) != 1 {
 		return nil, nil, diag.At(offset.Span(), diag.Type, "RANGE with an offset needs one ORDER BY column")
@@ -218,8 +219,9 @@ func (p *block) shiftedBy(kind winnowpb.Frame_Bound_Kind, offset expr.Expr) (at,
 	return at, key, err
 }
 
-// rangeBound sets a bound of RANGE frames with an offset. A start is the first row whose value is at least the row's own value plus or
-// minus the offset; an end is the first row beyond that value. The frame of a row with NULL is all rows with NULL.
+// rangeBound computes one bound of a RANGE frame with an offset for each row and stores it in out. The target value of a row is its ORDER BY value plus
+// or minus the offset. A start bound is the first row whose value is at least the target, and an end bound is the first row beyond the target. The frame
+// of a row whose value is NULL consists of all rows with NULL.
 func (p *block) rangeBound(kind winnowpb.Frame_Bound_Kind, offset expr.Expr, start bool, out []int32) error {
 	at, key, err := p.shiftedBy(kind, offset)
 	if err != nil {

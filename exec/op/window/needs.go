@@ -24,14 +24,14 @@ type frameNeeds struct {
 // partialState reports whether rows outside the chunk are needed as a partial state.
 func (s frameNeeds) partialState() bool { return s.prefix || s.total }
 
-// wholePartition are the needs of a call that cannot be computed in chunks.
+// wholePartition is the frameNeeds value of a call that needs its whole partition at once, and so cannot be computed in chunks.
 var wholePartition = frameNeeds{partition: true}
 
 // maxLookaround is the maximum number of preceding or following rows that a call may need when it is computed in chunks, since those rows are held in
 // memory.
 const maxLookaround = 1 << 16
 
-// findNeeds returns the needs of c. ordered is true if there is an ORDER BY.
+// findNeeds determines which rows c needs to compute the value of a row. ordered is true if the window has an ORDER BY.
 func (c *boundCall) findNeeds(env *op.Env, ordered bool) (s frameNeeds, err error) {
 	if c.function != nil {
 		return c.functionNeeds(), nil
@@ -85,7 +85,7 @@ func (c *boundCall) functionNeeds() frameNeeds {
 	return s
 }
 
-// pickNeeds completes the needs s of first_value, last_value and nth_value, given those of the bounds of their frames.
+// pickNeeds completes s for a call of first_value, last_value or nth_value. start and end are the needs of the two bounds of its frame.
 func (c *boundCall) pickNeeds(s, start, end frameNeeds) frameNeeds {
 	last := c.name == "last_value"
 	switch {
@@ -116,8 +116,8 @@ func (c *boundCall) pickNeeds(s, start, end frameNeeds) frameNeeds {
 	return s
 }
 
-// boundNeeds returns the needs of one bound of a frame. prefix means that the frame starts at the first row of the partition, total that it
-// ends at the last.
+// boundNeeds returns the rows that one bound of a frame needs. In the result, prefix means that the frame starts at the first row of the partition, and
+// total means that it ends at the last row.
 func boundNeeds(env *op.Env, unit winnowpb.Frame_Unit, b *winnowpb.Frame_Bound, ordered bool) (s frameNeeds, err error) {
 	rows := unit == winnowpb.Frame_ROWS
 	switch b.GetKind() {

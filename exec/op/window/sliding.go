@@ -18,8 +18,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// slider computes common aggregates over frames whose bounds never move back. Each row enters the frame once and leaves it once, so the time does
-// not depend on the length of the frames.
+// slider computes common aggregates incrementally, over frames whose bounds never move backwards. Each row enters the frame once and leaves it once, so
+// the run time does not depend on the length of the frames.
 type slider struct {
 	p        *block
 	c        *boundCall
@@ -56,7 +56,8 @@ func (p *block) slide(c *boundCall, args []funcs.Vec, from, to []int32, skip []b
 	return compute()
 }
 
-// maxSlidingDigits is the greatest precision of decimals whose sum has 10 more digits, and so cannot overflow in a block.
+// maxSlidingDigits is the greatest decimal precision for which a slider computes sums. Up to this precision, the type of the sum has 10 more digits than
+// the argument, so the sum over a block cannot overflow.
 const maxSlidingDigits = 28
 
 // method returns the function that computes the call, or nil if there is none.
@@ -104,7 +105,8 @@ func (s *slider) size(k int) int32 { return s.counts[s.to[k]] - s.counts[s.from[
 // hasRows reports whether any row of frame k contributes to the aggregate.
 func (s *slider) hasRows(k int) bool { return s.size(k) > 0 }
 
-// mover returns a function that moves the frame on to frame k. It calls enter and leave with the rows that contribute to the aggregate.
+// mover returns a function that advances the sliding frame to frame k. That function calls enter for each row that enters the frame and leave for each
+// row that leaves it, but only for rows that contribute to the aggregate.
 func (s *slider) mover(enter, leave func(i int32)) func(k int) {
 	var from, to int32
 	return func(k int) {
@@ -122,7 +124,8 @@ func (s *slider) mover(enter, leave func(i int32)) func(k int) {
 	}
 }
 
-// results wraps data, which holds one value per frame, as values. If present is not nil, the frames that it rejects are NULL.
+// results returns the values of the call, given data, a buffer with one value per frame. If present is not nil, the result for frame k is NULL where
+// present(k) is false.
 func (s *slider) results(data []byte, present func(k int) bool) values {
 	buffers, nulls := []*memory.Buffer{nil, memory.NewBufferBytes(data)}, 0
 	if present != nil {
@@ -172,7 +175,7 @@ func (s *slider) countDistinct() values {
 	return s.results(arrow.GetBytes(out), nil)
 }
 
-// sumInts computes integer sums. It returns nil if a sum overflows, which the aggregate itself then reports.
+// sumInts computes integer sums. It returns nil if a sum overflows, so that the caller falls back to the regular aggregate, which reports the error.
 func (s *slider) sumInts(x []int64) values {
 	var sum decimal128.Num
 	move := s.mover(func(i int32) { sum = sum.Add(decimal128.FromI64(x[i])) }, func(i int32) { sum = sum.Sub(decimal128.FromI64(x[i])) })
@@ -197,9 +200,12 @@ func (s *slider) sumDecimals(x []decimal128.Num) values {
 	return s.results(arrow.GetBytes(out), s.hasRows)
 }
 
-// inTwoParts computes aggregates of doubles without subtracting: a huge value or NaN would spoil all later results. A frame is cut at the row mid. The
-// states from each earlier row up to mid are stored, and later rows are added to another state as they enter. Once the frame starts beyond mid, it is
-// cut again at its end. result gets the two parts of frame k.
+// inTwoParts computes sliding aggregates of doubles without subtracting the rows that leave the frame, because a huge value or NaN would corrupt all
+// later results.
+//
+// It splits each frame into two parts at a row called mid. For each row before mid, it stores the state that covers the rows from there up to mid. Rows
+// after mid are added to a second state as they enter. Once a frame starts beyond mid, mid moves to the current end of the frame and the stored states
+// are rebuilt. The function result is called with the two states of each frame k.
 func inTwoParts[S any](s *slider, add func(state *S, i int32), result func(k int, upToMid, afterMid *S)) {
 	var mid, end int32
 	var empty, afterMid S
@@ -251,7 +257,8 @@ func (s *slider) moments() values {
 	return s.results(arrow.GetBytes(out), func(k int) bool { return valid[k] })
 }
 
-// extreme computes min and max. It keeps a queue of those rows of the frame that no later row beats; the first of them is the result.
+// extreme computes min and max with a monotonic queue. The queue holds the rows of the frame for which no later row has a more extreme value, so its
+// first row is the result.
 func (s *slider) extreme() values {
 	compare, sign := vec.Comparator(s.x, s.x), 1
 	if s.c.name == "min" {
@@ -278,8 +285,8 @@ func (s *slider) extreme() values {
 	return picked{s.p, s.x, idx}
 }
 
-// percentile sorts the block once. A Fenwick tree over the positions in that order counts the rows of the frame, and finds its i-th least value
-// in logarithmic time.
+// percentile computes percentiles over sliding frames. It sorts the block once, and tracks the rows of the current frame in a Fenwick tree indexed by
+// sort position. The tree finds the i-th smallest value of the frame in logarithmic time.
 func (s *slider) percentile() values {
 	order := vec.SortRows([][]arrow.Array{{s.x}}, []vec.Order{{}}, vec.First{}, nil)
 	position, tree := make([]int32, len(order)), make([]int32, len(order)+1)

@@ -14,8 +14,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// unordered computes aggregates over whole partitions without sorting: it numbers the partitions by a hash table, aggregates as GROUP BY does, and
-// returns each row with the results of its partition. If the rows do not fit in memory, it falls back to a window that sorts.
+// unordered computes aggregates over whole partitions without sorting. It assigns rows to partitions with a hash table, aggregates them as GROUP BY
+// does, and returns each row with the results of its partition. If the rows do not fit in memory, it falls back to the sort-based window operator.
 type unordered struct {
 	w      *window
 	rows   *replay // the input of w, which begins with the batches read here
@@ -112,7 +112,8 @@ func (u *unordered) finish(states []funcs.State) error {
 	return nil
 }
 
-// addToGroups adds each row that c counts to its group of state. seen holds the groups and arguments so far, for DISTINCT.
+// addToGroups adds each row i of p to group ids[i] of state, honouring the FILTER and DISTINCT clauses of c. For DISTINCT, seen holds the combinations
+// of group and arguments that have already been added.
 func (p *block) addToGroups(c *boundCall, state funcs.State, seen *hashtable.Table, ids []uint32) error {
 	args, done, err := p.args(c)
 	if err != nil {

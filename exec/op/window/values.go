@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// values are the values of a call for the rows of a block. They are computed batch by batch, since they can need far more memory than the rows: each row
-// of a running max may have the longest string.
+// values provides the results of one window call for the rows of a block. The results are computed batch by batch, because they can need far more memory
+// than the input rows. For example, a running max may repeat the longest string in every row.
 type values interface {
 	// rows returns the values of the rows [from, to). Ranges follow each other, but the last one may be repeated.
 	rows(from, to int32) (arrow.Array, error)
@@ -25,7 +25,8 @@ func fixedSize(t arrow.DataType) bool {
 	return ok
 }
 
-// computed holds values that are already fully computed, starting at row number first.
+// computed implements values with an Arrow array of precomputed results. The field first is the row of the block to which the array's first element
+// belongs.
 type computed struct {
 	arrow.Array
 	first int32
@@ -37,7 +38,7 @@ func (v computed) rows(from, to int32) (arrow.Array, error) {
 
 func (v computed) release() { v.Release() }
 
-// ownArgs wraps values that need the arguments of their call to stay alive.
+// ownArgs wraps a values implementation that refers to the evaluated arguments of its call. It releases those arguments when it is released.
 type ownArgs struct {
 	values
 	done func() // releases the arguments
@@ -100,12 +101,12 @@ func (p *block) pickRows(c *boundCall, args []funcs.Vec, from, to []int32) (valu
 	return picked{p, x.Array, idx}, nil
 }
 
-// picks reports whether c can return the value of row i of its argument x.
+// picks reports whether c may return the value in row i of its argument x. It returns false only for a NULL under IGNORE NULLS.
 func (c *boundCall) picks(x funcs.Vec, i int) bool {
 	return !c.ignoreNulls || !vec.IsNull(x.Array, x.At(i))
 }
 
-// placed holds the values of a window function such as rank.
+// placed implements values for a window function that depends on the position of a row in its partition, such as rank.
 type placed struct {
 	p     *block
 	args  []funcs.Vec

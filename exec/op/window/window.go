@@ -23,8 +23,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// window sorts its input by partition and order. It computes its calls over blocks of whole partitions. A block has at least a batch of
-// rows, so that many small partitions cost no more than one large partition.
+// window is the sort-based window operator. It sorts its input by the PARTITION BY and ORDER BY keys, and computes its calls over blocks of whole
+// partitions. A block holds at least one batch of rows, so that many small partitions cost no more than one large partition.
 type window struct {
 	op.Unary
 	partBy []expr.Expr
@@ -215,10 +215,11 @@ func (w *window) step(ctx context.Context) error {
 	}
 }
 
-// streamBatches is the size in batches at which a partition is computed in chunks even though it fits in memory, provided that this costs nothing.
+// streamBatches is the size, in batches, above which a partition is computed in chunks even though it fits in memory. This applies only if chunking adds
+// no cost; see window.streams.
 const streamBatches = 4
 
-// streams reports whether all calls need only a fixed number of rows around each row, and its peers.
+// streams reports whether every call needs only a row's peers and a fixed number of rows around it.
 func (w *window) streams() bool {
 	return !slices.ContainsFunc(w.calls, func(c *boundCall) bool {
 		return c.needs.partition || c.needs.partialState() || c.needs.count || c.needs.reach
@@ -233,7 +234,7 @@ func (w *window) endOf(k int) int {
 	return w.rows
 }
 
-// findStarts adds the starts of partitions in rec. rec follows the rows of the block.
+// findStarts appends to w.starts the position of each row of rec that begins a new partition. rec must directly follow the rows in w.block.
 func (w *window) findStarts(rec arrow.Record) error {
 	if len(w.partBy) == 0 {
 		if w.rows == 0 {
@@ -258,7 +259,7 @@ func (w *window) findStarts(rec arrow.Record) error {
 	return nil
 }
 
-// keyOf returns bytes that are equal for rows that are equal in cols.
+// keyOf returns a byte encoding of the given row of cols. Equal rows have equal encodings.
 func keyOf(cols []arrow.Array, row int) (key []byte) {
 	for _, a := range cols {
 		key = vec.AppendSortKey(key, a, row, false, true)
@@ -266,8 +267,8 @@ func keyOf(cols []arrow.Array, row int) (key []byte) {
 	return key
 }
 
-// takeRows removes the first n rows from the block. It returns them, the starts of their partitions, and the end of the last one. They must be
-// whole partitions.
+// takeRows removes the first n rows from w.block and returns them. The second result holds the start of each partition in those rows, followed by n. The
+// rows must consist of whole partitions, except when a partition is computed in chunks.
 func (w *window) takeRows(n int) (arrow.Record, []int32) {
 	var mine, rest []arrow.Record
 	left := n
@@ -297,7 +298,8 @@ func (w *window) takeRows(n int) (arrow.Record, []int32) {
 	return whole, append(starts, int32(n))
 }
 
-// putBack is the reverse of takeRows: it puts rec, whose partitions begin at starts and end at its last element, before the rows of the block.
+// putBack undoes takeRows by inserting rec before the rows in w.block. starts holds the start of each partition in rec, followed by the end of the last
+// partition.
 func (w *window) putBack(rec arrow.Record, starts []int32) {
 	n := int32(rec.NumRows())
 	for i := range w.starts {
@@ -320,14 +322,14 @@ func (w *window) setMemory() {
 	w.memory.Set(held)
 }
 
-// newBlock returns a block of the rows of rec, which it takes over.
+// newBlock returns a block with the rows of rec. It takes ownership of rec.
 func (w *window) newBlock(ctx context.Context, rec arrow.Record, starts []int32) *block {
 	n := int(rec.NumRows())
 	return &block{ctx: ctx, env: w.Env, rec: rec, n: n, to: int32(n), starts: starts, memory: op.NewReservation(w.Env.Budget)}
 }
 
-// compute computes all calls for the first n rows of the block, which are whole partitions. If that takes too much memory, it tries fewer partitions,
-// and then a part of one.
+// compute computes all calls for the first n rows of w.block, which must be whole partitions. If that needs too much memory, it retries with fewer
+// partitions, and finally with chunks of a single partition.
 func (w *window) compute(ctx context.Context, n int) error {
 	rec, starts := w.takeRows(n)
 	p := w.newBlock(ctx, rec, starts)

@@ -69,7 +69,7 @@ func runOf(r *winnowpb.Run) connectors.Run {
 	return connectors.Run{ID: r.GetId(), Open: r.GetOpen(), Time: at}
 }
 
-// inputSchema returns the schema of the rows for the handler: its types, and the names of the table's columns.
+// inputSchema returns the schema of the rows passed to the handler. It has the handler's Arrow types and the table's column names.
 func (h *handlerWrite) inputSchema() *arrow.Schema {
 	fields := append([]arrow.Field{}, h.Input.Schema().Fields()...)
 	for i := range fields {

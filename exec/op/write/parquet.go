@@ -37,7 +37,7 @@ func (w *write) newFileWriter(f *outFile) (fileWriter, error) {
 	return &parquetFile{out, op.NewReservation(w.Env.Budget)}, err
 }
 
-// parquetFormat sets how Parquet files are written.
+// parquetFormat sets w.parquet to the Parquet output format for the given columns and the table's properties.
 func (w *write) parquetFormat(columns []serde.Column) (err error) {
 	props := map[string]string{}
 	for k, v := range w.spec.Properties {
@@ -73,13 +73,14 @@ func (f *parquetFile) Close() error {
 	return err
 }
 
-// count updates the reservation to the memory of the buffered rows.
+// count sets the memory reservation to the size of the buffered rows.
 func (f *parquetFile) count() { f.held.Set(f.Held()) }
 
-// mostHeld is the maximum number of bytes buffered for incomplete row groups, across all open files, if the query has no memory limit.
+// mostHeld is the maximum number of bytes buffered for incomplete row groups, across all open files. A memory limit on the query may lower it further;
+// see makeRoom.
 const mostHeld = 512 << 20
 
-// makeRoom flushes row groups, the largest first, until the buffered rows take a small enough part of the memory.
+// makeRoom flushes row groups, largest first, until the buffered rows use at most a quarter of the query's memory limit and at most mostHeld bytes.
 func (w *write) makeRoom() error {
 	most := int64(mostHeld)
 	if b := w.Env.Budget; b != nil && b.Limit() > 0 {

@@ -1,5 +1,5 @@
-// Package write writes the rows of an INSERT: to text files in the folders of their partitions, or to a handler. It returns a list of the
-// files.
+// Package write implements the operator that writes the rows of an INSERT, either to files in the partition folders or to a storage handler. The
+// operator's output is the list of files written.
 //
 // Read New first.
 package write
@@ -31,8 +31,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// write writes its input to text files and returns one row per file. The files have the attempt of the task in their names, so that two
-// attempts never write the same file. After an error all files are removed.
+// write writes its input to files and returns one row per file. The file names include the task's attempt ID, so that two attempts never write the same
+// file. After an error, all files are removed.
 type write struct {
 	op.Unary
 	spec             *winnowpb.Write
@@ -189,7 +189,8 @@ func (w *write) writeRows(ctx context.Context, rec arrow.Record) error {
 	return nil
 }
 
-// partitions returns the folders for rec in the order of their first rows, and the rows of each.
+// partitions groups the rows of rec by partition. It returns the folder name of each partition, in order of first occurrence, and the row indexes of
+// each.
 func (w *write) partitions(rec arrow.Record) (names []string, rows [][]int32) {
 	at := map[string]int{}
 	first := int(rec.NumCols()) - w.partitionColumns
@@ -222,7 +223,8 @@ func (w *write) partitions(rec arrow.Record) (names []string, rows [][]int32) {
 	return mergeSameFolder(names, rows)
 }
 
-// mergeSameFolder merges partitions with the same folder: NULL and the empty string have the same one.
+// mergeSameFolder merges the row lists of partitions that have the same folder name. This happens because NULL and the empty string map to the same
+// folder.
 func mergeSameFolder(names []string, rows [][]int32) ([]string, [][]int32) {
 	at := map[string]int{}
 	out := 0
@@ -311,8 +313,8 @@ func (w *write) createFile(ctx context.Context, partition string) (*outFile, err
 	return f, err
 }
 
-// attempt returns the prefix of file names: the statement, the stage, the task and its attempt. It must not begin with _ or a dot, since such files are
-// not read.
+// attempt returns the prefix of the file names, which identifies the statement, the stage, the task and the attempt. The prefix must not begin with an
+// underscore or a dot, because scans ignore such files.
 func (w *write) attempt() string {
 	id := strings.Map(func(r rune) rune {
 		if r == '/' || r < ' ' {
