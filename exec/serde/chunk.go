@@ -40,7 +40,7 @@ const (
 
 const missing = textscan.Missing
 
-// newDelimitedChunk returns a ChunkDecoder of d if records end with one byte, else d.
+// newDelimitedChunk wraps d in a ChunkDecoder if the framing ends records with a single byte. Otherwise it returns d.
 func newDelimitedChunk(d *delimited, framing textfile.Framing) Decoder {
 	c := &delimitedChunk{delimited: d, framing: framing, end: '\n'}
 	switch f := framing.(type) {
@@ -67,7 +67,7 @@ func newDelimitedChunk(d *delimited, framing textfile.Framing) Decoder {
 	return c
 }
 
-// onText reports whether cond is checked on the bytes of the fields, so that only the remaining rows have to be decoded.
+// onText reports whether cond is evaluated on the raw bytes of a field, so that only the rows that pass have to be decoded.
 func (d *delimited) onText(cond colbuf.Condition) bool {
 	return datatype.Equal(d.types[cond.Column], datatype.String)
 }
@@ -101,7 +101,7 @@ func (d *delimitedChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	return nil
 }
 
-// delimiters lists the delimiters of b that are needed, and returns the number of records.
+// delimiters stores the positions of the needed delimiters of b in d.pos and returns the number of records in b.
 func (d *delimitedChunk) delimiters(b []byte) (rows int, marks textscan.Marks) {
 	extra := d.end
 	if d.Escaped {
@@ -145,7 +145,8 @@ func (d *delimitedChunk) expect(fields int) {
 // takesRest reports whether a column's field goes to the end of the record, delimiters included.
 func (d *delimitedChunk) takesRest(col int) bool { return d.rest && col == len(d.place)-1 }
 
-// filter selects the records that meet all conditions, and returns their number. Values that it had to decode are in out.
+// filter selects the records that meet all conditions and returns their number. Any values that it had to decode to evaluate the conditions are left in
+// out.
 func (d *delimitedChunk) filter(b []byte, rows int, out *colbuf.Columns) int {
 	d.all = true
 	n := rows
@@ -183,7 +184,7 @@ func (d *delimitedChunk) filter(b []byte, rows int, out *colbuf.Columns) int {
 	return n
 }
 
-// keepTexts returns the entries of keep, indexes in from and to, whose fields meet cond.
+// keepTexts filters keep, a list of indexes into d.from and d.to, and returns the indexes of the fields that meet cond.
 func (d *delimitedChunk) keepTexts(cond *colbuf.Condition, b []byte, keep []uint32) []uint32 {
 	for i := range cond.Tests {
 		t, n := &cond.Tests[i], 0
@@ -212,7 +213,7 @@ func (d *delimitedChunk) keepTexts(cond *colbuf.Condition, b []byte, keep []uint
 	return keep
 }
 
-// keepContaining is keepTexts for Contains. It searches the whole chunk in one pass, since most fields have no hit.
+// keepContaining is like keepTexts for a Contains test. It searches the whole chunk in one pass, since most fields do not match.
 func (d *delimitedChunk) keepContaining(t *colbuf.Test, b []byte, keep []uint32) []uint32 {
 	n, hit, size := 0, t.Pattern.Index(b, 0), len(t.Texts[0])
 	for _, k := range keep {
@@ -241,7 +242,8 @@ func appendSequence(dst []uint32, n int) []uint32 {
 	return dst
 }
 
-// lineEnds reports whether all records end with d.end, and whether some have a CR before it that belongs to the end.
+// lineEnds inspects the record terminators in b. ok reports whether every record ends with the byte d.end. crlf reports whether some terminators include
+// a CR before that byte.
 func (d *delimitedChunk) lineEnds(b []byte, marks textscan.Marks) (crlf, ok bool) {
 	if d.lines == lineExact || !marks.CR {
 		return false, true
@@ -261,7 +263,8 @@ func (d *delimitedChunk) oneByOne(b []byte, out *colbuf.Columns) error {
 	return nil
 }
 
-// ragged fills d.first for records with varying numbers of fields. d.first has one entry more than there are records.
+// ragged stores in d.first the index in d.pos of each record's first delimiter, for records with varying numbers of fields. d.first has one more entry
+// than there are records.
 func (d *delimitedChunk) ragged(b []byte) {
 	d.first = append(d.first[:0], 0)
 	for i, p := range d.pos {
@@ -312,7 +315,7 @@ func (d *delimitedChunk) countFields(rows int, out *colbuf.Columns) {
 	}
 }
 
-// spans sets from and to to the fields of a column in the n selected records.
+// spans sets d.from and d.to to the start and end offsets of column col in the n selected records.
 func (d *delimitedChunk) spans(b []byte, col, n int) {
 	d.from, d.to = grow(d.from[:0], n)[:n], grow(d.to[:0], n)[:n]
 	if d.even {

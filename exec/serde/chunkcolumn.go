@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textvalue"
 )
 
-// column decodes the fields between from and to.
+// column decodes the fields of b that d.from and d.to delimit and appends their values to c.
 func (d *delimitedChunk) column(c *colbuf.Column, b []byte) {
 	k := c.Kind
 	if k == colbuf.KindStruct && d.entryKeysPlain(c) {
@@ -43,7 +43,8 @@ func (d *delimitedChunk) column(c *colbuf.Column, b []byte) {
 	}
 }
 
-// fastIsExact reports whether the fast loop for kind k accepts none of the fields that an exact table rejects.
+// fastIsExact reports whether the fast loop for kind k can be used on the current fields of a table with winnow.exact. This requires that the loop
+// accepts no field that exact parsing rejects.
 func (d *delimitedChunk) fastIsExact(k colbuf.Kind, b []byte) bool {
 	if k != colbuf.KindInt32 && k != colbuf.KindInt64 {
 		return k != colbuf.KindDecimal
@@ -57,7 +58,7 @@ func (d *delimitedChunk) fastIsExact(k colbuf.Kind, b []byte) bool {
 	return true
 }
 
-// readInts decodes the fields into values, the slice of c.
+// readInts parses the current fields as integers and appends them to *values, which is the value slice of column c.
 func readInts[T int32 | int64](d *delimitedChunk, c *colbuf.Column, values *[]T, b []byte) {
 	*values = colbuf.Grow(c, *values, len(d.from))
 	for r, start := 0, c.N; r < len(d.from); r++ {
@@ -154,7 +155,7 @@ func (d *delimitedChunk) strings(c *colbuf.Column, b []byte) {
 	}
 }
 
-// slow decodes the field of selected record r like that of a single record. It is for values that the fast loop does not support.
+// slow decodes the field of selected record r with the record-at-a-time decoder. It handles the values that the fast loop does not support.
 func (d *delimitedChunk) slow(c *colbuf.Column, b []byte, r int) {
 	if d.from[r] == missing {
 		c.AppendNull()

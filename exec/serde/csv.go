@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// csvChars are the characters of OpenCSVSerde.
+// csvChars holds the separator, quote and escape characters of OpenCSVSerde.
 type csvChars struct{ sep, quote, escape byte }
 
 func newCSVChars(p props) (csvChars, error) {
@@ -74,8 +74,8 @@ func checkCSV(s *spec) error {
 	return err
 }
 
-// csvTyped reports whether columns have their declared types: with the property 'typed'='true', which is winnow's own, and in tables made in Athena's
-// dialect. A field that does not parse is NULL.
+// csvTyped reports whether CSV columns are read with their declared types instead of as strings. This is the case with the winnow-specific property
+// 'typed'='true', and for tables created in Athena's dialect. A field that does not parse is then NULL.
 func csvTyped(p props) bool { return property.Typed.Get(p) == "true" || csvEpoch(p) || csvSpark(p) }
 
 // csvEpoch reports whether a date can be written as days since 1970, and a timestamp as milliseconds since 1970: in tables made in
@@ -84,7 +84,8 @@ func csvEpoch(p props) bool {
 	return property.Typed.Get(p) == "athena" || property.NullForInvalid.Get(p)
 }
 
-// csvTypes returns string for every column, as Hive does whatever the table declares, unless csvTyped.
+// csvTypes returns the effective column types of a CSV table. Unless csvTyped is true, every column is a string regardless of its declared type, as in
+// Hive.
 func csvTypes(s *spec) []arrow.DataType {
 	out := make([]arrow.DataType, len(s.Columns))
 	for i, c := range s.Columns {
@@ -108,8 +109,8 @@ func csvFraming(s *spec) (textfile.Framing, error) {
 	return textfile.QuotedLines{Quote: c.quote, Escape: c.escape}, err
 }
 
-// csv decodes as opencsv 2.3 does, which Hive's OpenCSVSerde uses. There the meaning of a quote within a field depends on its place in the
-// line (testdata/serde/hive.txt, "OpenCSV").
+// csv is a Decoder that follows opencsv 2.3, the library behind Hive's OpenCSVSerde. In that library, the meaning of a quote inside a field depends on
+// its position in the line (see "OpenCSV" in testdata/serde/hive.txt).
 type csv struct {
 	csvChars
 	texts    textvalue.Parser
@@ -178,7 +179,7 @@ func (d *csv) decode(rec []byte, out *colbuf.Columns) {
 	}
 }
 
-// countFields counts a record of n fields if the table has fewer or more columns.
+// countFields updates the counters of irregular records in out if n, the number of fields in a record, differs from the number of columns.
 func (d *csv) countFields(n int, out *colbuf.Columns) {
 	switch {
 	case n > d.width:
@@ -190,7 +191,7 @@ func (d *csv) countFields(n int, out *colbuf.Columns) {
 	}
 }
 
-// fields adds the fields of rec and returns their number.
+// fields splits rec into fields, appends their values to the columns of out, and returns the number of fields.
 func (d *csv) fields(rec []byte, out *colbuf.Columns) (col int) {
 	d.inField = false
 	quoted := false
@@ -252,8 +253,8 @@ func (d *csv) fields(rec []byte, out *colbuf.Columns) (col int) {
 	return col + 1
 }
 
-// keepQuote adds the quote at i to the field if it is data: beyond the third character of its line, and not next to a separator. If the field has only
-// whitespace so far, they are removed instead.
+// keepQuote appends the quote at rec[i] to the current field if the quote is data, that is, if it comes after the third character of its line and is not
+// next to a separator. If the field contains only whitespace so far, keepQuote removes that whitespace instead.
 func (d *csv) keepQuote(rec []byte, i, line int) {
 	if i-line <= 2 || rec[i-1] == d.sep || i+1 == len(rec) || rec[i+1] == d.sep || rec[i+1] == '\n' || rec[i+1] == '\r' {
 		return
@@ -285,7 +286,7 @@ func (d *csv) add(b []byte, col int, out *colbuf.Columns) {
 	d.value(out.Cols[d.place[col]], b)
 }
 
-// value adds the text of a field.
+// value parses the field text b and appends the value to c.
 func (d *csv) value(c *colbuf.Column, b []byte) {
 	switch {
 	case d.cutter != nil && d.texts.IsNull(b):

@@ -15,8 +15,8 @@ const (
 	csvOther // escapes and line breaks
 )
 
-// csvChunk decodes many records at once. It finds fields without quotes, and fields in quotes without escapes, by the classes of their
-// bytes. Records with other fields are decoded one by one.
+// csvChunk decodes many CSV records at once. It uses bitmaps of byte classes to locate unquoted fields and quoted fields without escapes. Records with
+// any other kind of field are decoded one by one.
 type csvChunk struct {
 	*csv
 	classes *textscan.Classes
@@ -27,7 +27,7 @@ type csvChunk struct {
 	ends    []int // of the fields of the current record, with their quotes; room for the columns of the table and one more block
 }
 
-// newCSVChunk returns a ChunkDecoder of d if records are lines and all special characters are ASCII, else d.
+// newCSVChunk wraps d in a ChunkDecoder if records are lines and all special characters are ASCII. Otherwise it returns d.
 func newCSVChunk(framing textfile.Framing, d *csv) Decoder {
 	c, ok := newCutter(framing)
 	if !ok || d.sep >= 0x80 || d.quote >= 0x80 || d.escape >= 0x80 {
@@ -68,7 +68,7 @@ func (d *csvChunk) piece(b []byte, out *colbuf.Columns) {
 	}
 }
 
-// split finds the fields of the record from p to end and returns their number, or -1 if the record must be decoded alone.
+// split locates the fields of the record b[p:end] and returns their number. It returns -1 if the record needs the record-at-a-time decoder.
 func (d *csvChunk) split(b []byte, p, end int) int {
 	if d.spark && (p == end || b[p] <= ' ') { // it may be blank
 		return -1
@@ -141,7 +141,7 @@ func (d *csvChunk) row(b []byte, n int, out *colbuf.Columns) {
 	out.AddRows(1)
 }
 
-// column adds the field of a column; the record has n fields.
+// column appends field col of the current record to c. n is the number of fields in the record; a missing field is NULL.
 func (d *csvChunk) column(c *colbuf.Column, b []byte, col, n int) {
 	if col >= n {
 		c.AppendNull()

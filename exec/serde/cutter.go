@@ -11,7 +11,7 @@ import (
 // then fit into the first-level cache.
 const pieceBytes = 8 << 10
 
-// cutter walks over the records of a chunk.
+// cutter finds the record boundaries in a chunk.
 type cutter struct {
 	framing textfile.Framing
 	end     byte // of records
@@ -34,7 +34,7 @@ func newCutter(framing textfile.Framing) (c cutter, ok bool) {
 	return c, false
 }
 
-// piece returns the length of the next piece of b, about pieceBytes long. It ends with a whole record. b has whole records.
+// piece returns the length of a prefix of b that is about pieceBytes long and ends at a record boundary. b must consist of whole records.
 func (c *cutter) piece(b []byte) int {
 	if len(b) <= pieceBytes {
 		return len(b)
@@ -55,7 +55,7 @@ func (c *cutter) next(b []byte, from int) (to, next int) {
 	return from + len(rec), from + n
 }
 
-// otherEnds reports whether some record of b, the current chunk, does not end with the byte end, or with a CR and that byte.
+// otherEnds reports whether any record in b, the current chunk, has a terminator other than the byte c.end or a CR followed by that byte.
 func (c *cutter) otherEnds(b []byte) bool {
 	if b[len(b)-1] != c.end {
 		return true

@@ -78,7 +78,7 @@ func (d *delimited) Decode(rec []byte, out *colbuf.Columns) error {
 	return nil
 }
 
-// row adds the row of parts, unless a condition rejects it.
+// row appends the fields in d.parts to out as one row, unless a condition rejects the row.
 func (d *delimited) row(out *colbuf.Columns) {
 	for i := range d.where {
 		c := &d.where[i]
@@ -95,7 +95,7 @@ func (d *delimited) row(out *colbuf.Columns) {
 	out.AddRows(1)
 }
 
-// field adds the value of a column of the table.
+// field appends the current record's value for table column col to c. A missing field is NULL.
 func (d *delimited) field(c *colbuf.Column, col int) {
 	if col < len(d.parts) {
 		d.value(c, d.parts[col], 1)
@@ -132,7 +132,7 @@ func (f *fields) next() ([]byte, bool) {
 	return part, true
 }
 
-// cut returns the index of the first sep of b that is not escaped, or b's length.
+// cut returns the index of the first unescaped sep in b, or len(b) if there is none.
 func (l *lazyOptions) cut(b []byte, sep byte) int {
 	if !l.Escaped || bytes.IndexByte(b, l.Escape) < 0 {
 		if i := bytes.IndexByte(b, sep); i >= 0 {
@@ -153,7 +153,7 @@ func (l *lazyOptions) cut(b []byte, sep byte) int {
 	return len(b)
 }
 
-// value adds a value of any type. level is the number of separators used around it.
+// value parses b as a value of any type and appends it to c. level is the number of separator levels that the enclosing record and values use.
 func (d *delimited) value(c *colbuf.Column, b []byte, level int) {
 	if d.IsNull(b) {
 		c.AppendNull()
@@ -258,7 +258,7 @@ func (d *delimited) mapping(c *colbuf.Column, b []byte, level int) {
 	c.EndNested()
 }
 
-// duplicate reports whether the last key equals an earlier key of the same map, whose keys begin at first.
+// duplicate reports whether the last value in keys equals an earlier key of the same map. first is the index of that map's first key.
 func (d *delimited) duplicate(keys *colbuf.Column, first int) bool {
 	n := keys.N - 1
 	if n-first < colbuf.ManyKeys {

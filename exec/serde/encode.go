@@ -37,8 +37,8 @@ func recordEnd(p props) []byte {
 	return []byte{'\n'}
 }
 
-// delimitedEncoder writes as LazySimpleSerDe does. If there is an escape character, it is written before separators, line breaks and itself in strings.
-// Otherwise such strings are written unchanged, as in Hive.
+// delimitedEncoder writes rows as LazySimpleSerDe does. If the table has an escape character, then separators, line breaks and the escape character are
+// escaped in strings. Otherwise strings are written unchanged, as in Hive.
 type delimitedEncoder struct {
 	*lazyOptions
 	sep     []byte // between fields
@@ -166,7 +166,7 @@ func (e *delimitedEncoder) scalar(a arrow.Array, i int) {
 	}
 }
 
-// escapeFrom escapes the text of buf that begins at start.
+// escapeFrom escapes the special bytes of e.buf[start:] in place.
 func (e *delimitedEncoder) escapeFrom(start int) {
 	n := 0
 	for _, c := range e.buf[start:] {

@@ -22,8 +22,8 @@ type Input struct {
 	Unknown []string // names in its header that are no columns, if the table matches them by name
 }
 
-// OpenInput returns the text of raw, which begins at the first byte of a file; see textfile.Opener. Its errors and warnings name path. The caller closes
-// each Input before it opens the next. A table with winnow.detect adapts to the file's layout; see Forms.
+// OpenInput returns the text of a file; see textfile.Opener. raw must read the file from its first byte, and path is used in errors and warnings. The
+// caller must close each Input before opening the next. A table with winnow.detect adapts to the layout of the file; see Forms.
 func (t *Table) OpenInput(path string, raw io.Reader, warn func(string)) (*Input, error) {
 	text, err := t.files.Open(path, raw, warn)
 	if err != nil {
@@ -60,7 +60,8 @@ const (
 	Undecided     // it may be a document, but its first line has not ended
 )
 
-// OpenText is OpenInput without the changes that the table's format makes to the text. It sets Framing for the file.
+// OpenText is like OpenInput, but does not apply the text transformations of the table's format. It sets t.Framing for the file and also reports whether
+// the text can be split.
 func (t *Table) OpenText(path string, raw io.Reader) (*textfile.Input, Cut, error) {
 	text, err := t.files.Open(path, raw, func(string) {})
 	if err != nil {
@@ -85,15 +86,15 @@ func (t *Table) OpenText(path string, raw io.Reader) (*textfile.Input, Cut, erro
 	return text, cut, nil
 }
 
-// HasDirectives reports whether lines anywhere in a file may say which field belongs to which column; see logfields.Directive.
+// HasDirectives reports whether a file may contain, at any position, directive lines that assign fields to columns; see logfields.Directive.
 func (t *Table) HasDirectives() bool { return t.Format.reorders(t.spec.props) }
 
-// reorders reports whether lines in the files say which field belongs to which column.
+// reorders reports whether the files of a table with properties p have directive lines that assign fields to columns.
 func (f *Format) reorders(p props) bool {
 	return p[property.LogFields.Key] != "" && f.heeds(property.LogFields.Key)
 }
 
-// fieldOrder returns the order of the fields in a table that reorders them.
+// fieldOrder returns the field order of a table whose files can reorder their fields with directive lines.
 func (t *Table) fieldOrder() logfields.Order {
 	p := t.spec.props
 	o := logfields.Order{Fields: strings.Fields(p[property.LogFields.Key]), Separator: t.sep, Null: `\N`, MaxLine: t.MaxLine}
@@ -106,7 +107,7 @@ func (t *Table) fieldOrder() logfields.Order {
 // DecompressOn lets idle cores help to decompress long files.
 func (t *Table) DecompressOn(cores textfile.Cores) { t.files.Cores = cores }
 
-// needsLines reports whether the records of a text that begins with head are JSON objects that are not one per line.
+// needsLines reports whether a file that begins with head contains JSON records that are not laid out one per line.
 func (t *Table) needsLines(head []byte) bool {
 	if !t.Format.JSON {
 		return false
@@ -128,7 +129,7 @@ func (t *Table) needsLines(head []byte) bool {
 	return textfile.NeedsObjectLines(head)
 }
 
-// asLines returns the records of a text for which needsLines is true, one on each line.
+// asLines rewrites text so that each JSON record is on its own line. It is used for files for which needsLines is true.
 func (t *Table) asLines(text io.Reader) io.Reader {
 	if p := t.spec.props; property.Exact.Get(p) || property.JSONRecords.Get(p) != "" {
 		return textfile.ValueLines(text)
@@ -136,8 +137,8 @@ func (t *Table) asLines(text io.Reader) io.Reader {
 	return textfile.ObjectLines(text)
 }
 
-// JoinFile prepares the table for a range that does not start at the beginning of its file. It reports whether the file can be read only from its start,
-// whatever its name. start returns the file's bytes, of which about HeadBytes are read.
+// JoinFile prepares the table to read a range that does not start at the beginning of its file. start must read the file from its first byte; about
+// HeadBytes bytes are consumed. undivided reports whether the content shows that the file can be read only from its beginning, regardless of its name.
 func (t *Table) JoinFile(path string, start io.Reader) (undivided bool, err error) {
 	head := make([]byte, min(t.HeadBytes(), textfile.HeadBytes))
 	n, err := io.ReadFull(start, head)
@@ -165,8 +166,8 @@ func (t *Table) HeadBytes() int64 {
 	return textfile.MagicBytes
 }
 
-// LongRecord returns the error for a record of the file at path that is longer than MaxLine, or nil if such a record is a row of NULLs. In JSON one
-// record can be all the data of a file, so an exact table fails instead of skipping it.
+// LongRecord returns the error to report when the file at path has a record longer than MaxLine. It returns nil if such a record is read as a row of
+// NULLs. A single JSON record can hold all the data of a file, so a JSON table with winnow.exact fails instead of skipping the record.
 func (t *Table) LongRecord(path string) error {
 	if !t.Format.JSON || !property.Exact.Get(t.spec.props) {
 		return nil

@@ -17,7 +17,7 @@ import (
 
 // This file lets a delimited text table adapt to the form (the layout of fields) of each file, as set by the property winnow.detect.
 
-// fileForm says how the records of a file become the columns of the table.
+// fileForm describes the layout of one file: its CSV dialect and the mapping from its fields to the columns of the table.
 type fileForm struct {
 	csvform.Dialect
 	columns  []int // the column of the table for each field; -1: it has none
@@ -30,19 +30,19 @@ func (f *fileForm) equal(o *fileForm) bool {
 	return f.Dialect == o.Dialect && slices.Equal(f.columns, o.columns) && f.trailing == o.trailing && f.lines == o.lines && f.point == o.point
 }
 
-// detects reports whether the table detects the setting named by what separately for each file.
+// detects reports whether the table detects the given setting, such as the delimiter or the header, separately for each file.
 func (p props) detects(what string) bool { return slices.Contains(property.Detect.Get(p), what) }
 
 func (p props) detectsFields() bool {
 	return p.detects(property.DetectDelimiter) || p.detects(property.DetectHeader)
 }
 
-// hasForms reports whether package csvform cuts the records of a table into fields.
+// hasForms reports whether the table uses a fileForm, which means that package csvform splits its records into fields.
 func (p props) hasForms(format string) bool {
 	return format == "csv" && property.Exact.Get(p) || p.detectsFields()
 }
 
-// checkDetect returns an error if a table cannot find the fields of each file.
+// checkDetect returns an error if a table requests per-file detection of fields but its definition does not allow it.
 func checkDetect(f *Format, s *spec) error {
 	if !s.props.detectsFields() {
 		return nil
@@ -66,7 +66,7 @@ func checkDetect(f *Format, s *spec) error {
 		WithHint("'%s'='%s' works for all text tables", property.Detect.Key, property.DetectEncoding)
 }
 
-// declaredForm returns the form that the definition of a table describes.
+// declaredForm returns the file layout that the table definition declares.
 func declaredForm(f *Format, s *spec) (*fileForm, error) {
 	form := &fileForm{columns: make([]int, len(s.Columns)), lines: property.Multiline.Get(s.props)}
 	for i := range form.columns {
@@ -86,7 +86,7 @@ func declaredForm(f *Format, s *spec) (*fileForm, error) {
 	return form, err
 }
 
-// newDetector returns the detector of a table whose definition describes form.
+// newDetector returns a detector of file layouts for a table whose declared layout is form.
 func newDetector(s *spec, form *fileForm) *csvform.Detector {
 	d := &csvform.Detector{
 		Dialect: form.Dialect, Skip: int(property.Header.Get(s.props)), Point: form.point, Comment: s.props[property.CommentPrefix.Key],
@@ -110,7 +110,8 @@ type fileNotes struct {
 	err       error // of reading its start; the reader of the text returns it too
 }
 
-// readForm reads the start of a file's text, and adapts the table to the file's form. It returns a reader of all of the text.
+// readForm reads the start of a file's text and adapts the table to the layout that it detects there. It returns a reader of the entire text, including
+// the part already read.
 func (t *Table) readForm(path string, text io.Reader) (all io.Reader, notes fileNotes) {
 	var err error
 	t.head, err = csvform.ReadHead(text, t.head)
@@ -139,13 +140,13 @@ func firstLineOf(text []byte) []byte {
 	return line
 }
 
-// failedReader repeats the error of a reader.
+// failedReader is a reader that always returns err.
 type failedReader struct{ err error }
 
 // Read implements io.Reader.
 func (r failedReader) Read([]byte) (int, error) { return 0, r.err }
 
-// match returns the column of the table for each field of a file.
+// match maps the fields of a file to the columns of the table. It returns the column index for each field, or -1 for a field without a column.
 func (t *Table) match(path string, found csvform.Form) (columns []int, notes fileNotes) {
 	names, usual := t.detector.Columns, t.detector.Skip
 	t.byName = false
@@ -192,7 +193,7 @@ func someNames(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// setForm sets the form for the readers and decoders that the table creates from now on.
+// setForm sets the file layout for the readers and decoders that the table creates from now on.
 func (t *Table) setForm(form *fileForm) {
 	t.form, t.sep, t.Framing = form, form.Sep, t.lineFraming
 	if form.lines && form.Quote != 0 {
@@ -201,15 +202,15 @@ func (t *Table) setForm(form *fileForm) {
 	t.Forms++
 }
 
-// TakeFormOf gives t the form of the file that other opened last. other has the same columns as t, but with different types.
+// TakeFormOf copies to t the layout of the file that the table other opened last. The two tables have the same columns, but with different types.
 func (t *Table) TakeFormOf(other *Table) {
 	if other.form != nil {
 		t.setForm(other.form)
 	}
 }
 
-// MayReadBetter reports whether a different table definition, one that allows line breaks or escapes within quotes, could read records that had unclosed
-// or stray quotes. It applies only to tables with forms.
+// MayReadBetter reports whether records with unclosed or stray quotes might be readable with a table definition that allows line breaks or escapes
+// within quotes. It always returns false unless HasForms is true.
 func (t *Table) MayReadBetter(records []byte, unclosed, stray bool) bool {
 	f := t.form
 	return f != nil && (unclosed && !f.lines || stray && f.Escape == 0 && bytes.Contains(records, []byte{'\\', f.Quote}))
@@ -221,7 +222,7 @@ func (t *Table) HasForms() bool { return t.form != nil }
 // MatchesByName reports whether the header of the file that was opened last names a column of the table.
 func (t *Table) MatchesByName() bool { return t.byName }
 
-// IsStated reports whether the user has chosen the type of a column of an inferred table.
+// IsStated reports whether the user specified the type of the given column explicitly, in a table whose schema is otherwise inferred.
 func (t *Table) IsStated(column int) bool {
 	return t.spec.notations != nil && t.spec.notations[column].Stated
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// formDecoder decodes the records of a fileForm. For each chunk it chooses the fastest decoder that reads it as csvform.Cutter does.
+// formDecoder decodes the records of a file whose layout is given by a fileForm. For each chunk, it chooses the fastest decoder that yields the same
+// fields as csvform.Cutter.
 type formDecoder struct {
 	*csv
 	framing textfile.Framing
@@ -22,7 +23,7 @@ type formDecoder struct {
 	quoted  ChunkDecoder // for chunks of lines; nil: there is none
 }
 
-// newFormDecoder returns the decoder of the table's present form.
+// newFormDecoder returns a decoder for the table's current file layout.
 func (t *Table) newFormDecoder(need Need) (Decoder, error) {
 	form := t.form
 	s, need := form.inFileOrder(t.spec, need)
@@ -60,7 +61,8 @@ func (t *Table) newFormDecoder(need Need) (Decoder, error) {
 // length.
 const noNull = "\r no field of a record has this text, which begins with a CR \r"
 
-// inFileOrder returns the table whose columns are the fields of the form, followed by the needed columns that it lacks, and need for that table.
+// inFileOrder returns a table spec whose columns are the file's fields in file order, followed by the needed columns that the file lacks. It also
+// returns need, translated to the column indexes of that spec.
 func (f *fileForm) inFileOrder(table *spec, need Need) (*spec, Need) {
 	columns := slices.Clone(f.columns)
 	for _, c := range need.Columns {
@@ -104,7 +106,7 @@ func (d *formDecoder) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	return nil
 }
 
-// isPlain reports whether b has no quotes, and each line ends with a separator if the form has one there.
+// isPlain reports whether b contains no quotes and, if the file layout has trailing separators, every line of b ends with one.
 func (d *formDecoder) isPlain(b []byte) bool {
 	if d.quote != 0 && bytes.IndexByte(b, d.quote) >= 0 {
 		return false
@@ -146,7 +148,8 @@ func (c *formCounter) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	return c.formDecoder.DecodeChunk(c.copied, out)
 }
 
-// cutFields adds the fields of rec and returns their number, without an empty one after the last separator.
+// cutFields splits rec into fields, appends their values to out, and returns the number of fields. The empty field after an expected trailing separator
+// is not counted.
 func (d *csv) cutFields(rec []byte, out *colbuf.Columns) (col int) {
 	c, empty := d.cutter, false
 	c.Reset(rec)

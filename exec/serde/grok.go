@@ -26,9 +26,9 @@ func compileGrok(s *spec) (*javaregex.Regexp, [][]int, error) {
 	return g.Regexp, groups, err
 }
 
-// grokColumns returns the indexes of each column's groups. A column takes the groups with its name, or else a pattern with its name, as in
-// %{SYSLOGBASE}. If that leaves a column without a group, the named groups are the columns in order: those of input.format itself, or else
-// all.
+// grokColumns returns, for each column, the indexes of the capture groups that supply its value. A column uses the groups with the same name or, failing
+// that, an unnamed pattern with that name, such as %{SYSLOGBASE}. If a column is still left without a group, the named groups are assigned to the
+// columns by position. The groups written directly in input.format are tried first, and then all named groups, including nested ones.
 func grokColumns(s *spec, groups []grok.Group) ([][]int, error) {
 	find := func(want func(grok.Group) bool) (indexes []int) {
 		for _, g := range groups {
@@ -72,8 +72,8 @@ func grokColumns(s *spec, groups []grok.Group) ([][]int, error) {
 		WithHint("its names are %s: write %%{PATTERN:%s}", strings.Join(names, ", "), missing)
 }
 
-// inOrder reports whether the named groups can be the columns in order: there are as many of them, and no column has its own group at another
-// position.
+// inOrder reports whether the named groups can be assigned to the columns by position. There must be one group per column, and no column may have
+// matched a group at a different position by name.
 func inOrder(columns [][]int, named []int) bool {
 	if len(named) != len(columns) {
 		return false

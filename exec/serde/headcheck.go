@@ -70,7 +70,7 @@ func (t *Table) checkHead(path string, head []byte, warn func(string)) bool {
 	return n > 0 || l.comments > 0
 }
 
-// BlankLines returns the warning about blank lines of a file, which are rows of NULLs.
+// BlankLines returns the warning that the blank lines of the file at path are read as rows of NULLs.
 func BlankLines(path string) string {
 	return fmt.Sprintf("blank lines of %s are read as rows: set the table property 'skip.blank.lines'='true' to skip them", path)
 }
@@ -135,7 +135,7 @@ func delimitedSeparator(p props) byte {
 	return separatorBytes(p)[0]
 }
 
-// shown returns a separator as it is written in a statement.
+// shown formats a separator as it would be written in an SQL statement.
 func shown(sep byte) string {
 	switch {
 	case sep == '\t':
@@ -179,10 +179,10 @@ const (
 	dataLine                  // values only
 )
 
-// sampled is the number of lines that headCheck uses.
+// sampled is the number of lines that headCheck examines.
 const sampled = 12
 
-// sample collects the lines, and counts blank lines and comments. It uses only whole lines of head.
+// sample stores the first lines of head in l.lines and counts the blank lines and comments. It uses only complete lines.
 func (l *headCheck) sample(head []byte) {
 	skip := l.t.ignored()
 	var comments [][]byte
@@ -297,8 +297,8 @@ func (l *headCheck) cutField(line []byte) (field, rest []byte, more bool) {
 	return line, nil, false
 }
 
-// readFields sets the form of each line down to the first one with data, and finds quotes and spaces around fields. It reads the lines below that one
-// only where they can still change the outcome, because this cost is paid for every file.
+// readFields classifies each line up to and including the first data line, and detects quotes and spaces around fields. It examines later lines only if
+// they can still change the outcome, because this check runs for every file.
 func (l *headCheck) readFields() {
 	data := false
 	for i := range l.lines {
@@ -355,8 +355,8 @@ func (t *Table) isTyped(column int) bool {
 	}
 }
 
-// wordOrValue reports whether a field is a word, as in a header, or a number or time. A number or time can have a few letters, such as the name of
-// a month or a currency. The text of a missing value is neither.
+// wordOrValue classifies a field as a word, such as a name in a header, or as a value, meaning a number or time. A value may contain a few letters, such
+// as a month name or a currency. A placeholder for a missing value is neither a word nor a value.
 func wordOrValue(b []byte) (word, value bool) {
 	letters, digits := 0, 0
 	for _, c := range b {
@@ -404,8 +404,8 @@ func (l *headCheck) header() (n int, names bool) {
 	return 0, false // there is no data below: all lines are like that
 }
 
-// headerLines returns the value of 'skip.header.line.count' that leaves out the first n of lines. Blank lines count only if there are none
-// below the header, since 'skip.blank.lines' is the better advice otherwise.
+// headerLines returns the value of 'skip.header.line.count' that skips the first n entries of l.lines. Blank lines are included in the count only if
+// none occur below the header; otherwise 'skip.blank.lines' is the better advice.
 func (l *headCheck) headerLines(n int) int {
 	if n == 0 {
 		return 0
@@ -443,7 +443,8 @@ func (l *headCheck) isHeader(line []byte) bool {
 	return true
 }
 
-// Misplaced returns a phrase about a column that has a different position in the header line than in the table; "" if there is none.
+// Misplaced looks for a column whose position in the header line differs from its position in the table. It returns a message fragment that names the
+// column and both positions, or "" if there is no such column.
 func (t *Table) Misplaced(header []byte) string {
 	l := headCheck{t: t, csv: t.Format.Name == "csv", sep: t.sep, columns: len(t.spec.Columns)}
 	if l.sep == 0 || len(header) == 0 || t.detector != nil && t.detector.Header {

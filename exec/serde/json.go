@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// jsonShape describes the wanted parts of a JSON value: the fields of an object, the items of an array or map.
+// jsonShape describes which parts of a JSON value a scan reads: the fields of an object, or the items of an array or map.
 type jsonShape struct {
 	fields map[string]int // of a struct or the record: index of a field by its key; -1: it is not wanted
 	shared map[int]int    // for a field whose key an earlier one has too, by a mapping: the index of that one
@@ -30,7 +30,7 @@ type jsonShape struct {
 	quoted  bool // a value that is not a string is invalid: see property.JSONStrings
 }
 
-// jsonRest is the column that receives the members that no other column reads; see property.JSONRest.
+// jsonRest describes the catch-all column, which receives the object members that no other column reads; see property.JSONRest.
 type jsonRest struct {
 	exists  bool
 	alone   bool   // the table has no other column
@@ -89,8 +89,8 @@ func newJSON(s *spec, need Need) (Decoder, error) {
 	return newJSONChunk(s, d)
 }
 
-// newOpenX is newJSON for OpenX's JsonSerDe, which accepts more values and a looser syntax. It turns the keys of maps into lower case too, and
-// those of objects in string columns, unless 'case.insensitive'='false'.
+// newOpenX is like newJSON for OpenX's JsonSerDe, which accepts more values and a looser syntax. Unless 'case.insensitive'='false', the decoder also
+// lowercases the keys of maps and the keys of objects that are read into string columns.
 func newOpenX(s *spec, need Need) (Decoder, error) {
 	d, err := newJSON(s, need)
 	lower := property.AnyCase.Get(s.props)
@@ -103,7 +103,7 @@ func newOpenX(s *spec, need Need) (Decoder, error) {
 	return d, err
 }
 
-// newRoot returns the shape of a record. It obeys the properties of OpenX's JsonSerDe: 'mapping.NAME'='key' for columns and fields called
+// newRoot returns the jsonShape of a whole record. It honours these properties of OpenX's JsonSerDe: 'mapping.NAME'='key' for columns and fields called
 // NAME, case.insensitive, and dots.in.keys.
 func newRoot(s *spec, need Need) *jsonShape {
 	fold := property.AnyCase.Get(s.props)
@@ -139,8 +139,8 @@ func newRoot(s *spec, need Need) *jsonShape {
 	return root
 }
 
-// markQuoted sets quoted in the shapes of the strings whose paths are listed. s is the shape of type t at path. The items of an array or a map have
-// its path.
+// markQuoted sets the quoted flag on the shape of every string whose path is in listed. s is the shape of the value at path, which has type t. The items
+// of an array or map have the same path as the array or map itself.
 func (s *jsonShape) markQuoted(t arrow.DataType, path string, listed map[string]bool) {
 	if len(listed) == 0 {
 		return
@@ -161,8 +161,8 @@ func (s *jsonShape) markQuoted(t arrow.DataType, path string, listed map[string]
 
 func (s *jsonShape) has(key string) bool { _, ok := s.fields[key]; return ok }
 
-// spell gives each field its own key where keys differ only in case. names are those of all fields. The field whose key is in lower case also receives
-// the spellings that no field has.
+// spell makes matching case-sensitive for fields whose keys differ only in case. names lists the names of all fields. A spelling that matches no field
+// exactly goes to the field whose key is all lower case.
 func (s *jsonShape) spell(p props, names []string) {
 	groups := map[string][]int{}
 	for i, name := range names {
@@ -191,7 +191,8 @@ func (s *jsonShape) spell(p props, names []string) {
 	}
 }
 
-// writtenKey returns the key of the column or field called name, as its mapping writes it.
+// writtenKey returns the JSON key of the column or field called name, without normalizing it. That is the value of its mapping property if it has one,
+// and otherwise name.
 func writtenKey(p props, name string) string {
 	if mapped, ok := property.Mapping.For(name).Text(p); ok {
 		return mapped
@@ -210,7 +211,7 @@ func (s *jsonShape) add(key string, i int) {
 	s.fields[key] = i
 }
 
-// keyOf returns the key in an object of the column or field called name.
+// keyOf returns the normalized JSON key that is used to look up the column or field called name.
 func (s *jsonShape) keyOf(p props, name string) string {
 	if name = writtenKey(p, name); s.fold {
 		name = strings.ToLower(name)
@@ -221,7 +222,8 @@ func (s *jsonShape) keyOf(p props, name string) string {
 	return name
 }
 
-// newShape returns the shape of a type. It leaves out the fields that are not in paths. rules has the flags of a struct that is read whole.
+// newShape returns the jsonShape for type t, omitting the fields that paths does not select. rules supplies the flags that apply to a struct that is
+// read in full.
 func newShape(p props, t arrow.DataType, paths []string, rules jsonShape) *jsonShape {
 	s := &jsonShape{fold: rules.fold, dots: rules.dots, closed: rules.closed && len(paths) == 0}
 	switch t := t.(type) {
@@ -310,8 +312,8 @@ func (d *json) record(out *colbuf.Columns, row int) bool {
 	return false
 }
 
-// isOtherForm reports whether a different table definition could read a record that this one cannot: the record is a valid value but not an object, or
-// it opens a multiline object.
+// isOtherForm reports whether rec, which this table cannot read, could be read with a different table definition. This is the case if rec is a valid
+// JSON value but not an object, or if it is the first line of a multiline object.
 func (d *json) isOtherForm(rec []byte) bool {
 	d.reset(rec)
 	return d.skip() && d.atEnd() || string(bytes.TrimSpace(rec)) == "{"
@@ -325,7 +327,7 @@ func (d *json) restValue(out *colbuf.Columns) bool {
 	return d.value(d.root.kids[d.rest.place], out.Cols[d.rest.place])
 }
 
-// restMembers reads the members that have no column, as one object, into the jsonRest column.
+// restMembers combines the members that no column reads into one JSON object and appends it to the jsonRest column.
 func (d *json) restMembers(out *colbuf.Columns) bool {
 	if len(d.rest.members) == 0 {
 		return true
@@ -339,7 +341,7 @@ func (d *json) restMembers(out *colbuf.Columns) bool {
 	return ok
 }
 
-// lenientRecord is a second attempt at a malformed record, by the syntax of OpenX's JsonSerDe.
+// lenientRecord retries a malformed record with the looser syntax of OpenX's JsonSerDe.
 func (d *json) lenientRecord(rec []byte, out *colbuf.Columns, row int) bool {
 	text, ok := d.lenient.Rewrite(rec)
 	if !ok {
@@ -393,7 +395,8 @@ func (d *json) object(s *jsonShape, cols []*colbuf.Column, row int) bool {
 	}
 }
 
-// respelled reports whether field i has got its value from another spelling of key, in the object that begins at open. That value is then lost.
+// respelled reports whether field i already received a value from a different spelling of key in the object that starts at offset open. That earlier
+// value is about to be overwritten.
 func (d *json) respelled(s *jsonShape, open int, key []byte, i int) (other bool) {
 	e := &d.earlier
 	e.b, e.i, e.depth, e.counts = d.b, open, 0, d.counts
@@ -407,7 +410,7 @@ func (d *json) respelled(s *jsonShape, open int, key []byte, i int) (other bool)
 	return other
 }
 
-// positions reads […] in place of an object, as OpenX's JsonSerDe does: the items are the columns in order.
+// positions reads a JSON array where an object is expected, as OpenX's JsonSerDe does. The items are assigned to the columns by position.
 func (d *json) positions(s *jsonShape, cols []*colbuf.Column, row int) bool {
 	if !d.enter() {
 		return false
@@ -496,7 +499,7 @@ func (d *json) value(s *jsonShape, c *colbuf.Column) bool {
 	return d.scalar(c)
 }
 
-// wrong skips a value that does not fit c, and adds NULL.
+// wrong skips a JSON value that does not match the type of c and appends NULL to c.
 func (d *json) wrong(c *colbuf.Column) bool {
 	if d.openx && d.atBlankText() {
 		c.AppendNull()

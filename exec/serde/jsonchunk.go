@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 )
 
-// jsonObject describes an object with wanted fields: the record, or a struct in it.
+// jsonObject describes a JSON object from which the scan reads fields. The object is either the record itself or a struct nested in it.
 type jsonObject struct {
 	fields []jsonField
 	// lengths are the distances from the opening quote of a wanted key to the colon after it.
@@ -19,7 +19,7 @@ type jsonObject struct {
 	closed  bool // see jsonShape
 }
 
-// jsonField is a needed key.
+// jsonField describes an object member that the scan reads.
 type jsonField struct {
 	name   string // in lower case if the object folds
 	place  int    // index among the columns of the object
@@ -29,8 +29,8 @@ type jsonField struct {
 	object *jsonObject // of a struct
 }
 
-// newObject returns the jsonObject for a shape and numbers its fields starting at *fields. It returns nil if the names cannot be found by their bytes,
-// or if fields share a name.
+// newObject returns the jsonObject for shape and numbers its fields starting at *fields. It returns nil if the keys cannot be matched by a simple byte
+// comparison, or if several fields share a key.
 func newObject(shape *jsonShape, fields *int) *jsonObject {
 	o := &jsonObject{fold: shape.fold, closed: shape.closed}
 	distances := map[int]bool{}
@@ -61,7 +61,7 @@ func newObject(shape *jsonShape, fields *int) *jsonObject {
 	return o
 }
 
-// distances returns the lengths of o and of the objects in it.
+// distances returns the distinct values of jsonObject.lengths in o and in all objects nested in it, in ascending order.
 func (o *jsonObject) distances() []int {
 	all := slices.Clone(o.lengths)
 	for i := range o.fields {
@@ -82,8 +82,9 @@ func isASCII(s string) bool {
 	return true
 }
 
-// find returns the field whose key is at the end of b, or nil if the key is not wanted. name is jsonColon.name. The second result is false if the record
-// must be decoded alone: the key does not end where b does, or it has characters beyond ASCII whose lower case may be in a name.
+// find returns the field whose key is at the end of b, or nil if the scan does not read that key. name is the jsonColon.name of the key. The second
+// result is false if the record needs the record-at-a-time decoder. That happens if the key does not end exactly at the end of b, or if it has non-ASCII
+// characters whose lower case might occur in a field name.
 func (o *jsonObject) find(b []byte, name int) (*jsonField, bool) {
 	if name != otherName {
 		for i := range o.fields {
@@ -117,7 +118,7 @@ func (o *jsonObject) find(b []byte, name int) (*jsonField, bool) {
 	return nil, true
 }
 
-// equalFold reports whether b in lower case is lower. Both are ASCII and have the same length.
+// equalFold reports whether b, converted to lower case, equals the string lower. Both must be ASCII and have the same length.
 func equalFold(b []byte, lower string) bool {
 	for i, c := range b {
 		if c >= 'A' && c <= 'Z' {
@@ -130,8 +131,8 @@ func equalFold(b []byte, lower string) bool {
 	return true
 }
 
-// jsonChunk decodes many records at once. It finds the wanted values, also those in wanted structs, by the classes of bytes, and reads only
-// these. Records with rare syntax are decoded one by one.
+// jsonChunk decodes many JSON records at once. It uses byte classification to locate the values that the scan needs, including struct fields, and parses
+// only those values. Records with unusual syntax are decoded one by one.
 type jsonChunk struct {
 	*json
 	records     *jsonRecords
@@ -139,7 +140,7 @@ type jsonChunk struct {
 	conditional []*jsonField // field of each condition
 }
 
-// newJSONChunk returns a ChunkDecoder of d if the framing and the names allow it, else d.
+// newJSONChunk wraps d in a ChunkDecoder if the framing and the key names allow it. Otherwise it returns d.
 func newJSONChunk(s *spec, d *json) (Decoder, error) {
 	framing, err := lineFraming(s.props)
 	if err != nil {
@@ -200,8 +201,8 @@ func (d *jsonChunk) eachRecord(b []byte, from, to int, out *colbuf.Columns) {
 	}
 }
 
-// row adds the row of the record at the end of b, unless a condition rejects it. It returns false and adds nothing if the record must be
-// decoded alone.
+// row appends the record at the end of b to out, unless a condition rejects it. It returns false and appends nothing if the record needs the
+// record-at-a-time decoder.
 func (d *jsonChunk) row(b []byte, out *colbuf.Columns) bool {
 	d.reset(b)
 	if len(d.where) > 0 {

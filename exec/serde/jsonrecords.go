@@ -9,9 +9,11 @@ import (
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// jsonRecords checks the syntax of many records at once and finds the values of wanted keys. It works on the tokens and events of
-// textscan.JSON, and looks at single bytes only where an event says so. Records that are malformed, or have rare syntax such as a wanted key
-// with escapes, the same key twice or a key that must be counted as unknown, must be decoded one by one.
+// jsonRecords checks the syntax of many records at once and locates the values of the keys that the scan reads. It works on the tokens and events of
+// textscan.JSON and inspects individual bytes only at events.
+//
+// Records that are malformed or have unusual syntax are left to the record-at-a-time decoder. Unusual syntax includes a needed key with escapes, a
+// duplicate key, and a key that must be counted as unknown.
 type jsonRecords struct {
 	tokens   *textscan.JSON
 	outlines *textscan.Outlines[metKey]
@@ -28,20 +30,21 @@ type jsonRecords struct {
 	open     []openObject
 }
 
-// jsonName is the name of one or several wanted keys. Its last bytes are compared as one word: a key whose last eight bytes are w can match
-// if (w|fold)&mask == tail.
+// jsonName matches the name of one or more keys that the scan reads. It compares the end of a key as one 64-bit word: a key whose last eight bytes are w
+// can match if (w|fold)&mask == tail.
 type jsonName struct {
 	tail, mask, fold uint64
 	known            int // index in names if the word holds the whole name and the quote before it, else otherName
 }
 
-// jsonColon is the colon after a key that may be wanted.
+// jsonColon is the position of a colon whose key may be one that the scan reads.
 type jsonColon struct {
 	at   int
 	name int // jsonName.known of the key; otherName: its bytes must be compared
 }
 
-// metKey describes a colon of the last record that had a given outline. Colons are recorded only if all their keys were identified by a jsonName.
+// metKey caches the key lookup for one colon of the most recent record with a given textscan.Outline. The colons of a record are cached only if all
+// their keys were identified by a jsonName.
 type metKey struct {
 	token int // index of its token in the record
 	name  int // jsonColon.name
@@ -54,7 +57,7 @@ const (
 	noName    = -2
 )
 
-// openObject is a wanted object of the current record.
+// openObject is an object in the current record from which the scan reads fields.
 type openObject struct {
 	token  int32 // index of the token that opens it
 	object *jsonObject
@@ -107,7 +110,7 @@ func (s *jsonRecords) begin(b []byte) {
 	s.tokens.Scan(b)
 }
 
-// next checks the next record and returns the index of its end byte. ok is false if the record must be decoded alone.
+// next checks the next record and returns the index of its terminator. ok is false if the record needs the record-at-a-time decoder.
 func (s *jsonRecords) next() (end int, ok bool) {
 	end, ok = s.events()
 	from, to := s.from, s.tokens.Tokens(end)
@@ -119,7 +122,7 @@ func (s *jsonRecords) next() (end int, ok bool) {
 	return end, o.Good && s.keys(o, from)
 }
 
-// events goes through the events of the current record and notes the colons after keys that may be wanted.
+// events processes the scanner events of the current record and collects the colons whose keys the scan may need.
 func (s *jsonRecords) events() (end int, ok bool) {
 	b, events, endings := s.b, s.tokens.Events, s.endings
 	colons, next, skip := s.colons[:0], s.event, 0
@@ -157,7 +160,7 @@ func (s *jsonRecords) events() (end int, ok bool) {
 	}
 }
 
-// nameOf returns jsonColon.name for a key that ends with tail, or noName if the key is not wanted.
+// nameOf returns the jsonColon.name for a key whose last eight bytes are tail, or noName if the scan does not read the key.
 func (s *jsonRecords) nameOf(tail uint64) int {
 	for i := range s.names {
 		if n := &s.names[i]; (tail|n.fold)&n.mask == n.tail {
@@ -170,9 +173,9 @@ func (s *jsonRecords) nameOf(tail uint64) int {
 	return noName
 }
 
-// escape checks the escape at p, the byte after a backslash. Simple escapes raise no event, so the byte is the u of \uXXXX or the escape is invalid. ok
-// is false for half a surrogate pair, because the decoder of single records counts it. n is the length of a pair up to its second u, which has an event
-// too.
+// escape validates the escape sequence at p, the position after a backslash. Simple escapes raise no event, so the byte at p is either the u of \uXXXX
+// or invalid. ok is false for an unpaired surrogate, because the record-at-a-time decoder has to count it. For a surrogate pair, n is the length up to
+// the second u, which raises an event of its own.
 func (s *jsonRecords) escape(p int, before bool) (n int, ok bool) {
 	r, ok := hex4(s.b[p-1:])
 	if !ok {
@@ -185,7 +188,8 @@ func (s *jsonRecords) escape(p int, before bool) (n int, ok bool) {
 	return len("uXXXX\\u"), before && ok && utf16.DecodeRune(r, low) != utf8.RuneError
 }
 
-// keys finds the wanted keys among the colons of the current record. o is its outline, and from the index of its first token.
+// keys matches the colons of the current record to the fields that the scan reads, and stores the positions of their values in s.at. o is the outline of
+// the record, and from is the index of its first token. It returns false if the record needs the record-at-a-time decoder.
 func (s *jsonRecords) keys(o *textscan.Outline[metKey], from int) bool {
 	if s.keysAgain(o, from) {
 		return true
@@ -233,7 +237,8 @@ func (s *jsonRecords) keys(o *textscan.Outline[metKey], from int) bool {
 	return true
 }
 
-// keysToFind returns how many keys must be wanted in the value that begins with a token of outline.
+// keysToFind returns the number of keys that must match a field of o in the object that starts at the given token of outline. It returns 0 if o
+// tolerates unknown keys.
 func (o *jsonObject) keysToFind(outline *textscan.Outline[metKey], token int) int32 {
 	if !o.closed {
 		return 0
@@ -241,7 +246,7 @@ func (o *jsonObject) keysToFind(outline *textscan.Outline[metKey], token int) in
 	return outline.Keys[token]
 }
 
-// keysAgain is keys for a record with the same keys as the last record of its outline. It returns false if the keys differ.
+// keysAgain is the fast path of keys for a record that has the same keys as the previous record with outline o. It returns false if the keys differ.
 func (s *jsonRecords) keysAgain(o *textscan.Outline[metKey], from int) bool {
 	if len(o.Notes) != len(s.colons) || len(o.Notes) == 0 {
 		return false
@@ -270,7 +275,7 @@ func (s *jsonRecords) after(colon jsonColon) int32 {
 	return int32(p)
 }
 
-// opened returns the wanted object that a token opens, or nil.
+// opened returns the jsonObject for the object that starts at the given token, or nil if the scan reads no fields from that object.
 func (s *jsonRecords) opened(token int32) *jsonObject {
 	for i := len(s.open) - 1; i >= 0; i-- {
 		if s.open[i].token == token {

@@ -17,8 +17,8 @@ const maxJSONDepth = 1000
 
 // jsonScanner reads a JSON text from its start to its end. Its methods return false if the text is malformed.
 //
-// Package funcs has another scanner, because Hive has two parsers. The one of its SerDes, which this scanner follows, refuses control characters in
-// strings, and goes on after NaN and 01. The one of get_json_object does the reverse, and its callers need the place of each value.
+// Package funcs has another scanner, because Hive has two parsers. The parser of its SerDes, which this scanner follows, rejects control characters in
+// strings, and accepts NaN and 01. The parser of get_json_object does the reverse, and its callers need the position of each value.
 type jsonScanner struct {
 	b       []byte
 	i       int
@@ -86,7 +86,7 @@ func (s *jsonScanner) key() ([]byte, bool) {
 	return k, true
 }
 
-// str reads a string; the result is part of the text or of buf.
+// str reads a JSON string. The result aliases either the input or s.buf.
 func (s *jsonScanner) str() ([]byte, bool) {
 	start := s.i + 1
 	i := start + plainText(s.b[start:])
@@ -125,8 +125,8 @@ func notPlain(x uint64) uint64 {
 	return ((quote-ones)&^quote | (backslash-ones)&^backslash | (x-ones*' ')&^x) & highs
 }
 
-// appendQuoted appends the text at the start of b up to its closing quote. It returns false and appends nothing if the first eight bytes do not suffice,
-// because the string is longer, or has escapes.
+// appendQuoted is a fast path that appends a short string to c. b starts after the opening quote. It returns false and appends nothing if the closing
+// quote is not within the first eight bytes or if the string has escapes.
 func appendQuoted(c *colbuf.Column, b []byte) bool {
 	if len(b) < 8 {
 		return false
@@ -197,7 +197,8 @@ func unescaped(c byte) (byte, bool) {
 	return 0, false
 }
 
-// unicode reads \uXXXX, or a surrogate pair of two of them, and returns the number of bytes read. Half a pair is U+FFFD.
+// unicode decodes a \uXXXX escape, or two such escapes that form a surrogate pair, and returns the rune and the number of bytes read. An unpaired
+// surrogate decodes as U+FFFD.
 func (s *jsonScanner) unicode(b []byte) (rune, int) {
 	r, ok := hex4(b)
 	if !ok {
@@ -306,7 +307,7 @@ func formOf(t []byte) numberForm {
 // skip checks the syntax of a value and skips it.
 func (s *jsonScanner) skip() bool { return s.walk(false) }
 
-// copyValue appends a value to compact, without whitespace and with strings and numbers as Jackson writes them.
+// copyValue appends the next value to s.compact. It drops whitespace and formats strings and numbers as Jackson does.
 func (s *jsonScanner) copyValue() bool { return s.walk(true) }
 
 // walk skips or copies a value without recursion. The kinds of the open brackets are stored as bits.
@@ -425,7 +426,8 @@ func (s *jsonScanner) leaf(c byte, copied bool) bool {
 	return form != noNumber
 }
 
-// eachEntry calls value for each entry of an object, to read the value of the entry. It returns false if the record is malformed.
+// eachEntry reads an object and calls the function value for each key. That function must consume the entry's value. eachEntry returns false if the
+// record is malformed.
 func (s *jsonScanner) eachEntry(value func(key []byte) bool) bool {
 	if !s.enter() {
 		return false
@@ -474,8 +476,8 @@ func (s *jsonScanner) atEnd() bool {
 	return s.i == len(s.b)
 }
 
-// JSONWalker goes through a record by the syntax of the JSON SerDe, for callers that have no table yet. Its methods return false if the record is
-// malformed or ends too early.
+// JSONWalker traverses a record using the syntax rules of the JSON SerDe, for callers that have no table yet. Its methods return false if the record is
+// malformed or truncated.
 type JSONWalker struct {
 	s      jsonScanner
 	counts colbuf.Counts
@@ -504,13 +506,13 @@ func (w *JSONWalker) Skip() bool { return w.s.skip() }
 // Members reads an object. The callback value must read the value of each key. The key is valid until that value is read.
 func (w *JSONWalker) Members(value func(key []byte) bool) bool { return w.s.eachEntry(value) }
 
-// Items reads an array. value must read each item.
+// Items reads an array. It calls the function value once per item, and that function must consume the item.
 func (w *JSONWalker) Items(value func() bool) bool { return w.s.eachItem(value) }
 
 // Text reads a string. The result is valid until the next string is read.
 func (w *JSONWalker) Text() ([]byte, bool) { return w.s.str() }
 
-// Number reads a number. standard is false for those that JSON does not allow but the SerDe does, such as NaN and 007.
+// Number reads a number. standard is false for a number that the SerDe accepts but JSON does not allow, such as NaN or 007.
 func (w *JSONWalker) Number() (text []byte, standard, ok bool) {
 	text, form := w.s.number()
 	return text, form > oddNumber, form != noNumber

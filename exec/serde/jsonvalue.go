@@ -68,12 +68,13 @@ func isText(c *colbuf.Column) bool {
 	return c.Kind == colbuf.KindString || c.Kind == colbuf.KindVarchar || c.Kind == colbuf.KindChar
 }
 
-// isExact reports whether the values of c must keep their meaning.
+// isExact reports whether the values of c must be parsed without loss of information; see property.Exact.
 func (d *json) isExact(c *colbuf.Column) bool {
 	return d.exact && (d.texts.Columns == nil || d.texts.IsExact(c))
 }
 
-// exactText adds a string if it keeps its meaning. JSON has null, so a word such as n/a is not a missing number or boolean.
+// exactText appends the JSON string t to c if it converts to the column's type without loss. Because JSON has null, a placeholder such as n/a counts as
+// an invalid number or boolean, not as a missing one.
 func (d *json) exactText(c *colbuf.Column, t []byte) {
 	switch {
 	case isText(c):
@@ -87,10 +88,11 @@ func (d *json) exactText(c *colbuf.Column, t []byte) {
 	}
 }
 
-// shortNumber is the length up to which a double keeps the digits of every number in its range.
+// shortNumber is the maximum text length of a number for which a double always preserves all digits, provided that the number is in range.
 const shortNumber = 15
 
-// isPrintedDouble is a quick test for most of the longer numbers that textvalue.ExactDouble accepts: a fraction with at most 17 digits.
+// isPrintedDouble reports whether n is a decimal fraction with at most 17 digits. It is a quick test that covers most of the long numbers that
+// textvalue.ExactDouble accepts.
 func isPrintedDouble(n []byte) bool {
 	point, zeros := bytes.IndexByte(n, '.'), 0
 	for zeros < len(n) && n[zeros] <= '0' { // the sign and the point too
@@ -103,7 +105,7 @@ func isPrintedDouble(n []byte) bool {
 	return point >= 0 && digits <= 17 && n[len(n)-1] != '0'
 }
 
-// exactNumber adds a number if it keeps its meaning.
+// exactNumber appends the JSON number n to c if it converts to the column's type without loss.
 func (d *json) exactNumber(c *colbuf.Column, n []byte, form numberForm) {
 	switch c.Kind {
 	case colbuf.KindInt8, colbuf.KindInt16, colbuf.KindInt32, colbuf.KindInt64:
@@ -188,7 +190,7 @@ func (d *json) fromBool(c *colbuf.Column, v bool) {
 	}
 }
 
-// fromNumber adds a number's text.
+// fromNumber converts the JSON number n to the type of c and appends it.
 func (d *json) fromNumber(c *colbuf.Column, n []byte, form numberForm) {
 	switch c.Kind {
 	case colbuf.KindString, colbuf.KindVarchar, colbuf.KindChar:
@@ -263,8 +265,9 @@ func (s *jsonScanner) appendNumber(dst, n []byte, form numberForm) []byte {
 // millisFrom is the minimum length, including the sign, at which OpenX's JsonSerDe interprets an integer as milliseconds instead of seconds.
 const millisFrom = 13
 
-// sinceEpoch adds a number to a column of dates or timestamps as the time since 1970: days for a date; seconds or milliseconds for a timestamp,
-// which keeps three digits of a fraction. It returns false and adds nothing if n is no such number, or if one of the table's formats reads it.
+// sinceEpoch interprets n as a time since 1970 and appends it to c, a date or timestamp column. The unit is days for a date, and seconds or milliseconds
+// for a timestamp, which keeps three fractional digits. It returns false and appends nothing if n is not such a number, or if n matches one of the
+// table's timestamp formats.
 func (d *json) sinceEpoch(c *colbuf.Column, n []byte) bool {
 	fraction := false
 	for i, b := range n {

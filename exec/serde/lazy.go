@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Numbers of separators that a table can use: one for fields, then one per level of nesting, two for a map. Two properties of Hive raise the
-// usual number.
+// Limits on the number of separators that a table can use. Fields need one separator, and each level of nesting needs one more, or two for a map. Two
+// Hive properties raise the default limit.
 const (
 	usualSeparators    = 8
 	extendedSeparators = 24
@@ -81,7 +81,7 @@ func newTexts(s *spec, t textvalue.Parser) (textvalue.Parser, error) {
 	return t, err
 }
 
-// notationsOf returns how each column is written, or nil if no column has a notation of its own.
+// notationsOf returns the value notation of each column, such as its time formats or currency. It returns nil if no column has a notation of its own.
 func notationsOf(s *spec) ([]textvalue.Notation, error) {
 	var out []textvalue.Notation
 	stated := property.Stated.Get(s.props)
@@ -103,7 +103,8 @@ func notationsOf(s *spec) ([]textvalue.Notation, error) {
 	return out, nil
 }
 
-// checkDelimited returns an error if one byte has two roles, or if types are nested so deeply that separators run out.
+// checkDelimited returns an error if the same byte is used for two purposes, such as two kinds of delimiter, or if types are nested so deeply that there
+// are not enough separators.
 func checkDelimited(s *spec) error {
 	l, err := newLazyOptions(s)
 	if err != nil {
@@ -158,7 +159,8 @@ func checkNesting(s *spec) error {
 	return nil
 }
 
-// separators returns the number of separators that a value of type t needs, with the level separators around it.
+// separators returns the total number of separators needed to write a value of type t. level is the number of separators already used by the enclosing
+// record and values.
 func separators(t arrow.DataType, level int) int {
 	switch t := t.(type) {
 	case *arrow.MapType:

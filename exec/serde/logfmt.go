@@ -31,7 +31,7 @@ func (d *logfmt) Decode(rec []byte, out *colbuf.Columns) error {
 	return nil
 }
 
-// keyedColumns are the last columns of a table, whose values are found by their names.
+// keyedColumns are the trailing columns of a table whose values are looked up by key instead of by position.
 type keyedColumns struct {
 	*logfields.Splitter
 	row      *textRow
@@ -50,7 +50,8 @@ func newKeyedColumns(s *spec, need Need, row *textRow, style logfields.Style, fi
 	}
 }
 
-// set sets the columns of the current row to the fields in rec[from:to]. The values are in k.Text, which begins with rec.
+// set splits rec[from:to] into fields and assigns them to the columns of the current row. The resulting offsets refer to k.Text, which starts with the
+// bytes of rec.
 func (k *keyedColumns) set(rec []byte, from, to int, out *colbuf.Columns) {
 	k.Split(rec, from, to)
 	copy(k.row.group[2*k.first+2:], k.Spans)

@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 )
 
-// entries adds the wanted entries of a map, following the same rules as the mapping method.
+// entries parses b as a map and appends to c only the entries that the scan reads. It follows the same rules as the mapping method.
 func (d *delimited) entries(c *colbuf.Column, b []byte, level int) {
 	sep, keySep := d.seps[level], d.seps[level+1]
 	for done := len(b) == 0; !done; {
@@ -37,8 +37,8 @@ func (d *delimited) entries(c *colbuf.Column, b []byte, level int) {
 	c.EndEntries()
 }
 
-// entries adds the wanted entries of the maps between from and to, following the same rules as the mapping method. It searches the whole chunk for each
-// key.
+// entries parses the fields that d.from and d.to delimit as maps and appends to c only the entries that the scan reads. It follows the same rules as the
+// mapping method, but searches the whole chunk for each key.
 func (d *delimitedChunk) entries(c *colbuf.Column, b []byte) {
 	sep, keySep := d.seps[1], d.seps[2]
 	for i, item := range c.Children {
@@ -69,7 +69,7 @@ func (d *delimitedChunk) entries(c *colbuf.Column, b []byte) {
 	c.AddedMany(len(d.from))
 }
 
-// entryValue adds the value at the start of b, which goes to sep or to the end of b.
+// entryValue appends to item the map value at the start of b. The value ends at the first sep, or at the end of b.
 func (d *delimitedChunk) entryValue(item *colbuf.Column, b []byte, sep byte) {
 	if n := bytes.IndexByte(b, sep); n >= 0 {
 		b = b[:n]
@@ -81,7 +81,8 @@ func (d *delimitedChunk) entryValue(item *colbuf.Column, b []byte, sep byte) {
 	d.value(item, b, 3)
 }
 
-// entryKeysPlain reports whether the wanted keys of c can be found by a text search: there are no escapes, and no key contains a separator.
+// entryKeysPlain reports whether the map keys that c selects can be found by a plain text search. This requires that the table has no escape character
+// and that no key contains a separator.
 func (d *delimitedChunk) entryKeysPlain(c *colbuf.Column) bool {
 	for _, k := range c.Keys {
 		if k == "" || k == d.Null || bytes.IndexByte([]byte(k), d.seps[1]) >= 0 || bytes.IndexByte([]byte(k), d.seps[2]) >= 0 {
@@ -91,7 +92,7 @@ func (d *delimitedChunk) entryKeysPlain(c *colbuf.Column) bool {
 	return c.Keys != nil && !d.Escaped
 }
 
-// entries adds the wanted entries of a map, following the same rules as the mapping method.
+// entries reads a JSON object as a map and appends to c only the entries that the scan reads. It follows the same rules as the mapping method.
 func (d *json) entries(s *jsonShape, c *colbuf.Column) bool {
 	if d.b[d.i] != '{' {
 		return d.wrong(c)

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// ParquetName is the short name of the format of Parquet files. They have columns and no records: package parquet reads and writes them.
+// ParquetName is the short name of the Parquet format. Parquet files are columnar and have no text records, so package parquet reads and writes them.
 const ParquetName = "parquet"
 
 // IsParquet reports whether a SerDe class or short name is Parquet's.

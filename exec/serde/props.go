@@ -40,8 +40,9 @@ func (p props) first(keys ...string) (string, bool) {
 // Delimiter returns the byte for the text of a delimiter property.
 func Delimiter(text string) byte { return delimiter(text) }
 
-// delimiter returns the byte for a delimiter property. As in Hive, a number from -128 to 127 is the value of the byte, and only the first character
-// of any other text counts: '^A' is '^'. Escapes such as \001, \u0001 and \t are decoded. They reach a property if they were quoted twice.
+// delimiter returns the byte that the value of a delimiter property denotes. As in Hive, a number from -128 to 127 is the value of the byte, and only
+// the first character of any other text is used, so '^A' means '^'. Escapes such as \001, \u0001 and \t are decoded; they appear in a property value if
+// they were quoted twice.
 func delimiter(text string) byte {
 	if n, err := strconv.ParseInt(text, 10, 8); err == nil {
 		return byte(n)

@@ -19,8 +19,8 @@ import (
 // written rows.
 const WrittenPrefix = "write: "
 
-// readBack encodes rows, decodes the text as a query would, and compares. Text has many ways to lose a value, which differ with each format
-// and property; this finds them all.
+// readBack verifies written rows: it encodes them, decodes the text as a query would, and compares the values. Each text format and property can lose
+// values in different ways, and the round trip detects all of them.
 type readBack struct {
 	table  *Table
 	export bool
@@ -125,7 +125,7 @@ func (r *readBack) decode(records []byte) error {
 	return nil
 }
 
-// refuse returns an error for the first row of rec that is not read as one record, if there is one.
+// refuse returns an error for the first row of rec that would not be read back as exactly one record. It returns nil if there is no such row.
 func (r *readBack) refuse(rec arrow.Record) error {
 	t := r.table
 	var text bytes.Buffer
@@ -184,7 +184,8 @@ func (r *readBack) lineEnd(rec arrow.Record, i int) error {
 		WithHint("write to a table that is STORED AS PARQUET%s; or remove the line breaks with regexp_replace", keeps)
 }
 
-// compare counts the first value of each row that reads back differently. A delimiter in one value also moves those after it.
+// compare records in lost the values that read back differently. It counts only the first such value in each row, because a delimiter inside one value
+// also shifts all later values.
 func (r *readBack) compare(written, read []arrow.Array, lost *losses) {
 	var counted []bool // by row
 	for c, a := range written {

@@ -57,7 +57,7 @@ func (r recoder) convert(b []byte, out *colbuf.Columns) []byte {
 	return text
 }
 
-// chunkRecoder is a recoder of whole chunks, for a charset that keeps all ASCII bytes.
+// chunkRecoder is a recoder that converts whole chunks. It requires a charset in which ASCII bytes are unchanged by the conversion.
 type chunkRecoder struct {
 	recoder
 	chunks ChunkDecoder

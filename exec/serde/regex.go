@@ -30,7 +30,7 @@ type regex struct {
 // FurtherFields is appended to a pattern whose records may have additional fields.
 const FurtherFields = `(?:[ \t](.*))?`
 
-// compileRegex returns the pattern of the table, followed by more.
+// compileRegex compiles the table's regular expression with the pattern more appended to it.
 func compileRegex(s *spec, more string) (*javaregex.Regexp, error) {
 	pattern, ok := s.props.first(property.Regex.Key)
 	if !ok {
@@ -50,7 +50,8 @@ func compileRegex(s *spec, more string) (*javaregex.Regexp, error) {
 	return re, nil
 }
 
-// NameDecides reports whether the name of a column, given by its index, decides which values it has in a table with these properties.
+// NameDecides reports whether the column with the given index is matched to its values by name, rather than by position, in a table with these
+// properties.
 func (f *Format) NameDecides(properties map[string]string, column int) bool {
 	s := &spec{props: newProps(properties)}
 	if f.Name != "regex" || property.RegexFurther.Get(s.props) == "" {
@@ -86,8 +87,8 @@ func checkRegex(s *spec) error {
 	return checkPrimitive(s, "RegexSerDe")
 }
 
-// takesRest reports whether a pattern ends with a group for the rest of a record. That group need not have a column: AWS's patterns for the
-// logs of load balancers are like that.
+// takesRest reports whether pattern ends with a group that captures the rest of the record. Such a group does not need a column, as in the patterns that
+// AWS publishes for load balancer logs.
 func takesRest(pattern string) bool {
 	pattern = strings.TrimSuffix(pattern, "$")
 	return strings.HasSuffix(pattern, ".*)?") || strings.HasSuffix(pattern, ".*)")
@@ -157,7 +158,7 @@ func (d *regex) decode(rec []byte, out *colbuf.Columns) error {
 	return nil
 }
 
-// addMatch adds the row of a match in b.
+// addMatch appends a row to out for one match. m holds the offsets of the capture groups in b.
 func (d *regex) addMatch(b []byte, m []int, out *colbuf.Columns) {
 	k, from, to := d.further, m[len(m)-2], m[len(m)-1]
 	if k == nil || from < 0 && len(k.Names) == 0 {
@@ -172,7 +173,7 @@ func (d *regex) addMatch(b []byte, m []int, out *colbuf.Columns) {
 	d.add(k.Text, d.group, out)
 }
 
-// regexChunk decodes many records at once by a javaregex.Matcher. Records that the matcher cannot decide are matched one by one.
+// regexChunk decodes many records at once using a javaregex.Matcher. Records for which the matcher gives no definite result are matched one by one.
 type regexChunk struct {
 	*regex
 	matcher *javaregex.Matcher
@@ -180,7 +181,7 @@ type regexChunk struct {
 	groups  []int // buffer
 }
 
-// newRegexChunk returns a ChunkDecoder of d if the pattern and the framing allow it, else d.
+// newRegexChunk wraps d in a ChunkDecoder if the pattern and the framing allow it. Otherwise it returns d.
 func newRegexChunk(s *spec, d *regex) (Decoder, error) {
 	framing, err := lineFraming(s.props)
 	if err != nil {

@@ -30,7 +30,7 @@ type Column struct {
 	Type arrow.DataType
 }
 
-// Spec describes a table to its format.
+// Spec is the table definition that a Format needs: the columns and the properties.
 type Spec struct {
 	Columns []Column
 	Props   map[string]string // table and SerDe properties, of which the latter win; the case of keys does not count
@@ -54,7 +54,7 @@ type Need struct {
 	Named bool
 }
 
-// wantedFields returns the wanted fields or map keys of needed column i, or nil if all are wanted.
+// wantedFields returns the struct fields or map keys that the scan reads from n.Columns[i], or nil if it reads all of them.
 func (n Need) wantedFields(i int) []string {
 	if i < len(n.Fields) {
 		return n.Fields[i]
@@ -104,7 +104,7 @@ type Format struct {
 	fields bool // decoders obey Need.Fields
 }
 
-// spec is a checked Spec.
+// spec is a Spec that has been validated.
 type spec struct {
 	Spec
 	props props
@@ -152,7 +152,7 @@ func (s *spec) framing(f *Format) (textfile.Framing, error) {
 	return lineFraming(s.props)
 }
 
-// Check returns an error if a table cannot have the format as s describes it. The error has code CONFIG, TYPE or UNSUPPORTED and names the property or
+// Check returns an error if s is not a valid table definition for the format. The error has code CONFIG, TYPE or UNSUPPORTED and names the property or
 // column.
 func (f *Format) Check(s Spec) error {
 	_, err := f.spec(s)
@@ -204,7 +204,7 @@ type Table struct {
 	readBack  *readBack            // shared by the writers of files; nil before the first
 }
 
-// Open checks s and returns the table.
+// Open validates the table definition and returns a Table for it.
 func (f *Format) Open(in Spec) (*Table, error) {
 	s, err := f.spec(in)
 	if err != nil {
@@ -237,7 +237,7 @@ func (f *Format) Open(in Spec) (*Table, error) {
 	return t, nil
 }
 
-// Pushes reports whether decoders of the table can check p.
+// Pushes reports whether the predicate p can be pushed down to the table's decoders.
 func (t *Table) Pushes(p colbuf.Predicate) bool {
 	typ := t.Types[p.Column]
 	if !t.Format.where || datatype.IsNested(typ) {
@@ -327,7 +327,7 @@ func CountsOnly(format string, properties map[string]string, need Need) bool {
 	return err == nil && !props(properties).hasForms(f.Name) // there quotes and the number of fields are checked
 }
 
-// TakesMapped reports whether a decoder for need tolerates bytes that change while it reads them, as those of a mapped file can.
+// TakesMapped reports whether a decoder for need can safely read a memory-mapped file, whose bytes may change while they are being read.
 func (t *Table) TakesMapped(need Need) bool {
 	return CountsOnly(t.Format.Name, t.spec.props, need) || len(need.Columns) == 0 && t.form != nil && !t.form.lines && t.files.Charset.IsUTF8()
 }

@@ -7,11 +7,11 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// csvSpark reports whether CSV is read as Spark's data source reads it, by 'typed'='spark'. Unlike in opencsv, quotes count only at the start of a field
-// and escapes only within quotes, an empty field is NULL, and a blank line is not a row.
+// csvSpark reports whether the table has 'typed'='spark' and is therefore read like Spark's CSV data source. Unlike in opencsv, a quote is special only
+// at the start of a field, an escape character is special only within quotes, an empty field is NULL, and a blank line is not a row.
 func csvSpark(p props) bool { return property.Typed.Get(p) == "spark" }
 
-// sparkFields adds the fields of rec and returns their number.
+// sparkFields splits rec into fields by Spark's rules, appends their values to out, and returns the number of fields.
 func (d *csv) sparkFields(rec []byte, out *colbuf.Columns) (col int) {
 	for {
 		value, end := d.sparkField(rec)

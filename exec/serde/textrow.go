@@ -8,8 +8,8 @@ import (
 	"github.com/winnowdb/winnow/exec/textvalue"
 )
 
-// textRow adds rows whose values are parts of a text. A Decoder embeds it, and calls begin, then set for each value that it finds in the record, then
-// end. Columns without a value are NULL. textRow parses the values and checks the conditions.
+// textRow builds rows whose values are substrings of a record. A Decoder embeds it and calls begin, then set for each value that it finds in the record,
+// then end. Columns without a value are NULL. textRow parses the values and evaluates the conditions.
 type textRow struct {
 	texts textvalue.Parser
 	place []int // per column of the table: its index in the output; -1: not needed
@@ -32,7 +32,7 @@ func newTextRow(s *spec, need Need) (*textRow, error) {
 	return r, nil
 }
 
-// begin begins a row.
+// begin starts a new row in which no column has a value yet.
 func (r *textRow) begin(out *colbuf.Columns) {
 	r.texts.Counts, r.row0 = &out.Counts, out.Rows()
 	for i := range r.group {
@@ -43,7 +43,8 @@ func (r *textRow) begin(out *colbuf.Columns) {
 // set records that the value of a table column is b[from:to], where b is the text later passed to end.
 func (r *textRow) set(column, from, to int) { r.group[2*column+2], r.group[2*column+3] = from, to }
 
-// end adds the row with values from b. If ok is false, the record does not have the format, and end adds a row of NULLs that is counted.
+// end appends the current row to out, taking its values from b. If ok is false, the record is malformed, and end appends a row of NULLs and counts it as
+// bad.
 func (r *textRow) end(b []byte, ok bool, out *colbuf.Columns) {
 	if ok {
 		r.add(b, r.group, out)
@@ -53,7 +54,7 @@ func (r *textRow) end(b []byte, ok bool, out *colbuf.Columns) {
 	out.CountBadUTF8(r.row0)
 }
 
-// add adds the row of b with the groups m, unless a condition rejects it.
+// add appends a row to out, unless a condition rejects it. m holds the start and end offsets in b of each capture group.
 func (r *textRow) add(b []byte, m []int, out *colbuf.Columns) {
 	for i := range r.where {
 		cond := &r.where[i]
@@ -101,8 +102,8 @@ func (r *textRow) groupOf(col int, m []int) int {
 	return of[0]
 }
 
-// value adds a value that is not a string. As in Java's valueOf, which RegexSerDe uses, an integer has no fraction, and a boolean is false
-// unless its text is true. An exact table has the parser's own rules.
+// value parses b and appends it to c, which is not a string column. As in Java's valueOf, which RegexSerDe uses, an integer must not have a fraction,
+// and any text other than true is the boolean false. A table with winnow.exact uses the rules of textvalue.Parser instead.
 func (r *textRow) value(c *colbuf.Column, b []byte) {
 	if r.texts.Exact {
 		r.texts.Append(c, b)

@@ -14,7 +14,8 @@ import (
 // ofAll are the properties that affect the rows read from files in every text format.
 var ofAll = slices.DeleteFunc(property.OfText.Keys(), func(key string) bool { return slices.Contains(neutral, key) })
 
-// neutral are the properties that control which errors fail a query, and those without further meaning that Hive and Glue add to definitions.
+// neutral lists the properties that do not affect the decoded rows. Some control which errors fail a query; the others are metadata that Hive and Glue
+// add to table definitions.
 var neutral = []string{
 	property.OnBadFile.Key, property.Strict.Key, property.BadRows.Key,
 	"serialization.lib", "serialization.ddl", "columns", "columns.types", "columns.comments", "paths",
@@ -39,7 +40,7 @@ func Heeds(name, key string) bool {
 	return err != nil || f.heeds(key)
 }
 
-// Splits reports whether a property decides which part of a file becomes which column in the format called name.
+// Splits reports whether the property key affects how the named format splits a file into records and columns.
 func Splits(name, key string) bool {
 	key = strings.ToLower(key)
 	framing := settings.ListOf(property.SerializationFormat, property.LineDelimiter, property.RecordDelimiter, property.RecordStart, property.Encoding,

@@ -24,9 +24,11 @@ type Writer struct {
 	lost    losses
 }
 
-// NewWriter returns a writer of one file of the table. The caller closes w after the Writer, and uses all writers of a table from one goroutine.
-// If readers of the table skip header lines, the file begins with lines of column names, and if they skip footer lines, it ends with filler
-// lines. Hive writes neither and then does not read all its rows.
+// NewWriter returns a Writer for one file of the table. The caller must close w after closing the Writer, and must use all Writers of a table from one
+// goroutine.
+//
+// If the table skips header lines, the file begins with lines of column names. If it skips footer lines, the file ends with filler lines. Hive writes
+// neither, and therefore skips some of its own rows when it reads them back.
 func (t *Table) NewWriter(w io.Writer, compression string) (out *Writer, err error) {
 	if t.readBack == nil {
 		if t.readBack, err = newReadBack(t); err != nil {
@@ -59,12 +61,12 @@ func (t *Table) NewWriter(w io.Writer, compression string) (out *Writer, err err
 	return out, err
 }
 
-// push puts next, which writes to the existing chain of writers, at the front of that chain.
+// push adds next to the front of the chain of writers. next must already write to the previous front of the chain.
 func (w *Writer) push(next io.WriteCloser) {
 	w.w, w.closers = next, append([]io.Closer{next}, w.closers...)
 }
 
-// header returns a record of the column names, or a filler if readers would not count that as one record.
+// header returns a header record with the column names. It returns a filler record instead if readers would not parse the names as exactly one record.
 func (t *Table) header() ([]byte, error) {
 	columns, names := make([]Column, len(t.Types)), make([]arrow.Array, len(t.Types))
 	for i, c := range t.spec.Columns {

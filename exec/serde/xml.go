@@ -15,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// xml decodes elements, each of which is a record. The value of a column is the result of its XPath. A column without an XPath has the child or
-// attribute with its name.
+// xml is a Decoder for records that are XML elements. The value of a column is the result of its XPath expression. A column without an XPath reads the
+// child element or attribute with the same name.
 type xml struct {
 	*textRow
 	paths []*xpath.Expr
@@ -75,7 +75,7 @@ func newXML(s *spec, need Need) (Decoder, error) {
 	return d, err
 }
 
-// elements returns the records of a file as lines.
+// elements extracts the XML records from the text of a file and returns them one per line.
 func elements(p props, path string, text io.Reader) io.Reader {
 	start, end, _ := xmlTags(p) // checked when the table was made
 	return textfile.ElementLines(path, start, end, text)

@@ -31,7 +31,7 @@ type group struct {
 	queue    []*account // accounts with waiting tasks, in the order of their arrival
 }
 
-// open counts a new task of the account called name, and returns the account.
+// open registers a new task with the named account, creating the account if necessary, and returns the account.
 func (g *group) open(name string, now time.Duration) *account {
 	a := g.accounts[name]
 	if a == nil || a.expired(now) {
@@ -47,7 +47,7 @@ func (g *group) open(name string, now time.Duration) *account {
 	return a
 }
 
-// close counts the end of a task of a.
+// close records that a task of account a has ended.
 func (g *group) close(a *account, now time.Duration) {
 	if a.open--; a.open == 0 {
 		g.active--
@@ -68,23 +68,23 @@ func (g *group) sweep(now time.Duration) {
 	}
 }
 
-// charge adds slot time to a. window is the maximum amount by which an account can be above the floor.
+// charge adds the slot time took to account a and raises the group's floor. window is the maximum amount by which an account can exceed the floor.
 func (g *group) charge(a *account, took, window time.Duration) {
 	a.used = max(a.used, g.floor) + took
 	g.floor = max(g.floor+took/time.Duration(2*g.active), a.used-window)
 }
 
-// lead returns how much more a has used than b.
+// lead returns how much more slot time account a has used than account b.
 func (g *group) lead(a, b *account) time.Duration { return max(a.used, g.floor) - max(b.used, g.floor) }
 
-// enqueue counts a task of a that begins to wait.
+// enqueue records that a task of account a has started to wait for a slot.
 func (g *group) enqueue(a *account) {
 	if a.waiting++; a.waiting == 1 {
 		g.queue = append(g.queue, a)
 	}
 }
 
-// dequeue counts a task of a that stops waiting.
+// dequeue records that a task of account a has stopped waiting for a slot.
 func (g *group) dequeue(a *account) {
 	if a.waiting--; a.waiting == 0 {
 		g.queue = remove(g.queue, a)

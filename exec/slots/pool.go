@@ -61,8 +61,8 @@ func (p *Pool) Load() (busy, waiting int) {
 	return min(p.size, len(p.holders)), int(p.waiting.Load())
 }
 
-// Borrow gets a core that no task needs, for a goroutine that works ahead of its task, and reports whether there was one. The goroutine calls Crowded
-// after each piece of work, and calls Return when it is done.
+// Borrow reserves an idle core for a goroutine that works ahead of its task. It returns false if no core is idle. After a successful Borrow, the
+// goroutine must call Crowded after each piece of work and Return when it is done.
 func (p *Pool) Borrow() bool {
 	if p == nil || p.waiting.Load() > 0 {
 		return false
@@ -92,8 +92,8 @@ func (p *Pool) Return() {
 
 func (p *Pool) now() time.Duration { return time.Since(p.start) }
 
-// charge adds the time since its last call to the accounts of the holders. It must be called before every scheduling decision and every change of the
-// holders.
+// charge adds the time since its last call to the accounts of all tasks that hold a slot. It must be called before every scheduling decision and before
+// every change to p.holders.
 func (p *Pool) charge() {
 	now := p.now()
 	took, window := now-p.charged, headStart*time.Duration(p.size)
@@ -121,7 +121,7 @@ func (p *Pool) enqueue(s *Slot) {
 	p.arrivals.Add(1)
 }
 
-// dequeue ends the wait of s, with or without a slot.
+// dequeue removes s from the wait queues and wakes it, whether or not it was granted a slot.
 func (p *Pool) dequeue(s *Slot) {
 	s.query.tasks = remove(s.query.tasks, s)
 	p.users.dequeue(s.user)
@@ -166,8 +166,9 @@ func (p *Pool) mustYield(s *Slot) bool {
 	return query != nil && s.user.queries.lead(s.query, query) > quantum
 }
 
-// overtaker returns a waiting task that may start before the holder whose slot it gets has reached its next Yield, or nil if there is none. Some steps
-// cannot be interrupted, such as a sort in memory, and a short query should not wait for them. The user with the least slot time goes first.
+// overtaker returns a waiting task that may start immediately, without waiting for a slot holder to reach its next Yield. It returns nil if there is
+// none. Some steps, such as an in-memory sort, cannot be interrupted, and a short query should not wait for them. The user with the least slot time goes
+// first.
 func (p *Pool) overtaker() (best *Slot) {
 	for _, user := range p.users.queue {
 		if best != nil && p.users.lead(best.user, user) <= 0 {
@@ -183,7 +184,8 @@ func (p *Pool) overtaker() (best *Slot) {
 	return best
 }
 
-// mayOvertake reports whether enough long-running holders will yield to s and to the tasks that have overtaken them before.
+// mayOvertake reports whether s may start while all slots are held. There must be enough long-running holders that will yield, both for s and for the
+// tasks that have already started early.
 func (p *Pool) mayOvertake(s *Slot) bool {
 	losers := 0
 	for _, h := range p.holders {
@@ -194,7 +196,7 @@ func (p *Pool) mayOvertake(s *Slot) bool {
 	return len(p.holders) < p.size+min(p.size, losers)
 }
 
-// take takes the slot from s, if it has one.
+// take revokes the slot that s holds, if any.
 func (p *Pool) take(s *Slot) {
 	if s.holds {
 		s.holds, p.holders = false, remove(p.holders, s)
@@ -202,7 +204,8 @@ func (p *Pool) take(s *Slot) {
 	}
 }
 
-// grant gives slots to waiting tasks: free ones, those of holders whose grace is over, and those that holders are about to yield.
+// grant assigns slots to waiting tasks. It uses free slots, the slots of blocked tasks whose grace period has expired, and slots that their holders are
+// about to yield.
 func (p *Pool) grant() {
 	for p.waiting.Load() > 0 {
 		var s *Slot
@@ -218,8 +221,8 @@ func (p *Pool) grant() {
 	}
 }
 
-// takeUnused takes the slot of one holder that has waited in Without for longer than its grace, and reports whether there was one. Otherwise it sets the
-// timer for the first holder whose grace will end.
+// takeUnused revokes the slot of one task that has been blocked in Without for longer than its grace period. If there is no such task, it sets the timer
+// for the earliest end of a grace period and returns false.
 func (p *Pool) takeUnused() bool {
 	for _, s := range p.holders {
 		if s.waits == 0 {

@@ -30,7 +30,7 @@ type Slot struct {
 	held        time.Duration
 }
 
-// Slot returns the claim of a task of a query. It has no slot yet.
+// Slot returns a new Slot for one task of the given user and query. The task does not hold a slot until it calls Acquire.
 func (p *Pool) Slot(user, query string) *Slot {
 	if p == nil {
 		return nil
@@ -135,8 +135,8 @@ func (s *Slot) giveWay() {
 // short reports whether the query of s has had no more than a quantum of slot time in total.
 func (s *Slot) short() bool { return s.query.total <= quantum }
 
-// Without calls wait, which may block on a store, the network or another task. If that takes more than a moment, the slot goes to a task that
-// needs it, and Without waits for a slot again before it returns. Calls may be nested.
+// Without calls the function wait, which may block on a file store, the network or another task. If it blocks for longer than a short grace period, the
+// slot is given to a task that needs it, and Without reacquires a slot before returning. Calls may be nested.
 func (s *Slot) Without(wait func()) {
 	if s != nil {
 		s.beginWait()
@@ -170,9 +170,9 @@ func (s *Slot) endWait() {
 	}
 }
 
-// Pin records that a child process is working on behalf of the task until Unpin, so Without gives up the slot only after a second. Until Unpin, other
-// goroutines of the task may use s too. A process keeps running when its task loses the slot, so Pin waits while the user has as many pinned tasks as
-// the pool has slots.
+// Pin records that a child process is working on behalf of the task, until Unpin is called. While s is pinned, Without gives up the slot only after a
+// second, and other goroutines of the task may use s too. A child process keeps running when its task loses the slot, so Pin blocks while the user has
+// as many pinned tasks as the pool has slots.
 func (s *Slot) Pin() {
 	if s == nil {
 		return

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// TypeKey is the field metadata that carries the Hive type.
+// TypeKey is the key of the Arrow field metadata that holds the Hive type.
 const TypeKey = "winnow.type"
 
 var (
@@ -23,8 +23,8 @@ var (
 	microsUTC = &arrow.TimestampType{Unit: arrow.Microsecond, TimeZone: "UTC"}
 )
 
-// Type returns the Arrow type in which clients see a Hive type: timestamps in microseconds, intervals,
-// times with a zone and void as text, char and varchar as plain strings.
+// Type returns the standard Arrow type that clients see for the Hive type t. Timestamps have microsecond precision. Intervals, times with a zone and
+// void are converted to text. char and varchar become plain strings.
 func Type(t arrow.DataType) arrow.DataType {
 	switch t := t.(type) {
 	case *datatype.TimestampType:
@@ -63,7 +63,7 @@ func BareTypeName(name string) string {
 	return name + zone
 }
 
-// Schema returns s with standard types. The metadata of each field has its SQL type.
+// Schema returns s with its types converted to standard Arrow types. Each field's metadata holds its SQL type.
 func Schema(s *arrow.Schema) *arrow.Schema { return retype(s, Type) }
 
 func retype(s *arrow.Schema, to func(arrow.DataType) arrow.DataType) *arrow.Schema {
@@ -84,7 +84,7 @@ func Record(rec arrow.Record, schema *arrow.Schema) arrow.Record {
 	return array.NewRecord(schema, cols, rec.NumRows())
 }
 
-// convert converts an array to its standard type.
+// convert converts the Arrow array a to the standard type given by Type.
 func convert(a arrow.Array) arrow.Array {
 	switch t := a.DataType().(type) {
 	case *datatype.TimestampType:
@@ -132,7 +132,7 @@ func nested(a arrow.Array, t arrow.DataType) *array.Data {
 	return array.NewData(t, d.Len(), d.Buffers(), children, d.NullN(), d.Offset())
 }
 
-// microseconds returns an array of type t. at returns the seconds and nanoseconds of row i.
+// microseconds converts a to an array of microsecond timestamps of type t. The function at returns the seconds and nanoseconds of row i.
 func microseconds(a arrow.Array, t *arrow.TimestampType, at func(i int) (int64, int32)) arrow.Array {
 	b := array.NewTimestampBuilder(memory.DefaultAllocator, t)
 	defer b.Release()
@@ -164,7 +164,7 @@ func timesOfDay(a *array.Decimal128, t *arrow.Time64Type) arrow.Array {
 	return b.NewArray()
 }
 
-// validText returns a with U+FFFD instead of bytes that are not UTF-8, because clients reject a whole batch with such bytes.
+// validText returns the string array a with invalid UTF-8 replaced by U+FFFD, because clients reject a whole batch that contains invalid UTF-8.
 func validText(a *array.String) arrow.Array {
 	if isUTF8(a) {
 		a.Retain()

@@ -34,7 +34,7 @@ func Import(in arrow.Record) (_ arrow.Record, err error) {
 	return array.NewRecord(arrow.NewSchema(fields, nil), cols, in.NumRows()), nil
 }
 
-// Literals returns one row of an imported batch as the values of parameters.
+// Literals converts one row of an imported batch to literals, for use as the values of query parameters.
 func Literals(rec arrow.Record, row int64) ([]expr.Expr, error) {
 	out := make([]expr.Expr, rec.NumCols())
 	for i, c := range rec.Columns() {
@@ -48,8 +48,8 @@ func Literals(rec arrow.Record, row int64) ([]expr.Expr, error) {
 	return out, nil
 }
 
-// importArray converts an array that a client sends to the types of exec/datatype. Values whose type winnow does not have become text
-// (times of day) or the next wider type (unsigned numbers); an error names a type that has no counterpart.
+// importArray converts an Arrow array sent by a client to the types of exec/datatype. Times of day are converted to text, and unsigned integers to the
+// next wider type. It returns an error that names the type if the type has no counterpart.
 func importArray(a arrow.Array) (arrow.Array, error) {
 	switch a := a.(type) {
 	case *array.Null, *array.Boolean, *array.Int8, *array.Int16, *array.Int32, *array.Int64, *array.Float32, *array.Float64,
@@ -136,7 +136,7 @@ func importTimestamps(a *array.Timestamp) (arrow.Array, error) {
 	return mapValues(a, to, func(i int) (decimal128.Num, error) { return decimal128.FromI64(int64(a.Value(i))).Mul(unit), nil })
 }
 
-// importDecimal256 converts decimals of up to 76 digits, if their values have no more than 38.
+// importDecimal256 converts 256-bit decimals, whose type allows up to 76 digits, to 128-bit decimals. Each value must have at most 38 digits.
 func importDecimal256(a *array.Decimal256) (arrow.Array, error) {
 	t := a.DataType().(*arrow.Decimal256Type)
 	if t.Scale < 0 || t.Scale > 38 {
@@ -169,7 +169,7 @@ func importDictionary(a *array.Dictionary) (arrow.Array, error) {
 	return vec.Take(memory.DefaultAllocator, values, rows), nil
 }
 
-// importNested converts the elements of a. The structure of its rows is unchanged.
+// importNested converts the child arrays of the nested array a. The structure of its rows is unchanged.
 func importNested(a arrow.Array) (arrow.Array, error) {
 	d := a.Data()
 	children := make([]arrow.ArrayData, len(d.Children()))

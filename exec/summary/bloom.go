@@ -19,13 +19,13 @@ func newBloom(n int) bloom {
 	return make(bloom, max(1, (n*bytesPerValue+blockBytes-1)/blockBytes)*blockBytes)
 }
 
-// block returns the block of a hash. Larger hashes have later blocks, which halved relies on.
+// block returns the block for hash h. The block index grows monotonically with h, which the halved method relies on.
 func (f bloom) block(h uint64) *[blockBytes]byte {
 	i, _ := bits.Mul64(h, uint64(len(f)/blockBytes))
 	return (*[blockBytes]byte)(f[i*blockBytes:])
 }
 
-// masks returns the bits of a hash in the four words of its block.
+// masks returns the bits that hash h sets in each of the four words of its block.
 func masks(h uint64) (a, b, c, d uint64) {
 	return 1<<(h&31) | 1<<32<<(h>>5&31), 1<<(h>>10&31) | 1<<32<<(h>>15&31), 1<<(h>>20&31) | 1<<32<<(h>>25&31), 1<<(h>>30&31) | 1<<32<<(h>>35&31)
 }
@@ -39,7 +39,7 @@ func (f bloom) add(h uint64) {
 	le.PutUint64(p[24:], le.Uint64(p[24:])|d)
 }
 
-// mayHave returns false if h was not added.
+// mayHave reports whether h may have been added. A false result means that it definitely was not.
 func (f bloom) mayHave(h uint64) bool {
 	if len(f) < blockBytes {
 		return true
@@ -49,7 +49,7 @@ func (f bloom) mayHave(h uint64) bool {
 	return a&^le.Uint64(p[0:])|b&^le.Uint64(p[8:])|c&^le.Uint64(p[16:])|d&^le.Uint64(p[24:]) == 0
 }
 
-// halved returns the filter of the same hashes in half as many blocks. It overwrites f, which has an even number of blocks.
+// halved returns a filter that contains the same hashes as f in half as many blocks. It overwrites f, which must have an even number of blocks.
 func (f bloom) halved() bloom {
 	le := binary.LittleEndian
 	for to := 0; to < len(f)/2; to += 8 {

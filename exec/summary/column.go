@@ -14,9 +14,9 @@ import (
 	"github.com/winnowdb/winnow/exec/words"
 )
 
-// Column decodes the summaries of a column of type t for a number of ranges. load returns one summary of a range, or nil if there is none; the bytes
-// need to be valid only until its next call. Filters are loaded when they are queried, which may happen more than once. The arrays of the result need no
-// release.
+// Column decodes the summaries of a column of type t. ranges is the number of file ranges. load returns the requested kind of summary for range i, or
+// nil if there is none; its result only needs to stay valid until the next call. Bloom filters are loaded each time they are queried. The Arrow arrays
+// in the result need not be released.
 func Column(t arrow.DataType, ranges int, load func(need bounds.Need, i int) []byte) *bounds.Column {
 	least, largest := colbuf.NewColumn(t, memory.DefaultAllocator), colbuf.NewColumn(t, memory.DefaultAllocator)
 	c := &bounds.Column{Nulls: make([]bounds.Verdict, ranges)}
@@ -69,7 +69,7 @@ func appendBound(c *colbuf.Column, bound []byte, known bool) {
 	}
 }
 
-// hashesOf returns the hashes that a filter has for the values of a; false if their type has no filters.
+// hashesOf returns the Bloom filter hashes of the non-NULL values of a. ok is false if Bloom filters do not support the type of a.
 func hashesOf(a arrow.Array) (hashes []uint64, ok bool) {
 	for i := range a.Len() {
 		if vec.IsNull(a, i) {

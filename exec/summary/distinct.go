@@ -18,8 +18,9 @@ const (
 	mostValues = largestBloom
 )
 
-// distinct collects the summaries for bounds.Values and bounds.Words: a Bloom filter whose size follows the number of distinct hashes. It keeps
-// the hashes while they are few. Then it fills a filter of the largest size, which is halved at the end as often as their number allows.
+// distinct collects the summaries for bounds.Values and bounds.Words. Each is a Bloom filter sized for the number of distinct hashes. While there are
+// few hashes, distinct keeps them in a set. After that it fills a filter of the maximum size, and at the end halves that filter as often as the number
+// of hashes allows.
 type distinct struct {
 	hash func(dst []uint64, c *colbuf.Column, from, to int) []uint64
 	step []uint64
@@ -79,7 +80,7 @@ func (d *distinct) insert(hashes []uint64) {
 	}
 }
 
-// grow enlarges the set, or replaces it by the large filter.
+// grow enlarges the hash set. If the set has reached its size limit, grow replaces it with a Bloom filter of the maximum size.
 func (d *distinct) grow() {
 	if len(d.hashes) >= mostExact {
 		d.large, d.count = d.filled(make(bloom, largestBloom)), len(d.hashes)

@@ -13,7 +13,7 @@ const (
 	stepValues   = 256 // values that are converted at a time, so that they stay in the processor's cache
 )
 
-// extremes collects the summary for bounds.Range.
+// extremes collects the summary for bounds.Range: the minimum, the maximum, and the numbers of rows and non-NULL values.
 type extremes struct {
 	rows, values int64 // values are the rows that are not NULL
 	text         bool
@@ -71,7 +71,7 @@ func (e *extremes) addTexts(c *colbuf.Column, from, to int) {
 	}
 }
 
-// head returns the first eight bytes of v as a number. If the heads of two strings differ, they are ordered like the strings.
+// head returns the first eight bytes of v as a big-endian number. If the results for two strings differ, they compare in the same order as the strings.
 func head(v []byte) uint64 {
 	if len(v) >= 8 {
 		return binary.BigEndian.Uint64(v)
@@ -138,7 +138,8 @@ func cut(v []byte) []byte {
 	return v[:n]
 }
 
-// above returns v if it is short, and otherwise a short string that is greater than every string that begins like v. ok is false if there is none.
+// above returns an upper bound for v that is short enough to store. That is v itself if v is short, and otherwise a string greater than every string
+// with the same truncated prefix as v. ok is false if no such string exists.
 func above(v []byte) (bound []byte, ok bool) {
 	if len(v) <= longestBound {
 		return v, true

@@ -12,8 +12,8 @@ const (
 	secondLength = len("2006-01-02T15:04:05")
 )
 
-// isoTimes finds out whether all strings of a range are valid dates or times of ISO 8601 with the same separator and the same offset. Their order is
-// then that of the times, except within one second.
+// isoTimes tracks whether all strings in a range are valid ISO 8601 dates or times with the same separator and the same UTC offset. If so, their string
+// order matches their chronological order, except within one second.
 type isoTimes struct {
 	broken bool
 	layout string // of the part up to the seconds, for time.Parse; empty before the first value
@@ -31,7 +31,7 @@ func (t *isoTimes) add(v []byte) {
 	t.broken = !t.fits(v)
 }
 
-// begin takes the shape from the first value.
+// begin derives the expected layout, length and UTC offset from v, the first value.
 func (t *isoTimes) begin(v []byte) {
 	t.layout, t.length = time.DateOnly, len(v)
 	if len(v) < secondLength {
@@ -66,7 +66,7 @@ func (t *isoTimes) fits(v []byte) bool {
 
 func isDigit(c byte) bool { return c-'0' <= 9 }
 
-// afterFraction returns b without a point and one to nine digits at its start.
+// afterFraction returns b without its leading fraction of a second, which is a point followed by one to nine digits.
 func afterFraction(b []byte) []byte {
 	if len(b) < 2 || b[0] != '.' || !isDigit(b[1]) {
 		return b
@@ -87,7 +87,8 @@ func isOffset(s string) bool {
 	return false
 }
 
-// bounds returns bounds that hold for the strings and for their times, given the smallest and the largest string. ok is false if there are none.
+// bounds returns a lower and an upper bound that are valid in both string order and chronological order. first and last are the smallest and the largest
+// string. ok is false if there are no such bounds.
 func (t *isoTimes) bounds(first, last []byte) (least, largest []byte, ok bool) {
 	if t.broken || !t.uneven || t.offset == "" {
 		return first, last, !t.broken

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 )
 
-// number is a value of a type of fixed width. Numbers are equal and ordered as their values are in SQL. Only decimals and times use low.
+// number represents a value of any fixed-width type. Two numbers compare as their values do in SQL. Only decimals and times use the low field.
 type number struct {
 	high int64
 	low  uint64
@@ -31,7 +31,7 @@ func floatNumber(v float64) number {
 	return number{high: flipNegative(int64(math.Float64bits(v)))}
 }
 
-// flipNegative turns the bits of a float into an integer of the same order, and back.
+// flipNegative converts the bits of a float to an integer that sorts in the same order. It is its own inverse.
 func flipNegative(bits int64) int64 { return bits ^ bits>>63&math.MaxInt64 }
 
 // appendNumbers appends the values of c between from and to that are not NULL.
@@ -58,7 +58,7 @@ func appendNumbers(dst []number, c *colbuf.Column, from, to int) []number {
 	return dst
 }
 
-// numberAt returns value i of a, or false if filters do not support the type of a.
+// numberAt returns value i of the Arrow array a as a number. It returns false if Bloom filters do not support the type of a.
 func numberAt(a arrow.Array, i int) (number, bool) {
 	switch a := a.(type) {
 	case *array.Int8:

@@ -25,8 +25,8 @@ type collector interface {
 	reset()
 }
 
-// NewBuilder returns a builder for need, which is one kind of summary, and a column of type t. If t is a struct, fields are the positions that lead
-// to the field to summarize. It returns nil if the type has no such summary.
+// NewBuilder returns a Builder for a column of type t. need selects a single kind of summary. If t is a struct, fields is the path of field indexes to
+// the field to summarize. It returns nil if the type does not support that kind of summary.
 func NewBuilder(need bounds.Need, t arrow.DataType, fields ...uint32) *Builder {
 	for _, i := range fields {
 		s, ok := t.(*arrow.StructType)

@@ -61,7 +61,7 @@ func (m *members) Read(p []byte) (int, error) {
 	return 0, nil
 }
 
-// open goes to the next file that holds data.
+// open advances to the next file in the archive that contains data.
 func (m *members) open() error {
 	for {
 		name, err := m.next()
@@ -135,8 +135,8 @@ func openZip(o *Opener, path string, raw io.Reader, _ func(string)) (decompresso
 	return l.reads(newMembers(&zipFiles{in: l.in}, o.Header)), nil
 }
 
-// zipFiles reads a zip file from its start to its end, by the header before each file. It does not use the directory at the end, because a source
-// cannot be read backwards.
+// zipFiles reads a zip archive sequentially, using the local header before each file. It does not use the central directory at the end, because the
+// source cannot seek backwards.
 type zipFiles struct {
 	in   *bufio.Reader
 	data io.Reader // of the current file

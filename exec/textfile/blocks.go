@@ -43,7 +43,8 @@ func (b *block) run() {
 	b.text, b.err = b.unpack(b)
 }
 
-// blocks reads the text of a splitter's blocks in order. The reading goroutine decompresses blocks, and idle cores help.
+// blocks is a reader of the decompressed text of a splitter's blocks, in order. The reading goroutine decompresses blocks itself, and additional
+// goroutines help when cores are idle.
 type blocks struct {
 	split splitter
 	cores Cores
@@ -122,7 +123,7 @@ func (r *blocks) take() *block {
 	return b
 }
 
-// fill cuts off a block for each core, and lets idle cores decompress them.
+// fill reads blocks from the splitter until the queue has enough for all cores, and starts goroutines on idle cores to decompress them.
 func (r *blocks) fill() {
 	most := 2 * runtime.GOMAXPROCS(0)
 	for len(r.queue) < most && r.end == nil {
@@ -158,7 +159,7 @@ func (r *blocks) help() {
 	}
 }
 
-// untaken returns the first block that is not being decompressed, except the one that is read next.
+// untaken claims and returns the first queued block that no goroutine has claimed, or nil if there is none. It skips the block that will be read next.
 func (r *blocks) untaken() *block {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -171,7 +172,7 @@ func (r *blocks) untaken() *block {
 	return nil
 }
 
-// close waits until no goroutine decompresses any more.
+// close discards the queued blocks and waits for all decompressing goroutines to finish.
 func (r *blocks) close() {
 	r.mu.Lock()
 	r.queue = nil

@@ -11,7 +11,7 @@ import (
 	"sync"
 )
 
-// The marks at the start of a bzip2 block and at the end of a stream: 48 bits, at any bit offset.
+// The 48-bit markers at the start of a bzip2 block and at the end of a stream. They can occur at any bit offset.
 const (
 	bzip2Block = 0x314159265359
 	bzip2End   = 0x177245385090
@@ -21,8 +21,9 @@ const (
 	emptyBzip2 = "BZh9\x17\x72\x45\x38\x50\x90\x00\x00\x00\x00"
 )
 
-// bzip2Splitter divides bzip2 into streams of one block. The format has no list of blocks, so it searches for the mark at the start of a block. In
-// terabytes the same bits can occur inside a block by chance. The block is then too short, and is joined with the next.
+// bzip2Splitter splits a bzip2 file into streams of one block each. The format has no block index, so the splitter searches for the marker at the start
+// of each block. In terabytes of data, the same bits can occur inside a block by chance. The block is then cut too short and is joined with the next
+// one.
 type bzip2Splitter struct {
 	src    io.Reader
 	srcErr error
@@ -39,7 +40,7 @@ func newBzip2Splitter(src io.Reader) *bzip2Splitter {
 	return &bzip2Splitter{src: src, mask: 1<<48 - 1}
 }
 
-// has reports whether n bits are in buf or could be read into it.
+// has reads from the source until s.buf holds at least n bits. It returns false if the source ends or fails first.
 func (s *bzip2Splitter) has(n int) bool {
 	const step = 64 << 10
 	for 8*len(s.buf) < n && s.srcErr == nil {
@@ -51,7 +52,7 @@ func (s *bzip2Splitter) has(n int) bool {
 	return 8*len(s.buf) >= n
 }
 
-// bits48 returns the 48 bits of buf from a bit on.
+// bits48 returns the 48 bits of s.buf that start at the given bit offset.
 func (s *bzip2Splitter) bits48(bit int) uint64 {
 	var b [8]byte
 	copy(b[:], s.buf[bit/8:])
@@ -105,12 +106,13 @@ func (s *bzip2Splitter) with() uint32 {
 	return bits.RotateLeft32(s.sum, 1) ^ uint32(s.bits48(s.bit+48)>>16)
 }
 
-// behind returns a reader for the data after the end of a stream. If the data is invalid, the reader returns the same error as the library.
+// behind returns a reader for the data after the end of a stream. If the data is invalid, the reader returns the same error as compress/bzip2.
 func (s *bzip2Splitter) behind() io.Reader {
 	return bzip2.NewReader(io.MultiReader(strings.NewReader(emptyBzip2), bytes.NewReader(s.buf), s.src))
 }
 
-// wrongSum is the error for a stream whose checksum does not match its blocks.
+// wrongSum is a reader that reports a mismatch between the checksum of a stream and its blocks. If blocks were joined, it ignores the mismatch and reads
+// the rest of the file.
 type wrongSum struct {
 	s    *bzip2Splitter
 	rest io.Reader
@@ -149,7 +151,8 @@ func (s *bzip2Splitter) isEnd(bit int, sum uint32) bool {
 		!s.has(8*behind+8) || s.has(8*behind+24) && string(s.buf[behind:behind+3]) == "BZh"
 }
 
-// likelyBzip2 has, for each byte, whether it can be the fourth byte of a block that starts at any bit of the first byte.
+// likelyBzip2 returns a table of the values that the fourth byte of a block marker or end marker can have, if the marker starts at any bit of the first
+// byte.
 var likelyBzip2 = sync.OnceValue(func() (is [256]bool) {
 	for i := range 8 {
 		is[byte(uint64(bzip2Block)<<16>>i>>32)], is[byte(uint64(bzip2End)<<16>>i>>32)] = true, true
@@ -189,8 +192,8 @@ func (s *bzip2Splitter) join(a, b *block) *block {
 	return both
 }
 
-// unbzip2 decompresses a block after the header of its stream. For a block that decodeBzip2 rejects, the library finds the text before the damage and
-// names the error.
+// unbzip2 decompresses b, which holds a stream header followed by one block. If decodeBzip2 rejects the block, compress/bzip2 is used to recover the
+// text before the damage and to produce the error.
 func unbzip2(b *block) ([]byte, error) {
 	stream := b.packed
 	if b.whole {

@@ -27,7 +27,8 @@ type bzip2Decoder struct {
 
 var bzip2Decoders = sync.Pool{New: func() any { return new(bzip2Decoder) }}
 
-// decodeBzip2 returns the text of stream, a header and one block that ends at bit end. ok is false if the block is damaged or unusual.
+// decodeBzip2 decompresses stream, which holds a header and a single block that ends at the bit offset end. ok is false if the block is damaged or
+// unusual.
 func decodeBzip2(stream []byte, end int) (text []byte, ok bool) {
 	d := bzip2Decoders.Get().(*bzip2Decoder)
 	defer bzip2Decoders.Put(d)
@@ -113,7 +114,8 @@ func (h *huffmanCode) build(lengths []byte) bool {
 	return code == 1<<bzip2Longest
 }
 
-// long decodes a code that is too long for the table short, left-aligned in next. It returns an entry in the format of that table.
+// long decodes a Huffman code that is too long for the lookup table h.short. The code is left-aligned in next. The result has the same format as an
+// entry of h.short.
 func (h *huffmanCode) long(next uint64) uint16 {
 	length := shortCode + 1
 	for uint32(next>>(64-length)) >= h.limit[length] {
@@ -122,7 +124,7 @@ func (h *huffmanCode) long(next uint64) uint16 {
 	return h.symbols[uint32(next>>(64-length))-h.shift[length]]<<5 | uint16(length)
 }
 
-// readCodes reads the codes, and which of them each group of symbols has.
+// readCodes reads the Huffman tables of a block and the selectors that assign a table to each group of symbols.
 func (d *bzip2Decoder) readCodes(r *bitReader, symbols int) bool {
 	codes, groups := int(r.read(3)), int(r.read(15))
 	if codes < 2 || codes > len(d.codes) {
@@ -160,7 +162,8 @@ func (d *bzip2Decoder) readCodes(r *bitReader, symbols int) bool {
 	return true
 }
 
-// readSymbols decodes d.last, at most size bytes. A symbol is a binary digit of a run of the latest byte, or an index into the move-to-front list.
+// readSymbols decodes the symbols of a block into d.last, producing at most size bytes. Each symbol is either a binary digit of the run length of the
+// most recent byte, or an index into the move-to-front list.
 func (d *bzip2Decoder) readSymbols(r *bitReader, alphabet []byte, size int) bool {
 	const slack = 16
 	out := slices.Grow(d.last[:0], size+slack)[:size+slack]
@@ -212,14 +215,15 @@ func (d *bzip2Decoder) readSymbols(r *bitReader, alphabet []byte, size int) bool
 	return false
 }
 
-// segment is the text from one marked rotation to the next.
+// segment is a part of the text that unsort reconstructs independently. It runs from one marked rotation to the next.
 type segment struct {
 	lane, from, to int
 	next           uint32 // the rotation
 }
 
-// unsort inverts the Burrows-Wheeler transform: it replaces d.last with the text, whose rotation has the number origin. Each step along the links misses
-// the cache, so the text is cut into segments, at the origin and at regular intervals, and several segments are walked in an interleaved way.
+// unsort inverts the Burrows-Wheeler transform, replacing d.last with the original text. origin is the index of that text among the sorted rotations.
+// Each step through d.links is a cache miss, so unsort splits the text into segments, at the origin and at regular intervals, and interleaves the
+// traversal of several segments.
 func (d *bzip2Decoder) unsort(origin int) {
 	const every = 1024
 	n := len(d.last)
@@ -285,7 +289,7 @@ func (d *bzip2Decoder) unsort(origin int) {
 	}
 }
 
-// expandRuns returns b with the runs in full: after four equal bytes, the next says how many more there are.
+// expandRuns undoes the run-length encoding of b, in which four equal bytes are followed by a count of further repetitions.
 func expandRuns(b []byte) (text []byte, ok bool) {
 	const ones, highs = 0x0101010101010101, 0x8080808080
 	text = make([]byte, 0, len(b)+len(b)/16)
@@ -317,7 +321,8 @@ func expandRuns(b []byte) (text []byte, ok bool) {
 	return append(text, b[done:]...), true
 }
 
-// bzip2Sum returns the checksum of text. It is CRC-32 with the bits in the opposite order, so they are reversed for the processor's instructions.
+// bzip2Sum returns the bzip2 checksum of text. The checksum is CRC-32 with the opposite bit order, so the bits are reversed in order to use the
+// processor's CRC instructions.
 func bzip2Sum(text []byte) uint32 {
 	var sum uint32
 	buf := make([]byte, 4096)

@@ -23,7 +23,7 @@ type Charset struct {
 // Guessed reads each line as UTF-8 if it is valid UTF-8, and otherwise as Windows-1252.
 var Guessed = Charset{enc: charmap.Windows1252, guessed: true}
 
-// LookupCharset returns the charset that Java or the web calls name; "" is UTF-8. ok is false if there is none.
+// LookupCharset returns the charset with the given Java or web name. The empty name means UTF-8. ok is false if the name is unknown.
 func LookupCharset(name string) (c Charset, ok bool) {
 	name = strings.ToLower(strings.TrimSpace(name))
 	switch name {
@@ -62,7 +62,8 @@ type Converter struct {
 // NewConverter returns a converter for text in charset c, which is not UTF-8.
 func NewConverter(c Charset) *Converter { return &Converter{charset: c, dec: c.enc.NewDecoder()} }
 
-// UTF8 returns text in UTF-8, valid until the next call. Bytes that the charset does not have become U+FFFD; bad is their number.
+// UTF8 converts text to UTF-8. The result is valid until the next call. Bytes that are undefined in the charset become U+FFFD, and bad is the number of
+// such bytes.
 func (c *Converter) UTF8(text []byte) (converted []byte, bad int) {
 	c.buf = c.buf[:0]
 	if c.charset.guessed {

@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Extension returns the file name extension for a compression of written files: gzip, zstd or deflate, given by name or by Hadoop class. It returns ""
-// for no compression, and an error with code UNSUPPORTED for any other.
+// Extension returns the file name extension for files written with the given compression: gzip, zstd or deflate, specified by name or by Hadoop class.
+// It returns "" for no compression, and an error with code UNSUPPORTED for any other codec.
 func Extension(compression string) (string, error) {
 	name := strings.ToLower(compression)
 	if class, ok := strings.CutPrefix(name, "org.apache.hadoop.io.compress."); ok {
@@ -32,7 +32,8 @@ func Extension(compression string) (string, error) {
 		WithHint("supported: gzip, zstd, deflate, none")
 }
 
-// Compress returns a writer that compresses to w, as Extension describes it. Closing it does not close w.
+// Compress returns a writer that compresses its input and writes it to w. It accepts the same compression names as Extension. Closing the writer does
+// not close w.
 func Compress(w io.Writer, compression string) (io.WriteCloser, error) {
 	ext, err := Extension(compression)
 	if err != nil {

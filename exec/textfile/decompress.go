@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// codec is a compression, or an archive format, of whole files.
+// codec describes a compression format or archive format for whole files.
 type codec struct {
 	name  string
 	exts  []string
@@ -26,8 +26,8 @@ type codec struct {
 	open  func(o *Opener, path string, raw io.Reader, warn func(string)) (decompressor, error)
 }
 
-// codecs lists the compressions that are recognised: by their first bytes, or else by the file's name. Those without open are not
-// supported, and the error names them.
+// codecs lists the compression formats that are recognised, by magic bytes or otherwise by file name. An entry whose open function is nil is not
+// supported; it is listed so that the error can name the format.
 var codecs = []codec{
 	{"gzip", []string{".gz", ".gzip", ".tgz"}, "\x1f\x8b", openGzip},
 	{"bzip2", []string{".bz2", ".tbz2"}, "BZh", openBzip2},
@@ -54,7 +54,8 @@ var unmarked = map[string]string{
 	".gpg": "encryption", ".pgp": "encryption", ".age": "encryption", ".enc": "encryption",
 }
 
-// unmarkedFormat returns the format of a file with one of the extensions in unmarked, unless it begins like text.
+// unmarkedFormat returns the format that the map unmarked lists for the extension of name. ok is false if the extension is not listed or if head, the
+// start of the file, looks like text.
 func unmarkedFormat(name string, head []byte) (format string, ok bool) {
 	if format, ok = unmarked[strings.ToLower(path.Ext(name))]; !ok || hasUTF16Mark(head) {
 		return "", false
@@ -111,7 +112,7 @@ func byMagic(head []byte) (codec, bool) {
 	return codec{}, false
 }
 
-// bzip2Header reports whether head begins a bzip2 file, not a text with the letters BZh.
+// bzip2Header reports whether head is the start of a real bzip2 file, as opposed to text that happens to begin with BZh.
 func bzip2Header(head []byte) bool {
 	return len(head) >= 10 && head[3] >= '1' && head[3] <= '9' &&
 		(string(head[4:10]) == "1AY&SY" || string(head[4:10]) == "\x17\x72\x45\x38\x50\x90")
@@ -224,7 +225,7 @@ func (g *gunzip) fault(err error) error {
 // Peek implements decompressor.
 func (g *gunzip) Peek(n int) []byte { return g.z.Peek(n) }
 
-// Close implements decompressor. The next file uses its buffers again.
+// Close implements decompressor. The buffers are reused for the next file.
 func (g *gunzip) Close() {
 	if g.z != nil {
 		g.o.gunzip, g.z = g.z, nil
@@ -250,13 +251,13 @@ func newExternal(name, path string, raw io.Reader) *external {
 	return &external{name: name, path: path, raw: counted, in: bufio.NewReaderSize(counted, 64<<10), done: func() {}}
 }
 
-// reads sets the decompressor, which reads l.in.
+// reads sets r as the decompressor and returns l. r must read its input from l.in.
 func (l *external) reads(r io.Reader) *external {
 	l.out = bufio.NewReaderSize(r, HeadBytes)
 	return l
 }
 
-// readsBlocks sets a decompressor of the blocks into which split cuts l.in.
+// readsBlocks sets up block-wise decompression and returns l. split divides l.in into the blocks.
 func (l *external) readsBlocks(split splitter, cores Cores) *external {
 	l.blocks = newBlocks(split, cores)
 	l.done = l.blocks.close
@@ -365,7 +366,7 @@ type bunzip struct {
 	warn func(string)
 }
 
-// errBehind is the library's error for bytes after the end of the bzip2 data.
+// errBehind is the error that compress/bzip2 returns for trailing bytes after the end of the bzip2 data.
 const errBehind = bzip2.StructuralError("bad magic value in continuation file")
 
 // Read implements io.Reader.
@@ -380,7 +381,7 @@ func (b *bunzip) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// maxZstdWindow bounds the memory of one file; zstd --long=27 needs half of it.
+// maxZstdWindow is the maximum zstd window size, which limits the memory needed for one file. Files written with zstd --long=27 need half of it.
 const maxZstdWindow = 256 << 20
 
 func openZstd(_ *Opener, path string, raw io.Reader, _ func(string)) (decompressor, error) {

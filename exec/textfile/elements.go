@@ -10,8 +10,8 @@ import (
 // maxElement is the largest XML element that can be a record, in bytes.
 const maxElement = 16 << 20
 
-// ElementLines returns the XML elements of src that begin with the tag start, such as <page, and end with end, such as </page>, each on a line of its
-// own: line breaks in an element become spaces. Text outside of them is left out. path is for errors.
+// ElementLines extracts XML elements from src and returns them one per line. An element begins with the tag start, such as <page, and ends with the tag
+// end, such as </page>. Line breaks inside an element become spaces, and text outside the elements is dropped. path is used in errors.
 func ElementLines(path, start, end string, src io.Reader) io.Reader {
 	return &elementLines{path: path, start: []byte(start), end: []byte(end), src: src, buf: make([]byte, 64<<10)}
 }
@@ -52,7 +52,7 @@ func (e *elementLines) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// next moves the first complete element of in to out. It drops the text before the element.
+// next moves the first complete element from e.in to e.out and drops the text before it. It returns false if there is no complete element.
 func (e *elementLines) next() bool {
 	from := e.begin()
 	if from < 0 { // the end of in may be the begin of a tag
@@ -77,7 +77,7 @@ func (e *elementLines) next() bool {
 	return true
 }
 
-// begin returns the position of the next start tag, or -1: <page> and <page id="1">, but not <pages>.
+// begin returns the position of the next start tag in e.in, or -1. For example, <page matches <page> and <page id="1">, but not <pages>.
 func (e *elementLines) begin() int {
 	for at := 0; ; at++ {
 		i := bytes.Index(e.in[at:], e.start)

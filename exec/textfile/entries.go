@@ -5,7 +5,7 @@ import (
 	"regexp"
 )
 
-// startBytes is how many bytes of a line decide whether a record begins with it.
+// startBytes is the number of leading bytes of a line that are examined to decide whether the line starts a record.
 const startBytes = 512
 
 // Entries is the framing of logs whose entries may have several lines, such as a message with a stack trace. A record begins at
@@ -29,7 +29,7 @@ func (f Entries) begins(b []byte, final bool) (yes, known bool) {
 	return f.start.Match(line), true
 }
 
-// Begins reports whether the pattern matches the first line of a record. Only the first record of a file can begin otherwise.
+// Begins reports whether the pattern matches the first line of rec. It can be false only for the first record of a file.
 func (f Entries) Begins(rec []byte) bool {
 	yes, _ := f.begins(rec, true)
 	return yes
@@ -57,7 +57,7 @@ func (f Entries) Next(b []byte, final bool) ([]byte, int) {
 	}
 }
 
-// withoutEnd returns b, which ends with a newline, without it and a CR before it.
+// withoutEnd returns b without its trailing LF or CRLF. b must end with a newline.
 func withoutEnd(b []byte) []byte {
 	return bytes.TrimSuffix(b[:len(b)-1], []byte{'\r'})
 }
@@ -79,7 +79,7 @@ func (f Entries) Last(b []byte) int {
 // Count implements Framing.
 func (f Entries) Count(b []byte) int { return CountRecords(f, b) }
 
-// Overlap implements Framing: the end of a line alone does not end a record.
+// Overlap implements Framing. It returns -1 because a line break alone does not end a record.
 func (f Entries) Overlap() int { return -1 }
 
 // End implements Framing.

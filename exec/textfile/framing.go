@@ -47,7 +47,7 @@ func (AnyLine) Next(b []byte, final bool) ([]byte, int) {
 	return b[:cr], cr + 1
 }
 
-// LastRecord is Framing.Last for framings that must go through all records of b.
+// LastRecord implements Framing.Last by scanning every record of b, for framings that have no faster method.
 func LastRecord(f Framing, b []byte) int {
 	at := 0
 	for {
@@ -59,7 +59,7 @@ func LastRecord(f Framing, b []byte) int {
 	}
 }
 
-// CountRecords is Framing.Count for framings that must go through all records of b.
+// CountRecords implements Framing.Count by scanning every record of b, for framings that have no faster method.
 func CountRecords(f Framing, b []byte) int {
 	n := 0
 	for len(b) > 0 {
@@ -103,7 +103,7 @@ func (AnyLine) Count(b []byte) int {
 // Overlap implements Framing.
 func (AnyLine) Overlap() int { return 1 }
 
-// End implements Framing: after a CR it completes a CRLF.
+// End implements Framing. If the last record ends with a CR, the returned newline completes a CRLF.
 func (AnyLine) End() []byte { return []byte{'\n'} }
 
 // Newline ends records at newlines. A CR right before a newline belongs to the end; other CRs are data.

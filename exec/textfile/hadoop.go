@@ -16,8 +16,8 @@ const maxBlock = 64 << 20
 
 var errBlock = errors.New("a block is damaged")
 
-// hadoopBlocks reads files of Hadoop's SnappyCodec and Lz4Codec. A block is the length of its text, then chunks; a chunk is the length
-// of its compressed bytes, then the bytes. Lengths are 4 bytes, big-endian.
+// hadoopBlocks reads files written by Hadoop's SnappyCodec and Lz4Codec. Each block consists of its uncompressed length followed by chunks. Each chunk
+// consists of its compressed length followed by the compressed bytes. Lengths are 4 bytes, big-endian.
 type hadoopBlocks struct {
 	in     io.Reader
 	decode func(dst, src []byte) ([]byte, error) // into dst, which has room for the rest of the block

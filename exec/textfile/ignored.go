@@ -48,7 +48,7 @@ func (i Ignored) Count(f Framing, b []byte) (n int) {
 	return n
 }
 
-// mayHave reports whether a line of b may begin as an ignored record does. It is much quicker than finding the records.
+// mayHave reports whether b may contain an ignored record, judging only by how its lines begin. It is much faster than splitting b into records.
 func (i Ignored) mayHave(b []byte) bool {
 	var separator, comment byte
 	if i.Blank {
@@ -60,7 +60,7 @@ func (i Ignored) mayHave(b []byte) bool {
 	return len(b) == 0 || b[0] <= ' ' || b[0] == separator || b[0] == comment || textscan.LineBeginsWith(b, separator, comment)
 }
 
-// nextData is next without ignored records.
+// nextData is like the method next, but skips ignored records.
 func (r *Reader) nextData() (Chunk, error) {
 	for {
 		if len(r.rest.Data) == 0 {

@@ -81,7 +81,8 @@ func (o *Opener) Open(path string, raw io.Reader, warn func(string)) (*Input, er
 	return in, nil
 }
 
-// decompress sets in to read the text of a file that begins with head, whether it is compressed or not. It returns the first bytes of the text.
+// decompress sets up the Input to read the text of a file, decompressing it if necessary. head holds the first bytes of the file as stored. The result
+// is the first bytes of the text.
 func (o *Opener) decompress(in *Input, path string, head []byte, warn func(string)) ([]byte, error) {
 	named, hasName := byName(path)
 	c, packed := codecOf(path, head)
@@ -127,14 +128,15 @@ func (o *Opener) IsUndivided(head []byte) bool {
 	return packed || o.markedUTF16(head)
 }
 
-// markedUTF16 reports whether a text that begins with head is UTF-16 by its byte order mark or by a guess, though the charset is UTF-8.
+// markedUTF16 reports whether a file that begins with head is UTF-16 even though the table's charset is UTF-8. It decides by the byte order mark or by
+// guessUTF16.
 func (o *Opener) markedUTF16(head []byte) bool {
 	_, guessed := o.guessUTF16(head)
 	return o.Charset.IsUTF8() && (hasUTF16Mark(head) || guessed)
 }
 
-// guessUTF16 reports whether head looks like UTF-16: at least a third of its byte pairs have a NUL in one position, and hardly any have one in the
-// other.
+// guessUTF16 reports whether head looks like UTF-16, and in which byte order. At least a third of the byte pairs must have a NUL in the same half, and
+// hardly any may have a NUL in the other half.
 func (o *Opener) guessUTF16(head []byte) (order unicode.Endianness, ok bool) {
 	if !o.Guess || len(head) < 4 || bytes.IndexByte(head, 0) < 0 {
 		return order, false
@@ -167,7 +169,7 @@ func (o *Opener) utf16Decoder(head []byte) *encoding.Decoder {
 	return encoding.Nop.NewDecoder()
 }
 
-// peek reads the start of r. It returns the start, and a reader of all of r; both are valid until the next call.
+// peek reads the first bytes of r. It returns those bytes and a reader of all of r, including those bytes. Both are valid until the next call.
 func (o *Opener) peek(r io.Reader) (head []byte, all io.Reader, err error) {
 	if o.head == nil {
 		o.head = make([]byte, HeadBytes)
@@ -229,7 +231,8 @@ func (o *Opener) checkText(path string, head []byte, warn func(string)) error {
 	return nil
 }
 
-// Values of oddBytes. Their sum over a head has both counts: the number of NUL bytes is the sum divided by oddNul.
+// Values in the table oddBytes. They are chosen so that one sum over the first bytes of a file counts both control characters and NULs: the number of
+// NULs is the sum divided by oddNul.
 const (
 	oddControl = 1
 	oddNul     = 2 * HeadBytes
@@ -245,8 +248,8 @@ var oddBytes = func() (table [256]uint16) {
 	return table
 }()
 
-// mayHaveOdd reports whether a byte of b could be marked in oddBytes: NUL, a control character above the line feed, or DEL. The length of b is a
-// multiple of 8. Each sum sets the high bit of the bytes that are large enough.
+// mayHaveOdd reports whether b may contain a byte that is marked in oddBytes: NUL, a control character above the line feed, or DEL. The length of b must
+// be a multiple of 8. It tests eight bytes at a time with additions that set the high bit of every byte that reaches a threshold.
 func mayHaveOdd(b []byte) bool {
 	const each, high = 0x0101010101010101, 0x8080808080808080
 	odd := uint64(0)

@@ -8,8 +8,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ArrayLines returns the items of an array as JSON lines. src is a file that holds one object, and key the key of the array in it. path
-// is for errors.
+// ArrayLines returns the items of a JSON array as JSON lines. src must contain a single object, and key names the member that holds the array. path is
+// used in errors.
 func ArrayLines(path, key string, src io.Reader) io.Reader {
 	return &jsonLines{path: path, src: src, buf: make([]byte, 64<<10), key: key}
 }
@@ -20,14 +20,14 @@ func ObjectLines(src io.Reader) io.Reader {
 	return &jsonLines{src: src, buf: make([]byte, 64<<10)}
 }
 
-// ValueLines is like ObjectLines, but leaves nothing out: each item of an outermost array is a record, whatever its kind, and so is each line of text
+// ValueLines is like ObjectLines, but drops nothing. Every item of a top-level array is a record, regardless of its type, and so is every line of text
 // between the values.
 func ValueLines(src io.Reader) io.Reader {
 	return &jsonLines{src: src, buf: make([]byte, 64<<10), all: true}
 }
 
-// jsonLines writes each record of a JSON text on one line. It checks only strings and brackets, because the decoder of the lines finds malformed
-// records.
+// jsonLines is a reader that rewrites JSON text to one record per line. It tracks only strings and brackets, because the decoder that reads the lines
+// detects malformed records.
 type jsonLines struct {
 	path string
 	src  io.Reader
@@ -68,7 +68,7 @@ func (e *jsonLines) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// cut appends the bytes of in that belong to records to out.
+// cut copies the bytes of e.in that belong to records to e.out.
 func (e *jsonLines) cut() error {
 	for _, c := range e.in {
 		if e.all && (e.depth <= e.outside || e.fresh) && e.between(c) {
@@ -113,7 +113,7 @@ func (e *jsonLines) cut() error {
 	return nil
 }
 
-// between processes c for ValueLines if it is outside of objects and arrays that are records, and reports whether it has done so.
+// between handles the byte c for ValueLines if c is not inside an object or array that forms a record. It reports whether it consumed c.
 func (e *jsonLines) between(c byte) bool {
 	lineEnd := c == '\n' || c == '\r'
 	switch {
@@ -143,7 +143,7 @@ func (e *jsonLines) between(c byte) bool {
 	return true
 }
 
-// enter updates outside after the opening bracket c, which depth already counts.
+// enter updates e.outside, the nesting depth around the records, for the opening bracket c. e.depth must already include c.
 func (e *jsonLines) enter(c byte) {
 	switch {
 	case e.key == "" && e.depth == 1:
@@ -161,7 +161,8 @@ func (e *jsonLines) enter(c byte) {
 	}
 }
 
-// resume ends a record that was cut short. An object that begins a line where JSON allows none is the next record.
+// resume recovers from a truncated record. If an object starts a line at a point where JSON does not allow one, resume ends the current record so that
+// the object becomes the next record.
 func (e *jsonLines) resume() {
 	if e.key != "" || e.depth <= e.outside || e.before == ',' || e.before == '[' || e.before == ':' {
 		return
@@ -190,7 +191,7 @@ func (e *jsonLines) inside(c byte) {
 	e.give(c)
 }
 
-// give writes a byte of a record. It also writes text outside of records, except whitespace, commas and brackets.
+// give appends c to the output if c belongs to a record. It also passes through text outside of records, except whitespace, commas and brackets.
 func (e *jsonLines) give(c byte) {
 	switch {
 	case e.depth > e.outside && (e.key == "" || e.found):
@@ -273,7 +274,8 @@ func NeedsValueLines(head []byte) bool {
 	return len(text) > 0 && (text[0] == '[' || text[0] == RecordSeparator) || NeedsObjectLines(head)
 }
 
-// continues reports whether c may follow the byte before in an object or in an array.
+// continues reports whether JSON syntax allows the byte c after the preceding byte, given by before. object is true inside an object and false inside an
+// array.
 func continues(before, c byte, object bool) bool {
 	switch before {
 	case ',':
@@ -317,7 +319,7 @@ func oneALine(head []byte) bool {
 	return true
 }
 
-// joined reports whether a second object may begin in line.
+// joined reports whether line may contain the start of a second object, that is, a } followed by a {.
 func joined(line []byte) bool {
 	for {
 		n := bytes.IndexByte(line, '}')

@@ -5,8 +5,8 @@ import (
 	"io"
 )
 
-// MarkAsText returns a writer of a file's text to w. If Opener would mistake the start of the text for something else, such as an archive or a byte
-// order mark, it puts a byte order mark in front, which readers of winnow and Hadoop drop. Closing it does not close w.
+// MarkAsText returns a writer that passes the text of a file to w. If Opener would mistake the start of the text for something else, such as an archive
+// or a byte order mark, the writer prepends a byte order mark, which winnow and Hadoop drop when reading. Closing the writer does not close w.
 func MarkAsText(w io.Writer) io.WriteCloser { return &marker{w: w} }
 
 type marker struct {
@@ -46,5 +46,5 @@ func (m *marker) Close() error {
 	return err
 }
 
-// hasMark reports whether a file begins with the byte order mark of UTF-8. It is then text, whatever follows.
+// hasMark reports whether head begins with the UTF-8 byte order mark. Such a file is treated as text regardless of what follows.
 func hasMark(head []byte) bool { return bytes.HasPrefix(head, []byte(byteOrderMark)) }

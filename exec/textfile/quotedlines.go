@@ -39,7 +39,7 @@ func (f QuotedLines) Last(b []byte) int { return LastRecord(f, b) }
 // Count implements Framing.
 func (f QuotedLines) Count(b []byte) int { return CountRecords(f, b) }
 
-// Overlap implements Framing: all quotes before a line break decide whether it is data.
+// Overlap implements Framing. It returns -1 because whether a line break is data depends on all the quotes before it.
 func (f QuotedLines) Overlap() int { return -1 }
 
 // End implements Framing.

@@ -6,7 +6,7 @@ import (
 	"io"
 )
 
-// Sizes of Reader. A chunk stays in the second-level cache while its columns are decoded one after the other.
+// Buffer sizes of Reader. A chunk is small enough to stay in the second-level cache while its columns are decoded one after the other.
 const (
 	chunkSize = 128 << 10
 	bodySize  = 512 << 10
@@ -59,7 +59,7 @@ type heldRecord struct {
 	long   bool
 }
 
-// NewReader returns a reader of records by framing, with at most maxLine bytes each.
+// NewReader returns a Reader that splits records with the given framing. maxLine is the maximum length of a record in bytes.
 func NewReader(framing Framing, maxLine int) *Reader {
 	return &Reader{framing: framing, maxLine: max(1, maxLine)}
 }
@@ -124,13 +124,13 @@ func (r *Reader) next() (Chunk, error) {
 	return r.take(n), nil
 }
 
-// whole returns the unread bytes, and how many of them are the whole records of the next chunk.
+// whole returns the unread buffered bytes and the length n of the prefix that forms the next chunk of whole records.
 func (r *Reader) whole() (avail []byte, n int) {
 	avail = r.buf[r.start:r.end]
 	return avail, r.framing.Last(avail[:min(len(avail), r.window())])
 }
 
-// window returns the number of bytes that are searched for whole records. No record within it can be too long.
+// window returns the number of bytes to search for whole records. It is small enough that no record within it can exceed r.maxLine.
 func (r *Reader) window() int { return min(chunkSize, r.maxLine+1) }
 
 func (r *Reader) take(n int) Chunk {
@@ -206,7 +206,7 @@ func (r *Reader) want(n int) error {
 	return nil
 }
 
-// fill reads once, making room for a record of n bytes.
+// fill performs one read from the source, first making room in the buffer for a record of n bytes.
 func (r *Reader) fill(n int) {
 	if r.end < len(r.rng.First) {
 		r.end = min(r.end+bodySize, len(r.buf))
@@ -314,7 +314,7 @@ func (r *Reader) long(b []byte, n int) Chunk {
 	return c
 }
 
-// dropRecord drops the bytes up to the next end of a record. io.EOF means that no record of the range follows.
+// dropRecord skips the input up to and including the next record terminator. It returns io.EOF if no further record begins in the range.
 func (r *Reader) dropRecord(framing Framing) error {
 	for {
 		if err := r.want(1); err != nil {
@@ -339,8 +339,8 @@ func (r *Reader) dropRecord(framing Framing) error {
 	}
 }
 
-// nextHeld returns the next record that is followed by at least Footer others. Footers are rare, so
-// records are copied.
+// nextHeld returns the next record that is followed by at least Range.Footer other records, so that the footer is never returned. It copies the records
+// that it holds back, which is acceptable because footers are rare.
 func (r *Reader) nextHeld() (Chunk, error) {
 	for {
 		c, err := r.one()

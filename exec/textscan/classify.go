@@ -8,8 +8,8 @@ const BlockSize = 64
 // Block holds the classes of 64 bytes: bit i of word k is set if byte i is in class k.
 type Block [8]uint64
 
-// Classes are up to eight classes of bytes. A byte can be in several classes. A class contains either all non-ASCII bytes or none, because their meaning
-// depends on the bytes around them.
+// Classes defines up to eight sets of byte values, called classes. A byte can be in several classes. A class contains either all non-ASCII bytes or
+// none, because their meaning depends on the surrounding bytes.
 type Classes struct {
 	n      int
 	of     [256]uint8   // bit k: in class k
@@ -46,8 +46,8 @@ func NewClasses(sets ...func(byte) bool) *Classes {
 // Has reports whether byte b is in class k.
 func (c *Classes) Has(k int, b byte) bool { return c.of[b]>>k&1 == 1 }
 
-// Classify returns the blocks of b, in dst if it has the capacity, and one empty block after them.
-// Words of classes that c does not have, and bits past the end of b, are zero.
+// Classify returns one Block for every 64 bytes of b, followed by one empty Block. It reuses dst if dst has enough capacity. The words of unused classes
+// and the bits past the end of b are zero.
 func (c *Classes) Classify(dst []Block, b []byte) []Block {
 	whole := len(b) / BlockSize
 	n := (len(b) + BlockSize - 1) / BlockSize
@@ -86,7 +86,7 @@ func classifyGo(dst []Block, b []byte, c *Classes) {
 	}
 }
 
-// transpose exchanges bit j of byte k with bit k of byte j.
+// transpose transposes x as an 8x8 bit matrix: it exchanges bit j of byte k with bit k of byte j.
 func transpose(x uint64) uint64 {
 	t := (x ^ x>>7) & 0x00aa00aa00aa00aa
 	x ^= t ^ t<<7

@@ -53,9 +53,11 @@ func Decimal(b []byte, scale int) (v int64, ok bool) {
 	return v, true
 }
 
-// Decimals appends the values of fields to dst, in units of 10^-scale. The fields of b begin at from and end at to. It stops at the first field
-// that Decimal does not parse, whose value is not within limit of 0, that has more than 16 bytes besides the minus or more than 7 decimal places,
-// or that ends within the first 16 bytes of b. dst has room for all fields, and limit is positive.
+// Decimals parses the fields b[from[i]:to[i]] and appends their values to dst, in units of 10^-scale. dst must have room for all fields, and limit must
+// be positive.
+//
+// It stops at the first field that it cannot handle: one that Decimal rejects, whose absolute value is not below limit, that has more than 16 bytes
+// besides the minus sign or more than 7 decimal places, or that ends within the first 16 bytes of b.
 func Decimals(dst []decimal128.Num, b []byte, from, to []uint32, scale int, limit int64) []decimal128.Num {
 	out := dst[len(dst) : len(dst)+len(from)]
 	f := newDecimalForm(scale, limit)
@@ -74,7 +76,8 @@ func Decimals(dst []decimal128.Num, b []byte, from, to []uint32, scale int, limi
 	}
 }
 
-// decimalForm is the usual form of a column's decimals: one to eight bytes, with digits and optionally a point with scale digits after it.
+// decimalForm describes the common notation of a column's decimals, which has a fast path. Such a number is one to eight bytes long and consists of
+// digits, optionally with a point followed by scale digits.
 type decimalForm struct {
 	scale uint64
 	// These fields describe the last eight bytes, with '0' subtracted from each and the first byte lowest: the first bit of the point's byte, a mask for
@@ -85,7 +88,7 @@ type decimalForm struct {
 	limit              uint64
 }
 
-// The largest scales of numbers in this form: with and without a point.
+// The maximum scales that a decimalForm supports, for numbers with and without a decimal point.
 const (
 	maxPointScale = 6
 	maxUnitScale  = 9
@@ -105,8 +108,8 @@ func newDecimalForm(scale int, limit int64) decimalForm {
 	return f
 }
 
-// shortDecimalsPortable writes the values of the fields to out, up to the first that is not of form f, is not below its limit, or ends within the first
-// 16 bytes of b or beyond it. It returns the number of values written.
+// shortDecimalsPortable parses the fields b[from[i]:to[i]] into out and returns the number of values written. It stops at the first field that does not
+// match f, whose value is not below f.limit, or that ends within the first 16 bytes of b or beyond the end of b.
 func shortDecimalsPortable(out []decimal128.Num, b []byte, from, to []uint32, f *decimalForm) int {
 	for i, begin := range from {
 		end := to[i]
@@ -131,7 +134,7 @@ func shortDecimalsPortable(out []decimal128.Num, b []byte, from, to []uint32, f 
 	return len(from)
 }
 
-// decimalAt reads one field for Decimals, wherever its point is.
+// decimalAt parses the field b[begin:end] for Decimals. The decimal point may be at any position.
 func decimalAt(b []byte, begin, end uint32, scale int) (v int64, ok bool) {
 	if end < 16 || int(end) > len(b) {
 		return 0, false

@@ -2,8 +2,8 @@ package textscan
 
 import "slices"
 
-// DelimiterMask finds some delimiters of each record, for records with the same number of fields. Most fields of a wide table are not needed, and
-// storing their positions costs more than finding them.
+// DelimiterMask finds a selected subset of the delimiters in each record, for records that all have the same number of fields. Most fields of a wide
+// table are not needed, and storing their positions costs more than finding them.
 type DelimiterMask struct {
 	fields int
 	each   int
@@ -11,8 +11,9 @@ type DelimiterMask struct {
 	w      bitmaps
 }
 
-// bitmaps holds two bitmaps for each delimiter of a record. They cover that delimiter (the lowest bit) and the 63 after it. One marks the needed
-// delimiters, and the other the delimiters that end a record. The first delimiter follows the last one. bitmaps has at least 64 elements.
+// bitmaps holds two 64-bit masks for each delimiter of a record. Each mask covers that delimiter, in its lowest bit, and the next 63 delimiters. wanted
+// marks the selected delimiters, and ends marks those that end a record. The sequence is cyclic: the last delimiter is followed by the first. Both
+// slices have at least 64 elements.
 type bitmaps struct {
 	wanted, ends []uint64
 	check        uint64 // all ones: it matters where records end
@@ -21,8 +22,8 @@ type bitmaps struct {
 // every selects all delimiters, wherever records end.
 var every = bitmaps{wanted: slices.Repeat([]uint64{^uint64(0)}, block), ends: make([]uint64, block)}
 
-// NewDelimiterMask returns a mask for records with a number of fields, at least one. Delimiters are numbered from 0 in each record; the last one
-// ends it. want selects the delimiters.
+// NewDelimiterMask returns a mask for records with the given number of fields, which must be at least one. want reports whether delimiter i is selected.
+// Delimiters are numbered from 0 within each record, and the last one is the record terminator.
 func NewDelimiterMask(fields int, want func(int) bool) *DelimiterMask {
 	p := &DelimiterMask{fields: fields, slots: make([]int, fields)}
 	for i := range p.slots {
@@ -56,7 +57,7 @@ func (p *DelimiterMask) Fields() int { return p.fields }
 // Each returns the number of positions that List returns for a record.
 func (p *DelimiterMask) Each() int { return p.each }
 
-// Slot returns the index of delimiter i among the needed ones of a record, or -1.
+// Slot returns the index of delimiter i among the selected delimiters of a record, or -1 if it is not selected.
 func (p *DelimiterMask) Slot(i int) int { return p.slots[i] }
 
 // List is like the function Fields, but returns only the selected delimiters. b must contain whole records. ok is false if some records have more or

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Kind is the kind of a JSON token. The kind of a bracket or mark consists of three bits of its byte, so it is found without comparisons.
+// Kind is the kind of a JSON token. For a bracket, comma or colon, it consists of three bits of the character, so it is computed without comparisons.
 type Kind = byte
 
 // The kinds of tokens.
@@ -22,10 +22,10 @@ const (
 	OpenObject              // {
 )
 
-// JSON finds the tokens of many JSON records: brackets, commas, colons, and the starts of strings, numbers and words. It does not check the
-// grammar. The caller must look at some bytes itself; their positions are the events.
+// JSON finds the tokens of many JSON records: brackets, commas, colons, and the starts of strings, numbers and words such as true. It does not check the
+// grammar. It reports the positions of the bytes that the caller must inspect itself; these positions are called events.
 //
-// Inside a string only its end matters, and the end of the record, where everything starts anew.
+// Inside a string, the scanner looks only for the end of the string and for the end of the record, which resets its state.
 type JSON struct {
 	// Events are positions, in ascending order, of: ends of records; colons that do not directly follow a string, or that follow a string whose
 	// opening quote is as far before as that of a key of interest; closing quotes of strings with a backslash, if a colon follows or the quote is
@@ -66,15 +66,15 @@ type jsonState struct {
 	cr        uint64 // all ones: there was a carriage return
 }
 
-// planesSize is the number of bytes in which a kernel stores the classes of 64 bytes: eight words, in which bit k of word n is bit n of byte k, and
-// the kind of a token that would begin at each byte.
+// planesSize is the size of the scratch space in which a kernel stores the classes of 64 input bytes. The space holds eight words, where bit k of word n
+// is bit n of the class of byte k, followed by the kind of token that would begin at each byte.
 const planesSize = 2 * BlockSize
 
 const maxKeyDistances = 6
 
-// NewJSON returns a scanner for records that end with end, a control character other than tab and carriage return. distances are the numbers of
-// bytes from the opening quotes of keys of interest to the colons after them. If there are many distances, or none, or one above 63, all keys are
-// of interest.
+// NewJSON returns a scanner for records terminated by the byte end, which must be a control character other than tab and carriage return. distances
+// selects the keys to report: each element is the number of bytes from a key's opening quote to the colon after it. All keys are reported if distances
+// is empty, has too many elements, or has an element above 63.
 func NewJSON(end byte, distances []int) *JSON {
 	j := &JSON{state: jsonState{classes: jsonClasses(end), planes: new([blocksAtOnce * planesSize]byte), end: uint64(end)}, beside: besideWords(), kernel: chosen}
 	if len(distances) == 0 || len(distances) > maxKeyDistances {
@@ -91,8 +91,8 @@ func NewJSON(end byte, distances []int) *JSON {
 	return j
 }
 
-// Scan finds the tokens and events of b, which has whole records with their ends and is shorter than 4 GiB. Events and the results of the methods
-// are valid until the next call.
+// Scan finds the tokens and events of b, which must consist of whole records with their terminators and be shorter than 4 GiB. j.Events and the results
+// of the other methods are valid until the next call.
 func (j *JSON) Scan(b []byte) {
 	s := &j.state
 	*s = jsonState{classes: s.classes, planes: s.planes, all: s.all, distances: s.distances, distance: s.distance, end: s.end}
@@ -110,7 +110,7 @@ func (j *JSON) Scan(b []byte) {
 	j.checkWords(b)
 }
 
-// scan scans blocks first to last. b begins with the first one.
+// scan scans the blocks in the range [first, last). b starts at the first of these blocks.
 func (j *JSON) scan(b []byte, first, last int) {
 	for first < last {
 		n := min(last-first, blocksAtOnce)
@@ -126,7 +126,7 @@ func (j *JSON) scan(b []byte, first, last int) {
 // blocksAtOnce is the number of blocks scanned at a time. The buffers have room for that many blocks even if every byte is an event, which is very rare.
 const blocksAtOnce = 112
 
-// The words true, false and null, as the number that their bytes form. The last letter of false is omitted.
+// The words true, false and null as little-endian 32-bit integers. The last letter of false is omitted.
 const (
 	jsonFals = 'f' | 'a'<<8 | 'l'<<16 | 's'<<24
 	jsonNull = 'n' | 'u'<<8 | 'l'<<16 | 'l'<<24
@@ -156,7 +156,7 @@ func besideWords() (table [256]uint8) {
 	return table
 }
 
-// checkWords adds text that begins like a word but is not one to the events.
+// checkWords adds an event for each token that begins like true, false or null but is not one of those words.
 func (j *JSON) checkWords(b []byte) {
 	known := len(j.Events)
 	for _, p := range j.words {
@@ -176,7 +176,7 @@ func (j *JSON) checkWords(b []byte) {
 	}
 }
 
-// shortText returns the bytes of b starting at from, which can be negative. Bytes outside of b are zero.
+// shortText returns the eight bytes of b that start at offset from, as a little-endian integer. The offset can be negative. Bytes outside of b are zero.
 func shortText(b []byte, from int) uint64 {
 	var text [8]byte
 	if from >= 0 {
@@ -185,8 +185,8 @@ func shortText(b []byte, from int) uint64 {
 	return binary.LittleEndian.Uint64(text[:])
 }
 
-// isWord reports whether text, which starts one byte before a token, begins with true, false or null, and the bytes beside the word are allowed there.
-// Records of a log have the same words at the same positions, so its branches are predicted well.
+// isWord reports whether a token is true, false or null and has valid bytes on both sides. text holds eight bytes, starting one byte before the token.
+// Log records tend to have the same words at the same positions, so the branches are predicted well.
 func (j *JSON) isWord(text uint64) bool {
 	after := byte(text >> 40)
 	switch uint32(text >> 8) {
@@ -202,7 +202,7 @@ func (j *JSON) isWord(text uint64) bool {
 	return j.beside[byte(text)]&notBeforeWord|j.beside[after]&notAfterWord == 0
 }
 
-// CR reports whether a carriage return is among the bytes.
+// CR reports whether the scanned bytes include a carriage return.
 func (j *JSON) CR() bool { return j.state.cr != 0 }
 
 // Tokens returns how many tokens begin before byte p.
@@ -211,7 +211,7 @@ func (j *JSON) Tokens(p int) int {
 	return int(block.before) + bits.OnesCount64(block.tokens&(1<<(p%BlockSize)-1))
 }
 
-// Start returns the position of a token, which is not before byte from.
+// Start returns the byte position of the token with the given index. The search begins at the byte offset from, which must not be after the token.
 func (j *JSON) Start(token, from int) int {
 	i := from / BlockSize
 	for i+1 < len(j.blocks) && int(j.blocks[i+1].before) <= token {
@@ -237,7 +237,8 @@ func (j *JSON) After(p int) int {
 // Kinds returns the kinds of the tokens in the range [from, to).
 func (j *JSON) Kinds(from, to int) []Kind { return j.kinds[from:to] }
 
-// Values in classes for a byte. All bytes above 127 are like 127. If a token begins with the byte, the lowest three bits are its kind.
+// Flags in the table jsonState.classes, which is indexed by byte. All bytes above 127 use the entry for 127. If a token begins with the byte, the lowest
+// three bits are the token's kind.
 const (
 	jsonBit1      = 1 << iota // bit 1 of a mark; or a quote
 	jsonBit5                  // bit 5 of a mark; or below the space
@@ -249,7 +250,7 @@ const (
 	jsonBackslash             // a backslash
 )
 
-// jsonClasses returns the table of the bytes of JSON.
+// jsonClasses returns the table of byte classes for JSON records that are terminated by the byte end.
 func jsonClasses(end byte) *[128]uint8 {
 	table := new([128]uint8)
 	for c := range byte(' ') {
@@ -294,14 +295,15 @@ func jsonPortable(s *jsonState, b []byte, blocks []jsonBlock, events, words []ui
 	return n, w
 }
 
-// The meanings that next reports for a byte.
+// Flags that jsonState.next returns for a byte.
 const (
 	isToken = 1 << iota // one begins
 	isEvent
 	isWordStart
 )
 
-// next returns the meaning of byte c, and the kind of the token that begins with it.
+// next advances the state by the byte c. It returns the kind of the token that begins at c, and flags that say whether c begins a token, is an event, or
+// begins a word.
 func (s *jsonState) next(c byte, class uint8, colonMayFollow bool) (kind Kind, is uint8) {
 	isEnd, control := uint64(c) == s.end, c < ' '
 	if s.escaped == 1 && strings.IndexByte(`"\/bfnrt`, c) < 0 {
@@ -364,7 +366,7 @@ func (s *jsonState) next(c byte, class uint8, colonMayFollow bool) (kind Kind, i
 	return Scalar, is
 }
 
-// wantsColon reports whether a colon after these quotes is an event.
+// wantsColon reports whether a colon must be reported as an event. quotes marks which of the 64 preceding bytes are quotes.
 func (s *jsonState) wantsColon(quotes uint64) bool {
 	if s.all != 0 || quotes>>63 == 0 {
 		return true

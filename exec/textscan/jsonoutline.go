@@ -21,7 +21,7 @@ const (
 	maxOutlineTokens = 4096
 )
 
-// maxOutlineDepth is how deep the values of a good outline may nest.
+// maxOutlineDepth is the maximum nesting depth of an Outline whose Good field is true.
 const maxOutlineDepth = 1000
 
 // Outlines is a cache of outlines by their hash.

@@ -1,6 +1,6 @@
 package textscan
 
-// kernel is one implementation of the loops over bytes. All kernels have the same results.
+// kernel is one implementation of the scanning loops, either portable or for a specific instruction set. All kernels return the same results.
 type kernel struct {
 	name string
 	// fields appends to dst the indexes of the bytes of b that are one of the first two needles and that w selects. The first byte of b has the
@@ -34,7 +34,8 @@ type progress struct {
 	seen   seen
 }
 
-// and returns p extended by the scan of the following bytes. places are the indexes for all bytes.
+// and combines p with rest, the progress of a scan of the following bytes. places holds the indexes that the second scan wrote; they are adjusted in
+// place to be relative to the start of the first scan.
 func (p progress) and(rest progress, places []uint32) progress {
 	if p.done > 0 {
 		for i := range places {

@@ -19,7 +19,8 @@ func kernels() (all []kernel) {
 	return append(all, portable)
 }
 
-// fieldsWide is kernel.fields for whole blocks. k is the number of positions that it has written, and left the number of blocks that remain.
+// fieldsWide is an assembly implementation of kernel.fields for whole blocks. k is the number of positions written, and left is the number of blocks not
+// yet scanned.
 type fieldsWide func(dst *uint32, room int, b *byte, blocks int, needles uint64, wanted, ends *uint64, n int, check uint64, at int) (k, left, next int, seen seen)
 
 // run calls f for the whole blocks and leaves the last bytes, fewer than 64, to the portable kernel, as the other kernels do.
@@ -34,7 +35,7 @@ func (f fieldsWide) run(dst []uint32, b []byte, n needles, w bitmaps, at int) pr
 	return p.then(dst, b, n, w)
 }
 
-// jsonWide is kernel.json.
+// jsonWide is an assembly implementation of kernel.json.
 type jsonWide func(s *jsonState, b *byte, blocks *jsonBlock, n int, events *uint32, kinds *Kind, words *uint32) (k, w int)
 
 func (f jsonWide) run(s *jsonState, b []byte, blocks []jsonBlock, events, words []uint32, kinds []Kind) (n, w int) {

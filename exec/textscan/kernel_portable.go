@@ -56,14 +56,14 @@ func fieldsPortable(dst []uint32, b []byte, n needles, w bitmaps, at int) progre
 	return p
 }
 
-// then continues after the bytes that p has scanned.
+// then scans the rest of b, after the bytes that p covers, with the portable kernel and returns the combined progress.
 func (p progress) then(dst []uint32, b []byte, n needles, w bitmaps) progress {
 	places := dst[p.places:]
 	rest := fieldsPortable(places, b[p.done:], n, w, p.at)
 	return p.and(rest, places[:rest.places])
 }
 
-// pick writes the indexes of the needed delimiters in mask. The lowest bit of mask is for byte done.
+// pick writes to dst the indexes of the delimiters in mask that w selects. The lowest bit of mask corresponds to b[p.done].
 func (p *progress) pick(dst []uint32, b []byte, mask uint64, end byte, w bitmaps) {
 	k, at, wrong := p.places, p.at, uint64(0)
 	for ; mask != 0; mask &= mask - 1 {

@@ -2,8 +2,8 @@ package textscan
 
 import "bytes"
 
-// Literal is a string to search for. The search looks for the two bytes of the text that are rarest in logs, at the right distance, and compares the
-// rest only there.
+// Literal is a string to search for. The search first looks for the string's two bytes that are rarest in logs, at the right distance from each other,
+// and compares the whole string only at those positions.
 type Literal struct {
 	text []byte
 	at   int // index in text of the first of the two

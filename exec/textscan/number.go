@@ -5,7 +5,7 @@ import (
 	"math"
 )
 
-// Ints appends to dst the values of the fields of b from from[i] to to[i]. It stops at the first field that is Missing, that Int rejects, or that does
+// Ints parses the fields b[from[i]:to[i]] and appends their values to dst. It stops at the first field that is Missing, that Int rejects, or that does
 // not fit T. dst must have room for all fields. Eight digits are parsed at once, so different lengths cause no branch mispredictions.
 func Ints[T int32 | int64](dst []T, b []byte, from, to []uint32) []T {
 	out := dst[len(dst) : len(dst)+len(from)]
@@ -42,8 +42,8 @@ func ofDigits(x uint64) uint64 {
 	return x * (10000<<32 + 1) >> 32
 }
 
-// Int parses the canonical form of a whole number: an optional minus and 1 to 19 digits. ok is false for other forms and beyond ±(2^63-1), which the caller parses with
-// datatype.ParseInt.
+// Int parses the canonical form of an integer: an optional minus and 1 to 19 digits. ok is false for other forms and for values beyond ±(2^63-1); the
+// caller then falls back to datatype.ParseInt.
 func Int(b []byte) (v int64, ok bool) {
 	if len(b) == 0 {
 		return 0, false

@@ -19,7 +19,7 @@ func lineBeginsAVX512(b *byte, blocks int, one, other uint64) bool
 
 const pairBlock, widePairBlock = 32, 256
 
-// countPairsWide is CountPairs for the pairs that begin before done.
+// countPairsWide is the vectorized part of CountPairs. It counts only the pairs that begin before the returned offset done.
 func countPairsWide(b []byte, first, second byte) (n, done int) {
 	blocks := (len(b) - 1) / pairBlock
 	if blocks <= 0 || !cpu.X86.HasAVX2 {
@@ -28,7 +28,7 @@ func countPairsWide(b []byte, first, second byte) (n, done int) {
 	return countPairsAVX2(&b[0], blocks, uint64(first), uint64(second)), blocks * pairBlock
 }
 
-// lineBeginsWide is LineBeginsWith for the line breaks before done.
+// lineBeginsWide is the vectorized part of LineBeginsWith. It checks only the line breaks before the returned offset done.
 func lineBeginsWide(b []byte, one, other byte) (found bool, done int) {
 	if blocks := (len(b) - 1) / widePairBlock; blocks > 0 && cpu.X86.HasAVX512BW {
 		found, done = lineBeginsAVX512(&b[0], blocks, uint64(one), uint64(other)), blocks*widePairBlock

@@ -4,7 +4,7 @@ package textscan
 
 import "bytes"
 
-// countPairsWide is CountPairs for the pairs that begin before done.
+// countPairsWide is the fast part of CountPairs. It counts only the pairs that begin before the returned offset done.
 func countPairsWide(b []byte, first, second byte) (n, done int) {
 	for done+1 < len(b) {
 		i := bytes.IndexByte(b[done+1:], second)
@@ -18,7 +18,7 @@ func countPairsWide(b []byte, first, second byte) (n, done int) {
 	return n, done
 }
 
-// lineBeginsWide is LineBeginsWith for the line breaks before done.
+// lineBeginsWide is the fast part of LineBeginsWith. It checks only the line breaks before the returned offset done.
 func lineBeginsWide(b []byte, one, other byte) (found bool, done int) {
 	for _, end := range [...]byte{'\n', '\r'} {
 		for at := 0; ; {

@@ -3,14 +3,15 @@ package textscan
 // Missing is the start offset that marks a field as absent from its record.
 const Missing = ^uint32(0)
 
-// The string lengths that Texts copies without checking the actual length. Texts needs room for the longer of the two after the last string.
+// The fixed numbers of bytes that Texts copies for a short string, regardless of its actual length. The destination therefore needs TextSlack spare
+// bytes after the last string.
 const (
 	fewBytes  = 32
 	TextSlack = 96
 )
 
-// Texts appends fields to data, and the end of each in data to ends. The fields of b begin at from and end at to. It stops at the first field that
-// is Missing or equal to null. ends has room for all fields, and data for size bytes, the length of all fields, and TextSlack.
+// Texts appends the fields b[from[i]:to[i]] to data and appends the end offset of each to ends. It stops at the first field that is Missing or equal to
+// the string null. size is the total length of the fields. data must have room for size+TextSlack more bytes, and ends must have room for all fields.
 func Texts(data []byte, ends []int32, b []byte, from, to []uint32, size int, null string) ([]byte, []int32) {
 	dst, at, first := data[:cap(data)], len(data), len(ends)
 	ends, to = ends[:first+len(from)], to[:len(from)]
@@ -41,7 +42,7 @@ func Texts(data []byte, ends []int32, b []byte, from, to []uint32, size int, nul
 	return dst[:at], ends
 }
 
-// copyFew is *dst = *src in two pieces, for which the compiler needs no call.
+// copyFew is equivalent to *dst = *src, but copies in two pieces so that the compiler emits no function call.
 func copyFew(dst, src *[fewBytes]byte) {
 	*(*[16]byte)(dst[:]) = [16]byte(src[:])
 	*(*[16]byte)(dst[16:]) = [16]byte(src[16:])

@@ -21,8 +21,8 @@ func Fields(dst []uint32, b []byte, sep, end, extra byte) ([]uint32, Marks) {
 	return dst, marks
 }
 
-// fields runs the kernel until it has scanned all of b, or until it finds a record that differs from the others. dst first gets room for one index
-// per eight bytes, and then for twice as many: chunks are similar, and memory that is never written to costs nothing.
+// fields runs the kernel until it has scanned all of b or finds a record with an unexpected number of fields. dst initially gets room for one index per
+// eight bytes, and doubles when it is full. The generous size is cheap because chunks are similar and memory that is never written costs nothing.
 func fields(dst []uint32, b []byte, n needles, w bitmaps) ([]uint32, Marks, bool) {
 	dst = room(dst, len(b)/8+block+slack)
 	var all progress
@@ -44,7 +44,8 @@ func Lines(b []byte, end byte) (ends int, cr bool) { return chosen.lines(b, end)
 // Count returns the number of bytes of b that are c.
 func Count(b []byte, c byte) int { return bytes.Count(b, []byte{c}) }
 
-// room makes space for n more values, so that kernels need no checks. It at least doubles the space, so that little is copied.
+// room grows dst so that it has capacity for n more values, which lets kernels write without checks. When it reallocates, it at least doubles the
+// capacity to limit copying.
 func room[T any](dst []T, n int) []T {
 	if cap(dst)-len(dst) >= n {
 		return dst

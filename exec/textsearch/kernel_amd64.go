@@ -13,7 +13,7 @@ func flipCaseAVX2(b *byte, blocks int, first uint64)
 //go:noescape
 func asciiAVX2(b *byte, blocks int) int
 
-// scan is scanGo, but it may report more positions.
+// scan is like scanGo, but may report additional false candidates.
 func (s *Set) scan(b []byte, blocks int) (skipped int, candidates uint32) {
 	if !cpu.X86.HasAVX2 {
 		return s.scanGo(b, blocks)
@@ -30,7 +30,7 @@ func flipCase(b []byte, first byte) {
 	flipCaseGo(b, first)
 }
 
-// asciiBlocks returns a number of bytes at the start of b that are ASCII. More may follow.
+// asciiBlocks returns the length of a prefix of b that is all ASCII. The prefix is not necessarily the longest one.
 func asciiBlocks(b []byte) int {
 	if len(b) < 4*blockSize || !cpu.X86.HasAVX2 {
 		return 0

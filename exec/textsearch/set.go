@@ -129,8 +129,8 @@ func (s *Set) bucketsAt(b []byte, at int) byte {
 	return s.bytes[0][b[at]] & s.bytes[1][b[at+s.offsets[1]]] & s.bytes[2][b[at+s.offsets[2]]] & s.bytes[3][b[at+s.offsets[3]]]
 }
 
-// scanGo finds the first of the blocks of b in which a literal may begin. It returns the bytes before that block, and a bit for each such position
-// in it. If there is none, it returns the size of all blocks and no bits.
+// scanGo finds the first block of b in which a literal may begin. blocks is the number of blocks to search. It returns the offset of that block and a
+// bit mask of the candidate positions in it. If no block has a candidate, it returns the total size of the blocks and 0.
 func (s *Set) scanGo(b []byte, blocks int) (skipped int, candidates uint32) {
 	for ; skipped < blocks*blockSize; skipped += blockSize {
 		for i := range blockSize {

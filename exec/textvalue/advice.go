@@ -22,8 +22,8 @@ type Unread struct {
 	Count  int64
 }
 
-// Advise returns a warning for each column with values in a file that did not parse. The warning names the table property with which they parse. If
-// dates or numbers are ambiguous, all columns of the file are considered together. If that is not enough, the warning names both possibilities.
+// Advise returns a warning for each column that had unparsable values in a file. The warning names the table property that would make them parse. If
+// dates or numbers are ambiguous, all columns of the file are considered together. If they remain ambiguous, the warning names both possibilities.
 func Advise(props map[string]string, path string, columns []Unread) (warnings []string) {
 	var times, numbers []Unread
 	for _, c := range columns {
@@ -70,7 +70,7 @@ func (c Unread) In(path string) string {
 	return fmt.Sprintf("%d values of %s in %s are not valid as %s, such as %q", c.Count, c.Column, path, datatype.Name(c.Type), c.Texts[0])
 }
 
-// adviseFamily is Advise for columns that depend on the property key. have is its present value.
+// adviseFamily is Advise for the columns whose parsing depends on the property named by key. have is the current value of that property.
 func adviseFamily(have, path, key string, columns []Unread, conventions []convention) (warnings []string) {
 	if key == property.DecimalSeparator.Key && have != "" {
 		conventions = nil // it did not help
@@ -133,18 +133,18 @@ type reading struct {
 	read  func(k colbuf.Kind, b []byte) (string, bool) // returns the value of b in Hive's notation
 }
 
-// convention is a set of readings that a table can use together.
+// convention is a set of readings that are consistent with each other, such as all date patterns that put the day before the month.
 type convention []reading
 
-// understanding is the result of reading some columns by one convention.
+// understanding is the result of parsing the sample strings of some columns with one convention.
 type understanding struct {
 	score    int        // number of strings that the convention reads
 	values   []string   // values of the property
 	meanings [][]string // per column: the values of its strings; nil: none was read
 }
 
-// understand parses the columns by each convention and returns the result that parses the most strings, followed by any others that parse as many
-// strings but with different results.
+// understand parses the sample strings of the columns with each convention. It returns the result that parses the most strings first, followed by any
+// results that parse equally many strings but to different values.
 func understand(conventions []convention, columns []Unread) (best []understanding) {
 	for _, readings := range conventions {
 		u := understanding{meanings: make([][]string, len(columns))}
@@ -170,7 +170,7 @@ func understand(conventions []convention, columns []Unread) (best []understandin
 	return best
 }
 
-// all returns the values of c's strings, with "" for a string that r cannot read, and the number of strings read.
+// all parses the sample strings of c. It returns their values, with "" for each string that r cannot parse, and the number of strings that it parsed.
 func (r reading) all(c Unread) (meanings []string, n int) {
 	k := colbuf.NewColumn(c.Type, nil).Kind
 	for _, s := range c.Texts {
@@ -183,7 +183,7 @@ func (r reading) all(c Unread) (meanings []string, n int) {
 	return meanings, n
 }
 
-// numberConventions returns the two decimal marks.
+// numberConventions returns the two conventions for numbers: decimal point and decimal comma.
 func numberConventions() []convention { return []convention{{decimalMark('.')}, {decimalMark(',')}} }
 
 func decimalMark(point byte) reading {

@@ -22,7 +22,7 @@ type Notation struct {
 	Stated   bool          // the user has chosen the type, so Parser.Exact does not refuse values
 }
 
-// notation returns the patterns of a column, and whether its values must be exact.
+// notation returns the time patterns for column c, and whether its values must be parsed without loss of information.
 func (t *Parser) notation(c *colbuf.Column) (formats []TimePattern, exact bool) {
 	if c.Number == 0 || c.Number > len(t.Columns) {
 		return t.Formats, t.Exact
@@ -40,7 +40,7 @@ func (t *Parser) IsExact(c *colbuf.Column) bool {
 	return exact
 }
 
-// HasFormats reports whether times in c can be written by patterns.
+// HasFormats reports whether any time patterns are configured for column c.
 func (t *Parser) HasFormats(c *colbuf.Column) bool {
 	formats, _ := t.notation(c)
 	return len(formats) > 0
@@ -64,7 +64,8 @@ func IsMissing(b []byte) bool {
 	return false
 }
 
-// appendExact adds b to a column of numbers, times or booleans. It returns false, and adds nothing, if the value would not have the same meaning as b.
+// appendExact parses b and appends it to c, a column of numbers, times or booleans. It returns false and appends nothing if the conversion would lose
+// information.
 func (t *Parser) appendExact(c *colbuf.Column, b []byte, formats []TimePattern) bool {
 	switch c.Kind {
 	case colbuf.KindBool:
@@ -105,7 +106,7 @@ func (t *Parser) hasOwnCurrency(c *colbuf.Column, b []byte) bool {
 	return len(sign) == 0 || c.Number > 0 && c.Number <= len(t.Columns) && string(sign) == t.Columns[c.Number-1].Currency
 }
 
-// Currency returns the sign or the code of the currency of a number that PlainNumber reads.
+// Currency returns the currency symbol or code in b, a number in a notation that PlainNumber accepts.
 func Currency(b []byte) []byte {
 	sign := bytes.TrimFunc(b, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.Is(unicode.Sc, r) })
 	if len(sign) == 1 && sign[0]|0x20 == 'e' { // of an exponent
@@ -155,7 +156,8 @@ type Number struct {
 // phoneDigits is the minimum number of digits after a plus sign that counts as a telephone number.
 const phoneDigits = 7
 
-// ScanNumber describes b. ok is false if it is not a number, or if it is more likely a code: 007, 038.9, +4930123456, 2310009E13.
+// ScanNumber analyses the digits of the number b. ok is false if b is not a number, or if it is more likely an identifier, such as 007, 038.9,
+// +4930123456 or 2310009E13.
 func ScanNumber(b []byte) (n Number, ok bool) {
 	plus := len(b) > 0 && b[0] == '+'
 	if plus || len(b) > 0 && b[0] == '-' {
@@ -211,7 +213,7 @@ func ExactInt(b []byte) (int64, bool) {
 // A double preserves any SafeDigits decimal digits, and programs print at most printedDigits digits to identify a double.
 const SafeDigits, printedDigits = 15, 17
 
-// ExactDouble parses a number whose digits a double preserves.
+// ExactDouble parses b as a double. It returns false if a double would not preserve the digits of b.
 func ExactDouble(b []byte) (float64, bool) {
 	if v, ok := datatype.ParseShortDouble(b); ok && !hasLeadingZero(b) {
 		return v, true
@@ -243,8 +245,8 @@ func IsShortest(b []byte, v float64) bool {
 	return sameDigits(b, strconv.AppendFloat(text[:0], v, 'e', -1, 64), n.Significant)
 }
 
-// isRounded reports whether b, a number of at most printedDigits digits, is v rounded to its decimal places. It is quicker than printing v, and
-// false if it cannot tell.
+// isRounded reports whether b equals v rounded to the given number of decimal places. b must have at most printedDigits digits. The test is faster than
+// formatting v, and returns false if it cannot decide.
 func isRounded(b []byte, v float64, places int) bool {
 	const exactPowers = 22 // of ten, in a double
 	point := bytes.IndexByte(b, '.')
@@ -295,7 +297,7 @@ func sameDigits(a, b []byte, n int) bool {
 	return true
 }
 
-// ExactDecimal parses a number that needs no rounding.
+// ExactDecimal parses b as a decimal with the given precision and scale. It returns false if the value would have to be rounded.
 func ExactDecimal(b []byte, precision, scale int) (decimal128.Num, bool) {
 	if n, ok := ScanNumber(b); !ok || n.After > scale {
 		return decimal128.Num{}, false
@@ -312,7 +314,8 @@ func exactPattern(b []byte, formats []TimePattern) (sec int64, nano int32, ok bo
 	return sec, nano, ok
 }
 
-// exactDate parses yyyy-MM-dd. Month and day can have one digit in recent years; otherwise such a string is more likely a code.
+// exactDate parses a date in the form yyyy-MM-dd. A one-digit month or day is accepted only in the years 1900 to 2099; with other years, such a string
+// is more likely an identifier.
 func exactDate(b []byte) (int32, bool) {
 	if days, ok := textscan.Date(b); ok {
 		return days, true

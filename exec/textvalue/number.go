@@ -7,8 +7,8 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 )
 
-// PlainNumber returns a number in Java's notation. b can have thousands separators, a currency sign, and parentheses for a minus, as in
-// spreadsheets. point is its decimal mark. If b is not such a number, the result is b.
+// PlainNumber converts b to Java's number notation. b may have thousands separators, a currency sign, and parentheses for a negative value, as in
+// spreadsheets. point is the decimal mark used in b. If b is not such a number, it is returned unchanged.
 func (t *Parser) PlainNumber(b []byte, point byte) []byte {
 	body, negative := bareNumber(b)
 	t.scratch = t.scratch[:0]

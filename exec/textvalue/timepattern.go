@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// TimePattern is a pattern of the property timestamp.formats: either Java pattern letters for the parts of a date and a time, or one of the names in
-// counts for a time written as a number.
+// TimePattern is one pattern of the property timestamp.formats. It is either a Java date and time pattern, or one of the names in the variable counts,
+// which denote times written as a single number.
 type TimePattern struct {
 	count string // one of counts; "": parts are used
 	parts []timePart
@@ -32,7 +32,7 @@ const (
 // IsCount reports whether times are written as a number, such as seconds since 1970.
 func (p TimePattern) IsCount() bool { return p.count != "" }
 
-// timePart is a run of equal letters, or text.
+// timePart is one element of a TimePattern: a run of one pattern letter, such as yyyy, or literal text.
 type timePart struct {
 	letter byte // 0: text
 	width  int

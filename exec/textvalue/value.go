@@ -39,8 +39,8 @@ type Parser struct {
 // IsNull reports whether b is the text of NULL.
 func (t *Parser) IsNull(b []byte) bool { return len(b) == len(t.Null) && string(b) == t.Null }
 
-// Append adds b, which is not the text of NULL, to a column that is not nested. A string that does not parse becomes NULL. It is counted unless it is
-// empty, since files often write a missing number that way.
+// Append parses b and appends the value to c, which must not be a nested column. b must not be the NULL marker. A string that does not parse becomes
+// NULL and is counted as invalid. An empty string is not counted, since files often write a missing number that way.
 func (t *Parser) Append(c *colbuf.Column, b []byte) {
 	if c.Kind == colbuf.KindString {
 		c.AppendBytes(t.Unescape(b))
@@ -152,7 +152,7 @@ func (t *Parser) appendOther(c *colbuf.Column, b []byte) {
 	c.AppendUnparsed(b)
 }
 
-// yesOrNo parses the words for true and false that a column reads if the user has stated its type.
+// yesOrNo parses y, n, yes, no, on and off as booleans. A column accepts these words only if the user has specified its type explicitly.
 func yesOrNo(b []byte) (v, ok bool) {
 	for i, word := range [...]string{"y", "n", "yes", "no", "on", "off"} {
 		if strings.EqualFold(colbuf.String(b), word) {
@@ -260,8 +260,8 @@ func appendBase64(c *colbuf.Column, b []byte) {
 	c.EndBytes()
 }
 
-// Unescape removes escape characters. After an escape character, n and r mean newline and carriage return, and any other byte means itself. An escape
-// character at the end is data. The result is b, or scratch.
+// Unescape removes escape characters from b. After an escape character, n and r mean newline and carriage return, and any other byte means itself. An
+// escape character at the end is data. The result aliases either b or t.scratch.
 func (t *Parser) Unescape(b []byte) []byte {
 	if !t.Escaped {
 		return b

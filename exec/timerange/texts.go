@@ -27,7 +27,7 @@ type isoText struct {
 	offset  int64
 }
 
-// parseISO parses a string whose parts have their full widths, so that its string order matches the order of its wall-clock time.
+// parseISO parses an ISO 8601 date or time. All components must have their full width, so that such strings sort in the order of their wall-clock times.
 func parseISO(b []byte) isoText {
 	if len(b) < dateBytes || b[4] != '-' || b[7] != '-' {
 		return isoText{}
@@ -66,7 +66,7 @@ func zoneOf(b []byte) []byte {
 	return b[i:]
 }
 
-// has reports whether the bounds of a form hold for t.
+// has reports whether t is written in the given time form, so that the pruning bounds for that form apply to t.
 func (t isoText) has(form *winnowpb.TimeForm) bool {
 	switch {
 	case !t.ok || form.Between != uint32(t.between):
@@ -90,7 +90,8 @@ func textAt(a *array.String, i int) []byte {
 	return unsafe.Slice(unsafe.StringData(s), len(s))
 }
 
-// textWindow is the set of strings whose prefix is between least and largest and that end with zone. It is empty if least is empty.
+// textWindow is a set of time strings that are known to be in range: those whose prefix is between least and largest and whose suffix is zone. The set
+// is empty if least is empty.
 type textWindow struct{ least, largest, zone []byte }
 
 func (w *textWindow) has(b []byte) bool {

@@ -1,5 +1,6 @@
-// Package timerange finds the rows whose time is outside the range that their folder represents, and the slack that would cover them. Such rows
-// break the promise of 'winnow.time.column', so pruning may lose them. The package neither reads files nor computes the ranges.
+// Package timerange finds the rows whose time is outside the range that their folder represents. Such rows, called strays, violate the guarantee
+// declared by 'winnow.time.column', so partition pruning may lose them. The package also computes the slack, the margin by which the ranges would have
+// to be widened to cover those rows. It neither reads files nor computes the ranges.
 //
 // Read Check first.
 package timerange
@@ -31,8 +32,9 @@ const (
 // mostShown is the maximum number of bytes of a value that a message shows.
 const mostShown = 40
 
-// Check tests the values of one column. A row costs two comparisons with a window: the values that are in the range and have the form of the last row
-// that was measured. Only the rows outside the window are measured.
+// Check tests whether the values of a time column are within the time range of their file. For speed, it keeps a window of values that are known to be
+// in range and that have the same form as the last fully evaluated row. A row inside the window costs two comparisons; only the other rows are fully
+// evaluated.
 type Check struct {
 	column *winnowpb.TimeColumn
 
@@ -46,10 +48,10 @@ type Check struct {
 	buf      []byte
 }
 
-// New returns the check of a column.
+// New returns a Check for the given time column.
 func New(column *winnowpb.TimeColumn) *Check { return &Check{column: column} }
 
-// Key returns the name of a column of a table in winnowpb.Stats.
+// Key returns the key that identifies a table's column in winnowpb.Stats.
 func Key(table, column string) string { return table + "." + column }
 
 // measure describes where the time of a row is relative to the range.
@@ -59,8 +61,8 @@ type measure struct {
 	form   *winnowpb.TimeForm
 }
 
-// Rows checks the rows [from, to) of a data column, which come from file f. It returns the stray that needs the largest slack and a stray that no slack
-// covers, if they exist. NULLs pass.
+// Rows checks the rows [from, to) of a data column that was read from file f. It returns up to two out-of-range rows: the row that needs the largest
+// slack, and a row that no permitted slack covers. NULLs are ignored.
 func (c *Check) Rows(column arrow.Array, from, to int, f *winnowpb.FileRange) (strays []*winnowpb.Stray) {
 	if c.values, c.rng = Field(column, c.column.Path), f.Time; c.values == nil || c.rng == nil {
 		return nil
@@ -93,7 +95,7 @@ func (c *Check) Rows(column arrow.Array, from, to int, f *winnowpb.FileRange) (s
 	return strays
 }
 
-// Field returns the values that path leads to in a column of structs, without retaining them. It returns nil if the column lacks the field.
+// Field returns the nested field of the struct array a that path names. It returns nil if the field does not exist. The result is not retained.
 func Field(a arrow.Array, path []string) arrow.Array {
 	for _, name := range path {
 		s, ok := a.(*array.Struct)
@@ -110,8 +112,8 @@ func Field(a arrow.Array, path []string) arrow.Array {
 	return a
 }
 
-// Spans reports whether all values between two bounds have their time between those of the bounds. That is not true for strings, whose offsets may
-// differ, or for numbers that may have several units.
+// Spans reports whether every value between least and largest denotes a time between the times of those two bounds. That does not hold for strings,
+// whose UTC offsets may differ, or for numbers that may be in different units.
 func (c *Check) Spans(least, largest arrow.Array) bool {
 	if least == nil || largest == nil || datatype.IsText(least.DataType()) {
 		return false
@@ -121,7 +123,7 @@ func (c *Check) Spans(least, largest arrow.Array) bool {
 	return !isNumber || len(c.column.Forms) == 1 || hi < 2*lo
 }
 
-// checkNumbers checks numbers or dates.
+// checkNumbers checks the rows [from, to) of a column of numbers or dates.
 func checkNumbers[T ~int32 | ~int64 | ~float64](c *Check, values []T, from, to int) {
 	least, largest := int64(1), int64(0)
 	for i := from; i < to; i++ {
@@ -137,7 +139,7 @@ func checkNumbers[T ~int32 | ~int64 | ~float64](c *Check, values []T, from, to i
 	}
 }
 
-// checkDecimals checks timestamps, which count nanoseconds, or decimals.
+// checkDecimals checks the rows [from, to) of a column of decimals or of timestamps, which are stored as nanoseconds.
 func (c *Check) checkDecimals(a *array.Decimal128, from, to int) {
 	least, largest := uint64(1), uint64(0)
 	isTime := !datatype.IsDecimal(a.DataType())
@@ -160,7 +162,8 @@ func (c *Check) ends(form *winnowpb.TimeForm) (first, last int64) {
 	return c.rng.First, c.rng.Last
 }
 
-// row measures row i. It returns the form in which the row is inside the range, or nil if it is NULL or a stray.
+// row compares the time in row i with the range. It returns the time form under which the row is inside the range, or nil if the row is NULL or out of
+// range.
 func (c *Check) row(i int) *winnowpb.TimeForm {
 	if c.values.IsNull(i) {
 		return nil
@@ -180,7 +183,8 @@ func (c *Check) row(i int) *winnowpb.TimeForm {
 	return nil
 }
 
-// nearest returns the measure of row i in the form that brings it nearest to the range. Pruning keeps a folder if any form lets it match.
+// nearest interprets row i in each of the column's time forms and returns the result that is closest to the range. The closest one counts because
+// pruning keeps a folder if it matches under any form.
 func (c *Check) nearest(i int) measure {
 	best := measure{excess: math.MaxInt64}
 	try := func(form *winnowpb.TimeForm, second, length int64) {
@@ -236,7 +240,7 @@ func number(a arrow.Array, i int) (v float64, ok bool) {
 	return 0, false
 }
 
-// stray describes a row that a larger slack covers.
+// stray returns the report for an out-of-range row that a larger slack would cover.
 func (c *Check) stray(file string, m measure) *winnowpb.Stray {
 	col, layout := c.column, time.DateTime
 	if c.values.DataType().ID() == arrow.DATE32 || datatype.IsText(c.values.DataType()) && m.form.Between == 0 {
@@ -254,7 +258,7 @@ func (c *Check) stray(file string, m measure) *winnowpb.Stray {
 	return s
 }
 
-// unfitStray describes a row that no slack covers.
+// unfitStray returns the report for an out-of-range row that no permitted slack covers.
 func (c *Check) unfitStray(file string) *winnowpb.Stray {
 	col := c.column
 	s := &winnowpb.Stray{Column: Key(col.Table, col.Name), File: file, Value: strings.ToValidUTF8(string(c.unfit), "\ufffd")}
@@ -266,7 +270,7 @@ func (c *Check) unfitStray(file string) *winnowpb.Stray {
 	return s
 }
 
-// slackText returns a slack of at least that many seconds, in whole minutes, hours or days.
+// slackText formats a slack, rounding the given seconds up to whole minutes, hours or days.
 func slackText(seconds int64) string {
 	unit, name := int64(day), "d"
 	if seconds <= hour-minute {

@@ -6,7 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// TakeAll returns the rows idx of each column. The caller releases the arrays.
+// TakeAll selects the rows at the indexes idx from each column. The caller releases the returned arrays.
 func TakeAll(mem memory.Allocator, cols []arrow.Array, idx []int32) []arrow.Array {
 	out := make([]arrow.Array, len(cols))
 	for i, c := range cols {
@@ -24,7 +24,7 @@ func SliceAll(cols []arrow.Array, from, to int) []arrow.Array {
 	return out
 }
 
-// RetainAll returns cols, each with one more reference.
+// RetainAll increments the reference count of each array in cols and returns the arrays in a new slice.
 func RetainAll(cols []arrow.Array) []arrow.Array {
 	out := make([]arrow.Array, len(cols))
 	for i, c := range cols {
@@ -66,7 +66,7 @@ func Pick[T any](s []T, idx []int32) []T {
 	return out
 }
 
-// Zeroed returns s with n elements of value zero.
+// Zeroed resizes s to n elements and sets them all to zero.
 func Zeroed[T any](s []T, n int) []T {
 	s = Sized(s, n)
 	clear(s)

@@ -22,9 +22,11 @@ func IsNull(a arrow.Array, i int) bool { return a.IsNull(i) || a.DataType().ID()
 // 0.
 func Equal(a arrow.Array, i int, b arrow.Array, j int) bool { return Compare(a, i, b, j) == 0 }
 
-// Compare returns -1, 0 or 1 as value i of a is less than, equal to or greater than value j of b, which has the same type. NULL is smallest and equal to
-// NULL; NaN is largest and equal to NaN; text is ordered by its bytes; arrays and structs by their first difference, element by element, then by length;
-// maps by length, then as the arrays of their entries in the order of the keys. It is meant for a few values; use SortRows to order columns.
+// Compare returns -1, 0 or 1 if value i of a is less than, equal to or greater than value j of b. The two Arrow arrays must have the same type. Compare
+// is meant for a few values; use SortRows to sort columns.
+//
+// NULL is the smallest value and equals NULL. NaN is the largest value and equals NaN. Strings are compared bytewise. SQL arrays and structs are
+// compared element by element, then by length. Maps are compared by length, then entry by entry in key order.
 func Compare(a arrow.Array, i int, b arrow.Array, j int) int {
 	if an, bn := IsNull(a, i), IsNull(b, j); an || bn {
 		switch {
@@ -145,7 +147,8 @@ func sortedEntries(m *array.Map, i int) []int {
 	return entries
 }
 
-// Comparator returns Compare for values of a and b that are not NULL. It looks at the type once, not for each pair.
+// Comparator returns a function that compares value i of a with value j of b as Compare does. Neither value may be NULL. The type is dispatched on once
+// instead of for each comparison.
 func Comparator(a, b arrow.Array) func(i, j int) int {
 	switch a.DataType().ID() {
 	case arrow.INT32, arrow.DATE32:

@@ -52,7 +52,8 @@ func Interleave(mem memory.Allocator, t arrow.DataType, arrays []arrow.Array, re
 	return interleave(mem, parts, used, refs)
 }
 
-// gather interleaves values of a fixed width, text and binary directly. It returns nil for other types. It reads only those arrays that are used.
+// gather is the fast path of Interleave for fixed-width, string and binary types. It returns nil for other types. It reads only the arrays that are
+// marked in used.
 func gather(mem memory.Allocator, t arrow.DataType, arrays []arrow.Array, used []int32, refs []Ref, missing bool) *array.Data {
 	var buffers []*memory.Buffer
 	switch t.ID() {
@@ -85,7 +86,8 @@ func gather(mem memory.Allocator, t arrow.DataType, arrays []arrow.Array, used [
 	return d
 }
 
-// gatherValid returns the bitmap of the values at refs and the number of NULLs. missing is true if a reference means NULL.
+// gatherValid returns the validity bitmap of the values that refs selects, and the number of NULLs among them. missing must be true if any element of
+// refs stands for NULL.
 func gatherValid(mem memory.Allocator, arrays []arrow.Array, used []int32, refs []Ref, missing bool) (*memory.Buffer, int) {
 	some := missing
 	for b, a := range arrays {
@@ -170,8 +172,8 @@ func gatherBytes(mem memory.Allocator, t arrow.DataType, arrays []arrow.Array, u
 // copyStep is how many strings copyTexts processes at a time.
 const copyStep = 128
 
-// copyTexts copies the string of refs[k] to out[offsets[k]:offsets[k+1]]. A first loop copies only the first and last bytes: without branches on
-// the length, the processor fetches many strings from memory at the same time.
+// copyTexts copies the string that refs[k] selects to out[offsets[k]:offsets[k+1]], for every k. A first pass copies only the first and last byte of
+// each string. That pass does not branch on string length, so the processor can fetch many strings from memory in parallel.
 func copyTexts(out []byte, offsets []int32, texts []textView, refs []Ref) {
 	var starts [copyStep]int32
 	for k, r := range refs {
@@ -188,8 +190,8 @@ func copyTexts(out []byte, offsets []int32, texts []textView, refs []Ref) {
 	}
 }
 
-// interleave first takes the needed values of each part, in the order of refs, and then merges them. The cost therefore does not depend on the size
-// of the parts.
+// interleave is the general path of Interleave. It first takes the needed values from each array in parts, in the order of refs, and then merges them.
+// The cost therefore does not depend on the size of those arrays.
 func interleave(mem memory.Allocator, parts []arrow.Array, used []int32, refs []Ref) arrow.Array {
 	counts := make([]int32, len(parts)+1)
 	for _, r := range refs {
@@ -223,7 +225,8 @@ func interleave(mem memory.Allocator, parts []arrow.Array, used []int32, refs []
 	return Take(mem, whole, merge)
 }
 
-// InterleaveRecords returns the rows of recs, all of schema s, that refs refers to, in that order. The caller releases the result.
+// InterleaveRecords returns a batch with the rows of recs that refs selects, in the order of refs. All batches must have the schema s. The caller
+// releases the result.
 func InterleaveRecords(mem memory.Allocator, s *arrow.Schema, recs []arrow.Record, refs []Ref) arrow.Record {
 	cols := make([]arrow.Array, len(s.Fields()))
 	arrays := make([]arrow.Array, len(recs))

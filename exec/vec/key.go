@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// Tags before a value in the bytes of a key.
+// Tag bytes that precede each value in an encoded key.
 const (
 	tagNull  = 0
 	tagValue = 1
@@ -73,7 +73,7 @@ func AppendKey(dst []byte, a arrow.Array, i int) []byte {
 	return dst
 }
 
-// FloatKey64 returns the bits of v, with one form for all NaN and for 0 and -0.
+// FloatKey64 returns the bits of v, normalized so that all NaNs have the same bits, and 0 and -0 have the same bits.
 func FloatKey64(v float64) uint64 {
 	if v != v {
 		return math.Float64bits(math.NaN())
@@ -102,7 +102,8 @@ type KeyBuffer struct {
 // Key returns the bytes of key i.
 func (b *KeyBuffer) Key(i int) []byte { return b.Data[b.Ends[i]:b.Ends[i+1]] }
 
-// AppendKeyBytes sets buf to the keys of the n rows of cols as the bytes that AppendKey writes for each column.
+// AppendKeyBytes replaces the contents of buf with one key for each of the n rows of cols. A key is the concatenation of the AppendKey encodings of the
+// row's values.
 func AppendKeyBytes(cols []arrow.Array, n int, buf *KeyBuffer) {
 	buf.fill(cols, n, (*KeyBuffer).keyLengths, (*KeyBuffer).keyColumn)
 }
@@ -124,7 +125,8 @@ func (b *KeyBuffer) fill(cols []arrow.Array, n int, lengths func(*KeyBuffer, int
 	}
 }
 
-// Sized returns s with n elements of undefined value. New memory has room for some more, because the number of rows varies between batches.
+// Sized resizes s to n elements, whose values are undefined. If it allocates, it reserves some extra capacity, because the number of rows varies between
+// batches.
 func Sized[T any](s []T, n int) []T {
 	if cap(s) < n {
 		return make([]T, n, n+n/4)
@@ -253,7 +255,7 @@ func (b *KeyBuffer) tag(i int, t byte) {
 	b.pos[i]++
 }
 
-// value writes the tag of value i and reports whether a value follows.
+// value appends a tag byte to the key of row i. It returns true if the row is not NULL, in which case the caller must append the value.
 func (b *KeyBuffer) value(i int, null nulls) bool {
 	if null.at(i) {
 		b.tag(i, tagNull)
@@ -263,7 +265,7 @@ func (b *KeyBuffer) value(i int, null nulls) bool {
 	return true
 }
 
-// put writes values of width bytes using the function write.
+// put appends a tag and a fixed-width value to the key of each row. The function write encodes one value into width bytes.
 func put[T any](b *KeyBuffer, vals []T, null nulls, width int, write func(dst []byte, v T)) {
 	if null.none() {
 		for i, p := range b.pos {

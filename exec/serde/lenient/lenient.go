@@ -66,7 +66,7 @@ func (l *Rewriter) value(depth int) bool {
 	return len(word) > 0
 }
 
-// nested reads an object or an array, which begins with open.
+// nested reads an object or an array. open is its opening bracket.
 func (l *Rewriter) nested(open byte, depth int) bool {
 	end := open + 2 // ] and } are two after [ and {
 	l.in, l.out = l.in[1:], append(l.out, open)
@@ -118,7 +118,7 @@ func (l *Rewriter) word() []byte {
 	return word
 }
 
-// quoted reads a string in either kind of quotes. Its escapes are left to the scanner.
+// quoted reads a string in single or double quotes. It does not decode escapes; the JSON scanner does that later.
 func (l *Rewriter) quoted() bool {
 	const hex = "0123456789abcdef"
 	l.out = append(l.out, '"')
