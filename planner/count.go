@@ -1,6 +1,7 @@
 package planner
 
-// Count returns the number of scans of p, the partitions that they read, and all partitions of their tables. total is -1 if it is not known.
+// Count returns the number of scans in p, the number of partitions that they read, and the total number of partitions in their tables. total is -1 if it
+// is not known.
 func (p *Planned) Count() (scans, read, total int) {
 	for _, scan := range p.Scans() {
 		scans++
@@ -17,7 +18,7 @@ func (p *Planned) Count() (scans, read, total int) {
 	return scans, read, total
 }
 
-// Narrowed reports whether values that are computed at run time decide which partitions a scan of p reads.
+// Narrowed reports whether any scan in p uses dynamic partition pruning, in which values computed at run time decide which partitions are read.
 func (p *Planned) Narrowed() bool {
 	for _, scan := range p.Scans() {
 		if scan.Narrowed {

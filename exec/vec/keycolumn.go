@@ -10,15 +10,15 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// FixedColumn returns a column of type t with n values of a fixed width, which take size bytes in total and are written by fill. null has a 1 for each
-// NULL and a 0 for other rows; it may be nil. The caller releases the column.
+// FixedColumn returns an Arrow array of n values of the fixed-width type t. The function fill writes the values into a buffer of size bytes. The slice
+// null holds 1 for each NULL row and 0 for every other row; it may be nil. The caller releases the result.
 func FixedColumn(mem memory.Allocator, t arrow.DataType, n, size int, null []int8, fill func(values []byte)) arrow.Array {
 	values := newBuffer(mem, size)
 	fill(values.Bytes())
 	return columnOf(mem, t, n, null, values)
 }
 
-// StringColumn is FixedColumn for n strings of size bytes in all. fill writes n+1 offsets and the bytes.
+// StringColumn is like FixedColumn for n strings with a total length of size bytes. The function fill writes the n+1 offsets and the string data.
 func StringColumn(mem memory.Allocator, t arrow.DataType, n, size int, null []int8, fill func(offsets []int32, data []byte)) arrow.Array {
 	if size > math.MaxInt32 {
 		panic(tooLong(t))
@@ -28,7 +28,7 @@ func StringColumn(mem memory.Allocator, t arrow.DataType, n, size int, null []in
 	return columnOf(mem, t, n, null, offsets, data)
 }
 
-// columnOf returns the column with the given NULLs and buffers, which it takes over.
+// columnOf builds an Arrow array from the given NULL flags and buffers. It takes ownership of the buffers.
 func columnOf(mem memory.Allocator, t arrow.DataType, n int, null []int8, buffers ...*memory.Buffer) arrow.Array {
 	all, count := append([]*memory.Buffer{nil}, buffers...), 0
 	for _, is := range null {
@@ -51,7 +51,8 @@ func columnOf(mem memory.Allocator, t arrow.DataType, n int, null []int8, buffer
 	return array.MakeFromData(d)
 }
 
-// NullFlags returns a 1 for each row of a that is NULL and a 0 for the others, reusing the memory of the slice to. It is empty if a has no NULL.
+// NullFlags returns a slice with 1 for each NULL row of a and 0 for every other row. The result is empty if a has no NULLs. It reuses the memory of the
+// slice passed as the second argument.
 func NullFlags(a arrow.Array, to []int8) []int8 {
 	null := nullsOf(a.Data())
 	if null.none() {

@@ -7,8 +7,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// PoolAllocator is an allocator that reuses large buffers after they have been freed. Batches have similar sizes. New memory must be cleared and
-// fetched, while memory that has just been freed is still in the cache. The returned memory is not cleared. It is safe for concurrent use.
+// PoolAllocator is an allocator that reuses large buffers after they have been freed. This pays off because batches have similar sizes, and because
+// recently freed memory is still in the CPU cache, whereas new memory must be cleared and loaded. The returned memory is not cleared. It is safe for
+// concurrent use.
 type PoolAllocator struct {
 	mem  memory.Allocator
 	mu   sync.Mutex
@@ -29,7 +30,7 @@ const (
 // NewPoolAllocator returns an allocator that reuses memory from mem.
 func NewPoolAllocator(mem memory.Allocator) *PoolAllocator { return &PoolAllocator{mem: mem} }
 
-// class returns the number of the smallest size class for n bytes, and its size. ok is false if such buffers are not reused.
+// class returns the index and the buffer size of the smallest size class that holds n bytes. ok is false if buffers of n bytes are not pooled.
 func class(n int) (c, size int, ok bool) {
 	if n < minRecycled || n > maxRecycled {
 		return 0, 0, false

@@ -27,8 +27,8 @@ type Quota struct {
 	scratch int64 // grown outside of mem by the kernel at hand
 }
 
-// NewQuota returns a quota for allocations from mem. rows is the limit for results of several rows, and row the limit for one row and for the results of
-// a batch. 0 means no limit.
+// NewQuota returns a Quota for allocations from mem. Both limits are in bytes, and 0 means no limit. The parameter rows limits a computation over
+// several rows, which can be retried with fewer rows. The parameter row limits a computation over a single row, and also the total for a batch.
 func NewQuota(mem memory.Allocator, rows, row int64) *Quota {
 	const most = math.MaxInt64 / 4
 	q := &Quota{mem: mem, rows: rows, row: row, bound: most}
@@ -44,8 +44,8 @@ func NewQuota(mem memory.Allocator, rows, row int64) *Quota {
 // Stopped is the panic value that stops a kernel when its query has ended.
 type Stopped struct{ Cause error }
 
-// Within runs f, which computes results for n rows. It returns an error if f was stopped by a lack of memory or the end of the query. Allocations
-// of f count until they are freed or the outermost Within returns.
+// Within runs f, which computes results for n rows, under the quota. It returns an error if f is aborted because it exceeds the quota or because the
+// query has ended. Memory that f allocates counts towards the quota until it is freed or the outermost Within returns.
 func (q *Quota) Within(n int, f func() error) (err error) {
 	defer func() {
 		switch p := recover().(type) {
@@ -77,7 +77,7 @@ func (q *Quota) Within(n int, f func() error) (err error) {
 	return f()
 }
 
-// Scratch returns the memory that kernels have allocated outside of the allocator. A kernel resets it when it returns.
+// Scratch returns the number of bytes that kernels have allocated without using the allocator. A kernel resets this number when it returns.
 func (q *Quota) Scratch() int64 {
 	if q == nil {
 		return 0
@@ -85,7 +85,7 @@ func (q *Quota) Scratch() int64 {
 	return q.scratch
 }
 
-// SetScratch sets Scratch to n bytes, if there is room for them.
+// SetScratch sets the value of Scratch to n bytes. Like Check, it panics if that exceeds the limit.
 func (q *Quota) SetScratch(n int64) {
 	if q != nil {
 		q.Check(n - q.scratch)
@@ -111,7 +111,7 @@ func (q *Quota) Check(n int64) {
 	}
 }
 
-// Buffer returns a buffer that takes ownership of b, which was scratch memory until now.
+// Buffer wraps b in an Arrow buffer that takes ownership of it. From then on, b is accounted as allocated memory instead of as scratch memory.
 func (q *Quota) Buffer(b []byte) *memory.Buffer {
 	if q == nil {
 		return memory.NewBufferBytes(b)

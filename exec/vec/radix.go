@@ -2,14 +2,14 @@ package vec
 
 import "math/bits"
 
-// Keyed is a value with the word by which it is sorted.
+// Keyed pairs a value with its 64-bit sort key, called its word.
 type Keyed[T any] struct {
 	Word uint64
 	Of   T
 }
 
-// Radix sorts by words, the most significant digit first. Each pass takes its digit from the range of the words that it is given, so bits that
-// they share cost nothing. The zero value is ready, and keeps its buffers between calls.
+// Radix is a most-significant-digit radix sorter for Keyed values. Each pass chooses its digit from the range of the keys that it sorts, so leading bits
+// common to all keys cost nothing. The zero value is ready to use and keeps its buffers between calls.
 type Radix[T any] struct {
 	// Yield is called between passes, about every yieldElements elements. It may be nil.
 	Yield func()
@@ -28,8 +28,8 @@ const (
 	yieldElements = 1 << 14
 )
 
-// Sort orders list by its words. Elements with equal words keep their order. It may stop once the first need elements, and all that tie with
-// them, are in place: the others follow in any order.
+// Sort sorts list by Word. The sort is stable. The parameter need is the number of leading elements that the caller requires: Sort may stop once they
+// and any ties with them are in place, leaving the rest in any order.
 func (r *Radix[T]) Sort(list []Keyed[T], need int) {
 	if r.work += len(list); r.work >= yieldElements && r.Yield != nil {
 		r.work = 0
@@ -67,7 +67,8 @@ func wordRange[T any](list []Keyed[T]) (least, most uint64, sorted bool) {
 	return least, most, behind == 0
 }
 
-// distribute orders list by the digit of each word, and sets ends, which must be zero, to the end of each digit's bucket.
+// distribute performs one radix pass, grouping list into buckets by the digit (Word-least)>>shift. It stores the end index of each bucket in ends, which
+// must initially be all zeros.
 func (r *Radix[T]) distribute(list []Keyed[T], ends []int32, least uint64, shift uint) {
 	shift &= 63
 	for i := range list {
@@ -89,7 +90,7 @@ func (r *Radix[T]) distribute(list []Keyed[T], ends []int32, least uint64, shift
 	copy(list, scratch)
 }
 
-// sortBuckets sorts the buckets that contain the first elements of the result, up to the count need. Small buckets that follow each other are sorted in
+// sortBuckets sorts the leading buckets of list until the number of elements given by need is in place. Adjacent small buckets are sorted together in
 // one loop.
 func (r *Radix[T]) sortBuckets(list []Keyed[T], ends []int32, need int) {
 	done, from := 0, 0

@@ -7,8 +7,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 )
 
-// Same reports whether all values of a, at least one, are known to be equal. It checks text, and fixed-width types without NULLs, and stops at the
-// first difference.
+// Same reports whether all values of the non-empty Arrow array a are known to be equal. It examines only arrays of strings or fixed-width types that
+// have no NULLs, and stops at the first difference.
 func Same(a arrow.Array) bool {
 	if a.NullN() > 0 {
 		return false
@@ -25,7 +25,7 @@ func Same(a arrow.Array) bool {
 	return false
 }
 
-// equalTexts is Same for strings in data. The offsets can begin at any value.
+// equalTexts reports whether all strings in data, as delimited by offsets, are equal. The first offset need not be zero.
 func equalTexts(offsets []int32, data []byte) bool {
 	size := offsets[1] - offsets[0]
 	if !repeats(data, int(size)) {

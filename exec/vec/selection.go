@@ -10,10 +10,10 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// Selection is a batch whose columns are rows of other arrays. A column is copied when it is first read, so filters and joins cost only the
-// columns that they test: the others are copied once, for the rows that remain at the end.
+// Selection is a lazily materialized batch: each column is a list of row indexes into another Arrow array. A column is copied only when it is first
+// read. Filters and joins therefore pay only for the columns that they test; the other columns are copied once, for the rows that remain at the end.
 //
-// One goroutine uses it, and it keeps the arrays that it selects from alive. Gather converts it to an ordinary batch.
+// A Selection is used by one goroutine and keeps its source arrays alive. Gather converts it to an ordinary batch.
 type Selection struct {
 	mem    memory.Allocator
 	schema *arrow.Schema
@@ -23,13 +23,13 @@ type Selection struct {
 	rows   []*memory.Buffer // per column: the rows of its array, as int32; nil: all of them. Columns share these lists.
 }
 
-// NewSelection returns a batch of n rows that does not have its columns yet. Add, AddRows and AddArray append them, until it has all columns of schema.
+// NewSelection returns a Selection of n rows with no columns yet. The caller must append every column of schema with Add, AddRows or AddArray.
 func NewSelection(mem memory.Allocator, schema *arrow.Schema, n int) *Selection {
 	width := schema.NumFields()
 	return &Selection{mem: mem, schema: schema, n: n, refs: 1, arrays: make([]arrow.Array, 0, width), rows: make([]*memory.Buffer, 0, width)}
 }
 
-// Select returns the given rows of rec without copying them. The caller releases the result, and rec too.
+// Select returns the given rows of rec without copying them. The caller releases the result and remains responsible for releasing rec.
 func Select(mem memory.Allocator, rec arrow.Record, rows []int32) arrow.Record {
 	s := NewSelection(mem, rec.Schema(), len(rows))
 	columns := make([]int, rec.NumCols())
@@ -40,7 +40,7 @@ func Select(mem memory.Allocator, rec arrow.Record, rows []int32) arrow.Record {
 	return s
 }
 
-// Gather returns rec as an ordinary batch. It takes over rec.
+// Gather returns rec as an ordinary batch, materializing it if it is a Selection. It takes ownership of rec.
 func Gather(rec arrow.Record) arrow.Record {
 	s, ok := rec.(*Selection)
 	if !ok {
@@ -59,7 +59,7 @@ func Selected(rec arrow.Record, i int) (source arrow.Array, rows []int32) {
 	return nil, nil
 }
 
-// Add appends columns of rec at the given rows, none of which is negative. If rows is nil, it appends the whole columns.
+// Add appends the given columns of rec to s, restricted to the given row indexes, which must not be negative. If rows is nil, all rows are selected.
 func (s *Selection) Add(rec arrow.Record, columns []int, rows []int32) {
 	if len(rows) == int(rec.NumRows()) && InSequence(rows) {
 		rows = nil
@@ -95,18 +95,18 @@ func (s *Selection) Add(rec arrow.Record, columns []int, rows []int32) {
 	}
 }
 
-// AddArray appends a column with one value for each row. It takes over a.
+// AddArray appends the Arrow array a, which has one value per row, as a column. It takes ownership of a.
 func (s *Selection) AddArray(a arrow.Array) {
 	s.arrays, s.rows = append(s.arrays, a), append(s.rows, nil)
 }
 
-// AddRows appends a column with the given rows of a, none of which is negative.
+// AddRows appends a column that selects the given row indexes from the Arrow array a. The indexes must not be negative.
 func (s *Selection) AddRows(a arrow.Array, rows []int32) {
 	a.Retain()
 	s.arrays, s.rows = append(s.arrays, a), append(s.rows, s.compose(nil, rows))
 }
 
-// compose returns the entries of list at the indexes rows, or rows itself if list is nil.
+// compose returns a new buffer with the entries of list at the indexes in rows. If list is nil, the buffer holds a copy of rows.
 func (s *Selection) compose(list *memory.Buffer, rows []int32) *memory.Buffer {
 	out := newBuffer(s.mem, 4*len(rows))
 	if list == nil {

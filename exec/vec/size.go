@@ -2,7 +2,7 @@ package vec
 
 import "github.com/apache/arrow/go/v15/arrow"
 
-// Size returns the approximate bytes of the rows of rec. If rec is a slice, the rest of its buffers does not count.
+// Size returns the approximate size of rec in bytes. If rec is a slice of a larger batch, only its own rows are counted.
 func Size(rec arrow.Record) int64 {
 	if s, ok := rec.(*Selection); ok {
 		return s.size()
@@ -53,7 +53,7 @@ func offsetRange(d arrow.ArrayData) (from, to int64) {
 	return int64(off[0]), int64(off[len(off)-1])
 }
 
-// Longest returns the approximate bytes of the longest value of a.
+// Longest returns the approximate size in bytes of the longest value in a.
 func Longest(a arrow.Array) int64 { return longest(a.Data()) }
 
 func longest(d arrow.ArrayData) int64 {
@@ -72,7 +72,7 @@ func longest(d arrow.ArrayData) int64 {
 	return 16
 }
 
-// mostBetween returns the largest difference of neighbouring offsets.
+// mostBetween returns the length of the longest string or list in d, that is, the largest difference between adjacent offsets.
 func mostBetween(d arrow.ArrayData) int64 {
 	if from, to := offsetRange(d); from == to {
 		return 0

@@ -16,7 +16,7 @@ type Order struct {
 	NullsFirst bool
 }
 
-// Tags before a value in the bytes of a sort key. A value is between NULLs first and NULLs last.
+// Tag bytes that precede each value in a sort key. The tag of a non-NULL value sorts between the tags for NULLS FIRST and NULLS LAST.
 const (
 	sortNullFirst = 0
 	sortValue     = 1
@@ -30,8 +30,8 @@ func (o Order) nullTag() byte {
 	return sortNullLast
 }
 
-// AppendSortKey appends bytes with the order of Compare (by bytes.Compare), or the reverse order if desc is set. NULLs are first or last, as
-// nullsFirst says. The bytes of one value are never a prefix of those of another, so keys of several columns can be concatenated.
+// AppendSortKey appends a sort key for value i of a. Comparing keys with bytes.Compare gives the same order as Compare, or the reverse order if desc is
+// set. nullsFirst determines whether NULLs sort first or last. No key is a prefix of another, so the keys of several columns can be concatenated.
 func AppendSortKey(dst []byte, a arrow.Array, i int, desc, nullsFirst bool) []byte {
 	if IsNull(a, i) {
 		return append(dst, Order{desc, nullsFirst}.nullTag())
@@ -51,7 +51,7 @@ func invert(b []byte) {
 	}
 }
 
-// appendSorted appends the ascending bytes of a value that is not NULL.
+// appendSorted appends the ascending sort key of value i of a, which must not be NULL.
 func appendSorted(dst []byte, a arrow.Array, i int) []byte {
 	switch a := a.(type) {
 	case *array.Boolean:
@@ -101,7 +101,7 @@ func appendSorted(dst []byte, a arrow.Array, i int) []byte {
 	return dst
 }
 
-// floatSort64 returns an unsigned integer with the order of doubles.
+// floatSort64 maps v to an unsigned integer, preserving the sort order of doubles.
 func floatSort64(v float64) uint64 {
 	b := FloatKey64(v)
 	if b>>63 != 0 {
@@ -134,8 +134,8 @@ func appendEscaped[T ~string | ~[]byte](dst []byte, v T) []byte {
 	return append(dst, 0, 0)
 }
 
-// AppendSortKeys sets buf to the sort keys of the n rows of cols, always as bytes. They sort the rows by the first column, then by the second, and
-// so on.
+// AppendSortKeys replaces the contents of buf with one byte-string sort key for each of the n rows of cols. The keys order the rows by the first column,
+// then by the second, and so on.
 func AppendSortKeys(cols []arrow.Array, orders []Order, n int, buf *KeyBuffer) {
 	buf.fill(cols, n, (*KeyBuffer).sortLengths, func(b *KeyBuffer, c int, col arrow.Array) { b.sortColumn(orders[c], col) })
 }
@@ -202,7 +202,7 @@ func (b *KeyBuffer) sortColumn(o Order, col arrow.Array) {
 	}
 }
 
-// sortValueAt writes the tag of value i and reports whether a value follows.
+// sortValueAt appends a tag byte to the sort key of row i. It returns true if the row is not NULL, in which case the caller must append the value.
 func (b *KeyBuffer) sortValueAt(i int, o Order, null nulls) bool {
 	if null.at(i) {
 		b.tag(i, o.nullTag())

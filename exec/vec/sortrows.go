@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// Ranking says how rows that tie are counted, as the window function of the same name counts them.
+// Ranking determines how tied rows are numbered. Each value behaves like the window function of the same name.
 type Ranking int
 
 // The rankings.
@@ -20,18 +20,18 @@ const (
 	DenseRank
 )
 
-// First selects the leading rows of a sort order that are wanted. The zero value means all rows.
+// First limits a sort to its leading rows, overall or per partition. The zero value means all rows.
 type First struct {
 	Count int64   // the rows with a number up to this; 0: all
 	By    Ranking // how rows are numbered
 	Per   int     // this many leading keys form partitions, and each is numbered from 1
 }
 
-// SortRows returns the wanted rows of batches in the order of their keys. keys[b] has the key columns of batch b, at least one. Rows with equal
-// keys keep their order. A long sort calls yield now and then, unless it is nil.
+// SortRows sorts the rows of several batches and returns references to the rows that the parameter first selects, in order. keys[b] holds the key
+// columns of batch b; there must be at least one. The sort is stable. If yield is not nil, a long sort calls it periodically.
 //
-// It turns the first key of each row into a word with the same order and sorts the words by radix. Only rows that tie get another word: the
-// next bytes of a string, or the next key.
+// SortRows converts the first key of each row to an order-preserving 64-bit word and radix-sorts the words. Only rows that tie are given another word,
+// taken from the next bytes of a string or from the next key.
 func SortRows(keys [][]arrow.Array, orders []Order, first First, yield func()) []Ref {
 	n := 0
 	for _, cols := range keys {
@@ -55,7 +55,8 @@ func SortRows(keys [][]arrow.Array, orders []Order, first First, yield func()) [
 	return s.out
 }
 
-// rowSorter visits the rows in order. Each of its methods gets rows that tie on everything compared so far.
+// rowSorter holds the state of SortRows and emits the rows in sorted order. Each of its methods receives rows that are tied on everything compared so
+// far.
 type rowSorter struct {
 	first   First
 	batches [][]arrow.Array
@@ -113,8 +114,8 @@ func (s *rowSorter) emit(list []Keyed[Ref]) {
 	}
 }
 
-// eachRun sorts list by its words, which are of key k. It calls f with each run of equal words while rows are wanted. A single row needs no
-// further sorting, and is not passed to f.
+// eachRun sorts list by its words, which were derived from key k. It then calls f for each run of equal words, until enough rows have been emitted. A
+// run of one row needs no further sorting and is emitted without calling f.
 func (s *rowSorter) eachRun(list []Keyed[Ref], k int, f func(run []Keyed[Ref])) {
 	need, counted := len(list), k >= s.first.Per
 	if counted && s.first.By != DenseRank {
@@ -158,7 +159,7 @@ func (s *rowSorter) byValue(list []Keyed[Ref], k int) {
 	}
 }
 
-// byText is byValue for strings that share their first depth bytes.
+// byText is like byValue for strings that have a common prefix of depth bytes.
 func (s *rowSorter) byText(list []Keyed[Ref], k, depth int) {
 	c := s.columns[k]
 	for shared := maxShared; shared == maxShared; depth += shared {
@@ -178,7 +179,7 @@ func (s *rowSorter) byText(list []Keyed[Ref], k, depth int) {
 	})
 }
 
-// wordColumn converts the values of one key to sortable words. Its slices have an element for each batch.
+// wordColumn converts the values of one sort key to order-preserving 64-bit words. Its slices have one element per batch.
 type wordColumn struct {
 	Order
 	flip  uint64  // reverses the order of words if the key is descending
@@ -241,7 +242,7 @@ func newWordColumn(batches [][]arrow.Array, k int, o Order) *wordColumn {
 	return c
 }
 
-// sortKeysAsText returns strings with the ascending order of the values of a.
+// sortKeysAsText encodes each value of a as a byte string, such that the strings sort in the ascending order of the values.
 func sortKeysAsText(a arrow.Array) textView {
 	t := textView{offsets: make([]int32, a.Len()+1)}
 	for i := range a.Len() {
@@ -279,8 +280,8 @@ func loadFloats[T float32 | float64](arrays []arrow.Array, flip uint64) func([]K
 	}
 }
 
-// loadLow sets the words to the lower halves of decimals, with the bit sign inverted. It reports whether all values fit 64 bits, as timestamps of
-// the years 1678 to 2261 do.
+// loadLow sets the word of each row in list to the low 64 bits of its decimal value, XORed with sign. It reports whether all values fit in 64 bits, as
+// timestamps of the years 1678 to 2261 do.
 func (c *wordColumn) loadLow(list []Keyed[Ref], sign uint64) bool {
 	var beyond int64
 	for i, e := range list {
@@ -291,15 +292,15 @@ func (c *wordColumn) loadLow(list []Keyed[Ref], sign uint64) bool {
 	return beyond == 0
 }
 
-// loadHigh sets the words to the upper halves of decimals.
+// loadHigh sets the word of each row in list to the high 64 bits of its decimal value.
 func (c *wordColumn) loadHigh(list []Keyed[Ref]) {
 	for i, e := range list {
 		list[i].Word = uint64(c.decimals[e.Of.Batch][e.Of.Row].HighBits()) ^ 1<<63 ^ c.flip
 	}
 }
 
-// textWordBytes is the number of string bytes that a word holds. The word's last byte is the number of bytes that were left, or textWordBytes+1 if the
-// string continues.
+// textWordBytes is the number of string bytes that one 64-bit sort word holds. The word's last byte is the number of bytes that remained in the string,
+// or textWordBytes+1 if the string continues beyond the word.
 const textWordBytes = 7
 
 // textAt returns the string of row r starting at the byte offset depth.
@@ -308,7 +309,7 @@ func (c *wordColumn) textAt(r Ref, depth int) []byte {
 	return t.data[int(t.offsets[r.Row])+depth : t.offsets[r.Row+1]]
 }
 
-// loadText sets the words to the bytes of strings starting at the offset depth.
+// loadText sets the word of each row in list to the bytes of its string that start at the offset depth.
 func (c *wordColumn) loadText(list []Keyed[Ref], depth int) {
 	for i, e := range list {
 		t := &c.text[e.Of.Batch]
@@ -326,7 +327,7 @@ func (c *wordColumn) loadText(list []Keyed[Ref], depth int) {
 	}
 }
 
-// maxShared is how far sharedBytes looks. The comparisons are wasted if the last string differs early.
+// maxShared is the maximum number of bytes that sharedBytes compares per string. It limits the work that is wasted if the last string differs early.
 const maxShared = 256
 
 // sharedBytes returns the length of the prefix that all strings of list share after the offset depth, up to maxShared, and whether the strings are

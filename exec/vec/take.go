@@ -1,6 +1,6 @@
 // Package vec moves, compares and encodes values of Arrow arrays with the types of exec/datatype, so that operators need no code for each type.
 //
-// Read Take first. Grouping, joining and sorting use AppendKeys and AppendSortKeys.
+// Read Take first. Grouping, joining and sorting use AppendKeyBytes and AppendSortKeys.
 package vec
 
 import (
@@ -60,7 +60,7 @@ func (n nulls) at(i int) bool {
 	return n.bits[i>>3]>>(i&7)&1 == 0
 }
 
-// bit returns the result of the method at as 0 or 1, without branching on the bits.
+// bit returns 1 if value i is NULL and 0 otherwise, without branching on the bitmap.
 func (n nulls) bit(i int) uint64 {
 	if n.bits == nil {
 		if n.all {
@@ -131,7 +131,8 @@ func takeValid(mem memory.Allocator, n nulls, length int, idx []int32) (*memory.
 	return buf, count
 }
 
-// takeBitmap returns the bits at idx among the n bits of a bitmap that start at the offset first. A nil bitmap has all bits set. Index -1 gives 0.
+// takeBitmap returns a new bitmap with the source bits at the indexes idx. The source consists of the n bits of bitmap that start at the bit offset
+// first. A nil bitmap is treated as all ones. Index -1 gives 0.
 func takeBitmap(mem memory.Allocator, bitmap []byte, first, n int, idx []int32) *memory.Buffer {
 	buf := newBuffer(mem, (len(idx)+63)/64*8)
 	words := arrow.GetData[uint64](buf.Bytes())
@@ -216,7 +217,8 @@ func takeAs[T arrow.FixedWidthType](mem memory.Allocator, d arrow.ArrayData, idx
 	return buf
 }
 
-// pickInto sets dst to the values of src at idx, and to zero where src has none: at -1, or in an array of NULLs without values.
+// pickInto sets dst[k] to src[idx[k]] for every k. It stores zero if the index is out of range, which happens for -1 and for an all-NULL array that has
+// no value buffer.
 func pickInto[T any](dst, src []T, idx []int32) {
 	dst = dst[:len(idx)]
 	for k, i := range idx {
@@ -292,8 +294,8 @@ func takeBytes(mem memory.Allocator, d arrow.ArrayData, idx []int32) (offsets, d
 	return offsets, data
 }
 
-// shortString is the length up to which a string is copied as a block of fixed size, without a call and without a branch on its length. The
-// next string overwrites the surplus.
+// shortString is the maximum length of a string that is copied as a fixed-size block, which avoids a function call and a branch on the length. The next
+// string overwrites the excess bytes.
 const shortString = 32
 
 func takeList(mem memory.Allocator, d arrow.ArrayData, idx []int32) (*memory.Buffer, arrow.ArrayData) {

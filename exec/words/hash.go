@@ -6,8 +6,8 @@ import (
 	"unicode/utf8"
 )
 
-// A hash is computed from the folded word in chunks of eight bytes; the last one is filled with zeros. ASCII bytes have the bit 0x20 set, which
-// folds letters and keeps digits and _ apart from them.
+// Constants of the word hash. The hash is computed from the case-folded word in chunks of eight bytes, and the last chunk is padded with zeros. Setting
+// bit 0x20 in ASCII bytes folds the case of letters and keeps digits and _ distinct from letters.
 const (
 	seed      = 0xa0761d6478bd642f
 	eachByte  = 0x0101010101010101
@@ -23,7 +23,7 @@ func mix(h, chunk uint64) uint64 {
 
 func finish(h uint64) uint64 { return mix(h, 0x8ebc6af09c88c6e3) }
 
-// Hash returns the hash that AppendHashes returns for word, which is one word in any letter case. It is the same in every process.
+// Hash returns the same hash that AppendHashes computes for word, which must be a single word in any letter case. The hash is the same in every process.
 func Hash(word string) uint64 { return hashWord([]byte(word)) }
 
 func hashWord(word []byte) uint64 {
@@ -82,7 +82,8 @@ func AppendHashes(dst []uint64, text []byte) []uint64 {
 	return dst
 }
 
-// classify returns a bit for each of the first blockSize bytes that belongs to a word. The bits are valid only if all these bytes are ASCII.
+// classify returns a mask with one bit for each of the first blockSize bytes of block, set if the byte is part of a word. The mask is valid only if
+// ascii is true, which means that all these bytes are ASCII.
 func classify(block *[blockSize + 8]byte) (inWords uint64, ascii bool) {
 	// Adding 0x80-c to an ASCII byte sets its high bit if it is at least c.
 	between := func(w uint64, first, last uint64) uint64 {

@@ -46,8 +46,8 @@ func sameWord(a, b []byte) bool {
 // Query is a prepared form of Contains for one query and many strings. It is safe for concurrent use.
 type Query struct{ terms []term }
 
-// term is a word of a query, with two literals that are used to find it: one for ASCII strings and one for any string. Letters such as k have a
-// non-ASCII form, so the second literal is often shorter.
+// term is one word of a query, with two literal substrings that are used to find candidates: one for ASCII text and one for arbitrary text. Letters such
+// as k have a non-ASCII case variant, so the second literal is often shorter.
 type term struct {
 	word           []byte
 	inASCII, inAny *textsearch.Set // nil: there is no such literal
@@ -71,7 +71,8 @@ func NewQuery(query string) *Query {
 // maxLiterals is the number of words of a query that get literals. It bounds the memory for a long query.
 const maxLiterals = 32
 
-// literalOf returns the longest literal that the folded word contains in every letter case. If asciiText is true, only ASCII spellings are considered.
+// literalOf returns a searcher for the longest substring of the case-folded word that has the same byte length in every letter case. If asciiText is
+// true, only ASCII spellings are considered.
 func literalOf(word string, asciiText bool) *textsearch.Set {
 	var best, run textsearch.Literal
 	for _, r := range word {
@@ -103,7 +104,7 @@ func literalOf(word string, asciiText bool) *textsearch.Set {
 	return textsearch.NewSet([]textsearch.Literal{best})
 }
 
-// cases returns the other characters that are folded to r.
+// cases returns the other characters that case-fold to r.
 func cases(r rune) []rune {
 	var out []rune
 	for other := unicode.SimpleFold(r); other != r; other = unicode.SimpleFold(other) {
@@ -122,8 +123,8 @@ func (t *term) literal(asciiText bool) *textsearch.Set {
 	return t.inAny
 }
 
-// Rarest returns a literal that every matching part of texts contains, or nil. Among the literals of the words, it picks the one that is rarest at the
-// start of texts. ascii means that texts contains only ASCII characters.
+// Rarest returns a literal for prefiltering texts: every string in texts that matches the query contains it. It picks the query word whose literal is
+// rarest in a sample from the start of texts, and returns nil if no word has a literal. ascii indicates that texts contains only ASCII characters.
 func (q *Query) Rarest(texts []byte, ascii bool) *textsearch.Set {
 	const sampleBytes = 16 << 10
 	sample := texts[:min(len(texts), sampleBytes)]

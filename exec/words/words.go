@@ -1,6 +1,6 @@
-// Package words divides text into words, for the function search and for the filters that record which files contain a word. A word is a run of
-// Unicode letters, digits and _. All else separates words, also bytes that are not UTF-8. Words are compared in their folded form, which is the
-// same for every letter case. The package knows nothing of arrays or files.
+// Package words splits text into words, for the SQL function search and for the Bloom filters that record which files contain a word. A word is a run of
+// Unicode letters, digits and _. Everything else separates words, including bytes that are not valid UTF-8. Words are compared in case-folded form. The
+// package does not deal with Arrow arrays or files.
 //
 // Read Of first.
 package words
@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// Of returns the folded words of text in their order, with repetitions.
+// Of returns the case-folded words of text in order, including duplicates.
 func Of(text string) []string {
 	var out []string
 	b := []byte(text)
@@ -24,7 +24,7 @@ func Of(text string) []string {
 	return out
 }
 
-// next returns the range of the first word of text[from:]. It is empty, at the end of text, if there is none.
+// next returns the start and end offsets of the first word at or after the offset from. If there is no word, both are len(text).
 func next(text []byte, from int) (start, end int) {
 	start = skip(text, from, false)
 	return start, skip(text, start, true)

@@ -146,7 +146,7 @@ type DropPartitions struct {
 	Purge    bool
 }
 
-// RenamePartition is PARTITION (old) RENAME TO PARTITION (new); the old one is in AlterTable.
+// RenamePartition is PARTITION (old) RENAME TO PARTITION (new). The old partition is in AlterTable.Partition.
 type RenamePartition struct {
 	Pos
 	To PartSpec

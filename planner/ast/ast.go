@@ -90,7 +90,8 @@ func (q QName) String() string {
 	return strings.Join(parts, ".")
 }
 
-// OwnCatalog reports whether clients use name for winnow's own catalog, as Flight SQL's metadata, current_catalog() and Athena do.
+// OwnCatalog reports whether name is one of the names by which clients refer to winnow's own catalog, for example in Flight SQL metadata, in
+// current_catalog() and in Athena.
 func OwnCatalog(name string) bool {
 	return name == "winnow" || name == "hive" || name == "awsdatacatalog"
 }

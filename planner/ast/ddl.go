@@ -10,7 +10,7 @@ type CreateDatabase struct {
 	Props       []Property
 }
 
-// DropDatabase is DROP DATABASE. Without CASCADE only an empty one is dropped.
+// DropDatabase is DROP DATABASE. Without CASCADE, the database must be empty.
 type DropDatabase struct {
 	Pos
 	Name     Ident

@@ -28,8 +28,8 @@ type Directory struct {
 	Stored *Stored
 }
 
-// MultiInsert is FROM source INSERT … SELECT … INSERT … SELECT …: one scan, several targets.
-// The Select of each branch has no From of its own, or one LateralView without Left.
+// MultiInsert is FROM source INSERT … SELECT … INSERT … SELECT …, which writes several targets from one scan. In each branch, Select.From is either nil
+// or a single LateralView whose Left is nil.
 type MultiInsert struct {
 	Pos
 	With    []CTE

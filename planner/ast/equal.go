@@ -52,7 +52,8 @@ func equal(a, b reflect.Value) bool {
 	return a.Interface() == b.Interface()
 }
 
-// equalStruct compares all fields except spans, the last one first. In a left-leaning chain, a difference at the end is then found immediately.
+// equalStruct compares all fields of two structs except their spans. It starts with the last field, so that in a left-deep chain such as a + b + c, a
+// difference at the end is found without descending the chain.
 func equalStruct(a, b reflect.Value) bool {
 	switch a.Type() {
 	case posType:

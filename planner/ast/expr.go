@@ -38,7 +38,7 @@ const (
 // LitKind is the type of a literal in Hive.
 type LitKind int
 
-// Kinds of Literal, with the content of Text.
+// Kinds of Literal. The comment on each kind describes what Literal.Text contains.
 const (
 	LitNull        LitKind = iota // ""
 	LitBool                       // true or false
@@ -79,7 +79,8 @@ type Name struct {
 	Parts []Ident // at least one
 }
 
-// Star is * or t.* in a select list, with the clauses that change its columns, or COLUMNS(…), which repeats an expression for each column.
+// Star is * or t.* in a select list, including any EXCLUDE, REPLACE and RENAME clauses. It also represents COLUMNS(…), which repeats an expression for
+// each matching column.
 type Star struct {
 	Pos
 	Table   []Ident      // the parts before .*, or empty
@@ -111,7 +112,7 @@ type Binary struct {
 	L, R Expr
 }
 
-// Logical is a AND b AND c or a OR b OR c, flat as written.
+// Logical is a AND b AND c or a OR b OR c. The operands of such a chain are stored in one list instead of being nested.
 type Logical struct {
 	Pos
 	Op   Op // OpAnd or OpOr

@@ -1,6 +1,6 @@
 package ast
 
-// Principal is USER name or ROLE name; GROUP is a role.
+// Principal is USER name or ROLE name. GROUP name is treated as a role.
 type Principal struct {
 	Pos
 	Role bool

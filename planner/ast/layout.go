@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// Layout writes the clauses of CREATE TABLE and similar statements. SHOW CREATE TABLE, winnow export and winnow infer each have their own layout.
+// Layout formats the clauses of CREATE TABLE and similar statements. SHOW CREATE TABLE and the commands winnow export and winnow infer each use their
+// own Layout.
 type Layout struct {
 	Open, Close string // around a list
 	Indent      string // before each item of a list

@@ -76,7 +76,7 @@ func QuoteName(name string) string {
 // QuoteTable returns the name of a table with its database, as Print writes it.
 func QuoteTable(database, table string) string { return QuoteName(database) + "." + QuoteName(table) }
 
-// HiveName returns name in backticks, which Hive and Spark read, so that it cannot become a keyword.
+// HiveName returns name quoted in backticks, the syntax of Hive and Spark, so that it is never read as a keyword.
 func HiveName(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 
 // StandardText returns text as a literal of the SQL standard, which Trino and DuckDB read.
@@ -106,7 +106,7 @@ func StandardName(name string) string { return `"` + strings.ReplaceAll(name, `"
 
 type printer struct{ strings.Builder }
 
-// words writes s. The caller writes the spaces between the parts of a statement.
+// words writes the strings s without separators. The caller must include any spaces.
 func (p *printer) words(s ...string) {
 	for _, w := range s {
 		p.WriteString(w)
@@ -127,7 +127,7 @@ func (p *printer) WriteString(s string) { p.Builder.WriteString(s) }
 
 func (p *printer) str(s string) { p.WriteString(Quote(s)) }
 
-// optStr writes word and s, unless s is empty.
+// optStr writes word followed by s as a string literal. It writes nothing if s is empty.
 func (p *printer) optStr(word, s string) {
 	if s != "" {
 		p.words(word, Quote(s))
@@ -145,7 +145,7 @@ func (p *printer) qname(q QName) {
 	}
 }
 
-// sep calls one to write each element of list, separated by commas.
+// sep writes the elements of list separated by commas, using the function one to write each element.
 func sep[T any](p *printer, list []T, one func(T)) {
 	for i, v := range list {
 		p.when(i > 0, ", ")

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// The precedences of Print, loosest first.
+// Operator precedences that Print uses, from the lowest to the highest.
 const (
 	precOr = iota + 1
 	precAnd
@@ -73,7 +73,7 @@ func prec(e Expr) int {
 	return precPrimary
 }
 
-// expr writes e, in parentheses if it has a lower precedence than least.
+// expr writes e. It adds parentheses if the precedence of e is below the minimum given by least.
 func (p *printer) expr(e Expr, least int) {
 	if e == nil {
 		return
@@ -351,7 +351,7 @@ func (p *printer) literal(e *Literal) {
 	}
 }
 
-// suffix returns the suffix that gives a number its type.
+// suffix returns the suffix, such as L or BD, that the numeric literal e needs in order to be parsed as the same type again.
 func suffix(e *Literal) string {
 	n, err := strconv.ParseInt(e.Text, 10, 64)
 	exponent := strings.ContainsAny(e.Text, "eE")

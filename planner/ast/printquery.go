@@ -56,7 +56,8 @@ func (p *printer) with(list []CTE) {
 	p.WriteByte(' ')
 }
 
-// operand writes a part of a query. It adds parentheses if the part has an ORDER BY, or if it is to the right of a set operator and contains one.
+// operand writes the body of a query or an operand of a set operation. It adds parentheses if q is a complete Query, which can have its own ORDER BY, or
+// if q is a set operation used as a right operand.
 func (p *printer) operand(q QueryExpr, right bool) {
 	_, isQuery := q.(*Query)
 	_, isSet := q.(*SetOp)

@@ -139,7 +139,8 @@ func (p *printer) session(s Statement) {
 	}
 }
 
-// rawQuote puts s between quotes if it contains a space or a semicolon. Words of shell commands have no escapes.
+// rawQuote quotes s as one word of a shell-style command if it is empty or contains whitespace, a semicolon or a quote. Such commands have no escape
+// sequences.
 func rawQuote(s string) string {
 	if s != "" && !strings.ContainsAny(s, " \t\r\n;'\"") {
 		return s

@@ -1,7 +1,7 @@
 package ast
 
-// Query is a whole query: WITH, the rows, and the clauses that sort and limit them. It is a statement, or a subquery in parentheses. The order
-// applies to a whole SetOp.
+// Query is a complete query: a WITH clause, a body that produces rows, and the clauses that sort and limit them. It is either a statement or a subquery
+// in parentheses. If the body is a SetOp, ORDER BY applies to its whole result.
 type Query struct {
 	Pos
 	With         []CTE
@@ -79,8 +79,8 @@ const (
 	GroupAll    GroupMode = "all" // every select item without an aggregate
 )
 
-// GroupBy is GROUP BY. With GroupSets, Exprs are all keys in the order that GROUPING__ID
-// counts, and Sets names the sets. GROUP BY () is GroupPlain without Exprs.
+// GroupBy is GROUP BY. In mode GroupSets, Exprs lists all keys in the order of their bits in GROUPING__ID, and Sets lists the grouping sets. GROUP BY ()
+// has mode GroupPlain and no Exprs.
 type GroupBy struct {
 	Pos
 	Mode  GroupMode
@@ -143,10 +143,10 @@ type Transform struct {
 	Reader  string     // RECORDREADER class, or ""
 }
 
-// FilePath is the Name of a Table that is a path in quotes.
+// FilePath is the Name of a Table that is written as a quoted file path.
 const FilePath = "file"
 
-// The Names of a Table whose files are read in a stated format.
+// Values of Table.Name for the functions that read files in a specific format.
 const (
 	ReadCSV     = "read_csv"
 	ReadJSON    = "read_json"
@@ -158,7 +158,7 @@ const (
 // ListsFiles reports whether a Table of this Name returns one row per file instead of the rows in the files.
 func ListsFiles(name string) bool { return name == "files" || name == "read_text" }
 
-// IsStdin reports whether t is a path of standard input.
+// IsStdin reports whether the path of t denotes standard input.
 func (t *Table) IsStdin() bool { return t.Path == "-" || t.Path == "/dev/stdin" }
 
 // StdinAt returns a Table that reads standard input if name is stdin, and nil otherwise. It is meant for names that match no table.
@@ -217,8 +217,8 @@ type FuncTable struct {
 	Columns []Ident
 }
 
-// Unnest is UNNEST(a, b) [WITH ORDINALITY] AS t(x, y), after CROSS JOIN, LEFT JOIN or a
-// comma. It sees the columns of Left. In a join with a condition it is the right side of a Join, and sees the left side.
+// Unnest is UNNEST(a, b) [WITH ORDINALITY] AS t(x, y) after CROSS JOIN, LEFT JOIN or a comma. Its arguments can refer to the columns of Left. In a join
+// with a condition, the Unnest is instead the right side of a Join, and its arguments can refer to the left side of that Join.
 type Unnest struct {
 	Pos
 	Left       TableRef // nil if nothing precedes it in FROM

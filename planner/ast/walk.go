@@ -1,8 +1,8 @@
 package ast
 
-// Walk calls f for n and then for its parts, in the order of the text where that is simple. It visits statements, queries, table references, windows and
-// expressions. It also enters parts that are not nodes, such as a SelectItem. If f returns false, Walk does not visit the parts. n may be nil.
-// Left-leaning chains are visited without recursion.
+// Walk calls f for n and then for its descendants, mostly in source order. It visits statements, queries, table references, windows and expressions, and
+// descends through intermediate structs such as SelectItem. If f returns false for a node, Walk skips that node's children. n may be nil. Left-deep
+// chains are visited without recursion.
 func Walk(n Node, f func(Node) bool) {
 	var spine []Node
 	for n != nil {
@@ -22,7 +22,8 @@ func Walk(n Node, f func(Node) bool) {
 	}
 }
 
-// CountParams returns the number of values that st needs for its ? marks. Marks inside a PREPARE get their values from EXECUTE.
+// CountParams returns the number of values that st needs for its ? placeholders. It returns 0 for PREPARE, whose placeholders get their values from
+// EXECUTE.
 func CountParams(st Statement) int {
 	if _, ok := st.(*Prepare); ok || st == nil {
 		return 0
@@ -73,7 +74,8 @@ func TableNames(st Statement) []QName {
 	return names
 }
 
-// leftOf returns the left child of n if n can be a link of a long chain such as a + b + c. below does not visit that child.
+// leftOf returns the left child of n if n is a kind of node that can form a long left-deep chain, such as a + b + c. The function named below does not
+// visit that child.
 func leftOf(n Node) (left Node, leans bool) {
 	switch n := n.(type) {
 	case *Binary:
@@ -179,7 +181,7 @@ func walkStatement(s Statement, f func(Node) bool) {
 	}
 }
 
-// belowStatement visits the nodes of statements that contain queries or expressions. Other statements have none.
+// belowStatement walks the queries and expressions that the statement s contains, if any.
 func belowStatement(s Statement, f func(Node) bool) {
 	switch s := s.(type) {
 	case *Query:

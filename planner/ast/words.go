@@ -17,7 +17,7 @@ func ReservedWords() []string {
 	return words
 }
 
-// reserved are the reserved words of Hive 4. Its grammar lists the words that are not reserved.
+// reserved is the set of reserved words of Hive 4. Hive's grammar defines them indirectly, by listing the keywords that are not reserved.
 var reserved = words(`all alter and any array as authorization between bigint binary boolean both by
 	case cast char column commit conf constraint create cross cube current current_date
 	current_timestamp cursor database date decimal delete describe distinct double drop else end

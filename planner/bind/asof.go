@@ -11,14 +11,14 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// asofPair is a condition of an ASOF JOIN, with the left table's side first.
+// asofPair is one comparison in the condition of an ASOF JOIN, normalized so that the left table's operand comes first.
 type asofPair struct {
 	op          ast.Op
 	left, right expr.Expr
 }
 
-// asof joins each row of left with the nearest row of right: of the rows that are equal in the other conditions, the last one that the
-// comparison allows. Each row of right is valid up to the value of the next one, so this is a join with intervals that do not overlap.
+// asof binds an ASOF JOIN, which joins each row of left with the nearest row of right that satisfies the equalities and the one inequality. Each row of
+// right is valid from its own value up to the value of the next row, so the join is planned as a join with non-overlapping intervals.
 func (b *binder) asof(left, right relation, j *ast.Join, c fromCtx) (relation, error) {
 	pairs, err := b.asofPairs(left, right, j, c)
 	if err != nil {
@@ -72,7 +72,7 @@ var asofCalls = map[ast.Op]struct{ begins, ends string }{
 	ast.OpEq: {begins: "="}, ast.OpGe: {">=", "<"}, ast.OpGt: {">", "<="}, ast.OpLe: {"<=", ">"}, ast.OpLt: {"<", ">="},
 }
 
-// asofPairs binds the conditions of j: the equalities, then the one comparison.
+// asofPairs binds the condition of the ASOF JOIN j. It returns the equalities first and the single inequality last.
 func (b *binder) asofPairs(left, right relation, j *ast.Join, c fromCtx) ([]asofPair, error) {
 	wrong := func(at diag.Span) error {
 		return diag.At(at, diag.Syntax, "the condition of an ASOF JOIN must consist of equalities and exactly one inequality, each between columns of the two tables").
@@ -147,7 +147,7 @@ func (b *binder) asofPairs(left, right relation, j *ast.Join, c fromCtx) ([]asof
 // mirrored maps each comparison operator to its equivalent with the operands swapped.
 var mirrored = map[ast.Op]ast.Op{ast.OpEq: ast.OpEq, ast.OpLt: ast.OpGt, ast.OpLe: ast.OpGe, ast.OpGt: ast.OpLt, ast.OpGe: ast.OpLe}
 
-// readsOnly reports whether e reads columns, and all of them are in cols.
+// readsOnly reports whether e references at least one column and all the columns that it references are in cols.
 func readsOnly(e expr.Expr, cols []column) bool {
 	ids := expr.Columns(e)
 	return len(ids) > 0 && !slices.ContainsFunc(ids, func(id uint32) bool {

@@ -69,8 +69,8 @@ type Env struct {
 	Closed func()
 }
 
-// Query binds a query. The output fields have the names of the result's columns. An expression without an alias is called _c0, _c1, … by
-// its position. If two columns have the same name, the name of their table is put before it, or a number after it.
+// Query binds a query. The output fields have the names of the result's columns. An expression without an alias is named by its position: _c0, _c1, and
+// so on. If two columns have the same name, they are disambiguated with a table name prefix or a numeric suffix.
 func Query(env *Env, q *ast.Query) (logical.Node, error) {
 	b := newBinder(env)
 	n, err := b.query(q, queryCtx{top: true})
@@ -87,8 +87,8 @@ func Query(env *Env, q *ast.Query) (logical.Node, error) {
 	return b.finish(n)
 }
 
-// Expr binds an expression without columns, such as a default value, the value of a partition, or an argument of EXECUTE. It evaluates
-// calls of constants.
+// Expr binds an expression that references no columns, such as a default value, a partition value, or an argument of EXECUTE. Calls with constant
+// arguments are folded.
 func Expr(env *Env, e ast.Expr) (expr.Expr, error) {
 	b := newBinder(env)
 	p := &exprContext{b: b, clause: "a constant expression", scope: &scope{}}
@@ -147,7 +147,8 @@ func (b *binder) field(qualifier, name string, t arrow.DataType) logical.Field {
 	return logical.Field{ID: b.id(), Qualifier: qualifier, Name: name, T: t}
 }
 
-// decorrelation returns the statement's environment for package decorrelate. further holds the columns of the queries around the enclosing one.
+// decorrelation returns the statement's environment for package decorrelate. The scope further holds the columns of the queries that are outside the
+// directly enclosing query.
 func (b *binder) decorrelation(further *scope) decorrelate.Env {
 	return decorrelate.Env{NewID: b.id, Session: b.env.Session, Warn: b.warn, Further: further.has}
 }

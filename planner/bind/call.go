@@ -94,8 +94,8 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	return p.b.widePart(call)
 }
 
-// placeInOrder rewrites percentile_disc(p) WITHIN GROUP (ORDER BY x) as an element of a sorted array if x is not a number; it returns nil
-// for other calls. Hive has the function for numbers only, and reads text as numbers.
+// placeInOrder rewrites percentile_disc(p) WITHIN GROUP (ORDER BY x) as a lookup in a sorted array if x is not a number. It returns nil for other calls.
+// Hive supports the function only for numbers, and converts strings to numbers.
 func (p *exprContext) placeInOrder(e *ast.Call) *ast.Call {
 	if e.Name.Name() != "percentile_disc" || len(e.WithinGroup) != 1 || len(e.Args) != 1 {
 		return nil
@@ -130,7 +130,7 @@ func (b *binder) aggregateNamed(name string) *funcs.Aggregate {
 	return funcs.FindAggregate(name)
 }
 
-// arguments binds the arguments of e. As in Hive, * and t.* are replaced by their columns; in named_struct(*) with their names.
+// arguments binds the arguments of e. As in Hive, * and t.* expand to their columns. In named_struct(*), each column is preceded by its name.
 func (p *exprContext) arguments(e *ast.Call) ([]expr.Expr, error) {
 	if !e.Star {
 		return p.argumentList(e.Args)
@@ -263,7 +263,8 @@ func (p *exprContext) aggregate(f *funcs.Aggregate, e *ast.Call) (expr.Expr, err
 	return p.groups.aggregate(f, e)
 }
 
-// readsOwn reports whether an argument of e reads a column of this query, and not only columns of the enclosing one.
+// readsOwn reports whether the aggregate call e belongs to this query. It is false only if the arguments reference columns and none of those columns
+// belong to this query.
 func (p *exprContext) readsOwn(e *ast.Call) bool {
 	own, names := &scope{cols: p.scope.cols}, 0
 	found := e.Star

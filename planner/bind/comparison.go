@@ -54,7 +54,7 @@ func comparedIn(e ast.Expr) []ast.Expr {
 	return values
 }
 
-// checkComparison warns about the values of e if it is a comparison. The caller must call done after e has been bound.
+// checkComparison warns about suspicious operands, such as an unquoted date, if e is a comparison. The caller must call done after e has been bound.
 func (p *exprContext) checkComparison(e ast.Expr) (done func()) {
 	values := comparedIn(e)
 	if values == nil || !p.b.ownText() {
@@ -95,7 +95,8 @@ func isBareDate(e ast.Expr) bool {
 	return ok && month.Op == ast.OpSub && digits(month.R, 2) && digits(month.L, 4)
 }
 
-// ownText reports whether the user has written the text that is being bound. Warnings must not quote views, row filters or masks.
+// ownText reports whether the SQL text being bound is the user's own, as opposed to that of a view, row filter or mask. Warnings may quote only the
+// user's own text.
 func (b *binder) ownText() bool { return len(b.views) == 0 && !b.foreignText }
 
 // keyFirst are the functions whose first argument is usually a constant name, which can legitimately match a column name.
@@ -136,7 +137,8 @@ func (p *exprContext) warnQuotedName(e ast.Expr) bool {
 	return false
 }
 
-// watched returns x, the value of e. If e is being compared, x warns when the comparison casts it to a type that cannot hold it.
+// watched returns x, the bound form of the literal e. If e is an operand of a comparison, it attaches a callback to x that warns when the comparison
+// casts x to a type that cannot represent it.
 func (b *binder) watched(e *ast.Literal, x expr.Expr) expr.Expr {
 	lit, ok := x.(*expr.Literal)
 	if !ok || !b.compared[e] || expr.IsNull(lit) {
@@ -165,7 +167,7 @@ func (b *binder) watched(e *ast.Literal, x expr.Expr) expr.Expr {
 	return lit
 }
 
-// wanted describes the strings that can be compared in type t.
+// wanted describes, for a warning, what a string must look like to be compared with a value of type t.
 func wanted(t arrow.DataType) string {
 	switch {
 	case datatype.IsNumeric(t):

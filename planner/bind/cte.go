@@ -40,7 +40,8 @@ func (w *ctes) find(name string) *cte {
 	return nil
 }
 
-// later returns a CTE that is declared after the one whose query is being bound, or nil. Hive finds it if there is no table with its name.
+// later returns the CTE called name if it is declared after the CTE whose query is being bound, or nil. Hive resolves such a forward reference if no
+// table has that name.
 func (w *ctes) later(name string) *cte {
 	for ; w != nil; w = w.outer {
 		if w.whole == nil {
@@ -55,7 +56,7 @@ func (w *ctes) later(name string) *cte {
 	return nil
 }
 
-// declare adds the names of a WITH clause to those of outer.
+// declare returns a CTE scope with the definitions of a WITH clause, nested inside the scope outer.
 func (b *binder) declare(defs []ast.CTE, outer *ctes) (*ctes, error) {
 	if len(defs) == 0 {
 		return outer, nil
@@ -73,7 +74,7 @@ func (b *binder) declare(defs []ast.CTE, outer *ctes) (*ctes, error) {
 	return w, nil
 }
 
-// readCTE returns the rows of c, with column IDs for this use.
+// readCTE returns the relation for one reference to the CTE c. Each reference gets its own column IDs.
 func (b *binder) readCTE(c *cte, alias string) (relation, error) {
 	if c.node == nil {
 		before := len(b.withheld)
@@ -109,7 +110,7 @@ func (b *binder) readCTE(c *cte, alias string) (relation, error) {
 	return relation{node: s, cols: cols}, nil
 }
 
-// share returns a node for another use of n.
+// share returns a Shared node for another reference to the subtree n, with new column IDs.
 func (b *binder) share(n logical.Node, id uint32) *logical.Shared {
 	s := &logical.Shared{Input: n, ID: id}
 	for _, f := range n.Fields() {
@@ -123,7 +124,7 @@ func (b *binder) share(n logical.Node, id uint32) *logical.Shared {
 // maxExpanded is the maximum number of nodes in a plan, counting a shared subtree once per use. Each CTE can double that number.
 const maxExpanded = 100_000
 
-// finish replaces Shared nodes that are used once by their subtree.
+// finish inlines the subtree of each Shared node that is referenced only once.
 func (b *binder) finish(n logical.Node) (logical.Node, error) {
 	plans, err := b.finishAll([]logical.Node{n})
 	if err != nil {
@@ -179,7 +180,7 @@ func expandedSize(n logical.Node, sizes map[uint32]int) int {
 	return total
 }
 
-// inliner replaces Shared nodes that are used once by their subtree.
+// inliner inlines the subtree of each Shared node that is referenced only once.
 type inliner struct {
 	readers map[uint32]int
 	done    map[uint32]logical.Node // the rewritten inputs of the other Shared nodes

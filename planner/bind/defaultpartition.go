@@ -7,15 +7,15 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// inherit records that column to carries the values of column from. Both arguments are column IDs.
+// inherit marks the column with ID to as a partition column if the column with ID from, whose values it carries, is one.
 func (b *binder) inherit(to, from uint32) {
 	if b.partitionKeys[from] {
 		b.partitionKeys[to] = true
 	}
 }
 
-// nullExtended stops treating columns of cols, the output of j, as partition columns if j sets them to NULL in unmatched rows, because such a NULL does
-// not denote a partition. The left side has width columns.
+// nullExtended clears the partition column mark from the columns that the outer join j fills with NULL in unmatched rows, because such a NULL does not
+// denote a partition. cols is the output of j, and width is the number of columns on its left side.
 func (b *binder) nullExtended(cols []column, width int, j *ast.Join) {
 	switch {
 	case j.Kind != ast.LeftJoin && j.Kind != ast.AsofLeftJoin && j.Kind != ast.RightJoin && j.Kind != ast.FullJoin:

@@ -125,7 +125,7 @@ func (p *exprContext) callOf(name string, at diag.Span, args ...ast.Expr) (expr.
 	return expr.NewCall(p.b.own(name), bound, at)
 }
 
-// own returns winnow's name of the scalar function that the dialect calls name.
+// own returns winnow's internal name for the scalar function that has the given name in the current dialect.
 func (b *binder) own(name string) string {
 	if b.d.Functions != "" && funcs.FindScalar(b.d.Functions+name) != nil {
 		return b.d.Functions + name
@@ -230,7 +230,7 @@ var plainCalls = []string{
 // onlyConstants is the clause name for expressions that cannot reference columns.
 const onlyConstants = "a constant expression"
 
-// fieldsOf returns an expression for a field of x. names is the path to it.
+// fieldsOf returns an expression that reads a nested struct field of x. names is the path to the field.
 func fieldsOf(x expr.Expr, names []ast.Ident) (expr.Expr, error) {
 	for _, n := range names {
 		var err error

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// relation is a bound part of FROM, with its rows and their columns.
+// relation is a bound item of a FROM clause: a plan node and the columns that it exposes.
 type relation struct {
 	node logical.Node
 	cols []column
@@ -46,7 +46,7 @@ func (b *binder) from(ref ast.TableRef, c fromCtx) (relation, error) {
 	return relation{}, diag.At(ref.Span(), diag.Internal, "%T in FROM", ref)
 }
 
-// single returns one row without columns, which SELECT without FROM reads.
+// single returns a relation with one row and no columns. It is the input of a SELECT without FROM.
 func single() relation {
 	return relation{node: &logical.Values{Rows: [][]expr.Expr{{}}}}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// grouping holds the keys of a SELECT and the aggregates that it computes. Its expressions are first bound over the source rows, with a column for each
-// aggregate. rewrite then makes them read the groups.
+// grouping holds the GROUP BY keys and the aggregate calls of a SELECT. The expressions of the SELECT are first bound against the source rows, with a
+// placeholder column for each aggregate. The method rewrite then makes them refer to the output of the aggregation.
 type grouping struct {
 	s        *block
 	explicit bool // the SELECT has GROUP BY or HAVING
@@ -85,7 +85,7 @@ func callText(c logical.AggCall) string {
 	return c.Name
 }
 
-// aggregateArgs binds the arguments of e, those of WITHIN GROUP first.
+// aggregateArgs binds the arguments of the aggregate call e. The expressions of WITHIN GROUP come first in the result.
 func (p *exprContext) aggregateArgs(f *funcs.Aggregate, e *ast.Call) ([]expr.Expr, error) {
 	if e.Star {
 		if f.Name != "count" {
@@ -175,7 +175,8 @@ func ascending(e *ast.Call) *ast.Binary {
 	return negated(&up)
 }
 
-// rewrite returns e, an expression over the source rows, as one over the groups.
+// rewrite converts e from an expression over the source rows to an expression over the output of the aggregation. It returns an error if e uses a source
+// column outside of a grouping key.
 func (g *grouping) rewrite(e expr.Expr) (expr.Expr, error) {
 	for _, k := range g.keys {
 		if expr.Equal(e, k.raw) {
@@ -245,8 +246,8 @@ func (g *grouping) build(input logical.Node) logical.Node {
 	return n
 }
 
-// expand adds the grouping sets below n. It copies the keys first, because an aggregate of a key needs the values even in sets without the
-// key.
+// expand inserts a GroupingSets node below the aggregation n. It copies the key columns first, because an aggregate over a key column needs the values
+// even in grouping sets that omit that key.
 func (g *grouping) expand(n *logical.Aggregate) {
 	copies := &logical.Project{Input: n.Input}
 	for _, f := range n.Input.Fields() {
@@ -275,8 +276,8 @@ func (g *grouping) expand(n *logical.Aggregate) {
 	n.Keys, n.Out = append(n.Keys, sets.ID.Column(diag.Span{})), append(n.Out, g.gid)
 }
 
-// alwaysGroup returns the keys of the group for the grouping set (): NULL in all keys, and its GROUPING__ID id. As in Hive 3 and later
-// (HIVE-17617) the group exists even without rows, like that of an aggregate without keys.
+// alwaysGroup returns the key values of the group for the empty grouping set (): NULL for every key, followed by id as its GROUPING__ID. As in Hive 3
+// and later (HIVE-17617), this group exists even if there are no input rows, as for an aggregate without GROUP BY.
 func alwaysGroup(keys []expr.Expr, id int64) []expr.Expr {
 	var group []expr.Expr
 	for _, k := range keys {
@@ -285,7 +286,7 @@ func alwaysGroup(keys []expr.Expr, id int64) []expr.Expr {
 	return append(group, expr.BigInt(id))
 }
 
-// idOf returns the GROUPING__ID of a set: bit n-1-i is 1 if key i of n is not in it, as in Hive 2.3 and later.
+// idOf returns the GROUPING__ID of a grouping set. With n keys, bit n-1-i is 1 if key i is not in the set, as in Hive 2.3 and later.
 func (g *grouping) idOf(set []int) int64 {
 	var id int64
 	for i := range g.keys {
@@ -313,8 +314,8 @@ func (g *grouping) groupingID(at diag.Span) (expr.Expr, error) {
 	return m.Call("%", id, expr.BigInt(1<<len(g.keys))), m.Err
 }
 
-// repeated reports whether a grouping set occurs twice. Its groups then occur twice too; bits of GROUPING__ID above those of the keys keep
-// them apart.
+// repeated reports whether any grouping set occurs more than once. Its groups are then duplicated too, and are distinguished by extra bits of
+// GROUPING__ID above the key bits.
 func (g *grouping) repeated() bool {
 	seen := map[int64]bool{}
 	for _, set := range g.sets {

@@ -44,7 +44,7 @@ func (g *grouping) bindKeys(by *ast.GroupBy) error {
 	return nil
 }
 
-// units binds the expressions of GROUP BY. It returns the keys of each expression: one, or those of a tuple.
+// units binds the expressions of GROUP BY. For each expression, it returns indexes into g.keys: one index, or one per item if the expression is a tuple.
 func (g *grouping) units(by *ast.GroupBy) ([][]int, error) {
 	var units [][]int
 	for _, e := range by.Exprs {
@@ -90,8 +90,8 @@ func (g *grouping) itemKey(it *item) (expr.Expr, error) {
 	return x, err
 }
 
-// keyExpr binds one expression of GROUP BY: a position of the select list, an expression over
-// the source rows, or, where no column has that name, an alias of the select list.
+// keyExpr binds one expression of GROUP BY. It can be a position in the select list, an expression over the source rows, or an alias from the select
+// list. An alias is used only if no column has that name.
 func (g *grouping) keyExpr(e ast.Expr) (expr.Expr, error) {
 	p := g.s.sourcePlace("GROUP BY")
 	if n, ok := literalInt(e); ok && settings.GroupByPosition.Get(g.s.env.Session.Settings) {

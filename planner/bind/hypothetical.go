@@ -5,8 +5,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// hypothetical rewrites rank(v, …) WITHIN GROUP (ORDER BY x, …), the rank that a row with the values v would have in its group, as counts
-// of the rows before it. It returns nil for other calls.
+// hypothetical rewrites a hypothetical-set aggregate such as rank(v, …) WITHIN GROUP (ORDER BY x, …), which is the rank that a row with the values v
+// would have in its group. The rewritten expression counts the rows that sort before that row. It returns nil for other calls.
 func (p *exprContext) hypothetical(e *ast.Call) (ast.Expr, error) {
 	name := e.Name.Name()
 	if len(e.WithinGroup) == 0 || e.Over != nil || name != "rank" && name != "dense_rank" && name != "percent_rank" && name != "cume_dist" {
@@ -44,10 +44,10 @@ func (p *exprContext) hypothetical(e *ast.Call) (ast.Expr, error) {
 	}
 }
 
-// writer builds expressions with the span of a node of the statement.
+// writer builds syntax tree expressions that all carry the same source span.
 type writer struct{ ast.Pos }
 
-// before returns the condition that a row comes before one with the value v of o.Expr.
+// before returns the condition that a row sorts before a hypothetical row whose value for o.Expr is v.
 func (w writer) before(o ast.OrderItem, v ast.Expr, nullsFirst bool) ast.Expr {
 	op, null, other := ast.OpLt, v, o.Expr
 	if o.Desc {

@@ -54,8 +54,8 @@ func (p *exprContext) inList(e *ast.InList) (expr.Expr, error) {
 	return in, m.Err
 }
 
-// textForBigint prepares a string item of an IN list that is compared with a bigint. A computed constant is folded, so that a long list stays one
-// lookup. A number beyond the range of bigint becomes a decimal, because as a double it would equal the largest bigints.
+// textForBigint prepares a string item of an IN list that is compared with a bigint. Constant expressions are folded, so that a long list remains a
+// single lookup. A number outside the range of bigint becomes a decimal, because as a double it would compare equal to the largest bigints.
 func (p *exprContext) textForBigint(item expr.Expr) expr.Expr {
 	item = expr.Fold(item, p.b.env.Session)
 	text, constant := item.(*expr.Literal)
@@ -70,7 +70,7 @@ func (p *exprContext) textForBigint(item expr.Expr) expr.Expr {
 	return item
 }
 
-// memberships returns conditions whose disjunction is equivalent to x IN (list). equal is the name of = for x.
+// memberships returns conditions whose disjunction is equivalent to x IN (list). equal is the name of the equality function for the type of x.
 func (m *exprBuilder) memberships(equal string, x expr.Expr, list []expr.Expr) (any []expr.Expr) {
 	if equal != "=" {
 		for _, item := range list {
@@ -88,8 +88,8 @@ func (m *exprBuilder) memberships(equal string, x expr.Expr, list []expr.Expr) (
 	return any
 }
 
-// splitList splits an IN list by the type in which x is compared with each item, if the common type of all items could round numbers. One double
-// or one large number would otherwise make the other items match their neighbours.
+// splitList groups the items of an IN list by the type in which each is compared with x. It splits the list only if the common type of all items could
+// round numbers. Without the split, one double or very large number in the list would make the other items match nearby values too.
 func splitList(x expr.Expr, list []expr.Expr) (groups [][]expr.Expr) {
 	if expr.IsVolatile(x) || !rounds(inType(x, list...)) {
 		return [][]expr.Expr{list}
@@ -112,7 +112,7 @@ func splitList(x expr.Expr, list []expr.Expr) (groups [][]expr.Expr) {
 	return groups
 }
 
-// inType returns the type in which x IN (list) compares, or nil if there is none.
+// inType returns the common type in which x IN (list) compares its operands, or nil if there is none.
 func inType(x expr.Expr, list ...expr.Expr) arrow.DataType {
 	bound, err := funcs.FindScalar("in").Bind(expr.Args(exactParams(append([]expr.Expr{x}, list...))))
 	if err != nil || len(bound.Casts) < 2 { // the call itself reports the error
@@ -121,7 +121,7 @@ func inType(x expr.Expr, list ...expr.Expr) arrow.DataType {
 	return bound.Casts[1]
 }
 
-// rounds reports whether a common type may have fewer digits than the numbers that are converted to it.
+// rounds reports whether converting numbers to the common type t may lose digits.
 func rounds(t arrow.DataType) bool {
 	if d, ok := t.(*arrow.Decimal128Type); ok {
 		return d.Precision == datatype.MaxPrecision
@@ -129,7 +129,7 @@ func rounds(t arrow.DataType) bool {
 	return t != nil && datatype.IsFloating(t)
 }
 
-// isTextColumnForBigint reports whether x is a bigint and item a string that is not constant. Only = compares those exactly.
+// isTextColumnForBigint reports whether x is a bigint and item is a non-constant string. Only the = operator, not IN, compares these types exactly.
 func isTextColumnForBigint(x, item expr.Expr) bool {
 	_, constant := item.(*expr.Literal)
 	return !constant && x.Type().ID() == arrow.INT64 && datatype.IsText(item.Type())

@@ -81,8 +81,8 @@ func MultiInsert(env *Env, ins *ast.MultiInsert) ([]*Target, error) {
 	return targets, nil
 }
 
-// Delete binds the condition of a DELETE from t. keys has a row of partition columns for each partition of t, in their types. The plan returns the
-// indexes of the rows for which the condition holds, as bigint; it reads no file of t unless a subquery does.
+// Delete binds the condition of a DELETE from t. keys has one row for each partition of t, with the typed values of the partition columns. The plan
+// returns, as bigint, the indexes of the rows of keys that satisfy the condition. It reads no file of t unless a subquery does.
 func Delete(env *Env, st *ast.Delete, t *catalog.Table, keys arrow.Record) (logical.Node, error) {
 	const index = "$index"
 	partitions := &logical.Values{Out: []logical.Field{{Name: index, T: datatype.BigInt}}}
@@ -117,7 +117,8 @@ func Delete(env *Env, st *ast.Delete, t *catalog.Table, keys arrow.Record) (logi
 	return n, nil
 }
 
-// notByPartitions returns err, or a better error if err is about a data column of t, which the condition of a DELETE cannot read.
+// notByPartitions replaces err with a clearer error if err was caused by a reference to a data column of t, which the condition of a DELETE cannot use.
+// Other errors are returned unchanged.
 func notByPartitions(st *ast.Delete, t *catalog.Table, err error) error {
 	var unknown *diag.Error
 	if !errors.As(err, &unknown) || unknown.Kind != diag.Unknown {
@@ -145,7 +146,7 @@ func errPartOfPartition(t *catalog.Table, at diag.Span, why string) error {
 	return err.WithHint("overwrite the table with the rows to keep: INSERT OVERWRITE TABLE %[1]s SELECT * FROM %[1]s WHERE …", t.FullName())
 }
 
-// reader returns source for another use: the same names with new column IDs.
+// reader returns another reference to the shared relation source, with the same column names but new column IDs.
 func (b *binder) reader(source relation, id uint32) relation {
 	s := b.share(source.node, id)
 	moved := map[uint32]uint32{}
@@ -198,7 +199,8 @@ func oneStruct(t *ast.InsertTarget, out *Target) bool {
 	return len(t.Columns) <= 1 && len(columns) == 1 && out.Dynamic == 0 && columns[0].Type.ID() == arrow.STRUCT
 }
 
-// wantColumns passes the types of the target columns to the parameters that are values of a VALUES list or select list.
+// wantColumns reports the types of the target columns to Env.WantParam, for each ? parameter that appears directly in the VALUES list or select list of
+// an INSERT.
 func (b *binder) wantColumns(t *ast.InsertTarget, table *catalog.Table, q *ast.Query) {
 	if b.env.WantParam == nil {
 		return
@@ -254,8 +256,7 @@ func (b *binder) target(t *ast.InsertTarget, out *Target) error {
 	return err
 }
 
-// partitionSpec binds PARTITION (k=v, k2), in which values come before dynamic columns. Without the clause all partition columns are
-// dynamic.
+// partitionSpec binds PARTITION (k=v, k2), in which static values must precede dynamic columns. Without the clause, all partition columns are dynamic.
 func (b *binder) partitionSpec(t *catalog.Table, spec *ast.PartSpec) (static []catalog.Value, dynamic int, err error) {
 	if spec == nil {
 		return nil, len(t.Partition), nil
@@ -383,8 +384,8 @@ func (b *binder) toColumns(t *ast.InsertTarget, out *Target, n logical.Node) (*l
 	return p, nil
 }
 
-// sourceOf returns, for each column in want, the index of its value in the query's rows, which have width columns; the index is -1 if the query supplies
-// no value.
+// sourceOf maps the target columns in want to the output columns of the query. It returns an output index for each target column, or -1 if the query
+// supplies no value. width is the number of output columns.
 func sourceOf(t *ast.InsertTarget, table *catalog.Table, want []catalog.Column, width int) ([]int, error) {
 	from := make([]int, len(want))
 	if len(t.Columns) == 0 {

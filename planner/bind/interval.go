@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// monthUnits gives the length of units in months, and timeUnits in seconds.
+// monthUnits maps interval units to their length in months, and timeUnits maps them to their length in seconds.
 var (
 	monthUnits = map[string]int64{"year": 12, "quarter": 3, "month": 1}
 	timeUnits  = map[string]int64{"week": 7 * 86400, "day": 86400, "hour": 3600, "minute": 60, "second": 1}
@@ -73,7 +73,7 @@ func (p *exprContext) interval(e *ast.Interval) (expr.Expr, error) {
 	return out, nil
 }
 
-// computedInterval binds an interval whose value x is not constant. It is NULL where x is not a value of the unit.
+// computedInterval binds an interval whose value x is not constant. The result is NULL for rows in which x is not valid for the unit.
 func computedInterval(x expr.Expr, e *ast.Interval) (expr.Expr, error) {
 	if !datatype.IsNumeric(x.Type()) && !datatype.IsText(x.Type()) {
 		return nil, diag.At(e.Value.Span(), diag.Type, "an interval takes a number or string, not %s", datatype.Name(x.Type()))
@@ -109,7 +109,7 @@ func (b *binder) shift(x expr.Expr, op ast.Op, e *ast.Interval, at diag.Span) (e
 // of a clock, and a number and its unit.
 var intervalPart = lazyregexp.New(`^([+-]?)\s*(?:(\d+):(\d\d)(?::(\d\d(?:\.\d+)?))?|(\d+(?:\.\d*)?|\.\d+)\s*([a-z]+))[\s,]*`)
 
-// shortUnits holds the abbreviations of units, and partsOfSecond the number of each small unit in a second.
+// shortUnits maps abbreviations to the full names of units. partsOfSecond maps each sub-second unit to the number of such units in a second.
 var (
 	shortUnits = map[string]string{
 		"y": "year", "yr": "year", "mon": "month", "w": "week", "d": "day", "h": "hour", "hr": "hour", "m": "minute", "min": "minute",
@@ -118,7 +118,8 @@ var (
 	partsOfSecond = map[string]int64{"millisecond": 1e3, "microsecond": 1e6, "nanosecond": 1e9}
 )
 
-// intervalParts returns the value of an interval whose string includes the units: first the months, if any, then the remainder, if any.
+// intervalParts parses an interval whose string includes the units, such as '1 month 2 days'. It returns up to two literals: the year-month part, if
+// any, followed by the day-time part, if any.
 func intervalParts(e *ast.Interval) ([]expr.Expr, error) {
 	text := e.Value.(*ast.Literal).Text
 	wrong := diag.At(e.Value.Span(), diag.Syntax, "%s is not an interval", ast.Quote(text)).
@@ -159,7 +160,8 @@ func intervalParts(e *ast.Interval) ([]expr.Expr, error) {
 	return parts, nil
 }
 
-// intervalOf parses s, which has one number, or a number for each unit from unit to to.
+// intervalOf parses s as an interval. If the parameter to is empty, s holds one number in the given unit. Otherwise s holds one number for each unit in
+// the range, as in DAY TO SECOND.
 func intervalOf(s, unit, to string, at diag.Span) (expr.Expr, bool) {
 	s = strings.TrimSpace(s)
 	negative := strings.HasPrefix(s, "-")
@@ -202,7 +204,8 @@ func intervalOf(s, unit, to string, at diag.Span) (expr.Expr, bool) {
 	return intervalLiteral(total, months, at)
 }
 
-// intervalLiteral returns an interval of total months or seconds. It reports false if there is no such interval.
+// intervalLiteral returns an interval literal of length total, which is in months if months is true and otherwise in seconds. It returns false if the
+// length cannot be represented.
 func intervalLiteral(total *big.Rat, months bool, at diag.Span) (expr.Expr, bool) {
 	if months {
 		if !total.IsInt() || !total.Num().IsInt64() || total.Num().CmpAbs(big.NewInt(1<<31-1)) > 0 {
@@ -219,8 +222,9 @@ func intervalLiteral(total *big.Rat, months bool, at diag.Span) (expr.Expr, bool
 	return lit, err == nil
 }
 
-// withUnit returns e, a select item whose alias is a unit of time without AS. If e ends in a constant that is added to a date, time or string, or is
-// compared with an interval, that constant becomes an interval of the unit, as in Hive: d + n * 1 month.
+// withUnit resolves a select item such as d + n * 1 month, whose last word is either a time unit or an alias without AS. If e ends in a constant that is
+// added to a date, time or string, or is compared with an interval, withUnit returns e with that constant turned into an interval of the unit, as in
+// Hive. Otherwise it returns e unchanged.
 func (p *exprContext) withUnit(e ast.Expr, unit string) ast.Expr {
 	counts := false
 	// meets records the type of left, which is added to the rest of the item or compared with it. Errors can be ignored here, because they recur when e

@@ -226,7 +226,7 @@ func (b *binder) using(n *logical.Join, left, right relation, j *ast.Join, c fro
 	return rel, nil
 }
 
-// sideOf finds the column that USING names on one side.
+// sideOf returns the column in cols that a name in USING refers to. side is "left" or "right", for error messages.
 func sideOf(cols []column, name ast.Ident, side string) (*column, error) {
 	var found []*column
 	for i := range cols {

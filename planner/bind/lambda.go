@@ -7,8 +7,8 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// lambdas binds the arguments of e before its lambdas, which are the last ones. The lambdas are bound once the function has set the types
-// of their parameters.
+// lambdas binds the arguments of the call e, except for the lambdas, which come last. It returns the lambdas unbound, because they can be bound only
+// after the function has determined the types of their parameters.
 func (p *exprContext) lambdas(e *ast.Call) ([]expr.Expr, []expr.LambdaSource, error) {
 	n := len(e.Args)
 	for n > 0 {
@@ -32,7 +32,7 @@ func (p *exprContext) lambdas(e *ast.Call) ([]expr.Expr, []expr.LambdaSource, er
 	return args, out, nil
 }
 
-// lambda returns the source of e, to be bound later. Its parameters hide columns with the same name.
+// lambda returns an expr.LambdaSource that binds e later. The lambda's parameters shadow columns with the same name.
 func (p *exprContext) lambda(e *ast.Lambda) expr.LambdaSource {
 	src := expr.LambdaSource{At: e.Span()}
 	for _, id := range e.Params {

@@ -48,7 +48,8 @@ func (b *binder) lateralView(v *ast.LateralView, c fromCtx) (relation, error) {
 	return rel, nil
 }
 
-// sameColumn returns an error if a column with the same table alias and name exists. Hive allows views to share an alias.
+// sameColumn returns an error if a column in added has the same table alias and name as a column in cols. Hive allows several lateral views to share an
+// alias as long as their column names differ.
 func sameColumn(cols, added []column, alias ast.Ident) error {
 	for _, c := range added {
 		if slices.ContainsFunc(cols, func(o column) bool { return o.Qualifier == c.Qualifier && o.Name == c.Name }) {
@@ -58,7 +59,8 @@ func sameColumn(cols, added []column, alias ast.Ident) error {
 	return nil
 }
 
-// generate adds the columns of table function call to each row of rel. names are those of AS, or empty.
+// generate joins each row of rel with the rows that a table function call produces for it. names holds the column aliases from the AS clause and may be
+// empty.
 func (b *binder) generate(rel relation, call *ast.Call, outer bool, alias string, names []ast.Ident, c fromCtx) (relation, error) {
 	if err := b.count(call.Span()); err != nil {
 		return relation{}, err
@@ -269,7 +271,8 @@ func (b *binder) inlineLateral(left, right relation, j *ast.Join, c fromCtx) (re
 	return rel, true, err
 }
 
-// freeLateral removes the columns of left from the LATERAL subquery right. It returns the conditions by which they are joined instead.
+// freeLateral decorrelates the LATERAL subquery right by removing its references to the columns of left. It returns the join conditions that replace
+// those references.
 func (b *binder) freeLateral(left, right *relation, j *ast.Join, c fromCtx) ([]expr.Expr, error) {
 	if kind, ok := joinKinds[j.Kind]; !ok || !kind.ByLeftRow() {
 		return nil, diag.At(j.Right.Span(), diag.Unsupported, "the right side of a %s cannot read columns of its left side", j.Kind).

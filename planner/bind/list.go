@@ -91,7 +91,7 @@ func (s *block) selectFunction(e *ast.Call, it *ast.SelectItem) error {
 	return nil
 }
 
-// bindItems binds the items that are not columns already.
+// bindItems binds the select items that are not bound yet. Items that come from a star or a table function are already bound.
 func (s *block) bindItems() error {
 	for _, it := range s.items {
 		x, err := s.itemExpr(it, s.listPlace("the select list", s.windows))
@@ -110,7 +110,7 @@ func (s *block) bindItems() error {
 	return nil
 }
 
-// itemExpr returns the expression of the select item it, bound in context p.
+// itemExpr returns the expression of a select item, binding it in context p unless it is already bound.
 func (s *block) itemExpr(it *item, p *exprContext) (expr.Expr, error) {
 	if it.raw != nil {
 		return it.raw, nil

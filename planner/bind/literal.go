@@ -71,8 +71,8 @@ func integerLiteral(e *ast.Literal) (expr.Expr, error) {
 	return expr.NewLiteral(value, k.t, e.Span())
 }
 
-// decimalLiteral binds a decimal such as 1.50. As in Hive, its type is that of the shortest form, decimal(2,1), unless exact: decimal(3,2).
-// Surplus fractional digits are rounded, and 1E99BD is NULL.
+// decimalLiteral binds a decimal such as 1.50. As in Hive, trailing zeros are dropped, so its type is decimal(2,1). If exact is true, they are kept, and
+// the type is decimal(3,2). Excess fractional digits are rounded, and 1E99BD is NULL.
 func decimalLiteral(e *ast.Literal, exact bool) (expr.Expr, error) {
 	digits, scale, ok := decimalDigits(e.Text, exact)
 	if !ok {
@@ -99,8 +99,8 @@ func decimalLiteral(e *ast.Literal, exact bool) (expr.Expr, error) {
 	return expr.NewLiteral(v, datatype.Decimal(max(len(digits), scale, 1), scale), e.Span())
 }
 
-// decimalDigits returns the digits of a number without its point, and the number of digits after the point. Unless exact, it removes
-// trailing zeros.
+// decimalDigits returns the digits of the number s without its point, and the number of digits after the point. It removes trailing fractional zeros
+// unless exact is true.
 func decimalDigits(s string, exact bool) (digits string, scale int, ok bool) {
 	exp := 0
 	if i := strings.IndexAny(s, "eE"); i >= 0 {

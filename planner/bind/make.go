@@ -18,7 +18,8 @@ type exprBuilder struct{ expr.Builder }
 // build returns a builder of expressions for the given span of the statement.
 func build(at diag.Span) *exprBuilder { return &exprBuilder{expr.Builder{At: at}} }
 
-// unpadded returns x as a char of the greatest length if it is a string literal and y is a char. Hive compares the two without trailing spaces.
+// unpadded casts x to the longest char type if x is a string literal and y is a char, because Hive ignores trailing spaces when it compares the two.
+// Otherwise it returns x.
 func (m *exprBuilder) unpadded(x, y expr.Expr) expr.Expr {
 	_, char := y.Type().(*datatype.Char)
 	if l, ok := x.(*expr.Literal); ok && char && datatype.Equal(l.Type(), datatype.String) && !expr.IsNull(l) {

@@ -33,9 +33,9 @@ func (b *binder) sortKey(x expr.Expr, o ast.OrderItem) logical.SortKey {
 	return k
 }
 
-// orderItems returns the keys that order the rows of a query. SORT BY and CLUSTER BY, which in Hive order the output of each reducer, order
-// all rows here if that makes a difference: in the outermost query, before a LIMIT, and together with DISTRIBUTE BY if the rows go to a
-// command or to an aggregate such as collect_list.
+// orderItems returns the sort keys of a query. In Hive, SORT BY and CLUSTER BY order the output of each reducer. winnow treats them as a global sort
+// where the order is observable: in the outermost query, before a LIMIT, and when the rows feed a TRANSFORM command or an aggregate such as
+// collect_list. In the last case, the DISTRIBUTE BY keys are included too.
 func (b *binder) orderItems(q *ast.Query, c queryCtx) []ast.OrderItem {
 	if len(q.OrderBy) > 0 {
 		return q.OrderBy

@@ -15,8 +15,8 @@ func isPercentile(f *funcs.Aggregate) bool {
 	return strings.Contains(f.Name, "percentile")
 }
 
-// ordered binds an aggregate with ORDER BY in its arguments or in WITHIN GROUP. If its value depends on the order of the rows, it is
-// computed from an array of the arguments and keys, sorted at the end. For other aggregates ORDER BY has no effect.
+// ordered binds an aggregate with ORDER BY in its arguments or in WITHIN GROUP. If the result depends on the order of the rows, the arguments and sort
+// keys are collected in an array, which is sorted before the result is computed. For other aggregates, ORDER BY has no effect.
 func (p *exprContext) ordered(f *funcs.Aggregate, e *ast.Call) (expr.Expr, error) {
 	order := append(e.OrderBy[:len(e.OrderBy):len(e.OrderBy)], e.WithinGroup...)
 	plain := *e

@@ -58,7 +58,7 @@ func (s *block) outField(e expr.Expr, table, name string, used map[uint32]bool) 
 	return f
 }
 
-// keepFirst projects the node in to its first n columns.
+// keepFirst returns a projection of the input node to its first n columns.
 func keepFirst(in logical.Node, n int) logical.Node {
 	p := &logical.Project{Input: in, Out: in.Fields()[:n:n]}
 	for _, f := range p.Out {
@@ -67,7 +67,7 @@ func keepFirst(in logical.Node, n int) logical.Node {
 	return p
 }
 
-// distinct removes duplicate rows from the node in.
+// distinct returns a node that removes duplicate rows from the input node.
 func (b *binder) distinct(in logical.Node) logical.Node {
 	n := &logical.Aggregate{Input: in}
 	for _, f := range in.Fields() {
@@ -78,7 +78,8 @@ func (b *binder) distinct(in logical.Node) logical.Node {
 	return n
 }
 
-// sortKeys returns the sort keys as columns of the output out, or of additional columns that it adds to n.
+// sortKeys returns the ORDER BY keys rewritten to refer to the output columns in out. A key that is not in the output is added to the projection n as an
+// extra column.
 func (s *block) sortKeys(order []orderKey, n *logical.Project, out []logical.Field, used map[uint32]bool) ([]logical.SortKey, error) {
 	shown := len(s.items)
 	var keys []logical.SortKey
@@ -114,7 +115,8 @@ func (s *block) sortKeys(order []orderKey, n *logical.Project, out []logical.Fie
 	return keys, nil
 }
 
-// overOutput returns e as an expression over the output columns out of exprs, or nil if they do not determine it.
+// overOutput rewrites e in terms of the output columns, where out[i] holds the value of exprs[i]. It returns nil if e cannot be computed from those
+// columns.
 func overOutput(e expr.Expr, exprs []expr.Expr, out []logical.Field) expr.Expr {
 	var rewrite func(e expr.Expr) (expr.Expr, error)
 	rewrite = func(e expr.Expr) (expr.Expr, error) {
@@ -133,7 +135,7 @@ func overOutput(e expr.Expr, exprs []expr.Expr, out []logical.Field) expr.Expr {
 	return x
 }
 
-// titled returns n with the column names as the user typed them, even if two are equal.
+// titled returns n with its columns renamed to the spelling that the user typed, even if that produces duplicate names.
 func titled(n logical.Node) logical.Node {
 	p := &logical.Project{Input: n, Out: slices.Clone(n.Fields())}
 	changed := false
@@ -238,7 +240,7 @@ func broadcast(n logical.Node, tables []string) logical.Node {
 	return n
 }
 
-// addressesAsText converts the IP address columns of the node in to strings, because no table, file or client supports the type.
+// addressesAsText converts the IP address columns of the input node to strings, because no table, file or client supports the type.
 func (b *binder) addressesAsText(in logical.Node) logical.Node {
 	fields := in.Fields()
 	if !slices.ContainsFunc(fields, func(f logical.Field) bool { return datatype.Equal(f.T, datatype.IPAddress) }) {

@@ -54,8 +54,9 @@ func (m *exprBuilder) Call(name string, args ...expr.Expr) expr.Expr {
 	return m.Builder.Call(name, args...)
 }
 
-// exactParams returns the operands of a comparison. If one is a decimal or a bigint, parameters that are numbers in strings become decimals. Hive
-// compares a string and a number as doubles, which would match neighbouring values too. Clients in languages without decimals can only send strings.
+// exactParams adjusts the operands of a comparison. If one operand is a decimal or a bigint, string parameters that contain numbers are converted to
+// decimals. Hive would compare a string and a number as doubles, which would match nearby values too. The conversion is needed because clients in
+// languages without a decimal type can send such values only as strings.
 func exactParams(operands []expr.Expr) []expr.Expr {
 	if !slices.ContainsFunc(operands, isExact) {
 		return operands
@@ -76,11 +77,11 @@ func exactParams(operands []expr.Expr) []expr.Expr {
 	return converted
 }
 
-// isExact reports whether x is a number with more digits than a double has.
+// isExact reports whether x is a bigint or a decimal, the numeric types that can have more digits than a double preserves.
 func isExact(x expr.Expr) bool { return x.Type().ID() == arrow.INT64 || datatype.IsDecimal(x.Type()) }
 
-// asDecimal returns the number in a string as a decimal with just its digits. A string without digits is NULL, as it is for a double. ok is false for
-// other strings, and for too many digits.
+// asDecimal converts a string literal to a decimal literal with the smallest precision and scale that hold its number. A string without digits becomes
+// NULL, as in a cast to double. ok is false for other non-numeric strings and for numbers with too many digits.
 func asDecimal(text *expr.Literal) (_ expr.Expr, ok bool) {
 	if expr.IsNull(text) {
 		return expr.Null(datatype.Void), true

@@ -61,7 +61,7 @@ func (b *binder) pivot(t *ast.Pivot, c fromCtx) (relation, error) {
 	return out, b.rename(out.cols, t.Columns, t.Span())
 }
 
-// unnamedIn returns the columns that t does not mention.
+// unnamedIn returns the columns in cols that the PIVOT clause t does not mention. They are its implicit grouping keys.
 func unnamedIn(t *ast.Pivot, cols []column) []ast.Expr {
 	s, named := &scope{cols: cols}, map[uint32]bool{}
 	note := func(n ast.Node) bool {
@@ -91,7 +91,8 @@ func unnamedIn(t *ast.Pivot, cols []column) []ast.Expr {
 	return keys
 }
 
-// equals returns the condition that by has the value v, which is a tuple if by has several expressions. NULL counts as a value.
+// equals returns the condition that the FOR expressions of a PIVOT, given in by, equal v. If there are several expressions, v must be a tuple. NULL is
+// equal to NULL.
 func equals(by []ast.Expr, v ast.Expr) (ast.Expr, error) {
 	values := []ast.Expr{v}
 	if t, ok := v.(*ast.Tuple); ok && len(by) > 1 {
@@ -110,7 +111,7 @@ func equals(by []ast.Expr, v ast.Expr) (ast.Expr, error) {
 	return &ast.Logical{Pos: ast.Pos(v.Span()), Op: ast.OpAnd, Args: all}, nil
 }
 
-// filteredItem returns a copy of the select item whose aggregates see only the rows that satisfy the condition is.
+// filteredItem returns a copy of a select item in which every aggregate has the given condition added to its FILTER clause.
 func (b *binder) filteredItem(it ast.SelectItem, is ast.Expr) (ast.SelectItem, error) {
 	found := false
 	it.Expr = ast.RewriteExpr(it.Expr, func(e ast.Expr) ast.Expr {
@@ -132,8 +133,8 @@ func (b *binder) filteredItem(it ast.SelectItem, is ast.Expr) (ast.SelectItem, e
 	return it, nil
 }
 
-// pivotName returns the name of the column for value v and aggregate agg: the value, and the aggregate if there are several or it has a
-// name.
+// pivotName returns the name of the output column for the value v and the aggregate agg. It consists of the value, followed by the aggregate if the
+// aggregate has an alias or is one of several.
 func pivotName(v, agg ast.SelectItem, several bool) string {
 	name := v.Alias.Name
 	if name == "" {
@@ -165,7 +166,7 @@ func valueName(e ast.Expr) string {
 	return ast.Print(e)
 }
 
-// pivotValues returns the values of t's FOR columns.
+// pivotValues runs a query for the distinct values of the FOR columns of t. It is used if the PIVOT has no list of values.
 func (b *binder) pivotValues(t *ast.Pivot, c queryCtx) ([]ast.SelectItem, error) {
 	sel := &ast.Select{Pos: t.Pos, Distinct: true}
 	for _, e := range t.By {

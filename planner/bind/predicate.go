@@ -47,8 +47,8 @@ func (m *exprBuilder) within(args []expr.Expr) expr.Expr {
 	return m.Call("and", m.order(">=", args[0], args[1]), m.order("<=", args[0], args[2]))
 }
 
-// order returns x op y for <, <=, > and >=. Rows and arrays are ordered by their first parts that differ; a NULL before those makes the result
-// NULL. A row that is written out is compared field by field, so that the conditions can prune partitions and skip files.
+// order returns x op y for <, <=, > and >=. Rows and arrays are compared by the first pair of elements that differ; a NULL before that pair makes the
+// result NULL. A row constructor such as (a, b) is expanded into comparisons of its fields, so that the conditions can prune partitions and skip files.
 func (m *exprBuilder) order(op string, x, y expr.Expr) expr.Expr {
 	if m.Err != nil {
 		return nil

@@ -140,7 +140,8 @@ func (b *binder) valuesRows(v *ast.Values, oneStruct bool) [][]ast.Expr {
 	return rows
 }
 
-// spread returns the fields of x if it is a struct, width NULLs if it is NULL, and otherwise x.
+// spread expands x into a list of column values. A struct expands to its fields, and an untyped NULL to as many NULLs as width specifies. Any other
+// expression is returned as the only element.
 func spread(x expr.Expr, width int) ([]expr.Expr, error) {
 	if x.Type().ID() == arrow.NULL {
 		return slices.Repeat([]expr.Expr{x}, width), nil
@@ -197,7 +198,7 @@ func (b *binder) unnamedValue(k int) string {
 	return "col" + strconv.Itoa(k+1)
 }
 
-// commonType returns a type to which the n types of typeOf can be cast.
+// commonType returns a type to which all of typeOf(0) through typeOf(n-1) can be cast.
 func commonType(n int, typeOf func(int) arrow.DataType) (arrow.DataType, error) {
 	var types []arrow.DataType
 	seen := map[string]bool{}
@@ -210,7 +211,7 @@ func commonType(n int, typeOf func(int) arrow.DataType) (arrow.DataType, error) 
 	return funcs.CommonBranch(types...)
 }
 
-// setOp binds a chain of set operators in a loop. Several UNION ALL, or several UNION, in a row become one node.
+// setOp binds a chain of set operators iteratively. Consecutive UNION ALL operators are merged into one node, and so are consecutive UNION operators.
 func (b *binder) setOp(e *ast.SetOp, c queryCtx) (logical.Node, error) {
 	parts := []ast.QueryExpr{e.Right}
 	var left ast.QueryExpr = e.Left
@@ -285,8 +286,8 @@ func (b *binder) alignByName(in []logical.Node, at diag.Span) error {
 	return nil
 }
 
-// unify casts the columns of in, by position, to common types. It returns the fields of the result, which have the names of the first
-// input.
+// unify casts the columns of the input nodes to common types, matching them by position. It returns the fields of the result, which have the names of
+// the first input.
 func (b *binder) unify(in []logical.Node, e *ast.SetOp) ([]logical.Field, error) {
 	first := in[0].Fields()
 	for _, n := range in[1:] {

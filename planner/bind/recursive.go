@@ -15,7 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// readsItself returns the two parts of a recursive query: a UNION in which the second part reads c. For other queries next is nil.
+// readsItself splits a recursive CTE, which is a UNION whose second operand refers to c. It returns the first operand and the whole UNION. next is nil
+// if c is not recursive.
 func readsItself(c *cte) (first ast.QueryExpr, next *ast.SetOp) {
 	if !c.def.Recursive {
 		return nil, nil
@@ -37,8 +38,8 @@ func readsItself(c *cte) (first ast.QueryExpr, next *ast.SetOp) {
 	return union.Left, union
 }
 
-// stepwise runs the recursive query c. Each step reads the rows of the step before. With UNION, rows that exist already are removed, so
-// that cycles end.
+// stepwise evaluates the recursive CTE c by iteration. Each step reads the rows that the previous step produced. With UNION, as opposed to UNION ALL,
+// rows that were already produced are removed, so that cycles terminate.
 func (b *binder) stepwise(c *cte, first ast.QueryExpr, union *ast.SetOp) (logical.Node, error) {
 	if union.ByName {
 		return nil, diag.At(union.Span(), diag.Unsupported, "WITH RECURSIVE does not support UNION BY NAME").WithHint("leave out BY NAME")
@@ -113,7 +114,7 @@ func (b *binder) renewed(fields []logical.Field) []logical.Field {
 	return out
 }
 
-// rows runs n, whose rows are needed for binding. They are returned as one value, an array of structs.
+// rows executes the plan n during binding and returns its rows as a single literal, an array of structs.
 func (b *binder) rows(n logical.Node, at diag.Span) (*expr.Literal, error) {
 	if b.env.Rows == nil {
 		return nil, diag.At(at, diag.Unsupported, "a query whose plan depends on the data, such as WITH RECURSIVE or a PIVOT without a list of values, is not allowed here")
@@ -125,7 +126,7 @@ func (b *binder) rows(n logical.Node, at diag.Span) (*expr.Literal, error) {
 	return b.env.Rows(n)
 }
 
-// given returns a plan with rows that were computed before.
+// given returns a plan that produces precomputed rows, which are passed as a literal array of structs.
 func (b *binder) given(rows *expr.Literal, fields []logical.Field) logical.Node {
 	return &logical.Generate{Input: single().node, Function: "inline", Args: []expr.Expr{rows}, Out: b.renewed(fields)}
 }

@@ -65,8 +65,8 @@ func (b *binder) readable(t *catalog.Table, alias string, at diag.Span) (rel rel
 	return rel, false, nil
 }
 
-// writable extends an insert target from the columns visible to the user to all columns of the table. p returns the rows to insert. Hidden columns are
-// NULL.
+// writable extends an insert target from the columns visible to the user to all columns of the table. The projection p produces the rows to insert.
+// Hidden columns are set to NULL.
 func (b *binder) writable(out *Target, p *logical.Project) error {
 	seen, whole, at := out.Table, b.env.Rights.Original(out.Table), out.Target.Table.Span()
 	if out.Target.Overwrite && !whole.Temporary && slices.Contains(b.partial, whole.FullName()) {
@@ -86,14 +86,14 @@ func (b *binder) writable(out *Target, p *logical.Project) error {
 	return nil
 }
 
-// withheldColumn is a column that the user may not read. Its ID indicates when its table was bound.
+// withheldColumn is a column that the user may not read. IDs are assigned in binding order, so its id shows when its table was bound.
 type withheldColumn struct {
 	name string
 	id   uint32
 }
 
-// passesWithheld reports whether name resolved to col in an enclosing query, although it may refer to a column of the subquery that the user may not
-// read.
+// passesWithheld reports whether name resolved to col, a column of an enclosing query, although it may have been meant for a column of the subquery that
+// is hidden from the user.
 func (p *exprContext) passesWithheld(name []ast.Ident, col *expr.Column) bool {
 	last := len(name) - 1
 	inner := func(w withheldColumn) bool { return w.name == name[last].Name && w.id > col.ID } // the enclosing query is bound first
@@ -116,7 +116,7 @@ func (b *binder) close() {
 	}
 }
 
-// behindLimits adds the filters and masks of g to rel.
+// behindLimits applies the row filters and column masks of g to rel.
 func (b *binder) behindLimits(g *privileges.Reading, rel relation, alias string, hidden func(logical.Field) bool) (relation, error) {
 	defer b.within(*b.env, privileges.Dialect, g.Table.Database, nil)()
 	// Conditions are bound against the stored, unmasked values.
@@ -168,8 +168,9 @@ func (b *binder) behindLimits(g *privileges.Reading, rel relation, alias string,
 	return relation{node: s.node, cols: cols}, nil
 }
 
-// within binds the statements that follow as another user's text: in their dialect and database, with all stored tables and functions that r may read
-// (nil: all), but without the session's temporary tables, settings and macros. Calling leave restores the previous context.
+// within switches the binder to the context for SQL text that another user wrote. The text is bound in the given dialect and database, and sees the
+// stored tables and functions that the privileges r allow, or all of them if r is nil. It does not see the session's temporary tables, settings or
+// macros. Calling leave restores the previous context.
 func (b *binder) within(env Env, d dialect.Dialect, database string, r *privileges.Set) (leave func()) {
 	old, oldDialect, db, foreign := b.env, b.d, b.db, b.foreignText
 	whole := old.Rights.Whole()

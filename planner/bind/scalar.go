@@ -55,9 +55,9 @@ func isOneRow(n logical.Node) bool {
 	return false
 }
 
-// aggregated joins a correlated aggregate, which has a row per value of its keys. It returns the columns of the values, and a column that indicates
-// whether a row exists; that column is nil if a row always exists. If no row matches, the values are those of the aggregate over no rows, such as 0 for
-// a count.
+// aggregated joins a correlated aggregate subquery, which has one row per value of its correlation keys. It returns the subquery's values, and in passed
+// an expression that says whether the subquery yields a row; passed is nil if it always does. For an outer row without a match, the values are those of
+// the aggregate over no rows, such as 0 for a count.
 func (p *exprContext) aggregated(sub decorrelate.Subquery, at diag.Span) (values []expr.Expr, passed expr.Expr, err error) {
 	right, m := sub.Node, build(at)
 	var found expr.Expr
@@ -89,8 +89,8 @@ func (p *exprContext) aggregated(sub decorrelate.Subquery, at diag.Span) (values
 	return values, passed, m.Err
 }
 
-// correlated joins a correlated subquery without an aggregate. It is an error only if a row of the enclosing query matches more than one
-// row.
+// correlated joins a correlated scalar subquery that has no aggregate. The query fails only if a row of the enclosing query actually matches more than
+// one row.
 func (p *exprContext) correlated(sub decorrelate.Subquery, at diag.Span) (expr.Expr, error) {
 	f := sub.Node.Fields()[0]
 	n := &logical.Aggregate{Input: sub.Node}

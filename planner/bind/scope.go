@@ -116,7 +116,7 @@ func (s *scope) match(name []ast.Ident) []column {
 	return found
 }
 
-// visible returns the columns of *, or of one table if name is given.
+// visible returns the columns that * expands to, or those of table.* if table is not empty.
 func (s *scope) visible(table []ast.Ident) []column {
 	var out []column
 	for _, c := range s.cols {

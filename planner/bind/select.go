@@ -115,7 +115,8 @@ func (s *block) source() error {
 	return s.where()
 }
 
-// sourcePlace returns the context of expressions over the source rows. Their subqueries are joined immediately.
+// sourcePlace returns the context for binding expressions over the source rows, before any grouping. Subqueries in such expressions are joined
+// immediately.
 func (s *block) sourcePlace(clause string) *exprContext {
 	p := &exprContext{b: s.binder, clause: clause, scope: s.scope, with: s.ctx.with}
 	p.joinTo(&s.node)
@@ -137,7 +138,8 @@ func (s *block) position(clause string, n int64, at diag.Span) (*item, error) {
 	return s.items[n-1], nil
 }
 
-// aliasOf returns the expression of the item called name, or nil if there is none or there are two different ones.
+// aliasOf returns the expression of the select item called name. It returns nil if there is no such item, or if two items with that name have different
+// expressions.
 func (s *block) aliasOf(name string) expr.Expr {
 	var found expr.Expr
 	for _, it := range s.items {
@@ -178,7 +180,7 @@ func (s *block) filterClause(e ast.Expr, clause string, w *windows) ([]expr.Expr
 	return conds, nil
 }
 
-// group adds the aggregation, and rewrites all bound expressions to read the groups.
+// group adds the aggregation to the plan and rewrites all bound expressions to refer to its output.
 func (s *block) group(having, qualify []expr.Expr, order []orderKey) error {
 	g := s.groups
 	for _, f := range s.node.Fields() {
@@ -216,7 +218,8 @@ func (s *block) group(having, qualify []expr.Expr, order []orderKey) error {
 	return nil
 }
 
-// join joins the subqueries of the select list and later clauses: unless all is set, only the subqueries that do not read window calls.
+// join adds the joins for the pending subqueries of the select list and later clauses. If all is false, subqueries that depend on window calls stay
+// pending.
 func (s *block) join(all bool) {
 	late := map[uint32]bool{}
 	for _, c := range s.windows.calls {

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// star adds the columns of * or t.*, or the fields of a struct column.
+// star adds the columns of * or t.* to the select list. If t is a struct column, it adds the struct's fields.
 func (s *block) star(e *ast.Star) error {
 	s.noteStar()
 	if cols := s.scope.visible(e.Table); len(cols) > 0 {
@@ -51,7 +51,7 @@ func (s *block) star(e *ast.Star) error {
 	return nil
 }
 
-// columns adds cols, the columns of a star or pattern with the span at.
+// columns adds cols, the expansion of a star or column pattern, to the select list. at is the source span of the star or pattern.
 func (s *block) columns(cols []column, at diag.Span) {
 	written := make([]string, len(cols))
 	for i, c := range cols {
@@ -64,7 +64,7 @@ func (s *block) columns(cols []column, at diag.Span) {
 	s.tell(at, written)
 }
 
-// tell calls Env.Star for a star in the text of the statement.
+// tell reports the expansion of a star to the callback Env.Star, if the star is in the statement's own text and not in a view.
 func (s *block) tell(at diag.Span, columns []string) {
 	if s.env.Star != nil && len(s.views) == 0 && at != (diag.Span{}) {
 		s.env.Star(at, strings.Join(columns, ", "))
@@ -100,7 +100,7 @@ func (s *block) regexColumns(e *ast.Name) error {
 	return nil
 }
 
-// changed adds cols, the columns of e, after applying EXCLUDE and REPLACE.
+// changed adds cols, the expansion of the star e, to the select list after applying its EXCLUDE and REPLACE clauses.
 func (s *block) changed(e *ast.Star, cols []column) error {
 	known := make([]string, len(cols))
 	for i, c := range cols {
@@ -178,7 +178,8 @@ func columnsIn(e ast.Expr) *ast.Star {
 	return found
 }
 
-// forColumns adds the select item once for every column matched by each, the COLUMNS(…) expression in that item.
+// forColumns expands a select item that contains COLUMNS(…), adding one copy of the item for every matching column. The parameter each is the COLUMNS(…)
+// expression.
 func (s *block) forColumns(it *ast.SelectItem, each *ast.Star) error {
 	s.noteStar()
 	cols := s.scope.visible(each.Table)
@@ -222,7 +223,7 @@ func (s *block) forColumns(it *ast.SelectItem, each *ast.Star) error {
 	return nil
 }
 
-// matches reports whether match, the argument of COLUMNS, selects a name.
+// matches reports whether the argument of COLUMNS, a regular expression or a lambda, selects the column called name.
 func (s *block) matches(match ast.Expr, name string) (bool, error) {
 	p := &exprContext{b: s.binder, clause: onlyConstants, scope: &scope{}}
 	var x expr.Expr

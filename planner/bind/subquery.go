@@ -36,7 +36,7 @@ func (a subqueryJoin) reads(ids map[uint32]bool) bool {
 	})
 }
 
-// marks returns the columns that the joins in list add.
+// marks returns the IDs of the columns that the joins in list add to the plan.
 func marks(list []subqueryJoin) map[uint32]bool {
 	ids := map[uint32]bool{}
 	for _, a := range list {
@@ -85,7 +85,7 @@ func (s *block) where() error {
 	return nil
 }
 
-// direct adds e, a conjunct, as a semi or anti join. It returns false if e has another form.
+// direct tries to bind the conjunct e directly as a semi join or anti join. It returns false if e does not have a suitable form.
 func (p *exprContext) direct(e ast.Expr, not bool) (bool, error) {
 	switch e := e.(type) {
 	case *ast.Unary:
@@ -184,7 +184,7 @@ func (p *exprContext) subquery(e ast.Expr) (expr.Expr, error) {
 	return nil, diag.At(e.Span(), diag.Internal, "subquery %T", e)
 }
 
-// sub binds a subquery and removes the columns of the enclosing query from it.
+// sub binds a subquery and decorrelates it, removing its references to the columns of the enclosing query.
 func (p *exprContext) sub(q *ast.Query, at diag.Span) (decorrelate.Subquery, error) {
 	if p.attach == nil {
 		return decorrelate.Subquery{}, diag.At(at, diag.Unsupported, "a subquery is not allowed in %s", p.clause)
@@ -329,7 +329,8 @@ func (p *exprContext) quantifiedValue(e *ast.Quantified) (expr.Expr, error) {
 	return out, err
 }
 
-// threeValued returns true if cond is true for a row of sub, else NULL if cond is NULL for a row, else false.
+// threeValued returns an expression with the three-valued logic of ANY. It is true if cond is true for some row of sub, otherwise NULL if cond is NULL
+// for some row, and otherwise false.
 func (p *exprContext) threeValued(sub decorrelate.Subquery, cond expr.Expr, at diag.Span) (expr.Expr, error) {
 	m := build(at)
 	notFalse := m.Call("isnotfalse", cond)
@@ -355,7 +356,7 @@ func (p *exprContext) threeValued(sub decorrelate.Subquery, cond expr.Expr, at d
 	return out, m.Err
 }
 
-// mark joins n and returns a column that says whether n has a row for which on is true. It is never NULL.
+// mark adds a mark join with n. It returns a boolean expression, never NULL, that is true if some row of n satisfies the join conditions in on.
 func (p *exprContext) mark(n logical.Node, on []expr.Expr, at diag.Span) (expr.Expr, error) {
 	mark := p.b.field("", "exists", datatype.Bool)
 	p.attach(subqueryJoin{kind: logical.Mark, right: n, on: on, mark: mark, exists: true, at: at})
@@ -386,7 +387,7 @@ func (b *binder) valuesOf(n *logical.Node) decorrelate.OuterValues {
 	}
 }
 
-// joinTo makes the subqueries of p's expressions join the rows of *n.
+// joinTo configures p so that each subquery in its expressions is joined to the plan *n, which is updated in place.
 func (p *exprContext) joinTo(n *logical.Node) {
 	p.attach, p.values = func(a subqueryJoin) { *n = a.join(*n) }, p.b.valuesOf(n)
 }

@@ -83,7 +83,8 @@ func summaryOf(column, name string, t arrow.DataType) string {
 	return "named_struct(" + strings.Join(fields, ", ") + ")"
 }
 
-// quartile returns the HiveQL of quartile k of the column #. It is exact for few values, for which the interpolation of percentile_approx is far off.
+// quartile returns the HiveQL expression for quartile k, with # as a placeholder for the column. The expression computes the exact quartile if there are
+// few values, because the interpolation of percentile_approx is inaccurate in that case.
 func quartile(k int) string {
 	return fmt.Sprintf("if(count(#) <= 1000, min(cast(# as double), 1000)[cast(count(#) * %d div 4 as int)], "+
 		"percentile_approx(cast(# as double), array(0.25, 0.5, 0.75))[%d])", k, k-1)

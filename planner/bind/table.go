@@ -201,7 +201,7 @@ func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
 	return relation{node: n, cols: columnsOf(n, alias)}
 }
 
-// asSet returns t with the session settings that affect how files are read applied to it.
+// asSet applies the session settings that affect how files are read. It returns t or a modified copy.
 func (b *binder) asSet(t *catalog.Table) *catalog.Table {
 	how, extended := settings.OnBadFile.Get(b.env.Session.Settings), settings.ExtendedBooleans.Get(b.env.Session.Settings)
 	if (how != "" || extended) && t.Handler == "" {
@@ -254,7 +254,7 @@ func bucketColumns(t *catalog.Table, cols []column) []expr.Expr {
 	return on
 }
 
-// virtual returns the rows of a virtual table with column IDs of this statement.
+// virtual returns a relation with the rows of a virtual table, assigning new column IDs.
 func (b *binder) virtual(v *logical.Values, alias string) relation {
 	n := &logical.Values{Rows: v.Rows, Out: make([]logical.Field, len(v.Out))}
 	for i, f := range v.Out {
@@ -267,8 +267,8 @@ func (b *binder) virtual(v *logical.Values, alias string) relation {
 // maxViews is the maximum nesting depth of views that read views.
 const maxViews = 32
 
-// view binds the text of view t in the database of the view, without the CTEs of this statement. The columns keep the names of the
-// view, and its types unless it reads a path.
+// view binds the text of view t in the view's database, without the CTEs of the current statement. The columns have the names stored in the view's
+// definition. They also have the stored types, unless the view reads files by path.
 func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, error) {
 	name := t.FullName()
 	if slices.Contains(b.views, name) {
@@ -366,8 +366,8 @@ func (b *binder) viewQuery(t *catalog.Table) (logical.Node, error) {
 	return b.query(q, queryCtx{})
 }
 
-// invalidView returns err as an error of the view called name. Its span is that of the view's name in the statement, since the span of err
-// is in the text of the view.
+// invalidView wraps err as an error about the view called name. The new error points at the view's name in the statement, because the span of err refers
+// to the text of the view.
 func invalidView(name string, at diag.Span, err error) error {
 	var d *diag.Error
 	if !errors.As(err, &d) {

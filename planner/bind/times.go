@@ -35,7 +35,7 @@ func (b *binder) timeOfDayLiteral(e *ast.Literal) (expr.Expr, error) {
 	return timeLiteral(e, datatype.WithDigits(t, datatype.WrittenDigits(e.Text)), b.env.Session)
 }
 
-// beforeCast returns x in the form from which it is cast to t, the type denoted by written.
+// beforeCast applies any intermediate conversion that x needs before it is cast to t. written is the target type as it appears in the statement.
 func (b *binder) beforeCast(x expr.Expr, written *ast.Type, t arrow.DataType, at diag.Span) (expr.Expr, error) {
 	local := datatype.Equal(t, datatype.TimestampLTZ)
 	var err error
@@ -50,8 +50,8 @@ func (b *binder) beforeCast(x expr.Expr, written *ast.Type, t arrow.DataType, at
 	return x, nil
 }
 
-// todayAt returns the timestamp of the current date and the time x. With zoned, it keeps the offset of x. The date is part of the plan, so that a cached
-// result is not reused on another day.
+// todayAt returns the timestamp that combines the current date with the time of day x. If zoned is true, it keeps the UTC offset of x. The date is part
+// of the plan, so that a cached result is not reused on another day.
 func todayAt(x expr.Expr, zoned bool, at diag.Span) (expr.Expr, error) {
 	m := expr.Builder{At: at}
 	digits, _ := datatype.Digits(x.Type())
@@ -69,7 +69,7 @@ var timeParts = []string{
 	"year", "quarter", "month", "weekofyear", "day", "day_of_week", "dayofyear", "year_of_week", "hour", "minute", "second", "millisecond",
 }
 
-// widePart returns x as a bigint if it is a part of a date or time in Trino's dialect, so that year(t) * 100000000 does not overflow.
+// widePart casts x to bigint if x extracts a part of a date or time in Trino's dialect, so that year(t) * 100000000 does not overflow.
 func (b *binder) widePart(x expr.Expr) (expr.Expr, error) {
 	if call, ok := x.(*expr.Call); ok && b.d.Functions != "" && slices.Contains(timeParts, call.Name) {
 		return expr.NewCast(x, datatype.BigInt, x.Span())

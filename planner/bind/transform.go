@@ -63,7 +63,7 @@ func (s *block) transform() (logical.Node, error) {
 	return n, nil
 }
 
-// rowFormat returns the SerDe class and its properties under Hive's names.
+// rowFormat returns the SerDe class of a ROW FORMAT clause, and its options as SerDe properties with Hive's property names.
 func rowFormat(f *ast.RowFormat) (serde string, props map[string]string) {
 	if f == nil {
 		return "", nil

@@ -6,8 +6,8 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// trinoCall returns an expression that computes a function of Trino, or nil if e is another function. Aggregates are written as functions of the
-// array of a group's values.
+// trinoCall rewrites a call of certain Trino functions as an equivalent expression. It returns nil for other functions. An aggregate is rewritten as a
+// function of the array of the group's values.
 func trinoCall(e *ast.Call) ast.Expr {
 	id := func(name string) ast.Ident { return ast.Ident{Pos: e.Pos, Name: name} }
 	call := func(name string, args ...ast.Expr) *ast.Call {

@@ -69,7 +69,7 @@ func (b *binder) uniqueSource(s ast.UniqueSource, c fromCtx, m *exprBuilder) (un
 	return uniqueSource{relation: rel, keys: keys, preserve: s.Preserve}, nil
 }
 
-// stays returns the condition that a joined row belongs to the result.
+// stays returns the condition under which a joined row is part of the UNIQUEJOIN result.
 func (m *exprBuilder) stays(all []uniqueSource) expr.Expr {
 	var preserved, full, none []expr.Expr
 	for _, s := range all {

@@ -45,7 +45,7 @@ func (b *binder) unnest(u *ast.Unnest, c fromCtx) (relation, error) {
 	return relation{node: gen.node, cols: append(slices.Clone(left.cols), shown...)}, nil
 }
 
-// unnesting builds the rows of UNNEST: a position for each element, then the elements at that position.
+// unnesting builds the plan for UNNEST. The plan generates one row per element position and then reads the elements at that position.
 type unnesting struct {
 	b    *binder
 	left relation
@@ -56,18 +56,19 @@ type unnesting struct {
 	whole bool
 }
 
-// wholeRows reports whether the elements of the array a, which are rows, stay one column each.
+// wholeRows reports whether each element of the array a becomes a single column, instead of being expanded into one column per struct field.
 func (g *unnesting) wholeRows(a expr.Expr) bool {
 	s, ok := a.Type().(*arrow.ListType).Elem().(*arrow.StructType)
 	return !ok || g.keeps(s)
 }
 
-// keeps reports whether a row of type s stays one column. In Hive's dialect, one name for a row with one field names that field.
+// keeps reports whether a struct element of type s remains a single column instead of being expanded into its fields. In Hive's dialect, a single alias
+// for a struct with one field names that field.
 func (g *unnesting) keeps(s *arrow.StructType) bool {
 	return g.whole && (s.NumFields() > 1 || g.b.d.TrinoForms)
 }
 
-// elements sets node and out for the arrays or maps args.
+// elements sets g.node and g.out to the plan and the columns that unnest args, which are arrays or maps.
 func (g *unnesting) elements(args []expr.Expr) error {
 	// As in Trino, a row becomes a column per field, and a map a column of keys and one of values. If AS has fewer names, rows stay whole.
 	named := len(g.ref.Columns)

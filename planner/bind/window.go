@@ -108,7 +108,7 @@ func (w *windows) in(e expr.Expr) bool {
 	return slices.ContainsFunc(w.calls, func(c windowCall) bool { return slices.Contains(ids, c.call.Out.ID) })
 }
 
-// definition resolves the names of the WINDOW clause in def.
+// definition returns def with its references to named windows of the WINDOW clause resolved.
 func (w *windows) definition(def *ast.Window, depth int) (*ast.Window, error) {
 	if !def.Base.Given() {
 		return def, nil
@@ -248,8 +248,8 @@ var exclusions = map[ast.Exclusion]logical.Exclusion{
 	ast.ExcludeCurrentRow: logical.ExcludeCurrentRow, ast.ExcludeGroup: logical.ExcludeGroup, ast.ExcludeTies: logical.ExcludeTies,
 }
 
-// frame binds the frame of a call. The default frame goes from the start of the partition to the last row that is equal to the current one,
-// or without ORDER BY over the whole partition.
+// frame binds the frame of a window call. The default frame extends from the start of the partition to the last peer of the current row. Without ORDER
+// BY, it is the whole partition.
 func (p *exprContext) frame(def *ast.Window, c *windowCall) error {
 	f := &c.call.Frame
 	if def.Frame == nil {
@@ -346,7 +346,8 @@ func (c windowCall) reads(ids map[uint32]bool) bool {
 	})
 }
 
-// build adds the window calls to input: one node per window, and another one for a call that reads other calls.
+// build adds the window calls on top of input. It creates one node per distinct window, plus an extra node for a call that uses the results of other
+// calls.
 func (w *windows) build(input logical.Node) logical.Node {
 	done := make([]bool, len(w.calls))
 	above := map[uint32]bool{} // columns of calls that are not computed yet
@@ -372,7 +373,7 @@ func (w *windows) build(input logical.Node) logical.Node {
 	return input
 }
 
-// regroup rewrites the calls to read the groups.
+// regroup rewrites the window calls to refer to the output of the aggregation g.
 func (w *windows) regroup(g *grouping) error {
 	for i := range w.calls {
 		c := &w.calls[i]

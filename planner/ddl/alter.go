@@ -137,7 +137,7 @@ func applies(st *ast.AlterTable, t *catalog.Table) error {
 	return nil
 }
 
-// redefine changes how the files of t are read. ok is false if a is a different kind of action.
+// redefine applies the ALTER action a to t if the action changes how the files of t are read. ok is false for other kinds of action.
 func (e *Env) redefine(t *catalog.Table, a ast.AlterAction) (ok bool, err error) {
 	switch a := a.(type) {
 	case *ast.SetProps:
@@ -232,7 +232,7 @@ func setProps(t *catalog.Table, a *ast.SetProps) {
 	}
 }
 
-// unset deletes the keys in a from props.
+// unset deletes from props the keys that the UNSET action a lists.
 func unset(props map[string]string, a *ast.UnsetProps) error {
 	for _, k := range a.Keys {
 		key := k.Key

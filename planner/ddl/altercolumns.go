@@ -15,7 +15,7 @@ import (
 
 // This file contains the forms of ALTER TABLE that change columns. Package commands checks whether the table's files are compatible with the change.
 
-// needless reports whether IF EXISTS or IF NOT EXISTS makes the column action a a no-op for t.
+// needless reports whether the column action is a no-op for t because of its IF EXISTS or IF NOT EXISTS clause.
 func needless(t *catalog.Table, a ast.AlterAction) bool {
 	switch a := a.(type) {
 	case *ast.AddColumn:

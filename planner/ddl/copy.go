@@ -16,7 +16,7 @@ type Copy struct {
 	Overwrite bool
 }
 
-// copyOptions are the options of COPY, with the defaults that the name of the file implies.
+// copyOptions holds the options of COPY. Their defaults are derived from the file name.
 type copyOptions struct {
 	format, compression, delimiter string
 	header                         bool

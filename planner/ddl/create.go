@@ -70,7 +70,8 @@ func (e *Env) AlterDatabase(st *ast.AlterDatabase) (catalog.Change, error) {
 	return catalog.AlterDatabase{Database: db}, nil
 }
 
-// CreateTable checks CREATE TABLE. The parameter as holds the columns of the query for CREATE TABLE AS, or is nil.
+// CreateTable validates CREATE TABLE and returns the new table definition. For CREATE TABLE AS, the parameter as holds the columns of the query;
+// otherwise it is nil.
 func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Table, error) {
 	t := &catalog.Table{
 		Database: e.database(st.Name), Name: strings.ToLower(st.Name.Name()), Kind: catalog.Managed,
@@ -171,7 +172,7 @@ func external(p map[string]string) bool {
 	return false
 }
 
-// check returns an error if the format cannot read the table. It sets the columns to their effective types.
+// check returns an error if the table's format cannot read a table with this definition. It also sets the columns of t to their effective types.
 func (e *Env) check(t *catalog.Table, at diag.Span) error {
 	if e.Allow != nil {
 		if err := e.Allow(t); err != nil {
@@ -236,7 +237,7 @@ func (e *Env) locateTable(t *catalog.Table, at diag.Span) (err error) {
 	return err
 }
 
-// shape sets the columns and partition columns of t, and for LIKE everything that is copied.
+// shape sets the columns and partition columns of t. For CREATE TABLE LIKE, it also sets everything else that is copied from the source table.
 func (e *Env) shape(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
 	switch {
 	case st.LikeFile != nil:
@@ -288,7 +289,8 @@ func (e *Env) like(t *catalog.Table, of ast.QName) error {
 	return nil
 }
 
-// cluster applies the bucketing of st to t. Rows are not divided into buckets when they are written, except that one bucket is one file.
+// cluster applies the CLUSTERED BY clause of st to t. winnow does not divide rows into buckets when it writes them; the only effect on files is that a
+// single bucket means a single file.
 func (e *Env) cluster(t *catalog.Table, st *ast.CreateTable) error {
 	t.Bucketing = bucketing(st.Clustered)
 	if st.As == nil {
@@ -305,7 +307,8 @@ func (e *Env) cluster(t *catalog.Table, st *ast.CreateTable) error {
 	return nil
 }
 
-// leaveOutBucketing removes the buckets and skewed values from t, a new table in a metastore, and issues a warning. They may have been copied by LIKE.
+// leaveOutBucketing removes the bucketing and skew settings from t, a new table in a metastore, and warns about each. LIKE may have copied them from
+// another table.
 func (e *Env) leaveOutBucketing(t *catalog.Table) {
 	if t.Bucketing.Buckets > 0 {
 		e.Warn("the buckets have no effect, and " + t.FullName() + " is created without them: other engines would expect a file for each")

@@ -14,7 +14,8 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// ctas sets the columns of t to those of the query. PARTITIONED BY names the trailing columns. A declared type overrides that of the query.
+// ctas sets the columns of t to the output columns of the query. The columns that PARTITIONED BY names become partition columns. A declared type
+// overrides the type from the query.
 func ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
 	names := st.Columns
 	if len(names) > 0 && len(names)+len(st.PartitionedBy) != len(as) && len(names) != len(as) {

@@ -50,8 +50,8 @@ func (e *Env) database(n ast.QName) string {
 	return strings.ToLower(e.Bind.Session.Database)
 }
 
-// Table returns the table or view called n. The error has the span of n. If the definition of the table is damaged, both the table and an
-// error are returned.
+// Table returns the table or view called n. If there is none, the error points at n in the statement. If the definition of the table is damaged, both
+// the table and an error are returned.
 func (e *Env) Table(n ast.QName) (*catalog.Table, error) {
 	db := e.database(n)
 	if t := e.snapshot().Table(db, n.Name()); t != nil {
@@ -202,7 +202,7 @@ func (e *Env) ctx(ctx context.Context) *funcs.Ctx {
 	return &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: e.Bind.Session, Warn: func(string) {}}
 }
 
-// Values returns the values of a partition spec that has all partition columns, in their order.
+// Values returns the values of spec in the order of the partition columns of t. It returns an error unless spec has a value for every partition column.
 func (e *Env) Values(t *catalog.Table, spec *ast.PartSpec) ([]catalog.Value, error) {
 	given, err := e.given(t, spec)
 	if err != nil {

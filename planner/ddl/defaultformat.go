@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// ParquetByDefault reports whether t is Parquet though its statement named no format.
+// ParquetByDefault reports whether t is a Parquet table because winnow chose that format, the CREATE statement having specified none.
 func ParquetByDefault(t *catalog.Table) bool {
 	return property.DefaultedFormat.Get(t.Props) && serde.IsParquet(t.Format.Reader())
 }
@@ -35,7 +35,7 @@ func PlainText(t *catalog.Table) bool {
 }
 
 // defaultFormat sets the format of a new table whose statement specifies none. The session's default format applies if there is one. Otherwise, a table
-// that is created to be written to gets a lossless format, and a table that may describe existing files gets Hive's plain text format.
+// whose files winnow is expected to write gets a lossless format, and a table that may describe existing files gets Hive's plain text format.
 func (e *Env) defaultFormat(t *catalog.Table, st *ast.CreateTable) error {
 	chosen := e.chosenFormat(t)
 	if chosen == "jsonfile" {

@@ -124,7 +124,8 @@ func describeList(r *Rows, cols []catalog.Column) {
 	}
 }
 
-// describeColumn follows the dots of t.col.field; $elem$, $key$ and $value$ descend into arrays and maps.
+// describeColumn describes the column or nested field that path names, as in DESCRIBE t.col.field. The path elements $elem$, $key$ and $value$ descend
+// into arrays and maps.
 func describeColumn(r *Rows, t *catalog.Table, path []ast.Ident) error {
 	cols := t.AllColumns()
 	i := slices.IndexFunc(cols, func(c catalog.Column) bool { return strings.EqualFold(c.Name, path[0].Name) })
@@ -152,8 +153,8 @@ func describeColumn(r *Rows, t *catalog.Table, path []ast.Ident) error {
 	return nil
 }
 
-// accurate returns the line, in Hive's form, about columns with exact statistics. In Hive these are columns whose rows were all written by
-// Hive. winnow takes statistics from the files, so they are exact for all columns.
+// accurate returns the text, in Hive's format, that lists the columns with accurate statistics. In Hive, these are the columns whose rows were all
+// written by Hive. winnow takes statistics from the files, so it lists all columns.
 func accurate(t *catalog.Table) string {
 	columns := make([]string, len(t.Columns))
 	for i, c := range t.Columns {

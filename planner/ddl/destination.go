@@ -16,20 +16,20 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Destination is the partition that gets the rows with certain values of the partition columns.
+// Destination is the partition into which rows with a given set of partition values are written.
 type Destination struct {
 	catalog.PartitionSpec
 	// Existing are the partitions that have these values already. There can be several, such as hour=6 and hour=06 of an int column.
 	Existing []catalog.PartitionSpec
 }
 
-// NewDestination returns the destination for values that no partition of t has.
+// NewDestination returns the Destination for partition values that do not match any existing partition of t.
 func NewDestination(t *catalog.Table, values []catalog.Value) Destination {
 	return Destination{PartitionSpec: catalog.PartitionSpec{Values: values, Location: t.PartitionLocation(values)}}
 }
 
-// Destinations returns the destination for each of wanted: the existing partition with equal values, regardless of its location, or else a new one in
-// its default folder. Values are compared in the types of their columns.
+// Destinations returns a Destination for each list of partition values in wanted. It is the existing partition with equal values, regardless of its
+// location, or else a new partition in its default folder. Values are compared in the types of their columns.
 func (e *Env) Destinations(ctx context.Context, t *catalog.Table, wanted [][]catalog.Value) ([]Destination, error) {
 	if len(wanted) == 0 {
 		return nil, nil
@@ -64,7 +64,8 @@ func (e *Env) Destinations(ctx context.Context, t *catalog.Table, wanted [][]cat
 	return out, nil
 }
 
-// projected returns wanted as p spells the values: 06 for 6, if the column has two digits. It warns about values that p does not generate.
+// projected returns the partition values in wanted, respelled as the partition projection p formats them, such as 06 for 6 in a two-digit column. It
+// warns about values that p does not generate.
 func (e *Env) projected(ctx context.Context, t *catalog.Table, p *projection.Projection, wanted [][]catalog.Value) ([][]catalog.Value, error) {
 	out := make([][]catalog.Value, len(wanted))
 	for i, values := range wanted {
@@ -107,7 +108,7 @@ func (e *Env) projected(ctx context.Context, t *catalog.Table, p *projection.Pro
 	return out, nil
 }
 
-// equal returns for each of wanted the partitions of t that have equal values.
+// equal returns, for each list of partition values in wanted, the existing partitions of t that have equal values.
 func (e *Env) equal(ctx context.Context, t *catalog.Table, wanted [][]catalog.Value) ([][]catalog.PartitionSpec, error) {
 	out := make([][]catalog.PartitionSpec, len(wanted))
 	typed := slices.ContainsFunc(t.Partition, func(c catalog.Column) bool { return !datatype.Equal(c.Type, datatype.String) })
@@ -161,8 +162,8 @@ func (e *Env) keysOf(ctx context.Context, t *catalog.Table, lists [][]catalog.Va
 	return keys, e.eachKey(ctx, t, rec, columns, func(row int, key []byte) { keys[row] = string(key) })
 }
 
-// eachKey calls f with a key for the first columns of each partition in rec. Equal values have equal keys; a string that is not a valid value of its
-// type equals only itself. The key is valid during the call.
+// eachKey calls f with a comparison key for each partition in rec. The parameter columns is the number of leading partition columns that the key covers.
+// Equal values have equal keys; a string that is not valid for its column's type equals only itself. The key is valid only during the call.
 func (e *Env) eachKey(ctx context.Context, t *catalog.Table, rec arrow.Record, columns int, f func(row int, key []byte)) error {
 	typed, err := optimize.TypedKeys(e.ctx(ctx), t, rec, columns)
 	if err != nil {

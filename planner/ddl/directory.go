@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Directory returns a table, which is in no catalog, for the files of INSERT OVERWRITE DIRECTORY.
+// Directory returns a table definition that describes the output files of INSERT OVERWRITE DIRECTORY. The table is not registered in any catalog.
 func (e *Env) Directory(d *ast.Directory, fields []logical.Field) (*catalog.Table, error) {
 	t := e.bare(strings.TrimSuffix(strings.TrimPrefix(d.Path, "file://"), "/"), fields)
 	if err := e.format(t, d.Format, d.Stored); err != nil {
@@ -45,8 +45,8 @@ func timeAsText(t arrow.DataType) arrow.DataType {
 	return t
 }
 
-// UnloadTable returns a table, which is in no catalog, for the files of UNLOAD. The options are format (textfile or json), field_delimiter,
-// compression, and partitioned_by = array['c', …].
+// UnloadTable returns a table definition that describes the output files of UNLOAD. The table is not registered in any catalog. The options are format
+// (json or a STORED AS format; textfile by default), field_delimiter, compression, and partitioned_by = array['c', …].
 func (e *Env) UnloadTable(st *ast.Unload, fields []logical.Field) (*catalog.Table, error) {
 	t := e.bare(strings.TrimSuffix(strings.TrimPrefix(st.Path, "file://"), "/"), fields)
 	stored := &ast.Stored{Pos: st.Pos, As: "textfile"}

@@ -231,7 +231,7 @@ func (e *Env) isRole(name string) bool {
 	return name == privileges.Public || name == privileges.Admin || e.snapshot().Roles[name] != nil
 }
 
-// changeRole returns a change that only administrators may make.
+// changeRole returns a catalog change that applies the function do to the named role. It returns an error unless the user is an administrator.
 func (e *Env) changeRole(name ast.Ident, do func(*catalog.Role) (*catalog.Role, error)) ([]catalog.Change, error) {
 	if !e.Bind.Rights.Admin() {
 		return nil, diag.At(name.Span(), diag.Denied, "only administrators can create and change roles")

@@ -56,7 +56,8 @@ const (
 // isParquet reports whether a class is one of the Parquet classes, under its current name or its name before Hive 0.13.
 func isParquet(class string) bool { return strings.Contains(strings.ToLower(class), "parquet") }
 
-// parquetClasses completes the classes of a table if one of them is Parquet's. row is its ROW FORMAT, and may be nil.
+// parquetClasses sets all three format classes of f to the Parquet classes if its SerDe or input format is Parquet. row is the table's ROW FORMAT clause
+// and may be nil.
 func parquetClasses(f *catalog.Format, row *ast.RowFormat) error {
 	if !isParquet(f.SerDe) && !isParquet(f.InputFormat) {
 		return nil

@@ -41,8 +41,8 @@ func (e *Env) AddPartitions(ctx context.Context, t *catalog.Table, a *ast.AddPar
 	return c, nil
 }
 
-// asRepaired returns the values of p, spelled as in its folder name if MSCK has registered that folder. This prevents hour=6 at the location hour=06
-// from reading the folder a second time.
+// asRepaired returns the partition values of p. If MSCK has already registered the folder of p, the values are spelled as in the folder name. This
+// prevents adding hour=6 at the location hour=06 from reading that folder twice.
 func (e *Env) asRepaired(ctx context.Context, t *catalog.Table, p catalog.PartitionSpec) ([]catalog.Value, error) {
 	name, below := strings.CutPrefix(catalog.Canonical(p.Location), catalog.Canonical(t.Location)+"/")
 	spelled := catalog.ParsePartitionName(name)
@@ -116,7 +116,8 @@ func (e *Env) Follow(ctx context.Context, c catalog.ReplaceTable, action ast.Alt
 	})
 }
 
-// redefineEach returns the changes that give each of parts its own definition, which is its current definition as modified by edit.
+// redefineEach returns the changes that give each partition in parts a partition-level definition. The new definition is the partition's current
+// definition, as modified by the function edit.
 func redefineEach(t *catalog.Table, parts []catalog.PartitionSpec, edit func(own *catalog.Table) error) (changes []catalog.Change, err error) {
 	for _, p := range parts {
 		own, err := p.Defined(t)
@@ -307,14 +308,14 @@ func (e *Env) One(ctx context.Context, t *catalog.Table, spec *ast.PartSpec) (ca
 
 func literalText(l *expr.Literal) string { return datatype.Text(l.Value, 0) }
 
-// Among returns the partitions in parts that match any of specs. They need not be registered.
+// Among returns the partitions in parts that match any of specs. The partitions need not be registered in the catalog.
 func (e *Env) Among(ctx context.Context, t *catalog.Table, parts []catalog.PartitionSpec, specs ...ast.PartSpec) ([]catalog.PartitionSpec, error) {
 	other := *e
 	other.Source = listed{e.Source, parts}
 	return other.Partitions(ctx, t, specs...)
 }
 
-// listed is a Source in which every table has the same partitions.
+// listed is a catalog.Source that returns the same fixed list of partitions for every table.
 type listed struct {
 	catalog.Source
 	parts []catalog.PartitionSpec

@@ -11,7 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// anchorTemplate makes a local location template of t absolute, as is done for LOCATION, if set reports that the current statement sets the template.
+// anchorTemplate makes the partition location template of t absolute if it is a local path, as is done for LOCATION. It does so only if the current
+// statement sets the template, which the function set reports.
 func (e *Env) anchorTemplate(t *catalog.Table, set func(key string) bool, at diag.Span) (err error) {
 	for key, template := range t.Props {
 		local := template != "" && !strings.HasPrefix(template, "${") && (!strings.Contains(template, "://") || strings.HasPrefix(template, "file:"))
@@ -24,8 +25,8 @@ func (e *Env) anchorTemplate(t *catalog.Table, set func(key string) bool, at dia
 	return nil
 }
 
-// WarnProjection warns if the projection of t generates values that do not fit their columns, and if t no longer finds its partitions as old did. old is
-// nil for a new table.
+// WarnProjection warns if the partition projection of t generates values that do not fit their columns. It also warns if t discovers its partitions
+// differently than its previous definition, old, did. old is nil for a new table.
 func (e *Env) WarnProjection(ctx context.Context, old, t *catalog.Table) error {
 	switch {
 	case old != nil && old.PathPartitioned() && !t.PathPartitioned():

@@ -44,9 +44,9 @@ func among(list []ast.Property) func(key string) bool {
 	}
 }
 
-// checkProperties checks the properties of t that the current statement sets, as reported by set. It returns an error for an invalid value or an unknown
-// winnow property, and warns about properties that have no effect. Existing values are not checked, so that a table with an invalid value can still be
-// altered.
+// checkProperties validates the properties of t that the current statement sets; the function set reports which those are. It returns an error for an
+// invalid value or an unknown winnow property, and warns about properties that have no effect. Existing values are not checked, so that a table with an
+// invalid value can still be altered.
 func (e *Env) checkProperties(t *catalog.Table, set func(key string) bool, at diag.Span) error {
 	for i, props := range []map[string]string{t.Format.Props, t.Props} {
 		for _, key := range slices.Sorted(maps.Keys(props)) {
@@ -132,7 +132,8 @@ func reads(t *catalog.Table, d *settings.Declaration, inSerDe bool) bool {
 	return slices.Contains(property.OfFiles, d) || serde.Heeds(t.Format.Reader(), d.Key)
 }
 
-// unheeded returns why a table property that t does not read has no effect, or "" if it only describes the table. d is its declaration, or nil.
+// unheeded explains why a property that t does not use has no effect. It returns "" if the property is purely descriptive and needs no warning. d is the
+// property's declaration, or nil.
 func unheeded(t *catalog.Table, d *settings.Declaration, key, value string) string {
 	if value == "" || strings.EqualFold(value, "false") {
 		return ""

@@ -98,7 +98,7 @@ func columnNames(cols []catalog.Column) string {
 	return " (" + strings.Join(names, ", ") + ")"
 }
 
-// ColumnDefinitions returns the columns as a statement in Hive's dialect declares them.
+// ColumnDefinitions returns the definition of each column in the syntax of Hive's CREATE TABLE.
 func ColumnDefinitions(cols []catalog.Column) []string {
 	out := make([]string, len(cols))
 	for i, c := range cols {

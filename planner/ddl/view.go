@@ -59,8 +59,8 @@ func (e *Env) CreateView(st *ast.CreateView) (catalog.Change, error) {
 	return catalog.CreateTable{Table: t, IfNotExists: st.IfNotExists, Replace: st.OrReplace}, nil
 }
 
-// viewQuery binds the query of a view, whose text ends at end. It replaces each * by the current columns, so that the view does not change
-// when a table gets another column.
+// viewQuery binds the query of a view. end is the offset in the statement at which the query's text ends. Each * in the stored text is replaced by the
+// current columns, so that the view does not change when a table gains a column.
 func (e *Env) viewQuery(q *ast.Query, text string, end int) (logical.Node, catalog.ViewDef, error) {
 	stars := map[diag.Span]string{}
 	env := *e.Bind
@@ -92,7 +92,7 @@ func (e *Env) viewQuery(q *ast.Query, text string, end int) (logical.Node, catal
 	return n, def, nil
 }
 
-// written returns the dialect of a view that is created with these settings; "" is Hive.
+// written returns the name of the dialect to store for a view that is created with these settings. It returns "" for Hive.
 func written(settings map[string]string) string {
 	if d := dialect.Of(settings); d.Name != dialect.Hive.Name {
 		return d.Name

@@ -1,6 +1,8 @@
-// Package decorrelate removes the columns of an enclosing query from the plan of a subquery, so that a join can take its place.
+// Package decorrelate removes references to the columns of an enclosing query from the plan of a subquery, so that the subquery can be replaced by a
+// join.
 //
-// Read Pull first. It moves conditions up where it can; PerValue handles all other subqueries, and Inline those of LATERAL that need no join.
+// Read Pull first. It moves correlated conditions up the plan where possible. PerValue handles all other subqueries, and Inline handles LATERAL
+// subqueries that need no join.
 package decorrelate
 
 import (
@@ -17,7 +19,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Subquery is a subquery without the columns of the enclosing query.
+// Subquery is a decorrelated subquery: a plan that no longer refers to the columns of the enclosing query, and the conditions for joining it.
 type Subquery struct {
 	Node  logical.Node
 	Width int // number of columns of the subquery itself; the columns that Conds need come after them
@@ -35,10 +37,10 @@ type Subquery struct {
 	Open bool
 }
 
-// Independent reports whether the subquery has the same rows for all rows of the queries around it.
+// Independent reports whether the subquery is uncorrelated, so that it returns the same rows for every row of the enclosing queries.
 func (s Subquery) Independent() bool { return len(s.Conds) == 0 && !s.Open }
 
-// Env holds the parts of the statement that the package needs.
+// Env holds the statement-level state that decorrelation needs.
 type Env struct {
 	NewID   func() uint32 // returns an ID for a new column
 	Session *funcs.Session
@@ -57,11 +59,11 @@ func (d *decorrelator) field(name string, t arrow.DataType) logical.Field {
 	return logical.Field{ID: d.env.NewID(), Name: name, T: t}
 }
 
-// Pull removes the conditions from n that read columns of an enclosing query. A filter gives up such conditions, and the nodes above keep
-// the columns that they need: a projection adds columns, an aggregate adds keys, a window adds partition columns. If a condition cannot be
-// moved, or if other parts of n read such columns, the result is that of PerValue.
+// Pull decorrelates n by pulling up the conditions that refer to columns of an enclosing query. Such conditions are removed from their filters, and the
+// nodes above are extended to pass on the columns that the conditions need: a projection gains columns, an aggregate gains keys, and a window gains
+// partition columns. If a condition cannot be moved, or if other parts of n refer to outer columns, Pull falls back to PerValue.
 //
-// outer returns the values that columns have in the enclosing query; it is nil if they are not known. See tied.
+// outer supplies the values that columns have in the enclosing query. It is nil if they are not known. See decorrelator.tied.
 func Pull(env Env, n logical.Node, outer OuterValues) (Subquery, error) {
 	s, err := (&decorrelator{env, outer}).pullUp(n)
 	stays := err != nil && (errors.Is(err, errStays) || diag.KindOf(err) == diag.Unsupported)
@@ -75,7 +77,7 @@ func Pull(env Env, n logical.Node, outer OuterValues) (Subquery, error) {
 	return s, nil
 }
 
-// free returns the first column of e that is not in fields, or nil.
+// free returns the first column that e references and that is not in fields, or nil if there is none.
 func free(e expr.Expr, fields []logical.Field) *expr.Column {
 	var found *expr.Column
 	expr.Walk(e, func(x expr.Expr) bool {
@@ -141,7 +143,7 @@ func (d *decorrelator) pullUp(n logical.Node) (Subquery, error) {
 	return d.pullNothing(n)
 }
 
-// pullNothing is pullUp for nodes above which a condition cannot be moved.
+// pullNothing implements pullUp for a node that conditions cannot be moved past. It returns errStays if an input has correlated conditions.
 func (d *decorrelator) pullNothing(n logical.Node) (Subquery, error) {
 	inputs := slices.Clone(n.Inputs())
 	for i, in := range inputs {

@@ -6,8 +6,8 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// Inline computes the subquery n directly from the rows of the enclosing query, if n only computes values, expands arrays and filters. The result
-// has the columns of rows and of n. ok is false if n does anything else. If keepsRows is set, n must have exactly one row.
+// Inline computes the subquery n directly on top of rows, the plan of the enclosing query, without a join. This is possible if n only computes values,
+// expands arrays and filters; otherwise ok is false. The result has the columns of both plans. If keepsRows is set, n must produce exactly one row.
 func Inline(n, rows logical.Node, keepsRows bool) (out logical.Node, ok bool) {
 	switch n := n.(type) {
 	case *logical.Values:
@@ -30,7 +30,7 @@ func Inline(n, rows logical.Node, keepsRows bool) (out logical.Node, ok bool) {
 	return nil, false
 }
 
-// passing returns n with fields of its input as additional columns.
+// passing returns a copy of the projection n that also passes through the given fields of its input.
 func passing(n *logical.Project, fields []logical.Field) *logical.Project {
 	c := *n
 	c.Exprs, c.Out = slices.Concat(n.Exprs, read(fields)), slices.Concat(n.Out, fields)

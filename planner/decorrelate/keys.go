@@ -13,7 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// equality splits a condition inner = outer or inner <=> outer. fields are the inner columns.
+// equality splits a condition of the form inner = outer or inner <=> outer into its operator and operands. fields are the subquery's own columns. ok is
+// false for other conditions.
 func equality(cond expr.Expr, fields []logical.Field) (op string, inner, outer expr.Expr, ok bool) {
 	c, isCall := cond.(*expr.Call)
 	if !isCall || c.Name != "=" && c.Name != "<=>" {
@@ -32,8 +33,8 @@ func equality(cond expr.Expr, fields []logical.Field) (op string, inner, outer e
 	return "", nil, nil, false
 }
 
-// KeyBy adds the inner sides of the equalities in conds to the keys of n, and returns the conditions over the keys. A condition that reads
-// only outer columns stays as it is.
+// KeyBy adds the subquery side of each equality in conds to the grouping keys of n. It returns the conditions rewritten to refer to those keys. A
+// condition that refers only to outer columns is unchanged.
 func KeyBy(env Env, n *logical.Aggregate, conds []expr.Expr, outer OuterValues) ([]expr.Expr, error) {
 	return (&decorrelator{env, outer}).keyBy(n, conds)
 }
@@ -67,12 +68,12 @@ func (d *decorrelator) keyBy(n *logical.Aggregate, conds []expr.Expr) ([]expr.Ex
 	return on, nil
 }
 
-// OuterValues returns a plan with the distinct values that columns have in the rows of the enclosing query, and its fields in the order of
-// columns. ok is false if these rows do not have all columns.
+// OuterValues returns a plan that produces the distinct values of the given columns in the enclosing query. The plan's fields are in the same order as
+// the columns. ok is false if the enclosing query does not provide all of them.
 type OuterValues func(columns []logical.Field) (values logical.Node, ok bool)
 
-// tied turns each condition that reads columns of n into equalities with columns of the enclosing query. If a condition is not an equality,
-// it joins n with the values of the outer columns first.
+// tied rewrites conds so that every condition on the columns of n is an equality with columns of the enclosing query. To eliminate any other condition,
+// it joins n with the distinct values of the outer columns that the condition uses, and returns equalities on those values instead.
 func (d *decorrelator) tied(n logical.Node, conds []expr.Expr) (logical.Node, []expr.Expr, error) {
 	fields := n.Fields()
 	var out, rest []expr.Expr
@@ -172,7 +173,7 @@ func (d *decorrelator) pullAggregate(n *logical.Aggregate) (Subquery, error) {
 	return res, nil
 }
 
-// passThrough adds the inner columns of conds to the keys of n.
+// passThrough adds the subquery columns that conds refer to as grouping keys of n. It returns conds rewritten to refer to those keys.
 func (d *decorrelator) passThrough(n *logical.Aggregate, conds []expr.Expr, fields []logical.Field) []expr.Expr {
 	var from, to []logical.Field
 	for _, c := range conds {
@@ -190,7 +191,8 @@ func (d *decorrelator) passThrough(n *logical.Aggregate, conds []expr.Expr, fiel
 	return logical.Renumber(conds, from, to)
 }
 
-// overNothing returns the value of an aggregate over no rows, or over the one row that its input has then.
+// overNothing returns the value of the aggregate call c for an outer row that matches nothing. If row is nil, c is evaluated over no rows. Otherwise it
+// is evaluated over that single row, which a nested aggregate produces even for empty input.
 func (d *decorrelator) overNothing(c logical.AggCall, row map[uint32]expr.Expr) (expr.Expr, error) {
 	f := funcs.FindAggregate(c.Name)
 	bound, err := f.Bind(expr.Args(c.Args))
@@ -233,7 +235,8 @@ func (d *decorrelator) feedRow(state funcs.State, c logical.AggCall, row map[uin
 	return state.Update([]uint32{0}, args)
 }
 
-// pullLimit turns LIMIT into a limit for each value of the inner sides of the conditions.
+// pullLimit implements pullUp for a LIMIT. If the input has correlated conditions, the limit is applied separately for each value of their subquery
+// sides.
 func (d *decorrelator) pullLimit(n *logical.Limit) (Subquery, error) {
 	input, order := n.Input, []logical.SortKey(nil)
 	if s, ok := input.(*logical.Sort); ok {
@@ -280,7 +283,7 @@ func (d *decorrelator) limitEach(input logical.Node, keys []expr.Expr, order []l
 	return &logical.Filter{Input: w, Conds: keep}, m.Err
 }
 
-// rankLimit returns n as a literal of the type of row_number, or nil if it is too large.
+// rankLimit returns n as a literal for comparison with row_number: an int if n fits, and otherwise a bigint.
 func rankLimit(n int64) expr.Expr {
 	if n <= math.MaxInt32 {
 		return expr.Int(int32(n))
@@ -288,7 +291,7 @@ func rankLimit(n int64) expr.Expr {
 	return expr.BigInt(n)
 }
 
-// innerSides returns the inner sides of conds, which are equalities.
+// innerSides returns the subquery-side operand of each equality in conds.
 func innerSides(conds []expr.Expr, fields []logical.Field) []expr.Expr {
 	var out []expr.Expr
 	for _, c := range conds {
