@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// OuterColumns returns the columns that the plan n reads and does not produce, each once.
+// OuterColumns returns the outer references of the plan n: the columns that it reads but does not produce. Each column is listed once.
 func OuterColumns(n logical.Node) []*expr.Column {
 	var found []*expr.Column
 	seen := map[logical.Node]bool{}

@@ -9,9 +9,10 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// PerValue computes the subquery n once for each distinct value of the columns that it reads of the enclosing query. These values become an input
-// of n, and every node above keeps them as further columns: as keys of aggregates and joins, and as partitions of windows and limits. The
-// conditions of the result compare them with the columns of the enclosing query.
+// PerValue decorrelates the subquery n by computing it once for each distinct combination of values of its outer columns, which are the columns that it
+// reads from the enclosing query. These values become an input of n, and every node above that input carries them as extra columns: as keys in
+// aggregates and joins, and as partition keys in windows and limits. The conditions of the returned Subquery compare the extra columns with the columns
+// of the enclosing query.
 func PerValue(env Env, n logical.Node, outer OuterValues) (Subquery, error) {
 	s := Subquery{Node: n, Width: len(n.Fields())}
 	p := &perValue{decorrelator: decorrelator{env: env}, shared: map[uint32]*logical.Shared{}}
@@ -57,7 +58,7 @@ type perValue struct {
 	shared map[uint32]*logical.Shared
 }
 
-// keyed is a plan whose rows carry, as keys, the outer values for which they were computed.
+// keyed is a plan with extra key columns, which hold the values of the enclosing query's columns for which each row was computed.
 type keyed struct {
 	logical.Node
 	keys []logical.Field // in the order of perValue.columns
@@ -76,7 +77,7 @@ func read(fields []logical.Field) []expr.Expr {
 	return out
 }
 
-// newKeys returns new fields for the outer values.
+// newKeys returns a new key field for each column that the subquery reads from the enclosing query.
 func (p *perValue) newKeys() []logical.Field {
 	keys := make([]logical.Field, len(p.columns))
 	for i, c := range p.columns {
@@ -85,13 +86,13 @@ func (p *perValue) newKeys() []logical.Field {
 	return keys
 }
 
-// all returns a plan with one row for each distinct outer value.
+// all returns a plan with one row for each distinct combination of values that the subquery reads from the enclosing query.
 func (p *perValue) all() keyed {
 	keys := p.newKeys()
 	return keyed{&logical.Shared{Input: p.values, ID: p.id, Out: keys}, keys}
 }
 
-// same returns the conditions that a and b have the same values.
+// same returns one condition for each field of a, which is true if the field equals the corresponding field of b. NULL equals NULL.
 func (p *perValue) same(a, b []logical.Field) []expr.Expr {
 	conds := make([]expr.Expr, len(a))
 	for i := range a {
@@ -110,7 +111,8 @@ func (p *perValue) over(n logical.Node, keys []logical.Field) logical.Node {
 	return withExprs(n, func(e expr.Expr) expr.Expr { return logical.Renumber([]expr.Expr{e}, p.columns, keys)[0] })
 }
 
-// node returns the rows of n for each value. They have the columns of n, in any order.
+// node rewrites n so that it produces its rows once for each distinct combination of values from the enclosing query. The result has the columns of n,
+// in any order.
 func (p *perValue) node(n logical.Node) (keyed, error) {
 	if v, ok := n.(*logical.Values); ok && (len(v.Rows) == 1 || p.depends(n)) {
 		return p.rows(v), nil
@@ -152,7 +154,7 @@ func (p *perValue) refuse(what, hint string) error {
 		WithHint("%s", hint)
 }
 
-// rows computes the rows of VALUES from the outer values.
+// rows rewrites the VALUES node n so that its rows are computed for each distinct combination of values from the enclosing query.
 func (p *perValue) rows(n *logical.Values) keyed {
 	keys := p.newKeys()
 	union := &logical.Union{Out: slices.Concat(n.Out, keys)}
@@ -171,7 +173,8 @@ func (p *perValue) rows(n *logical.Values) keyed {
 	return keyed{union, keys}
 }
 
-// aggregate adds the keys of its input to n. An aggregate without keys of its own has a row even for a value without rows.
+// aggregate adds inputKeys, the columns that hold the enclosing query's values, to the grouping keys of n. If n had no grouping keys, the result has a
+// row for every combination of these values, even for a combination without input rows.
 func (p *perValue) aggregate(n *logical.Aggregate, inputKeys []logical.Field) (keyed, error) {
 	if n.Always != nil {
 		return keyed{}, p.refuse("ROLLUP, CUBE or the grouping set ()", "compute the total in a query of its own, and add it with UNION ALL")
@@ -213,7 +216,8 @@ func (p *perValue) limit(n *logical.Limit) (keyed, error) {
 	return in, err
 }
 
-// join adds the outer values to only one side if that is sufficient. Otherwise both sides get them, and only rows with the same values match.
+// join rewrites the join n. It adds the enclosing query's values to only one side if that is sufficient. Otherwise it adds them to both sides, and only
+// rows with the same values match.
 func (p *perValue) join(n *logical.Join) (keyed, error) {
 	j := *n
 	onlyLeft := n.Kind.ByLeftRow() && !p.depends(n.Right)
@@ -250,7 +254,7 @@ func (p *perValue) join(n *logical.Join) (keyed, error) {
 	return keyed{passing(out, n.Fields()), out.Out}, p.m.Err
 }
 
-// set adds the keys as the last columns of a set operation.
+// set rewrites the set operation n and appends the enclosing query's values as its last columns.
 func (p *perValue) set(n logical.Node) (keyed, error) {
 	inputs := slices.Clone(n.Inputs())
 	for i, in := range inputs {

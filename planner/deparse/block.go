@@ -29,7 +29,7 @@ type block struct {
 	cols       map[uint32]value
 }
 
-// stage is the last clause of a block, in the order of their evaluation.
+// stage identifies the last clause that a block has so far. Stages are ordered as SQL evaluates the clauses.
 type stage int
 
 const (
@@ -53,13 +53,13 @@ func (p *printer) newBlock(from string) *block {
 	return &block{from: from, limit: -1, limitFirst: p.limitFirst, cols: map[uint32]value{}}
 }
 
-// source returns the text of the columns of b.
+// source returns the SQL text of column c of b.
 func (b *block) source(c *expr.Column) (string, error) {
 	v := b.cols[c.ID]
 	return v.text, v.err
 }
 
-// text returns b as a query with the columns of fields under these names.
+// text returns the SQL text of b as a query that selects fields and gives them the corresponding names.
 func (b *block) text(fields []logical.Field, names []string) (string, error) {
 	items := make([]string, len(fields))
 	texts := make([]string, len(fields))
@@ -136,7 +136,7 @@ func orderKey(key string, texts, names []string, count map[string]int) string {
 	return unmark(text, true) + order
 }
 
-// nested returns a block that reads b, whose columns are those of fields, as a subquery.
+// nested returns a new block that selects from b as a subquery. fields lists the columns of b.
 func (p *printer) nested(b *block, fields []logical.Field) (*block, error) {
 	table := p.name(p.alias(""))
 	out := p.newBlock("")
@@ -159,7 +159,7 @@ func (p *printer) nested(b *block, fields []logical.Field) (*block, error) {
 	return out, err
 }
 
-// upTo returns b if its last clause is at most s, or else a block that reads it as a subquery.
+// upTo returns b if b has no clause that is evaluated after stage s. Otherwise it returns a new block that selects from b as a subquery.
 func (p *printer) upTo(s stage, b *block, n logical.Node) (*block, error) {
 	if b.stage <= s {
 		return b, nil

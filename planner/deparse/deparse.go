@@ -79,7 +79,7 @@ func (p *printer) alias(want string) string {
 	return unique(strings.ToLower(want), p.names)
 }
 
-// columnName returns a name for a column of a subquery that is not in taken, and adds the name to taken.
+// columnName returns a name for f as a column of a subquery. It chooses a name that is not yet in taken, and adds it to taken.
 func (p *printer) columnName(f logical.Field, taken map[string]bool) string {
 	name := plain(f.Name)
 	if p.hiveQL {

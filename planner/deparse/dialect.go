@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// dialect describes the differences between engines. Most of them are in the table of functions; the Go functions choose a template where that depends
-// on more than the types of the arguments.
+// dialect describes how the SQL of one engine differs from that of the others. Most differences are in the engine's function table. The function-valued
+// fields choose an SQL template where the choice depends on more than the argument types.
 type dialect struct {
 	title     string           // the engine's display name
 	functions func() functions // by kind and name
@@ -49,7 +49,7 @@ type dialect struct {
 // virtualColumn is an engine's implicit column, which tables have in addition to their declared columns.
 type virtualColumn struct{ name, template string }
 
-// how describes how a function is written in an engine.
+// how describes how a function call is written in the SQL of a target engine, or why it cannot be.
 type how struct {
 	// text is a template, "same" or "cast". $1 is the first argument, $* are all, $2* are all from the second on, and $$ is a dollar sign. $type is the
 	// type of the result, $date1 and $time1 are the first argument as a date and a timestamp, $wide a decimal of 38 digits with its scale, and $zone the
@@ -70,8 +70,8 @@ type entry struct {
 	how
 }
 
-// readFunctions reads a table of functions. A line has the kind (scalar, aggregate, window or table), winnow's name, the types of the arguments, and how
-// the function is written, with tabs between them. The first line that matches a call is used.
+// readFunctions parses a function table. Each line has four tab-separated fields: the kind (scalar, aggregate, window or table), the function's name in
+// winnow, the argument types, and how the call is written in the target engine. The first line that matches a call is used.
 func readFunctions(text string) functions {
 	out := functions{}
 	for line := range strings.Lines(text) {
@@ -102,7 +102,7 @@ const others = "all others"
 // athenaOthers is like others, but for the functions of Athena's dialect.
 const athenaOthers = "athena:others"
 
-// find returns how a function is written for these arguments.
+// find returns the translation of a call of the function with the given kind, name and arguments.
 func (f functions) find(kind, name string, args []expr.Expr) how {
 	entries := f[kind+" "+name]
 	if entries == nil && strings.HasPrefix(name, "athena:") {
@@ -126,7 +126,7 @@ func (f functions) find(kind, name string, args []expr.Expr) how {
 	return how{refuse: "not supported for arguments of type " + strings.Join(types, ", ")}
 }
 
-// fits reports whether the arguments have the types of e. The last pattern can end with … and then fits all further arguments, or none.
+// fits reports whether args match the type patterns of e. If the last pattern ends with …, it matches zero or more remaining arguments.
 func (e entry) fits(args []expr.Expr) bool {
 	if e.types == nil {
 		return true

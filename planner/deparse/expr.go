@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// source returns the text of a column that an expression reads.
+// source is a function that returns the SQL text for a column reference in an expression.
 type source func(c *expr.Column) (string, error)
 
 // expr returns the text of e.
@@ -183,7 +183,7 @@ func (p *printer) cast(text string, from, to arrow.DataType, at diag.Span) (stri
 	return p.write(p.dialect.cast(from, to), use{name: expr.CastName, what: what, args: []string{text}, t: to, at: at})
 }
 
-// use is a call whose template is being expanded.
+// use describes the function call for which an SQL template is being expanded.
 type use struct {
 	name  string      // winnow's
 	what  string      // in messages; "": name
@@ -204,7 +204,7 @@ var writtenAs = map[string]string{
 	"athena:index": "a subscript", "athena:map_join": "map_concat or map_union",
 }
 
-// write fills in a template.
+// write expands the template of h for the call u and returns the SQL text.
 func (p *printer) write(h how, u use) (string, error) {
 	if u.what == "" {
 		u.what = cmp.Or(writtenAs[u.name], strings.TrimPrefix(u.name, "athena:"))
@@ -257,7 +257,8 @@ func (p *printer) write(h how, u use) (string, error) {
 	return b.String(), nil
 }
 
-// standsAlone reports whether an argument between these parts of a template needs no parentheses.
+// standsAlone reports whether an argument can be inserted into a template without parentheses. before and after are the template text on either side of
+// it.
 func standsAlone(before, after string) bool {
 	opens := before == "" || strings.HasSuffix(before, "(") || strings.HasSuffix(before, "[") || strings.HasSuffix(before, ", ") || strings.HasSuffix(before, "$distinct")
 	return opens && (after == "" && before == "" || strings.HasPrefix(after, ")") || strings.HasPrefix(after, "]") || strings.HasPrefix(after, ",") || strings.HasPrefix(after, " AS "))
@@ -316,7 +317,7 @@ func (p *printer) marker(template string, u use) (string, int, error) {
 	return u.args[k-1], 1 + n, nil
 }
 
-// number returns the number with which text begins, or 0, and how many digits it has.
+// number parses the decimal digits at the start of text and returns their value and count. Both are 0 if there are none.
 func number(text string) (value, digits int) {
 	for ; digits < len(text) && text[digits] >= '0' && text[digits] <= '9'; digits++ {
 		value = 10*value + int(text[digits]-'0')

@@ -39,7 +39,8 @@ func (p *printer) aggregate(n *logical.Aggregate) (*block, error) {
 	return p.orTotal(n, b, &out)
 }
 
-// groupInput returns the block whose rows n groups. Expressions of n can contain its columns.
+// groupInput returns the block for in, the input of the aggregate n. It wraps the block in a subquery where necessary, so that the SQL text of its
+// columns can be inlined in the expressions of n.
 func (p *printer) groupInput(n *logical.Aggregate, in logical.Node) (*block, error) {
 	b, err := p.node(in)
 	if err != nil {
@@ -58,7 +59,7 @@ func (p *printer) groupInput(n *logical.Aggregate, in logical.Node) (*block, err
 	return p.readable(b, in, es)
 }
 
-// calls adds the aggregates of n to out.
+// calls translates the aggregate function calls of n and adds them as columns to the block out.
 func (p *printer) calls(n *logical.Aggregate, in, out *block) error {
 	for _, c := range n.Calls {
 		u := use{name: c.Name, exprs: c.Args, t: c.Out.T, at: c.At, aggregate: true, distinct: c.Distinct && !ignoresDistinct(c.Name)}
@@ -161,7 +162,7 @@ func (p *printer) groupSets(n *logical.Aggregate, sets *logical.GroupingSets, b 
 	return p.orTotal(n, &in, &out)
 }
 
-// orTotal adds the group of the grouping set () to the groups of a table without rows.
+// orTotal extends the block groups with the total row of the grouping set () for the case that the input has no rows.
 func (p *printer) orTotal(n *logical.Aggregate, in, groups *block) (*block, error) {
 	total := *in
 	total.stage, total.cols, total.having = grouped, map[uint32]value{}, []string{"count(*) = 0"}
@@ -188,7 +189,7 @@ func (p *printer) orTotal(n *logical.Aggregate, in, groups *block) (*block, erro
 	return p.combined(parts, " UNION ALL ", fields, names), nil
 }
 
-// repeated writes the rows once for each grouping set.
+// repeated returns a block that repeats each input row of n once for each grouping set.
 func (p *printer) repeated(n *logical.GroupingSets) (*block, error) {
 	b, err := p.node(n.Input)
 	if err != nil {

@@ -76,7 +76,8 @@ func hiveColumn(t arrow.DataType) string {
 	return "$1"
 }
 
-// hiveAnswer rejects nested types that Hive does not write as valid JSON, namely those with non-string map keys.
+// hiveAnswer returns the template for a result column of type t. It returns "" for nested types that Hive does not write as valid JSON, namely those
+// with non-string map keys.
 func hiveAnswer(t arrow.DataType) string {
 	if m, ok := t.(*arrow.MapType); ok && !datatype.IsText(m.KeyType()) {
 		return ""
@@ -123,7 +124,8 @@ func hiveInterval(t arrow.DataType, text string) string {
 	return ""
 }
 
-// hiveNested writes an array, map or struct with values that give it its type: a cast to such a type is NULL in Hive.
+// hiveNested returns the literal for the array, map or struct at index i of a. The literal gets its type from the values in it, because a cast to a
+// nested type yields NULL in Hive.
 func hiveNested(a arrow.Array, i int) string {
 	var parts []string
 	call := ""

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 )
 
-// hiveCall chooses the templates that depend on constants.
+// hiveCall returns the Hive template for a call whose translation depends on constant arguments.
 func hiveCall(c *expr.Call) how {
 	switch why := unfit(c); {
 	case why != "":

@@ -68,7 +68,8 @@ func (p *printer) join(n *logical.Join) (*block, error) {
 	return &out, nil
 }
 
-// side returns b as a side of a join. preserved is set if the join never NULL-extends this side.
+// side prepares the block b for use as one side of a join, wrapping it in a subquery if necessary. preserved is set if the join never pads this side
+// with NULLs.
 func (p *printer) side(b *block, n logical.Node, preserved bool) (*block, error) {
 	simple := b.stage == sources
 	for _, v := range b.cols {
@@ -140,7 +141,7 @@ func (p *printer) matches(n *logical.Join, left, right *block) (*block, error) {
 	return &out, nil
 }
 
-// in returns the join as x IN (SELECT y …) if its only condition is x = y, or else "".
+// in returns the join n as the SQL predicate x IN (SELECT y …) if its only condition is x = y. Otherwise it returns "".
 func (p *printer) in(n *logical.Join, left, right *block) string {
 	if len(n.On) != 1 {
 		return ""
@@ -167,7 +168,8 @@ func (p *printer) in(n *logical.Join, left, right *block) string {
 	return enclosed(needle, atom) + " IN (" + text + ")"
 }
 
-// equated returns x and y of a condition x = y in which x reads only the left side of a join and y only the right, or nil.
+// equated returns the operands x and y if cond is x = y, where x reads only the left side of the join n and y only the right side. Otherwise it returns
+// nil.
 func equated(cond expr.Expr, n *logical.Join) []expr.Expr {
 	eq, ok := cond.(*expr.Call)
 	if !ok || eq.Name != "=" {

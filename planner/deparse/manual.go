@@ -49,7 +49,7 @@ func (t *Target) Manual() string {
 	return b.String() + "\n"
 }
 
-// casts returns the lines of a table of casts that change values or parse strings.
+// casts returns the rows of the manual's Markdown table that lists the casts that change values or parse strings.
 func (t *Target) casts() string {
 	kinds := []arrow.DataType{datatype.String, datatype.Bool, datatype.Int, datatype.BigInt, datatype.Double, datatype.Decimal(10, 2), datatype.Date, datatype.Timestamp}
 	var b strings.Builder
@@ -64,5 +64,5 @@ func (t *Target) casts() string {
 	return b.String()
 }
 
-// code returns text as code in a cell of a table.
+// code formats text as a Markdown code span for use in a table cell.
 func code(text string) string { return "`" + strings.ReplaceAll(text, "|", `\|`) + "`" }

@@ -112,7 +112,7 @@ func (p *printer) scan(n *logical.Scan) (*block, error) {
 	return b, err
 }
 
-// rows writes constant rows. A single one needs no FROM.
+// rows returns the block for the VALUES node n. A single row needs no FROM clause.
 func (p *printer) rows(n *logical.Values) (*block, error) {
 	if len(n.Rows) > 1 && len(n.Out) > 0 {
 		alias := p.name(p.alias("v"))
@@ -169,7 +169,7 @@ func (p *printer) values(rows [][]string, alias string, names ...string) string 
 	return "(" + strings.Join(texts, " UNION ALL ") + ") AS " + alias
 }
 
-// ones returns an item of FROM with n rows.
+// ones returns a FROM item that has n rows, each with the constant 1.
 func (p *printer) ones(n int) string {
 	return p.values(slices.Repeat([][]string{{"1"}}, n), p.name(p.alias("v")), "one")
 }
@@ -195,11 +195,11 @@ func (p *printer) filter(b *block, n *logical.Filter) (*block, error) {
 	return b, nil
 }
 
-// longText is the length in bytes from which an expression that is used twice is computed in a subquery.
+// longText is the length in bytes above which an expression that is used more than once is computed in a subquery instead of being repeated.
 const longText = 100
 
-// readable returns b, or a block that reads it as a subquery if the expressions cannot contain the text of its columns: a volatile one, or a long one
-// that they use more than once.
+// readable returns a block whose columns can be inlined as SQL text in the expressions es. That is b itself, unless es use a volatile column of b, or
+// use a column with a long text more than once. In those cases it returns a new block that selects from b as a subquery.
 func (p *printer) readable(b *block, n logical.Node, es []expr.Expr) (*block, error) {
 	uses := map[uint32]int{}
 	for _, e := range es {
@@ -252,7 +252,7 @@ func (p *printer) project(b *block, n *logical.Project) (*block, error) {
 	return &out, nil
 }
 
-// sharedQuery reads a subquery of WITH.
+// sharedQuery returns a block that selects from the shared subtree n, which is written as a WITH query.
 func (p *printer) sharedQuery(n *logical.Shared) (*block, error) {
 	fields := n.Input.Fields()
 	names := p.columnNames(fields)
@@ -341,7 +341,7 @@ func (p *printer) columnNames(fields []logical.Field) []string {
 	return names
 }
 
-// combined returns a block that reads queries with a set operation between them.
+// combined returns a block that selects from queries combined by the set operator word, such as UNION ALL.
 func (p *printer) combined(queries []string, word string, fields []logical.Field, names []string) *block {
 	alias := p.name(p.alias(""))
 	b := p.newBlock("(" + strings.Join(queries, word) + ") AS " + alias)

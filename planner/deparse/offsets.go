@@ -12,7 +12,7 @@ import (
 
 // This file writes the offsets of RANGE frames over dates and timestamps. Engines differ in whether they accept numbers or intervals.
 
-// trinoOffset writes an interval.
+// trinoOffset returns the offset of a RANGE window frame as a Trino interval.
 func trinoOffset(_ arrow.DataType, offset *expr.Literal) string {
 	if days, ok := expr.IntOf(offset); ok {
 		return trinoInterval(strconv.FormatInt(days, 10), "DAY")
@@ -20,7 +20,7 @@ func trinoOffset(_ arrow.DataType, offset *expr.Literal) string {
 	return trinoLiteral(offset.Value, 0)
 }
 
-// sparkOffset writes an interval, or a number of days if the key is a date.
+// sparkOffset returns the offset of a RANGE window frame for Spark: an interval, or a number of days if the sort key is a date.
 func sparkOffset(key arrow.DataType, offset *expr.Literal) string {
 	if key.ID() == arrow.DATE32 && !datatype.Equal(offset.Type(), datatype.YearMonth) {
 		return countedOffset(key, offset)
@@ -28,7 +28,8 @@ func sparkOffset(key arrow.DataType, offset *expr.Literal) string {
 	return sparkLiteral(offset.Value, 0)
 }
 
-// countedOffset writes an integer, as Hive needs it: the days between dates, or the seconds between timestamps.
+// countedOffset returns the offset of a RANGE window frame as an integer, which Hive requires. The unit is days if the sort key is a date, and seconds
+// if it is a timestamp.
 func countedOffset(key arrow.DataType, offset *expr.Literal) string {
 	n, ok := expr.IntOf(offset)
 	if nanos, interval := offset.Value.(*array.Decimal128); interval {

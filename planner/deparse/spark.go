@@ -97,7 +97,8 @@ func sparkColumn(t arrow.DataType) string {
 	return "$1"
 }
 
-// sparkAnswer sends arrays, maps and structs as JSON, because Spark's own rendering does not escape quotes inside strings.
+// sparkAnswer returns the template for a result column of type t. Arrays, maps and structs are converted to JSON, because Spark's own rendering does not
+// escape quotes inside strings.
 func sparkAnswer(t arrow.DataType) string {
 	if datatype.IsNested(t) {
 		return "to_json($1, map('timestampFormat', 'yyyy-MM-dd HH:mm:ss.SSSSSS'))"

@@ -11,7 +11,8 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 )
 
-// sparkDates are the functions that read a date from text, and sparkTimes those that read a time, in their first arguments.
+// sparkDates lists the functions that parse string arguments as dates, and sparkTimes those that parse them as timestamps. Each map value is the number
+// of leading arguments that are parsed.
 var (
 	sparkDates = map[string]int{
 		"year": 1, "month": 1, "quarter": 1, "day": 1, "weekofyear": 1, "dayofweek": 1, "day_of_week": 1, "year_of_week": 1, "dayofyear": 1,
@@ -39,7 +40,7 @@ func isInt(e expr.Expr) bool {
 	return constant || e.Type().ID() != arrow.INT64
 }
 
-// unfit returns why neither Spark nor Hive accepts the arguments of c, or "".
+// unfit returns the reason why the arguments of c prevent its translation for Spark and Hive, or "" if they do not.
 func unfit(c *expr.Call) string {
 	if (c.Name == "date_format" || c.Name == "from_unixtime") && len(c.Args) == 2 {
 		if l, ok := c.Args[1].(*expr.Literal); ok && !expr.IsNull(l) && !sparkPattern.MatchString(datatype.Text(l.Value, 0)) {
@@ -58,7 +59,7 @@ func unfit(c *expr.Call) string {
 	return ""
 }
 
-// mapOf returns the template of a call of map whose keys are constants, or the zero value.
+// mapOf returns the template for c, a call of the map function. It returns the zero value unless all keys are constants.
 func mapOf(c *expr.Call) how {
 	for i := 0; i < len(c.Args); i += 2 {
 		if !fits("constant", c.Args[i]) {
@@ -77,7 +78,8 @@ func fieldOf(c *expr.Call, name func(string) string) how {
 	return how{text: "$1." + strings.ReplaceAll(name(datatype.Text(l.Value, 0)), "$", "$$")}
 }
 
-// sparkCall chooses the templates that depend on precisions, constants and strings that are parsed as times.
+// sparkCall returns the Spark template for a call whose translation depends on decimal precisions, on constant arguments, or on strings that are parsed
+// as times.
 func sparkCall(c *expr.Call) how {
 	if why := unfit(c); why != "" {
 		return how{refuse: why}

@@ -38,7 +38,7 @@ func sparkCast(from, to arrow.DataType) how {
 	return how{refuse: "the engine would return different values"}
 }
 
-// sparkKeeps reports whether Spark's cast gives the same values.
+// sparkKeeps reports whether Spark's cast between the two types gives the same values as winnow's cast.
 func sparkKeeps(from, to arrow.DataType) bool {
 	switch to := to.(type) {
 	case *arrow.ListType:

@@ -51,7 +51,8 @@ func Athena() *Target {
 	return t
 }
 
-// athenaAnswer sends nested values as JSON: Athena's own text for them has neither quotes nor escapes.
+// athenaAnswer returns the template for a result column of type t. Nested values are converted to JSON, because Athena's own rendering has neither
+// quotes nor escapes.
 func athenaAnswer(t arrow.DataType) string {
 	if datatype.IsNested(t) {
 		return "json_format(CAST($1 AS json))"
@@ -93,7 +94,7 @@ func trinoTypeBy(t arrow.DataType, simple func(arrow.DataType) string) string {
 	return datatype.TrinoNameFunc(t, simple, trinoIdentifier)
 }
 
-// trinoSimpleType returns the type that holds all values of t, which is not nested.
+// trinoSimpleType returns the name of the Trino type that can hold all values of the non-nested type t.
 func trinoSimpleType(t arrow.DataType) string {
 	switch _, declared := datatype.Digits(t); {
 	case datatype.IsText(t):
@@ -121,7 +122,7 @@ func trinoColumn(t arrow.DataType) string {
 	return "$1"
 }
 
-// within fills a format with the names of types, or returns "" if a type has no name.
+// within is like fmt.Sprintf with type names as the arguments, but returns "" if any of the names is empty.
 func within(format string, names ...any) string {
 	for _, n := range names {
 		if n == "" {

@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 )
 
-// trinoCall chooses the templates of operators, which depend on precisions, and on whether a value can be NaN.
+// trinoCall returns the Trino template for an operator or call whose translation depends on precisions or on whether a value can be NaN.
 func trinoCall(c *expr.Call) how {
 	bits := map[arrow.Type]int{arrow.INT8: 8, arrow.INT16: 16, arrow.INT32: 32}[c.T.ID()] // of an integer that winnow wraps, and Trino does not
 	switch c.Name {
@@ -106,7 +106,8 @@ func trinoCall(c *expr.Call) how {
 	return how{}
 }
 
-// trinoWrapping returns the template of negative, abs or pmod for integers of up to 32 bits.
+// trinoWrapping returns the template for a call of negative, abs or pmod on integers of up to 32 bits. These wrap around on overflow in winnow, but not
+// in Trino.
 func trinoWrapping(c *expr.Call) string {
 	if c.Name == "pmod" {
 		return wrapped("CAST($1 AS bigint) % nullif($2, 0) + $2", c.T) + " % nullif($2, 0)"
@@ -139,7 +140,7 @@ func sameFormat(e expr.Expr) bool {
 	return ok && datatype.IsText(l.Type()) && !expr.IsNull(l) && joda.MatchString(datatype.Text(l.Value, 0))
 }
 
-// everySecond returns $2, $4 and so on: the values among n arguments that alternate between names and values.
+// everySecond returns the placeholder list "$2, $4, …" for n arguments. If the arguments alternate between names and values, it selects the values.
 func everySecond(n int) string {
 	var out []string
 	for i := 2; i <= n; i += 2 {
@@ -196,7 +197,7 @@ func bounds(e expr.Expr) (lo, hi float64) {
 	return lo, hi
 }
 
-// fitted is like bounds, but for the values after truncation.
+// fitted is like bounds, but applies to the values of e after they are truncated to the width of its type.
 func fitted(e expr.Expr) (lo, hi float64) {
 	lo, hi = bounds(e)
 	if most := math.Ldexp(1, e.Type().(arrow.FixedWidthDataType).BitWidth()-1); lo < -most || hi >= most {
@@ -205,7 +206,8 @@ func fitted(e expr.Expr) (lo, hi float64) {
 	return lo, hi
 }
 
-// mayBeNaN reports whether a floating value can be NaN, which is equal to itself and above all numbers in winnow, but neither in Trino.
+// mayBeNaN reports whether the floating-point expression e can be NaN. In winnow, NaN equals itself and is greater than all numbers; in Trino, neither
+// is true.
 func mayBeNaN(e expr.Expr) bool {
 	switch e := e.(type) {
 	case *expr.Literal:

@@ -157,7 +157,8 @@ func wrapped(text string, t arrow.DataType) string {
 	return "CAST(bitwise_right_shift_arithmetic(bitwise_left_shift(CAST(" + text + " AS bigint), " + shift + "), " + shift + ") AS " + trinoType(t) + ")"
 }
 
-// saturated converts a floating-point value to an integer as Java does: out-of-range values are clamped, and NaN becomes 0.
+// saturated returns a template that converts a floating-point value to the integer type t as Java does: out-of-range values are clamped, and NaN becomes
+// 0.
 func saturated(t arrow.DataType) string {
 	if t.ID() == arrow.INT64 {
 		return "CASE WHEN is_nan($1) THEN 0 WHEN $1 >= 9.223372036854775807E18 THEN 9223372036854775807 WHEN $1 <= -9.223372036854775808E18 THEN BIGINT '-9223372036854775808' ELSE CAST(truncate($1) AS bigint) END"

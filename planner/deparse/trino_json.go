@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 )
 
-// wordOf returns argument k of c, a constant that the parser generated from a clause.
+// wordOf returns the text of argument k of c. That argument is a constant that the parser generated from a clause of an SQL/JSON function.
 func wordOf(c *expr.Call, k int) string {
 	if l, ok := c.Args[k].(*expr.Literal); ok {
 		return datatype.Text(l.Value, 0)

@@ -68,7 +68,7 @@ func athena(x *table) (string, error) {
 	}), nil
 }
 
-// takeAll removes the properties with the keys, and returns them as they are written in a definition.
+// takeAll removes the table properties with the given keys from x and returns them formatted for a CREATE TABLE statement.
 func (x *table) takeAll(keys []string) []string {
 	var out []string
 	for _, key := range slices.Sorted(maps.Keys(x.props)) {

@@ -11,7 +11,8 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// duckDB writes a view over the files. Values that do not fit their column are NULL in DuckDB too, because the view reads strings and then casts them.
+// duckDB writes a DuckDB view over the files of the table. The view reads strings and then casts them, so a value that does not fit its column's type is
+// NULL in DuckDB, as it is in winnow.
 func duckDB(x *table) (string, error) {
 	if len(x.elsewhere) > 0 {
 		return "", x.refuse("partition %s is stored in %s, not in its default location", x.PartitionName(x.elsewhere[0].Values), x.elsewhere[0].Location)
@@ -66,7 +67,8 @@ func duckDB(x *table) (string, error) {
 		columns, read, ast.StandardText(files), strings.Join(options, ", ")), nil
 }
 
-// unescaped is like cast, but for a table whose strings have an escape character before line breaks and before the escape character itself.
+// unescaped is like cast, but also decodes escape sequences in string columns. It is for tables whose files escape line breaks and the escape character
+// itself. mark is the escape character.
 func unescaped(c catalog.Column, mark string) string {
 	if !datatype.IsText(c.Type) {
 		return cast(c)

@@ -23,7 +23,8 @@ var engines = map[string]func(*table) (string, error){"athena": athena, "duckdb"
 // Engines returns the names of the engines in order.
 func Engines() []string { return slices.Sorted(maps.Keys(engines)) }
 
-// Table returns the statements that let engine, one of Engines, read the files of t. parts are its partitions.
+// Table returns the DDL statements that let another engine read the files of t. engine is one of the names that Engines returns, and parts are the
+// partitions of t.
 func Table(t *catalog.Table, parts []catalog.PartitionSpec, engine string) (string, error) {
 	write := engines[engine]
 	if write == nil {
@@ -153,7 +154,7 @@ func (x *table) refuse(format string, args ...any) error {
 	return err
 }
 
-// take returns a property, or def, and removes it.
+// take removes the property key from x and returns its value, or def if it is missing or empty.
 func (x *table) take(key, def string) string {
 	value, ok := x.props[key]
 	delete(x.props, key)

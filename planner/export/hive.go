@@ -29,7 +29,8 @@ func hive(x *table) (string, error) {
 	return x.hiveTable(class, props, x.takeAll([]string{"skip.header.line.count", "skip.footer.line.count"}), hadoopLocation), nil
 }
 
-// hiveClass returns the SerDe of Hive that reads the table, or "", and the properties that this SerDe honours.
+// hiveClass returns the name of the Hive SerDe class that reads the table, and the properties that this SerDe honours. class is "" if Hive has no such
+// SerDe.
 func (x *table) hiveClass() (class string, known []string) {
 	switch x.format {
 	case "delimited":
@@ -76,7 +77,7 @@ func (x *table) hiveTable(class string, props, ofTable []string, place func(stri
 	return b.String()
 }
 
-// hiveKeys lists the properties that Hive 2's classes, which Spark bundles, spell differently from x.props.
+// hiveKeys maps property names as x.props spells them to the spelling that Hive 2's classes expect, where the two differ. Spark bundles those classes.
 var hiveKeys = map[string]string{
 	"separatorchar": "separatorChar", "quotechar": "quoteChar", "escapechar": "escapeChar", "collection.delim": "colelction.delim",
 	"input.grokcustompatterns": "input.grokCustomPatterns",

@@ -20,7 +20,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Winnow is the name of the engine for which Dump writes.
+// Winnow is the engine name that stands for winnow itself, the target of the scripts that Dump writes.
 const Winnow = "winnow"
 
 // Warehouse is the input of Dump.
@@ -43,8 +43,8 @@ type Script struct {
 	LeftOut  []error // the objects that cannot be recreated
 }
 
-// Dump returns the statements for the tables and views in only, and their databases. If only is nil it dumps everything, including functions, roles,
-// grants, quotas and scheduled queries. The script does not depend on the folder of the warehouse.
+// Dump returns a script that recreates the tables and views listed in the argument only, together with their databases. If that argument is nil, it
+// dumps everything, including functions, roles, grants, quotas and scheduled queries. The script does not depend on the folder of the warehouse.
 func Dump(w Warehouse, only []*catalog.Table) (Script, error) {
 	d := &dump{Warehouse: w, database: catalog.DefaultDatabase, dialect: dialect.Hive.Name}
 	d.add("SET %s=%s", settings.Dialect.Key, d.dialect)
@@ -189,7 +189,8 @@ func (d *dump) functions(db *catalog.Database) {
 	}
 }
 
-// sourceOf returns the parts of CREATE FUNCTION from which the body of a macro was made. language is "" for any other body.
+// sourceOf recovers the language, return type and code of a CREATE FUNCTION statement from the macro body that was generated for it. language is "" if
+// body was not generated in this way.
 func sourceOf(body string) (language, returns, code string) {
 	if rest, ok := strings.CutPrefix(body, "cast(("); ok {
 		if end := strings.LastIndex(rest, ") as "); end >= 0 {
@@ -207,7 +208,7 @@ func sourceOf(body string) (language, returns, code string) {
 	return "", "", ""
 }
 
-// view adds a view in its own dialect, and in the database that the names in its query refer to.
+// view adds the CREATE VIEW statement for v. It first switches to the view's dialect and to the database in which the names in its query are resolved.
 func (d *dump) view(v *catalog.Table) {
 	d.use(d.existing(cmp.Or(strings.ToLower(v.View.Database), v.Database)), v.View.Dialect)
 	l := d.layout()
@@ -223,7 +224,7 @@ func (d *dump) view(v *catalog.Table) {
 		l.Properties(" TBLPROPERTIES", v.Props), v.View.Text)
 }
 
-// existing returns database, or the default one if it has been dropped: in that case no valid query refers to it.
+// existing returns database, or the default database if database has been dropped. This is safe because no valid query refers to a dropped database.
 func (d *dump) existing(database string) string {
 	if d.Snapshot.Database(database) == nil {
 		return catalog.DefaultDatabase
@@ -231,7 +232,7 @@ func (d *dump) existing(database string) string {
 	return database
 }
 
-// layout returns the layout of a statement with a query, whose quotes are those of the current dialect.
+// layout returns the layout for a statement that contains a query. It quotes as the script's current dialect does.
 func (d *dump) layout() ast.Layout {
 	l := dumpLayout
 	l.Standard = d.dialect != dialect.Hive.Name

@@ -56,7 +56,7 @@ func (d *dump) privileges(databases []*catalog.Database, tables []*catalog.Table
 	}
 }
 
-// grants adds the grants of an object, each once, however many users have granted it.
+// grants adds the GRANT statements for an object. A privilege that several users have granted to the same grantee is written only once.
 func (d *dump) grants(object string, grants []catalog.Grant) {
 	options := map[string]bool{}
 	for _, g := range grants {

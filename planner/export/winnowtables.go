@@ -86,7 +86,8 @@ func (d *dump) partitions(t *catalog.Table, parts []catalog.PartitionSpec, newFo
 	return nil
 }
 
-// normal returns values as ADD PARTITION stores them. MSCK keeps the spelling of the folder instead, such as 06 in an int column.
+// normal returns partition values in the normalized form that ADD PARTITION stores. Values registered by MSCK can differ, because MSCK keeps the
+// spelling of the folder name, such as 06 in an int column.
 func normal(t *catalog.Table, values []catalog.Value) (out []catalog.Value, err error) {
 	env := &ddl.Env{Bind: &bind.Env{Snapshot: catalog.Empty(""), Session: &funcs.Session{}}}
 	out = slices.Clone(values)

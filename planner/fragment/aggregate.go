@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// aggregate runs in one step if rows with equal keys are in the same task. Otherwise each task aggregates its rows, and the partial states
-// are merged after an exchange. DISTINCT needs the exchange before the aggregation.
+// aggregate plans the aggregation n. It runs in one phase if rows with equal keys are already in the same task. Otherwise each task aggregates its own
+// rows, and the partial states are merged after an exchange. With DISTINCT, the exchange must precede the aggregation.
 func (c *cutter) aggregate(n *logical.Aggregate) (*stageBuilder, error) {
 	if sets, ok := n.Input.(*logical.GroupingSets); ok && sets.Merged {
 		return c.rollup(n, sets)
@@ -61,7 +61,7 @@ func (c *cutter) complete(n *logical.Aggregate, in *stageBuilder, keys []*winnow
 	return p, c.always(n, in, agg)
 }
 
-// always sets the group of agg that exists even without rows. agg is the operator of n.
+// always copies n.Always to agg, the operator message for n. n.Always holds the keys of the group that is output even if there are no input rows.
 func (c *cutter) always(n *logical.Aggregate, in *stageBuilder, agg *winnowpb.Aggregate) (err error) {
 	if agg.Always, err = toProtos(n.Always, nil); err == nil && in.distribution != single {
 		agg.Partitions = uint32(c.cfg.Partitions)
@@ -77,7 +77,7 @@ func (c *cutter) twoPhase(n *logical.Aggregate, in *stageBuilder, keys []*winnow
 	return c.final(n, p, final)
 }
 
-// rollup is twoPhase for an aggregate over grouping sets. Each task groups its rows by all keys and computes the sets from these groups.
+// rollup is like twoPhase, but for an aggregate over grouping sets. Each task groups its rows by all keys and computes the sets from these groups.
 func (c *cutter) rollup(n *logical.Aggregate, sets *logical.GroupingSets) (*stageBuilder, error) {
 	in, err := c.cut(sets.Input)
 	if err != nil {
@@ -126,7 +126,8 @@ func (c *cutter) rollup(n *logical.Aggregate, sets *logical.GroupingSets) (*stag
 	return c.final(n, p, final)
 }
 
-// partial adds the first phase of n to the stage in. It also returns the operator that merges its output.
+// partial adds the first phase of the aggregation n to the input stage. It returns the extended stage and the final-phase operator, which merges the
+// partial states.
 func (c *cutter) partial(n *logical.Aggregate, in *stageBuilder, keys []*winnowpb.Expr) (*stageBuilder, *winnowpb.Aggregate, error) {
 	partial := &winnowpb.Aggregate{Phase: winnowpb.Aggregate_PARTIAL, Keys: keys}
 	final := &winnowpb.Aggregate{Phase: winnowpb.Aggregate_FINAL}

@@ -21,7 +21,8 @@ type Config struct {
 // MaxNodes is the maximum number of operators in a plan.
 const MaxNodes = 20_000
 
-// Cut returns the stages of a plan. A stage comes after those that it reads; the last one returns the result. Scans must be pruned.
+// Cut splits a logical plan into stages. Each stage is listed after the stages that it reads, and the last stage returns the result. The scans in plan
+// must already be pruned.
 func Cut(plan logical.Node, cfg Config) (*winnowpb.Plan, error) {
 	c := &cutter{cfg: cfg, plan: &winnowpb.Plan{}, shared: map[uint32]*stageBuilder{}}
 	p, err := c.cut(plan)
@@ -62,7 +63,7 @@ type cutter struct {
 	shared map[uint32]*stageBuilder // finished stages of Shared nodes, each with the exchange that reads it
 }
 
-// node returns the message of an operator with the given inputs and output columns.
+// node returns a new protobuf message for an operator with the given inputs and output columns.
 func (c *cutter) node(fields []logical.Field, inputs ...*winnowpb.Node) *winnowpb.Node {
 	c.nodes++
 	return &winnowpb.Node{Id: c.nodes, Schema: schema(fields), Inputs: inputs}
@@ -103,7 +104,7 @@ func (c *cutter) gather(p *stageBuilder, merge []*winnowpb.SortKey) *stageBuilde
 	return c.exchange(p, &winnowpb.Output{Kind: winnowpb.Output_GATHER}, merge, single)
 }
 
-// hash sends rows with equal keys to the same task, unless they are there already.
+// hash repartitions p so that rows with equal keys are in the same task. It does nothing if p is already partitioned in this way.
 func (c *cutter) hash(p *stageBuilder, keys []*winnowpb.Expr) *stageBuilder {
 	if p.distribution != single && p.satisfies(keys) {
 		return p
@@ -121,7 +122,8 @@ func (c *cutter) repartition(p *stageBuilder, keys []*winnowpb.Expr) *stageBuild
 	return out
 }
 
-// on adds an operator to the stage p. fields are its output columns. The partitioning keeps those columns of p that are among them.
+// on adds an operator with the output columns fields on top of the stage p. It returns the extended stage and the operator's message. The stage's
+// partitioning retains only the columns that are in fields.
 func (c *cutter) on(p *stageBuilder, fields []logical.Field) (*stageBuilder, *winnowpb.Node) {
 	n := c.node(fields, p.root)
 	out := *p
@@ -175,7 +177,8 @@ func (c *cutter) cut(n logical.Node) (*stageBuilder, error) {
 	return nil, diag.Errorf(diag.Internal, "no operator for %T", n)
 }
 
-// toProto returns the message of e, in which a column is its index in fields. A column that is not in fields is a planner bug.
+// toProto converts e to a protobuf message, in which each column is identified by its index in fields. A column that is not in fields indicates a
+// planner bug.
 func toProto(e expr.Expr, fields []logical.Field) (*winnowpb.Expr, error) {
 	var missing *expr.Column
 	placed := expr.Rewrite(e, func(e expr.Expr) expr.Expr {

@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// join chooses how to run a join. If it is allowed and chosen, the right side is broadcast. Otherwise rows of both sides with equal keys
-// are sent to the same task, or all rows to one task if there are no keys.
+// join plans the join n. The right side is broadcast if a broadcast is allowed and has been chosen. Otherwise rows of both sides with equal keys are
+// sent to the same task, or all rows to one task if there are no keys.
 func (c *cutter) join(n *logical.Join) (*stageBuilder, error) {
 	left, err := c.cut(n.Left)
 	if err != nil {
@@ -59,7 +59,8 @@ func keptColumns(n *logical.Join) (indexes []uint32) {
 	return indexes
 }
 
-// needsWholeRight reports whether each row needs the whole right side: a single NULL on the right side affects the result for all rows.
+// needsWholeRight reports whether each left row of the join n must see the whole right side. This is the case if a single NULL on the right side affects
+// the result for all rows.
 func needsWholeRight(n *logical.Join) bool {
 	return n.Kind == logical.NullAwareAnti || n.Kind == logical.Mark && !n.Exists
 }

@@ -8,9 +8,11 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// partitioning describes which rows are in the same task. It has one set of column IDs per partition key: a key of the last exchange, or a column by
-// which a scan groups its partitions. The columns of a set have equal values in every row. A nil partitioning is unknown. An operator that must see all
-// rows with equal values in these columns in one task needs no exchange.
+// partitioning describes which rows of a stage are known to be in the same task. It has one set of column IDs per partition key. A partition key is a
+// key of the last exchange, or a column by which a scan groups its partitions. The columns of a set have equal values in every row. A nil value means
+// that the partitioning is unknown.
+//
+// An operator needs no exchange if it only requires rows with equal values in these columns to be in one task.
 type partitioning [][]uint32
 
 // columnID returns the ID of e if it is a column. ok is false for other expressions.
@@ -35,8 +37,8 @@ func byColumns(keys []*winnowpb.Expr, fields []logical.Field) partitioning {
 	return by
 }
 
-// keyIndexes returns, for each set of by, the index in keys of one of its columns. ok is false if a set has none: rows with equal keys can then
-// be in different tasks.
+// keyIndexes returns, for each column set of the partitioning, the index of a key that is a column of that set. ok is false if some set contains none of
+// the keys; rows with equal keys can then be in different tasks.
 func (by partitioning) keyIndexes(keys []*winnowpb.Expr, fields []logical.Field) (indexes []int, ok bool) {
 	for _, set := range by {
 		at := slices.IndexFunc(keys, func(k *winnowpb.Expr) bool {
@@ -68,7 +70,7 @@ func (by partitioning) renamed(exprs []expr.Expr, out []logical.Field) partition
 	return named.known()
 }
 
-// in returns by with only those columns that are in fields.
+// in returns the partitioning restricted to the columns that are in fields.
 func (by partitioning) in(fields []logical.Field) partitioning {
 	left := make(partitioning, len(by))
 	for k, set := range by {
@@ -81,7 +83,7 @@ func (by partitioning) in(fields []logical.Field) partitioning {
 	return left.known()
 }
 
-// known returns by, or nil if one of its sets is empty.
+// known returns the partitioning unchanged, or nil (unknown) if one of its column sets is empty.
 func (by partitioning) known() partitioning {
 	if len(by) == 0 || slices.ContainsFunc(by, func(set []uint32) bool { return len(set) == 0 }) {
 		return nil
@@ -115,7 +117,7 @@ func (p *stageBuilder) satisfies(keys []*winnowpb.Expr) bool {
 	return p.distribution == single || ok
 }
 
-// hashKeys returns the indexes of those keys that decide the hash partition of a row of p. ok is false if the keys do not decide it.
+// hashKeys returns the indexes of the keys by whose hash the rows of p are partitioned. ok is false if p is not hash-partitioned by a subset of keys.
 func (p *stageBuilder) hashKeys(keys []*winnowpb.Expr) (indexes []int, ok bool) {
 	if p.distribution != hashed {
 		return nil, false

@@ -148,7 +148,8 @@ func (c *cutter) limit(n *logical.Limit) (*stageBuilder, error) {
 	return p, nil
 }
 
-// union reads all scans in one stage, side by side. Other inputs are gathered first.
+// union plans the union n. If all inputs have the same distribution, as scans do, they run side by side in one stage. Otherwise the inputs are first
+// gathered into one task.
 func (c *cutter) union(n *logical.Union) (*stageBuilder, error) {
 	stages := make([]*stageBuilder, len(n.In))
 	same := true
@@ -209,7 +210,8 @@ func (c *cutter) copartition(left, right *stageBuilder, lkeys, rkeys []*winnowpb
 	return c.repartition(left, lkeys), c.repartition(right, rkeys)
 }
 
-// repartitionLike sends the rows of p to the tasks of another stage whose rows are partitioned by the hash of the keys at indexes.
+// repartitionLike partitions the rows of p in the same way as another stage, so that matching rows end up in the same task. indexes selects the keys by
+// whose hash the other stage is partitioned.
 func (c *cutter) repartitionLike(p *stageBuilder, keys []*winnowpb.Expr, indexes []int) *stageBuilder {
 	by := make([]*winnowpb.Expr, len(indexes))
 	same := p.distribution == hashed && len(p.partitioning) == len(indexes)
@@ -308,8 +310,8 @@ func (c *cutter) sample(in *stageBuilder, s *logical.Sample) (*stageBuilder, err
 	return p, nil
 }
 
-// sharedNode runs a shared subtree as one stage. Each use reads its output by an exchange, with column IDs of its own. If several tasks produce the
-// rows, their batches are distributed, so that several tasks can read them.
+// sharedNode plans a shared subtree as one stage. Each use of the subtree reads the stage's output through an exchange, under its own column IDs. If
+// several tasks produce the rows, the batches are spread over several partitions, so that several tasks can read them.
 func (c *cutter) sharedNode(n *logical.Shared) (*stageBuilder, error) {
 	made := c.shared[n.ID]
 	if made == nil {

@@ -54,7 +54,8 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 	return p, nil
 }
 
-// checkedTime returns the time column that the scan reads, declared or proposed, or nil.
+// checkedTime returns the table's declared time column, or else the time column that pruning has proposed. It returns nil if there is neither, or if the
+// scan does not read the column.
 func checkedTime(n *logical.Scan) *timecolumn.Column {
 	if n.Pruned == nil {
 		return nil
@@ -125,7 +126,8 @@ func (c *cutter) handlerScan(n *logical.Scan) (*stageBuilder, error) {
 	return p, nil
 }
 
-// write keeps the distribution of its input: each task writes files of its own. A handler has one writer.
+// write plans the write n. It keeps the distribution of its input, so each task writes its own files. A table with a storage handler is written by a
+// single task.
 func (c *cutter) write(n *logical.Write) (*stageBuilder, error) {
 	in, err := c.cut(n.Input)
 	if err != nil {
@@ -152,7 +154,8 @@ func (c *cutter) write(n *logical.Write) (*stageBuilder, error) {
 	return p, nil
 }
 
-// handlerProperties returns the properties with the location and the columns, in Hive's form: names separated by commas, types by colons.
+// handlerProperties returns the properties of t for its storage handler, with the location and the columns added. The columns are in Hive's form: names
+// separated by commas, types by colons.
 func handlerProperties(t *catalog.Table) map[string]string {
 	out := t.Properties()
 	out["location"] = t.Location

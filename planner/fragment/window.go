@@ -6,8 +6,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// window sends the rows of a partition to the same task. conds filter its output: if only the first rows of each partition can
-// meet them, tasks drop the others before the exchange, and the window does not sort them.
+// window plans the window n, sending the rows of each window partition to the same task. conds are the filter conditions on its output. If only the
+// first rows of each partition can satisfy them, tasks drop the remaining rows before the exchange, so the window does not have to sort those rows.
 func (c *cutter) window(n *logical.Window, conds []expr.Expr) (*stageBuilder, error) {
 	in, err := c.cut(n.Input)
 	if err != nil {
@@ -54,8 +54,8 @@ var rankings = map[string]winnowpb.Window_Ranking{
 	"row_number": winnowpb.Window_ROW_NUMBER, "rank": winnowpb.Window_RANK, "dense_rank": winnowpb.Window_DENSE_RANK,
 }
 
-// firstRows returns the highest number that a row of n can have if it satisfies conds, and the ranking function that numbers the rows. The number is 0
-// if it is not known. It is known if n computes only rankings and a condition compares one of them with a constant.
+// firstRows returns the highest rank that a row of the window n can have if it satisfies conds, and the ranking function that computes this rank. The
+// rank is known only if n computes nothing but ranking functions and a condition compares one of them with a constant. Otherwise it is 0.
 func firstRows(n *logical.Window, conds []expr.Expr) (first int64, by winnowpb.Window_Ranking) {
 	for _, call := range n.Calls {
 		ranking, ok := rankings[call.Name]

@@ -12,7 +12,8 @@ import (
 // layout is the layout of the generated CREATE TABLE statement. Its columns are written one by one, because each can have a note.
 var layout = ast.Layout{Open: "(", Separator: ", ", Close: ")", Equals: " = "}
 
-// DDL returns the CREATE TABLE statement of g. With notes, comments say how certain each column is, and which lines do not fit.
+// DDL returns the CREATE TABLE statement for g. If notes is set, SQL comments in it say how certain the type of each column is, and which sampled lines
+// do not fit.
 func (g *Guess) DDL(name, location string, notes bool) string {
 	var b strings.Builder
 	if notes {

@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// directives reads logs that name their columns in lines such as #Fields: date time c-ip, as W3C's extended format and Zeek's do. The table has
-// the fields of all such lines.
+// directives infers a table for logs that name their columns in directive lines such as "#Fields: date time c-ip", as the W3C extended format and Zeek
+// do. The table has a column for every field that any of these lines names.
 func directives(s Sample) *Guess {
 	var names []string
 	var places []int // of the fields that the last directive names
@@ -62,8 +62,8 @@ func directives(s Sample) *Guess {
 	return g
 }
 
-// AsSample returns records that a scan of g's table has read, as a part of a sample. If the scan has reordered their fields to match the columns, they
-// are preceded by a directive that states this order.
+// AsSample converts records that a scan of g's table has read into text that can be added to a Sample. If the scan has reordered the fields to match the
+// columns, AsSample prepends a #Fields directive that states this order.
 func (g *Guess) AsSample(records []byte) []byte {
 	i := slices.IndexFunc(g.Props, func(p Prop) bool { return p.Key == property.LogFields.Key })
 	if i < 0 {

@@ -13,7 +13,8 @@ import (
 
 // This file reads the sample of a log as the scan of its table will.
 
-// entriesOf splits text into the records that begin with the pattern start, or into lines if it is empty. It leaves out empty records.
+// entriesOf splits text into log entries, each of which begins with a match of the pattern start. If start is empty, it splits text into lines. Empty
+// entries are omitted.
 func entriesOf(text []byte, start string) []line {
 	if start == "" {
 		return linesOf(text)
@@ -59,7 +60,7 @@ func matches(s *javaregex.Searcher, text string) bool {
 	return err == nil && m != nil
 }
 
-// groupsOf returns the values of each group of re in entries, and the entries that it does not match.
+// groupsOf matches re against each entry. It returns the captured values, listed by capture group, and the entries that do not match.
 func groupsOf(re *javaregex.Regexp, entries []line) (groups [][]cell, others []line) {
 	groups = make([][]cell, re.NumGroups())
 	s := re.Searcher()
@@ -81,7 +82,7 @@ func groupsOf(re *javaregex.Regexp, entries []line) (groups [][]cell, others []l
 	return groups, others
 }
 
-// unindented returns the lines that can begin an entry.
+// unindented returns the lines that are not indented. Only these can begin a log entry.
 func unindented(lines []line) []line {
 	return slices.DeleteFunc(slices.Clone(lines), func(l line) bool { return l.text[0] == '\t' || strings.HasPrefix(l.text, "  ") })
 }

@@ -10,7 +10,7 @@ import (
 
 // This file splits the beginning of a log line into elements.
 
-// The kinds of elements.
+// The kinds of elements that can appear at the start of a log line, before the message.
 const (
 	timeKind     = 't'
 	levelKind    = 'l'
@@ -25,14 +25,14 @@ const (
 const levels = `INFO|DEBUG|WARN|WARNING|ERROR|TRACE|FATAL|FINE|FINER|FINEST|CONFIG|VERBOSE|INFORMATION|NOTICE|ERR|SEVERE|CRITICAL|CRIT|ALERT|EMERG|` +
 	`EMERGENCY|PANIC|INF|DBG|WRN|TRC|FTL`
 
-// The ways to write levels, from the least to the most likely to be a part of a message.
+// Patterns for log levels, ordered from the least to the most likely to match an ordinary part of a message.
 const (
 	upperLevels  = levels
 	anyLevels    = `(?i:` + levels + `)`
 	letterLevels = `[VDIWEF]`
 )
 
-// between matches the separator between elements; coloured also matches terminal colour codes.
+// between matches the separator between the leading elements of a log line; coloured also matches terminal colour codes.
 const (
 	between  = `[ \t|:,]*(?:-+ +)*`
 	colour   = `\x1b\[[\d;]*[mK]`
@@ -41,7 +41,7 @@ const (
 
 var colourCode = lazyregexp.New(colour)
 
-// elementPatterns holds a pattern with one group for each kind of element except times and levels.
+// elementPatterns maps each kind of leading element of a log line, except times and levels, to a pattern with one capture group.
 var elementPatterns = map[byte]string{
 	bracketsKind: `\[ *([^\[\]\n]*(?:\[[^\[\]\n]*\][^\[\]\n]*)*)\]`,
 	parensKind:   `\(([^)\n]*)\)`,
@@ -55,10 +55,10 @@ func timePattern(stamp string) string { return `[\[(<]?(` + stamp + `)[\])>]?` }
 
 func levelPattern(words string) string { return `(?:[\[(<] *)?(` + words + `)\b(?: *[\])>])?:?` }
 
-// wholeWord follows a level, so that error.log is not taken for a level.
+// wholeWord is appended to the pattern of a log level, so that a word such as error.log is not taken for a level.
 const wholeWord = `(?<![.=])(?![.=-]\w)`
 
-// head is the beginning of a line.
+// head describes the beginning of a log line: the elements, such as the time and the level, that precede the message.
 type head struct {
 	kinds string // of its elements
 	stamp string // the one of stamps that its time has
@@ -90,7 +90,7 @@ var headPatterns = sync.OnceValue(func() map[string]*javaregex.Regexp {
 	return all
 })
 
-// headsOf returns the head of each line. words is the pattern of levels.
+// headsOf parses the leading elements of each line. words is the pattern that matches log levels.
 func headsOf(lines []line, words string) []head {
 	p := headPatterns()
 	time, level, other := p["time"].Searcher(), p[words].Searcher(), p["other"].Searcher()
@@ -121,7 +121,8 @@ func headsOf(lines []line, words string) []head {
 	return heads
 }
 
-// firstElement returns the index and the text of the first group that has matched, and the length of the match, which is 0 if there is none.
+// firstElement searches text with s. It returns the index and the text of the first capture group that matched, and the length of the match. The length
+// is 0 if there is no match.
 func firstElement(s *javaregex.Searcher, text string) (group int, value string, n int) {
 	m, err := s.Find(text)
 	for i := 2; err == nil && i < len(m); i += 2 {

@@ -73,7 +73,7 @@ type Misfit struct {
 	Text string
 }
 
-// maxMisfits is the maximum number of misfits reported for a column or for the table.
+// maxMisfits is the maximum number of non-matching values or lines that are reported for a column or for the table.
 const maxMisfits = 3
 
 func (g *Guess) set(key, value string) { g.Props = append(g.Props, Prop{key, value}) }
@@ -102,14 +102,14 @@ func Infer(samples []Sample, o Options) *Guess {
 	return g
 }
 
-// Some results of Kind.
+// Some of the values that Guess.Kind returns.
 const (
 	DelimitedKind = "delimited"
 	JSONKind      = "JSON"
 	LinesKind     = "lines of text"
 )
 
-// Kind returns a string that is equal for files that can belong to the same table.
+// Kind returns a name for the inferred format. Files of the same kind can belong to the same table.
 func (g *Guess) Kind() string {
 	switch {
 	case g.delimited:
@@ -126,7 +126,8 @@ func (g *Guess) Kind() string {
 // kindBytes is the number of bytes at the start of a file that determine its kind.
 const kindBytes = 16 << 10
 
-// commonKind returns the samples of the kind that most of them have, and a note if there are others.
+// commonKind returns the samples that have the most common format, as given by Guess.Kind. If some samples have another format, it also returns a note
+// about them.
 func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 	if len(samples) == 1 || !slices.ContainsFunc(samples, mayBeOther) && showTables(samples, o) {
 		return samples, ""
@@ -155,7 +156,7 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 // mayBeOther reports whether a sample begins like JSON or like log directives.
 func mayBeOther(s Sample) bool { return bytes.ContainsAny(bytes.TrimSpace(s.Text)[:1], "{[#") }
 
-// judge tries the readers one after the other. Those that rarely accept files of other formats come first.
+// judge infers the table for samples by trying the supported formats one after the other. Formats that are rarely detected by mistake come first.
 func judge(samples []Sample, o Options) *Guess {
 	if o.Format != FormatCSV && o.Format != FormatLog {
 		if g := jsonTable(samples, o.Format == FormatJSON); g != nil {
@@ -248,7 +249,7 @@ func clean(in []Sample, encoding string) (out []Sample, recoded bool) {
 	return out, recoded
 }
 
-// withNewlines returns text with a newline in the place of each CR that ends a line alone.
+// withNewlines returns text with each lone CR line ending replaced by a newline.
 func withNewlines(text []byte) []byte {
 	if bytes.Count(text, []byte("\r")) == bytes.Count(text, []byte("\r\n")) {
 		return text

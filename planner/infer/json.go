@@ -15,7 +15,7 @@ import (
 
 // This file infers a table from JSON records. Every sampled value fits its column, and every key is covered by the table.
 
-// jsonTable returns the table of samples, or nil if they are not JSON. stated is set if the user has specified JSON.
+// jsonTable infers a JSON table from samples. It returns nil if they are not JSON. stated is set if the user has specified JSON as the format.
 func jsonTable(samples []Sample, stated bool) *Guess {
 	if !stated && !slices.ContainsFunc(samples, mayBeJSON) {
 		return nil
@@ -37,7 +37,7 @@ func jsonTable(samples []Sample, stated bool) *Guess {
 	return g
 }
 
-// malformedJSON returns a table of lines for a file whose name and first byte suggest JSON, or nil.
+// malformedJSON returns a table with one row per line if the file's name and first byte suggest JSON. Otherwise it returns nil.
 func malformedJSON(s Sample) *Guess {
 	if text := bytes.TrimSpace(s.Text); !hasJSONName(s.Path) || text[0] != '{' && text[0] != '[' {
 		return nil
@@ -104,7 +104,8 @@ func (g *Guess) Unseen() (paths, keys []string) {
 	return paths, keys
 }
 
-// survey returns the jsonPlace that describes the top-level records. It reads the starts of all files before their later parts.
+// survey collects the keys and value types of all records in files, and returns the root of the resulting tree. It reads the starts of all files before
+// their later parts.
 func (t *jsonTyper) survey(files []jsonFile) *jsonPlace {
 	var s jsonSurvey
 	top := &jsonPlace{}
@@ -138,7 +139,8 @@ func (t *jsonTyper) survey(files []jsonFile) *jsonPlace {
 	return top
 }
 
-// columns adds a column for each key of the records, and one for the rest if there can be any.
+// columns adds a column for each top-level key of the records. If records can have content that these columns do not cover, it adds one more column for
+// that content.
 func (t *jsonTyper) columns(top *jsonPlace) {
 	t.top = top
 	fields, rest := distinct(top.fields), *top
@@ -201,7 +203,7 @@ func (t *jsonTyper) column(name, key string, p *jsonPlace) Column {
 	return c
 }
 
-// typeOf returns the SQL type of the values at p, and a note if the type is uncertain.
+// typeOf returns the SQL type of the values at the JSON path p, and a note if the type is uncertain.
 func (t *jsonTyper) typeOf(p *jsonPlace, at unseenKey) (typ, note string) {
 	switch p.kinds {
 	case 0:
@@ -236,7 +238,7 @@ func (n jsonNumbers) typeOf() (typ, note string) {
 	return "string", "unsure: numbers that no type holds exactly are read as strings"
 }
 
-// object returns a struct, or a map if the keys are more like data.
+// object returns the SQL type of the JSON objects at p. The type is a struct, or a map if the keys look more like data than like field names.
 func (t *jsonTyper) object(p *jsonPlace, at unseenKey) (typ, note string) {
 	if len(p.fields) == 0 && p.more == nil {
 		t.unseen = append(t.unseen, at)
@@ -263,7 +265,7 @@ func (t *jsonTyper) object(p *jsonPlace, at unseenKey) (typ, note string) {
 	return "struct<" + strings.Join(parts, ",") + ">", note
 }
 
-// growingParts is the number of scans that may stop at new keys of an object before the object's set of keys is considered unbounded.
+// growingParts is the number of times that scans must stop at previously unseen keys of a JSON object for its set of keys to be considered unbounded.
 const growingParts = 5
 
 // grows reports whether new keys keep appearing in an object. A table that added them one at a time would have to be inferred repeatedly.
@@ -286,8 +288,9 @@ func (t *jsonTyper) wasEmpty(p *jsonPlace) bool {
 // manyKeys is the number of keys at which objects with values of similar type become maps.
 const manyKeys = 100
 
-// keysAreData reports whether the keys of p, which has these distinct fields, are more like values than like names: each object has a few of many.
-// Keys that only other parts of the samples have must also look like data, since a query that names a field fails if its struct becomes a map.
+// keysAreData reports whether the keys of the JSON objects at p look like values rather than field names: there are many keys, and each object has only
+// a few of them. fields lists the distinct keys. Keys that appear only in later parts of the samples must also look like data, because a query that
+// names a field fails if its struct becomes a map.
 func keysAreData(p *jsonPlace, fields []*jsonField) bool {
 	var kinds jsonKinds
 	first, numbered := 0, 0
@@ -307,7 +310,8 @@ func keysAreData(p *jsonPlace, fields []*jsonField) bool {
 	return few(first) && kinds != jsonObject
 }
 
-// distinct returns the fields that remain distinct: keys that differ only in case are one field, unless an object has several of them.
+// distinct merges the fields whose keys differ only in case, and returns the resulting list. Such keys stay separate if a single object contains more
+// than one of the spellings.
 func distinct(fields []*jsonField) (out []*jsonField) {
 	at := make([]int, len(fields))
 	for i, f := range fields {
@@ -346,7 +350,8 @@ func (t *jsonTyper) name(f *jsonField, longest int) string {
 	return name
 }
 
-// unused returns base, with a number if needed, as a name that is unused anywhere, because a mapping applies to its name at every depth.
+// unused returns a name that is not used at any depth of the records: base, followed by a number if needed. The name must be unique because a key
+// mapping applies to its name at every depth.
 func (t *jsonTyper) unused(base string) string {
 	if t.taken == nil {
 		t.taken, t.renamed = map[string]bool{}, map[string]string{}
@@ -360,7 +365,7 @@ func (t *jsonTyper) unused(base string) string {
 	return name
 }
 
-// take records the names of all keys at p and below it.
+// take marks the names of all keys at or below the JSON path p as taken.
 func (t *jsonTyper) take(p *jsonPlace) {
 	if p == nil {
 		return

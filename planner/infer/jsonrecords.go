@@ -29,7 +29,7 @@ type jsonLines struct {
 	comment []string // how comments begin
 }
 
-// jsonFile is the start of a file of JSON.
+// jsonFile holds the sampled start of a JSON file and the records found in it.
 type jsonFile struct {
 	jsonLines
 	Sample
@@ -37,7 +37,7 @@ type jsonFile struct {
 	detected bool // the first bytes make the reader think so
 }
 
-// readJSONLines classifies the lines of text. Unless the text is complete, its last line can be the start of a record.
+// readJSONLines classifies the lines of text as JSON records, comments or malformed lines. Unless whole is set, the last line may be a truncated record.
 func readJSONLines(text []byte, whole bool) (l jsonLines) {
 	var w serde.JSONWalker
 	no, left := 0, len(text)
@@ -83,7 +83,8 @@ func commentPrefix(line []byte) string {
 	return ""
 }
 
-// cutRecord returns the start of a record without its last value, which may be incomplete. ok is false if it is malformed before its end.
+// cutRecord removes the last value, which may be incomplete, from the truncated record rec. ok is false if rec is malformed before the point where it
+// was truncated.
 func cutRecord(rec []byte) (_ []byte, ok bool) {
 	if comma := bytes.LastIndexByte(rec, ','); comma > 0 {
 		rec = rec[:comma]
@@ -96,8 +97,8 @@ func cutRecord(rec []byte) (_ []byte, ok bool) {
 	return rec, w.Peek() == 0 || w.Peek() == '"'
 }
 
-// readJSONFile finds the records at the start of a file. They are its lines unless that makes more of them malformed, or the file is made of arrays
-// whose items are the records.
+// readJSONFile finds the records in the sampled start of a file. It treats each line as a record, unless that yields more malformed records than
+// splitting the text into JSON values, or the file consists of arrays whose items are the records.
 func readJSONFile(s Sample) jsonFile {
 	f := jsonFile{Sample: s, detected: textfile.NeedsValueLines(s.Text[:min(len(s.Text), textfile.HeadBytes)])}
 	f.jsonLines = readJSONLines(s.Text, s.Whole)
@@ -118,8 +119,8 @@ func readJSONFile(s Sample) jsonFile {
 	return f
 }
 
-// mends reports whether values has fewer malformed records than l because it joined or split records, and not because a truncated record swallowed
-// others.
+// mends reports whether splitting a text into JSON values really repairs records that are malformed when it is split into lines. l holds the lines, and
+// values holds the JSON values. It returns false if values has fewer malformed records only because a truncated record swallowed the following ones.
 func (l jsonLines) mends(values jsonLines) bool {
 	return len(values.bad) == 0 || len(values.good) > len(l.good) || len(l.bad) > len(l.good)
 }
@@ -156,7 +157,8 @@ func hasJSONName(path string) bool {
 		!slices.Contains(parts, "csv") && !slices.Contains(parts, "tsv")
 }
 
-// mayBeJSON is a quick test that all files of JSON pass: one of the first lines begins with a bracket, or the file name indicates JSON.
+// mayBeJSON reports whether s can be JSON: one of its first lines begins with a bracket, or the file name indicates JSON. It is a quick test that never
+// rejects a JSON file.
 func mayBeJSON(s Sample) bool {
 	left := 10
 	for l := range bytes.Lines(s.Text) {
@@ -223,7 +225,8 @@ func (f *jsonFile) laterValues(part []byte) (records []jsonRecord) {
 	return records
 }
 
-// opening returns the line break, the indentation and the brace with which the records of the file begin, or nil if other objects begin the same way.
+// opening returns the bytes with which each record of the file begins: a line break, the indentation and a brace. It returns nil if objects other than
+// records begin the same way.
 func (f *jsonFile) opening() []byte {
 	brace := bytes.IndexByte(f.Text, '{')
 	if brace < 0 || f.objects < 2 {

@@ -12,7 +12,7 @@ import (
 
 // This file collects statistics about the values at each path of JSON records.
 
-// jsonKinds is a set of kinds of values.
+// jsonKinds is a set of JSON value types, such as string, number and object.
 type jsonKinds uint8
 
 const (
@@ -32,7 +32,7 @@ const (
 	oddTexts       = 4 // the words that may come before the first time
 )
 
-// jsonPlace describes the values at one path in the records.
+// jsonPlace summarizes the values found at one JSON path in the sampled records.
 type jsonPlace struct {
 	kinds   jsonKinds
 	numbers jsonNumbers
@@ -48,7 +48,7 @@ type jsonPlace struct {
 	more    *jsonPlace            // the values of the keys beyond the limit
 }
 
-// jsonField is a key, as it is written, with its values.
+// jsonField is a key of a JSON object in one exact spelling, with a summary of its values.
 type jsonField struct {
 	jsonPlace
 	key    string
@@ -148,7 +148,8 @@ func (s *jsonSurvey) object(p *jsonPlace, depth int) bool {
 	})
 }
 
-// mayBeTime is a quick test that all times and all words for missing values pass.
+// mayBeTime reports whether text can be a time or a placeholder for a missing value. It is a quick test that can give false positives, but no false
+// negatives.
 func mayBeTime(text []byte) bool {
 	return len(text) >= len("d/M/yy") && len(text) < 60 && bytes.ContainsAny(text, "0123456789") || textvalue.IsMissing(datatype.TrimBlanks(text))
 }
@@ -172,7 +173,7 @@ func (p *jsonPlace) find(key []byte) *jsonField {
 	return nil
 }
 
-// newField adds a field. In byKey, a name that is not itself a key maps to a field with that name.
+// newField adds a field for key to p. The index p.byKey also maps a lower-case name to a field with that name, unless the name is itself a key.
 func (p *jsonPlace) newField(key string, part int) *jsonField {
 	f := &jsonField{key: key, name: strings.ToLower(key), index: len(p.fields), part: part}
 	f.first = f
@@ -199,7 +200,8 @@ func (p *jsonPlace) newField(key string, part int) *jsonField {
 	return f
 }
 
-// further returns the jsonPlace that collects the keys beyond the limit.
+// further returns the jsonPlace that collects the values of all keys beyond the limit on individually tracked keys. It creates the jsonPlace on first
+// use.
 func (p *jsonPlace) further() *jsonPlace {
 	if p.more == nil {
 		p.more = &jsonPlace{}

@@ -242,13 +242,13 @@ var logFormats = []Log{
 	{Names: []string{"logfmt"}, What: "key=value pairs", SerDe: "logfmt", Columns: columnsOf("time timestamp, level string, msg string")},
 }
 
-// combined returns the columns of the usual access log.
+// combined returns the columns of an access log in the combined log format. client is the name of the first column.
 func combined(client string) []LogColumn {
 	return columnsOf(client + " string, ident string, user string, time timestamp, method string, path string, protocol string, status int, bytes bigint, " +
 		"referer string, user_agent string")
 }
 
-// columnsOf reads a list of names and types.
+// columnsOf parses a comma-separated list of column names and types.
 func columnsOf(list string) (out []LogColumn) {
 	for list != "" {
 		name, rest, _ := strings.Cut(list, " ")
@@ -288,7 +288,7 @@ func FindLog(name string) (*Log, error) {
 	return nil, err.WithHint("supported: %s", strings.Join(known, ", "))
 }
 
-// complete adds the properties that follow from the pattern.
+// complete returns a copy of l with the SerDe and the properties that are derived from its regular expression.
 func (l Log) complete() Log {
 	if l.pattern == "" {
 		return l
@@ -308,7 +308,8 @@ func (l Log) complete() Log {
 	return l
 }
 
-// Fields returns the value of log.fields for the usual columns, or "" if the files do not name their fields.
+// Fields returns the value of the log.fields property for the format's standard columns. It returns "" if files of this format do not name their fields
+// in a directive.
 func (l *Log) Fields() string {
 	if l.pattern != "" || !slices.Contains(l.Table, Prop{property.CommentPrefix.Key, "#"}) {
 		return ""
@@ -337,7 +338,7 @@ var usualEntries = sync.OnceValue(func() map[string]*javaregex.Regexp {
 	return all
 })
 
-// knownLog finds the log format that most entries have.
+// knownLog returns the table for the predefined log format that matches most entries of s, or nil if there is none.
 func knownLog(s Sample) *Guess {
 	some := someOf(unindented(linesOf(s.Text)))
 	for i := range logFormats {
@@ -367,8 +368,9 @@ func (l *Log) mayHave(lines []line) bool {
 	return good > 0 && unlike*2 <= good
 }
 
-// guess returns the table for s if s has this format. If the format has a message column, that column captures non-matching entries, and a majority of
-// matches is enough. Otherwise such entries become rows of NULLs that every query warns about, so nine in ten must match.
+// guess returns the table for the sample s if s has the log format l. If the format has a message column, that column captures non-matching entries, so
+// it is enough that a majority of entries match. Otherwise non-matching entries become rows of NULLs that every query warns about, so nine in ten must
+// match.
 func (l *Log) guess(s Sample) *Guess {
 	full := l.complete()
 	entries := entriesOf(s.Text, l.start)
@@ -410,7 +412,8 @@ func (l *Log) guess(s Sample) *Guess {
 	return g
 }
 
-// checked returns a column of the format with its usual type if all values parse as that type, or else with a type inferred from the values.
+// checked returns the column c of the log format with its predefined type if all values parse as that type. Otherwise the type is inferred from the
+// values.
 func (l *Log) checked(c LogColumn, values []cell) Column {
 	column := Column{Name: c.Name, Type: c.Type, values: values}
 	if c.Type == "string" {
@@ -448,7 +451,7 @@ func (l *Log) checked(c LogColumn, values []cell) Column {
 	})
 }
 
-// further adds columns for the fields that follow the usual ones.
+// further adds columns for the extra fields that follow the standard fields of a log format. rests holds the remaining text of each entry.
 func (g *Guess) further(rests []cell) {
 	k := newKeyed(g, logfields.Numbered)
 	for _, rest := range rests {

@@ -16,13 +16,13 @@ import (
 // This file detects application logs. An entry has a time or a level, perhaps a thread, a logger and similar elements, and a message that can continue
 // on further lines. Each element is optional in the pattern and the message takes the rest, so the pattern matches any text.
 
-// element is a column before the message.
+// element is a field of a log entry that precedes the message, such as the time or the level.
 type element struct {
 	kind byte
 	rare bool // most entries do not have it
 }
 
-// entryLayout is the form of the entries of a log.
+// entryLayout describes which elements, such as the time and the level, precede the message in the entries of a log.
 type entryLayout struct {
 	anchor   byte      // timeKind, or levelKind in a log without times: an entry begins at each line that has it
 	before   []element // the anchor
@@ -37,7 +37,7 @@ type entryLayout struct {
 	keyless  bool // the time and the level are not values of key=value pairs
 }
 
-// plainLog is like messageLog, but for text that is not tabular although it may look so.
+// plainLog is like messageLog, but accepts only text that is clearly not a delimited table, even if it resembles one.
 func plainLog(s Sample) *Guess {
 	if ext := strings.ToLower(path.Ext(strings.TrimSuffix(s.Path, ".gz"))); ext == ".csv" || ext == ".tsv" {
 		return nil
@@ -59,7 +59,8 @@ func plainLog(s Sample) *Guess {
 // namesColumns matches the header of a table with times or levels.
 var namesColumns = lazyregexp.New(`(?i)^\D*\b(time|timestamp|date|ts|level|severity)\b\D*$`)
 
-// areSentences reports whether lines have different numbers of words, and neither many numbers nor a delimiter in nearly all of them.
+// areSentences reports whether lines look like prose rather than table rows: their word counts vary, few words are numbers, and no delimiter occurs in
+// nearly all lines.
 func areSentences(lines []line) bool {
 	counts, words, numbers := map[int]bool{}, 0, 0
 	var texts []cell
@@ -82,7 +83,7 @@ func areSentences(lines []line) bool {
 	return len(counts) > 1 && numbers*2 < words
 }
 
-// noDelimiters matches the commas in times, and the semicolons in colour codes.
+// noDelimiters matches punctuation that must not be counted as field delimiters: the commas in times, and the semicolons in colour codes.
 var noDelimiters = lazyregexp.New(`:\d\d,\d{3}|` + colour)
 
 // messageLog infers a table for an application log.
@@ -136,7 +137,8 @@ func findLayout(lines []line) *entryLayout {
 	return l
 }
 
-// layoutOf returns the layout that most heads have, or nil if too few of them begin an entry. words is the pattern of their levels.
+// layoutOf returns the entry layout that most of the line beginnings in heads have, or nil if too few of the lines begin a log entry. words is the
+// pattern that matches log levels.
 func layoutOf(heads []head, words string) *entryLayout {
 	l := &entryLayout{anchor: timeKind, levels: words, between: between}
 	entries, before := anchored(heads, timeKind)
@@ -178,7 +180,8 @@ func layoutOf(heads []head, words string) *entryLayout {
 	return l
 }
 
-// wordsBefore returns how many unknown words may appear between the time and a level that could be a word of the message.
+// wordsBefore returns how many unrecognized words may appear between the time and the log level, when the level could also be an ordinary word of the
+// message. words is the pattern that matches levels.
 func wordsBefore(words string) int {
 	if words == anyLevels {
 		return 1
@@ -191,7 +194,8 @@ var (
 	tableMark  = lazyregexp.New(`[;"]|,\S|\S\|\S`)
 )
 
-// isLog reports whether entries make up a large enough share of heads, the heads of all lines, to treat the other lines as continuation lines.
+// isLog reports whether enough lines begin a log entry for the other lines to be treated as continuation lines. heads holds the beginnings of all lines,
+// and entries those that begin an entry.
 func (l *entryLayout) isLog(entries, heads []head) bool {
 	switch {
 	case l.anchor == levelKind:
@@ -206,7 +210,8 @@ func (l *entryLayout) isLog(entries, heads []head) bool {
 	return heads[0].kinds != "" && heads[0].kinds[0] == timeKind || len(entries) > 1 && len(entries)*10 >= len(heads)
 }
 
-// anchored returns the heads in which an element of the given kind follows the most common prefix of elements, and the kinds of that prefix.
+// anchored finds the most common sequence of elements that precedes an element of the given kind in heads. It returns the heads that begin with this
+// sequence and that element, and the element kinds of the sequence.
 func anchored(heads []head, kind byte) (entries []head, before string) {
 	var prefixes []string
 	first := 0
@@ -229,7 +234,8 @@ func anchored(heads []head, kind byte) (entries []head, before string) {
 	return entries, before
 }
 
-// before returns the kinds before an element. They become a part of record.start, which cannot look ahead, so all words are treated as one kind.
+// before returns the kinds of the elements that precede the first element of the given kind in h. All word-like elements are reported as wordKind,
+// because the result becomes a part of the record.start pattern, which cannot use lookahead.
 func (h head) before(kind byte) (kinds string, ok bool) {
 	kinds, _, ok = strings.Cut(h.kinds, string(kind))
 	return strings.Map(func(r rune) rune {
@@ -260,7 +266,8 @@ func commonest(list []string) (best string, n int) {
 	return best, n
 }
 
-// commonStart returns the longest prefix that nine in ten lists of kinds share, up to an unknown word.
+// commonStart returns the longest prefix that nine in ten of lists share, where each list is a string of element kinds. The prefix ends before an
+// unrecognized word.
 func commonStart(lists []string) string {
 	const longest = 6
 	best := ""
@@ -286,7 +293,7 @@ func (l *entryLayout) addStamp(stamp string) {
 	}
 }
 
-// admit widens the layout for the heads that begin entries of a rare form.
+// admit extends the layout so that it also matches those lines in heads that begin a log entry of a rare form.
 func (l *entryLayout) admit(heads []head) {
 	for _, h := range heads {
 		before, ok := h.before(l.anchor)
@@ -334,12 +341,12 @@ func merged(elements []element, kinds string) []element {
 	return elements
 }
 
-// elements returns all elements, in the order of their groups.
+// elements returns all elements of the layout, in the order of their capture groups.
 func (l *entryLayout) elements() []element {
 	return slices.Concat(l.before, []element{{kind: l.anchor}}, l.toLevel, l.after)
 }
 
-// group returns the number of the group of the time or the level, or 0.
+// group returns the number of the capture group for kind, which is timeKind or levelKind. It returns 0 if there is no such group.
 func (l *entryLayout) group(kind byte) int {
 	all := l.elements()
 	if i := slices.IndexFunc(all, func(e element) bool { return e.kind == kind && !e.rare }); i >= 0 {
@@ -348,7 +355,7 @@ func (l *entryLayout) group(kind byte) int {
 	return 0
 }
 
-// of returns the pattern of an element.
+// of returns the regular expression that matches an element of the given kind.
 func (l *entryLayout) of(kind byte) string {
 	switch kind {
 	case timeKind:
@@ -373,7 +380,7 @@ func (l *entryLayout) optional(elements []element) (pattern string) {
 	return pattern
 }
 
-// start returns the pattern up to the anchor.
+// start returns the regular expression for the start of an entry, up to and including the time or level that identifies an entry (l.anchor).
 func (l *entryLayout) start() string {
 	start := strings.ReplaceAll(l.optional(l.before), wholeWord, "")
 	if start != "" || l.inset || l.between == coloured {
@@ -387,7 +394,7 @@ func (l *entryLayout) start() string {
 // pattern returns the pattern of an entry.
 func (l *entryLayout) pattern() string { return l.patternWith("") }
 
-// patternWith is like pattern, but for entries in which the pattern mark precedes the message.
+// patternWith is like pattern, but inserts the regular expression mark before the message.
 func (l *entryLayout) patternWith(mark string) string {
 	head := l.start()
 	if last := len(l.toLevel) - 1; last >= 0 {
@@ -439,7 +446,7 @@ func (l *entryLayout) withOwnStamp(entries []line) *entryLayout {
 	return l
 }
 
-// guess returns the table of s. With pairs, the key=value pairs in messages are further columns.
+// guess returns the table for the sample s. If pairs is set, the key=value pairs in the messages become additional columns.
 func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 	entries := entriesOf(s.Text, l.start())
 	g := &Guess{What: "a log of messages", SerDe: regexSerDe, Records: len(entries)}
@@ -478,7 +485,7 @@ func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 	return g
 }
 
-// names returns a name for each group.
+// names returns a column name for each capture group of the entry pattern. groups holds the captured values.
 func (l *entryLayout) names(groups [][]cell) (names []string) {
 	elements := l.elements()
 	for i, e := range elements {
@@ -493,7 +500,7 @@ func (l *entryLayout) names(groups [][]cell) (names []string) {
 
 var threadName = lazyregexp.New(`(?i)^\s*(main|.*thread.*|.*worker.*|.*exec.*|.*pool.*|.*-\d+)\s*$`)
 
-// elementName names an element by its kind and its values; "" if they do not suggest a name.
+// elementName returns a column name for elements[i], based on its kind and its values. It returns "" if they do not suggest a name.
 func elementName(elements []element, i int, values []cell) string {
 	switch elements[i].kind {
 	case timeKind:

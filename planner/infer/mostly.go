@@ -11,8 +11,8 @@ import (
 // This file infers the type of the remaining values in a column that is a string only because of a few words. A cast from string accepts only plain
 // numbers and ISO times, so a query that computes with $1,200.50 or 05/17/2024 needs the table's reader to convert them.
 
-// mostlyTyped returns the column inferred from the majority of values. It returns nil if there is none, or if the values are plain numbers, which a cast
-// can parse.
+// mostlyTyped returns a column with the type that the majority of values have. It returns nil if there is no such type, or if the values are plain
+// numbers, which a cast can parse.
 func mostlyTyped(name string, parts []part, values []cell) *Column {
 	for _, fits := range []func(text string, point byte) bool{isTrueOrFalse, isWrittenNumber, isOtherTime} {
 		some := slices.DeleteFunc(slices.Clone(values[:min(len(values), 8)]), func(v cell) bool { return !fits(v.text, parts[0].point) })
@@ -39,7 +39,8 @@ func mostlyTyped(name string, parts []part, values []cell) *Column {
 	return nil
 }
 
-// mostlyNote explains why a mostly typed column is a string, what the consequences are, and how to get the type.
+// mostlyNote returns the note for a column that is a string although most of its values have another type. The note gives the reason, the consequences,
+// and the way to get the other type.
 func mostlyNote(c Column) string {
 	odd := len(c.mostly.values) // these are the values in their order, without the odd ones
 	for i, v := range c.mostly.values {
@@ -61,14 +62,14 @@ func isWrittenNumber(text string, point byte) bool {
 	return ok && point != 0
 }
 
-// isOtherTime reports whether text has the digits and the separators of a date. It is quick, and typedParts checks the rest.
+// isOtherTime reports whether text has the digits and the separators of a date. It is only a quick test; typedParts does the full check.
 func isOtherTime(text string, _ byte) bool {
 	numbers := strings.FieldsFunc(text, func(r rune) bool { return r < '0' || r > '9' })
 	return len(numbers) >= 2 && len(text) >= len("1/1/24") && len(text) <= longestTime
 }
 
-// Convert gives a string column the type of most of its values, because a query computes with it. The other values become NULL, with a warning. It
-// reports whether the column has such a type.
+// Convert changes the named string column to the type that most of its values have. It is called when a query computes with the column. The remaining
+// values become NULL, with a warning. Convert returns false if the column has no such majority type.
 func (g *Guess) Convert(name string) bool {
 	i := slices.IndexFunc(g.Columns, func(c Column) bool { return c.Name == name })
 	if i < 0 || g.Columns[i].mostly == nil || g.Columns[i].Stated {

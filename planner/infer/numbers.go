@@ -25,7 +25,8 @@ var (
 	versionName   = lazyregexp.New(`version|(^|_)(ver|release|chapter|section|code|icd\d*)(_|$)`)
 )
 
-// amountPlaces is the maximum number of decimal places of an amount. Long numbers with more of them are more likely doubles that a program has printed.
+// amountPlaces is the maximum number of decimal places of an exact amount, such as a price. Long numbers with more decimal places are more likely
+// doubles that a program has printed.
 const amountPlaces = 6
 
 // numberColumn returns a column of the narrowest type that holds all values. ok is false if they are not all numbers.
@@ -93,7 +94,8 @@ func narrowestNumbers(name string, parts []part, values []cell, widest textvalue
 	return c, false
 }
 
-// whyText returns a note if values look like numbers but would lose a part of their meaning as such, or "".
+// whyText returns a note that explains why values should stay strings although they look like numbers: as numbers they would lose a part of their
+// meaning. It returns "" if there is no such reason.
 func whyText(name string, values, written []cell, whole bool) string {
 	switch {
 	case whole && all(values, func(s string) bool { return s[0] == '+' }):
@@ -122,7 +124,7 @@ func whyText(name string, values, written []cell, whole bool) string {
 	return ""
 }
 
-// areVersions reports whether values are like 1.9 and 1.10, in which the digits after the point are a number of their own.
+// areVersions reports whether values look like version numbers such as 1.9 and 1.10, in which the digits after the point are a separate number.
 func areVersions(name string, values []cell) bool {
 	seen, tens := map[string]bool{}, []string{}
 	for _, v := range values {
@@ -175,7 +177,8 @@ func epoch(values []cell, digits, perSecond int) string {
 	return "unsure: might be times, in seconds since 1970: from_unixtime reads them"
 }
 
-// numberNote returns a note if some, the first values of a column of text, look like numbers, or "".
+// numberNote returns a note if the values of a string column look like numbers, and "" otherwise. The argument some holds the first values of the
+// column.
 func numberNote(parts []part, some []cell) string {
 	numbers := 0
 	for _, v := range some {

@@ -25,7 +25,7 @@ const (
 	FormatParquet = "parquet"
 )
 
-// Options are the parts of a format that the user has stated. The zero value leaves all to inference.
+// Options holds the format options that the user has specified. With the zero value, everything is inferred.
 type Options struct {
 	Format    string
 	Delimiter byte
@@ -52,7 +52,7 @@ type Options struct {
 	namesAt, typesAt diag.Span
 }
 
-// StatedType is the type of a column.
+// StatedType is a column type that the user has specified.
 type StatedType struct{ Name, Type string }
 
 // option is an option of read_csv and similar functions.
@@ -144,7 +144,7 @@ func OptionsOf(t *ast.Table) (Options, error) {
 	return o, nil
 }
 
-// optionError returns the error of a value of the option called name.
+// optionError wraps err, the error for an invalid option value, with the name of the option.
 func optionError(name string, err error) *diag.Error {
 	var d *diag.Error
 	if errors.As(err, &d) {

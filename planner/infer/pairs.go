@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/exec/logfields"
 )
 
-// maxKeys is the largest number of keys that a log of pairs may have.
+// maxKeys is the maximum number of distinct keys in a log of key=value pairs.
 const maxKeys = 500
 
 // keyed collects the values of the fields whose names appear in the log entries.
@@ -17,7 +17,7 @@ type keyed struct {
 	line   []byte   // buffer
 }
 
-// newKeyed returns a collector of the columns that follow those of g.
+// newKeyed returns a collector for named fields, which become additional columns after the existing columns of g.
 func newKeyed(g *Guess, style logfields.Style) *keyed {
 	taken := make([]string, len(g.Columns))
 	for i, c := range g.Columns {
@@ -43,7 +43,8 @@ func (k *keyed) add(c cell) {
 	}
 }
 
-// arePairs reports whether lines consist mainly of key=value pairs: nine of ten do, or more than half begin with one and have another.
+// arePairs reports whether lines are a log of key=value pairs. That is the case if nine in ten lines consist mainly of pairs, or if more than half begin
+// with a pair and contain at least one more.
 func arePairs(lines []line) bool {
 	k := newKeyed(&Guess{}, logfields.Dropped)
 	lines = someOf(unindented(lines))
@@ -59,7 +60,7 @@ func arePairs(lines []line) bool {
 	return len(k.Names) > 1 && (good*10 >= len(lines)*9 || pure*2 > len(lines))
 }
 
-// pairs reads lines of key=value pairs, as in logfmt. Other text in them has a column of its own.
+// pairs infers a table for lines of key=value pairs, as in logfmt. Text that is not part of a pair goes into a separate column.
 func pairs(s Sample) *Guess {
 	lines := linesOf(s.Text)
 	if !arePairs(lines) {

@@ -16,7 +16,7 @@ var strftimeLetters = map[byte]string{
 	'F': "yyyy-MM-dd", 'D': "M/d/yy", 'T': "H:mm:ss", 'R': "H:mm",
 }
 
-// setPattern sets one pattern of timestamp.formats from a Java or strftime pattern.
+// setPattern converts text, a Java or strftime time pattern, to an entry of the timestamp.formats property, and stores it in *to.
 func setPattern(to *string, text string) (err error) {
 	if strings.TrimSpace(text) == "" {
 		return wanted("a pattern such as dd.MM.yyyy", text)
@@ -43,7 +43,7 @@ func setPattern(to *string, text string) (err error) {
 	return nil
 }
 
-// isCount reports whether a pattern denotes a time that is written as a number.
+// isCount reports whether a time pattern describes a time that is written as a single number, such as seconds since 1970.
 func isCount(pattern string) bool {
 	p, err := textvalue.NewTimePattern(pattern)
 	return err == nil && p.IsCount()
@@ -58,7 +58,7 @@ func quoteCommas(pattern string) string {
 	return strings.Join(parts, "'")
 }
 
-// javaPattern translates a pattern of strftime.
+// javaPattern translates a strftime pattern to a Java time pattern.
 func javaPattern(pattern string) (string, error) {
 	if pattern == "%s" {
 		return "seconds", nil

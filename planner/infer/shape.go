@@ -18,7 +18,7 @@ var fieldToken = lazyregexp.New(`^(?:"(?:[^"\\]|\\.)*"|\[[^\]]*\]|\{[^}]*\}|\S+)
 // tokenPatterns maps the first character of a field to the capture group that matches the field.
 var tokenPatterns = map[byte]string{'"': quotedText, '[': `\[([^\]]*)\]`, '{': `\{([^}]*)\}`, 0: `(\S+)`}
 
-// fieldKinds returns which bracket or quote each field of a line begins with; 0 for none.
+// fieldKinds returns, for each field of the line s, the bracket or quote that the field begins with, or 0 if it begins with neither.
 func fieldKinds(s string) (kinds []byte) {
 	for {
 		s = strings.TrimLeft(s, " ")
@@ -34,7 +34,8 @@ func fieldKinds(s string) (kinds []byte) {
 	}
 }
 
-// fieldsPattern returns the pattern of lines whose fields begin with kinds. A space stands for a field that differs from line to line.
+// fieldsPattern returns a regular expression for lines whose fields begin with the brackets or quotes in kinds, as fieldKinds returns them. A space in
+// kinds stands for a field whose opening character differs from line to line.
 func fieldsPattern(kinds []byte) string {
 	parts := make([]string, len(kinds))
 	for i, k := range kinds {
@@ -43,7 +44,7 @@ func fieldsPattern(kinds []byte) string {
 	return strings.Join(parts, " +")
 }
 
-// fieldsLog reads logs in which all lines have the same fields, separated by spaces, some in quotes or brackets.
+// fieldsLog infers a table for logs in which all lines have the same fields, separated by spaces, some in quotes or brackets.
 func fieldsLog(s Sample) *Guess {
 	entries := linesOf(s.Text)
 	if len(entries) < 3 || !bytes.ContainsAny(s.Text, `"[{`) {

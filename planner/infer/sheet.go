@@ -44,7 +44,7 @@ type SheetCell struct {
 
 func (c SheetCell) filled() bool { return c.Failed || strings.TrimSpace(c.Text) != "" }
 
-// Sheet finds the table of a worksheet. It looks at all rows, and keeps only the first of them and the last two.
+// Sheet infers the table definition for a worksheet. It examines all rows, but retains only the leading rows and the last two.
 type Sheet struct {
 	first   []SheetRow
 	last    SheetRow      // the newest row, which is not yet counted in columns, as it may have totals
@@ -78,7 +78,8 @@ type SheetPlace struct {
 	Totals      bool // the last row holds totals, not data
 }
 
-// Guess returns the table of a worksheet that is not empty, without its format. It is called once, after the last Add.
+// Guess returns the table definition, without a storage format, and the position of the data in the worksheet. The worksheet must not be empty. Guess is
+// called once, after the last Add.
 func (s *Sheet) Guess(o Options) (*Guess, SheetPlace) {
 	top := append(slices.Clip(s.first), s.last)
 	l := sheetLayout(top, o)
@@ -135,8 +136,8 @@ func (s *Sheet) Guess(o Options) (*Guess, SheetPlace) {
 	return g, place
 }
 
-// countBefore is like count, but also sees the following row, next. It looks for totals where the table may end: before an empty row, or one with fewer
-// values.
+// countBefore is like count, but first checks whether r is a row of totals. It checks only where the table may end: before an empty row, or if the
+// following row, next, has fewer values.
 func (s *Sheet) countBefore(r, next SheetRow) {
 	if s.inner == 0 && (next.Number > r.Number+1 || len(next.filled()) < len(r.filled())) && s.hasTotals(r) {
 		s.inner = r.Number
@@ -144,7 +145,7 @@ func (s *Sheet) countBefore(r, next SheetRow) {
 	s.count(r)
 }
 
-// count adds a row of data to the columns.
+// count adds the values of the data row r to the statistics of the columns.
 func (s *Sheet) count(r SheetRow) {
 	s.rows, s.above = s.rows+1, r
 	for i, c := range r.Cells {
@@ -158,8 +159,8 @@ func (s *Sheet) count(r SheetRow) {
 	}
 }
 
-// hasTotals reports whether r, the row below those that are counted, is labelled as a total, and contains the sum of a column or a formula below a plain
-// value.
+// hasTotals reports whether r is a row of totals for the rows counted so far. Such a row is labelled as a total, and contains either the sum of a column
+// or a formula below a plain value.
 func (s *Sheet) hasTotals(r SheetRow) bool {
 	sums, last := make([]string, len(s.columns)), r.texts()
 	for i, c := range s.columns {
@@ -171,7 +172,7 @@ func (s *Sheet) hasTotals(r SheetRow) bool {
 	return s.rows > 1 && csvform.EndsWithTotals([]csvform.Row{{Fields: sums}, {}, {Fields: last}})
 }
 
-// cellKinds is a set of kinds of values.
+// cellKinds is a set of the value types that worksheet cells can have.
 type cellKinds uint8
 
 const (
@@ -311,8 +312,8 @@ func sheetLayout(top []SheetRow, o Options) csvform.Layout {
 	return l
 }
 
-// fullHeader returns the index of the first row without an empty cell if it and the rows above it contain only strings, and the next row contains a
-// non-string value. The rows above it are then notes in scattered cells. It returns 0 if there is no such row.
+// fullHeader looks for a header row below notes in scattered cells. The header is the first row without an empty cell, provided that it and all rows
+// above it contain only strings and the next row contains a non-string value. fullHeader returns the index of that row, or 0 if there is none.
 func fullHeader(rows []csvform.Row) int {
 	hasValue := func(r csvform.Row) bool {
 		return slices.ContainsFunc(r.Fields, func(text string) bool { kind, _ := kindOfCell(text); return kind != textCells })
@@ -324,8 +325,8 @@ func fullHeader(rows []csvform.Row) int {
 	return at
 }
 
-// packed returns rows as a text file would have them, without the margins of a worksheet: it omits the columns that are filled only in single-value
-// rows, such as titles.
+// packed converts worksheet rows to the rows that a delimited text file would have, without the worksheet's margins. It omits the columns that are
+// filled only in rows with a single value, such as titles.
 func packed(top []SheetRow) []csvform.Row {
 	var columns []int
 	for _, r := range top {

@@ -36,7 +36,7 @@ var stamps = []string{
 // secondsStamp is a time in seconds or milliseconds since 1970.
 const secondsStamp = `1\d{9}(?:\.\d{3,9}|\d{3})?\b`
 
-// stampFormats are patterns of times that only logs have.
+// stampFormats lists timestamp formats that occur only in logs.
 var stampFormats = []string{
 	"yyyy-MM-dd HH:mm:ss:SSS", "yyyy-MM-dd_HH:mm:ss", "yyyy-MM-dd_HH:mm:ss.SSS", "yyyy-MM-dd-HH:mm:ss", "yyyy-MM-dd-HH.mm.ss.SSS", "yyyy/MM/dd - HH:mm:ss",
 	"yyyy/MM/dd-HH:mm:ss.SSS", "yyyy.MM.dd HH:mm:ss.SSS", "yyyyMMdd-HH:mm:ss", "yyyyMMdd-HH:mm:ss.SSS", "yyyyMMdd HHmmss", "yyyyMMdd-HHmmss",
@@ -46,7 +46,7 @@ var stampFormats = []string{
 // shortDay matches a date of three two-digit numbers, any of which may be the year.
 var shortDay = lazyregexp.New(`^\d\d([-/.]?)\d\d[-/.]?\d\d \d\d(:?)\d\d:?\d\d([.,]?)`)
 
-// stampColumn returns the column of the times of entries.
+// stampColumn infers the column for values, which are the timestamps of log entries.
 func stampColumn(name string, values []cell) Column {
 	if len(values) > 0 && shortDay().MatchString(values[0].text) {
 		return shortDayColumn(name, values)
@@ -60,7 +60,8 @@ func stampColumn(name string, values []cell) Column {
 	return c
 }
 
-// shortDayColumn returns a column of times such as 24/05/16 10:00:00. They are timestamps if only one order of year, month and day reads them all.
+// shortDayColumn infers the column for times with a two-digit year, such as 24/05/16 10:00:00. Its type is timestamp if exactly one order of year, month
+// and day parses all values.
 func shortDayColumn(name string, values []cell) Column {
 	m := shortDay().FindStringSubmatch(values[0].text)
 	time := " HH" + m[2] + "mm" + m[2] + "ss"
@@ -82,12 +83,12 @@ func shortDayColumn(name string, values []cell) Column {
 	return c
 }
 
-// readsTimes reports whether a timestamp with the given timestamp.formats reads all values.
+// readsTimes reports whether all values parse as timestamps with formats, a value of the timestamp.formats property.
 func readsTimes(formats string, values []cell) bool {
 	return all(values, timeReader(formats).reads)
 }
 
-// timeReader returns the reader of a timestamp with the given timestamp.formats.
+// timeReader returns a reader that parses timestamps with formats, a value of the timestamp.formats property.
 func timeReader(formats string) *reader {
 	patterns, err := textvalue.TimePatterns(formats)
 	if err != nil {
@@ -96,11 +97,12 @@ func timeReader(formats string) *reader {
 	return newReader(datatype.Timestamp, patterns)
 }
 
-// areFew reports whether odd entries out of all are few enough to be treated as corrupt.
+// areFew reports whether the non-matching log entries are few enough to be treated as corrupt. odd is their number, and all is the total number of
+// entries.
 func areFew(odd, all int) bool { return odd*10 <= all || odd == 1 && all > 3 }
 
-// despiteDamage returns c, the column of the times of a log, as a timestamp if only a few values make it a string. The scan reads these as NULL and
-// warns about them. typeOf is the function that inferred c.
+// despiteDamage changes the type of c, the time column of a log, from string to timestamp if only a few of its values are not timestamps. The scan reads
+// those values as NULL and warns about them. typeOf is the function that inferred c.
 func despiteDamage(c Column, typeOf func(name string, values []cell) Column) Column {
 	const pieces, longest = 8, 32
 	n := len(c.values)

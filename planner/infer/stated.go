@@ -56,7 +56,7 @@ func (g *Guess) State(o Options, location string) error {
 	return nil
 }
 
-// canBe reports whether g is compatible with a format that the user specified. Any text is CSV or a log if the user says so.
+// canBe reports whether g is compatible with the format that the user specified. Every text format is compatible with CSV and with log.
 func (g *Guess) canBe(format string) bool {
 	is := g.Format()
 	return format == "" || format == is || (format == FormatCSV || format == FormatLog) && is != FormatParquet && is != FormatXLSX
@@ -79,7 +79,7 @@ func (g *Guess) stateEmpty(o Options) {
 	}
 }
 
-// rename gives the first columns their stated names.
+// rename gives the leading columns of g the names that the user has specified.
 func (g *Guess) rename(o Options) error {
 	names, at := o.Names, o.namesAt
 	unknown := func(t StatedType) bool { return g.find(t.Name) == nil }
@@ -103,7 +103,7 @@ func (g *Guess) rename(o Options) error {
 	return nil
 }
 
-// find returns the column that a user means by name, which can also be written as in the files, or nil.
+// find returns the column that the user refers to as name, or nil. The name may be the column's SQL name or its spelling in the files.
 func (g *Guess) find(name string) *Column {
 	for _, matches := range []func(c Column) bool{
 		func(c Column) bool { return strings.EqualFold(c.Name, name) },
@@ -119,7 +119,7 @@ func (g *Guess) find(name string) *Column {
 	return nil
 }
 
-// byKey reports whether each record names its values, so that there can be columns that the sample lacks.
+// byKey reports whether each record contains the names of its values, as in JSON. The files can then have columns that the sample lacks.
 func (g *Guess) byKey() bool {
 	if l, err := FindLog(g.Log); err == nil && l.open {
 		return true
@@ -127,7 +127,7 @@ func (g *Guess) byKey() bool {
 	return g.Format() == FormatJSON || g.Log == "logfmt" || slices.ContainsFunc(g.Props, func(p Prop) bool { return p.Key == property.RegexFurther.Key })
 }
 
-// stateType gives a column its type.
+// stateType applies a type that the user has specified to the column that t names.
 func (g *Guess) stateType(t StatedType, o Options) error {
 	if typ, err := datatype.Parse(t.Type); err != nil {
 		return err

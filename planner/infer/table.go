@@ -26,7 +26,7 @@ type delimitedFile struct {
 	layout csvform.Layout
 }
 
-// layoutRows is the number of rows by which the layout of a file is judged.
+// layoutRows is the number of leading rows that are examined to detect the layout of a file, such as its titles and header.
 const layoutRows = 200
 
 // isTabular reports whether the user or the names of the files say that they are delimited text.
@@ -57,7 +57,7 @@ func showTables(samples []Sample, o Options) bool {
 
 var hasClock = lazyregexp.New(`\d:\d\d`)
 
-// table reads delimited text. It returns nil if the file names do not indicate tables and no separator gives a consistent number of fields.
+// table infers a table for delimited text. It returns nil if the file names do not indicate tables and no separator gives a consistent number of fields.
 func table(samples []Sample, o Options) *Guess {
 	files := make([]delimitedFile, len(samples))
 	for i, s := range samples {

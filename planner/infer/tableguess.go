@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// guess returns the table.
+// guess returns the table definition for the collected columns and values. usual is the file on which the definition is based.
 func (t *delimitedTable) guess(usual delimitedFile) *Guess {
 	g, d := &t.Guess, &t.detector
 	if len(d.Columns) == 0 { // all rows are left out
@@ -55,7 +55,7 @@ func (t *delimitedTable) guess(usual delimitedFile) *Guess {
 	return g
 }
 
-// someOfList returns the first items of a list for a note.
+// someOfList joins the first few items with commas, for use in a note.
 func someOfList(items []string) string {
 	const shown = 6
 	if len(items) > shown {

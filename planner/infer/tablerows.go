@@ -30,7 +30,7 @@ type delimitedTable struct {
 	longer   bool // some have more fields than the header, or than most
 }
 
-// reading is a way to read a file.
+// reading identifies a file together with the dialect and the number of skipped rows with which it is parsed. It is the key for cached rows.
 type reading struct {
 	path    string
 	dialect csvform.Dialect
@@ -65,7 +65,8 @@ func newDelimitedTable(usual delimitedFile, files []delimitedFile, o Options) *d
 	return t
 }
 
-// comment returns # if lines among the data begin with it, and none of them has the fields of a row.
+// comment returns the comment prefix of the file. It is "#" if some lines among the data begin with # and none of those lines has the fields of a data
+// row. Otherwise it is "".
 func (f delimitedFile) comment() string {
 	if !bytes.Contains(f.Text, []byte("\n#")) {
 		return ""
@@ -97,7 +98,7 @@ func (t *delimitedTable) rowsOf(f delimitedFile, d csvform.Dialect, skip int) []
 	return parts
 }
 
-// form returns the form in which the scan will read a file.
+// form returns the dialect and header layout that a scan will detect for the file f.
 func (t *delimitedTable) form(f delimitedFile) csvform.Form {
 	head, err := csvform.ReadHead(bytes.NewReader(f.Text), nil)
 	return t.detector.Form(f.Path, head, f.Whole && err != nil)
@@ -123,8 +124,9 @@ func (t *delimitedTable) unite(f delimitedFile) {
 	}
 }
 
-// extend adds unnamed columns if many rows exceed the current field count, have, and returns the number of fields that have columns. If only a few rows
-// do, they are errors that the scan warns about, unless there is no header to confirm the count.
+// extend adds unnamed columns if many rows have more fields than the current field count, which is given by have. It returns the number of fields that
+// now have a column. If only a few rows are longer, they are treated as errors that the scan warns about, unless there is no header to confirm the field
+// count.
 func (t *delimitedTable) extend(have int, rows []csvform.Row) int {
 	width, longer := have, 0
 	for _, r := range rows {
@@ -143,7 +145,7 @@ func (t *delimitedTable) extend(have int, rows []csvform.Row) int {
 	return t.addUnnamed(have, width)
 }
 
-// addUnnamed adds the columns for the fields from one index to another, and returns the latter.
+// addUnnamed adds columns with generated names for the field indexes in the range [from, to). It returns to.
 func (t *delimitedTable) addUnnamed(from, to int) int {
 	for i := from; i < to; i++ {
 		if !slices.Contains(t.detector.Columns, csvform.Unnamed(i)) {

@@ -79,8 +79,8 @@ func formatsOf(text string) (found []timeFormat) {
 	return found
 }
 
-// timeColumn returns a column of dates or timestamps with its formats. ok is false if the values are not all times. The order of day and month must be
-// evident from at least one value.
+// timeColumn infers a date or timestamp column, including its formats, from values. ok is false if the values are not all times. The order of day and
+// month must be evident from at least one value.
 func timeColumn(name string, values []cell) (c Column, ok bool) {
 	var chosen, either []timeFormat // either: pairs of formats that read the values of undecided
 	var undecided []cell
@@ -118,7 +118,8 @@ func timeColumn(name string, values []cell) (c Column, ok bool) {
 	return checkedTimes(name, values, chosen, r.parser.Formats), true
 }
 
-// readsBothWays reports whether both formats of a pair read text.
+// readsBothWays reports whether text parses with both the day-first and the month-first variant of a format. pairs lists the two variants of each format
+// consecutively.
 func readsBothWays(pairs []timeFormat, text string) bool {
 	for i := 0; i < len(pairs); i += 2 {
 		_, _, one := pairs[i].pattern.ParseExact([]byte(text))
@@ -129,7 +130,8 @@ func readsBothWays(pairs []timeFormat, text string) bool {
 	return false
 }
 
-// checkedTimes returns the column of values, which the formats read. It is a string if they contradict each other.
+// checkedTimes returns the column for values, all of which parse with one of formats. The column's type is string if the formats contradict each other,
+// for example in the order of day and month.
 func checkedTimes(name string, values []cell, formats []timeFormat, patterns []textvalue.TimePattern) Column {
 	c := Column{Type: "timestamp"}
 	for _, f := range formats {

@@ -27,7 +27,7 @@ type part struct {
 	currency string // of the column
 }
 
-// Shapes of values.
+// Patterns that recognize particular kinds of values.
 var (
 	wholeNumber  = lazyregexp.New(`^[+-]?\d+$`)
 	yearlessTime = lazyregexp.New(`^[A-Z][a-z]{2} [ \d]?\d \d\d:\d\d:\d\d$`)
@@ -94,7 +94,8 @@ func present(cells []cell) []cell {
 	return values
 }
 
-// missingWord returns a word among cells that stands for a missing value, ignoring words that can have no other meaning.
+// missingWord returns a word in cells that is read as a missing value but could also be real data, or "" if there is none. It ignores markers that can
+// have no other meaning, such as \N.
 func missingWord(cells []cell) string {
 	for _, v := range cells {
 		if w := strings.TrimSpace(v.text); w != "" && w != "-" && w != `\N` && textvalue.IsMissing([]byte(w)) {
@@ -135,7 +136,7 @@ func firstUnread(t arrow.DataType, formats []textvalue.TimePattern, parts []part
 	return nil
 }
 
-// most reports whether nineteen of twenty values fit. It is used for names and notes; a type requires all values to fit.
+// most reports whether fits returns true for at least 95% of values. It is used to choose names and notes; a type requires all values to fit.
 func most(values []cell, fits func(string) bool) bool {
 	bad := 0
 	for _, v := range values {

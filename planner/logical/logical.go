@@ -37,7 +37,7 @@ func HasField(fields []Field, id uint32) bool {
 	return slices.ContainsFunc(fields, func(f Field) bool { return f.ID == id })
 }
 
-// Renumber returns exprs with the columns from replaced by the columns to.
+// Renumber returns exprs with each reference to the column from[i] replaced by a reference to the column to[i].
 func Renumber(exprs []expr.Expr, from, to []Field) []expr.Expr {
 	ids := map[uint32]uint32{}
 	for i, f := range from {

@@ -7,7 +7,8 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 )
 
-// Positions returns an array with as many elements as the longest of several arrays. Applying posexplode to it yields the rows of their UNNEST.
+// Positions returns an expression for an SQL array that has as many elements as the longest of arrays. Applying posexplode to it yields one row for each
+// row of UNNEST over these arrays.
 func Positions(b *expr.Builder, arrays []expr.Expr) expr.Expr {
 	sizes := make([]expr.Expr, len(arrays))
 	for i, a := range arrays {
@@ -19,7 +20,7 @@ func Positions(b *expr.Builder, arrays []expr.Expr) expr.Expr {
 		b.Call("split", b.Call("repeat", expr.String(","), b.Call("-", count, expr.Int(1))), expr.String(",")), expr.Null(datatype.Void))
 }
 
-// ArraysOfPositions returns the arrays from which Positions makes e, or nil if there are none.
+// ArraysOfPositions is the inverse of Positions: it returns the arrays from which e was built. It returns nil if e is not a result of Positions.
 func ArraysOfPositions(e expr.Expr) (arrays []expr.Expr) {
 	choice, ok := e.(*expr.Case)
 	if !ok {

@@ -352,7 +352,7 @@ func quoted(args []string) []string {
 	return out
 }
 
-// number returns label and n, or "" for 0.
+// number returns label followed by n, or "" if n is 0.
 func number(label string, n int64) string {
 	if n == 0 {
 		return ""

@@ -9,8 +9,9 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// projectArguments computes the keys and arguments of an aggregate in a projection below it, if it has DISTINCT and parses strings. Its rows pass
-// through an exchange, which would otherwise send the whole strings, and they would be parsed on both sides.
+// projectArguments computes the keys and arguments of an aggregate in a projection below it, if the aggregate has a DISTINCT call and its expressions
+// parse strings. The input rows of such an aggregate pass through an exchange. Without the projection, the whole strings would be sent, and parsed both
+// before and after the exchange.
 func projectArguments(_ context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		if a, ok := n.(*logical.Aggregate); ok {

@@ -9,8 +9,8 @@ import (
 // harmless are operators and functions that never fail for arguments of their types.
 var harmless = []string{"=", "<>", "<", "<=", ">", ">=", "<=>", "in", "and", "or", "not", "isnull", "isnotnull", "istrue", "isfalse", "isnottrue", "isnotfalse"}
 
-// cannotFail reports whether e has a value for every row: it only compares columns and constants. Such a condition can be checked on rows that the user
-// may not see (logical.Project.Barrier). Any other condition could reveal them in its error.
+// cannotFail reports whether e can be evaluated on any row without an error, because it only compares columns and constants. Such a condition may be
+// checked on rows that the user is not allowed to see (logical.Project.Barrier). Any other condition could reveal those rows in an error message.
 func cannotFail(e expr.Expr) bool {
 	switch e := e.(type) {
 	case *expr.Column, *expr.Literal:

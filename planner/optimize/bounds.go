@@ -11,9 +11,10 @@ import (
 	"github.com/winnowdb/winnow/planner/timecolumn"
 )
 
-// computeBounds replaces an input of a join that has at most one row by its values, if a condition with them can decide which partitions are read,
-// as in day > (select max(day) from done). The later rules see constants. An input that cannot be computed stays in the plan, so that it fails
-// where it would have without this rule. Without Env.Row only constant inputs are replaced, and the scans that depend on others become Narrowed.
+// computeBounds evaluates single-row join inputs during planning, if their values can prune partitions, as in day > (select max(day) from done). Each
+// such input, which has at most one row, is replaced by its values, so later rules see constants. An input that cannot be computed stays in the plan, so
+// that it fails where it would have without this rule. If Env.Row is nil, only constant inputs are replaced, and scans that depend on other inputs are
+// marked as Narrowed.
 func computeBounds(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	if !slices.ContainsFunc(Partitions(n), func(s *logical.Scan) bool { return s.Pruned == nil && s.Table.IsPartitioned() }) {
 		return n, nil
@@ -30,7 +31,7 @@ func computeBounds(ctx context.Context, env *Env, n logical.Node) (logical.Node,
 	return n, nil
 }
 
-// bounder finds and computes the inputs that give bounds.
+// bounder finds and evaluates the single-row join inputs whose values can prune partitions.
 type bounder struct {
 	env *Env
 	// guess is set if the inputs are small tables that may turn out to have one row. Otherwise the plan guarantees that they have at most one row.
@@ -41,7 +42,7 @@ type bounder struct {
 // mostGuessed is the size in bytes of the largest table that is read to see whether it has one row.
 const mostGuessed = 64 << 10
 
-// inputs returns the outermost inputs of joins that have not been tried.
+// inputs returns the outermost join inputs in n that are candidates for evaluation and have not been tried yet.
 func (b *bounder) inputs(n logical.Node) (out []logical.Node) {
 	eachNode(n, func(n logical.Node) bool {
 		if slices.Contains(out, n) {
@@ -59,7 +60,8 @@ func (b *bounder) inputs(n logical.Node) (out []logical.Node) {
 	return out
 }
 
-// step replaces the first of inputs that gives a bound and can be computed, and records the inputs that must stay in the plan.
+// step takes the first of inputs whose values can prune partitions and can be computed, and replaces it in n by these values. It also records the inputs
+// that must stay in the plan.
 func (b *bounder) step(ctx context.Context, n logical.Node, inputs []logical.Node) (logical.Node, error) {
 	reached, err := b.reached(ctx, n, inputs)
 	if err != nil {
@@ -198,7 +200,8 @@ func (b *bounder) small(ctx context.Context, in logical.Node) bool {
 	return ok && bytes <= mostGuessed
 }
 
-// compute returns the rows of in, a part of plan, or nil if it must stay. Columns that the plan does not use are not computed and become NULL.
+// compute evaluates the subtree in, which is a part of plan, and returns its rows. It returns nil if the subtree must stay in the plan. Columns that the
+// plan does not use are not computed and become NULL.
 func (b *bounder) compute(ctx context.Context, plan, in logical.Node) (*logical.Values, error) {
 	if values := b.constant(in); values != nil {
 		return values, nil
@@ -283,7 +286,7 @@ func atMostOneRow(n logical.Node) bool {
 	return false
 }
 
-// plainTable returns the scan of files without partitions that n only filters and projects, or nil.
+// plainTable returns the scan below n if n only filters and projects the files of an unpartitioned table. Otherwise it returns nil.
 func plainTable(n logical.Node) *logical.Scan {
 	switch n := n.(type) {
 	case *logical.Scan:
@@ -311,8 +314,8 @@ func sharedRow(n logical.Node) (found *logical.Shared) {
 	return found
 }
 
-// mayRunApart reports whether part can run before the rest of plan. A shared subtree that both use then runs twice, and must give the same rows.
-// Commands must not run twice either, which they would after a failure.
+// mayRunApart reports whether the subtree part can run separately, before the rest of plan. A shared subtree that both use would then run twice, so it
+// must return the same rows each time. part must not contain a TRANSFORM, because its command would run a second time after a failure.
 func mayRunApart(plan, part logical.Node) bool {
 	outside := set{}
 	eachNode(plan, func(n logical.Node) bool {

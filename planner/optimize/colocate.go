@@ -14,9 +14,9 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// colocatePartitions lets one task read all partitions with equal values in some partition columns. Rows of a group by these columns, or of a
-// window over them, are then in the same task and need no exchange. It is used only if the groups of partitions are small enough that all
-// tasks end at about the same time.
+// colocatePartitions assigns all partitions that have equal values in certain partition columns to the same task. An aggregate or window that groups by
+// these columns then needs no exchange. The rule applies only if the groups of partitions are small enough for all tasks to finish at about the same
+// time.
 func colocatePartitions(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	if env.Sizes == nil || env.Slots == 0 {
 		return n, nil
@@ -51,8 +51,8 @@ const (
 	mostOfGroup   = 2 << 30
 )
 
-// balanced reports whether the tasks get about equal amounts of work if each reads a group at a time. groups has the group of each
-// partition.
+// balanced reports whether the tasks get about equal amounts of work if each task reads one whole group of partitions at a time. groups and sizes hold
+// the group number and the size of each partition.
 func balanced(groups []int, sizes []int64, slots int) bool {
 	of := make([]int64, len(groups)+1)
 	var all int64
@@ -126,7 +126,8 @@ func wantColocated(n logical.Node, wanted map[uint32][]uint32) {
 	}
 }
 
-// partitionColumns returns the scan whose partition columns are among keys, and these columns; nil if there is none.
+// partitionColumns finds the keys that are partition columns of one scan below n. It returns that scan and the IDs of the columns in it, or nil if there
+// is no such scan.
 func partitionColumns(n logical.Node, keys []expr.Expr) (scan *logical.Scan, columns []uint32) {
 	for _, k := range keys {
 		col, ok := k.(*expr.Column)
@@ -141,8 +142,8 @@ func partitionColumns(n logical.Node, keys []expr.Expr) (scan *logical.Scan, col
 	return scan, columns
 }
 
-// partitionColumn returns the scan with the partition column id of n, and its ID there, if the rows of n are in the tasks that read the
-// scan; else nil.
+// partitionColumn traces column id of n to a partition column of a scan, and returns the scan and the column's ID in it. It returns nil if the column is
+// not a partition column, or if the rows of n are no longer in the tasks that read the scan.
 func partitionColumn(n logical.Node, id uint32) (*logical.Scan, uint32) {
 	switch n := n.(type) {
 	case *logical.Filter:

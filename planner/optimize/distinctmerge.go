@@ -50,8 +50,9 @@ func plainAvg(c logical.AggCall) bool {
 	return c.Name == "avg" && (datatype.IsInteger(c.Args[0].Type()) || datatype.IsFloating(c.Args[0].Type()))
 }
 
-// mergeDistinct splits agg. The inner aggregate groups by the DISTINCT arguments and computes the other calls for each of their values. The
-// outer one aggregates the values and merges the other calls. No task needs all rows.
+// mergeDistinct splits agg into two aggregates, so that no task needs all rows. The inner aggregate groups by the DISTINCT arguments and computes
+// partial results of the non-DISTINCT calls for each group. The outer aggregate computes the DISTINCT calls from the group keys and merges the partial
+// results.
 func mergeDistinct(env *Env, agg *logical.Aggregate) (logical.Node, error) {
 	m := &merging{env: env, inner: &logical.Aggregate{Input: agg.Input}}
 	m.outer, m.top = &logical.Aggregate{Input: m.inner}, &logical.Project{}
@@ -99,13 +100,13 @@ func (m *merging) key(e expr.Expr) expr.Expr {
 	return f.Column(diag.Span{})
 }
 
-// put sets the value of call.
+// put adds value to the top projection as the result column of call.
 func (m *merging) put(call logical.AggCall, value expr.Expr) {
 	value = m.Cast(value, call.Out.T)
 	m.top.Exprs, m.top.Out = append(m.top.Exprs, value), append(m.top.Out, call.Out)
 }
 
-// merge sets the value of a call without DISTINCT.
+// merge computes the result of a non-DISTINCT call by merging its partial results, and adds it to the top projection.
 func (m *merging) merge(call logical.AggCall) {
 	if !plainAvg(call) {
 		value := m.part(call)

@@ -11,8 +11,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// mixedDistinct reports whether agg has no keys and DISTINCT calls over different arguments, or together with non-DISTINCT calls. One task would need
-// all rows; with keys each group can have its own task. expandDistinct takes twice the CPU, so it is used only with several workers.
+// mixedDistinct reports whether agg has no grouping keys and either has DISTINCT calls over different arguments or mixes DISTINCT and non-DISTINCT
+// calls. Such an aggregate would need all rows in one task, whereas with keys each group can have its own task. expandDistinct avoids this but takes
+// twice the CPU time, so it is used only with several workers.
 func mixedDistinct(agg *logical.Aggregate) bool {
 	some := false
 	for _, c := range agg.Calls {
@@ -24,10 +25,14 @@ func mixedDistinct(agg *logical.Aggregate) bool {
 	return some && len(agg.Keys) == 0 && !sameDistinct(agg)
 }
 
-// expandDistinct splits agg, so that no task needs all rows. Each row is repeated once for each list of DISTINCT arguments, with NULL in
-// all other lists, and once for the other calls, with NULL in all lists. The inner aggregate groups by these columns and the number of the
-// repetition. Its groups are the distinct values of each list, and one group of all rows, which exists even without rows. The outer
-// aggregate aggregates the values of each list, and takes the values of the other calls from the group of all rows.
+// expandDistinct splits agg into two aggregates, so that no task needs all rows.
+//
+// Each input row is repeated once for each list of DISTINCT arguments, with NULL in all other lists. It is repeated once more for the non-DISTINCT
+// calls, with NULL in all lists. The inner aggregate groups by the argument columns and the number of the repetition. This yields a group for each
+// distinct value of each list, and one group of all rows, which exists even for empty input.
+//
+// The outer aggregate computes each DISTINCT call from the values of its list, and takes the results of the non-DISTINCT calls from the group of all
+// rows.
 func expandDistinct(env *Env, agg *logical.Aggregate) (logical.Node, error) {
 	s := &distinctExpansion{env: env, copies: &logical.Project{Input: agg.Input}, inner: &logical.Aggregate{}}
 	s.sets = &logical.GroupingSets{Input: s.copies, ID: s.field("_set", datatype.BigInt)}
@@ -77,7 +82,7 @@ type distinctExpansion struct {
 	inner  *logical.Aggregate
 }
 
-// isSet returns the condition that a group belongs to repetition n.
+// isSet returns the condition that id, the grouping set column, equals n.
 func (s *distinctExpansion) isSet(id expr.Expr, n int64) expr.Expr {
 	return s.Call("=", id, expr.BigInt(n))
 }
@@ -86,7 +91,8 @@ func (s *distinctExpansion) field(name string, t arrow.DataType) logical.Field {
 	return logical.Field{ID: s.env.NewID(), Name: name, T: t}
 }
 
-// copied returns a new column with the value of e. It returns a literal as it is, since some calls need to see it.
+// copied adds a column with the value of e to the projection s.copies and returns that column. A literal is returned unchanged, because some aggregate
+// functions require a constant argument.
 func (s *distinctExpansion) copied(e expr.Expr) expr.Expr {
 	if isLiteral(e) {
 		return e
@@ -121,7 +127,7 @@ func (s *distinctExpansion) list(args []expr.Expr) (keys []expr.Expr) {
 	return keys
 }
 
-// other moves a call without DISTINCT into the inner aggregate. It returns the call of the outer one that takes its value.
+// other moves a non-DISTINCT call into the inner aggregate. It returns the call with which the outer aggregate picks up the result.
 func (s *distinctExpansion) other(call logical.AggCall, id expr.Expr, all int64) logical.AggCall {
 	made := call
 	made.Out = s.field(call.Out.Name, call.Out.T)

@@ -11,9 +11,9 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// filterDynamically lets the scans below the left side of a join skip rows whose key is not on the right side. A broadcast join passes its keys
-// to the scans of its own stage. Scans in earlier stages, below exchanges and aggregates, get a key filter: a semi-join with the keys of the
-// right side, which is then shared. That is done if the keys are few and exclude many rows.
+// filterDynamically adds dynamic filters, which let the scans below the left side of a join skip rows whose key does not occur on the right side. A
+// broadcast join passes its keys directly to the scans of its own stage. Scans in earlier stages, below exchanges and aggregates, get a key filter
+// instead: a semi-join with the keys of the right side, which becomes a shared subtree. A key filter is added if the keys are few and exclude many rows.
 func filterDynamically(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	r := &reducer{newEstimator(ctx, env), map[uint32]logical.Node{}, map[uint32]bool{}}
 	r.noteFilters(n, map[uint32]bool{})
@@ -44,7 +44,7 @@ func (r *reducer) noteFilters(n logical.Node, seen map[uint32]bool) {
 	}
 }
 
-// node works from the top down, so that the filters of upper joins are reflected in the estimates of lower ones.
+// node adds dynamic filters to n. It works from the top down, so that the filters of upper joins are reflected in the estimates of lower joins.
 func (r *reducer) node(n logical.Node) logical.Node {
 	switch n := n.(type) {
 	case *logical.Shared:
@@ -84,7 +84,7 @@ func (r *reducer) join(j logical.Join) logical.Node {
 	return &j
 }
 
-// keySender sends the values of one key of a join to scans of its left side.
+// keySender places filters on the scans below the left side of a join, using the values that one join key has on the right side.
 type keySender struct {
 	*reducer
 	join   *logical.Join
@@ -94,7 +94,8 @@ type keySender struct {
 	placed int     // filters so far
 }
 
-// Keys are sent only if the right side has at most filteredPart of the possible values, and only to scans with at least scannedPerKey rows per key.
+// Thresholds for dynamic filters. A filter is added only if the right side of the join has at most the fraction filteredPart of the possible key values,
+// and only to scans with at least scannedPerKey rows per key.
 const (
 	filteredPart  = 0.6
 	scannedPerKey = 2
@@ -105,8 +106,8 @@ func (f *keySender) worthSending() bool {
 	return right.known && right.rows*memoryWidth(f.column.T) <= float64(f.env.BroadcastBytes) && right.rows <= filteredPart*f.values
 }
 
-// place returns n with the filter above each scan or shared subtree that column id comes from, as far as rows may be dropped there. sameStage is set if
-// the join runs in the same tasks as n and passes its keys on directly.
+// place returns n with the key filter added above each scan or shared subtree that column id comes from, wherever dropping rows there does not change
+// the result. sameStage is set if the join runs in the same tasks as n and passes its keys on directly.
 func (f *keySender) place(n logical.Node, id uint32, sameStage bool) logical.Node {
 	is := func(field logical.Field) bool { return field.ID == id }
 	through := func(out []logical.Field, exprs []expr.Expr, sameStage bool) logical.Node {
@@ -157,8 +158,8 @@ func (f *keySender) worthFiltering(n logical.Node) bool {
 	return f.of(n).rows >= max(scannedPerKey*f.of(f.join.Right).rows, fewRows)
 }
 
-// ownCopy returns a filtered copy of a shared subtree whose joins multiply its rows: reading its tables again is cheaper than filtering its result. It
-// returns nil for other subtrees, and if the filter reaches no scan.
+// ownCopy returns an unshared, filtered copy of the shared subtree n if the joins in n multiply its rows. Reading the tables again is then cheaper than
+// filtering the shared result. It returns nil for other subtrees, and if the filter reaches no scan.
 func (f *keySender) ownCopy(n *logical.Shared, id uint32) logical.Node {
 	read, repeatable := f.rowsRead(n.Input)
 	if !repeatable || f.of(n).rows < 2*read {
@@ -200,8 +201,8 @@ func (s *estimator) rowsRead(n logical.Node) (rows float64, repeatable bool) {
 	return rows, !slices.ContainsFunc(exprs, expr.IsVolatile)
 }
 
-// placeInJoin filters the side of j that supplies the column, provided that every result row includes that side. It filters the other side through a
-// column that is equal to it.
+// placeInJoin is like place, but for the join j. It filters the side that supplies column id, provided that every result row includes that side. It also
+// filters the other side if the join condition equates one of its columns with column id.
 func (f *keySender) placeInJoin(j *logical.Join, id uint32, sameStage bool) logical.Node {
 	left, right := j.Left.Fields(), j.Right.Fields()
 	if logical.HasField(right, id) && j.Kind != logical.Full && (j.Kind == logical.Inner || !j.Kind.ByLeftRow()) {
@@ -221,7 +222,8 @@ func (f *keySender) placeInJoin(j *logical.Join, id uint32, sameStage bool) logi
 	return j.With(f.place(j.Left, id, sameStage && j.Broadcast), other)
 }
 
-// above returns scan, or a shared subtree, with the filter on one of its columns. It makes the right side of the join a shared subtree.
+// above returns scan with a key filter on the column field added above it. scan may also be a shared subtree. As a side effect, the right side of the
+// join becomes a shared subtree.
 func (f *keySender) above(scan logical.Node, field logical.Field) logical.Node {
 	rows, ok := f.join.Right.(*logical.Shared)
 	if !ok {
@@ -245,12 +247,13 @@ func (f *keySender) above(scan logical.Node, field logical.Field) logical.Node {
 	}
 }
 
-// inSet reports whether scans support key sets of a type; see colbuf.KeySet.
+// inSet reports whether scans can filter values of type t by a set of join keys; see colbuf.KeySet.
 func inSet(t arrow.DataType) bool {
 	return datatype.IsInteger(t) || t.ID() == arrow.DATE32 || datatype.Equal(t, datatype.String)
 }
 
-// readFrom reports whether a column of n comes from a file that the stage of n reads, with no node in between that counts rows.
+// readFrom reports whether column id of n comes from a file that is read in the same stage as n, with no node in between whose result depends on the
+// number of rows.
 func readFrom(n logical.Node, id uint32) bool {
 	is := func(f logical.Field) bool { return f.ID == id }
 	switch n := n.(type) {

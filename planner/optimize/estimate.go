@@ -13,8 +13,9 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// estimator estimates row counts. Parquet files have statistics. For text files, the rows of a table are its bytes divided by a width that depends on
-// the types, a filter keeps a share that depends on its form, and a key has as many values as the smallest table with it has rows.
+// estimator estimates the row counts of plan nodes. For Parquet files it uses their statistics. For text files it uses heuristics. The row count of a
+// table is its size in bytes divided by a row width that depends on the column types. The selectivity of a filter depends on the form of its condition.
+// A key is assumed to have as many distinct values as there are rows in the smallest table that contains it.
 type estimator struct {
 	ctx     context.Context
 	env     *Env
@@ -39,7 +40,7 @@ type estimate struct {
 	known bool
 }
 
-// unknownRows is the estimate if nothing is known. It is the size of a spreadsheet rather than of a log.
+// unknownRows is the row count that is assumed if nothing is known. It is typical of a spreadsheet rather than of a log.
 const unknownRows = 1000
 
 func (s *estimator) of(n logical.Node) estimate {
@@ -155,7 +156,7 @@ func (s *estimator) groups(n *logical.Aggregate, rows float64) float64 {
 
 func atLeastOne(x float64) float64 { return max(x, 1) }
 
-// textWidth returns the estimated bytes of a line.
+// textWidth estimates the length in bytes of a line of text with the given columns.
 func textWidth(cols []catalog.Column) float64 {
 	w := 1.0
 	for _, c := range cols {
@@ -227,8 +228,8 @@ func (s *estimator) joinSelectivity(n *logical.Join) float64 {
 	return share / min(values, max(most, min(s.largestTable(n.Left), s.largestTable(n.Right))))
 }
 
-// keyValues estimates the number of distinct values over which key l of a and key r of b are spread, so that one in that many row pairs matches. If the
-// key is unique in the smaller table, each row of the other table has at most one match.
+// keyValues estimates the number of distinct values of a join key, which is l in the input a and r in the input b. The selectivity of the equality l = r
+// is the inverse of this number. If the key is unique in the smaller table, each row of the other table has at most one match.
 func (s *estimator) keyValues(a logical.Node, l expr.Expr, b logical.Node, r expr.Expr) float64 {
 	x, y := s.origin(a, l), s.origin(b, r)
 	if y.rows < x.rows {
@@ -241,7 +242,8 @@ func (s *estimator) keyValues(a logical.Node, l expr.Expr, b logical.Node, r exp
 	return values
 }
 
-// sides returns the two sides of c if it is an equality of an expression over left and one over right.
+// sides returns the operands of c if it is an equality between an expression over the fields in left and an expression over the fields in right. l is
+// the operand over left.
 func sides(c expr.Expr, left, right []logical.Field) (l, r expr.Expr, ok bool) {
 	call, is := c.(*expr.Call)
 	if !is || call.Name != "=" && call.Name != "<=>" {
@@ -269,7 +271,7 @@ type origin struct {
 	whole    bool    // the values are whole numbers, and hi is one more than the largest
 }
 
-// origin returns the origin of e, an expression over the fields of n or of its inputs.
+// origin returns the source-table statistics for e, an expression over the fields of n or of its inputs.
 func (s *estimator) origin(n logical.Node, e expr.Expr) origin {
 	col, ok := e.(*expr.Column)
 	if !ok {
@@ -326,7 +328,7 @@ func (s *estimator) trace(n logical.Node, col *expr.Column) origin {
 	return origin{rows: rows, values: rows}
 }
 
-// measure returns the origin of a column of a scan.
+// measure returns the source-table statistics for the column col of the scan n.
 func (s *estimator) measure(n *logical.Scan, col *expr.Column) origin {
 	rows := s.stored(n).rows
 	o := origin{rows: rows, values: rows}

@@ -26,8 +26,8 @@ func factor(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	})
 }
 
-// keyed rewrites equalities of arrays, maps and rows whose result is NULL when a nested NULL makes it undecidable, so that they can be join keys. As
-// conditions, they are true exactly when both values are identical and equal to themselves.
+// keyed rewrites Athena's equalities of arrays, maps and rows so that they can be join keys. Such an equality is NULL if a nested NULL makes it
+// undecidable. As a condition, it is true exactly when both values are identical and the value equals itself, so it is replaced by these two tests.
 func keyed(conds []expr.Expr) []expr.Expr {
 	var out []expr.Expr
 	for _, c := range conds {
@@ -44,8 +44,8 @@ func keyed(conds []expr.Expr) []expr.Expr {
 	return out
 }
 
-// unguarded replaces CASE WHEN a IS NULL THEN NULL ELSE b END, the value of BETWEEN, by a IS NOT NULL AND b. They are true for the same rows,
-// and a join can search by the comparisons of b.
+// unguarded replaces conditions of the form CASE WHEN a IS NULL THEN NULL ELSE b END, which BETWEEN produces, by a IS NOT NULL AND b. Both forms are
+// true for the same rows, but the second lets a join use the comparisons in b to look up rows.
 func unguarded(conds []expr.Expr) (out []expr.Expr) {
 	for _, c := range expr.Conjuncts(conds...) {
 		if e, ok := c.(*expr.Case); ok && len(e.Whens) == 1 && expr.IsNull(e.Whens[0].Then) {

@@ -68,7 +68,7 @@ func onlyPartitionValues(n logical.Node) bool {
 	return false
 }
 
-// firstRowsOf returns a scan of one row of each group of parts, which are sorted by group.
+// firstRowsOf returns a copy of the scan s that reads one row from each group of the partitions in parts. parts must be sorted by group.
 func firstRowsOf(s *logical.Scan, parts []logical.Partition) *logical.Scan {
 	out, pruned := *s, *s.Pruned
 	pruned.Partitions = parts
@@ -76,8 +76,8 @@ func firstRowsOf(s *logical.Scan, parts []logical.Partition) *logical.Scan {
 	return &out
 }
 
-// extremesOf returns the scan of agg, and its calls over the columns of that scan, if it computes only min and max of all rows. Otherwise it returns
-// nil.
+// extremesOf checks whether agg computes only min and max over all rows of a scan. If so, it returns the scan, and the calls of agg rewritten over the
+// scan's columns. Otherwise it returns nil.
 func extremesOf(agg *logical.Aggregate) (*logical.Scan, []logical.AggCall) {
 	if len(agg.Keys) > 0 || len(agg.Calls) == 0 ||
 		slices.ContainsFunc(agg.Calls, func(c logical.AggCall) bool { return !isExtreme(c) || c.Filter != nil || !exact(c.Args[0].Type()) }) {
@@ -99,7 +99,8 @@ func extremesOf(agg *logical.Aggregate) (*logical.Scan, []logical.AggCall) {
 	}
 }
 
-// findExtremes returns a row with the results of calls, or nil if they must be left to the plan.
+// findExtremes computes the min and max calls during planning, by probing the partitions of s. It returns a single row with the results, or nil if the
+// calls must be computed when the plan runs.
 func findExtremes(ctx context.Context, env *Env, s *logical.Scan, calls []logical.AggCall) (logical.Node, error) {
 	values := &logical.Values{Rows: [][]expr.Expr{nil}}
 	for _, call := range calls {
@@ -126,8 +127,9 @@ func findExtremes(ctx context.Context, env *Env, s *logical.Scan, calls []logica
 	return values, nil
 }
 
-// byValue returns the partitions of s in groups with equal arguments of call, the best first, and without those for which it is NULL. ok is false if the
-// argument fails or warns for a partition, which matters only if that partition has rows.
+// byValue groups the partitions of s by the value of the argument of call, which is min or max. It returns them with the most extreme value first, and
+// omits those for which the argument is NULL. ok is false if evaluating the argument gives an error or a warning for some partition, because that should
+// be reported only if the partition has rows.
 func byValue(ctx context.Context, env *Env, s *logical.Scan, call logical.AggCall) (parts []logical.Partition, ok bool) {
 	all := s.Pruned.Partitions
 	fields, keys := make([]arrow.Field, len(s.Columns)), make([]arrow.Array, len(s.Columns))

@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// zipArrays replaces the plan of UNNEST(a, b, …), which other engines can run too, by one table function. That plan looks up each element by its
-// position, so it computes or copies the whole arrays once for each of them.
+// zipArrays replaces the generic plan of UNNEST(a, b, …) by a single table function. The generic plan exists because other engines can run it too. It
+// looks up each element by position, so it computes or copies the whole arrays once per element.
 func zipArrays(_ context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		p, ok := n.(*logical.Project)
@@ -120,7 +120,8 @@ func stackCells(g *logical.Generate) logical.Node {
 	return &stack
 }
 
-// cellsOf returns the rows that g generates from each input row, without their positions, or nil if they are not known. A row may lack cells.
+// cellsOf returns the expressions for the rows that g generates from each input row, without the position column. It returns nil if the rows are not
+// known at planning time. A row may have fewer cells than g has columns.
 func cellsOf(g *logical.Generate) (rows [][]expr.Expr) {
 	if !slices.Contains([]string{"explode", "posexplode", "inline", funcs.ZipElements}, g.Function) {
 		return nil
@@ -158,7 +159,7 @@ func cellsOf(g *logical.Generate) (rows [][]expr.Expr) {
 // maxCells is the maximum number of elements of an array or map that become arguments of stack.
 const maxCells = 200
 
-// elementsOf returns the elements of an array that is built in place, or nil.
+// elementsOf returns the elements of e if it is an array constructor call or an array literal. Otherwise it returns nil.
 func elementsOf(e expr.Expr) (elements []expr.Expr) {
 	switch e := e.(type) {
 	case *expr.Call:
@@ -176,7 +177,7 @@ func elementsOf(e expr.Expr) (elements []expr.Expr) {
 	return elements
 }
 
-// fieldsOf returns the fields of a struct that is built in place, or nil.
+// fieldsOf returns the field values of e if it is a call of struct or named_struct. Otherwise it returns nil.
 func fieldsOf(e expr.Expr) (fields []expr.Expr) {
 	call, ok := e.(*expr.Call)
 	switch {

@@ -95,8 +95,8 @@ func orOver(e expr.Expr, fields []logical.Field) expr.Expr {
 	return weakenOr(e, func(c expr.Expr) (expr.Expr, bool) { return c, len(expr.Columns(c)) > 0 && covers(fields, c) })
 }
 
-// weakenOr returns an OR with only those conjuncts of its branches that take accepts, as take rewrites them. It is true whenever e is. It
-// returns nil if e is not an OR, or if a branch has no such conjunct.
+// weakenOr derives a weaker condition from the OR expression e. In each branch it keeps only the conjuncts that the function take accepts, in the form
+// that take returns. The result is true whenever e is. weakenOr returns nil if e is not an OR, or if take accepts no conjunct of some branch.
 func weakenOr(e expr.Expr, take func(expr.Expr) (expr.Expr, bool)) expr.Expr {
 	branches := expr.Disjuncts(e)
 	if len(branches) < 2 || expr.IsVolatile(e) {
@@ -151,7 +151,8 @@ func knownPredicates(n logical.Node) []expr.Expr {
 	return nil
 }
 
-// throughProjection returns the known predicates of the node in on columns that are also in out, under their new IDs.
+// throughProjection returns the known predicates of the input node, restated over the output columns out of a projection that computes exprs. It omits
+// predicates that read a column which the projection does not pass through.
 func throughProjection(in logical.Node, exprs []expr.Expr, out []logical.Field) []expr.Expr {
 	to := map[uint32]logical.Field{}
 	for i, e := range exprs {

@@ -8,8 +8,8 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// makeInner turns an outer join into an inner one if a condition above it drops the rows that it adds. The inner join can be reordered, and
-// the condition can move below it.
+// makeInner turns an outer join into an inner join if a condition above it rejects the NULL-padded rows that the outer join adds. The inner join can be
+// reordered, and the condition can move below it.
 func makeInner(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	shared := findShared(n)
 	for id, in := range shared.inputs {
@@ -18,7 +18,7 @@ func makeInner(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) 
 	return shared.put(withoutNulls(n, nil)), nil
 }
 
-// withoutNulls returns a plan for n, whose rows are dropped if a column in needed is NULL.
+// withoutNulls turns outer joins in n into inner joins where possible, given that the nodes above n drop every row in which a column in needed is NULL.
 func withoutNulls(n logical.Node, needed set) logical.Node {
 	switch n := n.(type) {
 	case *logical.Shared:

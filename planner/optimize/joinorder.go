@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// orderJoins reorders chains of inner joins. Of all pairs of inputs with an equality between them, it joins the one with the fewest
-// expected rows, treats the result as an input, and repeats that. Inputs without an equality are joined last.
+// orderJoins reorders chains of inner joins greedily. Among all pairs of inputs with an equality between them, it joins the pair with the fewest
+// expected result rows, treats the result as a new input, and repeats. Inputs without an equality are joined last.
 func orderJoins(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	o := &orderer{newEstimator(ctx, env), map[uint32]logical.Node{}}
 	return o.node(n), nil
@@ -99,7 +99,7 @@ func (o *orderer) leftJoinLater(j *logical.Join, inputs []logical.Node, on []exp
 	return nil, false
 }
 
-// keepsFew reports whether a chain is expected to return at most half of rows.
+// keepsFew reports whether the inner join of inputs on the given conditions is expected to return at most rows/2 rows.
 func (o *orderer) keepsFew(inputs []logical.Node, on []expr.Expr, rows float64) bool {
 	g := o.graph(inputs, on)
 	for len(g.sets) > 1 {

@@ -8,8 +8,9 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// chooseSides makes the smaller side of a join the right one, from which the hash table is built, and broadcasts it if it is small. A left,
-// semi or anti join becomes a right one when its sides are exchanged. Such a join cannot broadcast, so the right side must be much larger.
+// chooseSides makes the smaller side of a join the right side, from which the hash table is built, and broadcasts it if it is small. Swapping the sides
+// turns a left, semi or anti join into its right-hand variant, which cannot broadcast. Such a join is therefore swapped only if its right side is much
+// larger.
 func chooseSides(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	s := newEstimator(ctx, env)
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {

@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// TypedKeys casts the leading columns of keys, a record from catalog.Source.Partitions, from strings to the partition column types of t. have is the
-// number of columns to cast. The caller releases the record.
+// TypedKeys casts the leading columns of keys, a record from catalog.Source.Partitions, from strings to the partition column types of t. The argument
+// have is the number of columns to cast. The caller must release the returned record.
 func TypedKeys(c *funcs.Ctx, t *catalog.Table, keys arrow.Record, have int) (arrow.Record, error) {
 	n := int(keys.NumRows())
 	fields := make([]arrow.Field, have)

@@ -6,8 +6,8 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// pushLimit sets the number of rows after which a task of a scan below a Limit may stop. It goes through nodes that return every row:
-// projections, unions, the left side of a left join.
+// pushLimit pushes a Limit down to the scans below it, so that their tasks can stop after enough rows. The limit passes through nodes that return every
+// input row: projections, unions, and the left side of a left join.
 func pushLimit(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		lim, ok := n.(*logical.Limit)

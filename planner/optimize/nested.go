@@ -27,9 +27,9 @@ func shortenNested(_ context.Context, _ *Env, n logical.Node) (logical.Node, err
 // maxMergedParts limits the size of the expressions that withNestedInput builds, since each merge can double it.
 const maxMergedParts = 500
 
-// withNestedInput merges a Project into n, the Project or Aggregate above it, if n takes only elements of the arrays and maps that it computes. An
-// element can then be computed once for each distinct value of its source, and the whole array or map is not copied for each row. It returns nil
-// otherwise.
+// withNestedInput inlines the Project below n into n, which is a Project or an Aggregate. It does so if n uses only individual elements of the arrays
+// and maps that the lower Project computes, and returns nil otherwise. After inlining, an element can be computed once for each distinct value of its
+// source, and the whole array or map is not copied for each row.
 func withNestedInput(n logical.Node) logical.Node {
 	switch n.(type) {
 	case *logical.Project, *logical.Aggregate:

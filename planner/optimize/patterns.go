@@ -112,8 +112,8 @@ func mergeSearches(conds []expr.Expr, negated bool) []expr.Expr {
 	return out
 }
 
-// searchOf returns the value that a condition searches, and what it searches for as a branch of a regular expression. value is nil for other
-// conditions, and for tests of the start or the end of a value, which are cheap as they are.
+// searchOf returns the value that the condition e searches in, and the search as one alternative of a regular expression. value is nil if e is not a
+// search, or if it only tests the start or the end of a value, which is already cheap.
 func searchOf(e expr.Expr, negated bool) (value expr.Expr, pattern string) {
 	call, ok := e.(*expr.Call)
 	if ok && negated {

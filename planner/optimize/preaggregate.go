@@ -13,9 +13,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// preaggregate groups one side of a join by its join keys before the join, if the aggregate above reads its values from that side and groups
-// by strings of the other, or chooses values by them with CASE. The strings are then read once for each group, not for each row. It needs
-// statistics which show that the keys repeat.
+// preaggregate pushes a partial aggregation below a join: it groups one side by its join keys before the join. It applies if the aggregate above the
+// join takes its arguments from that side, and uses strings of the other side as grouping keys or in CASE conditions that choose the arguments. The
+// strings are then read once per group instead of once per row. The rule requires statistics that show that the join keys repeat.
 func preaggregate(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	s := newEstimator(ctx, env)
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
@@ -76,7 +76,7 @@ func withoutProjections(a logical.Aggregate) *logical.Aggregate {
 	}
 }
 
-// fewValues is the maximum number of distinct values of a key, other than those of the join, by which a side is grouped.
+// fewValues is the maximum number of distinct values of a grouping key, other than a join key, when one side of a join is aggregated before the join.
 const fewValues = 1000
 
 // worthGrouping reports whether an input of j can be grouped first, and whether that saves work.
@@ -125,8 +125,8 @@ func (s *estimator) worthGrouping(a *logical.Aggregate, j *logical.Join, side in
 	return strings >= 2 && 2*groups <= s.of(in).rows && s.of(j).rows >= max(s.of(in).rows/2, fewRows)
 }
 
-// branchesOf splits an aggregate call over a CASE that reads columns outside fields: it returns the conditions, and c with the value of each branch,
-// ELSE last. Any other call is its own only branch.
+// branchesOf splits the aggregate call c if its argument is a CASE that reads columns outside fields. It returns the WHEN conditions, and one copy of c
+// per branch with that branch's value as the argument; ELSE comes last. For any other call it returns c as the only branch.
 func branchesOf(c logical.AggCall, fields []logical.Field) (conds []expr.Expr, branches []logical.AggCall) {
 	if len(c.Args) == 1 {
 		if choice, ok := c.Args[0].(*expr.Case); ok && !covers(fields, choice) {
@@ -140,7 +140,7 @@ func branchesOf(c logical.AggCall, fields []logical.Field) (conds []expr.Expr, b
 	return conds, append(branches, c)
 }
 
-// adds reports whether c can be computed by merging partial results, and whether it can be evaluated without error on rows that the join drops.
+// adds reports whether the call c can be computed before a join: its partial results can be merged, and it cannot fail on rows that the join would drop.
 func (s *estimator) adds(in logical.Node, c logical.AggCall) bool {
 	if c.Distinct || c.Filter != nil || !allOf(c.Args, plainArithmetic) {
 		return false
@@ -173,7 +173,8 @@ func plainArithmetic(e expr.Expr) bool {
 		allOf(call.Args, plainArithmetic)
 }
 
-// groupSide returns the aggregate a with a second aggregate on one input of its join. plain is the same aggregate, rewritten to read the join directly.
+// groupSide returns the aggregate a, rewritten so that a second aggregate groups one input of the join below it. side is the index of that input. plain
+// is the same aggregate as a, rewritten to read the join directly.
 func groupSide(env *Env, a, plain *logical.Aggregate, side int) (logical.Node, error) {
 	join := *plain.Input.(*logical.Join)
 	inputs := join.Inputs()

@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// propagator replaces inputs of joins by their rows, at most one each, and puts the values into the expressions above them. A join that only adds
-// such a row is removed.
+// propagator performs constant propagation. It replaces join inputs that have at most one row by their computed values, and substitutes these values
+// into the expressions above them. A join that only adds such a row is removed.
 type propagator struct {
 	rows   map[logical.Node]*logical.Values
 	settle func(expr.Expr) expr.Expr // computes the constant parts of an expression that has got values
@@ -25,7 +25,7 @@ func (p *propagator) plan(n logical.Node) logical.Node {
 	return p.whole(n)
 }
 
-// whole returns the new plan of n with all its columns.
+// whole is like node, but the returned plan has all columns of n, including the constant ones.
 func (p *propagator) whole(n logical.Node) logical.Node {
 	out, known := p.node(n)
 	fields := n.Fields()
@@ -35,7 +35,8 @@ func (p *propagator) whole(n logical.Node) logical.Node {
 	return &logical.Project{Input: out, Exprs: p.put(columnsOf(fields), known), Out: fields}
 }
 
-// node returns the new plan of n and its constant columns. The plan may lack these columns: a projection among joins would fix their order.
+// node returns the rewritten plan for n and the values of its constant columns. The plan may omit these columns, because a projection that added them
+// between joins would prevent join reordering.
 func (p *propagator) node(n logical.Node) (logical.Node, constants) {
 	if values := p.rows[n]; values != nil {
 		row := nulls(values.Out)

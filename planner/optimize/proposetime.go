@@ -16,9 +16,9 @@ import (
 
 // This file is the part of prunePartitions that estimates how much a table without a time column would gain from declaring one. It removes no partition.
 
-// proposeTime returns a column that the scan filters like a time, or nil. ruledOut marks the partitions in keys that would be pruned if the table
-// declared that column, and is nil if there are none. The column depends only on the kind of the conditions, so that a sliding window has the same plan
-// from day to day.
+// proposeTime returns a column that the table could declare as its time column, because the scan filters it like a time. It returns nil if there is
+// none. ruledOut marks the partitions in keys that would be pruned if the table declared that column, and is nil if there are none. The choice of column
+// depends only on the form of the conditions, so that a query over a sliding time window has the same plan from day to day.
 func (k *keyFilter) proposeTime(ctx context.Context, keys arrow.Record) (time *timecolumn.Column, ruledOut []bool, err error) {
 	if k.rows == nil || k.rows.time != nil {
 		return nil, nil, nil
@@ -51,7 +51,8 @@ func (k *keyFilter) proposeTime(ctx context.Context, keys arrow.Record) (time *t
 	return nil, nil, nil
 }
 
-// ruledOut returns which of the partitions in keys a time column would remove, or nil if no condition restricts it.
+// ruledOut reports, for each partition in keys, whether it would be pruned if time were the table's time column. It returns nil if no condition
+// restricts that column.
 func (k *keyFilter) ruledOut(ctx context.Context, keys arrow.Record, time *timecolumn.Column) ([]bool, error) {
 	rows, restricts := &rowFilter{keys: k, time: time}, false
 	for _, f := range k.scan.Filters {
@@ -73,7 +74,7 @@ func (k *keyFilter) ruledOut(ctx context.Context, keys arrow.Record, time *timec
 	return keep, err
 }
 
-// timeLike returns the names of the data columns and their fields that are part of a condition with a time in it.
+// timeLike returns the names of the data columns and struct fields that appear in a filter condition together with a value that looks like a time.
 func (k *keyFilter) timeLike() (names []string) {
 	for _, f := range k.scan.Filters {
 		var read []string

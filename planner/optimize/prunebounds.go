@@ -27,8 +27,8 @@ type rowFilter struct {
 	conds  []expr.Expr
 }
 
-// add records a condition of the scan if it can prune partitions. It reports whether the condition satisfies the requirement of
-// settings.PartitionFilter.Key.
+// add records a condition of the scan if it can prune partitions. It reports whether the condition counts as the partition filter that
+// settings.PartitionFilter can require.
 func (r *rowFilter) add(e expr.Expr) bool {
 	e = r.withTime(e)
 	if slices.ContainsFunc(expr.Columns(e), func(id uint32) bool { return r.isTime(id) || r.keys.key(id) >= 0 }) {
@@ -37,8 +37,8 @@ func (r *rowFilter) add(e expr.Expr) bool {
 	return r.restricts(e, false)
 }
 
-// addOuter is like add, but for a condition that could not be moved into the scan. It is only tested against the times of folders, never against
-// partition values, which may be hidden from its author.
+// addOuter is like add, but for a condition that could not be moved into the scan. Such a condition is tested only against the time ranges of the
+// folders, never against partition values, which may be hidden from the user who wrote it.
 func (r *rowFilter) addOuter(e expr.Expr) bool {
 	if r.time == nil {
 		return false
@@ -53,7 +53,7 @@ func (r *rowFilter) addOuter(e expr.Expr) bool {
 
 func (r *rowFilter) isTime(id uint32) bool { return r.timeID != 0 && id == r.timeID }
 
-// withTime returns e with a column of its own for the time, which may be a field of a struct.
+// withTime returns e with each read of the table's time column replaced by the placeholder column r.timeID. The time column may be a field of a struct.
 func (r *rowFilter) withTime(e expr.Expr) expr.Expr {
 	if r.time == nil {
 		return e
@@ -69,7 +69,7 @@ func (r *rowFilter) withTime(e expr.Expr) expr.Expr {
 	})
 }
 
-// readsTime reports whether e reads these fields of the column that contains the table's time.
+// readsTime reports whether e reads the column that contains the table's time, followed by the struct fields in path.
 func (r *rowFilter) readsTime(e expr.Expr, path []string) bool {
 	switch e := e.(type) {
 	case *expr.Column:
@@ -83,7 +83,8 @@ func (r *rowFilter) readsTime(e expr.Expr, path []string) bool {
 	return false
 }
 
-// restricts reports whether every way for e to be true, or with negated to be false, has a condition on partition columns or on the time.
+// restricts reports whether e can be true only if some condition on the partition columns or on the time column holds. If negated is set, it examines
+// NOT e instead.
 func (r *rowFilter) restricts(e expr.Expr, negated bool) bool {
 	if r.keys.takes(e) {
 		return true
@@ -114,8 +115,8 @@ func (r *rowFilter) restricts(e expr.Expr, negated bool) bool {
 	return found && len(expr.Columns(e)) == 1
 }
 
-// narrow clears keep for the partitions in which the conditions are true for no row. keys is the record of a catalog.Pruner, and typed holds its
-// partition columns in their types.
+// narrow sets keep[i] to false for each partition i in which no row can satisfy the conditions. keys is the record that is passed to a catalog.Pruner,
+// and typed holds its partition columns cast to their declared types.
 func (r *rowFilter) narrow(ctx context.Context, keys, typed arrow.Record, keep []bool) error {
 	if len(r.conds) == 0 {
 		return nil
@@ -171,8 +172,8 @@ func (r *rowFilter) times(keys arrow.Record, columns int) []timecolumn.Range {
 	return out
 }
 
-// outerConditions returns, by the ID of each scan, the conditions above it that its rows must fulfil, over its columns. These
-// are the conditions that were not moved through a barrier (logical.Project.Barrier).
+// outerConditions returns, for each scan ID, the conditions above the scan that its rows must satisfy, rewritten over the scan's columns. These are the
+// conditions that could not be pushed through a security barrier (logical.Project.Barrier).
 func outerConditions(n logical.Node) map[uint32][]expr.Expr {
 	found, seen := map[uint32][]expr.Expr{}, map[uint32]bool{}
 	var walk func(n logical.Node, conds []expr.Expr)
@@ -210,7 +211,7 @@ func outerConditions(n logical.Node) map[uint32][]expr.Expr {
 	return found
 }
 
-// belowProject returns the conditions over the input of p. It leaves out those that would be volatile, or grow larger than any plausible time filter.
+// belowProject rewrites conds over the input columns of p. It omits conditions that would become volatile, or larger than any plausible time filter.
 func belowProject(p *logical.Project, conds []expr.Expr) (out []expr.Expr) {
 	const mostParts = 1000
 	for _, e := range conds {

@@ -91,7 +91,7 @@ func (p *pruner) narrow(n logical.Node) logical.Node {
 	return overInputs(n, p.narrow)
 }
 
-// prune returns n with at least the columns in want, in their old order.
+// prune removes unneeded columns from n. The result has at least the columns in want, in their original order.
 func (p *pruner) prune(n logical.Node, want set) logical.Node {
 	if p.only != nil {
 		want = want.add()
@@ -148,7 +148,7 @@ func (p *pruner) prune(n logical.Node, want set) logical.Node {
 	return p.whole(n)
 }
 
-// join keeps the wanted columns, but at least one, since a batch without columns has no rows.
+// join prunes the columns of the join n to those in want. It keeps at least one column, because a batch without columns has no rows.
 func (p *pruner) join(n *logical.Join, want set) logical.Node {
 	c := *n
 	c.Keep = nil
@@ -214,7 +214,7 @@ func (p *pruner) project(n *logical.Project, want set) logical.Node {
 	return &logical.Project{Input: p.prune(n.Input, set{}.add(exprs...)), Exprs: exprs, Out: want.keep(n.Out), Barrier: n.Barrier}
 }
 
-// aggregate keeps all keys, since they determine the groups.
+// aggregate removes the calls of n whose results are not in want. It keeps all grouping keys, since they determine the groups.
 func (p *pruner) aggregate(n *logical.Aggregate, want set) logical.Node {
 	c := *n
 	c.Calls = slices.DeleteFunc(slices.Clone(n.Calls), func(call logical.AggCall) bool { return !want[call.Out.ID] })
@@ -240,7 +240,7 @@ func (p *pruner) window(n *logical.Window, want set) logical.Node {
 	return &c
 }
 
-// union keeps the wanted positions of every input. It adds a projection where an input keeps more.
+// union prunes every input of n to the column positions that are in want. It adds a projection above an input that retains more columns.
 func (p *pruner) union(n *logical.Union, want set) logical.Node {
 	c := *n
 	c.Out = want.keep(n.Out)

@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// pruneFields sets, for each scan, the fields of struct columns and the entries of maps that are used, for formats that can skip the
-// others. The type of a column does not change: other fields are NULL.
+// pruneFields records in each scan which fields of struct columns and which entries of maps are used, so that file formats that support it can skip the
+// rest. The type of a column does not change: unused fields are NULL.
 func pruneFields(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	u := usesOf(n)
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
@@ -43,7 +43,7 @@ func pruneFields(_ context.Context, _ *Env, n logical.Node) (logical.Node, error
 // uses records the parts of a column that are used: paths of field names joined by dots, or keys of a map. The path "" is the whole column.
 type uses map[uint32]map[string]bool
 
-// usesOf returns the uses in n and the nodes below it. The output columns of n are used as a whole.
+// usesOf returns which parts of each column are used by n and the nodes below it. The output columns of n count as used in full.
 func usesOf(n logical.Node) uses {
 	u := uses{}
 	for _, f := range n.Fields() {
@@ -62,7 +62,8 @@ func (u uses) add(id uint32, path string) {
 
 func (u uses) whole(id uint32) { u.add(id, "") }
 
-// fields returns the used paths of a column, none of which is within another one, or nil if the whole column is used.
+// fields returns the struct field paths of column id that are used, omitting paths that are nested in another used path. It returns nil if the whole
+// column is used.
 func (u uses) fields(id uint32) []string {
 	var out []string
 	for path := range u[id] {
@@ -89,7 +90,7 @@ func (u uses) keys(id uint32) []string {
 	return slices.Sorted(maps.Keys(u[id]))
 }
 
-// node adds the uses in n and the nodes below it. Columns that a node uses by position are used as a whole.
+// node records which parts of columns are used by n and the nodes below it. Columns that a node uses by position count as used in full.
 func (u uses) node(n logical.Node) {
 	//exhaustive:logical.Node
 	switch n := n.(type) {
@@ -143,7 +144,7 @@ func (u uses) exprs(es ...expr.Expr) {
 	}
 }
 
-// visit adds a use of a column, of a chain of its fields, or of an entry.
+// visit records e as a use if it is a column, a chain of struct field accesses on a column, or a map entry with a constant key.
 func (u uses) visit(e expr.Expr) bool {
 	if col, key, ok := entry(e); ok {
 		u.add(col.ID, key)

@@ -161,7 +161,8 @@ func (k *keyFilter) run(ctx context.Context) (*logical.Pruned, error) {
 	return out, nil
 }
 
-// keep returns the catalog.Pruner of the scan. It applies the conditions whose columns are all in keys.
+// keep implements catalog.Pruner for the scan: it reports which partitions in keys to keep. It applies only the conditions whose columns are all in
+// keys.
 func (k *keyFilter) keep(ctx context.Context, keys arrow.Record) ([]bool, error) {
 	have := min(int(keys.NumCols()), len(k.scan.Table.Partition))
 	n := int(keys.NumRows())
@@ -199,7 +200,8 @@ func (k *keyFilter) keep(ctx context.Context, keys arrow.Record) ([]bool, error)
 	return keep, err
 }
 
-// injected returns the scan's table with values taken from the conditions for injected partition columns, which have no values of their own.
+// injected returns the scan's table with values filled in for its injected partition columns. In partition projection, such columns have no values of
+// their own, so the values are taken from the query's conditions.
 func (k *keyFilter) injected(ctx context.Context) (*catalog.Table, error) {
 	t := k.scan.Table
 	for _, name := range projection.Injected(t) {
@@ -264,7 +266,8 @@ func (k *keyFilter) asked(ctx context.Context, t *catalog.Table) (*catalog.Table
 	return &out, nil
 }
 
-// constants returns the constants with which a comparison or IN compares the partition column called name; nil if it compares anything else.
+// constants returns the constants with which call, a comparison or IN, compares the partition column called name. It returns nil if call compares
+// anything else.
 func (k *keyFilter) constants(ctx context.Context, call *expr.Call, name string) ([]string, error) {
 	at := slices.IndexFunc(call.Args, func(a expr.Expr) bool {
 		col, ok := a.(*expr.Column)
@@ -293,8 +296,8 @@ func (k *keyFilter) constants(ctx context.Context, call *expr.Call, name string)
 	return out, nil
 }
 
-// Missing returns a value that s requests with = or IN on its partition columns and that no partition has, such as day=2011-12-07, or "". For other
-// conditions at least one partition must exist.
+// Missing looks for a partition value that s selects with = or IN but that no partition has. It returns the value in the form day=2011-12-07, or "" if
+// nothing is missing. With other conditions, at least one partition must exist; if none does, it returns "of " followed by the table's name.
 func Missing(ctx context.Context, env *Env, s *logical.Scan) (string, error) {
 	if s.Pruned == nil || !s.Table.IsPartitioned() {
 		return "", nil
@@ -337,7 +340,8 @@ func (k *keyFilter) context(ctx context.Context) *funcs.Ctx {
 	return &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: k.env.Session, Warn: func(string) {}}
 }
 
-// place returns e with the columns replaced by the indexes of the partition columns. ok is false if one of them is not known yet.
+// place returns e with the Index of each column reference set to the column's position among the partition columns. The boolean is false if known
+// returns false for one of these positions.
 func (k *keyFilter) place(e expr.Expr, known func(i int) bool) (expr.Expr, bool) {
 	ok := true
 	placed := expr.Rewrite(e, func(e expr.Expr) expr.Expr {
