@@ -27,20 +27,22 @@ func pushDown(_ context.Context, env *Env, n logical.Node) (logical.Node, error)
 	return shared.put(n), nil
 }
 
-// unknownTo returns the conditions that are not already true for all rows of n. The uses of a shared subtree keep their conditions, and a
-// second run would push them again.
+// unknownTo returns those of conds that are not already known to be true for all rows of n. This keeps pushDown idempotent: each use of a shared subtree
+// retains its conditions, so a second run would otherwise push them into the subtree again.
 func unknownTo(n logical.Node, conds []expr.Expr) []expr.Expr {
 	have := knownPredicates(n)
 	return slices.DeleteFunc(conds, func(c expr.Expr) bool { return expr.Contains(have, c) })
 }
 
-// pusher holds, by the ID of a shared subtree, the conditions of each use, over the columns of the subtree.
+// pusher holds the state of predicate pushdown. For each shared subtree, it collects the conditions of all uses, rewritten over the columns of the
+// subtree.
 type pusher struct {
 	wanted  map[uint32][]expr.Expr
 	session *funcs.Session
 }
 
-// push returns a plan for the rows of n that meet conds, which are over the fields of n.
+// push pushes conds, which are conditions over the fields of n, as far down into n as possible. The resulting plan returns the rows of n that satisfy
+// them.
 func (p *pusher) push(n logical.Node, conds []expr.Expr) logical.Node {
 	//exhaustive:logical.Node
 	switch n := n.(type) {
@@ -70,8 +72,8 @@ func (p *pusher) push(n logical.Node, conds []expr.Expr) logical.Node {
 	return p.split(n, conds, func(e expr.Expr) (expr.Expr, bool) { return e, false })
 }
 
-// aggregate pushes conditions on keys. For a group that exists without rows the conditions are evaluated here: if one is not true, the
-// group is removed.
+// aggregate pushes conditions on grouping keys below the aggregate n. For the group that exists even without input rows (n.Always), it evaluates the
+// conditions immediately, and removes the group if one of them is not true.
 func (p *pusher) aggregate(n logical.Aggregate, conds []expr.Expr) logical.Node {
 	return p.split(&n, conds, func(e expr.Expr) (expr.Expr, bool) {
 		if len(n.Keys) == 0 || !covers(n.Out, e) {
@@ -90,8 +92,8 @@ func (p *pusher) aggregate(n logical.Aggregate, conds []expr.Expr) logical.Node 
 	})
 }
 
-// split pushes the conditions that move accepts, as rewritten by move, into the only input of n, and keeps the others above n. For an OR, it may push
-// the part that the branches have in common.
+// split pushes some of conds into the only input of n and keeps the rest in a filter above n. The function move decides whether a condition can be
+// pushed, and rewrites it for the input. For an OR that cannot be pushed, split may push a weaker condition derived from its branches.
 func (p *pusher) split(n logical.Node, conds []expr.Expr, move func(expr.Expr) (expr.Expr, bool)) logical.Node {
 	in := n.Inputs()
 	if len(in) == 0 {
@@ -192,7 +194,7 @@ func (p *pusher) sharedNode(n *logical.Shared, conds []expr.Expr) logical.Node {
 	return filtered(n, conds)
 }
 
-// join pushes conjuncts into the sides that may lose rows before the join.
+// join pushes each of conds into a side of the join n if filtering that side before the join does not change the result.
 func (p *pusher) join(n *logical.Join, conds []expr.Expr) logical.Node {
 	left, right := n.Left.Fields(), n.Right.Fields()
 	var toLeft, toRight, on, stay []expr.Expr

@@ -9,7 +9,8 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// mergeGroupingSets marks the grouping sets that can be computed from the groups of all keys, without repeating each row for each set.
+// mergeGroupingSets marks the GroupingSets nodes whose sets can be computed by first grouping by all keys and then merging those groups. This avoids
+// repeating each input row for each set.
 func mergeGroupingSets(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		agg, ok := n.(*logical.Aggregate)
@@ -29,7 +30,7 @@ func mergeGroupingSets(_ context.Context, _ *Env, n logical.Node) (logical.Node,
 	})
 }
 
-// readsSetsAsKeys reports whether each column that differs between the sets is one key of agg, and agg reads it nowhere else.
+// readsSetsAsKeys reports whether agg uses each column whose value differs between the grouping sets as exactly one grouping key, and nowhere else.
 func readsSetsAsKeys(agg *logical.Aggregate, sets *logical.GroupingSets) bool {
 	left := append(slices.Clone(sets.Out), sets.ID)
 	var others []expr.Expr

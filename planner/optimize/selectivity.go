@@ -18,7 +18,8 @@ const (
 	otherSelectivity = 0.25
 )
 
-// selectivity estimates the share of the rows of n for which all conds are true. Bounds on one column are taken together.
+// selectivity estimates the fraction of the rows of n for which all conds are true. Lower and upper bounds on the same column are combined into one
+// range.
 func (s *estimator) selectivity(n logical.Node, conds ...expr.Expr) float64 {
 	share := 1.0
 	type interval struct{ from, to float64 } // as shares of the column's range
@@ -50,7 +51,8 @@ func (s *estimator) selectivity(n logical.Node, conds ...expr.Expr) float64 {
 // leastShare is the minimum selectivity of a range, because values are seldom spread evenly.
 const leastShare = 1e-4
 
-// position returns the relative position of a bound's constant between the minimum and maximum of its column, from 0 to 1.
+// position analyses c, a comparison of a column with a constant by <, <=, > or >=. It returns the column's ID and the relative position of the constant
+// between the column's minimum (0) and maximum (1). lower is true if the constant is a lower bound.
 func (s *estimator) position(n logical.Node, c expr.Expr) (id uint32, at float64, lower, ok bool) {
 	call, _ := c.(*expr.Call)
 	if call == nil || call.Name != "<" && call.Name != "<=" && call.Name != ">" && call.Name != ">=" {
@@ -72,7 +74,7 @@ func (s *estimator) position(n logical.Node, c expr.Expr) (id uint32, at float64
 	return col.ID, min(max((v-o.lo)/(o.hi-o.lo), 0), 1), call.Name[0] == '>', true
 }
 
-// number returns the one value of a, if it is a finite number or a date.
+// number returns the single value of the Arrow array a as a float64. It returns false unless the value is a finite number or a date.
 func number(a arrow.Array) (float64, bool) {
 	if a == nil || a.IsNull(0) {
 		return 0, false

@@ -8,9 +8,11 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// sinkSemiJoins moves a semi-join below the joins of its left side, to the input whose columns it uses, so that IN (SELECT …) removes rows
-// before they are joined. A semi-join without a broadcast stays: it would need an exchange for rows that the joins may remove. So does one
-// with a large right side, if the joins leave fewer rows than that input has.
+// sinkSemiJoins moves a semi-join below the joins of its left side, to the input whose columns it uses, so that IN (SELECT …) removes rows before they
+// are joined.
+//
+// A semi-join that cannot broadcast is not moved, because it would need an exchange for rows that the joins may remove. A semi-join with a large right
+// side is not moved either if the joins return fewer rows than the target input has.
 func sinkSemiJoins(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	s := newEstimator(ctx, env)
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
@@ -37,8 +39,8 @@ func (s *estimator) worthSinking(n logical.Node, j *logical.Join) bool {
 	return slices.ContainsFunc(n.Inputs(), func(in logical.Node) bool { return s.worthSinking(in, j) })
 }
 
-// sink returns n with the semi-join j on an input of a join in n. on is its condition over the fields of n. ok is false if there is no join to move
-// below.
+// sink returns n with the semi-join j moved onto an input of a join within n. The argument on is the condition of j, expressed over the fields of n. The
+// boolean is false if n has no join that j can move below.
 func sink(j *logical.Join, n logical.Node, on []expr.Expr) (logical.Node, bool) {
 	onto := func(side logical.Node) logical.Node {
 		if sunk, ok := sink(j, side, on); ok {

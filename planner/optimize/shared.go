@@ -34,7 +34,7 @@ func findShared(n logical.Node) *sharedTrees {
 	return t
 }
 
-// put returns n with the subtrees of t at their uses.
+// put returns n with the input of each Shared node replaced by the corresponding subtree of t.
 func (t *sharedTrees) put(n logical.Node) logical.Node {
 	done := map[uint32]logical.Node{}
 	var walk func(logical.Node) logical.Node

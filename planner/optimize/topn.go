@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// topN sets the limit of a Sort below a Limit, also through projections.
+// topN passes the row count of a Limit to the Sort below it, so that the Sort keeps only the top rows. There may be projections between the two.
 func topN(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		lim, ok := n.(*logical.Limit)

@@ -145,7 +145,7 @@ func (p *parser) alterAction(start int, partition bool) ast.AlterAction {
 	return p.rareAction(start)
 }
 
-// wholeColumn reads a column name in a position where Trino also accepts a struct field.
+// wholeColumn parses a column name in a position where Trino also accepts a struct field. A struct field is reported as unsupported.
 func (p *parser) wholeColumn() ast.Ident {
 	name := p.columnName()
 	if p.at(".") {

@@ -7,7 +7,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// special parses calls that can have words between their arguments. ok is false if t is another call.
+// special parses calls that can have keywords between their arguments, such as CAST(x AS t). t is the function name. ok is false if it is not such a
+// function.
 func (p *parser) special(t token) (e ast.Expr, ok bool) {
 	if !p.enter() {
 		return nil, true
@@ -81,7 +82,7 @@ func (p *parser) worded(t token) ast.Expr {
 	return p.restOfCall(t, x)
 }
 
-// restOfCall parses the part of a call of t after its first argument.
+// restOfCall parses the rest of a call whose first argument has already been parsed. t is the function name.
 func (p *parser) restOfCall(t token, first ast.Expr) ast.Expr {
 	id := ast.Ident{Pos: ast.Pos(t.span()), Name: t.text}
 	c := &ast.Call{Name: ast.QName{Pos: id.Pos, Parts: []ast.Ident{id}}, Args: []ast.Expr{first}}
@@ -99,7 +100,7 @@ func (p *parser) plainCall(t token, name string, args ...ast.Expr) ast.Expr {
 	return &ast.Call{Pos: p.from(t.start), Name: ast.QName{Pos: id.Pos, Parts: []ast.Ident{id}}, Args: args}
 }
 
-// cast reads x AS type [FORMAT f]).
+// cast parses the rest of a CAST or TRY_CAST after the opening parenthesis: x AS type [FORMAT f], and the closing parenthesis.
 func (p *parser) cast(t token) ast.Expr {
 	e := &ast.Cast{Try: t.text == "try_cast"}
 	e.X = p.expr()
@@ -146,7 +147,8 @@ func (p *parser) roundTo(t token, x ast.Expr) ast.Expr {
 	return e
 }
 
-// trim parses [BOTH|LEADING|TRAILING] [chars] FROM x), or the rest of a plain trim(x).
+// trim parses the rest of a trim call after the opening parenthesis. The arguments are either [BOTH|LEADING|TRAILING] [chars] FROM x, or those of a
+// plain trim(x).
 func (p *parser) trim(t token) ast.Expr {
 	e := &ast.Trim{}
 	if next := p.ahead(1); !p.peek().free || next.is("from") || beginsOperand(next) {
@@ -172,7 +174,7 @@ func (p *parser) trim(t token) ast.Expr {
 	return e
 }
 
-// substring reads a [FOR b]), the part of a substring call after FROM.
+// substring parses the rest of a call substring(x FROM a [FOR b]) after FROM.
 func (p *parser) substring(t token, x ast.Expr) ast.Expr {
 	args := []ast.Expr{x, p.expr()}
 	if p.accept("for") {
@@ -295,7 +297,7 @@ func (p *parser) starParts(start int, s *ast.Star) ast.Expr {
 	}
 }
 
-// columns reads COLUMNS('pattern'), COLUMNS(*) or COLUMNS(name -> condition), whose word and parenthesis have been read.
+// columns parses COLUMNS('pattern'), COLUMNS(*) or COLUMNS(name -> condition). The keyword and the opening parenthesis have already been consumed.
 func (p *parser) columns(t token) ast.Expr {
 	s := &ast.Star{}
 	if star, ok := p.star().(*ast.Star); ok {
@@ -363,7 +365,7 @@ func (p *parser) nullsMode(c *ast.Call) {
 	}
 }
 
-// behindCall reads IGNORE NULLS, WITHIN GROUP, FILTER and OVER.
+// behindCall parses the optional clauses after the arguments of a call: IGNORE NULLS, WITHIN GROUP, FILTER and OVER.
 func (p *parser) behindCall(c *ast.Call) {
 	p.nullsMode(c)
 	if p.accept("within", "group") {

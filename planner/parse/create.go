@@ -179,7 +179,7 @@ func (p *parser) atConstraint() bool {
 	return false
 }
 
-// rest consumes the tokens up to the next comma or closing parenthesis of this level, or to the end, and returns their text.
+// rest consumes tokens up to the next comma, COMMENT or closing parenthesis at this nesting level, or to the end of the statement, and returns their text.
 func (p *parser) rest() string {
 	start, depth := p.here(), 0
 	for {

@@ -43,7 +43,7 @@ func (p *parser) createView(start int, orReplace bool) ast.Statement {
 	return v
 }
 
-// queryText reads a query, and its text.
+// queryText parses a query and returns it together with its source text.
 func (p *parser) queryText() (*ast.Query, ast.SourceText) {
 	start := p.here()
 	q := p.query()

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// escape parses the forms that JDBC and ODBC define for all databases: {d '…'}, {t '…'}, {ts '…'} and {fn f(…)}.
+// escape parses a JDBC or ODBC escape sequence: {d '…'}, {t '…'}, {ts '…'} or {fn f(…)}.
 func (p *parser) escape() ast.Expr {
 	start := p.here()
 	if !p.enter() {
@@ -33,7 +33,7 @@ func (p *parser) escape() ast.Expr {
 	return e
 }
 
-// escapedCall reads a call of a function by its name in ODBC.
+// escapedCall parses the function call in {fn f(…)}, where f is an ODBC function name.
 func (p *parser) escapedCall() ast.Expr {
 	t := p.peek()
 	form, known := odbcFunctions[t.text]
@@ -101,7 +101,8 @@ func (p *parser) convert(t token, x, to ast.Expr) ast.Expr {
 	return nil
 }
 
-// odbcFunctions are the functions of ODBC with another name or form here. a, b, c and d are their arguments.
+// odbcFunctions maps the ODBC functions that have a different name or form in winnow to equivalent expressions. In these, a, b, c and d stand for the
+// arguments.
 var odbcFunctions = map[string]string{
 	"char": "chr(a)", "insert": "concat(substr(a, 1, b - 1), d, substr(a, b + c))", "left": "substr(a, 1, b)", "right": "reverse(substr(reverse(a), 1, b))",
 	"atan2": "if(b > 0, atan(a / b), if(b < 0, atan(a / b) + if(a < 0, -pi(), pi()), if(a = 0, 0.0, sign(a) * pi() / 2)))",
@@ -111,7 +112,7 @@ var odbcFunctions = map[string]string{
 	"database": "current_database()", "ifnull": "nvl(a, b)", "user": "current_user()", "convert": "",
 }
 
-// odbcTypes are the types of ODBC without SQL_.
+// odbcTypes maps ODBC type names, without the SQL_ prefix, to winnow's type names.
 var odbcTypes = map[string]string{
 	"bigint": "bigint", "binary": "binary", "bit": "boolean", "char": "string", "date": "date", "type_date": "date", "double": "double",
 	"float": "double", "integer": "int", "longvarchar": "string", "real": "float", "smallint": "smallint", "timestamp": "timestamp",

@@ -37,7 +37,7 @@ func (p *parser) not() ast.Expr {
 	}, p.equality)
 }
 
-// prefixed reads operators before an operand; each counts as a level of nesting.
+// prefixed parses an operand with any number of prefix operators. Each operator counts as a level of nesting.
 func (p *parser) prefixed(op func() ast.Op, operand func() ast.Expr) ast.Expr {
 	var ops []*ast.Unary
 	for {
@@ -60,7 +60,8 @@ func (p *parser) prefixed(op func() ast.Op, operand func() ast.Expr) ast.Expr {
 	return e
 }
 
-// equality parses precedence levels 10 and 11. IS NULL comes after a whole equality: a = b IS NULL means (a = b) IS NULL.
+// equality parses the equality operators and IS, which are precedence levels 10 and 11. IS applies to a whole equality: a = b IS NULL means (a = b) IS
+// NULL.
 func (p *parser) equality() ast.Expr {
 	start := p.here()
 	l := p.similar()
@@ -129,7 +130,7 @@ func (p *parser) similar() ast.Expr {
 	return e
 }
 
-// atSimilar reports whether an operator of precedence level 9 is next.
+// atSimilar reports whether the next token begins an operator of precedence level 9, such as <, LIKE, IN or BETWEEN.
 func (p *parser) atSimilar() bool {
 	t := p.peek()
 	if t.is("not") {
@@ -143,7 +144,7 @@ func (p *parser) atSimilar() bool {
 	return false
 }
 
-// similarRest parses an operator of precedence level 9 and its right operand. ok is false if there is none.
+// similarRest parses an operator of precedence level 9, such as <, LIKE, IN or BETWEEN, and its right operand. ok is false if no such operator follows.
 func (p *parser) similarRest(start int, l ast.Expr) (e ast.Expr, ok bool) {
 	// An operator that is not reserved can also be a name: `select a ilike` names a column.
 	if !p.atSimilar() || isName(p.peek()) && (endsExpr(p.ahead(1)) || p.endsAlias(1)) {

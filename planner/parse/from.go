@@ -48,8 +48,8 @@ func (p *parser) joins() ast.TableRef {
 	}
 }
 
-// lateCondition parses the second ON of a JOIN b JOIN c ON … ON …. It belongs to the last join without a condition, whose right side then includes
-// everything that follows it. The result is nil if there is no such ON.
+// lateCondition parses the second ON in a nested join such as "a JOIN b JOIN c ON … ON …". That condition belongs to the last join that has none, and
+// everything after that join becomes its right side. The result is nil if there is no such ON.
 func (p *parser) lateCondition(t ast.TableRef) ast.TableRef {
 	if !p.at("on") {
 		return nil
@@ -71,7 +71,7 @@ func (p *parser) lateCondition(t ast.TableRef) ast.TableRef {
 	return nil
 }
 
-// joinKind parses the words of a join, or a comma. Both are optional.
+// joinKind parses the keywords that introduce a join, or a comma, if either is present.
 func (p *parser) joinKind() ast.JoinKind {
 	switch {
 	case p.accept(","), p.accept("cross", "join"):
@@ -384,7 +384,7 @@ func (p *parser) table(start int) ast.TableRef {
 	return t
 }
 
-// notATable returns an error for a parenthesis after a name in FROM.
+// notATable records a parse error for a parenthesis that follows a table name in FROM.
 func (p *parser) notATable() {
 	if p.ahead(1).is("on") {
 		p.failAt(p.peek().span(), diag.Unsupported, "matchpath is the only supported partitioned table function").

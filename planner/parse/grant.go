@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// rightNames are the privileges that GRANT supports. The second list holds Hive privileges that have no effect in winnow.
+// rightNames lists the privileges that GRANT supports. otherRights lists Hive privileges that have no effect in winnow.
 var (
 	rightNames   = []string{"all", "select", "insert", "delete", "create"}
 	otherRights  = []string{"alter", "drop", "index", "lock", "show_database", "update"}

@@ -11,12 +11,12 @@ import (
 // softReserved are reserved words that winnow accepts as column names where they cannot mean anything else. Columns of logs often have these names.
 var softReserved = set(`date timestamp user`)
 
-// bothReserve are the reserved words of Hive that Trino reserves too. The others are names in queries of its dialect.
+// bothReserve holds the words that both Hive and Trino reserve. Hive's other reserved words can be used as names in queries in Trino's dialect.
 var bothReserve = set(`alter and as between by case cast constraint create cross cube current_date current_timestamp delete describe distinct
 	drop else end except exists extract false for from full group grouping having in inner insert intersect into is join left like not null on
 	or order outer right rollup select table then true union using values when where with`)
 
-// soft reports whether t, a reserved word, can be a column name where it cannot mean anything else.
+// soft reports whether the reserved word t is accepted as a column name in positions where it cannot mean anything else.
 func (p *parser) soft(t token) bool {
 	return t.kind == kWord && (softReserved[t.text] || p.d.TrinoWords && (!bothReserve[t.text] || t.text == "cube" || t.text == "table"))
 }
@@ -37,8 +37,8 @@ func beginsOperand(t token) bool {
 // operandWords are the reserved words with which an expression can begin.
 var operandWords = set(`case cast cube current_date current_timestamp exists extract false grouping left not null right table true`)
 
-// acceptModifier consumes one of words before an expression, as ALL in count(ALL x), and returns it, or "". A word that the dialect does not
-// reserve is a name if no expression follows.
+// acceptModifier consumes a modifier before an expression, such as ALL in count(ALL x), and returns it. It returns "" if the next token is not one of
+// words. A word that the dialect does not reserve is treated as a name if no expression follows it.
 func (p *parser) acceptModifier(words ...string) string {
 	if p.peek().free && !beginsOperand(p.ahead(1)) {
 		return ""
@@ -68,7 +68,8 @@ var clauseWords = set(`anti asof fetch lateral limit map match_recognize minus o
 // afterAlias are the reserved words that can follow an alias.
 var afterAlias = set(`cross except from full group having inner intersect join natural on order union using where with`)
 
-// endsAlias reports whether the token n positions ahead can follow an alias, and cannot continue the clause that a word before it would begin.
+// endsAlias reports whether the token n positions ahead shows that the preceding word is an alias: the token can follow an alias, and cannot continue a
+// clause that begins with that word.
 func (p *parser) endsAlias(n int) bool {
 	t, next := p.ahead(n), p.ahead(n+1)
 	if t.kind != kWord {

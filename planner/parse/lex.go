@@ -14,8 +14,9 @@ import (
 // maxText is the maximum size in bytes of the input to Parse.
 const maxText = 1 << 20
 
-// lexer splits SQL text into tokens. It uses the Tokenizer for their positions, but not for their values, which follow MySQL. Where Hive's tokens differ
-// (a name that begins with a digit, a type after a colon), the lexer reads the token from the text and starts a new Tokenizer after it.
+// lexer splits SQL text into tokens. It uses sqlparser.Tokenizer to find their positions, but not their values, because the Tokenizer follows MySQL's
+// rules. Where Hive's tokens differ (a name that begins with a digit, a type after a colon), the lexer reads the token from the text itself and starts a
+// new Tokenizer after it.
 type lexer struct {
 	src   string
 	d     dialect.Dialect // of the session
@@ -46,7 +47,7 @@ func lex(d dialect.Dialect, src string, statements bool) ([]token, *diag.Error) 
 	return append(l.out, token{kind: kEOF, start: len(src), end: len(src)}), nil
 }
 
-// check returns an error if src is not valid text.
+// check returns an error if src is too long, contains a NUL character or is not valid UTF-8.
 func check(src string) *diag.Error {
 	if len(src) > maxText {
 		return diag.Errorf(diag.Limit, "the SQL text has %d bytes, more than the %d that a statement may have", len(src), maxText).
@@ -82,7 +83,8 @@ func (l *lexer) scan() (kind, end int) {
 	return kind, l.base + l.tk.Position - 1
 }
 
-// take ends the token at end. The Tokenizer is at tkEnd; it is moved forward or replaced.
+// take advances the lexer to end, the end offset of the current token. tkEnd is the offset that the Tokenizer has reached. If the two differ, the
+// Tokenizer is moved forward or replaced by a new one.
 func (l *lexer) take(end, tkEnd int) {
 	for tkEnd < end {
 		_, tkEnd = l.scan()
@@ -273,7 +275,7 @@ func exponentAt(s string, i int) bool {
 	return n == j || numberTail(s[j:n]) || !isDigit(s[i-1]) && (s[i-1] == '+' || s[i-1] == '-')
 }
 
-// dotDigit reads the dot of t.1st, which is part of a number for the Tokenizer.
+// dotDigit reads a dot that is followed by a digit, as in t.1st. The Tokenizer treats such a dot as the start of a number.
 func (l *lexer) dotDigit(start, tkEnd int) bool {
 	if start == 0 || !isNameEnd(l.src[start-1]) {
 		n := wordEnd(l.src, start+1)
@@ -331,7 +333,8 @@ func (l *lexer) quoted(start, tkEnd int) bool {
 	return true
 }
 
-// commentAt skips a comment, and stores a hint. # and // begin comments only for the Tokenizer.
+// commentAt handles text that the Tokenizer has scanned as a comment. It skips the comment, or stores it as a token if it is a query hint. # and //
+// begin comments for the Tokenizer, but are errors here.
 func (l *lexer) commentAt(start, tkEnd int) bool {
 	switch {
 	case l.src[start] == '#':
@@ -366,7 +369,7 @@ func (l *lexer) comment(start int) bool {
 	return true
 }
 
-// raw reads a whole statement that is not made of tokens, if one begins at start.
+// raw reads a raw-text statement, such as SET, as a single token. It returns false if no such statement begins at start.
 func (l *lexer) raw(start int) bool {
 	if !isRaw(l.src[start:]) {
 		return false

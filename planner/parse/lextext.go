@@ -122,7 +122,7 @@ func unescape(s string) string {
 
 func isOctal(c byte) bool { return '0' <= c && c <= '7' }
 
-// escaped returns the text for \c.
+// escaped returns the decoded value of the escape sequence that consists of a backslash and c.
 func escaped(c byte) string {
 	switch c {
 	case '0':

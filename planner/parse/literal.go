@@ -40,7 +40,7 @@ func (p *parser) constant() ast.Expr {
 	return lit
 }
 
-// hidden are the columns that every table has, under Trino's names.
+// hidden is the set of Trino's names for the hidden columns that every table has.
 var hidden = map[string]bool{"$path": true, "$file_size": true, "$file_modified_time": true, "$partition": true}
 
 // number reads a number literal.
@@ -95,7 +95,8 @@ func plainNumber(s string, whole bool) ast.LitKind {
 	return ast.LitInt
 }
 
-// charset returns the number of tokens of _UTF8 or _UTF-8 before 0x…, or 0 if that is not next.
+// charset looks for the character set prefix _UTF8 or _UTF-8 before a hexadecimal literal. It returns the number of tokens in the prefix, or 0 if there
+// is none at the current position.
 func (p *parser) charset() int {
 	switch {
 	case p.at("_utf8") && p.ahead(1).kind == kHex:
@@ -106,7 +107,7 @@ func (p *parser) charset() int {
 	return 0
 }
 
-// hexString parses 0xE5A4A9 after the name of a character set, which has n tokens.
+// hexString parses a hexadecimal string literal with a character set prefix, such as _UTF8 0xE5A4A9. n is the number of tokens in the prefix.
 func (p *parser) hexString(n int) ast.Expr {
 	start := p.here()
 	p.i += n
@@ -124,7 +125,8 @@ func beginsUnicodeText(u, and, text token) bool {
 	return u.is("u") && and.is("&") && and.start == u.end && text.kind == kString && text.start == and.end
 }
 
-// unicodeText parses U&'caf\00e9' [UESCAPE '#']. The escape comes before four hexadecimal digits, before + and six digits, or twice for itself.
+// unicodeText parses U&'caf\00e9' [UESCAPE '#']. The escape character is followed by four hexadecimal digits, or by + and six digits. A doubled escape
+// character stands for itself.
 func (p *parser) unicodeText() ast.Expr {
 	start := p.here()
 	p.i += 2
@@ -168,7 +170,7 @@ func unescapeUnicode(s, escape string) (text string, ok bool) {
 	}
 }
 
-// unit returns the unit of time that word names, in the singular, or "".
+// unit returns the time unit that the token t names, in the singular, or "" if it names none.
 func unit(t token) string {
 	if t.kind != kWord {
 		return ""
@@ -180,8 +182,8 @@ func unit(t token) string {
 	return ""
 }
 
-// atUnit reports whether the next word is the unit of an interval with the value lit. After a string that does not look like an interval, the word
-// is an alias. Hive returns an error there.
+// atUnit reports whether the next word is the unit of an interval whose value is lit. If lit is a string that does not look like an interval value, the
+// word is treated as an alias, whereas Hive reports an error.
 func (p *parser) atUnit(lit *ast.Literal) bool {
 	if unit(p.peek()) == "" || p.ahead(1).is("(") || p.ahead(1).is(".") || p.d.TrinoForms && p.endsItem() {
 		return false

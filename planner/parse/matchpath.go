@@ -8,14 +8,15 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// maxBlanks limits the padding that selectList adds, and so bounds the work per list in a statement with many lists.
+// maxBlanks is the maximum number of spaces that selectList prepends to a select list to align its positions with the statement. It bounds the work per
+// list in a statement with many lists.
 const maxBlanks = 1 << 16
 
-// tpath is the column of a path: the rows that a pattern of MATCHPATH matched.
+// tpath is the name of the MATCHPATH result column that holds the rows that the pattern matched.
 const tpath = "tpath"
 
 // matchPath parses matchpath(ON t PARTITION BY … ORDER BY … ARG1('A.B*'), ARG2('A'), ARG3(condition), …, ARGN('select list')), a partitioned table
-// function. It becomes a query with the select list over the rows at which a path begins. A window function finds the paths:
+// function. It is rewritten as a query that evaluates the select list for each row at which a match (a path) begins. A window function finds the paths:
 //
 //	(select <list> from (select *, matchpath('A.B*', 'A', condition, …, named_struct(*)) over (…) tpath from t) t where tpath is not null)
 func (p *parser) matchPath(start int) ast.TableRef {
@@ -73,8 +74,8 @@ func (p *parser) matchPathInput() (ast.TableRef, ast.Ident) {
 	return t, t.Name.Parts[len(t.Name.Parts)-1]
 }
 
-// matchPathArguments reads the pattern, names and conditions of symbols into call, and returns the select list, which is the text
-// of the last argument.
+// matchPathArguments parses the arguments of matchpath. It adds the pattern and the name and condition of each symbol to call. It returns the select
+// list, which is parsed from the string in the last argument.
 func (p *parser) matchPathArguments(call *ast.Call) []ast.SelectItem {
 	var last token
 	args := list(p, func() ast.Expr {
@@ -98,7 +99,7 @@ func (p *parser) matchPathArguments(call *ast.Call) []ast.SelectItem {
 	return p.selectList(last.start+1, text.Text)
 }
 
-// selectList parses a select list that is a string in the statement, at byte start.
+// selectList parses text, a select list that the statement contains as a string literal at byte offset start.
 func (p *parser) selectList(start int, text string) []ast.SelectItem {
 	// The text is parsed after as many spaces as there are bytes before it, so that its spans fit the statement. In a very long statement they do not.
 	in, err := newParser(p.d, strings.Repeat(" ", min(start, maxBlanks))+text, false)

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// isName reports whether t can be a name without quotes.
+// isName reports whether t can be an identifier: a quoted name, or a word that is not reserved.
 func isName(t token) bool {
 	return t.kind == kQuoted || t.kind == kWord && (t.free || !ast.Reserved(t.text))
 }
@@ -87,8 +87,8 @@ func (p *parser) isAttached(catalog string) bool {
 	return p.d.Catalog != "" && (catalog == p.d.Catalog || catalog == p.d.Alias || catalog == athenaCatalog)
 }
 
-// withoutCatalog merges the catalog part of a table name into the database part: hive.db.t is t in "hive.db". The databases of winnow's own catalog have
-// no such prefix.
+// withoutCatalog merges the catalog part of a table name into the database part: hive.db.t becomes the table t in the database "hive.db". The databases
+// of winnow's own catalog have no such prefix.
 func (p *parser) withoutCatalog(parts []ast.Ident) []ast.Ident {
 	if len(parts) == 3 && p.isAttached(parts[0].Name) {
 		return []ast.Ident{p.attached(parts[1]), parts[2]}
@@ -145,7 +145,8 @@ func (p *parser) noCatalog(name string, at diag.Span) {
 // changedName reads the name of a table or view that a statement creates, changes or drops.
 func (p *parser) changedName() ast.QName { return p.inKnownCatalog(p.tableName()) }
 
-// inKnownCatalog returns q, and fails if it still has the name of a catalog: withoutCatalog removes those that exist.
+// inKnownCatalog returns q, and reports an error if q still has a catalog part. Such a catalog is unknown, because withoutCatalog has removed the names
+// of those that exist.
 func (p *parser) inKnownCatalog(q ast.QName) ast.QName {
 	if len(q.Parts) > 2 {
 		p.noCatalog(q.Parts[0].Name, q.Parts[0].Span())

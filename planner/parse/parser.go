@@ -71,8 +71,8 @@ func whole[T any](d dialect.Dialect, s string, f func(*parser) T) (T, error) {
 	return v, nil
 }
 
-// parser holds the tokens and the first error. After an error it is at the end of the text, where no token is accepted any more, so every loop ends. The
-// results of its methods can then be nil or incomplete, and are dropped.
+// parser holds the tokens being parsed and the first error. After an error, the parser moves to the end of the input and accepts no more tokens, so
+// every parsing loop terminates. Its methods may then return nil or incomplete results, which are discarded.
 type parser struct {
 	d      dialect.Dialect // of the session
 	src    string
@@ -173,7 +173,7 @@ func (p *parser) here() int { return p.peek().start }
 // text returns the text from offset start to the end of the last consumed token.
 func (p *parser) text(start int) string { return p.src[start:max(start, p.end())] }
 
-// enter counts one level of nesting; leave ends it. It returns false if the nesting is too deep.
+// enter increases the nesting depth by one; leave decreases it again. enter reports an error and returns false if the nesting is too deep.
 func (p *parser) enter() bool {
 	p.depth++
 	if p.depth > maxDepth {
@@ -186,7 +186,7 @@ func (p *parser) enter() bool {
 
 func (p *parser) leave() { p.depth-- }
 
-// failAt stores the first error and moves to the end.
+// failAt records an error at span s, unless there is an earlier one, and moves the parser to the end of the input.
 func (p *parser) failAt(s diag.Span, k diag.Kind, format string, args ...any) *diag.Error {
 	e := diag.At(s, k, format, args...)
 	p.stop(e)
@@ -263,7 +263,7 @@ func list[T any](p *parser, one func() T) []T {
 	return out
 }
 
-// parens reads a comma-separated list in parentheses, calling one for each element.
+// parens parses a comma-separated list in parentheses. The argument one is the function that parses an element.
 func parens[T any](p *parser, one func() T) []T {
 	p.expect("(")
 	out := list(p, one)

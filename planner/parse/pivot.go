@@ -27,7 +27,7 @@ func (p *parser) pivot(start int, left ast.TableRef) ast.TableRef {
 	return t
 }
 
-// pivotBy parses the columns whose values become columns: one, or several in parentheses.
+// pivotBy parses the pivot columns, whose values become the columns of the result. It accepts a single column, or several in parentheses.
 func (p *parser) pivotBy() []ast.Expr {
 	e := p.primary()
 	if t, ok := e.(*ast.Tuple); ok {

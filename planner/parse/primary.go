@@ -211,8 +211,8 @@ func (p *parser) paren() ast.Expr {
 	return items[0]
 }
 
-// queryAfter continues a query whose first part has been read as an expression: the
-// (select 1) of ((select 1) union (select 2)). It returns nil if items is something else.
+// queryAfter parses the rest of a query whose first part has already been parsed as an expression, such as (select 1) in ((select 1) union (select 2)).
+// items holds the expressions parsed so far. It returns nil if they are not the start of such a query.
 func (p *parser) queryAfter(items []ast.Expr) *ast.Query {
 	if len(items) != 1 {
 		return nil

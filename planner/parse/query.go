@@ -94,7 +94,7 @@ func (p *parser) setOps(start int, left ast.QueryExpr) ast.QueryExpr {
 	return p.setOpsOf(start, p.setOpsOf(start, left, p.queryTerm, "intersect"), term, "union", "except", "minus")
 }
 
-// setOpsOf parses the operators in words and their right sides after left.
+// setOpsOf parses a chain of set operations whose first operand is left. words lists the accepted operators, and term parses each right operand.
 func (p *parser) setOpsOf(start int, left ast.QueryExpr, term func() ast.QueryExpr, words ...string) ast.QueryExpr {
 	for {
 		word := p.acceptAny(words...)
@@ -435,7 +435,7 @@ func (p *parser) groupingSet() []ast.Expr {
 	return []ast.Expr{e}
 }
 
-// keysOf returns the different keys of sets in the order of their first mention.
+// keysOf returns the distinct keys of the grouping sets, in the order of their first occurrence.
 func keysOf(sets [][]ast.Expr) []ast.Expr {
 	var keys []ast.Expr
 	seen := map[string]bool{}
@@ -513,7 +513,7 @@ func (p *parser) sortListEnds(t token) bool {
 		t.is("insert") || t.is("union") || t.is("using")
 }
 
-// closing returns the index of the token that closes the parenthesis n tokens ahead, or of the last token.
+// closing returns the index of the token that matches the opening parenthesis n tokens ahead. If there is none, it returns the index of the last token.
 func (p *parser) closing(n int) int {
 	depth := 0
 	for i := p.i + n; i < len(p.toks); i++ {
@@ -559,7 +559,7 @@ func (p *parser) tail(q *ast.Query) {
 	}
 }
 
-// limit parses n, or off, n. LIMIT ALL means no limit.
+// limit parses the part after LIMIT: a count, or an offset and a count separated by a comma. LIMIT ALL means no limit.
 func (p *parser) limit(q *ast.Query) {
 	if p.accept("all") {
 		return
@@ -590,7 +590,7 @@ func (p *parser) fetch(q *ast.Query) {
 	p.expect("only")
 }
 
-// ties changes the limit of q to a limit of ranks, so that it also keeps rows that tie with the last one.
+// ties implements WITH TIES. It replaces the row limit of q by a limit on the rank, so that rows that tie with the last row are kept too.
 func (p *parser) ties(q *ast.Query) {
 	s, ok := q.Body.(*ast.Select)
 	if !ok || len(q.OrderBy) == 0 || q.Offset != nil || s.Distinct {
@@ -615,7 +615,7 @@ func (p *parser) ties(q *ast.Query) {
 	s.Qualify, q.Limit = kept, nil
 }
 
-// count parses the number of rows after word, or a parameter.
+// count parses a row count or a ? parameter. word is the preceding keyword, for use in error messages.
 func (p *parser) count(word string) ast.Expr {
 	t := p.peek()
 	if t.is("?") {

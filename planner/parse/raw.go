@@ -84,7 +84,8 @@ func (p *parser) set(pos ast.Pos, rest string) ast.Statement {
 	return s
 }
 
-// setKey reads the key of SET from s[i] on, with its namespace. next is the offset of what follows it and the comments after it.
+// setKey reads the key of a SET statement, including its namespace, starting at s[i]. next is the offset of the text that follows the key and any
+// comments after it.
 func setKey(s string, i int) (key string, next int) {
 	start := skipComments(s, i)
 	end := start
@@ -97,7 +98,7 @@ func setKey(s string, i int) (key string, next int) {
 	return strings.TrimSpace(s[start:end]), skipComments(s, end)
 }
 
-// isDashed reports whether s is the rest of a key with -- in it, as in some bucket names, rather than a comment.
+// isDashed reports whether s begins with a -- that continues a SET key, as in some bucket names, and does not start a comment.
 func isDashed(s string) bool { return strings.HasPrefix(s, "--") && wordEnd(s, 2) > 2 }
 
 // isNamespace reports whether a word before a colon says what kind of key follows.
@@ -109,7 +110,8 @@ func isNamespace(word string) bool {
 	return false
 }
 
-// refuseNextStatement fails if a later line of text, which is the end of a SET or RESET, begins a statement. It reports whether it has failed.
+// refuseNextStatement detects a missing semicolon after SET or RESET. text is the end of that statement. If a line of text other than the first begins
+// like a new statement, refuseNextStatement records an error and returns true.
 func (p *parser) refuseNextStatement(pos ast.Pos, text string) bool {
 	for i := 0; i < len(text); {
 		i = passText(p.d, text, i)

@@ -7,8 +7,8 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 )
 
-// reading returns the dialect in which the statement at the beginning of s is parsed in a session of dialect d. Definitions are parsed as Hive's,
-// except those that contain a query or have a form of Trino's.
+// reading returns the dialect in which to parse the statement at the beginning of s, given the session's dialect d. DDL statements are parsed with
+// Hive's syntax, unless they contain a query or use one of Trino's forms.
 func reading(d dialect.Dialect, s string) dialect.Dialect {
 	if d == d.Definitions() {
 		return d

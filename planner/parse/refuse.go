@@ -45,7 +45,7 @@ var refusals = []refusal{
 	{"cache|uncache", "CACHE TABLE is not in HiveQL", "results are cached automatically"},
 }
 
-// refused fails if the statement that is next is one of refusals.
+// refused records an error and returns true if the next statement is one of the unsupported statements in refusals.
 func (p *parser) refused() bool {
 	for _, r := range refusals {
 		words := strings.Fields(r.words)
@@ -71,7 +71,7 @@ func (p *parser) refused() bool {
 	return false
 }
 
-// begins reports whether the next tokens are words. Each word can have alternatives, separated by |.
+// begins reports whether the next tokens match the given words. Each word can have alternatives, separated by |.
 func (p *parser) begins(words []string) bool {
 	for n, w := range words {
 		ok := false

@@ -10,11 +10,11 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// runVariables are the names after "run.".
+// runVariables lists the names that can follow "run." in a variable of a scheduled query, such as ${run.date}.
 var runVariables = []string{"time", "date", "previous", "id", "name"}
 
-// Expand replaces each ${run.NAME [± n UNIT]… [| FORMAT]} of a statement; the format is one of date_format.
-// Values hold letters, digits and "-_:. " only, so they mean the same inside quotes and outside.
+// Expand replaces each variable of the form ${run.NAME [± n UNIT]… [| FORMAT]} in sql by its value for the given run of a scheduled query. FORMAT is a
+// pattern as accepted by date_format. Values contain only letters, digits and the characters "-_:. ", so they mean the same inside and outside quotes.
 func Expand(sql string, run schedule.Run) (string, error) {
 	text, _, err := expand(sql, run)
 	return text, err
@@ -148,7 +148,8 @@ func harmless(c rune) bool {
 	return c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || strings.ContainsRune("-_:. ", c)
 }
 
-// shiftTime adds n units. If the resulting month is shorter, the result is its last day, as in add_months.
+// shiftTime adds n of the given time unit to t. If the resulting month is too short for the day, the result is the last day of that month, as in
+// add_months.
 func shiftTime(t time.Time, n int, unit string) (time.Time, bool) {
 	switch strings.TrimSuffix(strings.ToLower(unit), "s") {
 	case "minute":

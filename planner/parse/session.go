@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// setInWords reports whether s, which begins with SET or RESET, is a statement of standard SQL or Trino, and so is made of tokens. The others are
-// Hive's, whose keys can have the same names: SET path=/logs.
+// setInWords reports whether s, which begins with SET or RESET, is a standard SQL or Trino statement such as SET TIME ZONE, which is parsed as tokens.
+// Other such statements are Hive's and are read as raw text. Their keys can be the same words, as in SET path=/logs.
 func setInWords(s string) bool {
 	w := words{s: s}
 	verb, what, next := w.next(), w.next(), w.next()
@@ -85,7 +85,7 @@ func (p *parser) restOfStatement() diag.Span {
 	return p.from(start).Span()
 }
 
-// usedDatabase reads the name after USE, which can also be that of a schema in Trino's catalog system.
+// usedDatabase parses the database name after USE. It also accepts a schema of Trino's "system" catalog.
 func (p *parser) usedDatabase() ast.Ident {
 	start := p.here()
 	if p.peek().text != "system" || !p.ahead(1).is(".") {

@@ -81,7 +81,7 @@ func (p *parser) inDatabase() ast.Ident {
 	return p.databaseName()
 }
 
-// inCatalog reads an optional FROM catalog. Clients see one catalog, which has the databases of an attached one too.
+// inCatalog parses an optional FROM catalog. Clients see a single catalog, which also contains the databases of an attached catalog.
 func (p *parser) inCatalog() {
 	if p.acceptAny("in", "from") == "" {
 		return
@@ -139,7 +139,7 @@ func (p *parser) showPartitions(s *ast.Show) {
 	}
 }
 
-// showState reads the forms that show the state of the engine.
+// showState parses the SHOW statements that report the state of the engine, such as SHOW LOCKS.
 func (p *parser) showState(s *ast.Show) {
 	switch {
 	case p.accept("locks"):
@@ -293,7 +293,7 @@ func (p *parser) explainOption(e *ast.Explain) bool {
 	return true
 }
 
-// hiveMode skips the words for modes that only matter in Hive.
+// hiveMode skips the keywords of an EXPLAIN mode that is meaningful only in Hive.
 func (p *parser) hiveMode() {
 	if p.next().text == "vectorization" {
 		p.accept("only")

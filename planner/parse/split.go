@@ -9,10 +9,14 @@ import (
 // blanks are the whitespace bytes that the lexer skips. Other Unicode whitespace is left in place, so that the lexer can reject it by name.
 const blanks = " \t\r\n"
 
-// Split splits sql into statements at each ; outside quotes and comments. The statements exclude the ; and surrounding whitespace. Statements with only
-// comments are omitted. As in Hive's shell, \; is a ; within a statement; passText implements the rules for SET and similar commands. rest is the text
-// after the last ;, including its whitespace: a shell reads more lines while rest contains anything but whitespace and comments. Split never fails: an
-// unterminated quote or comment extends to the end. d is the session's dialect.
+// Split splits sql into statements at each semicolon outside quotes and comments. d is the session's dialect. The statements exclude the semicolon and
+// surrounding whitespace, and those with only comments are omitted. As in Hive's shell, \; is a semicolon within a statement. For SET and similar
+// commands, the rules of passText apply.
+//
+// rest is the text after the last semicolon, including its whitespace. A shell reads more lines while rest contains anything but whitespace and
+// comments.
+//
+// Split never fails: an unterminated quote or comment extends to the end.
 func Split(d dialect.Dialect, sql string) (statements []string, rest string) {
 	for {
 		statement, rest, ended := First(d, sql)
@@ -26,8 +30,8 @@ func Split(d dialect.Dialect, sql string) (statements []string, rest string) {
 	}
 }
 
-// First returns the first statement of sql as Split does, or "" if there are only comments, and the text after its ;. ended is false if there is no
-// ;. It is used for scripts, which can change the dialect.
+// First returns the first statement of sql as Split would, and the text after its semicolon. The statement is "" if it has only comments. ended is false
+// if there is no semicolon. First is used for scripts, in which a statement can change the dialect of those that follow.
 func First(d dialect.Dialect, sql string) (statement, rest string, ended bool) {
 	end := statementEnd(reading(d, sql), sql, 0)
 	if end >= len(sql) {
@@ -42,8 +46,8 @@ func First(d dialect.Dialect, sql string) (statement, rest string, ended bool) {
 	return statement, sql[end+1:], true
 }
 
-// Command returns the offset of the first command of the shell: a \ outside of quotes and comments, with a letter, ? or ! after it. The result is
-// -1 if there is none, or if a ; comes first.
+// Command returns the offset of the first shell command in sql. A shell command is a backslash outside quotes and comments, followed by a letter, ? or
+// !. The result is -1 if there is none, or if a semicolon comes first.
 func Command(d dialect.Dialect, sql string) int {
 	if rawStart(sql) >= 0 {
 		return -1
@@ -112,7 +116,8 @@ func statementEnd(d dialect.Dialect, s string, i int) int {
 	return len(s)
 }
 
-// rawStart returns the offset of the first word of s, after whitespace and comments, if isRaw is true there, and -1 otherwise.
+// rawStart returns the offset of the first word of s, after whitespace and comments, if s is a raw-text statement such as SET (see isRaw). Otherwise it
+// returns -1.
 func rawStart(s string) int {
 	i := skipBlanks(s, 0)
 	for strings.HasPrefix(s[i:], "--") || strings.HasPrefix(s[i:], "/*") {
@@ -124,7 +129,8 @@ func rawStart(s string) int {
 	return i
 }
 
-// passer returns the function that steps through the statement that begins at s[start].
+// passer returns the function with which to scan the statement that begins at s[start]: pass for ordinary SQL, or a function based on passText for a
+// raw-text statement such as SET.
 func passer(s string, start int) func(d dialect.Dialect, s string, i int) int {
 	if start = skipBlanks(s, start); start == len(s) || !isRaw(s[start:]) {
 		return pass
@@ -150,9 +156,9 @@ func skipComments(s string, i int) int {
 	return i
 }
 
-// passText is like pass, but for a raw-text statement such as SET. Paths contain /*, options contain -- and prose contains apostrophes, and none of
-// these may hide the ; that ends the statement. So isRemark decides what is a comment, and quotes are recognized only as a pair around whole words
-// within which no line ends with a ;.
+// passText is like pass, but for a raw-text statement such as SET. In such text, paths can contain /*, options can contain -- and prose can contain
+// apostrophes, and none of these may hide the semicolon that ends the statement. Therefore isRemark decides what is a comment. Quotes are recognized
+// only as a pair around whole words, and only if no line between them ends with a semicolon.
 func passText(d dialect.Dialect, s string, i int) int {
 	switch c := s[i]; {
 	case c == '\\':
@@ -169,9 +175,9 @@ func passText(d dialect.Dialect, s string, i int) int {
 	return i + 1
 }
 
-// isRemark reports whether a comment begins at s[i] in a raw-text statement. A comment must follow whitespace. A line that begins with -- is always a
-// comment, and so is /* … */ with a space after the /*. Other candidates are comments only if each ; in them is in mid-sentence: a word follows it on
-// the same line, and that word does not begin a statement.
+// isRemark reports whether a comment begins at s[i] in a raw-text statement such as SET. A comment must follow whitespace. A line that begins with -- is
+// always a comment, and so is /* … */ with a space after the /*. Any other -- or /* begins a comment only if every semicolon in that comment is in the
+// middle of a sentence. That is the case if a word follows the semicolon on the same line and does not begin a statement.
 func isRemark(s string, i int) bool {
 	line, block := strings.HasPrefix(s[i:], "--"), strings.HasPrefix(s[i:], "/*")
 	if !line && !block || i == 0 || skipBlanks(s, i-1) == i-1 || block && commentEnd(s, i) < 0 {

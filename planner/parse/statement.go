@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// commonVerbs are the first words of statements that a hint proposes, and otherVerbs the rest.
+// commonVerbs lists the statement keywords that an error hint may suggest. otherVerbs lists the remaining words with which a statement can begin.
 var (
 	commonVerbs = []string{"select", "from", "with", "insert", "create", "drop", "alter", "show", "describe", "explain",
 		"use", "truncate", "msck", "analyze", "load", "unload", "copy", "summarize", "prepare", "execute", "refresh", "set", "kill", "cancel"}
@@ -67,7 +67,7 @@ func (p *parser) statement() ast.Statement {
 	return p.rareStatement(t)
 }
 
-// rareStatement parses statements with short rules of their own.
+// rareStatement parses the less common statements that have a short grammar, such as UNDROP TABLE and REFRESH.
 func (p *parser) rareStatement(t token) ast.Statement {
 	start := t.start
 	switch {
@@ -128,7 +128,7 @@ func (p *parser) rareStatement(t token) ast.Statement {
 	return nil
 }
 
-// inner reads a statement inside another one, and its text.
+// inner parses a statement that is nested in another statement, and returns it together with its source text.
 func (p *parser) inner() (ast.Statement, ast.SourceText) {
 	start := p.here()
 	s := p.statement()
@@ -210,7 +210,7 @@ func (p *parser) multiInsert(start int, with []ast.CTE, src ast.TableRef) ast.St
 	return m
 }
 
-// branchQuery reads the SELECT of a branch, without FROM.
+// branchQuery parses the SELECT of one INSERT in a multi-insert (FROM … INSERT … INSERT …). It must not have its own FROM clause.
 func (p *parser) branchQuery() *ast.Query {
 	start := p.here()
 	q := &ast.Query{Body: p.selectOf(start, nil)}

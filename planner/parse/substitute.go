@@ -6,7 +6,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// maxSubstitutions limits how often Substitute replaces variables in their values (Hive's hive.variable.substitute.depth).
+// maxSubstitutions limits the number of rounds in which Substitute expands variables whose values contain other variables. It corresponds to Hive's
+// hive.variable.substitute.depth.
 const maxSubstitutions = 40
 
 // Substitute replaces ${name} and ${space:name} in sql by the results of lookup. space is hivevar, hiveconf, env, system or metaconf, in lower case, or

@@ -32,7 +32,8 @@ func (p *parser) wholeTable() *ast.Query {
 	return allOf(t, t.Pos)
 }
 
-// allOf returns SELECT * FROM t. The star has no position in the text, so a view does not replace it with the columns.
+// allOf returns the query SELECT * FROM t. The star has no position in the source text, so it is not expanded to a column list when the query defines a
+// view.
 func allOf(t ast.TableRef, at ast.Pos) *ast.Query {
 	return &ast.Query{Pos: at, Body: &ast.Select{Pos: at, Items: []ast.SelectItem{{Pos: at, Expr: &ast.Star{}}}, From: t}}
 }

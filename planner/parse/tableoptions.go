@@ -11,7 +11,7 @@ import (
 
 // This file reads WITH (format = 'JSON', partitioned_by = array['day'], …), in which Athena and Trino describe a table, and turns it into Hive's clauses.
 
-// optionProperties are the options that are a table property under another name.
+// optionProperties maps options of CREATE TABLE … WITH (…) to the table properties that they set.
 var optionProperties = map[string]string{
 	"write_compression": "write.compression", "format_compression": "write.compression", "parquet_compression": "write.compression",
 	"orc_compression": "write.compression", "compression_codec": "write.compression", "compression_level": "compression_level",
@@ -20,7 +20,7 @@ var optionProperties = map[string]string{
 	"csv_separator": "separatorChar", "csv_quote": "quoteChar", "csv_escape": "escapeChar",
 }
 
-// optionSerDes are the formats that have no STORED AS keyword in Hive.
+// optionSerDes maps the formats that have no STORED AS keyword in Hive to their SerDe classes.
 var optionSerDes = map[string]string{"csv": "org.apache.hadoop.hive.serde2.OpenCSVSerde", "openx_json": "org.openx.data.jsonserde.JsonSerDe"}
 
 // tableOptions reads WITH (…) of CREATE TABLE.
@@ -149,8 +149,8 @@ func (p *parser) optionNames() []ast.Ident {
 	return names
 }
 
-// movePartitionColumns takes the columns that partitioned_by names out of a list of columns with types. As in Trino they must be its last ones,
-// so that INSERT takes the columns in the order in which they were written.
+// movePartitionColumns moves the columns named in the partitioned_by option from the table's column list to its partition columns. As in Trino, they
+// must be the last columns of the list, so that INSERT takes the columns in the order in which they were declared.
 func (p *parser) movePartitionColumns(t *ast.CreateTable) {
 	if len(t.Columns) == 0 || t.Columns[0].Type == nil || len(t.PartitionedBy) == 0 || t.PartitionedBy[0].Type != nil {
 		return

@@ -76,7 +76,7 @@ func (p *parser) timeType(t *ast.Type) {
 	p.expect("time", "zone")
 }
 
-// openType parses the < or, as in Trino, the ( before the parts of a type. It returns the closing token.
+// openType parses the bracket that opens the parameters of a nested type: < or, as in Trino, (. It returns the matching closing token.
 func (p *parser) openType() string {
 	if p.accept("(") {
 		return ")"

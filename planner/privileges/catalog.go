@@ -9,7 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Catalog returns the databases, tables and columns on which the user has a privilege. Names that are not in it need no further check.
+// Catalog returns a snapshot of the catalog that contains only the databases, tables and columns on which the user has a privilege. Objects that are
+// absent from it need no further privilege check.
 func (r *Set) Catalog() *catalog.Snapshot {
 	out := *r.whole
 	out.Whole = r.whole // without the temporary tables that a connection adds

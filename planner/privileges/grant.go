@@ -15,10 +15,11 @@ func (r *Set) Grants(t *catalog.Table) []catalog.Grant {
 	return r.live(t.Grants, r.whole.Database(t.Database))
 }
 
-// DatabaseGrants is Grants for a database.
+// DatabaseGrants is like Grants, but for a database.
 func (r *Set) DatabaseGrants(db *catalog.Database) []catalog.Grant { return r.live(db.Grants, nil) }
 
-// Decided reports whether a rule of the rules file decides the privileges of p on t, so that grants to p have no effect. It is false for roles.
+// Decided reports whether the privileges of p on t are determined by a rule in the rules file, so that grants to p have no effect. It is always false if
+// p is a role.
 func (r *Set) Decided(p catalog.Principal, t *catalog.Table) bool {
 	if p.Role {
 		return false
@@ -37,7 +38,7 @@ func (r *Set) Sweep() catalog.Change {
 	}}
 }
 
-// Give returns old with the grants in list added. A grant that exists is replaced, but keeps its grant option.
+// Give returns the grants in old together with those in list. A grant that already exists is replaced, but keeps its grant option.
 func Give(old, list []catalog.Grant) []catalog.Grant {
 	out := slices.Clone(old)
 	for _, g := range list {
@@ -52,8 +53,8 @@ func samePrivilege(a, b catalog.Grant) bool {
 	return a.To == b.To && a.Right == b.Right && slices.Equal(a.Columns, b.Columns)
 }
 
-// Revoke returns old without the grants in list or, if option is set, only without their grant options. If own is set, it revokes only the grants
-// that the user has made, because a grant option allows no more. Grants that depend on a revoked grant are revoked too.
+// Revoke returns the grants in old without those in list. If option is set, it removes only their grant options. If own is set, it revokes only grants
+// that the revoking user has made, which is all that a grant option allows. Grants that depend on a revoked grant are revoked too.
 func Revoke(old, list []catalog.Grant, option, own bool) []catalog.Grant {
 	var out []catalog.Grant
 	for _, o := range old {

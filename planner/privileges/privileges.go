@@ -106,8 +106,8 @@ func (r *Set) Admin() bool { return r.admin }
 // Roles returns the names of the user's roles, sorted.
 func (r *Set) Roles() []string { return slices.Sorted(maps.Keys(r.roles)) }
 
-// Quota returns the user's quota. Each limit is the user's own, else the largest of the user's roles, else that of the role public. It is nil if none
-// of them has that limit.
+// Quota returns the user's quota. Each limit is taken from the user's own quota if it is set there, otherwise it is the largest limit among the user's
+// roles, and otherwise that of the role public. A limit is nil if none of these sets it.
 func (r *Set) Quota() catalog.Quota {
 	var roles catalog.Quota
 	for name := range r.roles {
@@ -134,7 +134,7 @@ func larger(a, b *int64) *int64 {
 	return a
 }
 
-// Whole returns the snapshot with all tables.
+// Whole returns the unfiltered catalog snapshot, including the tables that the user cannot see.
 func (r *Set) Whole() *catalog.Snapshot { return r.whole }
 
 // held describes on which columns a user has one privilege.
@@ -168,7 +168,8 @@ type access struct {
 	rule        *tableRule // the rule whose restrictions apply; nil if none matches
 }
 
-// everything returns the access of an owner.
+// everything returns an access value with all privileges and their grant options, as an owner has them. The argument says whether the user also counts
+// as the owner.
 func everything(owner bool) access {
 	a := access{has: map[Privilege]held{}, passes: map[Privilege]held{}, owner: owner}
 	for _, privilege := range All {
@@ -235,7 +236,8 @@ func (rule *tableRule) access() access {
 	return a
 }
 
-// live returns the grants whose grantor may still grant them. db is the database of their table; nil if they are for a database.
+// live returns the grants that are still in effect, which are those whose grantor may still grant them. For grants on a table, db is the table's
+// database; for grants on a database, it is nil.
 func (r *Set) live(grants []catalog.Grant, db *catalog.Database) []catalog.Grant {
 	if !slices.ContainsFunc(grants, func(g catalog.Grant) bool { return g.Passed }) {
 		return grants
@@ -307,7 +309,7 @@ func (r *Set) May(privilege Privilege, t *catalog.Table) bool {
 	return r.to(r.Original(t)).has[privilege].all
 }
 
-// Owns reports whether the user may alter, drop and grant t.
+// Owns reports whether the user may alter and drop t and grant privileges on it.
 func (r *Set) Owns(t *catalog.Table) bool { return r.to(r.Original(t)).owner }
 
 // SeesAll reports whether the user may read every row and column of t unchanged.
@@ -316,7 +318,7 @@ func (r *Set) SeesAll(t *catalog.Table) bool {
 	return a.has[Select].all && !a.rule.limits()
 }
 
-// MayUseFiles reports whether the user may read the files of t and add others without going through t.
+// MayUseFiles reports whether the user may read the files of t and add new files directly, without going through the table.
 func (r *Set) MayUseFiles(t *catalog.Table) bool { return r.SeesAll(t) && r.May(Insert, t) }
 
 // MayPass reports whether the user may grant others a privilege on t, or on some of its columns.
@@ -351,7 +353,8 @@ func (r *Set) Original(t *catalog.Table) *catalog.Table {
 	return t
 }
 
-// As returns the privileges of a view's owner while r reads the view. They include only the tables on which the owner has the grant option.
+// As returns the privileges with which a view's query runs when r reads the view: those of the view's owner. They include only the tables on which the
+// owner has the grant option.
 func (r *Set) As(owner string) *Set {
 	if owner == r.user {
 		return r

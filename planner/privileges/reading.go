@@ -45,7 +45,8 @@ func (rule *tableRule) closes(column string) bool {
 	return slices.ContainsFunc(rule.columns, func(c columnRule) bool { return c.closed && c.name == column })
 }
 
-// Read returns the part of t that a query may see. t is from the Catalog of r. The error is DENIED if there is no such part.
+// Read returns the rows and columns of t that a query may see. t must come from r.Catalog. Read fails with error DENIED if the query may see nothing of
+// t.
 func (r *Set) Read(t *catalog.Table) (*Reading, error) {
 	t = r.Original(t)
 	a := r.to(t)

@@ -14,8 +14,8 @@ import (
 // Rules refer to tables and columns by name, and grants refer to columns by name. The files, however, hold values by position or under names of their
 // own. This file refuses changes after which a protected name would refer to other values.
 
-// Redefine checks that the table or view old may get the definition next, and returns its grants after the change. A grant on a column follows the
-// column when action renames it, and ends when it is dropped. r is nil in a process without authentication, which has no rules.
+// Redefine checks that the definition of a table or view may change from old to next, and returns its grants after the change. A grant on a column
+// follows the column if action renames it, and is removed if the column is dropped. r is nil in a process without authentication, which has no rules.
 func Redefine(r *Set, old, next *catalog.Table, action ast.AlterAction) ([]catalog.Grant, error) {
 	if r != nil {
 		if err := r.policy.Rules.redefine(old, next, true); err != nil {
@@ -79,8 +79,8 @@ func errRuled(t *catalog.Table, column string) error {
 	return diag.Errorf(diag.Denied, "cannot change %s: a rule that hides a part of it depends on column %s; change the rules first", t.FullName(), column)
 }
 
-// redefine returns an error if a rule that restricts old, for any user, would hide other values in next. Without sameFiles, next has files of its
-// own, in which a column may have any position.
+// redefine returns an error if a rule that restricts the table old, for any user, would no longer protect the same values under the new definition next.
+// If sameFiles is false, next has its own files, in which a column may have any position.
 func (rules *Rules) redefine(old, next *catalog.Table, sameFiles bool) error {
 	for _, rule := range rules.of(old) {
 		for _, c := range old.AllColumns() {
@@ -97,7 +97,8 @@ func (rules *Rules) redefine(old, next *catalog.Table, sameFiles bool) error {
 	return nil
 }
 
-// follow returns an error unless the rules that restrict from would still apply to its rows once they are in to.
+// follow checks that rows may move between two tables. It returns an error unless the rules that restrict the source table, from, would still apply to
+// the rows in the destination table, to.
 func (rules *Rules) follow(from, to *catalog.Table) error {
 	before, after := rules.of(from), rules.of(to)
 	for _, rule := range before {
@@ -145,7 +146,8 @@ func sameValues(old *catalog.Table, a string, next *catalog.Table, b string) boo
 	return i == j && maps.Equal(layout(old), layout(next)) && (a == b || !byName(next, j))
 }
 
-// byName reports whether column i of t may read other values if it is renamed. A storage handler may look for it in a header.
+// byName reports whether renaming column i of t may change the values that it reads. That is always assumed for a storage handler, which may look up the
+// name in a header.
 func byName(t *catalog.Table, i int) bool {
 	f, err := serde.Lookup(t.Format.Reader())
 	return t.Handler != "" || err != nil || f.NameDecides(t.Properties(), i)

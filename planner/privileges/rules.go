@@ -24,7 +24,7 @@ type Rules struct {
 // match holds the regular expressions of a rule. Each must match the whole name, and nil matches every name.
 type match struct{ user, role, catalog, schema, table *regexp.Regexp }
 
-// schemaRule says whether its users own databases.
+// schemaRule says whether the users that it matches own the databases that it matches.
 type schemaRule struct {
 	match
 	owner bool
@@ -207,7 +207,8 @@ func (m match) forUser(r *Set) bool {
 	return false
 }
 
-// fits reports whether the rule applies to r and a table or, if table is "", to a database. in is the attached catalog that contains them.
+// fits reports whether the rule applies to the user of r and the given table, or to the database if table is "". The argument in names the attached
+// catalog that contains the database, or is "" for winnow's own catalog.
 func (m match) fits(r *Set, in, database, table string) bool {
 	return m.forUser(r) && m.names(in, database, table)
 }
@@ -235,7 +236,7 @@ func (r *Set) table(t *catalog.Table) *tableRule {
 	return nil
 }
 
-// schema reports whether a rule decides who owns a database, and whether r does.
+// schema reports whether a rule determines the ownership of db and, if so, whether the user of r owns it.
 func (r *Set) schema(db *catalog.Database) (decides, owner bool) {
 	if r.policy.Rules == nil {
 		return false, false

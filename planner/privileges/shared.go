@@ -19,7 +19,8 @@ func (r *Set) ownerOf(t *catalog.Table) *Set {
 	return nil
 }
 
-// MayShare reports whether a use of t depends on the other tables that share its files; see CheckShared. removes says whether the use removes files.
+// MayShare reports whether an operation on t must be checked against the other tables that share its files; see CheckShared. removes is set if the
+// operation deletes files.
 func (r *Set) MayShare(t *catalog.Table, removes bool) bool {
 	t = r.Original(t)
 	return t.Kind != catalog.View && !r.admin && (removes || r.ownerOf(t) != nil)

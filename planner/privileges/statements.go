@@ -114,7 +114,7 @@ func (c check) insert(t *ast.InsertTarget) error {
 	return c.writes(*t.Table, t.Overwrite)
 }
 
-// repair checks MSCK. Without REPAIR it lists partitions, as SHOW PARTITIONS does.
+// repair checks the privileges for MSCK. Without REPAIR, MSCK lists partitions, so it requires the same access as SHOW PARTITIONS.
 func (c check) repair(st *ast.Msck) error {
 	err := c.writes(st.Name, false)
 	if st.Drop {
@@ -164,7 +164,8 @@ func (c check) removes(name ast.QName) error {
 	return nil
 }
 
-// owns returns an error if the user may not change a definition. Users who may see only a part of it cannot rewrite it.
+// owns returns an error if the user may not change the definition of the named table or view. A user who may see only a part of a definition cannot
+// rewrite it.
 func (c check) owns(name ast.QName) error {
 	t, err := c.table(name)
 	if t == nil {

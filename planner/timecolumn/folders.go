@@ -34,14 +34,15 @@ type folders struct {
 	longer time.Duration // by which a folder covers more than its smallest part, if a projection has an interval
 }
 
-// key is a partition column with a time or a part of one.
+// key is a partition column that holds a time, or a part of a time such as the month.
 type key struct {
 	index  int               // in Table.Partition
 	layout projection.Layout // nil: the usual forms
 	part   int               // the part that a short number denotes in the usual forms; -1: none
 }
 
-// foldersOf finds the partition columns with the time: by the pattern, or else by their names, types and projections.
+// foldersOf finds the partition columns of t that encode a time. It uses pattern if that is not empty, and otherwise the columns' names, types and
+// partition projections.
 func foldersOf(t *catalog.Table, pattern string) (f folders, err error) {
 	if !t.IsPartitioned() {
 		return f, diag.Errorf(diag.Config, "property %q needs partitions, and %s has none", property.TimeColumn.Key, t.FullName()).
@@ -64,7 +65,7 @@ func foldersOf(t *catalog.Table, pattern string) (f folders, err error) {
 	return f, err
 }
 
-// beyond returns by how much the interval of a projected column may be longer than its smallest part.
+// beyond returns how much longer one partition projection interval of the column can be than the smallest time unit in the column's values.
 func (k key) beyond(p *projection.Projection) time.Duration {
 	const d = 24 * time.Hour
 	longest := map[byte]time.Duration{'y': 366 * d, 'M': 31 * d, 'w': 7 * d, 'd': d, 'H': time.Hour, 'm': time.Minute, 's': time.Second}
@@ -146,7 +147,8 @@ func usualKeys(t *catalog.Table, projected *projection.Projection) ([]key, error
 	return keys, nil
 }
 
-// patternKeys reads a pattern such as dt=dd.MM.yyyy/h=HH. Without names it is one pattern for each partition column, with slashes between them.
+// patternKeys parses a partition time pattern such as dt=dd.MM.yyyy/h=HH. If the pattern has no column names, it must have one part for each partition
+// column, separated by slashes.
 func patternKeys(t *catalog.Table, pattern string) ([]key, error) {
 	fail := func(want string) error {
 		return wrong(property.TimePattern.Key, pattern, want).WithHint("write it like the folders, as in %s=yyyy-MM-dd", t.Partition[0].Name)
@@ -188,7 +190,7 @@ func patternKeys(t *catalog.Table, pattern string) ([]key, error) {
 	return keys, nil
 }
 
-// clock holds the parts of a time that are known.
+// clock is a partially known time: it holds the year, month, day, hour and minute, and which of them are known.
 type clock struct {
 	value [parts]int
 	known [parts]bool
@@ -230,7 +232,7 @@ func (f folders) clocks(values []catalog.Value) (from, to time.Time, ok bool) {
 	return from, at().Add(f.longer), true
 }
 
-// read adds the parts in a partition value to c.
+// read parses text, a value of the partition column k, and sets the parts of the time that it contains in c.
 func (k key) read(text string, c *clock) {
 	if k.layout != nil {
 		t, ok := k.layout.Parse(text)
@@ -257,7 +259,8 @@ func (k key) read(text string, c *clock) {
 	}
 }
 
-// parseWhole reads a time from the year down, such as 2011-12-30, 2011/1/5/7, 20111230 or 2011-12-30T23:15. n is the number of its parts, or 0.
+// parseWhole parses a time that begins with the year, such as 2011-12-30, 2011/1/5/7, 20111230 or 2011-12-30T23:15. n is the number of parts (year,
+// month and so on) that it found, or 0 if text is not such a time.
 func parseWhole(text string) (c clock, n int) {
 	for mark := byte(0); text != ""; {
 		width := 2

@@ -88,7 +88,7 @@ func (c *Column) Vague() bool {
 	return len(c.forms) > 2
 }
 
-// Typical returns an example that is equivalent to the example of c but reveals no value from the table. c must have an example.
+// Typical returns an example value in the same format as c.Example that reveals no data from the table. c must have an example.
 func (c *Column) Typical() string {
 	t := time.Unix(1e9, 0).UTC()
 	switch f := c.forms[0]; {
@@ -106,8 +106,9 @@ func (c *Column) Typical() string {
 	}
 }
 
-// Bounds calls each once for every form that the values may have, with their bounds in partitions whose rows have these times. A condition is true
-// for no row of a partition if that is so for all forms. The bounds are valid during the call.
+// Bounds computes the minimum and maximum values of the column in a list of partitions. rows holds the time range of each partition's rows. Bounds calls
+// the function each once for every form in which the values may encode a time. A condition rules out a partition only if it does so for all forms. The
+// bounds are valid only during the call.
 func (c *Column) Bounds(rows []Range, each func(*bounds.Column)) {
 	for _, f := range c.forms {
 		least, largest := c.side(f, rows, false), c.side(f, rows, true)
@@ -117,7 +118,7 @@ func (c *Column) Bounds(rows []Range, each func(*bounds.Column)) {
 	}
 }
 
-// side returns the lower or upper bounds of the values that have the form f.
+// side returns an Arrow array with the lower or upper bound of the column for each time range in rows, for values that have the form f.
 func (c *Column) side(f form, rows []Range, upper bool) arrow.Array {
 	b := datatype.NewBuilder(memory.DefaultAllocator, c.Type)
 	defer b.Release()
@@ -181,7 +182,7 @@ func (f form) text(t time.Time, upper bool) string {
 	return t.Add(-12*time.Hour).Format(layout) + "-12"
 }
 
-// appendNumber appends t as a timestamp, or as a number in the unit of f. A number that the type cannot hold becomes the largest that it can.
+// appendNumber appends t to b as a timestamp, or as a number in the unit of f. A number that is too large for the type is clamped to the type's maximum.
 func (f form) appendNumber(b array.Builder, typ arrow.DataType, t time.Time, upper bool) {
 	units := t.Unix()*f.perSecond + int64(t.Nanosecond())*f.perSecond/1e9
 	switch b := b.(type) {

@@ -11,7 +11,7 @@ import (
 
 // This file gives scans the data that they need to verify the time column declaration, and evaluates candidate columns that a table does not declare.
 
-// Proto returns c for the plan of a scan. table is the name of its table as a statement writes it.
+// Proto returns c as a protobuf message for the plan of a scan. table is the name of its table as it would be written in a statement.
 func (c *Column) Proto(table string) *winnowpb.TimeColumn {
 	out := &winnowpb.TimeColumn{
 		Column: uint32(c.Index), Path: c.Path, Name: c.Name, Table: table, SlackSeconds: int64((c.Slack + time.Second - 1) / time.Second),
@@ -29,7 +29,7 @@ func (c *Column) Proto(table string) *winnowpb.TimeColumn {
 	return out
 }
 
-// RangeProto returns Rows for the plan of a scan, or nil if the time of the partition is not known.
+// RangeProto returns the result of Rows as a protobuf message for the plan of a scan. It returns nil if the time of the partition is not known.
 func (c *Column) RangeProto(values []catalog.Value) *winnowpb.TimeRange {
 	r := c.Rows(values)
 	if !r.Known() {

@@ -66,7 +66,7 @@ func wrong(key, value, want string) *diag.Error {
 	return diag.Errorf(diag.Config, "property %q is %q, not %s", key, value, want)
 }
 
-// find sets Index, Path and Type by Name.
+// find looks up c.Name among the columns of t and sets c.Index, c.Path and c.Type.
 func (c *Column) find(t *catalog.Table) error {
 	called := func(name string) func(catalog.Column) bool {
 		return func(col catalog.Column) bool { return col.Name == name }
@@ -136,15 +136,16 @@ func readerProps(t *catalog.Table) map[string]string {
 	return props
 }
 
-// DropExample removes the example from t, which now describes other values. An empty one stays: it allows for every form.
+// DropExample removes the example value of the time column from the properties of t, for use when the example no longer describes the column's values.
+// An empty example is not removed, because it allows every format.
 func DropExample(t *catalog.Table) {
 	maps.DeleteFunc(t.Props, func(key, value string) bool {
 		return strings.EqualFold(key, property.TimeExample.Key) && strings.TrimSpace(value) != ""
 	})
 }
 
-// DropOldExample calls DropExample if a change from old to t declares the time column again, or gives it other values. set reports whether the
-// change sets a property.
+// DropOldExample calls DropExample if the change of a table's definition from old to t declares the time column again, or makes it read different
+// values. The function set reports whether the change sets a given property.
 func DropOldExample(old, t *catalog.Table, set func(key string) bool) {
 	if named(old) != "" && !set(property.TimeExample.Key) && (set(property.TimeColumn.Key) || !SameValues(old, t)) {
 		DropExample(t)
@@ -157,8 +158,8 @@ type Range struct{ From, To time.Time }
 // Known reports whether r is a range of times.
 func (r Range) Known() bool { return !r.To.IsZero() }
 
-// Folder returns the time that a partition is named after. values may be those of the first partition columns only. Values that are NULL or not a valid
-// part of a time count as missing: year=2011/month=x is all of 2011.
+// Folder returns the time range that a partition's values denote. values may cover only the leading partition columns. Values that are NULL or not a
+// valid part of a time count as missing: year=2011/month=x is all of 2011.
 func (c *Column) Folder(values []catalog.Value) Range {
 	from, to, ok := c.folders.clocks(values)
 	if !ok {
@@ -169,7 +170,7 @@ func (c *Column) Folder(values []catalog.Value) Range {
 	return Range{From: first, To: last.Add(time.Second)}
 }
 
-// Rows returns the times that the rows of a partition may have: those of Folder, and the slack before and after them.
+// Rows returns the time range that the rows of a partition may have: the range returned by Folder, extended by c.Slack at both ends.
 func (c *Column) Rows(values []catalog.Value) Range {
 	r := c.Folder(values)
 	if !r.Known() {

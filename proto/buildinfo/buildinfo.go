@@ -1,7 +1,7 @@
 // Package buildinfo holds the version of winnow.
 package buildinfo
 
-// Version is the latest release, and Commit is empty, unless the linker sets them, as it does for packages.
+// Version and Commit identify the build. The linker sets them when packages are built. Otherwise Version is the latest release and Commit is empty.
 var (
 	Version = "0.1.0"
 	Commit  = ""

@@ -66,8 +66,8 @@ func (r *result) layOut(c *Chart, o Options) (placement, error) {
 	return p, nil
 }
 
-// cover marks the positions that have rows, and all positions between the rows of the current query. Gaps between earlier rows are not marked, because
-// no query may have covered them.
+// cover sets p.covered for the x positions that have rows, and for all positions between the rows of the current query. The argument earlier is the
+// number of leading rows that come from earlier queries. Gaps between those rows are not marked, because it is possible that no query covered them.
 func (p *placement) cover(earlier int) {
 	first, last := len(p.covered), -1
 	for n, i := range p.index {
@@ -118,7 +118,8 @@ func (r *result) limitX(c *Chart, drawn []Series, o Options) {
 	}
 }
 
-// keepLargest keeps the categories with the largest values in the first column that is drawn. They stay in the order of the rows, or are sorted.
+// keepLargest keeps the categories that have the largest values in the first drawn column; limit is the maximum number to keep. If sorted is set, they
+// are ordered by value; otherwise they stay in the order of the rows.
 func (r *result) keepLargest(a *Axis, drawn []Series, limit int, sorted bool) {
 	sizes, order := make([]float64, len(a.Values)), make([]int, len(a.Values))
 	for i := range order {
@@ -151,7 +152,8 @@ func pick[T any](from []T, indexes []int) []T {
 	return out
 }
 
-// thin cuts the axis into equal parts and keeps two points of each: its extremes, so that no peak or drop is lost.
+// thin downsamples the series. It divides the x axis into the given number of equal parts and keeps the minimum and the maximum of each, so that no peak
+// or drop is lost.
 func thin(a *Axis, drawn []Series, parts int) {
 	xs := a.Values
 	width := (xs[len(xs)-1] - xs[0]) / float64(parts)

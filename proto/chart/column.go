@@ -41,7 +41,7 @@ type column struct {
 	quotient   bool // of two amounts, without a factor
 }
 
-// newColumn returns the column of the i-th item of a query.
+// newColumn returns the column for c, which is item i of the query's select list.
 func newColumn(c Column, o *outline, i int) column {
 	expression := o.items[i]
 	col := column{Column: c, quotient: o.quotient(i), label: clean(c.Name, 40), words: wordsOf(c.Name)}
@@ -77,7 +77,7 @@ func newColumn(c Column, o *outline, i int) column {
 	return col
 }
 
-// callsOf returns the words in the names of the functions of an expression, and DISTINCT and OVER.
+// callsOf returns the words that make up the function names in an SQL expression, together with any DISTINCT and OVER keywords.
 func callsOf(expression string) (calls []string) {
 	for rest := expression; rest != ""; {
 		n := tokenLength(rest)
@@ -89,8 +89,8 @@ func callsOf(expression string) (calls []string) {
 	return calls
 }
 
-// measureOf infers the measure of an expression from the functions that it calls, if possible. A sum over a window is not the sum of its bucket, and a
-// quotient is a rate unless the divisor is a constant.
+// measureOf infers from the functions in an SQL expression how its values may be combined. known is false if the functions do not tell. A sum over a
+// window does not count as the sum of its bucket, and a quotient is treated as a rate unless the divisor is a constant.
 func measureOf(expression string) (m measure, known bool) {
 	calls := callsOf(expression)
 	divisors := strings.Split(strings.ReplaceAll(strings.ToLower(expression), " div ", "/"), "/")[1:]
@@ -111,14 +111,15 @@ func measureOf(expression string) (m measure, known bool) {
 
 func (c *column) isNumber() bool { return c.Type == Integer || c.Type == Fraction }
 
-// endsWith reports whether the last word of the name is in a list.
+// endsWith reports whether the last word of the column's name is in list, a space-separated list of words.
 func (c *column) endsWith(list string) bool { return hasAny(c.words[max(0, len(c.words)-1):], list) }
 
 func (c *column) namedAsKey() bool {
 	return !c.aggregate && c.endsWith(keyWords) && !hasAny(c.words, "per count num "+uniqueWords)
 }
 
-// namedAsShare reports whether the name is one like error_rate. Other rates may be events per second.
+// namedAsShare reports whether the column's name suggests a fraction of a whole, as error_rate does. Not every name that ends in "rate" qualifies,
+// because a rate may also be events per second.
 func (c *column) namedAsShare() bool {
 	return c.Type == Fraction && (c.endsWith("ratio share fraction") || c.endsWith("rate") && hasAny(c.words, "error err failure success hit miss bounce conversion"))
 }

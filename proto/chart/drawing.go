@@ -31,7 +31,7 @@ func (p *Panel) Place(v, height float64) float64 {
 	return max(0, min(1, (v-p.Min)/(p.Max-p.Min))) * height
 }
 
-// Lanes returns how many bars are drawn side by side at each x.
+// Lanes returns how many bars are drawn side by side at each position on the x axis.
 func (p *Panel) Lanes() int {
 	if p.Stacked {
 		return 1
@@ -74,7 +74,8 @@ func Reach(pieces []Piece) (reach float64) {
 	return reach
 }
 
-// BarRange is for bars that have their values beside them and no ticks. It returns their range, with low < high, and the width of the widest Label.
+// BarRange returns the range of the bars' values, with low < high, and the width of the widest value label (see Label). It is for bars that are drawn
+// with their values beside them and without ticks.
 func (p *Panel) BarRange(measure func(string) float64) (low, high, labels float64) {
 	for i := range p.Series[0].Values {
 		for _, b := range p.Bars(i) {
@@ -97,7 +98,8 @@ func (n Numbers) HasLonePoint() bool {
 	return false
 }
 
-// Colour returns the colour of the i-th of MaxSeries parts of a whole. The last is grey, because it may stand for all others.
+// Colour returns the colour for part i of a whole that is divided into at most MaxSeries parts. The last colour is grey, because the last part may stand
+// for all remaining values.
 func Colour(i int) string {
 	if i == MaxSeries-1 {
 		return grey
@@ -105,7 +107,7 @@ func Colour(i int) string {
 	return palette[i]
 }
 
-// UnusedColour returns wanted if it is not among the used colours, and else the first colour of series that is not, if there is one.
+// UnusedColour returns wanted if it is not in used, and otherwise the first palette colour that is not in used. If all are used, it returns wanted.
 func UnusedColour(wanted string, used []string) string {
 	for _, colour := range append([]string{wanted}, palette[:]...) {
 		if !slices.Contains(used, colour) {

@@ -14,8 +14,8 @@ type grid struct {
 	regular bool      // the values look like buckets, not like the times of single events
 }
 
-// newGrid finds the largest step that divides the distances between all values, to a thousandth. seen is the number of adjacent values that are exactly
-// one step apart.
+// newGrid returns the grid for values. Its step is the largest number that divides the distances between all values, to a precision of 0.001. seen is
+// the number of adjacent values that are exactly one step apart.
 func newGrid(values []float64) (g grid, seen int) {
 	g.values = slices.DeleteFunc(slices.Clone(values), math.IsNaN)
 	slices.Sort(g.values)
@@ -103,8 +103,9 @@ func (g *grid) move(v float64, n int) float64 {
 	return v + float64(n)*g.step
 }
 
-// filled returns the values with the missing buckets between them. If that makes more than limit, only the first and the last bucket of each hole
-// are added, which gives the same line. Without buckets, one value is added in each long pause, so that the line is broken there.
+// filled returns the grid's values with the missing buckets between them inserted. If that would give more than limit values, only the first and the
+// last bucket of each gap are inserted, which draws the same line. If the values are not regular buckets, one value is inserted in each long gap, so
+// that the line is broken there.
 func (g *grid) filled(limit int) []float64 {
 	all := (g.values[len(g.values)-1]-g.values[0])/g.step < float64(limit)
 	out := []float64{g.values[0]}

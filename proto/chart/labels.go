@@ -73,7 +73,7 @@ func tidy(v float64) float64 {
 	return 0
 }
 
-// roundUp returns the first of 1, 2 and 5 times a power of ten that is at least v.
+// roundUp returns the smallest number that is at least v and is 1, 2 or 5 times a power of ten.
 func roundUp(v float64) float64 {
 	power := math.Pow(10, math.Floor(math.Log10(v)))
 	for _, m := range []float64{1, 2, 5} {

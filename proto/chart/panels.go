@@ -42,7 +42,7 @@ func (r *result) arrange(c *Chart, drawn []Series) []Panel {
 	return panels
 }
 
-// byMagnitude returns sets of series that can share an axis, in the order of the series.
+// byMagnitude groups the series into sets of similar magnitude that can share a y axis. Each set holds indexes into drawn, in the order of the series.
 func (r *result) byMagnitude(drawn []Series) (sets [][]int) {
 	sizes, order := make([]float64, len(drawn)), make([]int, len(drawn))
 	for i, s := range drawn {
@@ -84,7 +84,7 @@ func (r *result) isShare(i int) bool {
 	return col.Percent || !col.Formatted && col.quotient && col.namedAsShare() && !r.any(i, func(c Cell) bool { return c.number() < 0 || c.number() > 1 })
 }
 
-// extremes returns the range of the values and 0.
+// extremes returns the smallest range that includes all values and 0.
 func (n Numbers) extremes() (low, high float64) {
 	for _, v := range n {
 		if !math.IsNaN(v) {
@@ -94,7 +94,8 @@ func (n Numbers) extremes() (low, high float64) {
 	return low, high
 }
 
-// setTicks gives the y axis its range and round ticks: fewer if the panel shares the height with others.
+// setTicks sets the range of the y axis and places ticks at round values. small is set if the panel shares the chart's height with other panels, in
+// which case it gets fewer ticks.
 func (p *Panel) setTicks(small bool) {
 	var low, high float64
 	whole := !p.Percent

@@ -32,7 +32,7 @@ func outlineOf(query string) outline {
 	return o
 }
 
-// firstOutline returns an outline without branches, and the text after the first outermost UNION.
+// firstOutline returns the outline of the first branch of query, and the text after the first outermost UNION.
 func firstOutline(query string) (o outline, rest string) {
 	previous := "" // token
 	depth, start, done, grouped := 0, -1, false, false
@@ -99,8 +99,8 @@ func firstOutline(query string) (o outline, rest string) {
 	return o, rest
 }
 
-// measure returns the measure of the i-th item, if known, taking all branches into account. The rows of one branch may be totals of those of another, so
-// their counts are not added up.
+// measure returns how the values of select item i may be combined, taking all UNION branches into account. known is false if that cannot be inferred.
+// The rows of one branch may be totals of the rows of another, so counts from a UNION are not added up.
 func (o *outline) measure(i int) (m measure, known bool) {
 	m, known = measureOf(o.items[i])
 	for _, items := range o.branches {
@@ -117,7 +117,7 @@ func (o *outline) measure(i int) (m measure, known bool) {
 	return m, known
 }
 
-// quotient reports whether the i-th item divides one amount by another without a factor, as errors / requests does.
+// quotient reports whether select item i divides one amount by another without scaling the result, as errors / requests does.
 func (o *outline) quotient(i int) bool {
 	item := strings.NewReplacer("(*)", "()", "*1.0/", "/").Replace(strings.ReplaceAll(o.items[i], " ", ""))
 	item = strings.TrimPrefix(item, "1.0*")
@@ -128,11 +128,11 @@ func (o *outline) quotient(i int) bool {
 		strings.IndexAny(strings.TrimLeft(divisor, "("), "0123456789.") != 0 && !hasAny(words, "100 1000 rate ratio pct percent percentage")
 }
 
-// SketchKey is the property in which the handler of a spreadsheet gets the Sketch of an INSERT.
+// SketchKey is the name of the property through which a spreadsheet's storage handler receives the result of Sketch for an INSERT.
 const SketchKey = "insert.sketch"
 
-// Sketch reduces the query of an INSERT to the parts that a chart of the table needs as Options.Query, without its names and values. from holds the
-// position in the select list for each column of the table, or -1.
+// Sketch reduces the query of an INSERT to a skeleton without the query's names and values. The skeleton has what a chart of the target table needs as
+// Options.Query. from holds, for each column of the table, its position in the select list, or -1.
 func Sketch(query string, from []int) string {
 	o := outlineOf(query)
 	items := make([]string, len(from))

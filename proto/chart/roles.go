@@ -45,7 +45,7 @@ func (r *result) note(format string, args ...any) {
 	}
 }
 
-// assignRoles decides which columns are the x axis, which make series, and which are drawn.
+// assignRoles decides which columns form the x axis, which columns split the rows into series, and which columns are drawn as values.
 func (r *result) assignRoles(o Options) error {
 	if err := r.takeOptions(o); err != nil {
 		return err
@@ -142,7 +142,7 @@ func (r *result) taken(i int) bool {
 	return slices.Contains(r.x, i) || slices.Contains(r.keys, i) || slices.Contains(r.values, i)
 }
 
-// free returns the columns without a role that meet a condition.
+// free returns the indexes of the columns that satisfy condition and have not yet been assigned a role (x axis, series key or value).
 func (r *result) free(condition func(*column) bool) (found []int) {
 	for i := range r.columns {
 		if !r.taken(i) && condition(&r.columns[i]) {
@@ -152,17 +152,17 @@ func (r *result) free(condition func(*column) bool) (found []int) {
 	return found
 }
 
-// any reports whether a value of a column that is neither NULL nor empty meets a condition.
+// any reports whether column i has a cell that is neither NULL nor empty and satisfies condition.
 func (r *result) any(i int, condition func(Cell) bool) bool {
 	return slices.ContainsFunc(r.rows, func(row []Cell) bool { return !row[i].blank() && condition(row[i]) })
 }
 
-// spare reports whether something is left to draw if the columns get another role.
+// spare reports whether a column of values would be left to draw if the given columns were used for the x axis or as series keys.
 func (r *result) spare(columns ...int) bool {
 	return r.values != nil || slices.ContainsFunc(r.free((*column).isNumber), func(i int) bool { return !slices.Contains(columns, i) })
 }
 
-// firstValue returns the first column that looks like a value. Grouping keys usually come before it.
+// firstValue returns the index of the first column that looks like a measured value rather than a grouping key. Grouping keys usually come before it.
 func (r *result) firstValue() int {
 	hasKey := slices.ContainsFunc(r.columns, func(c column) bool { return !c.isNumber() || c.namedAsKey() })
 	for i, c := range r.columns {
@@ -173,7 +173,8 @@ func (r *result) firstValue() int {
 	return len(r.columns)
 }
 
-// chooseX takes a time, or else the first key. In "url, count(*), max(time)" the time is not a key.
+// chooseX chooses the column for the x axis: a time column if there is one, and otherwise the first grouping key. In "url, count(*), max(time)" the time
+// is not a grouping key, so it is not chosen.
 func (r *result) chooseX() {
 	candidates := r.free(func(*column) bool { return true })
 	keys := r.free(func(c *column) bool { return !c.isNumber() || c.namedAsKey() })
@@ -216,7 +217,8 @@ func (r *result) chooseScale() {
 	}
 }
 
-// chooseKeys selects the columns that distinguish rows with the same x. On a time axis, a key column before the values is used even if no x repeats.
+// chooseKeys selects the columns that split the rows into series, which are those that distinguish rows with the same x value. On a time axis, a key
+// column before the value columns is used even if no x value repeats.
 func (r *result) chooseKeys() {
 	first := r.firstValue()
 	raw := r.scale == Time && !r.times.grid().regular && !slices.ContainsFunc(r.columns, func(c column) bool { return c.aggregate || c.measure == count })

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// palette is the Okabe-Ito palette, which colour-blind people can tell apart, with a darker yellow and a violet for black.
+// palette is the Okabe-Ito palette, whose colours colour-blind people can tell apart. Its yellow is darkened, and its black is replaced by a violet.
 var palette = [MaxSeries]string{"#0072b2", "#e69f00", "#009e73", "#cc79a7", "#56b4e9", "#6f4c9b", "#a39b1a", red}
 
 const (
@@ -19,7 +19,7 @@ const (
 	grey = "#8c8c8c" // for the sum of the other series
 )
 
-// group is the rows that have the same keys.
+// group is a set of rows that have the same values in the series key columns.
 type group struct {
 	name string
 	rows []int
@@ -99,7 +99,8 @@ func (r *result) groups(p placement) []group {
 	return groups
 }
 
-// largest returns the groups that are drawn.
+// largest returns the groups to draw: all of them if there are at most MaxSeries, and otherwise only the largest. The remaining groups are left out or
+// combined into one.
 func (r *result) largest(groups []group) []group {
 	if len(groups) <= MaxSeries {
 		return groups
@@ -153,7 +154,7 @@ func (r *result) valuesOf(g group, column int, p placement, places int) Numbers 
 // levels maps log levels to palette indexes, so that they look the same in all charts.
 var levels = map[string]int{"info": 0, "warn": 1, "warning": 1, "notice": 2, "debug": 4, "fatal": 5, "critical": 5, "trace": 6}
 
-// colour gives the same colour to the series of one key. Red goes to the first that stands for errors.
+// colour assigns colours to the series, giving the same colour to series with the same name. The first series whose name suggests errors is red.
 func colour(drawn []Series) {
 	colours := map[string]string{}
 	next := 0

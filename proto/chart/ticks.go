@@ -12,7 +12,7 @@ type Ruler struct {
 	Measure func(string) float64 // the width of a label
 }
 
-// Left returns where a label begins: it is centred on its position, but stays within the axis.
+// Left returns the position of the left edge of label. The label is centred on place, but stays within the axis.
 func (r Ruler) Left(place float64, label string) float64 {
 	width := r.Measure(label)
 	return max(0, min(place-width/2, r.Width-width))
@@ -30,7 +30,8 @@ func (r Ruler) Cut(text string, width float64) string {
 // Place returns the position of the value v on an axis of the given width.
 func (a *Axis) Place(v, width float64) float64 { return (v - a.Min) / (a.Max - a.Min) * width }
 
-// Ticks returns as many round ticks as have room. Labels that are drawn at Ruler.Left do not overlap, in either line.
+// Ticks returns as many ticks at round values as fit on the axis. If their labels are drawn at the positions that Ruler.Left returns, they overlap in
+// neither of the two label lines.
 func (a *Axis) Ticks(r Ruler) []Tick {
 	most := max(1, min(12, r.Width/r.Gap))
 	switch {
@@ -105,7 +106,7 @@ func (a *Axis) fit(ticks []Tick, r Ruler) bool {
 	return end <= r.Width
 }
 
-// tickUnit is a distance of ticks on a time axis, with the layouts of the two lines of their labels.
+// tickUnit is a possible spacing of ticks on a time axis, with the time layouts for the two lines of their labels.
 type tickUnit struct {
 	seconds      float64
 	months       int
@@ -131,8 +132,8 @@ func tickUnits() (units []tickUnit) {
 	return units
 }
 
-// timeTicks returns the multiples of u on the axis, or nil if their number exceeds most. Days are counted from the first value, so that the ticks of
-// weekly buckets fall on the buckets.
+// timeTicks returns ticks at the multiples of u on the axis, or nil if there would be more ticks than the limit given by most. Days are counted from the
+// first value, so that the ticks of weekly buckets fall on the buckets.
 func (a *Axis) timeTicks(u tickUnit, most float64) (ticks []Tick) {
 	if (a.Max-a.Min)/u.seconds > most {
 		return nil
@@ -153,7 +154,8 @@ func (a *Axis) timeTicks(u tickUnit, most float64) (ticks []Tick) {
 	return ticks
 }
 
-// withDates adds the second line at the first tick and where it changes. If two such labels overlap, the one at the first tick is dropped.
+// withDates adds the second label line (Tick.Below) to the first tick and to each tick at which its text changes. If two such labels overlap, the label
+// of the first tick is dropped.
 func (a *Axis) withDates(ticks []Tick, u tickUnit, r Ruler) []Tick {
 	previous, shown, end := "", 0, math.Inf(-1)
 	for i := range ticks {

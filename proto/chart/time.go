@@ -22,7 +22,8 @@ type timeline struct {
 	clock   bool
 }
 
-// timelineAt returns the times in column i and in the columns that refine it, such as month and day after year. It returns nil if it has none.
+// timelineAt returns the time of each row, taken from column i and from the columns that refine it, such as month and day after year. It returns nil if
+// column i does not hold times.
 func (r *result) timelineAt(i int) *timeline {
 	c := &r.columns[i]
 	t := &timeline{columns: []int{i}, seconds: make([]float64, len(r.rows))}
@@ -71,7 +72,8 @@ func (r *result) timelineAt(i int) *timeline {
 	return t
 }
 
-// part returns the column called name, if it is not drawn or a key and holds small integers, and -1 otherwise.
+// part returns the index of the column that holds the named part of a time, such as "month", or -1 if there is none. The column must hold small integers
+// and must not already be drawn or used as a key.
 func (r *result) part(name string) int {
 	i := slices.IndexFunc(r.columns, func(c column) bool { return c.namedAsKey() && c.endsWith(name) })
 	if i < 0 || r.taken(i) || r.any(i, func(c Cell) bool { return !isDigits(c.Text) || len(c.Text) > 2 }) {
@@ -80,7 +82,8 @@ func (r *result) part(name string) int {
 	return i
 }
 
-// refine adds the column with a part of the time. It reports false if there is none, or if the times are finer already.
+// refine makes the times more precise by adding the column that holds the named part of a time, such as "hour". It returns false if there is no such
+// column, or if the times are already more precise.
 func (t *timeline) refine(r *result, name string) bool {
 	i := r.part(name)
 	if i < 0 || name == "hour" && slices.ContainsFunc(t.seconds, func(s float64) bool { return math.Abs(math.Mod(s, day)) > 0 }) {
@@ -142,7 +145,8 @@ func parseTime(text string) (seconds float64, ok bool) {
 	return float64(whole) + math.Floor(seconds*1000+1e-6)/1000, true
 }
 
-// parseNumericTime reads 20240501, 2024050110, and seconds or milliseconds since 1970 of the years 2001 to 2033.
+// parseNumericTime parses a time that is written as a number: 20240501, 2024050110, or a Unix time in seconds or milliseconds that falls in the years
+// 2001 to 2033.
 func parseNumericTime(text string) (float64, bool) {
 	if isDigits(text) && strings.HasPrefix(text, "20") && (len(text) == 8 || len(text) == 10) {
 		return parseTime(strings.TrimSpace(text[:4] + "-" + text[4:6] + "-" + text[6:8] + " " + text[8:]))

@@ -67,7 +67,8 @@ type Error struct {
 	Misfit  *Misfit // nil unless an inferred table does not fit a file
 }
 
-// Misfit holds the records that do not fit the table inferred for a query on a path. Once they are added to the sample, the query can succeed.
+// Misfit holds records that do not fit the table that was inferred for a query on a file path. The query can succeed once the table is inferred again
+// with these records in the sample.
 type Misfit struct {
 	Location string // of the table, without secrets
 	File     string
@@ -97,7 +98,7 @@ func (e *Error) WithHint(format string, args ...any) *Error {
 	return e
 }
 
-// Place returns err at span s if it is an *Error without a span, and other errors as they are.
+// Place returns a copy of err with its span set to s if err is an *Error without a span. It returns other errors unchanged.
 func Place(err error, s Span) error {
 	var e *Error
 	if !errors.As(err, &e) || e.Span != (Span{}) {

@@ -16,7 +16,7 @@ type Column struct {
 	Grows  bool      // values that are not known yet will get the same format, as in a worksheet
 }
 
-// declaredDigits is the largest scale of a decimal that is shown as it is. Larger ones come from divisions.
+// declaredDigits is the largest decimal scale that is displayed in full. Larger scales are assumed to result from divisions.
 const declaredDigits = 4
 
 // Choose returns the format of a column: the one in formats, or else one that fits its name and values. The result always has an explicit number of
@@ -48,7 +48,7 @@ func Choose(formats map[string]Format, c Column) Format {
 	return f.Widened(c.Values)
 }
 
-// Widened returns f with enough digits that no value is shown as 0, 1 or 100 unless it has that value, apart from floating-point error.
+// Widened returns f with enough decimal places that no value is rounded to 0, 1 or 100, unless it differs from that number only by floating-point error.
 func (f Format) Widened(values []float64) Format {
 	const noise = 1e-12
 	sizes, factor := sizesOf(values), 1.0
@@ -69,8 +69,8 @@ func (f Format) Widened(values []float64) Format {
 	return f
 }
 
-// digits returns how many digits after the point show a typical value with three significant digits. It adds a few if small values would look like
-// zero, or all values alike.
+// digits returns the number of decimal places that show a typical value with three significant digits. It adds a few more if small values would
+// otherwise look like zero, or if all values would look the same.
 func (c Column) digits() int {
 	sizes := sizesOf(c.Values)
 	if len(sizes) == 0 {
@@ -113,7 +113,8 @@ func digitsFor(v float64, significant int) int {
 	return min(maxDigits, max(0, significant-1-int(math.Floor(math.Log10(v)+1e-9))))
 }
 
-// The last words of the names of columns whose numbers are not quantities, and the words that only happen to end with "id".
+// labels lists the words that, at the end of a column name, show that its numbers are not quantities. notIDs lists words that end with "id" but do not
+// denote an ID.
 const (
 	labels = " year yr month week day date dt ts timestamp epoch status statuscode code port zip postcode key no version build asn hash "
 	notIDs = " paid unpaid prepaid valid invalid bid grid "

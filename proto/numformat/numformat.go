@@ -1,4 +1,4 @@
-// Package numformat formats numbers for readers: as text in emails, and as the number formats of spreadsheet cells. It parses the property formats,
+// Package numformat formats numbers for readers: as text in emails, and as the number formats of spreadsheet cells. It parses the "formats" property,
 // and chooses a format for the columns that the property does not name. It never changes a stored value.
 //
 // Read Format first.
@@ -104,8 +104,8 @@ func (f Format) Code() string {
 	return "#,##0" + fraction(f.Digits)
 }
 
-// Replaceable reports whether the property formats may replace the number format of a cell. It may if the cell has none, or only digits
-// and separators as winnow chooses them. Any other format was chosen by a person, and stays.
+// Replaceable reports whether the "formats" property may replace code, the number format of a spreadsheet cell. It may if the cell has no format, or one
+// of the plain digit-and-separator formats that winnow chooses. Any other format was chosen by a person and is preserved.
 func Replaceable(code string) bool {
 	whole, digits, _ := strings.Cut(code, ".")
 	return code == "" || code == "General" || code == "0" || whole == "#,##0" && strings.Trim(digits, "0") == ""

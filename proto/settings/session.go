@@ -1,6 +1,6 @@
 package settings
 
-// All lists the settings of a session. A new declaration is added here too, and gets a probe in testdata/settings.
+// All lists the settings of a session. A new setting must be added here, and needs a test probe in testdata/settings.
 var All = ListOf(
 	Encryption, EncryptionContext, EncryptionKey, Archived, PathStyle, RequesterPays,
 	DateFormatter, DefaultFormat, ManagedFormat, NullsLast, PartitionsSeparately, CompressOutput, DynamicPartitionMode, DynamicPartitions,

@@ -59,7 +59,8 @@ func (d *Declaration) Names(key string) bool {
 	return strings.EqualFold(key, d.Key) || d.Older != "" && strings.EqualFold(key, d.Older)
 }
 
-// Text returns the value as it was given, and whether there is one. A value that is not empty takes precedence over an empty one.
+// Text returns the setting's unparsed value in values, and whether there is one. If both of the setting's keys are present, a non-empty value takes
+// precedence over an empty one.
 func (d *Declaration) Text(values map[string]string) (string, bool) {
 	text, ok := find(values, d.Key)
 	if text == "" && d.Older != "" {
@@ -121,7 +122,7 @@ func (s Setting[T]) Lookup(values map[string]string) (T, bool) {
 	return zero, false
 }
 
-// Read is like Get, but for a property whose reader must not guess: it returns an error for a value that is not allowed.
+// Read is like Get, but returns an error for an invalid value instead of falling back to the default.
 func (s Setting[T]) Read(values map[string]string) (T, error) {
 	text, _ := s.Text(values)
 	if err := s.CheckProperty(s.Key, text); err != nil {
@@ -149,8 +150,8 @@ func named(pattern *Declaration, name string) *Declaration {
 	return &d
 }
 
-// Checked marks s as a string that the table's format or projection validates when the table is defined, because validation needs their parser or the
-// rest of the table definition. wanted describes the allowed values, and wrong is an example of a rejected value.
+// Checked returns s marked as a setting that is validated elsewhere: by the table's format or partition projection, when the table is defined. Such
+// validation needs their parser or the rest of the table definition. wanted describes the allowed values, and wrong is an example of a rejected value.
 func Checked[T any](s Setting[T], wanted, wrong string) Setting[T] {
 	d := *s.Declaration
 	d.Wanted, d.Wrong, s.Declaration = wanted, wrong, &d
@@ -189,7 +190,7 @@ func (l List) Keys() []string {
 // Own reports whether a key is in winnow's own namespace, in which a key that is not declared is an error.
 func Own(key string) bool { return strings.HasPrefix(strings.ToLower(key), "winnow.") }
 
-// Find returns the declaration of a setting of sessions, or nil if the key has no effect.
+// Find returns the declaration of the session setting key, or nil if the key has no effect.
 func Find(key string) *Declaration {
 	if rest, ok := strings.CutPrefix(strings.ToLower(key), bucketPrefix); ok {
 		for _, d := range All { // a bucket name may contain dots
@@ -224,7 +225,7 @@ func Spellings(key string) []string {
 	return []string{strings.ToLower(key)}
 }
 
-// WithDefaults returns values and the defaults of the settings that it lacks.
+// WithDefaults returns a copy of values with the default added for every setting that is missing.
 func WithDefaults(values map[string]string) map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, values)

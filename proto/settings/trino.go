@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// The session properties of Trino that are settings under the same names. JDBC's setQueryTimeout sends the first.
+// The Trino session properties that are winnow settings under the same names. JDBC's setQueryTimeout sends query_max_run_time.
 var (
 	MaxRunTime       = duration("query_max_run_time", "the maximum run time of a statement, such as 90s or 1.5h")
 	MaxExecutionTime = duration("query_max_execution_time", "equivalent to query_max_run_time; if both are set, the shorter one applies")

@@ -36,10 +36,10 @@ func Bool(key, def, doc string) Setting[bool] {
 	})
 }
 
-// Unbounded is the upper limit of an Int that has none.
+// Unbounded is passed to Int as the maximum of a setting that has no upper limit.
 const Unbounded = math.MaxInt64
 
-// Int declares an integer setting with the range least to most.
+// Int declares an integer setting whose values must be in the range [least, most].
 func Int(key string, def, least, most int64, doc string) Setting[int64] {
 	d := Declaration{Key: key, Default: strconv.FormatInt(def, 10), Doc: doc, Type: "bigint", Example: strconv.FormatInt(least, 10), Wrong: "many"}
 	if def == least {
@@ -155,7 +155,7 @@ func ParseDuration(text string) (time.Duration, bool) {
 // Local is the name for the initial time zone of a process's sessions.
 const Local = "LOCAL"
 
-// Zone declares a setting that is a time zone. If its default is Local it allows that name, which is read as nil.
+// Zone declares a setting that is a time zone. If def is Local, the setting also accepts that name, and its value is then a nil *time.Location.
 func Zone(key, def, doc string) Setting[*time.Location] {
 	d := Declaration{Key: key, Default: def, Doc: doc, Wanted: "a time zone such as Europe/Berlin or UTC", Example: "Asia/Tokyo", Wrong: "Mars/Olympus"}
 	return New(d, func(text string) (*time.Location, bool) {
@@ -170,8 +170,9 @@ func Zone(key, def, doc string) Setting[*time.Location] {
 // codecs are the compression codecs that Hadoop, Hive, Athena or winnow know.
 var codecs = strings.Fields("none uncompressed passthrough gzip gz zstd zst zstandard deflate default zlib snappy lz4 lz4_raw lzo lzop bzip2 bzip bz2 brotli xz lzma")
 
-// Codec declares a setting that names a compression codec, optionally by its Java class. It need not be one that winnow writes: scripts name others and
-// then write Parquet, and tables with others are only read. Any class outside Hadoop's own package may be a codec.
+// Codec declares a setting that names a compression codec, optionally by its Java class. The codec need not be one that winnow can write: scripts name
+// another codec and then write Parquet, and tables with such codecs are only read. Any class outside Hadoop's own package is accepted, because it may be
+// a codec.
 func Codec(key, def, example, doc string) Setting[string] {
 	d := Declaration{Key: key, Default: def, Doc: doc, Example: example, Wanted: "a codec such as gzip or zstd, or the Java class of one", Wrong: "squeeze"}
 	return New(d, func(text string) (string, bool) {

@@ -10,7 +10,7 @@ import (
 var engines = []string{"hive.", "mapred.", "mapreduce.", "tez.", "yarn.", "spark.", "fs.", "dfs.", "io.", "hadoop.", "javax.jdo.", "datanucleus.",
 	"orc.", "parquet.", "avro.", "llap.", "athena.", "presto.", "trino."}
 
-// instead lists prefixes of settings that have no effect here, each with the way to get the same effect.
+// instead lists the prefixes of settings that have no effect in winnow, each with advice on how to get the same effect.
 var instead = []struct{ key, write string }{
 	{"hive.metastore.", "start winnow with --metastore thrift://HOST:PORT to query the tables of a metastore as hive.db.table"},
 	{"javax.jdo.", "winnow stores table definitions in its own catalog, in the --warehouse folder"},

@@ -101,7 +101,7 @@ func Negotiate(in io.Reader, out io.Writer, m Mechanism) (refused string, err er
 // plain is the mechanism PLAIN with its one message.
 type plain string
 
-// Plain returns the mechanism PLAIN, which protects nothing.
+// Plain returns the SASL mechanism PLAIN, which neither encrypts nor signs the data.
 func Plain(user, password string) Mechanism { return plain("\x00" + user + "\x00" + password) }
 
 func (p plain) Name() string                       { return "PLAIN" }
@@ -122,7 +122,7 @@ type Conn struct {
 	left      []byte // of the last message
 }
 
-// Read reads from a message, or waits for the next.
+// Read reads the remaining data of the current message into p. If none is left, it waits for the next message.
 func (c *Conn) Read(p []byte) (int, error) {
 	for len(c.left) == 0 {
 		var head [4]byte

@@ -22,9 +22,9 @@ var oldZones = map[string]string{
 // oldOffsets are Java's short names of fixed offsets, in hours.
 var oldOffsets = map[string]int{"EST": -5, "MST": -7, "HST": -10}
 
-// Load returns the time zone for a name: a name that time.LoadLocation knows (America/New_York), an offset (+01:00, GMT+3, UTC-03:30, Z) or an old short
-// name of Java (PST, EST). An offset is called +01:00 however it was written, and Load finds each zone again by its name. Callers should keep the
-// result, because loading a region is slow.
+// Load returns the time zone for a name. The name may be one that time.LoadLocation knows (America/New_York), an offset (+01:00, GMT+3, UTC-03:30, Z) or
+// one of Java's old short names (PST, EST). The zone for an offset is named in the form +01:00, however the offset was written, and Load accepts the
+// name of every zone that it returns. Callers should cache the result, because loading a region is slow.
 func Load(name string) (*time.Location, error) {
 	upper := strings.ToUpper(name)
 	if upper == "UTC" || upper == "UT" || upper == "Z" {

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// span is a secret in a string, from its first byte to the one after its last.
+// span is the byte range [from, to) of a secret in a string.
 type span struct {
 	from, to int
 	bare     bool // a value of SET without quotes
@@ -20,10 +20,11 @@ type finder struct {
 	found []span
 }
 
-// maxDepth is how many layers of encoding are searched.
+// maxDepth is the maximum number of nested encodings, such as Base64, that are decoded in the search for secrets.
 const maxDepth = 4
 
-// find returns the secrets in text in order. They do not overlap. sql says that the text consists of statements, whose values are quoted.
+// find returns the spans of the secrets in text, in order and without overlaps. sql is set if text consists of SQL statements, in which values are
+// quoted.
 func find(text string, sql bool) []span { return findAt(text, sql, 0) }
 
 func findAt(text string, sql bool, depth int) []span {
@@ -56,7 +57,7 @@ func (f *finder) add(from, to int) {
 	}
 }
 
-// inside looks for secrets in a part of the text that is a value.
+// inside searches f.text[from:to], which is a value such as the content of a string literal, for embedded secrets.
 func (f *finder) inside(from, to int) {
 	for _, s := range findAt(f.text[from:to], false, f.depth) {
 		f.add(from+s.from, from+s.to)
@@ -202,8 +203,8 @@ func (f *finder) comments(i int) int {
 	}
 }
 
-// afterKey returns the end of the first name of a secret in t, or -1. Many columns have names that end with "key", so those count only among the first
-// words of a statement, where SET has its key.
+// afterKey returns the offset after the first name in t that denotes a secret, or -1 if there is none. Many columns have names that end with "key", so
+// such names count only among the first words of a statement, where SET has its key.
 func afterKey(t string) int {
 	const firstWords = 4 // SET SESSION hiveconf:key
 	for i, words := 0, 0; i < len(t); i++ {
@@ -225,7 +226,7 @@ func afterKey(t string) int {
 	return -1
 }
 
-// names finds the values after the names of secrets. If bare is set, unquoted values are included.
+// names finds the values that follow names which denote secrets, such as password. If bare is set, unquoted values are included.
 func (f *finder) names(bare bool) {
 	t := f.text
 	for i := 0; i < len(t); {
@@ -241,13 +242,13 @@ func (f *finder) names(bare bool) {
 	}
 }
 
-// operators can come between a column and a string that it is compared with.
+// operators are the keywords that can come between a column name and a string that the column is compared with.
 var operators = words("in like ilike rlike regexp is by not between and using")
 
-// keyed are functions that take a key.
+// keyed are the SQL functions that take a cryptographic key as an argument.
 var keyed = words("aes_encrypt aes_decrypt encrypt decrypt hmac hmac_md5 hmac_sha1 hmac_sha256 hmac_sha512")
 
-// value finds the value of the name that ends at i, and returns the offset at which to continue.
+// value looks for a secret value after name, which ends at offset i. It returns the offset at which to continue scanning.
 func (f *finder) value(name string, i int, bare bool) int {
 	t := f.text
 	at := i
@@ -321,7 +322,7 @@ func (f *finder) value(name string, i int, bare bool) int {
 	return max(next, i)
 }
 
-// arguments adds the strings in the parentheses that open at v, and returns their end.
+// arguments records as secrets the string literals in the parentheses that open at offset v. It returns the offset of the closing parenthesis.
 func (f *finder) arguments(v int) int {
 	t := f.text
 	for level := 0; v < len(t); {
@@ -343,7 +344,8 @@ func (f *finder) arguments(v int) int {
 	return v
 }
 
-// quoted adds the string whose opening quote is at v and, if list is set, the strings that follow it after commas. It returns their end.
+// quoted records as a secret the string whose opening quote is at offset v. If list is set, it also records the strings that follow after commas. It
+// returns the offset after the last string.
 func (f *finder) quoted(v, slashes int, list bool) int {
 	t := f.text
 	for {
@@ -364,7 +366,7 @@ func scheme(word string) bool {
 	return strings.EqualFold(word, "bearer") || strings.EqualFold(word, "basic")
 }
 
-// bare adds the unquoted value that begins at v, and returns its end. plain says that even a plain word counts as a secret.
+// bare records as a secret the unquoted value that begins at offset v, and returns its end. If plain is set, even an ordinary word counts as a secret.
 func (f *finder) bare(name string, v int, plain bool) int {
 	t := f.text
 	stop := " \t\r\n,;&'\"`)]}<>|\\"
@@ -413,8 +415,9 @@ func skip(t string, i int) int {
 	return i
 }
 
-// closing returns the end of the string whose opening quote is at i, and the position after its closing quote. slashes is the number of backslashes
-// before the quote, which is not 0 if the string is nested in another. An unclosed string ends with t.
+// closing finds the end of the quoted string whose opening quote is at t[i]. It returns the end of its content and the offset after its closing quote.
+// slashes is the number of backslashes before the opening quote, which is not 0 if the string is nested in another. An unclosed string extends to the
+// end of t.
 func closing(t string, i, slashes int) (end, next int) {
 	before := 0
 	for k := i + 1; k < len(t); k++ {
@@ -436,7 +439,7 @@ func closing(t string, i, slashes int) (end, next int) {
 	return len(t), len(t)
 }
 
-// balanced returns where the bracket at i is closed.
+// balanced returns the offset of the bracket that closes the one at t[i], or len(t) if there is none.
 func balanced(t string, i int) int {
 	open, level := t[i], 0
 	shut := open + 2 // in ASCII, } and ] come two after { and [

@@ -6,21 +6,21 @@ import (
 	"unicode"
 )
 
-// secretRoots mark a name as that of a secret wherever they occur in it, ignoring the separators between its words.
+// secretRoots are substrings that mark a name as denoting a secret, wherever they occur in it. Separators between the name's words are ignored.
 var secretRoots = []string{
 	"password", "passwd", "passphrase", "passcode", "secret", "credential", "apikey", "accesskey", "privatekey", "sharedkey", "accountkey",
 	"signingkey", "encryptionkey", "masterkey", "storagekey", "licensekey", "authkey", "subscriptionkey", "connectionstring",
 }
 
-// secretWords mark a name as that of a secret if they are one of its words. secretEnds also do so as the end of a word.
+// secretWords mark a name as denoting a secret if they occur in it as a whole word. secretEnds do so even as the suffix of a word.
 var (
 	secretWords = words("pwd pw passwort kennwort creds cred auth authorization bearer jwt otp psk private signature sig cookie sas identified pin")
 	secretEnds  = []string{"pass", "token", "tokens", "pwd"}
 	harmlessEnd = words("bypass compass overpass underpass trespass surpass")
 )
 
-// hints are substrings of every name that secretName knows, and of the functions and authentication schemes that take keys. Most strings contain none of
-// them and need no search for names.
+// hints are substrings that serve as a quick filter. Every name that secretName recognizes contains one, and so does every function or authentication
+// scheme that takes a key. Most strings contain none of them and need not be searched for names.
 var hints = strings.Fields("pass pwd pw secret cred key auth token jwt otp psk privat sig cookie sas identified pin kennwort bearer basic crypt hmac connection")
 
 func hinted(text string) bool {
@@ -33,18 +33,18 @@ func hinted(text string) bool {
 	return false
 }
 
-// about lists the last words of names that only describe a secret, such as token_type or password.file.
+// about lists the words that, at the end of a name, show that the value only describes a secret, as in token_type or password.file.
 var about = words("type types count counts length len size file files path paths location expiry expires expiration ttl enabled provider class " +
 	"format method algorithm policy required max min at date time age endpoint mode level scope issuer audience column columns field rows interval hint")
 
-// keyBefore are the words that make a following "key" a key of rows, and not a secret.
+// keyBefore are the words after which "key" means a database key, as in primary key, and not a secret.
 var keyBefore = words("primary sort partition partitions foreign bucket map row hash distribution cluster order unique natural surrogate business join group object prefix")
 
 // urlKeys are URL parameters that hold keys although their names do not look like those of secrets.
 var urlKeys = words("key code hash hmac access awsaccesskeyid googleaccessid st sk x-goog-credential")
 
-// harmless are the words in the names of properties whose values may be shown. A name with any other word is treated as that of a secret, if its
-// value could be one.
+// harmless are the words that may occur in the name of a property whose value is shown. If a name contains any other word, its value is hidden, provided
+// that the value could be a secret.
 var harmless = words("a access after age agg analyzed application app area array as at attach author auto avro background batch bad before bloom boolean " +
 	"bom booleans bucket bucketing buckets business by bytes cache case cast catch category chart charset class classification codec collection column columns " +
 	"comment comments compact compaction compress compression contact content cost count country created creator crawler csv customer data database " +
@@ -140,7 +140,7 @@ func secretName(name string) bool {
 	return false
 }
 
-// keyName reports whether the last word of a name is "key", and the name does not refer to a key of rows.
+// keyName reports whether the last word of a name is "key", and the name does not refer to a database key such as a primary key.
 func keyName(name string) bool {
 	parts := split(name)
 	n := len(parts)
@@ -174,8 +174,8 @@ func secretProperty(name, value string) bool {
 	return false
 }
 
-// ofColumn reports whether a property describes how a column is written. Such a key ends with the name of the column, which says nothing about its
-// value.
+// ofColumn reports whether name is a per-column property that describes how the column's values are written. Such a name ends with the column's name,
+// which says nothing about whether the property's value is a secret.
 func ofColumn(name string) bool {
 	return slices.ContainsFunc([]string{"timestamp.formats.", "winnow.currency.", "mapping."}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }

@@ -17,7 +17,7 @@ const Mark = "***"
 // off is set while a test checks what would be visible without redaction.
 var off atomic.Bool
 
-// Off turns redaction off until on is called. Tests use it to show that they look in the places where secrets would appear.
+// Off disables redaction and returns a function that enables it again. Tests use it to prove that they check the places where secrets would appear.
 func Off() (on func()) {
 	off.Store(true)
 	return func() { off.Store(false) }
@@ -29,8 +29,8 @@ func Text(text string) string { return replace(text, find(text, false)) }
 // SQL redacts statements, or the lines of a plan. Properties whose names are not known to be harmless count as secrets.
 func SQL(text string) string { return replace(text, find(text, true)) }
 
-// Unparsed redacts a statement that does not parse. It replaces everything after the first name of a secret with Mark, because it cannot know where
-// the value begins or ends. The rest may still have secrets that SQL finds.
+// Unparsed redacts a statement that does not parse. It replaces everything after the first name that denotes a secret with Mark, because it cannot know
+// where the value begins or ends. The text before that name may still contain secrets that the function SQL would find.
 func Unparsed(text string) string {
 	at := afterKey(text[:min(len(text), Longest)])
 	if at < 0 || off.Load() || strings.Trim(text[at:], " \t\r\n;") == "" {
@@ -105,13 +105,14 @@ func replace(text string, spans []span) string {
 	return b.String() + text[at:]
 }
 
-// Known are the secrets that a statement involves. They may appear anywhere in its errors and plans.
+// Known is a list of the secret values that a statement uses. They may appear anywhere in its errors and plans.
 type Known []string
 
 // minKnown is the length in bytes of the shortest secret that is searched for everywhere. Shorter strings occur in many words.
 const minKnown = 4
 
-// Longest is how many bytes of a statement are searched. A longer statement contains data, and is truncated when it is shown.
+// Longest is the maximum number of bytes of a statement that are searched for secrets. A longer statement contains data, and is truncated when it is
+// shown.
 const Longest = 1 << 20
 
 // KnownOf returns the secrets of a statement.
@@ -124,7 +125,7 @@ func KnownOf(sql string) Known {
 	return k
 }
 
-// WithSettings returns k with the secrets among the settings or variables of a session.
+// WithSettings returns k extended by the secrets found in the settings or variables of a session.
 func (k Known) WithSettings(settings map[string]string) Known {
 	for name, value := range settings {
 		k = k.of(secretSetting(name, value), value)
@@ -132,7 +133,8 @@ func (k Known) WithSettings(settings map[string]string) Known {
 	return k
 }
 
-// WithProperties returns k with the secrets among properties. A plain word under an unknown name is left out, because it may occur in any text.
+// WithProperties returns k extended by the secrets found in props. A value that is an ordinary word is not added unless its property's name denotes a
+// secret, because such a word may occur in any text.
 func (k Known) WithProperties(props map[string]string) Known {
 	for name, value := range props {
 		k = k.of(secretName(name) || secretProperty(name, value) && !plainWord(value), value)

@@ -75,7 +75,7 @@ func (f *finder) parameters(from, end int) {
 	}
 }
 
-// receiverKeys returns the parts of the URLs in value that follow the host, and the user information before it.
+// receiverKeys returns the spans to hide in the notification URLs in value: everything after the host, and the user information before it.
 func receiverKeys(value string) []span {
 	var out []span
 	for at := 0; ; {
@@ -98,8 +98,7 @@ func receiverKeys(value string) []span {
 	}
 }
 
-// Receivers returns the addresses of notifications as they may be shown. Of a URL it shows only the host, because anyone who knows the rest can use
-// it.
+// Receivers redacts a list of notification addresses. It shows only the host of each URL, because anyone who knows the rest can use the URL.
 func Receivers(list string) string { return replace(list, receiverKeys(list)) }
 
 // longestAccount is how many bytes before an @ are searched for a user name.
@@ -132,7 +131,7 @@ var keyPrefixes = []string{
 	"AKIA", "ASIA", "ghp_", "gho_", "ghs_", "ghu_", "github_pat_", "glpat-", "xoxb-", "xoxp-", "xoxa-", "xoxs-", "sk_live_", "rk_live_", "AIza", "whsec_", "hvs.", "ya29.",
 }
 
-// coded finds keys by their form, and secrets that are URL-encoded, in Base64 or in hexadecimal.
+// coded finds keys that are recognizable by their format, and secrets that are URL-encoded, in Base64 or in hexadecimal.
 func (f *finder) coded() {
 	t := f.text
 	if i := strings.Index(t, "PRIVATE KEY-----"); i >= 0 {
@@ -168,7 +167,7 @@ func codeByte(c byte) bool {
 // minEncoded is the length of the shortest word that is decoded.
 const minEncoded = 12
 
-// code scans a word that consists of the characters of encoded text.
+// code searches f.text[from:to], a run of characters that could be encoded text, for keys and encoded secrets.
 func (f *finder) code(from, to int) {
 	word := f.text[from:to]
 	if len(word) < minEncoded {

@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// Tables lists all properties of tables, in groups by the tables on which they have an effect. A new declaration is added to one group, and gets
-// a probe in testdata/settings.
+// Tables lists all table properties, grouped by the kinds of tables on which they have an effect. A new property must be added to one of the groups, and
+// needs a test probe in testdata/settings.
 var Tables = slices.Concat(OfLayout, OfFiles, OfText, OfSerDes, OfParquet, OfSheets)
 
 // The groups of Tables.
@@ -52,12 +52,12 @@ func OfHandler(name string) settings.List {
 	return settings.ListOf(Headers, Formats, Period, SpreadsheetID, SpreadsheetName, Worksheet, SheetHeaders, Credentials)
 }
 
-// StatedName returns the name of a column as Stated lists it, where spaces and commas separate names.
+// StatedName escapes a column name for use in the value of the Stated property, in which spaces and commas separate names.
 func StatedName(column string) string {
 	return strings.NewReplacer(" ", "%20", ",", "%2c").Replace(column)
 }
 
-// PathName returns the name of a column or field as a part of a path in JSONStrings, where dots separate names.
+// PathName escapes the name of a column or field for use in a path in the JSONStrings property, in which dots separate names.
 func PathName(name string) string { return strings.ReplaceAll(StatedName(name), ".", "%2e") }
 
 // TimePrefix is the key prefix of the time column properties.
@@ -111,8 +111,8 @@ var (
 	RenamedColumns  = settings.Text("winnow.renamed.columns", "", "note", "set by winnow: a comma-separated list of the columns for which RENAME COLUMN has set mapping.NAME")
 )
 
-// The properties that control how files of all formats are read and written. A codec is checked by the INSERT that needs it, because tables of other
-// engines name codecs that winnow only reads.
+// The properties that control how files of all formats are read and written. A compression codec is validated only by the INSERT that uses it, because
+// tables of other engines name codecs that winnow can read but not write.
 var (
 	Cache     = settings.Bool(settings.Cache.Key, "true", "cache the table's file statistics, columns and query results for later queries")
 	OnBadFile = settings.Enum("on_bad_file", "error", []string{"error", "skip", "salvage"},
