@@ -16,7 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// Parts is a set of the large fields of a Statement. They are most of the history, so a reader names the fields that it needs.
+// Parts is a bit set that selects among the large fields of a Statement. These fields make up most of the query history, so a reader requests only the
+// fields that it needs.
 type Parts uint8
 
 // The large fields that a reader can request.
@@ -26,7 +27,7 @@ const (
 	Tasks
 )
 
-// maxListed is how many statements All returns.
+// maxListed is the maximum number of statements that All returns.
 const maxListed = 10_000
 
 // All returns the latest statements, newest first. Large fields that are not in parts may be empty.
@@ -71,7 +72,7 @@ func (l *Log) Find(id string) (found *Statement, err error) {
 	return found, err
 }
 
-// inMemory returns the statements of a log without a folder, newest first.
+// inMemory returns the statements held in memory, newest first. It is used when the log has no folder.
 func (l *Log) inMemory() []*Statement {
 	l.Flush()
 	l.mu.Lock()
@@ -81,7 +82,8 @@ func (l *Log) inMemory() []*Statement {
 	return out
 }
 
-// decode returns the statement of a line; nil if it is too old, or if the line was cut off when its writer was killed.
+// decode parses one line of a history file. It returns nil if the statement is older than the retention period, or if the line is truncated because its
+// writer was killed.
 func (l *Log) decode(line []byte) *Statement {
 	s := &Statement{}
 	if json.Unmarshal(line, s) != nil || time.Since(s.Started) >= l.keep {
@@ -90,7 +92,7 @@ func (l *Log) decode(line []byte) *Statement {
 	return s
 }
 
-// eachLine calls f with the lines of the files, the newest file first. It stops before a file if enough returns true.
+// eachLine calls f for each line of the history files, starting with the newest file. Before each file it calls enough, and stops if that returns true.
 func (l *Log) eachLine(enough func() bool, f func(line []byte)) error {
 	l.adoptOrphans()
 	l.Flush()
@@ -127,14 +129,14 @@ func readLines(name string, buf []byte, each func(line []byte)) error {
 	return lines.Err()
 }
 
-// partKeys holds the text before the value of each part, in the order of the fields of Statement. No string can contain it, because quotes in strings
-// are escaped.
+// partKeys holds the JSON text that precedes the value of each large field, in the field order of Statement. This text cannot occur inside a JSON
+// string, because quotes in strings are escaped.
 var partKeys = []struct {
 	part Parts
 	key  []byte
 }{{SQL, []byte(`,"sql":`)}, {Plan, []byte(`,"plan":`)}, {Tasks, []byte(`,"tasks":`)}}
 
-// keepParts appends line to dst without the large fields other than parts. That is many times faster than having the decoder skip them.
+// keepParts appends the JSON line to dst, omitting the large fields that are not in parts. That is many times faster than having the decoder skip them.
 func keepParts(dst, line []byte, parts Parts) []byte {
 	for _, p := range partKeys {
 		if parts&p.part != 0 {
@@ -147,7 +149,7 @@ func keepParts(dst, line []byte, parts Parts) []byte {
 	return append(dst, line...)
 }
 
-// skipValue returns the text after the JSON string or array with which b begins, or nothing if that value is unterminated.
+// skipValue skips the JSON string or array at the start of b and returns the rest of b. It returns nil if the value is unterminated.
 func skipValue(b []byte) []byte {
 	depth, quoted := 0, false
 	for i := 0; i < len(b); i++ {

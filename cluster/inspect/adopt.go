@@ -14,8 +14,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Adopt checks the definition of a table that another engine has created, and sets the types that its columns really have. It returns an error if the
-// rows cannot be read.
+// Adopt validates the definition of a table that another engine has created, and replaces its column types with the types that the SerDe actually
+// produces. It returns an error if the rows cannot be read.
 func Adopt(t *catalog.Table) error {
 	if err := ddl.Unread(t); err != nil {
 		return err
@@ -35,8 +35,9 @@ func Adopt(t *catalog.Table) error {
 	return nil
 }
 
-// AdoptAthena is like Adopt for a Glue table, which must return the same rows as in Athena: CSV columns keep their declared types, and a pattern may
-// have any number of groups. The properties for this are set only where they matter, since they prevent offloading the table to other engines.
+// AdoptAthena is like Adopt for a Glue table, which must return the same rows as in Athena: CSV columns keep their declared types, and the pattern of a
+// regex table may have any number of groups. It sets the properties for this behaviour only on tables that need them, because they prevent offloading
+// the table to other engines.
 func AdoptAthena(t *catalog.Table) error {
 	typed := slices.ContainsFunc(t.Columns, func(c catalog.Column) bool { return !datatype.Equal(c.Type, datatype.String) })
 	if typed && strings.HasSuffix(t.Format.SerDe, ".OpenCSVSerde") && t.Properties()[property.Typed.Key] == "" {
@@ -50,7 +51,7 @@ func AdoptAthena(t *catalog.Table) error {
 	return err
 }
 
-// Check returns the types that the table's columns really have, or an error if the SerDe cannot read the table.
+// Check returns the column types that the table's SerDe actually produces, or an error if the SerDe cannot read the table.
 func Check(t *catalog.Table) ([]arrow.DataType, error) {
 	f, err := serde.Lookup(t.Format.Reader())
 	if err != nil {

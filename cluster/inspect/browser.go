@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Browser examines tables by name for one user, outside of statements: for the web UI and winnow doctor.
+// Browser inspects tables by name on behalf of one user, without running a statement. The web UI and winnow doctor use it.
 type Browser struct {
 	Set    *connectors.Set
 	Source catalog.Warehouse // as the user sees it
@@ -44,7 +44,8 @@ func (b Browser) table(t *catalog.Table) Table {
 	return Table{Table: t, Set: b.Set, Source: b.Source, Splits: b.Splits(nil)}
 }
 
-// withFiles returns a snapshot and a table of it; nil if the table has no files of its own or the user may not see all of it.
+// withFiles loads a catalog snapshot and looks up a table in it. The returned table is nil if it has no files of its own, or if the user may see only
+// part of it.
 func (b Browser) withFiles(ctx context.Context, database, table string) (*catalog.Snapshot, *catalog.Table, error) {
 	snap, err := b.Source.Load(ctx)
 	if err != nil {
@@ -60,8 +61,8 @@ func (b Browser) withFiles(ctx context.Context, database, table string) (*catalo
 	return snap, t, nil
 }
 
-// Faults returns the first unreadable records and values of a file of a table, up to limit. It refuses users who may not see the whole table, and
-// files that are not the table's.
+// Faults returns up to limit unreadable records and values from the start of one file of a table. It returns an error if the user may not see the whole
+// table, or if the file does not belong to the table.
 func (b Browser) Faults(ctx context.Context, database, table, path string, limit int) (out []Fault, err error) {
 	snap, err := b.Source.Load(ctx)
 	if err != nil {

@@ -16,16 +16,16 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// Finding is a problem of a table, with the statement that solves it, or "".
+// Finding describes a problem with a table. Mend is the SQL statement that fixes it, or "" if there is none.
 type Finding struct{ What, Mend string }
 
-// A table is reported if it has at least smallFiles files of less than smallBytes on average: each file costs a request.
+// Doctor warns about a table that has at least smallFiles files with an average size below smallBytes, because reading each file costs a request.
 const (
 	smallFiles = 100
 	smallBytes = 1 << 20
 )
 
-// Doctor checks t and its files. It reads the files up to MaxFaults errors, and all of them if t has a time column.
+// Doctor checks t and its files. It stops looking for parse errors after MaxFaults of them. If t has a time column, it reads all files regardless.
 func (t Table) Doctor(ctx context.Context) ([]Finding, error) {
 	files, err := t.Files(ctx)
 	if err != nil {
@@ -138,7 +138,7 @@ func (d *doctor) sizes(files []File) {
 	}
 }
 
-// format compares the table with the inferred definition of its files.
+// format reports where the table's delimiter, header or encoding differs from g, the definition inferred from its files.
 func (d *doctor) format(g *infer.Guess) {
 	prop := func(list []infer.Prop, key string) string {
 		for _, p := range list {

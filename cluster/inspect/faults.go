@@ -31,8 +31,8 @@ type Fault struct {
 // faultText is the maximum number of bytes of text in a Fault.
 const faultText = 200
 
-// eachFault reads a file of the table that spec describes, from its start, and calls each for every fault until each returns false. A damaged file
-// is a fault too. An error means that the table's definition is wrong.
+// eachFault reads a file of the table that spec describes from the beginning, and passes every fault to the callback until the callback returns false. A
+// damaged file is reported as a fault too. An error means that the table's definition is wrong.
 func eachFault(spec serde.Spec, t *serde.Table, path string, raw io.Reader, each func(Fault) bool) error {
 	if t.Format.Name == serde.ParquetName {
 		return diag.Errorf(diag.Unsupported, "cannot check %s for parse errors: it is a Parquet file, whose values are typed", path)
@@ -163,7 +163,7 @@ func (f *faultFinder) faults(rec []byte) (out []Fault, err error) {
 	return out, nil
 }
 
-// text returns the text of a value in the record.
+// text returns the source text of column i in the record rec.
 func (f *faultFinder) text(rec []byte, i int) (string, error) {
 	if err := f.texts.Decode(rec, f.textual); err != nil {
 		return "", err
@@ -184,7 +184,8 @@ func shownText(b []byte) string {
 	return strings.ToValidUTF8(string(b[:min(len(b), faultText)]), "\ufffd")
 }
 
-// lineCounter converts offsets in the text that is read through it to line numbers. It keeps the text since the last call of at.
+// lineCounter is an io.Reader that converts byte offsets in its input to line numbers. It buffers the input that follows the offset last passed to the
+// method at.
 type lineCounter struct {
 	src  io.Reader
 	kept []byte

@@ -21,7 +21,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Limits of the errors that Faults finds.
+// Limits on the number of faults that Faults counts.
 const (
 	MaxFaults = 10_000 // in all
 	MaxAlike  = 1_000  // in a file, for one column and one reason
@@ -48,7 +48,8 @@ func (t Table) Files(ctx context.Context) ([]File, error) {
 	return files, err
 }
 
-// filesAtEnds returns the data files of the first and the last n partitions, or of all if n is 0. more reports whether it has left any out.
+// filesAtEnds returns the data files of the first n and the last n partitions, or of all partitions if n is 0. The result more reports whether any
+// partitions were omitted.
 func (t Table) filesAtEnds(ctx context.Context, n int) (files []File, more bool, err error) {
 	if t.Handler != "" || t.Kind == catalog.View {
 		return nil, false, diag.Errorf(diag.Unsupported, "%s is not stored as text files", t.FullName())
@@ -93,9 +94,9 @@ func (t Table) filesAtEnds(ctx context.Context, n int) (files []File, more bool,
 	return files, more, nil
 }
 
-// Faults reads the files of t one after the other and calls each with every record and value that cannot be read. alike counts the faults of the
-// same column and reason in the file. Faults ends after MaxFaults faults, and then all is false. Each kind of fault counts at most MaxAlike times
-// per file, so that no kind crowds out the others.
+// Faults reads the files of t in sequence and calls the callback for every record or value that cannot be read. The callback's argument alike is the
+// number of faults so far in that file with the same column and reason. Faults stops after MaxFaults faults and then returns false. At most MaxAlike
+// faults per file, column and reason count towards that limit, so that one kind cannot crowd out the others.
 func (t Table) Faults(ctx context.Context, each func(f File, e Fault, alike int)) (all bool, err error) {
 	files, err := t.Files(ctx)
 	if err != nil {
@@ -122,14 +123,14 @@ func (t Table) Faults(ctx context.Context, each func(f File, e Fault, alike int)
 	return true, nil
 }
 
-// FaultsOf reads a file of t and calls each for every fault, until each returns false.
+// FaultsOf reads one file of t and passes every fault to the callback, until the callback returns false.
 func (t Table) FaultsOf(ctx context.Context, o connectors.Object, each func(Fault) bool) error {
 	return t.open(ctx, o, func(spec serde.Spec, table *serde.Table, r io.Reader) error {
 		return eachFault(spec, table, o.Path, r, func(e Fault) bool { return ctx.Err() == nil && each(e) })
 	})
 }
 
-// open calls read with the format of t and the bytes of one of its files.
+// open opens o, a file of t, and calls read with the table's format and a reader of the file's raw bytes.
 func (t Table) open(ctx context.Context, o connectors.Object, read func(serde.Spec, *serde.Table, io.Reader) error) error {
 	format, err := serde.Lookup(t.Format.Reader())
 	if err != nil {
@@ -151,7 +152,7 @@ func (t Table) open(ctx context.Context, o connectors.Object, read func(serde.Sp
 	return cmp.Or(read(spec, table, r), r.Close(), ctx.Err())
 }
 
-// Spec returns the properties and columns of t in the form of package serde.
+// Spec converts the properties and columns of t to a serde.Spec.
 func Spec(t *catalog.Table) serde.Spec {
 	spec := serde.Spec{Props: t.Properties()}
 	for _, c := range t.Columns {

@@ -24,7 +24,7 @@ type Unportable struct {
 	Columns []string // with dates or timestamps in other forms than 2024-05-06 and 2024-05-06 07:08:09
 }
 
-// portableRecords is how many records of a file are looked at.
+// portableRecords is the number of records that Unportable checks in each file.
 const portableRecords = 1000
 
 // hadoopSuffixes maps each compression codec to the file name suffix by which Hadoop recognises it.
@@ -35,7 +35,7 @@ var (
 	plainTimestamp = lazyregexp.New(`^\d{4}-\d\d?-\d\d? \d\d?:\d\d?:\d\d?(\.\d+)?$`)
 )
 
-// Unportable looks at the start of the first file in each of the folders.
+// Unportable looks for data that other engines would read differently. It checks the start of the first file in each of the folders.
 func (t Table) Unportable(ctx context.Context, folders []string) (found Unportable, err error) {
 	format, err := serde.Lookup(t.Format.Reader())
 	if err != nil || format.Name == serde.ParquetName {

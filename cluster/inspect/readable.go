@@ -19,8 +19,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Readable returns an error with code BAD_FILE or UNSUPPORTED if queries of t would fail on the file o, or find none of their columns in it. It calls
-// warn if text seems to be made for another definition.
+// Readable checks that queries of t can read the file o. It returns an error with code BAD_FILE or UNSUPPORTED if they would fail on the file or find
+// none of the table's columns in it. It calls warn if a text file appears to have been written for a different table definition.
 func (t Table) Readable(ctx context.Context, o connectors.Object, warn func(string)) error {
 	if o.Size == 0 { // queries skip it
 		return nil
@@ -45,7 +45,8 @@ func (t Table) Readable(ctx context.Context, o connectors.Object, warn func(stri
 	})
 }
 
-// HasBackslash reports whether the text of o has a backslash other than that of a NULL. Without one, escapes make no difference.
+// HasBackslash reports whether the file o contains a backslash that is not part of a NULL marker. If it does not, the file reads the same with or
+// without escape processing.
 func (t Table) HasBackslash(ctx context.Context, o connectors.Object) (has bool, err error) {
 	_, otherNull := t.Properties()[property.NullFormat.Key]
 	err = t.open(ctx, o, func(_ serde.Spec, table *serde.Table, raw io.Reader) error {
@@ -79,7 +80,7 @@ func (t Table) HasBackslash(ctx context.Context, o connectors.Object) (has bool,
 	return has, err
 }
 
-// Misplaced describes a column of t that the Parquet file o has at another position, or returns "".
+// Misplaced returns a description of a column whose position in the Parquet file o differs from its position in t, or "" if there is no such column.
 func (t Table) Misplaced(ctx context.Context, o connectors.Object) (string, error) {
 	store, err := t.Set.Store(o.Path)
 	if err != nil || o.Size == 0 {

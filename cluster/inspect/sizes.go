@@ -30,8 +30,8 @@ type PartitionSize struct {
 // maxListedPartitions is the maximum number of partitions that are listed. The last partitions are listed, which for logs are the latest.
 const maxListedPartitions = 24 * 92
 
-// PartitionSizes describes the files in the last partitions of a table, up to limit, or as many as possible if limit is 0. The result is empty for views
-// and for tables with a handler.
+// PartitionSizes returns the file statistics of the last partitions of a table. It covers at most limit partitions, or maxListedPartitions if limit is
+// 0. The result is empty for views and for tables with a storage handler.
 func (b Browser) PartitionSizes(ctx context.Context, database, table string, limit int64) ([]PartitionSize, error) {
 	snap, t, err := b.withFiles(ctx, database, table)
 	out := []PartitionSize{}
@@ -77,13 +77,14 @@ type SizeEstimate struct {
 	Total   int      `json:"total"`   // number of all folders directly below
 }
 
-// Folder groups the partitions that begin with the same values.
+// Folder represents the partitions that share the same leading partition values.
 type Folder struct {
 	Name  string `json:"name"`            // its own, such as month=12
 	Bytes *int64 `json:"bytes,omitempty"` // nil: not known
 }
 
-// Limits of a SizeEstimate, which is made for each table that the web UI shows. It takes a few dozen requests in a bucket of any size.
+// Limits on the work spent on a SizeEstimate, which is computed for each table that the web UI shows. They keep an estimate to a few dozen requests,
+// however large the bucket is.
 const (
 	maxUnsampled     = 64    // partitions that are all listed
 	samplePartitions = 16    // partitions that are listed if there are more
@@ -94,7 +95,8 @@ const (
 	maxEstimates     = 10000
 )
 
-// SizeCache caches the latest estimates by table and folder. Each is used for a while, unless the catalog changes. The zero value is ready for use.
+// SizeCache caches the latest size estimates by table and folder. An entry is valid for estimateLifetime, or until the catalog changes. The zero value
+// is ready for use.
 type SizeCache struct {
 	mu  sync.Mutex
 	all map[string]cachedEstimate
@@ -106,8 +108,8 @@ type cachedEstimate struct {
 	at      time.Time
 }
 
-// EstimateSize estimates the size of a table or, with a folder such as year=2011, of its partitions there. The result is nil for a table that has no
-// files or that the user may see only in part.
+// EstimateSize estimates the size of a table. If a folder such as year=2011 is given, it covers only the partitions in that folder. The result is nil if
+// the table has no files or the user may see only part of it.
 func (b Browser) EstimateSize(ctx context.Context, database, table, folder string) (*SizeEstimate, error) {
 	snap, t, err := b.withFiles(ctx, database, table)
 	if err != nil || t == nil {
@@ -209,7 +211,7 @@ type folderWalk struct {
 	next   *SizeEstimate
 }
 
-// prune is a catalog.Pruner. It notes the folders directly below.
+// prune is a catalog.Pruner that selects the folders to list at each level. It also records in w.next the immediate subfolders of w.within.
 func (w *folderWalk) prune(ctx context.Context, keys arrow.Record) ([]bool, error) {
 	keep, err := catalog.Within(w.within)(ctx, keys)
 	if err != nil {
@@ -245,7 +247,8 @@ func (w *folderWalk) prune(ctx context.Context, keys arrow.Record) ([]bool, erro
 	return keep, nil
 }
 
-// partitions returns partitions of t that begin with w.within: those that w chooses if they have to be found in folders, else all.
+// partitions returns the partitions of t whose leading values are w.within. If the partitions have to be discovered by listing folders, it returns only
+// those that w selects.
 func (b Browser) partitions(ctx context.Context, set *connectors.Set, t *catalog.Table, w *folderWalk) (arrow.Record, error) {
 	if t.PathPartitioned() && t.Properties()[property.Template.Key] == "" {
 		found, err := discover.Walk(ctx, set, t, w.prune)
@@ -262,7 +265,7 @@ func (b Browser) partitions(ctx context.Context, set *connectors.Set, t *catalog
 	return catalog.PartitionsWithin(rec, w.within), nil
 }
 
-// sampled returns which of n partitions are listed.
+// sampled returns the indexes of the partitions to list out of n partitions.
 func sampled(n int) []int {
 	if n <= maxUnsampled {
 		return spread(n, n)
@@ -270,7 +273,7 @@ func sampled(n int) []int {
 	return spread(n, samplePartitions)
 }
 
-// spread returns k of the numbers below n. They are unevenly spaced, because data varies by hour and weekday.
+// spread returns k indexes spread over the range [0, n). They are unevenly spaced, because data volume varies by hour and weekday.
 func spread(n, k int) []int {
 	out := make([]int, k)
 	for i := range out {

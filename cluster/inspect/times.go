@@ -33,7 +33,8 @@ import (
 
 // This file compares the times of rows with those of their folders: in all files for a declared time column, and in samples to propose one.
 
-// times reports the rows that fall outside the time range of their folder, with the slack that covers all of them.
+// times reports rows whose time falls outside the time range of their folder. The finding suggests a slack (a tolerance around that range) large enough
+// to cover all such rows.
 func (d *doctor) times(ctx context.Context, files []File) error {
 	if declared, err := timecolumn.Of(d.t.Table); declared == nil {
 		return err
@@ -72,7 +73,7 @@ func (d *doctor) times(ctx context.Context, files []File) error {
 	return nil
 }
 
-// sampledRows is the number of rows of a file that decide whether a column is proposed.
+// sampledRows is the number of rows read from each file to decide whether to propose a column as the time column.
 const sampledRows = 5000
 
 // candidate is a column that may be the time column of a table.
@@ -82,8 +83,9 @@ type candidate struct {
 	refuted  bool
 }
 
-// ProposeTime adds the property of a time column to an inferred table, if the first rows of each sampled file have a time near that of their folder
-// in this column. The property can lose rows, so only a definition that a person reads before it is used should get it.
+// ProposeTime declares a time column in the properties of an inferred table. A column qualifies if, in the first rows of each sampled file, its values
+// are close to the time of the file's folder. A wrong declaration can make queries miss rows, so ProposeTime should be used only for a definition that a
+// person reviews before use.
 func ProposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) error {
 	if len(found.Partition) == 0 {
 		return nil
@@ -145,7 +147,8 @@ func proposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) 
 	return nil
 }
 
-// candidatesIn returns the column of t with this name and type, or its fields, if they could be its time column.
+// candidatesIn returns the time column candidates within the column of t that has this name and type. They are the column itself or, for a struct, its
+// nested fields.
 func candidatesIn(t *catalog.Table, name string, typ arrow.DataType) (out []*candidate) {
 	if s, ok := typ.(*arrow.StructType); ok {
 		for _, f := range s.Fields() {
@@ -157,7 +160,8 @@ func candidatesIn(t *catalog.Table, name string, typ arrow.DataType) (out []*can
 	return out
 }
 
-// test compares the values of c in a data column with the time of their file. It reports whether there are any.
+// test checks the candidate's values in column against the time range of the file f, and marks c as refuted if they do not match. It reports whether
+// there were values to check.
 func (c *candidate) test(t *catalog.Table, column arrow.Array, f *winnowpb.FileRange) bool {
 	values := timerange.Field(column, c.time.Path)
 	if c.refuted || values == nil || values.NullN() == values.Len() {
@@ -196,8 +200,8 @@ func fileRange(o connectors.Object, time *winnowpb.TimeRange) *winnowpb.FileRang
 	return &winnowpb.FileRange{Path: o.Path, Size: o.Size, Etag: o.ETag, ModTimeUnixNanos: o.ModTime.UnixNano(), Length: o.Size, Time: time}
 }
 
-// readColumns calls each with the batches of some data columns in a file of t, which may be text or Parquet. It stops after limit rows, unless that
-// is 0. No cache is used.
+// readColumns reads the given data columns from a text or Parquet file of t and passes every batch to the callback. It stops after limit rows, unless
+// limit is 0. It uses no cache.
 func readColumns(ctx context.Context, set *connectors.Set, t *catalog.Table, columns []int, f *winnowpb.FileRange, limit int64, each func(arrow.Record)) error {
 	spec := &winnowpb.Scan{Format: t.Format.Reader(), Properties: t.Properties(), Table: t.FullName(), Limit: limit}
 	node := &winnowpb.Node{Op: &winnowpb.Node_Scan{Scan: spec}}

@@ -23,10 +23,11 @@ type TimeSample struct {
 	Timeless string            // the name of a partition, if no sampled one has a time
 }
 
-// endFolders is the number of partitions with files that are sampled at each end of a table.
+// endFolders is the number of oldest partitions, and of newest partitions, that are sampled. Only partitions with files count.
 const endFolders = 2
 
-// endFiles returns a file of each of the oldest and newest partitions that have any. A projection often begins before the first file.
+// endFiles returns one file from each of the oldest and newest non-empty partitions. Empty partitions are skipped because a partition projection often
+// starts before the first file.
 func (t Table) endFiles(ctx context.Context) ([]File, error) {
 	const farthest = 512
 	for n := endFolders; n <= farthest; n *= 16 {
@@ -73,7 +74,7 @@ type NewFile struct {
 // sampledNew is the number of new files that are sampled.
 const sampledNew = 8
 
-// SampleNew samples files at even intervals in the list.
+// SampleNew samples the time column in newly written files, which it picks at even intervals from the list.
 func (t Table) SampleNew(ctx context.Context, column *timecolumn.Column, files []NewFile) (*TimeSample, error) {
 	s := t.timeSampler(column)
 	for i := 0; i < len(files); i += (len(files) + sampledNew - 1) / sampledNew {
@@ -108,7 +109,7 @@ func (t Table) timeSampler(column *timecolumn.Column) *timeSampler {
 	return &timeSampler{t: t, column: column, check: timerange.New(column.Proto(ast.QuoteTable(t.Database, t.Name))), form: candidate{time: column}}
 }
 
-// add reads the first rows of f. shown is the file's name in messages.
+// add adds the first rows of f to the sample. The argument shown is the file name to use in messages.
 func (s *timeSampler) add(ctx context.Context, f File, shown string) error {
 	rng := fileRange(f.Object, s.column.RangeProto(f.spec.Values))
 	if rng.Time == nil {

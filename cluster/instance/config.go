@@ -68,7 +68,7 @@ func (c Config) Zone() (*time.Location, error) {
 	return z, nil
 }
 
-// Host checks the spill folder and returns the machine.
+// Host verifies that the spill folder exists and returns the sys.Machine of this host.
 func (c Config) Host() (*sys.Machine, error) {
 	if c.SpillDir != "" {
 		if st, err := os.Stat(c.SpillDir); err != nil || !st.IsDir() {

@@ -46,7 +46,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// connectorSet returns all stores and handlers of winnow. copies and guard may be nil. roots are the root folders for local.Store.
+// connectorSet returns all stores and storage handlers of winnow. The argument copies is the disk cache for S3 files; it and guard may be nil. The
+// argument roots lists the root folders for local.Store.
 func connectorSet(m *sys.Machine, copies *diskcache.Cache, guard *egress.Guard, roots []string, login *kerberos.Login) *connectors.Set {
 	files := local.New(m)
 	files.Roots = roots
@@ -65,7 +66,7 @@ func connectorSet(m *sys.Machine, copies *diskcache.Cache, guard *egress.Guard, 
 	return set
 }
 
-// base returns the parts that all tasks of this process share.
+// base returns the part of the operator environment that all tasks of this process share.
 func (c Config) base(m *sys.Machine, set *connectors.Set, cache *diskcache.Cache) op.Env {
 	return op.Env{
 		Mem: vec.UninitializedAllocator{}, Machine: m, Set: set, BatchRows: 16 << 10, AllowTransform: c.AllowTransform,
@@ -197,7 +198,8 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 	return e, nil
 }
 
-// ReadPipes lets statements read named pipes, and standard input if stdin allows it. It is for an engine without other nodes and clients.
+// ReadPipes lets statements read named pipes. They can also read standard input, if the function stdin provides it. ReadPipes is meant for a standalone
+// engine that has no other nodes and no remote clients.
 func (e *Engine) ReadPipes(stdin func() (io.Reader, error)) {
 	e.Set.Stores[""].(*local.Store).Pipes = &local.Pipes{Stdin: stdin}
 }
@@ -208,5 +210,5 @@ func (e *Engine) Connect() *coord.Conn { return e.Coord.Connect(UserName()) }
 // UserName returns the name of the user of this process.
 func UserName() string { return cmp.Or(os.Getenv("USER"), "winnow") }
 
-// Close closes a connection and drops its temporary tables even when ctx has ended.
+// Close closes a connection and drops its temporary tables. It uses a background context, so it works even after the caller's context has ended.
 func Close(conn *coord.Conn) error { return conn.Close(context.Background()) }

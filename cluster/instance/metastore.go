@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// attach returns w with the tables of the metastore that --metastore names.
+// attach returns w extended with the tables of the metastore that --metastore specifies.
 func (c Config) attach(w catalog.Warehouse, m *sys.Machine, login *kerberos.Login) (catalog.Warehouse, error) {
 	if c.Metastore == "" {
 		return nil, diag.Errorf(diag.Config, "--metastore-only needs --metastore")
@@ -41,7 +41,8 @@ func (c Config) attach(w catalog.Warehouse, m *sys.Machine, login *kerberos.Logi
 	return metastore.New(w, cfg), nil
 }
 
-// hiveMetastore returns the metastore that --metastore names, or the hive-site.xml that it names. login is for a metastore that requires Kerberos.
+// hiveMetastore returns the configuration of the Hive metastore. The flag --metastore gives either its URIs or a hive-site.xml to read them from. The
+// argument login is used if the metastore requires Kerberos.
 func (c Config) hiveMetastore(login *kerberos.Login) (metastore.HiveConfig, error) {
 	cfg := metastore.HiveConfig{URIs: c.Metastore, User: cmp.Or(os.Getenv("HADOOP_USER_NAME"), UserName())}
 	site := c.Metastore

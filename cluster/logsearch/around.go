@@ -15,20 +15,21 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Context is how many records of its file are shown before and after a match. It takes two queries: Places finds the blocks of files that have
-// matches, and Around numbers the records in and beside these blocks only.
+// Context specifies how many records of the same file are shown before and after a match. Fetching them takes two queries. Places finds the file blocks
+// that contain matches, and Around then numbers only the records in those blocks and the adjacent ones.
 type Context struct{ Before, After int }
 
-// reach returns the size of a block in bytes. A neighbour that begins further from the match is not shown.
+// reach returns the block size in bytes. A context record that begins farther than this from the match is not shown.
 func (c Context) reach() int64 { return int64(max(c.Before, c.After)/100+1) << 20 }
 
-// Place is a block of a file with matches.
+// Place identifies a file block that contains matches.
 type Place struct {
 	Source, Path, Partition string
 	Block                   int64
 }
 
-// Places returns the query for the places of the selected records. Its columns are the fields of Place, and the number of matches.
+// Places returns the query that finds the file blocks containing the records that s selects. Its columns are the fields of Place, followed by the number
+// of matches.
 func (s Search) Places(tables []*Table, c Context) (string, error) {
 	for _, t := range tables {
 		if !t.Records {
@@ -41,9 +42,10 @@ func (s Search) Places(tables []*Table, c Context) (string, error) {
 	})
 }
 
-// Around returns the query for the selected records at some places, and for their neighbours whether they are selected or not. It has the columns of
-// Records, and then matches (boolean) and run: a number that is the same for records of a file that follow each other. Runs are in the order of the
-// times of their first matches. places is not empty.
+// Around returns the query for the matching records in the given blocks, together with their context records. The list of places must not be empty.
+//
+// The query has the columns of Records, followed by the columns "matches" (a boolean) and "run" (a number shared by consecutive records of a file). Runs
+// are ordered by the time of their first match.
 func (s Search) Around(tables []*Table, places []Place, c Context) (string, error) {
 	of := map[string][]Place{}
 	for _, p := range places {
@@ -62,10 +64,10 @@ func (s Search) Around(tables []*Table, places []Place, c Context) (string, erro
 		"order by min(case when `matches` then `instant` end) over (partition by `source`, `path`, `run`) nulls last, `source`, `changed`, `path`, `offset`", err
 }
 
-// mostListed is the length of the longest list of values in a condition. Longer ones are left out, which only costs time.
+// mostListed is the maximum length of a list of values in a generated condition. Longer lists are omitted, which only makes the query slower.
 const mostListed = 5000
 
-// near returns a condition that is true for the records in and beside some blocks, and prunes partitions and files.
+// near returns an SQL condition that selects the records in the given blocks and the adjacent blocks. The condition also prunes partitions and files.
 func (t *Table) near(places []Place, c Context) string {
 	values := map[string]map[string]bool{}
 	add := func(x, value string) {

@@ -13,7 +13,7 @@ import (
 // Syntax is the language of a pattern.
 type Syntax int
 
-// The syntaxes of grep. Both kinds of regular expressions also have Java's escapes, such as \d.
+// The pattern syntaxes of grep. Basic and extended regular expressions also accept Java's escapes, such as \d.
 const (
 	Fixed    Syntax = iota // plain text
 	Basic                  // POSIX basic regular expressions, with GNU's \|, \+, \?, \< and \>
@@ -29,10 +29,10 @@ type Pattern struct {
 	Invert     bool
 }
 
-// notInWord matches the characters that end a word, as in the function search.
+// notInWord matches a character that ends a word, as defined by the SQL function search.
 const notInWord = `[^\p{L}\p{Nd}_]`
 
-// java returns the pattern in Java's syntax, without regard to case and words.
+// java returns the pattern in Java's regular expression syntax. It does not apply IgnoreCase or WholeWords.
 func (p Pattern) java() string {
 	lines := strings.Split(p.Text, "\n")
 	for i, line := range lines {
@@ -43,7 +43,8 @@ func (p Pattern) java() string {
 	return strings.Join(lines, "|")
 }
 
-// flags makes ^ and $ match at each line of a record, and lets only a newline end a line.
+// flags returns the inline flags of the regular expression. They make ^ and $ match at each line of a record, make newline the only line terminator, and
+// apply IgnoreCase.
 func (p Pattern) flags() string {
 	if p.IgnoreCase {
 		return "(?dmiu)"
@@ -51,7 +52,7 @@ func (p Pattern) flags() string {
 	return "(?dm)"
 }
 
-// Matches returns the regular expression that finds the matches themselves, or the reason why the pattern is not valid.
+// Matches returns a regular expression that locates the matching text within a record. It returns an error if the pattern is not valid.
 func (p Pattern) Matches() (*javaregex.Regexp, error) {
 	if !utf8.ValidString(p.Text) {
 		return nil, diag.Errorf(diag.Syntax, "the pattern is not valid UTF-8")
@@ -66,7 +67,7 @@ func (p Pattern) Matches() (*javaregex.Regexp, error) {
 	return javaregex.Compile(p.flags()+p.java(), 0)
 }
 
-// condition returns the SQL that is true for the records of t that match; "" for all.
+// condition returns the SQL condition that selects the records of t that match p. It returns "" if all records match.
 func (p Pattern) condition(t *Table) (string, error) {
 	if p == (Pattern{}) {
 		return "", nil
@@ -88,7 +89,7 @@ func (p Pattern) condition(t *Table) (string, error) {
 	return match, nil
 }
 
-// wholeWords returns words that every matching record has as whole words, separated by spaces.
+// wholeWords returns a space-separated list of words that must occur as whole words in every matching record.
 func (p Pattern) wholeWords() string {
 	re, err := javaregex.Compile(p.java(), 0)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// interval matches the rest of a repetition such as {2,3}.
+// interval matches what follows the opening brace of a repetition such as {2,3}.
 var interval = lazyregexp.New(`^(\d+,?\d*|,\d+)\\?\}`)
 
 // fromPOSIX translates a regular expression of grep to Java's syntax. Invalid syntax stays invalid, for the compiler to report.
@@ -58,14 +58,14 @@ func fromPOSIX(pattern string, basic bool) string {
 	return b.String()
 }
 
-// posixClasses are the named classes as they are in a locale with UTF-8.
+// posixClasses maps the POSIX character class names to their Java equivalents, as defined in a UTF-8 locale.
 var posixClasses = map[string]string{
 	"alpha": `\p{L}`, "digit": "0-9", "alnum": `\p{L}\p{Nd}`, "upper": `\p{Lu}`, "lower": `\p{Ll}`, "space": `\s`, "blank": `\t `,
 	"punct": `\p{Punct}`, "xdigit": `\p{XDigit}`, "cntrl": `\p{Cntrl}`, "print": `\P{Cc}`, "graph": `\p{L}\p{M}\p{N}\p{P}\p{S}`,
 }
 
-// writeBracket writes the bracket expression whose opening [ precedes text, and returns the number of bytes that it has used. As in POSIX, a backslash
-// in it is a literal character.
+// writeBracket translates a POSIX bracket expression and writes it to b. The argument text starts just after the opening [. It returns the number of
+// bytes of text consumed. As in POSIX, a backslash inside the brackets is a literal character.
 func writeBracket(b *strings.Builder, text string) int {
 	b.WriteByte('[')
 	start := 0

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Search selects records.
+// Search holds the criteria by which log records are selected.
 type Search struct {
 	Pattern      Pattern
 	Since, Until time.Time // see Table.Range
@@ -30,8 +30,8 @@ func (s Search) Condition(t *Table) (string, error) {
 	return cmp.Or(strings.Join(all, "\n  and "), "true"), err
 }
 
-// Records returns the query for the selected records of some tables in the order of their times; those without a time come last. Its columns are
-// time, source (the name of the table), path, offset and text. Path and offset are NULL for tables without Records.
+// Records returns the query for the selected records of the given tables, ordered by time. Records without a time come last. Its columns are time,
+// source (the table name), path, offset and text. Path and offset are NULL for tables whose field Records is false.
 func (s Search) Records(tables []*Table) (string, error) {
 	sql, err := s.union(tables, func(t *Table, condition string) string {
 		return "select " + t.recordColumns() + " from " + t.From + " where " + condition
@@ -58,7 +58,7 @@ func (s Search) Counts(tables []*Table) (string, error) {
 	})
 }
 
-// Timeless returns the query of Counts for the records that the range of s leaves out because they have no time.
+// Timeless is like Counts, but counts the records that the time range of s excludes because they have no time.
 func (s Search) Timeless(tables []*Table) (string, error) {
 	s.Since, s.Until = time.Time{}, time.Time{}
 	return s.union(tables, func(t *Table, condition string) string {
@@ -82,8 +82,8 @@ func (s Search) union(tables []*Table, query func(t *Table, condition string) st
 // NoTime is the SQL expression for the time of a record that has none.
 const NoTime = "cast(null as timestamp)"
 
-// recordColumns returns the select list for the columns of Records, for instant, and for changed: the time of the file, which orders
-// rotated files.
+// recordColumns returns the select list for the output columns of Search.Records and two sort keys. The key "instant" is the record's time in UTC. The
+// key "changed" is the file's modification time, which orders rotated files.
 func (t *Table) recordColumns() string {
 	changed, path, offset := "`$file_modified_time`", "`$path`", "`$offset`"
 	if !t.Records {

@@ -50,7 +50,7 @@ type Table struct {
 	coarse  func(op string, bound time.Time) string // a condition that prunes partitions where one on Time does not; nil: none is needed
 }
 
-// Open describes the table with this name, which is in the current database if database is "".
+// Open returns the description of the named table. If database is "", the table is looked up in the current database.
 func Open(ctx context.Context, c client.Client, database, name string) (*Table, error) {
 	t, err := Describe(ctx, c, database, name)
 	if err != nil {
@@ -59,7 +59,7 @@ func Open(ctx context.Context, c client.Client, database, name string) (*Table, 
 	return t, t.FindTime(ctx, c)
 }
 
-// Describe is Open without FindTime. It reads no files.
+// Describe is like Open, but does not call FindTime and so reads no files.
 func Describe(ctx context.Context, c client.Client, database, name string) (*Table, error) {
 	t := &Table{Name: name, From: ast.HiveName(name), dialect: c.State().Dialect}
 	if database != "" {
@@ -89,25 +89,26 @@ func (t *Table) isParquet() bool {
 	return strings.Contains(strings.ToLower(t.details["SerDe Library:"]), "parquet")
 }
 
-// DeclaresTime reports whether the table names its time column, so that a range of time prunes its partitions.
+// DeclaresTime reports whether the table declares a time column, which lets a time range prune its partitions.
 func (t *Table) DeclaresTime() bool {
 	_, typ := t.field(t.details[property.TimeColumn.Key])
 	return typ != nil
 }
 
-// MayHideText reports whether t leaves out a header or comments, and has no timestamp to show that its other lines are records of another kind.
+// MayHideText reports whether t may be skipping lines that a search should see. That is the case if t skips a header or comment lines, and has no
+// timestamp or date column to confirm that the skipped lines are of a different kind than its records.
 func (t *Table) MayHideText() bool {
 	skips := t.details[property.Header.Key] != "" || t.details[property.CommentPrefix.Key] != ""
 	return skips && t.Records && !slices.ContainsFunc(t.Columns, func(f arrow.Field) bool { return isTimestamp(f.Type) || f.Type.ID() == arrow.DATE32 })
 }
 
-// refused reports whether err says that a statement is not possible for this table or this user.
+// refused reports whether err means that the statement is not supported for this table or not allowed for this user.
 func refused(err error) bool {
 	kind := diag.KindOf(err)
 	return kind == diag.Denied || kind == diag.Unknown || kind == diag.Unsupported || kind == diag.Limit
 }
 
-// readDetails returns the lines of DESCRIBE FORMATTED below the columns by their names, and the table's properties.
+// readDetails runs DESCRIBE FORMATTED and returns a map of the table's properties and of the details listed after the columns, keyed by name.
 func (t *Table) readDetails(ctx context.Context, c client.Client) (map[string]string, error) {
 	_, rows, err := query(ctx, c, "describe formatted "+t.From)
 	if err != nil && !refused(err) {
@@ -124,7 +125,7 @@ func (t *Table) readDetails(ctx context.Context, c client.Client) (map[string]st
 	return details, nil
 }
 
-// values returns the expression for the values of a row as one string.
+// values returns an SQL expression that concatenates the values of a row into one string.
 func (t *Table) values() string {
 	texts := make([]string, len(t.Columns))
 	for i, f := range t.Columns {
@@ -149,7 +150,7 @@ func (t *Table) asText(x string) string {
 	return "cast(" + x + " as string)"
 }
 
-// Quote returns text as a literal of the table's dialect in which no variable is substituted.
+// Quote returns text as a string literal in the table's dialect, written so that variable substitution does not change it.
 func (t *Table) Quote(text string) string {
 	quote := ast.Quote
 	if t.dialect.PlainTexts {

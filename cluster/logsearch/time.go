@@ -23,8 +23,9 @@ var timeNames = []string{
 	"@timestamp", "timestamp", "ts", "time", "datetime", "event_time", "eventtime", "log_time", "time_local", "requestdatetime", "asctime", "date",
 }
 
-// FindTime sets Time: to the column that the table declares, or else to a timestamp with a usual name, the first timestamp, a string or number with a
-// usual name whose first values are times, or the first date.
+// FindTime chooses the table's time column and sets t.Time. In order of preference, it uses the declared time column, a timestamp column with a
+// conventional name, the first timestamp column, a string or numeric column with a conventional name whose first values are times, or the first date
+// column.
 func (t *Table) FindTime(ctx context.Context, c client.Client) error {
 	r, err := t.chooseTime(ctx, c)
 	if err != nil || r.time == "" {
@@ -33,7 +34,7 @@ func (t *Table) FindTime(ctx context.Context, c client.Client) error {
 	return t.setTime(ctx, c, r)
 }
 
-// reading is a way to get the time of a record.
+// reading holds the SQL expressions for one way of deriving a record's time from a column.
 type reading struct {
 	time    string // a timestamp
 	instant string // the same in UTC, if time is known to show the session's clock
@@ -41,8 +42,8 @@ type reading struct {
 	date    bool   // it has no time of day, and so no zone
 }
 
-// sample returns some values of the first rows. It returns nil if the table cannot be read without a condition, or is damaged, which the search
-// itself reports.
+// sample evaluates the given SQL expressions on the first rows of t. It returns nil if the table cannot be read without a WHERE condition, or if it is
+// damaged. The search itself reports the damage.
 func (t *Table) sample(ctx context.Context, c client.Client, values ...string) ([][]string, error) {
 	_, rows, err := query(ctx, c, "select "+strings.Join(values, ", ")+" from "+t.From+" limit 50")
 	if refused(err) || diag.KindOf(err) == diag.BadFile {
@@ -85,7 +86,8 @@ func (t *Table) chooseTime(ctx context.Context, c client.Client) (reading, error
 	return t.guess(ctx, c, guesses, date)
 }
 
-// namedTimestamps returns the timestamps with usual names of an inferred table. Its files may come from programs that call their times differently.
+// namedTimestamps returns the timestamp columns of an inferred table that have one of the names in timeNames. There can be several, because the files
+// may come from programs that name their time field differently.
 func (t *Table) namedTimestamps(columns []arrow.Field) (named []string) {
 	for _, f := range columns {
 		if property.Exact.Get(t.details) && datatype.IsTimestamp(f.Type) && slices.Contains(timeNames, strings.ToLower(f.Name)) {
@@ -99,7 +101,8 @@ func isTimestamp(t arrow.DataType) bool {
 	return datatype.IsTimestamp(t) || datatype.IsTimestampTZ(t) || datatype.Equal(t, datatype.TimestampLTZ)
 }
 
-// guess returns the first of some readings that gives a likely time in most of the table's first rows, or the fallback otherwise if none does.
+// guess returns the first of the guesses that yields a plausible time for most of the table's first rows. If none does, it returns the fallback given as
+// the last argument.
 func (t *Table) guess(ctx context.Context, c client.Client, guesses []reading, otherwise reading) (reading, error) {
 	if len(guesses) == 0 {
 		return otherwise, nil
@@ -126,7 +129,8 @@ func (t *Table) guess(ctx context.Context, c client.Client, guesses []reading, o
 	return otherwise, nil
 }
 
-// field returns the expression and the type of a column, or of a field such as event.time. The type is nil if the user sees none of that name.
+// field returns the SQL expression and the type of a column, or of a nested field such as event.time. The type is nil if no column or field of that name
+// is visible to the user.
 func (t *Table) field(name string) (string, arrow.DataType) {
 	find := func(fields []arrow.Field, name string) int {
 		return slices.IndexFunc(fields, func(f arrow.Field) bool { return strings.EqualFold(f.Name, name) })
@@ -146,7 +150,7 @@ func (t *Table) field(name string) (string, arrow.DataType) {
 	return strings.Join(path, "."), typ
 }
 
-// readings returns the readings that may turn x into a timestamp, the most usual one first.
+// readings returns the possible ways to convert the SQL expression x to a timestamp, the most common one first.
 func (t *Table) readings(x string, typ arrow.DataType) []reading {
 	switch {
 	case datatype.IsTimestamp(typ):
@@ -171,13 +175,13 @@ func (t *Table) readings(x string, typ arrow.DataType) []reading {
 	return []reading{{time: iso, written: x}, apache, {time: "coalesce(" + syslogTime(x) + ", " + iso + ")", written: x}}
 }
 
-// fromMillis returns the reading of a number of milliseconds since 1970.
+// fromMillis returns the reading that interprets the SQL expression x as milliseconds since 1970.
 func fromMillis(x string) reading {
 	return reading{time: "from_unixtime_ms(" + x + ")", instant: "date_add('millisecond', " + x + ", timestamp '1970-01-01 00:00:00')"}
 }
 
-// syslogTime returns the expression for a time such as May  1 10:00:08. Its year is the last one in which that month does not come after the last
-// change of the file.
+// syslogTime returns the SQL expression that parses a syslog time such as "May  1 10:00:08". Such a time has no year, so the expression uses the latest
+// year in which that month is not after the file's modification time.
 func syslogTime(x string) string {
 	const changed = "`$file_modified_time` + interval '1' day" // in any zone
 	month := "(strpos('JanFebMarAprMayJunJulAugSepOctNovDec', substr(" + x + ", 1, 3)) + 2) / 3"
@@ -185,7 +189,8 @@ func syslogTime(x string) string {
 	return fmt.Sprintf("from_unixtime_ms(1000 * unix_timestamp(cast(%s as varchar(4)) || ' ' || replace(%s, '  ', ' '), 'yyyy MMM d HH:mm:ss'))", year, x)
 }
 
-// coarseCondition returns Table.coarse for a declared time column.
+// coarseCondition returns the value of Table.coarse for a declared time column: a function that builds a widened time condition on the raw column, so
+// that partitions can be pruned.
 func (t *Table) coarseCondition(x string, typ arrow.DataType, example string) func(string, time.Time) string {
 	wide := func(op string, bound time.Time) time.Time {
 		const margin = 48 * time.Hour // covers every time zone, and the rounding to a date

@@ -17,8 +17,8 @@ import (
 // A scan reads times with an offset, and seconds since 1970, as UTC. Other times stay as they are written, which is taken to be the session's zone. Only
 // the text of a record shows which kind it has.
 
-// If a record contains the wall-clock time of its time column, it was read as UTC if zeroOffset follows that time. In any other record, the time has
-// been converted if anyOffset matches.
+// Patterns that detect whether the time of a record was read as UTC. If the record's text contains the wall-clock time of its time column, the time is
+// UTC if zeroOffset matches right after it. Otherwise the time has been converted to UTC if anyOffset matches anywhere in the record.
 const (
 	zeroOffset = `[.,\d]* ?(Z|UTC|GMT|[+-]00(:?00)?)\b`
 	anyOffset  = `\d:\d\d[.,\d]* ?(Z|UTC|GMT|[A-Z]{1,2}[ESD]T|[+-]\d\d(:?\d\d)?)\b`
@@ -32,8 +32,9 @@ var (
 	hasOffset  = lazyregexp.New(anyOffset)
 )
 
-// setTime sets Time, Instant and Order. Each record is judged by its own text, unless the table declares its time column: such an expression would not
-// prune its partitions as well, so there the first records decide for all.
+// setTime sets t.Time, t.Instant and t.Order. Normally the expressions decide from each record's own text whether its time is in UTC. If the table
+// declares its time column, the first records decide for the whole table instead, because a per-record expression would prune partitions less
+// effectively.
 func (t *Table) setTime(ctx context.Context, c client.Client, r reading) error {
 	name := c.State().Zone
 	zone, err := timezone.Load(name)
@@ -78,8 +79,8 @@ func isUTC(zone *time.Location) bool {
 	return offset == 0 && change.IsZero()
 }
 
-// inUTC returns the condition that the scan has read the time of a record as UTC. If the text contains neither the wall-clock time nor an offset, the
-// condition has the value of usual.
+// inUTC returns an SQL condition that is true if the scan has read the time of a record as UTC. If the record's text contains neither the wall-clock
+// time nor an offset, the condition evaluates to the argument usual.
 func (t *Table) inUTC(r reading, usual bool) string {
 	if r.written != "" {
 		return "regexp_like(" + r.written + ", " + t.Quote(endsInOffset) + ")"
@@ -92,7 +93,7 @@ func (t *Table) inUTC(r reading, usual bool) string {
 		t.Text, "substr("+t.asText(r.time)+", 12, 8)", t.Quote("<clock>"+zeroOffset), otherwise)
 }
 
-// widen extends a wall-clock bound in zone so that it also holds for the same times in UTC.
+// widen relaxes a bound given as a wall-clock time in zone, so that it also admits the same instants written in UTC.
 func widen(op string, bound time.Time, zone *time.Location) time.Time {
 	wide := bound
 	for _, days := range []int{-1, 1} { // the offset may change near the bound
@@ -107,7 +108,7 @@ func widen(op string, bound time.Time, zone *time.Location) time.Time {
 	return wide
 }
 
-// mostlyInUTC reports whether isInUTC holds for most of some rows with a time and its text.
+// mostlyInUTC reports whether isInUTC is true for most of the rows. Each row holds a time and the text that it was read from.
 func mostlyInUTC(rows [][]string) bool {
 	n := 0
 	for _, row := range rows {
@@ -118,7 +119,7 @@ func mostlyInUTC(rows [][]string) bool {
 	return 2*n > len(rows)
 }
 
-// isInUTC reports whether a record writes its time with an offset or as a number.
+// isInUTC reports whether the time at was read from record as UTC, which is the case if the record gives it with an offset or as a Unix timestamp.
 func isInUTC(at time.Time, record string) bool {
 	if after := strings.Split(record, at.Format(time.TimeOnly))[1:]; len(after) > 0 {
 		return slices.ContainsFunc(after, beginsZero().MatchString)

@@ -82,8 +82,8 @@ func Resolve(host string) (netip.Addr, error) {
 	return ips[0], nil
 }
 
-// Reachable returns the address at which other machines reach this one if it listens at all addresses. It is the source address of packets to one
-// of the peers (addresses as in --join), else the address on the local network. It sends nothing.
+// Reachable returns the address at which other machines can reach this one when it listens on all addresses. That is the source address of packets to
+// one of the peers, which are written as in --join. Failing that, it is the address on the local network. Reachable sends no packets.
 func Reachable(peers []string) (netip.Addr, error) {
 	for _, p := range peers {
 		found, err := addressesOf(p)
@@ -105,7 +105,8 @@ func Reachable(peers []string) (netip.Addr, error) {
 	return networkAddress()
 }
 
-// networkAddress returns the address of this machine on its private network, or on any; loopback if it is on none.
+// networkAddress returns this machine's private network address, or else any of its network addresses. It returns the loopback address if the machine is
+// on no network.
 func networkAddress() (netip.Addr, error) {
 	if text, err := sockaddr.GetPrivateIP(); err == nil && text != "" {
 		return netip.ParseAddr(text)
@@ -124,7 +125,7 @@ func networkAddress() (netip.Addr, error) {
 	return netip.AddrFrom4([4]byte{127, 0, 0, 1}), nil
 }
 
-// ListenError explains why a process cannot listen at the address of a flag, and what to do.
+// ListenError returns an error that explains why the process cannot listen on the address given by a flag, with a hint on how to fix it.
 func ListenError(flag, address string, err error) error {
 	_, port, _ := net.SplitHostPort(address)
 	d := diag.Errorf(diag.Config, "--%s %s: %w", flag, address, err)

@@ -110,8 +110,8 @@ type entry struct {
 	proved bool   // see prove.go
 }
 
-// Join starts gossip and joins the nodes of cfg.Join. It retries for a while, because they may still be starting. The node gets tasks after Ready
-// is called.
+// Join starts gossip and joins the nodes listed in cfg.Join. It retries for a while, because they may still be starting. This node receives no tasks
+// until Ready is called.
 func Join(cfg GossipConfig) (*Gossip, error) {
 	opened, err := listen(cfg.Bind)
 	if err != nil {
@@ -189,7 +189,7 @@ func displayName(name string, at netip.AddrPort) string {
 	return strings.TrimSuffix(name, "@"+at.String())
 }
 
-// Address returns the gossip address that others join at.
+// Address returns the gossip address that other nodes use to join this node.
 func (g *Gossip) Address() string { return g.at.String() }
 
 // Nodes returns all nodes that are alive, sorted by name.
@@ -233,8 +233,8 @@ func (g *Gossip) Workers() []Worker {
 // knownWithin is how long Known waits, since a task can arrive before the gossip about the node that sends it.
 const knownWithin = 5 * time.Second
 
-// Known waits until a node of the cluster has its RPC service at address. Tasks contain addresses, and a node connects only to addresses of the
-// cluster.
+// Known verifies that address is the RPC address of a cluster member, waiting up to knownWithin for such a member to appear. The check is needed because
+// tasks contain addresses, and a node must connect only to members of the cluster.
 func (g *Gossip) Known(ctx context.Context, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, knownWithin)
 	defer cancel()
@@ -255,7 +255,7 @@ func (g *Gossip) Known(ctx context.Context, address string) error {
 	}
 }
 
-// known reports whether a member has its RPC service at address. The error is about a member that only its own machine can reach.
+// known reports whether address is the RPC address of a member. It returns an error if that member is reachable only from its own machine.
 func (g *Gossip) known(address string) (found bool, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -269,7 +269,7 @@ func (g *Gossip) known(address string) (found bool, err error) {
 	return false, err
 }
 
-// Changed returns a channel that is closed when the list next changes.
+// Changed returns a channel that is closed when the list of nodes next changes.
 func (g *Gossip) Changed() <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -324,7 +324,7 @@ func (g *Gossip) Leave() error {
 	return nil
 }
 
-// update changes the list of nodes and wakes the goroutines that wait for a change.
+// update calls f under the lock to change the list of nodes, and wakes the goroutines that are waiting for a change.
 func (g *Gossip) update(f func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

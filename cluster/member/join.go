@@ -25,14 +25,14 @@ const defaultGossip = "127.0.0.1:7946"
 // joinFor is how long a starting node tries to reach one of the nodes of --join.
 const joinFor = 10 * time.Second
 
-// The time between two searches for nodes that should be members and are not, and the time for which a node counts as a member under an address
-// that differs from the one it announces.
+// lookEvery is the interval between searches for missing members. knownAsFor is how long an address counts as a member's after a node that advertises a
+// different address has responded there.
 const (
 	lookEvery  = time.Second
 	knownAsFor = 30 * time.Second
 )
 
-// maxLost bounds the nodes that are remembered after they were lost, and triedLost how many of them one search tries.
+// maxLost is the maximum number of lost nodes that are remembered. triedLost is how many of them each search tries to contact.
 const (
 	maxLost   = 256
 	triedLost = 3
@@ -48,7 +48,8 @@ type search struct {
 	failed  map[string]error             // why no node was reached at an address of --join
 }
 
-// remember stores the address of a lost member. A member that left on purpose will not be back there.
+// remember stores the address of a lost member so that it can be retried. It ignores a member that left deliberately, which will not return at that
+// address.
 func (s *search) remember(m *entry) {
 	clear(s.knownAs) // the node that responded there may have been m
 	if m.Draining {
@@ -80,7 +81,7 @@ func addressesOf(peer string) ([]netip.AddrPort, error) {
 	return out, nil
 }
 
-// enter joins any of the peers. It retries for a while, because they may still be starting.
+// enter joins the cluster through any of the --join addresses. It retries for a while, because those nodes may still be starting.
 func (g *Gossip) enter() error {
 	if len(g.peers) == 0 {
 		return nil
@@ -111,7 +112,7 @@ func (g *Gossip) neverReached() error {
 	return nil
 }
 
-// unreached returns, for each address of --join without a reachable node, the reason.
+// unreached returns a description of the --join addresses at which no node was reached, each with the reason.
 func (g *Gossip) unreached() string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -124,8 +125,8 @@ func (g *Gossip) unreached() string {
 	return strings.Join(out, ", ")
 }
 
-// keepTogether searches for missing nodes until ctx ends: for the nodes of --join at the current addresses of their names, for lost members, and for
-// nodes that see another cluster.
+// keepTogether repairs the cluster membership until ctx ends. It contacts the --join addresses, resolving their names anew each time. It also contacts
+// lost members, and nodes whose view of the cluster differs from this node's.
 func (g *Gossip) keepTogether(ctx context.Context) {
 	timer := time.NewTicker(lookEvery)
 	defer timer.Stop()
@@ -144,7 +145,7 @@ func (g *Gossip) keepTogether(ctx context.Context) {
 	}
 }
 
-// look joins all nodes that this one should be connected to and is not. It returns whether any node of --join is a member.
+// look tries once to join every node that should be a member but is not. It reports whether any of the --join nodes is a member.
 func (g *Gossip) look() bool {
 	var wg sync.WaitGroup
 	var reached atomic.Bool
@@ -173,7 +174,7 @@ func (g *Gossip) look() bool {
 	return reached.Load()
 }
 
-// reach makes the nodes at an address of --join members. If it reaches none, it returns the error of the last one.
+// reach joins the nodes to which a --join address resolves. If it reaches none of them, it returns the last error.
 func (g *Gossip) reach(peer string) error {
 	found, err := addressesOf(peer)
 	if err != nil {
@@ -209,8 +210,8 @@ func (g *Gossip) isMember(at netip.AddrPort) bool {
 	return time.Since(g.search.knownAs[at]) < knownAsFor
 }
 
-// join makes the node at the address a member, unless it already is. After a network partition, each side thinks that the other is dead. It accepts the
-// other again only after hearing it deny that, in the second exchange.
+// join adds the node at the given address to the cluster, unless it is already a member. It exchanges state up to twice. After a network partition each
+// side considers the other dead, and accepts it again only when the other refutes that, which happens in the second exchange.
 func (g *Gossip) join(at netip.AddrPort) error {
 	for range 2 {
 		if g.isMember(at) {
@@ -226,13 +227,13 @@ func (g *Gossip) join(at netip.AddrPort) error {
 	return nil
 }
 
-// exchange compares the lists of nodes of this node and the one at the address.
+// exchange synchronizes this node's member list with that of the node at the given address.
 func (g *Gossip) exchange(at netip.AddrPort) error {
 	_, err := g.list.Join([]string{at.String()})
 	return err
 }
 
-// reason returns the cause in an error of memberlist, which wraps it in a list.
+// reason extracts the underlying cause from a memberlist error, which formats its causes as a list.
 func reason(err error) string {
 	text := err.Error()
 	if _, rest, ok := strings.Cut(text, "failed to join "); ok {
@@ -244,7 +245,7 @@ func reason(err error) string {
 	return text
 }
 
-// someLost picks nodes that were lost and are not back.
+// someLost returns the addresses of up to triedLost randomly chosen members that were lost and have not returned.
 func (g *Gossip) someLost() []netip.AddrPort {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -262,7 +263,8 @@ func addressOf(n *memberlist.Node) netip.AddrPort {
 	return netip.AddrPortFrom(ip.Unmap(), n.Port)
 }
 
-// answers reports whether the node with this name is alive at the address. If another node has that port, it does not respond to the name.
+// answers reports whether the node with this name responds to a ping at the address. A different node that now uses that port ignores a ping for this
+// name.
 func (g *Gossip) answers(name string, at netip.AddrPort) bool {
 	const tries = 4 // a datagram may be lost
 	c, err := g.transport.DialAddressTimeout(memberlist.Address{Addr: at.String(), Name: name}, time.Second)

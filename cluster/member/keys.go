@@ -12,7 +12,8 @@ import (
 // keysEvery is how often the keys of gossip are checked for changes.
 const keysEvery = 5 * time.Second
 
-// followKeys updates ring with the keys that the function now returns, until ctx ends. All nodes accept a new key before any node sends with it.
+// followKeys keeps ring up to date until ctx ends, by polling the function now for the current keys. All nodes accept a new key before any node encrypts
+// with it.
 func (g *Gossip) followKeys(ctx context.Context, ring *memberlist.Keyring, now func() [][]byte, have [][]byte) {
 	tick := time.NewTicker(keysEvery)
 	defer tick.Stop()

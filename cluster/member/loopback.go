@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// onLoopback returns an error unless address, an IP with a port, is one that only this machine reaches.
+// onLoopback returns an error unless address, given as IP:port, is a loopback address.
 func onLoopback(address string) error {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
@@ -23,7 +23,7 @@ func onLoopback(address string) error {
 	return nil
 }
 
-// loopbackNets returns all addresses of loopback.
+// loopbackNets returns the IPv4 and IPv6 loopback networks.
 func loopbackNets() []net.IPNet {
 	return []net.IPNet{
 		{IP: net.IPv4(127, 0, 0, 0).To4(), Mask: net.CIDRMask(8, 32)},
@@ -31,7 +31,8 @@ func loopbackNets() []net.IPNet {
 	}
 }
 
-// loopbackTransport sends to loopback only. Messages of gossip contain addresses of other nodes, and memberlist sends to them without a check.
+// loopbackTransport is a gossip transport that sends only to loopback addresses. It is needed because gossip messages contain addresses of other nodes,
+// and memberlist sends to those without checking them.
 type loopbackTransport struct{ memberlist.NodeAwareTransport }
 
 // WriteTo implements memberlist.Transport.

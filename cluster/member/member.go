@@ -13,7 +13,7 @@ type Worker struct {
 	Version  string
 }
 
-// Members is the list of workers as it changes.
+// Members provides the current list of workers and signals when it changes.
 type Members interface {
 	// Workers returns the workers that are alive, sorted by name.
 	Workers() []Worker

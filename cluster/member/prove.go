@@ -10,8 +10,8 @@ import (
 // proveEvery is the interval at which a member that has not responded is challenged again.
 const proveEvery = time.Second
 
-// proveMembers challenges each new member to send a response, which requires the key, until ctx ends. Encryption alone does not stop replay attacks: a
-// recorded message that is resent after its node has left would announce that node as a new member.
+// proveMembers verifies, until ctx ends, that each new member has the cluster key, by requiring it to respond to a ping. Encryption alone does not stop
+// replay attacks: a recorded message that is resent after its node has left would announce that node as a new member.
 func (g *Gossip) proveMembers(ctx context.Context) {
 	again := time.NewTicker(proveEvery)
 	defer again.Stop()

@@ -11,13 +11,13 @@ type report struct {
 	at, logged time.Time
 }
 
-// A report is shown for reportShown after it was last made, and is logged at most once in reportLogged.
+// reportShown is how long a worker's problem is shown after it was last reported. reportLogged is the minimum interval between log messages about it.
 const (
 	reportShown  = 5 * time.Minute
 	reportLogged = time.Minute
 )
 
-// Report records and logs a problem that a query has found with a worker. An empty trouble records that the worker responds again.
+// Report records and logs a problem that a query has found with a worker. If trouble is empty, it records that the worker is responding again.
 func (g *Gossip) Report(worker, trouble string) {
 	now := g.now()
 	g.mu.Lock()
@@ -39,7 +39,7 @@ func (g *Gossip) Report(worker, trouble string) {
 	}
 }
 
-// withReports sets the trouble of the nodes for which there is a recent report since their start.
+// withReports fills in the Trouble field of each node for which a problem was reported recently, and after the node started.
 func (g *Gossip) withReports(nodes []Node) []Node {
 	now := g.now()
 	g.mu.Lock()

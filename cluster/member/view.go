@@ -61,8 +61,8 @@ func (g *Gossip) LocalState(bool) []byte {
 	return b
 }
 
-// Nodes warn if their clocks differ by clockTold. If they differ by clockRefused, a node does not start: Kerberos rejects tickets at this clock skew,
-// and S3 rejects requests at 15 minutes.
+// Nodes log a warning if their clocks differ by more than clockTold. If they differ by more than clockRefused, a node does not start: Kerberos rejects
+// tickets at this clock skew, and S3 rejects requests at 15 minutes.
 const (
 	clockTold    = 5 * time.Second
 	clockRefused = 5 * time.Minute
@@ -95,8 +95,8 @@ func clockText(other string, off time.Duration) string {
 	return fmt.Sprintf("the clock of this machine is %s ahead of that of node %q", off, other)
 }
 
-// fits returns an error if this node cannot be a member of the cluster that it has joined. Nodes of any version may join, because rolling upgrades would
-// otherwise be impossible.
+// fits returns an error if this node cannot be a member of the cluster that it has joined. A version mismatch is not an error, because rolling upgrades
+// would otherwise be impossible.
 func (g *Gossip) fits() error {
 	g.mu.Lock()
 	var clocks error
@@ -135,7 +135,7 @@ func (g *Gossip) reachable(m *entry) error {
 	return fmt.Errorf("the RPC address %s of node %q is reachable only from its own machine: start it with --rpc 0.0.0.0:7947", m.RPC, m.Name)
 }
 
-// trouble returns the reason why this node gives m no tasks, or "".
+// trouble returns the reason why this node cannot assign tasks to m, or "" if it can.
 func (g *Gossip) trouble(m *entry) string {
 	if !g.compatible(m.Protocol, g.self.Protocol) {
 		return fmt.Sprintf("it runs winnow %s, protocol %d, and this node runs winnow %s, protocol %d: the versions are incompatible, so upgrade the older one",

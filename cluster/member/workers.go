@@ -39,8 +39,8 @@ func (g *Gossip) WhyNone() string {
 	return cmp.Or(strings.Join(why, "; "), "none has joined") + "; start one with: winnow serve --role worker --join " + g.at.String()
 }
 
-// EarlierCoordinator returns the name of a coordinator whose protocol is older than this node's, or "". A member counts before it has proved that it has
-// the key, so that the result is right as soon as this node has joined.
+// EarlierCoordinator returns the name of a coordinator whose protocol version is older than this node's, or "". It includes members that have not yet
+// proved that they have the cluster key, so that the result is correct as soon as this node has joined.
 func (g *Gossip) EarlierCoordinator() string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -52,7 +52,7 @@ func (g *Gossip) EarlierCoordinator() string {
 	return ""
 }
 
-// tellWorkers logs that a coordinator has no workers, and that it has workers again.
+// tellWorkers logs when a coordinator has been without workers for a while, and when workers become available again.
 func (g *Gossip) tellWorkers() {
 	if g.self.Role == RoleWorker {
 		return

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Athena returns e, a workgroup of AWS Athena, as an engine to offload queries to. Athena uses Hive's dialect for DDL and Trino's for queries.
+// Athena wraps e, an AWS Athena workgroup, as an Engine to which queries can be offloaded. Athena uses Hive's dialect for DDL and Trino's for queries.
 func Athena(e remote.Engine) *Engine {
 	hive := func(t *catalog.Table) string { return "`" + t.DatabaseThere() + "`.`" + t.Name + "`" }
 	return &Engine{Engine: e, Target: deparse.Athena, Tables: Tables{

@@ -30,7 +30,7 @@ func firstMissing(a, b []string) string {
 	return ""
 }
 
-// differs describes the first difference between winnow's definition d and that of an engine, or returns "".
+// differs describes the first difference between winnow's definition d and the remote engine's definition. It returns "" if they match.
 func (d *Definition) differs(there *Definition) string {
 	for i := range max(len(d.Columns), len(there.Columns)) {
 		switch {

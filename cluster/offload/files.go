@@ -49,8 +49,8 @@ func (x *Engine) otherFiles(t *catalog.Table, parts []catalog.PartitionSpec, rep
 	return nil
 }
 
-// sample inspects files of the first, the middle and the last partition. It returns the columns that x would misread, or an error if x would misread
-// a whole file.
+// sample inspects files in the first, middle and last partitions of t. It returns the columns that the engine x would read incorrectly, or an error if x
+// would read a whole file incorrectly.
 func (x *Engine) sample(q *Query, t *catalog.Table, parts []catalog.PartitionSpec) ([]string, error) {
 	parts = slices.DeleteFunc(slices.Clone(parts), func(p catalog.PartitionSpec) bool { return p.Own != "" })
 	if q.Sample == nil || x.definesFormat(t) || t.IsPartitioned() && len(parts) == 0 {

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/planner/deparse"
 )
 
-// Hive returns e, a HiveServer2 of Hive 4, as an engine to offload queries to.
+// Hive wraps e, a HiveServer2 of Hive 4, as an Engine to which queries can be offloaded.
 func Hive(e remote.Engine) *Engine {
 	tables := hiveTables()
 	tables.Define = func(t *catalog.Table) string { return "SHOW CREATE TABLE " + hiveName(t) }
@@ -46,8 +46,8 @@ func hiveName(t *catalog.Table) string {
 	return ast.HiveName(t.DatabaseThere()) + "." + ast.HiveName(t.Name)
 }
 
-// withNulls returns name, or a subquery on that table if a partition has NULL in a string column. For text files, Hive and Spark return the name of
-// the default partition's folder instead of NULL.
+// withNulls returns the FROM item for the table with the given name. If a partition has NULL in a string column, that is a subquery that restores the
+// NULL; otherwise it is just the name. For text files, Hive and Spark return the name of the default partition's folder instead of NULL.
 func withNulls(name string, t *catalog.Table, parts []catalog.PartitionSpec) string {
 	var columns []string
 	needed := false

@@ -85,8 +85,8 @@ type RemoteQuery struct {
 	result remote.Answer // nil until the query has started
 }
 
-// Prepare registers the query n with the SQL of route, and returns a plan that runs it remotely and reads its rows. The query is unregistered when
-// ctx ends.
+// Prepare registers the query n for remote execution with the SQL in route. It returns the remote query and a plan that runs it and reads its rows. The
+// query is unregistered when ctx ends.
 func (e *Engines) Prepare(ctx context.Context, route *Route, n logical.Node) (*RemoteQuery, logical.Node) {
 	q := &RemoteQuery{Engine: route.Engine.Name(), SQL: route.SQL, engine: route.Engine, fields: n.Fields(), key: rand.Text()}
 	e.mu.Lock()
@@ -119,7 +119,7 @@ func (q *RemoteQuery) Identity() (engine, id string) {
 	return q.Engine, id
 }
 
-// Count returns p with the engine's metrics of what it has read. q may be nil.
+// Count returns p updated with the splits, rows and bytes that the remote engine reports having read. q may be nil.
 func (q *RemoteQuery) Count(p dispatch.Progress) dispatch.Progress {
 	if q == nil {
 		return p

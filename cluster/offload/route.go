@@ -31,7 +31,7 @@ type Route struct {
 	Why    string
 }
 
-// Query is a query for which Route looks for an engine.
+// Query holds what Engines.Route needs to know about a query to choose an engine for it.
 type Query struct {
 	Plan    logical.Node // as the binder returns it
 	Session *funcs.Session
@@ -137,7 +137,7 @@ func (e *Engines) auto(ctx context.Context, q *Query) (*Route, error) {
 	return &Route{Why: why}, nil
 }
 
-// wantsOffload reports whether Auto looks for another engine, and why or why not.
+// wantsOffload reports whether the Auto setting should try to offload q, and gives the reason for the decision.
 func (q *Query) wantsOffload() (why string, is bool, err error) {
 	if q.Foreign != nil {
 		return reason(q.Foreign), true, nil

@@ -121,7 +121,7 @@ func (r *reader) check(columns []remote.Column) error {
 	return nil
 }
 
-// families groups the types whose values are written alike. The key is the first word of a type's name in any engine.
+// families maps a type to its family, a group of types whose values have the same text form. The key is the first word of the type's name in any engine.
 var families = map[string]string{
 	"tinyint": "integer", "smallint": "integer", "int": "integer", "integer": "integer", "bigint": "integer", "decimal": "decimal", "numeric": "decimal",
 	"real": "floating", "float": "floating", "double": "floating", "boolean": "boolean", "varchar": "text", "char": "text", "string": "text", "json": "text",
@@ -137,7 +137,8 @@ func family(name string) string {
 	return families[name]
 }
 
-// holds reports whether t can represent the values of an engine's type without loss. The range is checked for each value when it arrives.
+// holds reports whether t can represent the values of the remote engine's type without loss. It ignores the range, which is checked for each value when
+// it arrives.
 func holds(t arrow.DataType, there string) bool {
 	have, want := family(there), family(datatype.Name(t))
 	if d, ok := t.(*arrow.Decimal128Type); ok && have == "decimal" {
@@ -148,7 +149,7 @@ func holds(t arrow.DataType, there string) bool {
 	return have == want || have == "null" || want == "null" || have == "integer" && want == "decimal" || have == "text" && datatype.IsNested(t)
 }
 
-// column converts one column. A cast returns NULL for a string that is not a value of its type, and column reports that as an error.
+// column casts one result column to type t. It returns an error if a string is not a valid value of t, where a plain cast would return NULL.
 func (r *reader) column(in arrow.Array, t arrow.DataType) (arrow.Array, error) {
 	if datatype.Equal(t, in.DataType()) {
 		in.Retain()

@@ -19,7 +19,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Spark returns e, a Spark server with Hive tables, as an engine to offload queries to.
+// Spark wraps e, a Spark server with Hive tables, as an Engine to which queries can be offloaded.
 func Spark(e remote.Engine) *Engine {
 	tables := hiveTables()
 	tables.Define = func(t *catalog.Table) string { return "DESCRIBE TABLE EXTENDED " + hiveName(t) }
@@ -27,7 +27,7 @@ func Spark(e remote.Engine) *Engine {
 	return &Engine{Engine: e, Target: deparse.Spark, Tables: tables}
 }
 
-// sparkDefaults are the properties of Hive's SerDes that decide which rows a table has, with their default values.
+// sparkDefaults lists the Hive SerDe properties that affect how a table's rows are read, with their default values.
 var sparkDefaults = map[string]string{
 	"field.delim": "\x01", "serialization.format": "1", "colelction.delim": "\x02", "mapkey.delim": "\x03", "escape.delim": "",
 	"serialization.null.format": `\N`, "serialization.last.column.takes.rest": "false", "serialization.encoding": "", "separatorChar": ",", "quoteChar": `"`,
@@ -81,8 +81,8 @@ func (d *Definition) column(name, t string) {
 // storageName matches the name of a property and the separator before it.
 var storageName = lazyregexp.New(`, [A-Za-z][A-Za-z0-9.]*=`)
 
-// readStorage reads [field.delim=,, serialization.format=,], in which nothing is quoted: a value ends before text that looks like the next property
-// name.
+// readStorage parses Spark's list of storage properties, such as "[field.delim=,, serialization.format=,]", into d.Format. Nothing in the list is
+// quoted, so a value ends before text that looks like the next property name.
 func (d *Definition) readStorage(list string) {
 	list = ", " + strings.TrimSuffix(strings.TrimPrefix(list, "["), "]")
 	for name := range sparkDefaults {
@@ -131,7 +131,7 @@ func (d *Definition) readExport(text string) (*ast.CreateTable, error) {
 	return t, nil
 }
 
-// settle removes serialization.format, which matters only as the fallback for field.delim.
+// settle removes serialization.format from d.Format. That property matters only as the fallback for field.delim, so settle first applies the fallback.
 func (d *Definition) settle() {
 	if old := d.Format["serialization.format"]; d.Format["field.delim"] == sparkDefaults["field.delim"] && old != "1" {
 		d.Format["field.delim"] = old

@@ -45,7 +45,7 @@ type Tables struct {
 	Sync func(t *catalog.Table) string
 }
 
-// compared identifies a table that is the same in an engine as in winnow.
+// compared is the cache key for a table whose definition in a remote engine was found to match winnow's.
 type compared struct {
 	engine  string
 	version [sha256.Size]byte // of the definition and the partitions in winnow
@@ -57,13 +57,13 @@ type outcome struct {
 	misread []string
 }
 
-// usable is a table that an engine can query.
+// usable describes how a remote engine can query a table.
 type usable struct {
 	from    string   // its FROM item
 	misread []string // columns that would have other values there
 }
 
-// table returns how a query for x can use t. It returns an error unless x reads the same rows from it as winnow does.
+// table returns how a query sent to the engine x can refer to t. It returns an error unless x reads the same rows from t as winnow does.
 func (e *Engines) table(ctx context.Context, x *Engine, q *Query, t *catalog.Table) (usable, error) {
 	if t.Temporary {
 		return usable{}, diag.Errorf(diag.Unsupported, "cannot offload the query: %s is a temporary table, which %s does not have", t.Name, x.Name())
@@ -87,18 +87,20 @@ func (e *Engines) table(ctx context.Context, x *Engine, q *Query, t *catalog.Tab
 	return usable{x.Tables.Name(t), misread}, err
 }
 
-// definesFormat reports whether x is authoritative about which rows the files of t contain, because winnow cannot read them or only imitates x.
+// definesFormat reports whether the engine x is authoritative on how the files of t are read. That is the case if winnow cannot read them, or only
+// imitates x when it does.
 func (x *Engine) definesFormat(t *catalog.Table) bool {
 	return t.Foreign || x.Tables.DataSources && t.SparkProvider() != ""
 }
 
-// sharesDefinition reports whether x and winnow read t by the same stored definition. Athena cannot even show all such definitions. A Spark data
-// source table has a second definition in its properties, which only winnow follows.
+// sharesDefinition reports whether the engine x and winnow read t using the same stored definition, so that there is nothing to compare. Athena cannot
+// even display all such definitions. Spark data source tables are excluded, because they have a second definition in their properties that only winnow
+// follows.
 func (x *Engine) sharesDefinition(t *catalog.Table) bool {
 	return t.Glue != "" && t.Glue == x.Glue && t.SparkProvider() == ""
 }
 
-// expected returns the definition that x should show of t.
+// expected returns the definition of t that the engine x should report if its table matches winnow's.
 func (x *Engine) expected(t *catalog.Table) (string, error) {
 	shown := t.Clone()
 	if x.definesFormat(t) { // the format is not compared, so any format that supports all types will do
@@ -141,8 +143,8 @@ func (e *Engines) compare(ctx context.Context, x *Engine, q *Query, t *catalog.T
 	return misread, nil
 }
 
-// differs returns an error that describes how t is different in x. text is winnow's definition of t as exported for x, and parts are winnow's
-// partitions.
+// differs returns an error that describes how t in the engine x differs from t in winnow, or nil if they match. The argument text is winnow's definition
+// of t as exported for x, and parts lists winnow's partitions.
 func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, parts []catalog.PartitionSpec) error {
 	shown, err := x.queryMetadata(ctx, x.Tables.Define(t))
 	if diag.KindOf(err) == diag.NotFound {
@@ -210,7 +212,8 @@ func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, par
 	return nil
 }
 
-// locate returns want if x reads files below it or in one of the partitions, else the path of a file that x reads.
+// locate finds the location of t in the engine x by querying the path of one of its files. It returns the expected location want if that file is below
+// want or in one of the partitions. Otherwise it returns the file's path.
 func (x *Engine) locate(ctx context.Context, t *catalog.Table, parts []catalog.PartitionSpec, want string) (string, error) {
 	rows, err := x.queryMetadata(ctx, x.Tables.File(t))
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/planner/parse"
 )
 
-// Trino returns e, a Trino or PrestoSQL with tables of Hive's connector, as an engine to offload queries to.
+// Trino wraps e, a Trino or PrestoSQL server that uses the Hive connector, as an Engine to which queries can be offloaded.
 func Trino(e remote.Engine) *Engine {
 	name := func(t *catalog.Table) string {
 		return ast.StandardName(t.DatabaseThere()) + "." + ast.StandardName(t.Name)
@@ -41,8 +41,8 @@ func Trino(e remote.Engine) *Engine {
 	}}
 }
 
-// trinoOtherFormats are the format names that Trino shows for classes in a metastore that export.Table does not write for it. PrestoSQL 350 shows
-// nothing.
+// trinoOtherFormats are the format names that Trino shows for metastore tables whose SerDe class export.Table never writes for Trino. PrestoSQL 350
+// shows no format for them.
 var trinoOtherFormats = []string{"", "REGEX", "OPENX_JSON"}
 
 func shownByTrino(t *catalog.Table) {
@@ -56,7 +56,7 @@ func shownByTrino(t *catalog.Table) {
 	}
 }
 
-// trinoDefaults are the properties of tables that decide which rows their files have, with the values that apply if the engine does not show them.
+// trinoDefaults lists the Trino table properties that affect how rows are read, with the values that apply if the engine does not show them.
 var trinoDefaults = map[string]string{
 	"format": "", "partitioned_by": "", "csv_separator": ",", "csv_quote": `"`, "csv_escape": `\`, "textfile_field_separator": "\x01",
 	"textfile_field_separator_escape": "", "skip_header_line_count": "0", "skip_footer_line_count": "0", "null_format": `\N`,

@@ -22,7 +22,8 @@ const (
 	maxText  = 64 << 20 // bytes of all files
 )
 
-// listFiles returns a row per file with its path, name, size and time; with text, its path and content.
+// listFiles returns one row per file at location, with the file's path, name, size and modification time. If text is true, the row has the path and the
+// content instead.
 func listFiles(ctx context.Context, set *connectors.Set, location string, text bool) (*logical.Values, error) {
 	location, err := connectors.Absolute(location)
 	if err != nil {

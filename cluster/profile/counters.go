@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// AvoidedFiles formats the non-zero counters of files that were skipped or came from a cache.
+// AvoidedFiles formats the counts of files that were skipped or served from a cache. It omits counts that are zero.
 func AvoidedFiles(st *winnowpb.Stats) string {
 	out := ""
 	for _, u := range history.AvoidedOf(st).ByReason() {
@@ -18,7 +18,7 @@ func AvoidedFiles(st *winnowpb.Stats) string {
 	return out
 }
 
-// RareCounters returns the rarely used counters that are not zero.
+// RareCounters formats the counters of rare events, such as overlong lines or spilling. It omits counters that are zero.
 func RareCounters(st *winnowpb.Stats) string {
 	out := ""
 	for _, c := range []struct {

@@ -17,7 +17,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Backtracking returns a note for each regular expression of the plan that the linear engine cannot run.
+// Backtracking returns a note for each regular expression in the plan that needs the backtracking matcher, because the linear-time matcher cannot run
+// it.
 func Backtracking(p *winnowpb.Plan) []string {
 	var out []string
 	wire.EachMessage(p, func(m proto.Message) bool {

@@ -50,7 +50,7 @@ func (p Profile) HTML() (string, error) {
 	return fmt.Sprintf(page, hash(script), hash(style), style, data, script), nil
 }
 
-// hash returns the hash by which a content security policy allows text.
+// hash returns the hash of an inline script or style, in the form that a Content-Security-Policy header uses to allow it.
 func hash(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return "sha256-" + base64.StdEncoding.EncodeToString(sum[:])

@@ -48,14 +48,15 @@ func NewGate() *Gate {
 	return &Gate{ClientTimeout: DefaultClientTimeout, open: map[*Request]struct{}{}, idle: make(chan struct{}, 1)}
 }
 
-// Request is work that a drain waits for.
+// Request is an open client request. Draining the node waits for it to end.
 type Request struct {
 	gate   *Gate
 	cancel context.CancelCauseFunc
 	late   bool // it was opened during the drain
 }
 
-// Open registers a request, also during a drain. The caller ends it. cancel stops its work, and the client must get the cause as its error.
+// Open registers a request, even during a drain. The caller must call End on it. The function cancel must stop the request's work, and the client must
+// receive the cause as its error.
 func (g *Gate) Open(cancel context.CancelCauseFunc) *Request {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -98,7 +99,7 @@ func (r *Request) Abandon(cause error) {
 	r.End()
 }
 
-// AwaitClient abandons r unless stop is called within the client timeout. It is for a send that blocks until the client reads.
+// AwaitClient starts a timer that abandons r unless stop is called within the client timeout. Use it around a send that blocks until the client reads.
 func (r *Request) AwaitClient() (stop func() bool) {
 	return time.AfterFunc(r.gate.ClientTimeout, func() { r.Abandon(r.gate.Abandoned()) }).Stop
 }
@@ -123,8 +124,9 @@ func (g *Gate) Draining() bool {
 	return g.draining
 }
 
-// Wait returns true when no request is open, and false if ctx ends first. It returns no sooner than linger after the end of the last request that was
-// opened before the drain: clients come back immediately for warnings, to close a statement, or for a response that they have lost.
+// Wait blocks until no request is open and returns true. It returns false if ctx ends first. It also waits until linger has passed since the end of the
+// last request that was opened before the drain. The reason is that clients come back immediately to fetch warnings, close a statement or repeat a
+// request whose response was lost.
 func (g *Gate) Wait(ctx context.Context, linger time.Duration) bool {
 	for {
 		g.mu.Lock()
@@ -147,7 +149,7 @@ func (g *Gate) Wait(ctx context.Context, linger time.Duration) bool {
 	}
 }
 
-// Cancel cancels the open requests, and returns their number. They stay open until their clients have the error.
+// Cancel cancels the open requests and returns their number. They stay open until their clients have received the error.
 func (g *Gate) Cancel(cause error) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -49,7 +49,8 @@ const (
 // Digest identifies a plan, or a list of files.
 type Digest [sha256.Size]byte
 
-// Result is the result of a plan over some files. Its rows are stored encoded, because an array takes several hundred bytes even for one value.
+// Result is the cached result of running a plan over a specific set of files. Its rows are stored encoded, because an Arrow array takes several hundred
+// bytes even for one value.
 type Result struct {
 	plan, files Digest
 	batches     []*winnowpb.Batch
@@ -69,7 +70,7 @@ func (a *Result) Rows() ([]arrow.Record, error) {
 	return rows, nil
 }
 
-// Stats returns a copy of the counts of bad data, and of the warnings.
+// Stats returns a copy of the result's warnings and its counters of malformed data.
 func (a *Result) Stats() *winnowpb.Stats {
 	if a.stats == nil {
 		return &winnowpb.Stats{}
@@ -89,10 +90,10 @@ type Cache struct {
 	gathered int64
 }
 
-// New returns a cache with a size limit of most bytes.
+// New returns a cache with the given size limit in bytes.
 func New(most int64) *Cache { return &Cache{MaxBytes: most, byPlan: map[Digest]*list.Element{}} }
 
-// Has reports whether the cache has a result of plan, over any files.
+// Has reports whether the cache holds a result for plan, regardless of which files it was computed from.
 func (k *Cache) Has(plan Digest) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -111,7 +112,7 @@ func (k *Cache) Get(plan, files Digest) *Result {
 	return e.Value.(*Result)
 }
 
-// put adds a. It replaces an earlier result of the plan.
+// put adds a result to the cache, replacing any earlier result of the same plan.
 func (k *Cache) put(a *Result) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -133,7 +134,8 @@ func (k *Cache) drop(e *list.Element) {
 	k.size -= a.size
 }
 
-// gather adds n bytes, which can be negative, to a result of size bytes that is still being read. It returns false if there is no room for them.
+// gather reserves n more bytes for a result that is still being read and already occupies size bytes. A negative n releases bytes. It returns false if
+// there is no room.
 func (k *Cache) gather(size, n int64) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -187,8 +189,9 @@ func (k *Writer) Stop() {
 	k.batches, k.size, k.Closed = nil, 0, true
 }
 
-// Store puts the result into the cache after its last batch. listed are the files that the plan read, and begun is a time before they were
-// listed. The result is not cached if a listing is incomplete, or if a file is so new that a later change could go unnoticed.
+// Store puts the result into the cache. It is called after the last batch. The argument listed holds the file listings of the plan's scans, and begun is
+// a time before those listings started. The result is not cached if a listing is incomplete, or if a file is so new that a later change could go
+// unnoticed.
 func (k *Writer) Store(plan Digest, listed map[uint32]*splits.Listing, stats *winnowpb.Stats, begun time.Time) {
 	for _, l := range listed {
 		if !l.Settled(k.set, begun) {
@@ -211,8 +214,8 @@ func (k *Writer) Store(plan Digest, listed map[uint32]*splits.Listing, stats *wi
 	k.into.put(a)
 }
 
-// Cacheable reports whether plan returns the same rows as long as its files are unchanged: it reads only files, and its functions are
-// deterministic. Its tables must also allow it.
+// Cacheable reports whether the result of plan may be cached. The plan must read only files and use only deterministic functions, so that it returns the
+// same rows as long as the files are unchanged. Its tables must also allow caching.
 func Cacheable(plan *winnowpb.Plan) bool {
 	if !slices.ContainsFunc(plan.Stages, func(s *winnowpb.Stage) bool { return len(s.Scans) > 0 }) {
 		return false
@@ -222,8 +225,8 @@ func Cacheable(plan *winnowpb.Plan) bool {
 	})
 }
 
-// Repeatable reports whether the operators of n return the same rows for the same files. A call without arguments that was not folded to a
-// constant depends on the time.
+// Repeatable reports whether the operators of n always return the same rows for the same files. A function call without arguments that was not folded to
+// a constant counts as time-dependent.
 func Repeatable(n *winnowpb.Node) bool {
 	same := true
 	wire.EachMessage(n, func(m proto.Message) bool {
@@ -241,8 +244,9 @@ func Repeatable(n *winnowpb.Node) bool {
 	return same
 }
 
-// PlanDigest returns a digest of everything but the files that the rows of a plan depend on: expressions, formats, folders, the user, the time zone and
-// the settings. The current time is included only as its period. Other uses of the time are constants already, or make the plan not cacheable.
+// PlanDigest returns a digest of everything that the result of a plan depends on, except the files: expressions, formats, folders, the user, the time
+// zone and the settings. Of the current time, it includes only the year and the zone offset (see funcs.Session.Period). Other uses of the time have
+// already been folded to constants, or make the plan uncacheable.
 func PlanDigest(plan *winnowpb.Plan) (Digest, error) {
 	session := plan.Session
 	s, err := worker.Session(session)
@@ -282,7 +286,7 @@ func FilesDigest(scans map[uint32]*splits.Listing) (d Digest) {
 	return d
 }
 
-// digester writes values to a hash so that different values have different bytes.
+// digester writes values to a hash in an unambiguous encoding.
 type digester struct {
 	hash.Hash
 	buf []byte

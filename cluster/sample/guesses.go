@@ -18,8 +18,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Guesses holds the inferred tables of one statement, and corrects them when the statement finds out more than their samples showed. The zero value is
-// empty.
+// Guesses holds the inferred tables of one statement. It corrects a table when the statement encounters data that the table's sample did not show. The
+// zero value is empty.
 type Guesses struct {
 	list     []*guessed
 	rounds   int
@@ -42,7 +42,7 @@ type guessed struct {
 // maxRounds is the maximum number of times that a statement is restarted.
 const maxRounds = 50
 
-// Table returns the table of the files at path. define turns it into a catalog table.
+// Table returns the inferred table for the files at path. The function define converts the inferred definition to a catalog table.
 func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o infer.Options, define func(*Table) (*catalog.Table, error)) (*catalog.Table, error) {
 	at := slices.IndexFunc(g.list, func(t *guessed) bool { return t.path == path && reflect.DeepEqual(t.options, o) })
 	if at < 0 {
@@ -66,8 +66,8 @@ func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o
 	return bound, nil
 }
 
-// watchingUnseen returns t with a definition in which a column without sampled values accepts only strings. Any other value then triggers a correction
-// of the type.
+// watchingUnseen returns a variant of t in which the columns that had no value in the sample accept only strings. Any other value in such a column then
+// triggers a correction of its type.
 func (t *Table) watchingUnseen() *Table {
 	paths, _ := t.Unseen()
 	if len(paths) == 0 {
@@ -79,16 +79,17 @@ func (t *Table) watchingUnseen() *Table {
 	return &table
 }
 
-// Any reports whether the statement may have to be restarted.
+// Any reports whether the statement uses an inferred table that may still be corrected, in which case the statement would have to be restarted.
 func (g *Guesses) Any() bool {
 	return slices.ContainsFunc(g.list, func(t *guessed) bool { return t.bound != nil && t.bound.Guessed })
 }
 
-// Compared notes that the statement compares text with a value of a type that cannot hold it. If the files contain that text, the type is wrong.
+// Compared records that the statement compares the string text with a value whose type cannot represent that string. If the files contain the string,
+// the inferred type is wrong.
 func (g *Guesses) Compared(text string) { g.doubts = append(g.doubts, valueNeedle(text)) }
 
-// Passed notes that a subquery resolves a name in an enclosing query. If the subquery's own files contain that name, it should refer to their column
-// instead.
+// Passed records that a name in a subquery was resolved to a column of an enclosing query. If the subquery's own files turn out to have a column of that
+// name, the name should refer to that column instead.
 func (g *Guesses) Passed(name string) { g.doubts = append(g.doubts, nameNeedle(name)) }
 
 // Starred notes that the statement may select columns that it does not name.
@@ -97,8 +98,9 @@ func (g *Guesses) Starred() { g.starred = true }
 // errCorrected signals that a table has changed since the statement was bound.
 var errCorrected = errors.New("an inferred table has changed")
 
-// Check is called once the statement is bound. It returns an error for Correct if the files contain a value or name noted by Compared or Passed that
-// changes a table, or if the plan computes with a column that is a string only because of a few stray words.
+// Check verifies the inferred tables after the statement has been bound. If it changes a table, it returns an error that the caller should pass to
+// Correct. A table changes if its files contain a value or name recorded by Compared or Passed, or if the plan computes with a column that was inferred
+// as a string only because of a few stray words.
 func (g *Guesses) Check(ctx context.Context, plan logical.Node) error {
 	if len(g.list) > 0 && g.convert(plan) {
 		return errCorrected
@@ -132,8 +134,8 @@ func (g *Guesses) convert(plan logical.Node) (changed bool) {
 	return changed
 }
 
-// Correct is called with the error of the statement. It returns nil if it has changed a table, so that the statement should be restarted, and otherwise
-// the error for the user.
+// Correct tries to fix the inferred tables after the statement has failed with the given error. It returns nil if it has changed a table, and the
+// statement should then be restarted. Otherwise it returns the error to show to the user.
 func (g *Guesses) Correct(ctx context.Context, failed error) error {
 	var d *diag.Error
 	g.rounds++
@@ -179,8 +181,8 @@ func (g *Guesses) undo() (undone bool) {
 	return undone
 }
 
-// findNested is Correct for an error about types, such as that of x.field or x[0]. It searches for objects and arrays under the keys without a value
-// in the sample.
+// findNested implements Correct for type errors, such as those from x.field or x[0]. It searches the files for objects and arrays under the JSON keys
+// that had no value in the sample.
 func (g *Guesses) findNested(ctx context.Context, failed error) error {
 	var keys []string
 	for _, t := range g.list {
@@ -203,7 +205,8 @@ func joinHints(a, b string) string {
 	return a + "; " + b
 }
 
-// widen adds the records that did not fit to the samples of the tables that contain their file.
+// widen handles a scan error about records that did not fit the inferred types. It adds those records to the samples of the tables that contain their
+// file.
 func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 	m, met, changed := failed.Misfit, []*guessed{}, false
 	for _, t := range g.list {
@@ -234,7 +237,8 @@ func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 	return nil
 }
 
-// search looks for a needle in the files of all tables, once, and adds the matches to their samples. all reports that no file was left out.
+// search looks for n in the files of all inferred tables and adds the matches to their samples. Each needle is searched for only once. The result all
+// reports whether every file was searched.
 func (g *Guesses) search(ctx context.Context, n needle, limit int64) (changed, all bool, err error) {
 	if g.searched[n.text] {
 		return false, true, nil

@@ -45,10 +45,10 @@ type look struct {
 	columns []string
 }
 
-// vague reports whether the file could be a damaged or nearly empty one of any kind.
+// vague reports whether the file's format is inconclusive. Such a file could be a damaged or nearly empty file of any format.
 func (l look) vague() bool { return l.class == "" || l.class == infer.LinesKind }
 
-// kind is a set of files that look alike.
+// kind is a set of files that appear to have the same format.
 type kind struct {
 	look
 	files []connectors.Object
@@ -77,7 +77,8 @@ type sorter struct {
 	families bool // files whose columns have mostly different names are different kinds
 }
 
-// kinds returns the kinds of files, the largest first, and the files that are not data. If no file is data, all of them form one kind.
+// kinds groups files by format. It returns the groups, largest first, and separately the files that are not data. If no file is data, all files form one
+// group.
 func (s *sorter) kinds(ctx context.Context, files []connectors.Object) (kinds []*kind, others []connectors.Object, err error) {
 	data := slices.DeleteFunc(slices.Clone(files), namedAsNoData)
 	groups := groupsOf(data, namePattern)
@@ -135,7 +136,8 @@ func namedAsNoData(o connectors.Object) bool {
 	return !textfile.HasCompressedName(name) && noDataName().MatchString(name)
 }
 
-// divide returns a group as one kind, or as several if each file has been looked at and they differ. Rotated files stay together.
+// divide turns a group of files into a single kind, or into several kinds if all files have been inspected and their formats differ. Rotated copies of a
+// file stay together.
 func (s *sorter) divide(group []connectors.Object, looks map[string]look) []*kind {
 	whole := s.kindOf(group, looks)
 	unseen := slices.ContainsFunc(group, func(o connectors.Object) bool { _, seen := looks[o.Path]; return !seen })
@@ -148,7 +150,7 @@ func (s *sorter) divide(group []connectors.Object, looks map[string]look) []*kin
 	return s.kindsOf(groupsOf(group, unrotated), looks, whole.look)
 }
 
-// kindsOf returns a kind for each group. A group that shows no format gets the look usual.
+// kindsOf returns a kind for each group of files. A group with no recognizable format is given the format in the argument usual.
 func (s *sorter) kindsOf(groups [][]connectors.Object, looks map[string]look, usual look) (kinds []*kind) {
 	for _, g := range groups {
 		k := s.kindOf(g, looks)
@@ -160,7 +162,7 @@ func (s *sorter) kindsOf(groups [][]connectors.Object, looks map[string]look, us
 	return kinds
 }
 
-// kindOf returns files as one kind, which looks like the largest of them that shows a format.
+// kindOf returns a single kind that holds all the files. Its format is that of the largest file with a recognizable format.
 func (s *sorter) kindOf(files []connectors.Object, looks map[string]look) *kind {
 	k, shown := &kind{files: slices.Clip(files)}, ""
 	bySize := slices.Clone(files)
@@ -179,7 +181,7 @@ func (s *sorter) kindOf(files []connectors.Object, looks map[string]look) *kind 
 	return k
 }
 
-// alike reports whether two files can be one table.
+// alike reports whether files with the formats a and b can belong to the same table.
 func (s *sorter) alike(a, b look) bool {
 	if a.class != b.class || a.start != b.start || a.class == workbookFile {
 		return false
@@ -202,8 +204,8 @@ func (s *sorter) alike(a, b look) bool {
 	return true
 }
 
-// merge combines the kinds that look alike, drops kinds that are not data, and sorts the rest by size. Files that show no format join a kind with the
-// same extension, if the extension names a format. Unreadable files join the largest kind, whose queries will report them.
+// merge combines kinds with compatible formats, drops kinds that are not data, and sorts the rest by size. Files with no recognizable format join a kind
+// with the same extension, if that extension indicates a format. Unreadable files join the largest kind, so that queries on its table report them.
 func (s *sorter) merge(found []*kind) (kinds []*kind) {
 	bySize := func(a, b *kind) int { return cmp.Compare(b.size(), a.size()) }
 	sortby.StableFunc(found, bySize)
@@ -236,7 +238,8 @@ func (s *sorter) merge(found []*kind) (kinds []*kind) {
 	return kinds
 }
 
-// lookAtGroups looks at all files of small groups and at the first and the last of the others. If these differ, it looks at those between too.
+// lookAtGroups detects file formats and stores them in looks. It inspects every file of a small group, but only the first and last file of a larger one.
+// If those two differ, it inspects the files between them too.
 func (s *sorter) lookAtGroups(ctx context.Context, groups [][]connectors.Object, looks map[string]look) error {
 	var files []connectors.Object
 	for _, g := range groups {
@@ -257,7 +260,7 @@ func (s *sorter) lookAtGroups(ctx context.Context, groups [][]connectors.Object,
 	return s.lookAtAll(ctx, files, looks)
 }
 
-// lookAtAll adds the look of each file to byPath.
+// lookAtAll detects the format of each file and stores it in byPath.
 func (s *sorter) lookAtAll(ctx context.Context, files []connectors.Object, byPath map[string]look) error {
 	looks := make([]look, len(files))
 	var all errgroup.Group
@@ -275,7 +278,8 @@ func (s *sorter) lookAtAll(ctx context.Context, files []connectors.Object, byPat
 	return err
 }
 
-// lookAt returns the look of a file. An unreadable file has an empty look: it stays in a table, whose queries report the error.
+// lookAt detects the format of a file. It returns the zero value for an unreadable file. Such a file stays in a table, so that queries on the table
+// report the error.
 func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	if namedAsWorkbook(o) || strings.EqualFold(path.Ext(o.Path), ".xls") {
 		return look{class: workbookFile, what: "a workbook"}
@@ -313,11 +317,11 @@ func lookOf(g *infer.Guess, class string) look {
 	return l
 }
 
-// OtherKinds precedes, in the warning about an inferred table, the files that it does not read.
+// OtherKinds is the text that introduces the list of excluded files in the warning about an inferred table.
 const OtherKinds = "files of other kinds are left out: "
 
-// largestKind returns the kind with the most data among the files at location, and a location that matches only its files. The notes list the files that
-// are left out.
+// largestKind selects, among the files at location, the group of same-format files that holds the most data. It returns those files and a location that
+// matches only them. The notes list the files that are left out.
 func largestKind(ctx context.Context, store connectors.Store, location string, files []connectors.Object, o infer.Options) (
 	at string, chosen []connectors.Object, notes []string, err error) {
 	kinds, others, err := (&sorter{store: store, options: o, most: 32, few: 6}).kinds(ctx, files)

@@ -13,8 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/infer"
 )
 
-// guessParquet returns the table of Parquet files. It reads the footers of some files, and the table has the columns of all of them, with the
-// widest of their types.
+// guessParquet infers a table from the footers of a sample of Parquet files. The table has the union of their columns, each with the widest type found.
 func guessParquet(ctx context.Context, store connectors.Store, files []connectors.Object) (*infer.Guess, error) {
 	g := infer.Parquet()
 	var types []arrow.DataType // of the columns of g

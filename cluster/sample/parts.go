@@ -21,7 +21,7 @@ type extent struct {
 	reach int64 // how far a compressed file is read to get these
 }
 
-// sampleFile reads parts of a file.
+// sampleFile reads a sample of the file o. The argument e specifies which parts of the file to read.
 func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object, encoding string, e extent) (infer.Sample, error) {
 	s := infer.Sample{Path: o.Path}
 	charset, _ := textfile.LookupCharset(encoding) // the table is refused for an unknown one
@@ -56,7 +56,8 @@ func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object
 	return s, nil
 }
 
-// isBinary reports whether the start of a file has NUL bytes that text would not contain. A log can have a few runs of them, where it was truncated.
+// isBinary reports whether the NUL bytes at the start of a file show that it is not text. A few runs of NUL bytes are tolerated, because a log can have
+// them where it was truncated.
 func isBinary(start []byte) bool {
 	const runs = 8
 	last := bytes.LastIndexByte(start, 0)
@@ -78,7 +79,8 @@ func streamedParts(text io.Reader, size int64) [][]byte {
 	}
 }
 
-// wholeLines returns text without the partial line at its start and, unless the file ends there, without the partial line at its end.
+// wholeLines removes the partial line at the start of text. It also removes the partial line at the end, unless ends is true, which means that text
+// extends to the end of the file.
 func wholeLines(text []byte, ends bool) []byte {
 	_, n := textfile.AnyLine{}.Next(text, true)
 	if text = text[n:]; ends {
@@ -87,8 +89,8 @@ func wholeLines(text []byte, ends bool) []byte {
 	return text[:textfile.AnyLine{}.Last(text)]
 }
 
-// objectReader reads an object by requests that double in size, so that little is fetched for a reader that stops early. It holds the context
-// because Read has none.
+// objectReader reads an object with range requests that double in size, so that little is fetched if the caller stops early. It stores the context
+// because Read has no parameter for it.
 type objectReader struct {
 	ctx    context.Context
 	store  connectors.Store
@@ -117,7 +119,7 @@ func (r *objectReader) Read(p []byte) (n int, err error) {
 	return n, err
 }
 
-// Close ends the open request.
+// Close closes the current range request, if any.
 func (r *objectReader) Close() error {
 	open := r.open
 	if r.open = nil; open == nil {

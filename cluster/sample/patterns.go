@@ -36,7 +36,7 @@ func extension(p string) string {
 
 const digits = "0123456789"
 
-// namePattern returns a path with a star in the place of each number, identifier and value of a partition.
+// namePattern returns the path p with each number, identifier and partition value replaced by "*".
 func namePattern(p string) string {
 	parts := strings.Split(unrotated(p), "/")
 	for i, part := range parts {
@@ -49,7 +49,7 @@ func namePattern(p string) string {
 	return strings.Join(parts, "/")
 }
 
-// masked returns a name with one star for each run of numbers and identifiers, including their separators.
+// masked returns name with each run of numbers and identifiers, including the separators between them, replaced by one "*".
 func masked(name string) string {
 	var out []byte
 	star := func() {
@@ -80,7 +80,7 @@ func masked(name string) string {
 	return string(out)
 }
 
-// locator finds locations for some of the files of a folder.
+// locator builds locations (paths or glob patterns) that match a given subset of the files in a folder.
 type locator struct {
 	folder string              // ends with a slash
 	files  []connectors.Object // all that are in it; nil: they are not known, so only exact names are safe
@@ -139,7 +139,7 @@ func (l *locator) of(files []connectors.Object) string {
 	return ""
 }
 
-// suffixStar returns a star if a name has a suffix of compression or rotation.
+// suffixStar returns "*" if name has a compression or rotation suffix after its extension, and "" otherwise.
 func suffixStar(name string) string {
 	if extension(name) != "" && unrotated(name) != name {
 		return "*"
@@ -160,7 +160,7 @@ func (l *locator) commonFolder(files []connectors.Object) string {
 	}
 }
 
-// plain returns a name with a question mark for each character that has a meaning in patterns or statements.
+// plain replaces each character of name that is special in glob patterns or SQL statements with "?".
 func plain(name string) string {
 	return strings.Map(func(r rune) rune {
 		if strings.ContainsRune("*{},$", r) {

@@ -30,7 +30,8 @@ const (
 	headBytes = 128  // leading bytes of a file, which identify its format
 )
 
-// effort specifies how much is sampled: of one file alone, of each of several files, and of the newest of them.
+// effort specifies how much of a file is sampled in three cases: when it is the only file, when it is one of several, and when it is the newest of
+// several.
 type effort struct{ alone, each, newest extent }
 
 var (
@@ -61,7 +62,7 @@ type File struct {
 	Values []catalog.Value
 }
 
-// Infer infers a table from the files at location, a file, a folder or a pattern.
+// Infer infers a table from the files at location, which can be a file, a folder or a glob pattern.
 func Infer(ctx context.Context, set *connectors.Set, location string, o infer.Options) (*Table, error) {
 	return inferAs(ctx, set, location, o, thorough)
 }
@@ -170,7 +171,7 @@ func (t *Table) Summary(location string) string {
 	return strings.Join(append([]string{text}, notes...), "; ")
 }
 
-// withoutValues returns the names of some columns that have no value in the sample, unless the sample covers the whole text.
+// withoutValues returns the names of up to maxNamed columns that have no value in the sample. It returns nil if the sample covers all of the data.
 func (t *Table) withoutValues() (names []string) {
 	if len(t.below) <= len(t.samples) && !slices.ContainsFunc(t.samples, func(s infer.Sample) bool { return !s.Whole }) || t.samples == nil {
 		return nil
@@ -199,7 +200,7 @@ func headOf(ctx context.Context, store connectors.Store, files []connectors.Obje
 	return head, nil
 }
 
-// guess samples some of the files.
+// guess samples some of the files and infers a table definition from the samples.
 func (t *Table) guess(ctx context.Context, files []connectors.Object, head []byte, e effort) (*infer.Guess, error) {
 	if bytes.HasPrefix(head, []byte(parquet.Magic)) {
 		return guessParquet(ctx, t.store, files)
@@ -239,7 +240,7 @@ func (t *Table) setGuess(g *infer.Guess) error {
 	return err
 }
 
-// add adds evidence to the samples and infers the table again. It reports whether that has changed the definition.
+// add adds the records in found to the samples and infers the table again. It reports whether the definition has changed.
 func (t *Table) add(ctx context.Context, found []evidence) (changed bool, err error) {
 	for _, e := range found {
 		at := slices.IndexFunc(t.samples, func(s infer.Sample) bool { return s.Path == e.path })
@@ -300,7 +301,8 @@ func isData(o connectors.Object) bool {
 	return o.Size > 0 && !o.Archive.LeftOut(settings.ReadAll) && !strings.HasSuffix(o.Path, "/")
 }
 
-// listFiles returns the first files that are neither empty nor hidden. all reports whether there are no more.
+// listFiles returns the first files at location that are neither empty nor hidden, up to the given maximum. The result all reports whether the list is
+// complete.
 func listFiles(ctx context.Context, store connectors.Store, location string, most int) (files []connectors.Object, all bool, err error) {
 	folder, matches := connectors.Glob(location)
 	base := len(strings.TrimSuffix(folder, "/"))
@@ -323,7 +325,7 @@ func listFiles(ctx context.Context, store connectors.Store, location string, mos
 	return files, true, nil
 }
 
-// spread returns the files that are opened: the first, the last, some between, and the newest.
+// spread selects the files to sample: the first, the last, some evenly spaced between them, and the newest.
 func spread(files []connectors.Object) []connectors.Object {
 	n := min(maxOpened, len(files))
 	out := make([]connectors.Object, n)

@@ -21,7 +21,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Limits of a search of the files, in bytes of their text. The near limit is for names that are probably misspelt, and for string values.
+// Limits on the bytes of text that a search of the files reads. nearSearch applies to names that are probably misspelt, and to string values.
 const (
 	nearSearch int64 = 256 << 20
 	farSearch  int64 = 2 << 30
@@ -33,7 +33,7 @@ const (
 	mostFiles     = 8         // files with such records, after which it ends
 )
 
-// evidence holds records of a file that its sample lacked. Without records it represents the header.
+// evidence holds records from a file that its sample did not include. If there are no records, the evidence is the file's header.
 type evidence struct {
 	path    string
 	records []byte
@@ -48,10 +48,10 @@ type needle struct {
 	matches func(rec []byte) bool // nil: only headers are searched
 }
 
-// anyName matches each header with a name that is not a column.
+// anyName is a needle that matches every header containing a name that is not yet a column.
 var anyName = needle{isName: true}
 
-// nameNeedle looks for the headers and keys that become a column or a field called name.
+// nameNeedle returns a needle that matches the header names and keys that would become a column or field called name.
 func nameNeedle(name string) needle {
 	words := strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	if len(words) == 0 {
@@ -65,7 +65,7 @@ func nameNeedle(name string) needle {
 	return n
 }
 
-// valueNeedle looks for fields that contain text as a whole word.
+// valueNeedle returns a needle that matches records containing text as a whole word.
 func valueNeedle(text string) needle {
 	return needle{
 		text: "'" + text, literal: bytes.ToLower([]byte(text)),
@@ -73,7 +73,7 @@ func valueNeedle(text string) needle {
 	}
 }
 
-// nestedNeedle looks for objects and arrays that are not empty under some keys, which are in lower case.
+// nestedNeedle returns a needle that matches a non-empty JSON object or array under one of the keys. The keys must be in lower case.
 func nestedNeedle(keys []string) needle {
 	const blanks = " \t\r\n"
 	return needle{text: "{" + strings.Join(keys, ","), literal: []byte(":"), matches: func(rec []byte) bool {
@@ -97,7 +97,7 @@ func nestedNeedle(keys []string) needle {
 	}}
 }
 
-// searcher reads files as the scan of a table does.
+// searcher searches files for a needle, reading them the same way as a table scan.
 type searcher struct {
 	needle
 	table *serde.Table
@@ -108,7 +108,7 @@ type searcher struct {
 	lower []byte
 }
 
-// search looks for a needle in the files of t, the newest first. all is false if it has stopped at the limit.
+// search looks for n in the files of t, newest first. The result all is false if the search stopped at the byte limit.
 func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limit int64) (found []evidence, all bool, err error) {
 	if n.matches != nil && len(n.literal) == 0 {
 		return nil, true, nil
@@ -182,7 +182,8 @@ func (s *searcher) file(ctx context.Context, store connectors.Store, o connector
 	return err
 }
 
-// header records a file as evidence if its header has a wanted name that no other file has shown.
+// header records the file at path as evidence if its header contains a name that is being searched for and has not been seen in another file. The
+// argument unknown lists the header's names that are not columns yet.
 func (s *searcher) header(path string, unknown []string) {
 	if slices.ContainsFunc(unknown, func(name string) bool {
 		return !s.seen[name] && (s.text == "" || csvform.Name(name) == strings.ToLower(s.text))

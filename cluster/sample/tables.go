@@ -20,8 +20,8 @@ func (n Named) Statement() string {
 	return "create temporary table " + ast.QuoteName(n.Name) + " like file " + ast.Quote(n.Location)
 }
 
-// Tables returns a table for each kind of file at each path. Paths of single files in one folder count as one path. The notes report which files are
-// left out, and which could not be told apart.
+// Tables returns one table for each group of same-format files at each path. Paths of individual files in the same folder count as one path. The notes
+// report which files are left out, and which could not be separated by format.
 func Tables(ctx context.Context, set *connectors.Set, paths []string) (tables []Named, notes []string, err error) {
 	places, err := placesOf(ctx, set, paths)
 	if err != nil {
@@ -55,7 +55,7 @@ func distinct(tables []Named) []Named {
 	return tables
 }
 
-// place is a folder or a pattern, or some files of a folder.
+// place is a set of files that Tables examines together: a folder, a glob pattern, or individually named files from one folder.
 type place struct {
 	given    string // the first path as it was written
 	location string // the same, absolute

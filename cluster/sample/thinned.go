@@ -7,7 +7,8 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// thinned retains a few thousand files from a sorted listing of any length: evenly spaced files, the newest and the last.
+// thinned is a bounded sample of a sorted file listing of any length. It retains a few thousand evenly spaced files, plus the newest file and the last
+// one.
 type thinned struct {
 	files        []connectors.Object
 	count        int  // of the files that were added

@@ -79,7 +79,8 @@ func (o *objectAt) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// workbookAmong returns the workbook that files consist of, or nil if there is no workbook among them. head is the start of the first file.
+// workbookAmong returns the workbook if files consists of one, or nil if there is no workbook among the files. The argument head holds the first bytes
+// of the first file.
 func workbookAmong(ctx context.Context, store connectors.Store, files []connectors.Object, head []byte) (*connectors.Object, error) {
 	if len(files) == 0 {
 		return nil, nil
@@ -111,7 +112,7 @@ func workbookTable(ctx context.Context, set *connectors.Set, store connectors.St
 	return &Table{Guess: g, Location: file.Path, Name: TableName(file.Path)}, g.State(o, file.Path)
 }
 
-// guessWorkbook returns the table of one worksheet: the stated one, or else the first that is visible and has data.
+// guessWorkbook infers a table from one worksheet. It uses the sheet named in the options, or else the first visible sheet that has data.
 func guessWorkbook(ctx context.Context, set *connectors.Set, store connectors.Store, file connectors.Object, o infer.Options) (*infer.Guess, error) {
 	handler, ok := set.Handlers[infer.FormatXLSX].(*xlsx.Handler)
 	if !ok {
@@ -160,7 +161,7 @@ func quoted(names []string) string {
 	return strings.Join(list, ", ")
 }
 
-// guessSheet returns the table of all cells of a worksheet, or nil if it has no data.
+// guessSheet infers a table from all cells of a worksheet. It returns nil if the sheet has no data.
 func guessSheet(ctx context.Context, book *xlsx.Workbook, name string, o infer.Options) (*infer.Guess, error) {
 	var sheet infer.Sheet
 	var failed, unsaved, zero, computed cellCount
@@ -207,7 +208,7 @@ func guessSheet(ctx context.Context, book *xlsx.Workbook, name string, o infer.O
 	return g, nil
 }
 
-// cellCount counts the cells of some kind.
+// cellCount counts the cells that meet some condition, and remembers the position of the first one.
 type cellCount struct {
 	n     int
 	first string
@@ -222,7 +223,7 @@ func (c *cellCount) add(is bool, column, row int) {
 	}
 }
 
-// String returns where the cells are.
+// String returns the position of the first cell and the number of other cells.
 func (c cellCount) String() string {
 	if c.n == 1 {
 		return c.first

@@ -76,7 +76,7 @@ func (l *Lister) Estimates(ctx context.Context, p *planner.Planned, skip skippin
 	return out, nil
 }
 
-// skipped returns how much of the files in f the scan of src would skip.
+// skipped returns how much of the data listed in f the scan of src would skip.
 func (l *Lister) skipped(
 	ctx context.Context, skip skipping.Config, now time.Time, stage *winnowpb.Stage, src *winnowpb.ScanSource, f *splits.Found,
 ) (skipping.Skipped, error) {

@@ -29,7 +29,7 @@ func New(stores *connectors.Set, config func() splits.Config) *Lister {
 	return &Lister{stores: stores, config: config, found: map[uint32]*splits.Found{}, sizes: map[uint32]*scanSize{}, footers: map[string]*parquet.File{}}
 }
 
-// Reset forgets the scans, before the same query is planned again.
+// Reset discards the listings and size estimates. It is called before the same query is planned again.
 func (l *Lister) Reset() {
 	clear(l.found)
 	clear(l.sizes)
@@ -40,7 +40,7 @@ func (l *Lister) find(ctx context.Context, src *winnowpb.ScanSource) (*splits.Fo
 	return splits.Find(ctx, l.stores, src, l.config())
 }
 
-// ListAll lists the scans of p that planning has not listed.
+// ListAll lists the files of those scans of p that were not already listed during planning.
 func (l *Lister) ListAll(ctx context.Context, p *planner.Planned) (err error) {
 	for _, stage := range p.Plan.Stages {
 		for _, src := range stage.Scans {

@@ -19,13 +19,14 @@ import (
 // sizeProbe is how many partitions are listed to estimate the size of a scan.
 const sizeProbe = 8
 
-// scanSize is the estimated bytes of a scan, and its first files.
+// scanSize holds the estimated size of a scan in bytes, and the scan's first files.
 type scanSize struct {
 	bytes int64
 	files []connectors.Object
 }
 
-// sizeOf estimates the size of a scan from its first partitions, once. It returns nil if the files cannot be listed; the run reports that.
+// sizeOf estimates the size of a scan from its first partitions and caches the estimate. It returns nil if the files cannot be listed; that error is
+// reported when the query runs.
 func (l *Lister) sizeOf(ctx context.Context, scan *logical.Scan) *scanSize {
 	if size, ok := l.sizes[scan.ID]; ok {
 		return size
@@ -66,7 +67,7 @@ func (l *Lister) Size(ctx context.Context, scan *logical.Scan) (int64, bool) {
 }
 
 // Statistics implements optimize.Env.Statistics using the footer of the largest Parquet file. The file's row count is scaled to the size of the scan.
-// Its values represent the other files only if it holds most of the scan's bytes.
+// Its column statistics are taken to represent the other files only if it holds most of the scan's bytes.
 func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.Statistics {
 	if !serde.IsParquet(scan.Table.Format.Reader()) {
 		return nil
@@ -95,7 +96,7 @@ func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.S
 	}
 }
 
-// footer reads the footer of a Parquet file. It returns nil if the file cannot be read. The run reports that.
+// footer reads the footer of a Parquet file. It returns nil if the file cannot be read; that error is reported when the query runs.
 func (l *Lister) footer(ctx context.Context, o connectors.Object) *parquet.File {
 	f, ok := l.footers[o.Path]
 	if ok {
@@ -112,10 +113,11 @@ func (l *Lister) footer(ctx context.Context, o connectors.Object) *parquet.File 
 	return f
 }
 
-// maxSized is the maximum number of partitions that are listed to plan by their sizes, because no file is read before the listing has ended.
+// maxSized is the maximum number of partitions that PartitionSizes lists during planning. It is limited because no file can be read until the listing is
+// complete.
 const maxSized = 1024
 
-// PartitionSizes returns the bytes of each partition of a scan. The run uses the listing again.
+// PartitionSizes returns the size in bytes of each partition of a scan. The listing is reused when the query runs.
 func (l *Lister) PartitionSizes(ctx context.Context, scan *logical.Scan) ([]int64, bool) {
 	if len(scan.Pruned.Partitions) > maxSized {
 		return nil, false

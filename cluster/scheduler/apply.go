@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ReportFile is a scheduled query in a file. The file begins with lines "-- key: value"; the statement follows. The key schedule has a cron expression
-// or EVERY …, description is a string for readers, and the others are properties.
+// ReportFile is a file that defines a scheduled query. The file begins with lines of the form "-- key: value", followed by the statement. The key
+// "schedule" holds a cron expression or EVERY …, and "description" holds free text for readers. All other keys are properties.
 type ReportFile struct {
 	Path     string
 	Name     string
@@ -33,7 +33,7 @@ func (f *ReportFile) Statement() string {
 	return strings.TrimRight(strings.TrimSpace(f.Text[f.At:]), "; \t\r\n")
 }
 
-// ReadFiles reads a file, or the *.sql files of a folder by name.
+// ReadFiles reads the scheduled query file at path. If path is a folder, it reads all *.sql files in it in name order.
 func ReadFiles(path string) ([]*ReportFile, error) {
 	st, err := os.Stat(path)
 	if err != nil {
@@ -96,7 +96,7 @@ func parseFile(path, text string) (*ReportFile, error) {
 	return f, nil
 }
 
-// create returns f as CREATE SCHEDULED QUERY.
+// create returns the CREATE SCHEDULED QUERY text for f, up to the point where the statement begins.
 func (f *ReportFile) create() string {
 	when := f.When
 	if word := strings.ToLower(strings.Fields(when)[0]); word != "every" && word != "cron" {
@@ -116,8 +116,8 @@ func (f *ReportFile) create() string {
 	return text + " as "
 }
 
-// Apply creates or changes scheduled queries so that they match files, and returns a line for each change. Scheduled queries without a file stay.
-// With dry it changes nothing.
+// Apply creates or alters scheduled queries so that they match files, and returns one line of text for each change. Scheduled queries that have no file
+// are left alone. If dry is true, it changes nothing.
 func (r *Runner) Apply(ctx context.Context, conn *coord.Conn, files []*ReportFile, dry bool) ([]string, error) {
 	have := map[string]*schedule.Query{}
 	err := r.Schedules.Schedules(ctx, func(s schedule.State) error {
@@ -150,7 +150,7 @@ func (r *Runner) Apply(ctx context.Context, conn *coord.Conn, files []*ReportFil
 	return lines, errors.Join(errs...)
 }
 
-// replace stores q instead of the query of the same name, with the history of that query.
+// replace stores q in place of the scheduled query of the same name, and preserves that query's history.
 func (r *Runner) replace(ctx context.Context, q *schedule.Query) error {
 	return r.Schedules.ChangeSchedules(ctx, func(s schedule.State) error {
 		if err := schedule.Order(s, q); err != nil {
@@ -199,7 +199,8 @@ func difference(old, q *schedule.Query) string {
 	return strings.Join(changes, ", ")
 }
 
-// explain converts the position of an error from the statement to the file. head is the number of bytes before the statement.
+// explain translates the position in err from the generated CREATE SCHEDULED QUERY text to the file. The argument head is the number of bytes that
+// precede the file's statement in the generated text.
 func (f *ReportFile) explain(err error, head int) error {
 	var d *diag.Error
 	if !errors.As(err, &d) {

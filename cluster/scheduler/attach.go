@@ -28,7 +28,8 @@ const (
 
 var errTooLarge = errors.New("over the limit")
 
-// attach attaches the document of p if it is a file of that kind, and otherwise a new file with the rows of p.
+// attach attaches the rows of p to the email, in the file format given by kind. If p was written to a spreadsheet file of that format, it attaches that
+// file. Otherwise it creates a new file with the rows of p.
 func (r *report) attach(ctx context.Context, p *part, kind string) {
 	if p.doc.Path != "" && strings.EqualFold(p.sheet.Table.Handler, kind) {
 		name := path.Base(p.doc.Path)
@@ -63,8 +64,8 @@ func (r *report) attach(ctx context.Context, p *part, kind string) {
 	}
 }
 
-// mayShare reports whether the user of the run may read the whole document of p: because of the privileges on its path, or because it contains nothing
-// but the table.
+// mayShare reports whether the run's user may read the whole spreadsheet file of p. That is the case if the user has privileges on its path, or if the
+// file contains nothing but the table.
 func (r *report) mayShare(ctx context.Context, p *part) bool {
 	if !p.sheet.SeesAll {
 		return false
@@ -97,7 +98,7 @@ func (r *report) attachFile(ctx context.Context, p *part, location, name string)
 	return err
 }
 
-// attachRows attaches the saved rows of p, written by the handler of tables of that kind.
+// attachRows attaches a new file with the saved rows of p. The file is written by the storage handler that kind names.
 func (r *report) attachRows(ctx context.Context, p *part, kind string) (err error) {
 	set := r.Coord.Config().Set
 	handler, err := set.Handler(kind)

@@ -20,7 +20,7 @@ import (
 // The chart of a spreadsheet shows its most recent historyRows rows, or the rows of about historyRuns runs if that is more.
 const historyRows, historyRuns = 90, 14
 
-// draw adds the chart of p to its table, or the reason why there is none.
+// draw adds a chart of p to its table in the email, or a note that explains why there is no chart.
 func (r *report) draw(ctx context.Context, p *part) {
 	columns, options, ok := scheduleddl.ChartOf(r.q, p.fields, p.formats)
 	if !ok {
@@ -54,8 +54,8 @@ func (r *report) draw(ctx context.Context, p *part) {
 	p.shown.Chart = &Picture{PNG: image, Text: strings.TrimSuffix(c.Title+". "+c.Note, ". ")}
 }
 
-// history returns the chart of the recent rows of a spreadsheet, which it reads with the privileges of the run's user. It returns nil if they are
-// not a series over time: then earlier rows would be mixed with the new ones.
+// history returns a chart of the recent rows of a spreadsheet, which it reads with the privileges of the run's user. It returns nil if the rows are not
+// a time series, because such a chart would mix earlier rows with the new ones.
 func (r *report) history(ctx context.Context, p *part, columns []chart.Column, options chart.Options) (*chart.Chart, error) {
 	overrides := map[string]string{}
 	maps.Copy(overrides, r.e.Settings)

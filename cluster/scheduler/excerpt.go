@@ -64,7 +64,7 @@ func (x *excerpt) add(rec arrow.Record) {
 	}
 }
 
-// cellsOf returns row i of rec. Long strings are cut if only a chart shows the row.
+// cellsOf returns row i of rec as cells. If onlyCharted is true, the row appears only in a chart, and long strings are truncated.
 func cellsOf(rec arrow.Record, i int, onlyCharted bool) []chart.Cell {
 	row := make([]chart.Cell, rec.NumCols())
 	for c, a := range rec.Columns() {
@@ -80,7 +80,8 @@ func cellsOf(rec arrow.Record, i int, onlyCharted bool) []chart.Cell {
 
 func isNull(a arrow.Array, i int) bool { return a.DataType().ID() == arrow.NULL || a.IsNull(i) }
 
-// comparedDigits is how many digits of a double are significant in comparisons. Further digits depend on the order in which tasks have added numbers up.
+// comparedDigits is the number of significant digits of a double that are used to compare results. Further digits depend on the order in which tasks
+// have summed the numbers.
 const comparedDigits = 12
 
 func (x *excerpt) hash(rec arrow.Record) {

@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// guardFiles delays a run until its files exist and have been unchanged for a while. Modification times are not reliable, because copies can have
-// old ones, so the run stores when it first saw the files.
+// guardFiles returns a notYet error, which postpones the run, until the run's input files exist and have been unchanged for a while. Modification times
+// are not reliable, because copied files can keep old ones, so the run records when it first saw the files.
 func (r *Runner) guardFiles(ctx context.Context, conn *coord.Conn, q *schedule.Query, e *schedule.Execution, text string) error {
 	quiet := property.WaitQuiet.Get(q.Props)
 	partitions := property.WaitPartitions.Get(q.Props)
@@ -42,7 +42,7 @@ func (r *Runner) guardFiles(ctx context.Context, conn *coord.Conn, q *schedule.Q
 	return nil
 }
 
-// guardRows refuses a result that is probably wrong before it takes effect, and stores how many rows the run has read and written.
+// guardRows rejects a result that is probably wrong, before the result takes effect. It also records in e how many rows the run has read and written.
 func (r *Runner) guardRows(ctx context.Context, q *schedule.Query, e *schedule.Execution, sum coord.Summary) error {
 	e.Rows = max(sum.Changed, sum.Rows)
 	if sum.Stats != nil {
@@ -81,8 +81,9 @@ func (r *Runner) guardRows(ctx context.Context, q *schedule.Query, e *schedule.E
 	return nil
 }
 
-// unusual reports whether count differs from the median of at least four others by more than half of it, and by more than five times the median
-// deviation. Medians do not change if one week was odd.
+// unusual reports whether count is an outlier among at least four other counts, and returns their median. An outlier differs from the median by more
+// than half the median, and by more than five standard deviations as estimated from the median absolute deviation. Medians are used because a single
+// abnormal week does not change them.
 func unusual(count float64, others []float64) (usual float64, far bool) {
 	if len(others) < schedule.ComparedRuns {
 		return 0, false

@@ -31,7 +31,7 @@ func chartFile(i int) string { return fmt.Sprintf("chart%d.png", i+1) }
 // page is the HTML part of an email. Every value that is written to it is escaped.
 type page struct{ strings.Builder }
 
-// element adds an element with text, unless that is empty.
+// element writes an HTML element that contains text. It writes nothing if text is empty.
 func (p *page) element(tag, style, text string) {
 	if text != "" {
 		fmt.Fprintf(p, "<%s style=\"%s\">%s</%[1]s>\n", tag, style, strings.ReplaceAll(htmlEscaper.Replace(text), "\n", "<br>"))

@@ -57,7 +57,8 @@ type File struct {
 	Data []byte
 }
 
-// Senders holds the destinations of notices. Their secrets come from the environment, or from files that it names, and no message contains them.
+// Senders holds the configuration for sending notices by email and webhook. Its secrets come from environment variables, or from files that those
+// variables name, and never appear in a message.
 type Senders struct {
 	SMTP     *url.URL // smtp://user@host:port?from=reports@example.org; smtps:// for TLS from the start
 	Password string
@@ -156,7 +157,7 @@ func (s *Senders) Send(ctx context.Context, to string, n *Notice, now time.Time)
 	return s.post(ctx, address, n.ID, body, now)
 }
 
-// post sends JSON with a signature by the Standard Webhooks specification.
+// post sends body as JSON, signed according to the Standard Webhooks specification.
 func (s *Senders) post(ctx context.Context, address, id string, body any, now time.Time) error {
 	b, err := json.Marshal(body)
 	if err != nil {

@@ -60,8 +60,8 @@ func (r *report) queue(s schedule.State) error {
 	return nil
 }
 
-// expand returns a property with the run's variables substituted. A string with an invalid variable, which an older release accepted, is returned
-// unchanged.
+// expand returns the value of property p with the run's variables substituted. If the value has an invalid variable, which an older release may have
+// accepted, it is returned unchanged.
 func (r *report) expand(p settings.Setting[string]) string {
 	text, err := parse.Expand(p.Get(r.q.Props), r.e.Variables())
 	if err != nil {
@@ -86,7 +86,7 @@ func swapSent(s schedule.State, name, digest string) (string, error) {
 	return before, s.PutQuery(q)
 }
 
-// outcome returns success, failure or recovery, or "" if no notice is wanted.
+// outcome returns the status to notify about for the run e: success, failure or recovery. It returns "" if no notice should be sent.
 func outcome(s schedule.State, q *schedule.Query, e *schedule.Execution) (string, error) {
 	switch e.Status {
 	case schedule.Failed:
@@ -101,13 +101,13 @@ func outcome(s schedule.State, q *schedule.Query, e *schedule.Execution) (string
 	return schedule.Success, err
 }
 
-// lease is how long a notification is reserved for the process that sends it. maxAttempts makes the retries end within a day.
+// lease is how long a notification is reserved for the process that sends it. maxAttempts is chosen so that the retries end within a day.
 const (
 	lease       = 2 * sendLimit
 	maxAttempts = 10
 )
 
-// deliver sends the queued notifications. A failed notification is retried with a growing delay. No run waits for it.
+// deliver sends the queued notifications. A failed notification is retried with a growing delay, and does not block any run.
 func (r *Runner) deliver(ctx context.Context) error {
 	for ctx.Err() == nil {
 		var m *schedule.Message
@@ -163,7 +163,7 @@ func (r *Runner) deliver(ctx context.Context) error {
 	return nil
 }
 
-// recordAttempt records, in the warnings of its run, the delivery state of a notice that has failed at least once.
+// recordAttempt records the delivery state of a notice in the warnings of its run. It does so only if delivery has failed at least once.
 func recordAttempt(s schedule.State, m *schedule.Message, failure error, last bool) error {
 	if failure == nil && m.Attempts == 1 {
 		return nil

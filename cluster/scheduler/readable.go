@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/numformat"
 )
 
-// exact returns the first rows of x with their exact values, for programs.
+// exact returns the first rows of x with their exact values, for consumption by programs.
 func (x *excerpt) exact() *Table {
 	t := &Table{}
 	for _, f := range x.fields {
@@ -29,7 +29,7 @@ func (x *excerpt) exact() *Table {
 	return t
 }
 
-// readable returns the first rows of x for people: all values of a column have the same, short form.
+// readable returns the first rows of x formatted for people. All values of a column use the same short format.
 func (x *excerpt) readable(formats map[string]numformat.Format) *Table {
 	t := x.exact()
 	for i, f := range x.fields {
@@ -61,7 +61,8 @@ func (x *excerpt) readable(formats map[string]numformat.Format) *Table {
 	return t
 }
 
-// shortTimes returns a function that formats timestamps without the parts that are zero in all of values, and with milliseconds at most.
+// shortTimes returns a function that formats timestamps compactly. It omits the components that are zero in all the given values, and shows at most
+// millisecond precision.
 func shortTimes(values []string) func(string) string {
 	parse := func(text string) (t time.Time, zone string, ok bool) {
 		end := min(len(text), len(time.DateTime))

@@ -32,7 +32,7 @@ type report struct {
 	room     int      // bytes that are left for attachments
 }
 
-// part is the result of a query, or the new rows of one spreadsheet.
+// part is one set of rows in a report: the result of a query, or the rows added to one spreadsheet.
 type part struct {
 	*excerpt
 	saved   string              // the file with all rows, if there is one
@@ -60,7 +60,8 @@ func (r *report) newPart(saved string) *part {
 	return p
 }
 
-// addResult adds the rows of a query. The file saved also contains them, if they are to be attached.
+// addResult adds the result of a query to the report. If the rows are to be attached to an email, the argument saved is the path of a file that also
+// contains them.
 func (r *report) addResult(ctx context.Context, res *coord.Result, saved string) error {
 	p := r.newPart(saved)
 	if err := p.read(ctx, res); err != nil {
@@ -100,7 +101,7 @@ func (r *report) addSheets(ctx context.Context, sheets []commands.Sheet) error {
 	return r.illustrate(ctx)
 }
 
-// locate finds the document of a spreadsheet.
+// locate looks up the file or online document that holds the spreadsheet of p, and stores it in p.doc.
 func (r *report) locate(ctx context.Context, p *part) {
 	handler, err := r.Coord.Config().Set.Handler(p.sheet.Table.Handler)
 	if documents, ok := handler.(connectors.Documents); ok {
@@ -115,8 +116,8 @@ func (r *report) locate(ctx context.Context, p *part) {
 	}
 }
 
-// illustrate adds the charts and attachments. If one of them cannot be created, the email only mentions that, because the rows have arrived, and the run
-// has succeeded.
+// illustrate adds the charts and attachments. If one of them cannot be created, the email gets a note but the run still succeeds, because the rows have
+// already been delivered.
 func (r *report) illustrate(ctx context.Context) error {
 	if !slices.ContainsFunc(r.q.Receivers(), func(to string) bool { return schedule.ChannelOf(to) == schedule.Mail }) {
 		return nil
@@ -141,7 +142,8 @@ func (r *report) note(p *part, text string, cause error) {
 	}
 }
 
-// digest identifies the rows and their receivers for only.if.changed. It is "" without that property.
+// digest returns a hash of the rows and their receivers, which the property only.if.changed compares between runs. It returns "" if that property is not
+// set.
 func (r *report) digest() string {
 	if len(r.parts) == 0 || r.parts[0].sum == nil {
 		return ""
@@ -154,7 +156,7 @@ func (r *report) digest() string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// tables returns the rows in the form for the given channel.
+// tables returns the report's rows, formatted for the given notification channel.
 func (r *report) tables(to schedule.Channel) (all []*Table) {
 	for _, p := range r.parts {
 		t := new(*p.shown)

@@ -14,7 +14,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Rerun adds one more run of a scheduled query, for the time of the run id and with other settings. The user of conn must be an administrator.
+// Rerun repeats the run with the given ID: it adds a new run for the same scheduled time, with the given settings. The user of conn must be an
+// administrator.
 func Rerun(ctx context.Context, c *coord.Coordinator, conn *coord.Conn, id string, settings map[string]string) error {
 	if err := requireAdmin(ctx, conn); err != nil {
 		return err
@@ -33,8 +34,8 @@ func Rerun(ctx context.Context, c *coord.Coordinator, conn *coord.Conn, id strin
 	})
 }
 
-// DryRun runs the query of the run id again, with other settings, and writes nothing. It returns the error with which a new run would fail. The
-// user of conn must be an administrator.
+// DryRun repeats the query of the run with the given ID, using the given settings, but writes nothing. It returns the error with which a new run would
+// fail. The user of conn must be an administrator.
 func DryRun(ctx context.Context, c *coord.Coordinator, conn *coord.Conn, id string, settings map[string]string) error {
 	if err := requireAdmin(ctx, conn); err != nil {
 		return err
@@ -77,7 +78,7 @@ func connectFor(c *coord.Coordinator, q *schedule.Query, overrides map[string]st
 	return conn
 }
 
-// requireAdmin returns an error unless the user is an administrator, to whom scheduled queries belong.
+// requireAdmin returns an error unless the user is an administrator. Only administrators may manage scheduled queries.
 func requireAdmin(ctx context.Context, conn *coord.Conn) error {
 	admin, err := conn.Admin(ctx)
 	if err == nil && !admin {

@@ -118,7 +118,7 @@ func (r *Runner) RunDue(ctx context.Context) (done, failed int, err error) {
 	return done, failed, ctx.Err()
 }
 
-// warnLeft logs the queries whose due runs this process may not execute.
+// warnLeft logs a warning for each scheduled query that is due but that this process may not run, because it does not authenticate users.
 func (r *Runner) warnLeft(ctx context.Context) error {
 	if r.Coord.Config().Authenticates() {
 		return nil
@@ -132,7 +132,8 @@ func (r *Runner) warnLeft(ctx context.Context) error {
 	})
 }
 
-// one calls run on behalf of Serve and logs its error. A drain of the coordinator waits for it, and a draining coordinator claims nothing.
+// one claims and runs one execution for Serve, by calling r.run, and logs any error. Draining the coordinator waits for it to finish. If the coordinator
+// is already draining, it claims nothing.
 func (r *Runner) one(ctx context.Context, claimed func()) (ran bool) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -186,7 +187,7 @@ func (r *Runner) run(ctx context.Context, claimed func(), status *schedule.Statu
 	return true, errors.Join(err, r.deliver(ctx))
 }
 
-// execute runs e and stores how it ended. It returns only errors of the catalog. The error of the statement is stored as the reason of e.
+// execute runs e and stores its outcome. It returns only catalog errors. An error from the statement is stored in e.Reason.
 func (r *Runner) execute(ctx context.Context, q *schedule.Query, e *schedule.Execution) error {
 	run := ctx
 	if limit := property.TimeLimit.Get(q.Props); limit > 0 {
@@ -243,8 +244,8 @@ func retryable(err error) bool {
 	return false
 }
 
-// statement runs the statement of a report, and adds its rows to it. If the statement writes, its rows and the end of the run are
-// committed together, and committed is true.
+// statement runs the SQL statement of a report and adds the resulting rows to the report. If the statement writes data, its rows and the run's outcome
+// are committed together, and committed is true.
 func (r *Runner) statement(ctx context.Context, shown *report) (committed bool, err error) {
 	q, e := shown.q, shown.e
 	text, err := parse.Expand(q.Statement, e.Variables())

@@ -6,7 +6,7 @@ import (
 	"unicode/utf16"
 )
 
-// The lengths of a message for Slack and of its parts, in UTF-16 units after escaping. Slack splits a longer message, also within a table.
+// Length limits for a Slack message and its parts, in UTF-16 code units after escaping. Slack splits a longer message, even in the middle of a table.
 const (
 	slackMessage = 4000
 	slackLine    = 300
@@ -16,7 +16,7 @@ const (
 	slackNarrow  = 10 // the narrowest cell; after that, columns are left out
 )
 
-// slack returns the notice as one message of Slack.
+// slack formats the notice as one Slack message.
 func (n *Notice) slack() string {
 	text := "*" + slackText(slackCut(oneLine(n.subject()), slackLine)) + "*\n"
 	if n.Message != "" {
@@ -46,7 +46,8 @@ func (n *Notice) slack() string {
 	return text + end
 }
 
-// slack draws as much of the table as fits into room. It first cuts long cells, then leaves out rows, and columns only if not even one row fits.
+// slack formats as much of the table as fits into the length given by room. It first truncates long cells and then omits rows. It omits columns only if
+// not even one row fits.
 func (t *Table) slack(room int) string {
 	if text := t.block(0); units(text) <= room {
 		return text
@@ -99,7 +100,7 @@ func slackText(s string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(strings.ReplaceAll(s, "&", "&amp;"), "<", "&lt;"), ">", "&gt;")
 }
 
-// slackCut returns s, or its beginning and an ellipsis, such that it has at most limit units when it is escaped.
+// slackCut truncates s, adding an ellipsis, if s would be longer than limit UTF-16 code units after escaping.
 func slackCut(s string, limit int) string {
 	length, end := 0, 0
 	for i, c := range s {
@@ -113,7 +114,7 @@ func slackCut(s string, limit int) string {
 	return s
 }
 
-// units returns the length of s in UTF-16.
+// units returns the length of s in UTF-16 code units.
 func units(s string) (n int) {
 	for _, c := range s {
 		n += utf16.RuneLen(c)

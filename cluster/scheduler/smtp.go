@@ -26,7 +26,7 @@ type mailServer struct {
 	tls      *tls.Config
 }
 
-// mailServerAt checks the address of a mail server with its options, and reads the CA file that it names.
+// mailServerAt parses and validates the URL of a mail server, including its options, and reads the CA file that the URL names.
 func mailServerAt(u *url.URL) (*mailServer, error) {
 	s := &mailServer{port: 587, policy: mail.TLSOpportunistic, tls: &tls.Config{ServerName: u.Hostname(), MinVersion: tls.VersionTLS12}}
 	if u.Scheme == "smtps" {

@@ -37,7 +37,7 @@ type Key struct {
 	keys  []derived
 }
 
-// derived holds the keys that are derived from one line.
+// derived holds the keys that are derived from one line of the key file.
 type derived struct {
 	gossip []byte // 32 bytes: AES-256
 	node   ed25519.PrivateKey
@@ -48,14 +48,14 @@ type derived struct {
 // length is the length of a key in bytes.
 const length = 32
 
-// New returns a new key as a line of a file.
+// New generates a random key and returns it as a line for the key file.
 func New() string {
 	b := make([]byte, length)
 	rand.Read(b) // never fails
 	return base64.RawURLEncoding.EncodeToString(b) + "\n"
 }
 
-// Own returns a key that no other process has.
+// Own returns a random key that is known only to this process.
 func Own() *Key {
 	k := &Key{}
 	d, err := derive(strings.TrimSpace(New()))
@@ -72,7 +72,7 @@ func Open(path string) (*Key, error) {
 	return k, k.read()
 }
 
-// read reads the file if it has changed. On an error the old keys stay. The caller holds k.mu, or is the only one that uses k.
+// read reloads the key file if it has changed. On an error the old keys remain in use. The caller holds k.mu, or has exclusive access to k.
 func (k *Key) read() error {
 	if k.path == "" {
 		return nil
@@ -148,7 +148,7 @@ const (
 	certRenew = 30 * 24 * time.Hour
 )
 
-// own returns the certificate of the key in use.
+// own returns this node's certificate for the active key, creating or renewing it when necessary.
 func (k *Key) own() (*tls.Certificate, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -178,8 +178,8 @@ func certify(key ed25519.PrivateKey, from, to time.Time) (*tls.Certificate, erro
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, nil
 }
 
-// TLS returns the configuration of both ends of a connection between nodes. Each sends a certificate, and accepts the other's only if its key is
-// derived from one of the cluster's keys. Names and authorities in certificates are ignored.
+// TLS returns the TLS configuration for both ends of a connection between nodes. Each end sends a certificate, and accepts the peer's certificate only
+// if its key is derived from one of the cluster keys. Names and issuers in certificates are ignored.
 func (k *Key) TLS() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, ClientAuth: tls.RequireAnyClientCert, InsecureSkipVerify: true, SessionTicketsDisabled: true,

@@ -101,7 +101,7 @@ func (c Config) listen() (l listeners, err error) {
 	return l, err
 }
 
-// defaultHive returns the address that supplies the parts which --hive-port leaves out.
+// defaultHive returns the default address for --hive-port, which supplies the host or port if the flag omits it.
 func (c Config) defaultHive() string {
 	host, _, err := member.SplitAddress(c.Listen.Flight, DefaultFlight)
 	if err != nil {
@@ -122,7 +122,7 @@ func listen(flag, text, def string) (net.Listener, error) {
 	return l, nil
 }
 
-// listenAt returns the address in the text of a flag. Missing parts are taken from def.
+// listenAt parses and resolves the listen address in text, the value of the named flag. A missing host or port is taken from def.
 func listenAt(flag, text, def string) (netip.AddrPort, error) {
 	host, port, err := member.SplitAddress(text, def)
 	if err != nil {
@@ -204,7 +204,7 @@ func (c Config) endpoints(l listeners) (a endpoints, err error) {
 	return a, err
 }
 
-// exposedPorts returns the flags of the ports that listen beyond loopback.
+// exposedPorts returns the names of the flags whose ports listen on an address other than loopback.
 func (c Config) exposedPorts() []string {
 	var out []string
 	for _, a := range []struct{ flag, text, def string }{

@@ -8,12 +8,13 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// maxLinger is how long a draining node waits for the last calls of clients whose statements have ended; see requests.Gate.Wait. With a short
-// drain timeout it is a tenth of that.
+// maxLinger is how long a draining node waits for follow-up calls from clients whose statements have ended; see requests.Gate.Wait. The wait is also
+// limited to a tenth of the drain timeout.
 const maxLinger = time.Second
 
-// Drain makes the node report not ready and refuse new statements. It waits until the clients of all protocols have received their results and scheduled
-// queries have ended, and then for the worker. Statements that outlast Config.DrainTimeout are cancelled, and their clients get a moment to read why.
+// Drain makes the node report that it is not ready, and refuse new statements. It waits until the clients of all protocols have received their results
+// and scheduled queries have ended, and then waits for the node's worker. Statements that outlast Config.DrainTimeout are cancelled, and their clients
+// get a moment to read the error.
 func (n *Node) Drain() {
 	gate := n.engine.Coord.Requests
 	gate.StartDrain()

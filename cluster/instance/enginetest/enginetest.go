@@ -25,8 +25,8 @@ func Config(dir string) instance.Config {
 	return instance.Config{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2}
 }
 
-// Open returns an engine. Its clock is a little ahead, because results over files that were written just now are not cached. Its cache is
-// in a temporary folder, unless f names one.
+// Open returns an engine for a test. Its clock runs slightly ahead, because query results over files that were only just written would otherwise not be
+// cached. Its cache is in a temporary folder, unless f specifies one.
 func Open(t testing.TB, f instance.Config, cl instance.Cluster) *instance.Engine {
 	t.Helper()
 	if f.Cache.DefaultDir == "" {
@@ -40,8 +40,8 @@ func Open(t testing.TB, f instance.Config, cl instance.Cluster) *instance.Engine
 	return e
 }
 
-// Connect returns a connection to a new engine with its warehouse in dir. TRANSFORM may run the commands. The connection is closed at the end of
-// the test.
+// Connect returns a connection to a new engine with its warehouse in dir. The given commands are allowed in TRANSFORM. The connection is closed at the
+// end of the test.
 func Connect(t testing.TB, dir string, commands ...string) *coord.Conn {
 	t.Helper()
 	f := Config(dir)
@@ -61,7 +61,7 @@ func ConnectTo(t testing.TB, e *instance.Engine) *coord.Conn {
 	return conn
 }
 
-// Write writes a file below dir. The file looks old enough for results over it to be cached.
+// Write writes a file below dir. It backdates the file so that query results over it can be cached.
 func Write(t testing.TB, dir string, f txtar.File) {
 	t.Helper()
 	name := filepath.Join(dir, filepath.FromSlash(f.Name))
@@ -77,7 +77,7 @@ func Write(t testing.TB, dir string, f txtar.File) {
 	}
 }
 
-// Rows runs a statement and returns its rows, a line each with " | " between the values, and its metrics.
+// Rows runs a statement and returns its rows and its metrics. The rows are formatted one per line, with " | " between the values.
 func Rows(conn *coord.Conn, sql string) (string, coord.Summary, error) {
 	res, err := conn.Query(context.Background(), strings.TrimSpace(sql))
 	if err != nil {
@@ -91,7 +91,7 @@ func Rows(conn *coord.Conn, sql string) (string, coord.Summary, error) {
 	return rows, res.Summary(), res.Close()
 }
 
-// ReadRows returns the rows of res in the form of Rows.
+// ReadRows returns the rows of res, formatted as by Rows.
 func ReadRows(res *coord.Result) (string, error) {
 	var b strings.Builder
 	for {
@@ -119,7 +119,7 @@ func ReadRows(res *coord.Result) (string, error) {
 	}
 }
 
-// SortedRows returns the rows of a statement in the order of their text. An error fails the test.
+// SortedRows runs a statement and returns its formatted rows in lexical order. An error fails the test.
 func SortedRows(t testing.TB, conn *coord.Conn, sql string) string {
 	t.Helper()
 	rows, _, err := Rows(conn, sql)
@@ -129,14 +129,14 @@ func SortedRows(t testing.TB, conn *coord.Conn, sql string) string {
 	return Sort(rows)
 }
 
-// Sort returns lines in the order of their text.
+// Sort sorts the lines of text lexically.
 func Sort(text string) string {
 	lines := strings.SplitAfter(text, "\n")
 	slices.Sort(lines)
 	return strings.Join(lines, "")
 }
 
-// StartBucket starts an S3 server, at which the engines of the test find s3://b.
+// StartBucket starts a test S3 server and sets the environment so that the test's engines reach s3://b on it.
 func StartBucket(t *testing.T) *s3test.Server {
 	t.Helper()
 	bucket := s3test.New()

@@ -16,7 +16,7 @@ type Answer struct {
 	Warnings     string
 }
 
-// Tally counts columns that were written from one type.
+// Tally counts the columns whose values were all generated with a single type, and how many of them the reader gave a type other than string.
 type Tally struct {
 	Columns int
 	Typed   int // not read as strings
@@ -30,8 +30,8 @@ type Difference struct {
 
 func (d *Difference) String() string { return d.What + ": " + d.Detail }
 
-// Check returns the first difference between t and a, or nil. Each value must come back as the text that was written or as the value that it was written
-// from. Where a file can be read in two ways, the other reading is accepted if a warning mentions it.
+// Check returns the first difference between the table t and the reader's result a, or nil. Each value must be read back either as the text that was
+// written or as the original typed value. If a file is ambiguous, the alternative interpretation is accepted provided that a warning mentions it.
 func (t *Table) Check(a *Answer, tally *Tally) *Difference {
 	d := t.compare(a, tally)
 	if f := t.files[0]; d != nil && len(t.files) == 1 && f.json == "" {
@@ -49,14 +49,15 @@ func (t *Table) Check(a *Answer, tally *Tally) *Difference {
 	return d
 }
 
-// warns reports whether a warning about an ambiguity contains words.
+// warns reports whether the reader's warnings about ambiguous input contain the given words.
 func (a *Answer) warns(words string) bool {
 	_, doubts, _ := strings.Cut(a.Warnings, "unsure")
 	return strings.Contains(doubts, words)
 }
 
-// showsHeader reports whether the first row of f has a typed value, as most others in its column do, and none that could be a name above such values.
-// An empty first field could be the corner of a header.
+// showsHeader reports whether a reader can tell from the data if f has a header. This requires a column in which most values, including the one in the
+// first row, are typed. In a file without a header, the first row must also have no value that could be mistaken for a column name. An empty first field
+// counts as such a value, because a header may have an empty corner cell.
 func (f *file) showsHeader() (shows bool) {
 	for _, i := range f.columns {
 		typed := 0
@@ -73,7 +74,8 @@ func (f *file) showsHeader() (shows bool) {
 	return shows
 }
 
-// looksDivided reports whether f has one column and no header, and most of its lines have the same delimiter of other files outside quotes.
+// looksDivided reports whether f, a single-column file without a header, could be mistaken for a file with several columns. That is the case if most of
+// its lines contain the same common delimiter outside quotes.
 func (f *file) looksDivided() bool {
 	return len(f.columns) == 1 && !f.header && strings.ContainsFunc(";|\t:", func(sep rune) bool {
 		lines := 0
@@ -86,14 +88,15 @@ func (f *file) looksDivided() bool {
 	})
 }
 
-// beginsWithOddWord reports whether the first row of f has an odd word and no typed value. Such a row is indistinguishable from a header, or from a row
-// of units below a header.
+// beginsWithOddWord reports whether the first row of f has an outlier value (see value.odd) and no typed value. Such a row is indistinguishable from a
+// header, or from a row of units below a header.
 func (f *file) beginsWithOddWord() bool {
 	first := f.fields(f.rows[0])
 	return slices.ContainsFunc(first, func(v value) bool { return v.odd }) && !slices.ContainsFunc(first, func(v value) bool { return v.sort > text })
 }
 
-// otherHeader returns the table of one file whose header is taken for a row, or whose first row is taken for a header.
+// otherHeader returns the alternative interpretation of a single-file table. If the file has a header, it becomes a data row. Otherwise the first row is
+// treated as a header.
 func (t *Table) otherHeader() *Table {
 	f := t.files[0]
 	if f.header {
@@ -105,7 +108,7 @@ func (t *Table) otherHeader() *Table {
 	return &Table{t.headers, t.typed, []file{f}}
 }
 
-// places returns for each column of t its index in a, or -1.
+// places returns, for each column of t, the index of that column in the result a, or -1 if it is missing.
 func (t *Table) places(a *Answer) []int {
 	named := slices.ContainsFunc(t.files, func(f file) bool { return f.header })
 	plain := func(name string) string { return strings.ReplaceAll(strings.ToLower(name), " ", "_") }
@@ -140,7 +143,8 @@ func (t *Table) compare(a *Answer, tally *Tally) *Difference {
 	return nil
 }
 
-// compareColumn compares a column of t with column at of a.
+// compareColumn compares one column of t with the corresponding column of the result a. The argument at is the column's index in the result, or -1 if it
+// is missing.
 func (t *Table) compareColumn(a *Answer, column, at int, tally *Tally) *Difference {
 	rows, values, odd := a.Rows, 0, false
 	for i, f := range t.files {
@@ -174,7 +178,7 @@ func (t *Table) compareColumn(a *Answer, column, at int, tally *Tally) *Differen
 	return nil
 }
 
-// keeps reports whether got, a value of type typ, is v.
+// keeps reports whether got, which the reader returned with type typ, preserves the written value v.
 func (f *file) keeps(v value, typ string, got *string) bool {
 	written := f.written(v)
 	switch {
@@ -223,7 +227,8 @@ func sameTime(got string, want time.Time) bool {
 	})
 }
 
-// hasOtherReading reports whether got is what v means by another convention, which no value of its column in f rules out, and a warning says so.
+// hasOtherReading reports whether got is an acceptable alternative interpretation of v, such as a different date order or decimal mark. It is acceptable
+// if no value in that column of f rules it out and a warning mentions it.
 func (f *file) hasOtherReading(column int, v value, got string, a *Answer) bool {
 	written := f.written(v)
 	switch {

@@ -18,14 +18,15 @@ type Table struct {
 	files   []file
 }
 
-// file is a part of the rows of a table.
+// file is one file of a Table. It holds some of the table's rows.
 type file struct {
 	form
 	columns []int     // those of the table that it has, in its order
 	rows    [][]value // with all columns of the table
 }
 
-// Sizes of tables. A reader samples fewer files than manyFiles, and fewer bytes than the rows of a large file have.
+// Sizes of generated tables, chosen to exceed what a reader samples. A reader samples fewer than manyFiles files, and fewer than largeBytes bytes of a
+// file.
 const manyFiles, largeBytes = 9, 1200 << 10
 
 // New returns a random table. If large is true, it has one file that is too long to be sampled whole.
@@ -99,7 +100,7 @@ func withNulls(r *rand.Rand, next source) source {
 	}
 }
 
-// addRarity puts an odd value at a random place, or leaves a column with values only in a few rows there.
+// addRarity adds a rare case to t at a random position. It either inserts an outlier value or clears a column everywhere except at that position.
 func (t *Table) addRarity(r *rand.Rand) {
 	f := pick(r, t.files...)
 	column, at := pick(r, f.columns...), r.IntN(len(f.rows))
@@ -163,7 +164,7 @@ func (t *Table) isValid() bool {
 	})
 }
 
-// fields returns the values of a row that f has.
+// fields returns the values of row for the columns that f contains.
 func (f *file) fields(row []value) []value {
 	out := make([]value, len(f.columns))
 	for i, column := range f.columns {

@@ -35,7 +35,7 @@ type value struct {
 
 func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
 
-// oneIn reports true once in n times.
+// oneIn returns true with probability 1/n.
 func oneIn(r *rand.Rand, n int) bool { return r.IntN(n) == 0 }
 
 // digits returns n digits, of which the first is not 0.
@@ -145,7 +145,7 @@ func booleans(r *rand.Rand) source {
 	return func() value { return value{sort: boolean, text: pick(r, both...)} }
 }
 
-// dayLayout returns a way to write a day, in the notation of package time.
+// dayLayout returns a random date layout in the notation of package time.
 func dayLayout(r *rand.Rand) string {
 	if oneIn(r, 3) {
 		return time.DateOnly
@@ -245,7 +245,7 @@ func texts(r *rand.Rand) source {
 	}
 }
 
-// oddValue returns a value that may not fit the type that the rest of a column has. usual is one of the other values.
+// oddValue returns an outlier: a value that may not fit the type of the rest of its column. The argument usual is a typical value of that column.
 func oddValue(r *rand.Rand, usual value, json bool) value {
 	v := value{sort: text, text: pick(r, "pending", "007", "12 kg", "<5", "2023-02-30", "1.2.3", "yes", "1_000", `say "no"`, "two\nlines", "a,b;c|d", "naïve")}
 	switch {

@@ -80,7 +80,7 @@ func plainerForms() []func(*form) {
 	}
 }
 
-// fit returns v without the parts that f cannot represent.
+// fit adapts v so that the format f can represent it.
 func (f *form) fit(v value) value {
 	if f.encoding == "Windows-1252" {
 		v.text = strings.Map(func(c rune) rune {

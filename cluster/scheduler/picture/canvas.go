@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/chart"
 )
 
-// density is how many pixels of the image make a pixel of the page, in each direction. All positions are in pixels of the page.
+// density is the number of image pixels per page (CSS) pixel in each direction. All coordinates are in page pixels.
 const density = 2
 
 type point struct{ x, y float64 }
@@ -27,7 +27,7 @@ type box struct{ left, top, right, bottom float64 }
 func (b box) width() float64  { return b.right - b.left }
 func (b box) height() float64 { return b.bottom - b.top }
 
-// canvas draws text, boxes and lines. Without an image it only measures.
+// canvas draws text, boxes and lines. While its image is nil, it only measures and draws nothing.
 type canvas struct {
 	image        *image.RGBA
 	small, large font.Face
@@ -95,8 +95,8 @@ func (c *canvas) fill(b box, colour string) {
 	draw.Draw(c.image, r, image.NewUniform(rgb(colour)), image.Point{}, draw.Src)
 }
 
-// stroke draws lines through points within an area, and dots of a radius on them. A line of one point is always a visible dot. All are rasterized in one
-// pass, because the cost of a pass is proportional to the area.
+// stroke draws polylines within an area, with a dot of the given radius at each point. A line with only one point is always drawn as a visible dot. All
+// lines are rasterized in one pass, because the cost of a pass is proportional to the area.
 func (c *canvas) stroke(area box, lines [][]point, radius float64, colour string) {
 	if c.image == nil {
 		return

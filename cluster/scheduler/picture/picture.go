@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/chart"
 )
 
-// Width is the width at which a page should show the image. It has twice as many pixels, so that it is sharp on screens of high density.
+// Width is the width in pixels at which a page should display the image. The image itself is twice as wide, so that it is sharp on high-density screens.
 const Width = 720
 
 const (
@@ -55,7 +55,7 @@ func (p *picture) draw() float64 {
 	return p.note(y) + margin
 }
 
-// heading writes the title of a panel and its legend, where they say more than the title of the chart.
+// heading draws the title and legend of a panel, unless they add nothing to the title of the chart.
 func (p *picture) heading(panel *chart.Panel, left, right, y float64) float64 {
 	x := left
 	title, legend := p.chart.Heading(panel)
@@ -167,7 +167,8 @@ func (p *picture) lines(pl plot) {
 	}
 }
 
-// reduced returns a line with fewer points. Of the points within the line's own width, it keeps the first, the highest, the lowest and the last.
+// reduced downsamples a line for drawing. From each run of points that lie within one stroke width horizontally, it keeps the first, the highest, the
+// lowest and the last.
 func reduced(line []point) (kept []point) {
 	for from, to := 0, 0; from < len(line); from = to {
 		low, high := from, from
@@ -185,7 +186,7 @@ func reduced(line []point) (kept []point) {
 	return kept
 }
 
-// columns draws vertical bars. Of those that fall on one pixel, the tallest is drawn.
+// columns draws vertical bars. If several bars fall on the same pixel, only the tallest is drawn.
 func (p *picture) columns(pl plot) {
 	width := max(1, min(80, 0.8*pl.axis.Place(pl.axis.Min+pl.axis.Step, pl.width())))
 	var pieces []chart.Piece

@@ -1,5 +1,5 @@
-// Package saved stores the rows of a result in a local Arrow file until all receivers have them. It is the storage handler of tables with the
-// property path.
+// Package saved stores the rows of a result in a local Arrow file until they have been delivered to all receivers. It is a storage handler, and the
+// table property "path" names the file.
 package saved
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// Handler implements connectors.Handler. Its fault point is "saved.rows".
+// Handler implements connectors.Handler. Its fault injection point is "saved.rows".
 type Handler struct{ Fault func(point string) error }
 
 // Schema implements connectors.Handler.
@@ -33,7 +33,7 @@ func (h Handler) Read(_ context.Context, props map[string]string) (array.RecordR
 	return open(props)
 }
 
-// Append writes the file in one step. The file must not exist.
+// Append writes the file atomically. The file must not exist.
 func (h Handler) Append(_ context.Context, props map[string]string, _ connectors.Run, rows array.RecordReader) (added connectors.Added, err error) {
 	path := filepath.FromSlash(props["path"])
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil { // private, because the rows come from tables that not everybody may read

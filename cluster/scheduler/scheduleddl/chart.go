@@ -15,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// FormatsOf returns the formats in the notifications of q: its own formats, or else the formats of the spreadsheet that gets the rows. target may be
-// nil.
+// FormatsOf returns the number formats for the notifications of q, by column name. The formats set on q override those of target, the spreadsheet that
+// receives the rows. The target may be nil.
 func FormatsOf(q *schedule.Query, target *catalog.Table) map[string]numformat.Format {
 	formats := map[string]numformat.Format{}
 	if target != nil {
@@ -26,8 +26,8 @@ func FormatsOf(q *schedule.Query, target *catalog.Table) map[string]numformat.Fo
 	return formats
 }
 
-// ChartOf returns the chart settings that the properties of q specify for rows with these fields. ok is false if chart.columns names none of the fields:
-// it then refers to another target of the statement.
+// ChartOf returns the chart settings that the properties of q specify for rows with these fields. The result ok is false if the property chart.columns
+// names none of the fields, which means that it refers to another target of the statement.
 func ChartOf(q *schedule.Query, fields []arrow.Field, formats map[string]numformat.Format) (columns []chart.Column, o chart.Options, ok bool) {
 	for _, f := range fields {
 		format, named := formats[strings.ToLower(f.Name)]

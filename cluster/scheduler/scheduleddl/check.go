@@ -20,8 +20,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// check returns an error if the schedule, a receiver or the statement of q are invalid, or if nothing receives its rows. Otherwise it returns the
-// properties that cannot take effect. It binds the statement with the variables of the next run.
+// check validates the scheduled query q, binding its statement with the variables of the next run. It returns an error if the schedule, a receiver or
+// the statement is invalid, or if the resulting rows have no destination. Otherwise it returns the properties of q that would have no effect.
 func (r Runner) check(ctx context.Context, q *schedule.Query, text ast.Definition, when diag.Span, now time.Time) ([]schedule.Ineffective, error) {
 	if err := q.Check(now); err != nil {
 		return nil, diag.Place(err, when)
@@ -57,8 +57,8 @@ func (r Runner) check(ctx context.Context, q *schedule.Query, text ast.Definitio
 	return ineffective(q, b, plan, run, now), nil
 }
 
-// Effective returns the properties of q without those that CREATE would refuse because they cannot take effect. An earlier release may have accepted
-// such properties. If the statement of q cannot be bound now, nothing is known about them, and all are returned.
+// Effective returns the properties of q, omitting those that CREATE would reject because they have no effect. An earlier release may have accepted such
+// properties. If the statement of q cannot be bound now, their effect is unknown and all properties are returned.
 func (r Runner) Effective(ctx context.Context, q *schedule.Query) map[string]string {
 	r.CheckReceiver = nil // the receivers do not depend on this process
 	props := maps.Clone(q.Props)
@@ -70,8 +70,8 @@ func (r Runner) Effective(ctx context.Context, q *schedule.Query) map[string]str
 	return props
 }
 
-// checkAltered checks q, the result of applying st to old. It rejects ineffective properties that st sets or makes ineffective. It only warns about
-// properties that were already ineffective, so that a query that an earlier release accepted can still be altered.
+// checkAltered validates q, which is the result of applying the ALTER statement st to the query old. It rejects ineffective properties that st sets or
+// makes ineffective. It only warns about properties that were already ineffective, so that a query accepted by an earlier release can still be altered.
 func (r Runner) checkAltered(ctx context.Context, old, q *schedule.Query, st *ast.AlterSchedule, now time.Time) error {
 	found, err := r.check(ctx, q, st.Definition, st.Span(), now)
 	if err != nil || len(found) == 0 {
@@ -91,8 +91,8 @@ func (r Runner) checkAltered(ctx context.Context, old, q *schedule.Query, st *as
 	return nil
 }
 
-// checkDefinition binds the statement of q in a session like that of a run. written means that the statement was written in the client's session. The
-// findings are stored in b.
+// checkDefinition binds the statement of q in a session like the one that a run would use, and stores the results in b. If written is true, the
+// statement was written in the client's session and must not refer to that session's temporary tables.
 func (r Runner) checkDefinition(ctx context.Context, session *sessions.Session, env *bind.Env, q *schedule.Query, run schedule.Run, written bool, b *bound) error {
 	sql, err := parse.Expand(q.Statement, run)
 	if err == nil {

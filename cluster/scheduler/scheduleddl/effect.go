@@ -66,7 +66,7 @@ func ineffective(q *schedule.Query, b *bound, when *schedule.Schedule, run sched
 	return e.found
 }
 
-// refuse records each of the given properties that the query sets. If hint is empty, the hint is to remove the property.
+// refuse records as ineffective each of the given properties that the query sets. An empty hint defaults to advice to remove the property.
 func (e *effects) refuse(why, hint string, properties ...settings.Declared) {
 	for _, d := range settings.ListOf(properties...) {
 		if !e.q.Sets(d) {
@@ -80,7 +80,7 @@ func (e *effects) refuse(why, hint string, properties ...settings.Declared) {
 	}
 }
 
-// checkStatement finds the properties that need rows which the statement does not have.
+// checkStatement records the properties that are ineffective because they need rows and the statement produces none.
 func (e *effects) checkStatement() {
 	const needsRows = "schedule a SELECT, or an INSERT into a spreadsheet; another scheduled query can select from a table after this one"
 	shown := []settings.Declared{property.Attach, property.MailChart, property.ChartColumns, property.Formats, property.OnlyIfChanged}
@@ -106,7 +106,7 @@ func (e *effects) checkStatement() {
 	e.refuse("the statement has no rows for a notification", needsRows, shown...)
 }
 
-// checkInputs finds the properties that are about files which the statement does not read.
+// checkInputs records the properties that are ineffective because they apply to input files that the statement does not read.
 func (e *effects) checkInputs() {
 	create, creates := e.st.(*ast.CreateTable)
 	switch e.st.(type) {
@@ -133,7 +133,8 @@ func (e *effects) checkInputs() {
 	}
 }
 
-// checkColumns finds the properties that name columns which the rows do not have, and files and charts that cannot be made.
+// checkColumns records the properties that are ineffective because they name a column that the result lacks, or request an attachment or chart that
+// cannot be created.
 func (e *effects) checkColumns() {
 	all := slices.Concat(e.results...)
 	var names []string

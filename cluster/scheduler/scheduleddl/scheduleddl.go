@@ -32,7 +32,7 @@ type Store interface {
 	ChangeSchedules(ctx context.Context, f func(schedule.State) error) error
 }
 
-// Host gives a Runner access to the statement that it runs.
+// Host gives a Runner access to the catalog, sessions and warnings of the statement that it is running.
 type Host interface {
 	// Snapshot returns the catalog as the statement sees it.
 	Snapshot(ctx context.Context) (*catalog.Snapshot, error)
@@ -167,7 +167,7 @@ func (r Runner) newQuery(ctx context.Context, st *ast.CreateSchedule) (*schedule
 	return q, err
 }
 
-// setStatement sets the statement of q, with the database and the settings that give it its meaning in this session.
+// setStatement stores the statement text in q, together with the session's current database and settings, on which the statement's meaning depends.
 func (r Runner) setStatement(q *schedule.Query, text ast.Definition) {
 	q.Statement, q.Database, q.Settings = text.Text, r.Session.Database(), r.Session.State().Settings
 }
@@ -240,8 +240,8 @@ func (r Runner) alter(state schedule.State, q *schedule.Query, st *ast.AlterSche
 	return state.PutQuery(q)
 }
 
-// StateOf returns the session in which q runs: with its database, time zone, dialect and settings, whatever the defaults of this process are.
-// overrides take precedence over the settings of q.
+// StateOf returns the session state in which q runs. It has the database, time zone, dialect and settings of q, regardless of the defaults of this
+// process. The given overrides take precedence over the settings of q.
 func StateOf(q *schedule.Query, overrides map[string]string) sessions.State {
 	all := map[string]string{settings.Dialect.Key: settings.Dialect.Default}
 	maps.Copy(all, q.Settings)

@@ -14,8 +14,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Add adds a user to the file at path, or changes the password of an existing user. It creates the file if necessary. first reports whether the user
-// is the first one, the administrator.
+// Add adds a user to the file at path, or changes the password of an existing user. It creates the file if necessary. The result reports whether the
+// user is the first in the file and therefore the administrator.
 func Add(path, name, password string) (first bool, err error) {
 	name = strings.ToLower(name)
 	if !isName(name) {

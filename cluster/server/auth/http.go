@@ -13,9 +13,9 @@ import (
 // publicPaths are the paths that need no authentication. Load balancers request them, and they reveal nothing.
 var publicPaths = []string{"/healthz", "/readyz"}
 
-// Handler passes authenticated requests to next. It accepts Basic authentication, for which browsers show a dialog, a bearer token, or a client
-// certificate. next receives the user name as the request's Basic authentication user. Headers with which clients of Trino name another user are
-// removed. If u is nil, there is no authentication.
+// Handler passes authenticated requests to next. It accepts Basic authentication (for which browsers show a dialog), a bearer token or a client
+// certificate. The handler next receives the user name as the request's Basic authentication user. The headers that Trino clients use to name a
+// different user are removed. If u is nil, there is no authentication.
 func Handler(u *Users, next http.Handler) http.Handler {
 	if u == nil {
 		return next

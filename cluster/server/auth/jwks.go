@@ -42,7 +42,7 @@ func (i IssuerConfig) Check() error {
 	return i.secure("--jwt-keys", i.Keys)
 }
 
-// secure refuses an address from which keys would come unencrypted, unless it is on this machine.
+// secure returns an error if keys would be fetched from address without encryption, unless address is on this machine.
 func (i IssuerConfig) secure(what, address string) error {
 	at, err := url.Parse(address)
 	switch {
@@ -60,7 +60,7 @@ func isURL(text string) bool {
 	return strings.HasPrefix(text, "http://") || strings.HasPrefix(text, "https://")
 }
 
-// keys returns the keys with an ID, or all of them for "". An unknown ID causes a refresh, because the key may be new.
+// keys returns the keys with the given key ID, or all keys if id is "". An unknown ID causes a refresh, because the key may be new.
 func (i *Issuer) keys(id string) []jose.JSONWebKey {
 	found, read := i.named(id)
 	if len(found) > 0 && time.Since(read) < keysCacheTTL && (i.Keys == "" || isURL(i.Keys)) {
@@ -73,7 +73,7 @@ func (i *Issuer) keys(id string) []jose.JSONWebKey {
 	return found
 }
 
-// named returns the cached keys with an ID, and when they were read.
+// named returns the cached keys with the given key ID, and the time when they were read.
 func (i *Issuer) named(id string) (out []jose.JSONWebKey, read time.Time) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -85,8 +85,8 @@ func (i *Issuer) named(id string) (out []jose.JSONWebKey, read time.Time) {
 	return out, i.read
 }
 
-// refresh reloads the keys if they may have changed or, if missed is set, because a requested key was not among them. If the keys cannot be read, the
-// old keys remain in effect. The caller holds i.refreshing.
+// refresh reloads the keys if they may have changed. The argument missed indicates that a requested key was not found, which also triggers a reload. If
+// the keys cannot be read, the old keys remain in effect. The caller holds i.refreshing.
 func (i *Issuer) refresh(missed bool) {
 	now := time.Now()
 	var set []jose.JSONWebKey
@@ -130,7 +130,7 @@ func (i IssuerConfig) fromFile() ([]jose.JSONWebKey, error) {
 	return set, nil
 }
 
-// fetch downloads the keys. If their address is not configured, it takes it from the issuer's discovery document.
+// fetch downloads the keys. If their URL is not configured, fetch takes it from the issuer's discovery document.
 func (i *Issuer) fetch() ([]jose.JSONWebKey, error) {
 	at := i.Keys
 	if at == "" {

@@ -112,7 +112,8 @@ func claim(all map[string]any, name string) any {
 	return nil
 }
 
-// groupsIn returns the groups of a claim, a name or a list of names. Keycloak writes groups as paths: /sales/north is the group sales/north.
+// groupsIn returns the group names in a claim, which holds either one name or a list of names. Keycloak writes groups as paths, so /sales/north becomes
+// the group sales/north.
 func groupsIn(claim any) []string {
 	list, ok := claim.([]any)
 	if !ok {

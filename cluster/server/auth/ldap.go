@@ -221,7 +221,7 @@ func (d *LDAP) connect() (*ldap.Conn, error) {
 	return nil, errors.Join(errs...)
 }
 
-// dial connects to a server. An ldap:// server must support StartTLS, unless sending it unencrypted passwords is allowed.
+// dial connects to an LDAP server. An ldap:// server must support StartTLS, unless unencrypted passwords are allowed for that server.
 func (d *LDAP) dial(server string, conf *tls.Config) (*ldap.Conn, error) {
 	at, err := url.Parse(server)
 	if err != nil {

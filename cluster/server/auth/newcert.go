@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// NewCertificate writes a self-signed server certificate and its private key to two new files. names are the server's host names or addresses.
-// Clients trust it by the certificate file.
+// NewCertificate writes a self-signed server certificate and its private key to two new files. The given names are the server's host names or addresses.
+// To trust the server, clients use the certificate file as their CA.
 func NewCertificate(certFile, keyFile string, names []string, life time.Duration) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// certificate is a pair of files that is read again when either file has changed.
+// certificate is a TLS certificate loaded from a certificate file and a key file. It is reloaded when either file changes.
 type certificate struct {
 	cert, key string
 
@@ -19,9 +19,9 @@ type certificate struct {
 	read   *tls.Certificate
 }
 
-// ServerTLS returns the configuration of a server with the certificate and key of two PEM files. If the files change, later connections get the new
-// ones, unless certificate and key do not match. Clients can authenticate with a certificate that an authority in the file clientCA has signed; "" means
-// none.
+// ServerTLS returns a server's TLS configuration, with the certificate and key from two PEM files. If the files change, later connections use the new
+// contents, provided that certificate and key match. If clientCA is not "", clients can authenticate with a certificate signed by an authority in that
+// file.
 func ServerTLS(cert, key, clientCA string) (*tls.Config, error) {
 	c := &certificate{cert: cert, key: key}
 	if err := c.load(); err != nil {
@@ -82,7 +82,7 @@ func (a *clientAuthorities) current() *x509.CertPool {
 	return a.read
 }
 
-// authorities reads the certificates of a PEM file that a flag names.
+// authorities reads CA certificates from a PEM file. The flag name is used in error messages.
 func authorities(flag, file string) (*x509.CertPool, error) {
 	pem, err := os.ReadFile(file)
 	if err != nil {
@@ -115,8 +115,8 @@ func (c *certificate) load() error {
 	return nil
 }
 
-// ClientTLS returns the configuration of a client that trusts the certificates of a PEM file, or the system's if ca is "", and presents the
-// certificate of two other files, if there are any.
+// ClientTLS returns a client's TLS configuration. The client trusts the certificates in the PEM file ca, or the system's certificates if ca is "". If
+// the files cert and key are given, it presents them as its client certificate.
 func ClientTLS(ca, cert, key string) (*tls.Config, error) {
 	out := &tls.Config{MinVersion: tls.VersionTLS12}
 	var err error

@@ -19,15 +19,16 @@ const (
 	ldapSessionLife = 24 * time.Hour
 )
 
-// Sign returns a signature that proves that the server gave text to a user. It becomes invalid when the user's password in the file changes.
+// Sign returns a signature that proves that the server issued text to the named user. The signature becomes invalid when the user's password in the
+// users file changes.
 func (u *Users) Sign(name, text string) string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return sign(u.signingKey(name), name, text)
 }
 
-// signingKey returns the secret that signs for a user, or "" if there is none. LDAP users share the secret of the first user, which all coordinators
-// with this file know. The caller holds u.mu.
+// signingKey returns the secret used for a user's signatures, or "" if there is none. LDAP users share the secret of the first user in the users file,
+// which is known to all coordinators that use this file. The caller holds u.mu.
 func (u *Users) signingKey(name string) string {
 	if hash := u.hashes[name]; hash != "" || u.LDAP == nil {
 		return hash
@@ -41,7 +42,8 @@ func sign(hash, name, text string) string {
 	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
 }
 
-// Signed reports whether the argument proof is the signature of text, and a session that began at the given time has not expired.
+// Signed reports whether the argument proof is a valid signature of text for the named user. It returns false if the session, which began at the given
+// time, has expired.
 func (u *Users) Signed(name, text, proof string, at time.Time) bool {
 	life := sessionLife
 	u.mu.Lock()

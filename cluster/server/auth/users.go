@@ -28,7 +28,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Users are the users of a file, which is read again when it has changed. A line is NAME:HASH. The first user is an administrator.
+// Users authenticates clients against a users file, which is reloaded when it changes. Each line of the file has the form NAME:HASH. The first user is
+// an administrator.
 type Users struct {
 	path string
 	// failureDelay is how long every failed authentication takes. It slows down guessing, and the time does not reveal the reason.
@@ -94,7 +95,7 @@ func (u *Users) read() error {
 	return nil
 }
 
-// removedMark begins the comment with the name of a removed user and the time of the removal.
+// removedMark is the prefix of a comment line in the users file that records the name of a removed user and the time of the removal.
 const removedMark = "# removed "
 
 func parse(path string) (names []string, hashes map[string]string, removed map[string]time.Time, err error) {
@@ -139,7 +140,7 @@ func isName(name string) bool {
 	return name != "" && utf8.RuneCountInString(name) <= 128
 }
 
-// Admins returns the users whom the file makes administrators, which is only its first user.
+// Admins returns the administrators that the users file defines. That is only the first user in the file.
 func (u *Users) Admins() []string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -230,8 +231,8 @@ func (u *Users) Certificate(conn *tls.ConnectionState) (Login, bool) {
 	return u.accept(identity{name: name}, string(cert.Raw)), true
 }
 
-// accept returns the Login for a credential that is checked on each call. It reports the credential to OnAttempt once, when the user's groups have
-// been stored.
+// accept returns the Login for a valid credential that clients present with every call, such as a token. It reports each credential to OnAttempt only
+// once, provided that the user's groups could be stored.
 func (u *Users) accept(who identity, credential string) Login {
 	sum := u.sum(who.name, credential)
 	u.mu.Lock()

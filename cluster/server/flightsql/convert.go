@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// clientSchema returns the schema that clients see. With raw, columns have their stored types.
+// clientSchema converts s to the schema that clients see. If raw is true, columns keep their storage types.
 func clientSchema(s *arrow.Schema, raw bool) *arrow.Schema {
 	if raw {
 		return stdarrow.RawSchema(s)
@@ -17,7 +17,7 @@ func clientSchema(s *arrow.Schema, raw bool) *arrow.Schema {
 	return metadata.Schema(s)
 }
 
-// clientRecord converts rec to schema, which clientSchema returned. The caller releases it.
+// clientRecord converts rec to the given schema, which must come from clientSchema. The caller releases the result.
 func clientRecord(rec arrow.Record, schema *arrow.Schema, raw bool) arrow.Record {
 	if raw {
 		return datatype.RelabelRecord(rec, schema)
@@ -41,8 +41,8 @@ func splitRecord(rec arrow.Record) []arrow.Record {
 	return append(splitRecord(first), splitRecord(second)...)
 }
 
-// paramType returns the Arrow type that clients see for a parameter. JDBC lets a caller bind only values of that type, so whole numbers have the widest
-// integer type. It also stores milliseconds in a timestamp of any unit, so timestamps have that unit.
+// paramType returns the Arrow type that clients see for a parameter. Integers get the widest integer type, because JDBC lets a caller bind only values
+// of the declared type. Timestamps get the unit milliseconds, because JDBC writes milliseconds regardless of the declared unit.
 func paramType(t arrow.DataType) arrow.DataType {
 	switch {
 	case t == nil:

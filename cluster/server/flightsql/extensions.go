@@ -20,14 +20,15 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// extensions adds requests to Arrow's Flight SQL server that it does not support: the token handshake, session actions, bulk writes, and a check of the
-// Arrow data that clients send.
+// extensions wraps Arrow's Flight SQL server and adds what that server lacks: the token handshake, session actions, bulk ingestion, and validation of
+// the Arrow data that clients send.
 type extensions struct {
 	flight.FlightServer
 	server *server
 }
 
-// Handshake returns a bearer token to authenticated users. Without authentication any name gets one. A user with a token keeps it.
+// Handshake returns a bearer token to an authenticated user. If authentication is off, any user name gets a token. A user who authenticated with a token
+// keeps that token.
 func (f *extensions) Handshake(stream flight.FlightService_HandshakeServer) error {
 	c := stream.Context().Value(callKey{}).(*call)
 	c.headersSent = true
@@ -101,7 +102,8 @@ func sendProto(stream flight.FlightService_DoActionServer, m proto.Message) erro
 	return stream.Send(&flight.Result{Body: b})
 }
 
-// PollFlightInfo responds immediately: statements with an effect have ended by then, and queries begin when their rows are fetched.
+// PollFlightInfo always reports completion at once. Statements with side effects have already finished by then, and queries do not start until their
+// rows are fetched.
 func (f *extensions) PollFlightInfo(ctx context.Context, desc *flight.FlightDescriptor) (*flight.PollInfo, error) {
 	info, err := f.GetFlightInfo(ctx, desc)
 	if err != nil {
@@ -111,7 +113,7 @@ func (f *extensions) PollFlightInfo(ctx context.Context, desc *flight.FlightDesc
 	return &flight.PollInfo{Info: info, Progress: &done}, nil
 }
 
-// DoPut accepts only Arrow messages whose lengths fit the received bytes. It runs bulk writes itself.
+// DoPut validates the lengths in each Arrow message against the bytes received. It handles bulk ingestion itself and passes on other requests.
 func (f *extensions) DoPut(stream flight.FlightService_DoPutServer) error {
 	in := &checkedPut{FlightService_DoPutServer: stream}
 	head, err := in.Recv()
@@ -141,7 +143,7 @@ type checkedPut struct {
 	head  *flight.FlightData // the first message, which has been read already; nil once Recv has returned it
 }
 
-// Recv checks each message before Arrow's reader, which trusts lengths, sees it.
+// Recv returns the next message after validating it. Arrow's reader trusts the lengths in a message, so it must not see an unchecked one.
 func (c *checkedPut) Recv() (*flight.FlightData, error) {
 	if data := c.head; data != nil {
 		c.head = nil

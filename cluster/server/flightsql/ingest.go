@@ -36,7 +36,7 @@ type (
 	}
 )
 
-// ingest writes the rows of a client into a table that it names: all of them, or none.
+// ingest atomically writes the rows that a client uploads into the table that cmd names.
 func (s *server) ingest(cmd *flightpb.CommandStatementIngest, in *checkedPut) error {
 	ctx := in.Context()
 	n, err := s.ingestRows(ctx, cmd, in)
@@ -104,7 +104,7 @@ func (s *server) ingestRows(ctx context.Context, cmd *flightpb.CommandStatementI
 	return w.write(ctx, cmd, exists, strings.Join(w.columns, ", ")+" from "+stage.table, nil)
 }
 
-// target determines the table that gets the rows and whether it exists.
+// target sets w.table to the destination table of cmd, and reports whether that table exists.
 func (w *ingestion) target(ctx context.Context, cmd *flightpb.CommandStatementIngest) (exists bool, err error) {
 	if !inCatalog(cmd.Catalog) {
 		return false, diag.Errorf(diag.Unknown, "no catalog %q", cmd.GetCatalog()).WithHint("the only one is %s", catalogName)
@@ -124,7 +124,8 @@ func (w *ingestion) target(ctx context.Context, cmd *flightpb.CommandStatementIn
 	return snap.Table(database, strings.ToLower(cmd.Table)) != nil, nil
 }
 
-// write inserts rows into the table in the mode that the client wants. rows is the text after SELECT, and may have parameters.
+// write creates, appends to or replaces the destination table, as the options in cmd specify. The argument rows is the SQL text that follows SELECT, and
+// may contain parameter placeholders.
 func (w *ingestion) write(ctx context.Context, cmd *flightpb.CommandStatementIngest, exists bool, rows string, params arrow.Record) (int64, error) {
 	want := cmd.GetTableDefinitionOptions()
 	switch {
@@ -170,7 +171,7 @@ func (w *ingestion) insert(ctx context.Context, rows string, params arrow.Record
 	return w.run(ctx, "insert into "+w.table+" ("+strings.Join(w.columns, ", ")+") select "+rows, params)
 }
 
-// run runs sql, with all rows of params in one execution.
+// run executes sql once, passing all rows of params as one batch. It returns the number of rows changed.
 func (w *ingestion) run(ctx context.Context, sql string, params arrow.Record) (int64, error) {
 	out, err := &outcome{}, error(nil)
 	if params == nil {
@@ -185,7 +186,8 @@ func (w *ingestion) run(ctx context.Context, sql string, params arrow.Record) (i
 	return out.changed, nil
 }
 
-// readBatches reads batches until there are enough rows for one statement. It returns nil if there are none. more reports whether others may follow.
+// readBatches reads batches until there are enough rows for one statement, and concatenates them. It returns nil if no rows are left. The result more
+// reports whether further batches may follow.
 func readBatches(r flight.MessageReader) (rows arrow.Record, more bool, err error) {
 	var all []arrow.Record
 	for size := int64(0); size < ingestBytes; {
@@ -205,7 +207,7 @@ func readBatches(r flight.MessageReader) (rows arrow.Record, more bool, err erro
 	return vec.ConcatRecords(memory.DefaultAllocator, all), true, nil
 }
 
-// noRows returns an empty batch of a schema that a client has sent, in the types of exec/datatype.
+// noRows returns an empty batch for a schema that a client has sent, converted to the types of exec/datatype.
 func noRows(schema *arrow.Schema) (arrow.Record, error) {
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema)
 	defer b.Release()

@@ -120,14 +120,14 @@ func (s *server) DoGetTables(ctx context.Context, cmd flightsql.GetTables) (*arr
 	return sendRows(b)
 }
 
-// byADBC reports whether the caller is ADBC's driver. SQLAlchemy uses it to list tables without their columns, and expects the type "table"; JDBC's
-// tools expect "TABLE".
+// byADBC reports whether the caller is the ADBC driver. SQLAlchemy uses that driver to list tables without their columns and expects the table type
+// "table", whereas JDBC tools expect "TABLE".
 func byADBC(ctx context.Context) bool {
 	md, _ := grpcmd.FromIncomingContext(ctx) // nil has no values
 	return slices.ContainsFunc(md.Get("user-agent"), func(agent string) bool { return strings.Contains(agent, "ADBC") })
 }
 
-// remarksKey is the field metadata for a column's comment.
+// remarksKey is the key of the field metadata that holds a column's comment.
 const remarksKey = "ARROW:FLIGHT:SQL:REMARKS"
 
 // tableSchema returns a table's columns with the metadata that JDBC and ODBC read.
