@@ -51,7 +51,7 @@ func readRules(file string) (*privileges.Rules, error) {
 	return rules, err
 }
 
-// read reads the rules if the file has changed. The caller holds p.mu, or is the only one that uses p.
+// read reloads the rules if the file has changed. The caller holds p.mu, or has exclusive access to p.
 func (p *policy) read() error {
 	stamp, changed, err := p.stamp.Next(p.rules)
 	if err != nil {
@@ -69,7 +69,7 @@ func (p *policy) read() error {
 	return nil
 }
 
-// current returns the policy as the files are now. Invalid rules leave the previous rules in effect.
+// current returns the policy according to the current contents of the files. If the rules file is invalid, the previous rules stay in effect.
 func (p *policy) current() *privileges.Policy {
 	p.mu.Lock()
 	defer p.mu.Unlock()

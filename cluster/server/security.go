@@ -99,8 +99,8 @@ func (s Security) check(join []string, bad func(flag string, err error)) {
 	}
 }
 
-// guards returns the rules for the hosts that webhooks and locations may use; nil allows any host. Webhooks are restricted if the node has users or
-// exposed ports. Locations are restricted only if it has users, because otherwise anybody may name any location.
+// guards returns the egress guards that restrict which hosts webhooks and table locations may use. A nil guard allows any host. Webhooks are restricted
+// if the node has authentication or exposed ports. Locations are restricted only with authentication, because without it anybody may name any location.
 func (s Security) guards(exposed []string) (receivers, locations *egress.Guard, err error) {
 	if s.UsersFile == "" && len(exposed) == 0 {
 		return nil, nil, nil
@@ -143,8 +143,8 @@ func (s Security) openUsers(log *slog.Logger) (*auth.Users, error) {
 	return users, nil
 }
 
-// key returns the secret that this node shares with others, or nil if there is none. A node with users but without such a file gets a random
-// secret. Otherwise anybody could read all data through its ports for other nodes.
+// key returns the cluster key that this node shares with other nodes, or nil if there is none. A node with authentication but no key file gets a random
+// key. Otherwise anybody could read all data through its inter-node ports.
 func (s Security) key() (*secret.Key, error) {
 	switch {
 	case s.ClusterKeyFile != "":
@@ -167,7 +167,8 @@ func (s Security) tls() (*tls.Config, error) {
 	return auth.ServerTLS(s.TLSCert, key, s.TLSClientCA)
 }
 
-// Exposure describes what anybody on the network could do with the node, and the flags that prevent it. It returns "" if there is nothing.
+// Exposure returns a warning that describes what anybody on the network could do with the node, and which flags would prevent it. It returns "" if the
+// node is not exposed.
 func (c Config) Exposure() string {
 	s, exposed := c.Security, c.exposedPorts()
 	var what, flags []string

@@ -65,7 +65,8 @@ func (n *Node) openEngine() (err error) {
 	return nil
 }
 
-// earlierCoordinator returns the function for Store.Earlier. It logs once for each node that holds changes back.
+// earlierCoordinator returns the function for Store.Earlier, which names a running coordinator of an earlier version. The function logs a warning once
+// for each such node, because it delays catalog changes.
 func (n *Node) earlierCoordinator() func() string {
 	var logged sync.Map
 	return func() string {
@@ -118,7 +119,8 @@ func (n *Node) startServices() (err error) {
 // scheduledAtOnce is the number of scheduled queries that a coordinator runs concurrently.
 const scheduledAtOnce = 4
 
-// startScheduler runs the scheduled queries of e until stop is called. stop cancels the running ones, which another coordinator can take over.
+// startScheduler runs the scheduled queries of e until stop is called. Calling stop cancels the running queries, which another coordinator can then take
+// over.
 func startScheduler(e *instance.Engine, log *slog.Logger) (stop func()) {
 	e.Reports.Log = log
 	ctx, cancel := context.WithCancel(context.Background())

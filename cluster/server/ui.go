@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// DefaultUI is the default address of a UI. It should not change, because browsers store a user's queries by address.
+// DefaultUI is the default address of a UI. It should not change, because browsers store a user's queries per address.
 const DefaultUI = "127.0.0.1:8090"
 
 // uiHistoryDays is how long a UI keeps statements in sys.queries.
@@ -76,7 +76,7 @@ func (u *UI) start(cfg UIConfig) (err error) {
 	return nil
 }
 
-// listenUI listens at address at. With anyPort it uses a free port if that one is taken.
+// listenUI listens on the given address. If its port is taken and anyPort is true, it uses a free port instead.
 func listenUI(at string, anyPort bool) (net.Listener, error) {
 	addr, err := listenAt("http", at, DefaultUI)
 	if err != nil {

@@ -22,7 +22,7 @@ type timedWriter struct {
 	timeout time.Duration
 }
 
-// limit sets the deadline. That fails only for a closed connection, which the write reports.
+// limit sets the write deadline. That fails only if the connection is closed, in which case the following write reports the error.
 func (w *timedWriter) limit() { w.control.SetWriteDeadline(time.Now().Add(w.timeout)) }
 
 func (w *timedWriter) Write(b []byte) (int, error) {

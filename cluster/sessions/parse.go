@@ -31,8 +31,8 @@ func (s *Session) Parse(sql string) (string, ast.Statement, error) {
 	return text, list[0], nil
 }
 
-// StoredParser returns a function that parses the text of a view or macro in the dialect that it was written in. database is the default if the text
-// names no database.
+// StoredParser returns a function that parses the text of a view or macro in the dialect that it was written in. The given database is the default if
+// the stored text specifies none.
 func (s *Session) StoredParser(database string) func(dialect.Dialect, string) (ast.Statement, error) {
 	return func(d dialect.Dialect, sql string) (ast.Statement, error) {
 		d.Catalog, d.Database = s.cfg.Catalog, cmp.Or(d.Database, database)
@@ -91,7 +91,7 @@ func (s *Session) mayReadProcess(space string) error {
 	return err
 }
 
-// systemProperties returns those system properties of Java that scripts use.
+// systemProperties returns the Java system properties that scripts commonly use.
 func systemProperties() map[string]string {
 	home, _ := os.UserHomeDir() // "" where there is none, as in Java
 	dir, _ := os.Getwd()

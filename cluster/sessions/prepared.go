@@ -12,7 +12,7 @@ type prepared struct {
 	statement ast.Statement // nil: text is parsed when it is used
 }
 
-// SetPrepared does what PREPARE does, without a statement. text is parsed when it is used.
+// SetPrepared registers a prepared statement directly, as PREPARE would. The text is not parsed until it is used.
 func (s *Session) SetPrepared(name, text string) { s.setPrepared(name, prepared{text: text}) }
 
 func (s *Session) setPrepared(name string, p prepared) {
@@ -32,7 +32,8 @@ func (s *Session) PreparedTexts() map[string]string {
 	return texts
 }
 
-// Executed returns the statement that st runs, and its text. The text is "" if there is no such prepared statement.
+// Executed returns the text and the parsed form of the prepared statement that the EXECUTE statement st runs. The text is "" if there is no such
+// prepared statement.
 func (s *Session) Executed(st *ast.Execute) (string, ast.Statement, error) {
 	s.mu.Lock()
 	p, ok := s.prepared[st.Name.Name]

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// Secrets returns the secrets of sql, and those that the session has set.
+// Secrets returns the secrets that appear in sql, and the secrets in the session's settings and variables.
 func (s *Session) Secrets(sql string) redact.Known {
 	k := redact.KnownOf(sql)
 	s.mu.Lock()
@@ -16,8 +16,8 @@ func (s *Session) Secrets(sql string) redact.Known {
 	return k.WithSettings(s.settings).WithSettings(s.vars)
 }
 
-// RedactUnparsed returns the parts of an unparsable statement, and of its error, that are safe to record. A client that splits a script cuts a secret at
-// a semicolon, so in a session with a secret, a statement without spaces may be the remainder of that secret.
+// RedactUnparsed returns versions of an unparsable statement and its error that are safe to record. If the session holds a secret, a statement without
+// spaces is hidden entirely. It may be the rest of that secret, cut off at a semicolon by a client that splits scripts.
 func (s *Session) RedactUnparsed(sql string, err error) (string, error) {
 	shown := redact.Unparsed(sql)
 	if len(strings.Fields(sql)) == 1 && s.holdsSecret() {

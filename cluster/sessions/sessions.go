@@ -93,7 +93,8 @@ func (s *Session) Zone() *time.Location {
 	return s.zone
 }
 
-// ForStatement returns a copy of the values that a statement which begins now is planned and run with.
+// ForStatement returns a snapshot of the session values (time, time zone, user, database and settings) for planning and running a statement that starts
+// now.
 func (s *Session) ForStatement() *funcs.Session {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -103,15 +104,15 @@ func (s *Session) ForStatement() *funcs.Session {
 	}
 }
 
-// BeginRun makes the following statements part of run r, until the next BeginRun. To repeat a run, open another connection and execute the same
-// statements in the same order: an INSERT that has already added its rows to a spreadsheet does not add them again.
+// BeginRun makes the following statements part of the run r, until BeginRun is called again. To repeat a run, open another connection and execute the
+// same statements in the same order. An INSERT that has already added its rows to a spreadsheet then does not add them again.
 func (s *Session) BeginRun(r connectors.Run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.run, s.inserts = r, 0
 }
 
-// MarkRun returns a function that undoes the later calls of NextRun, for a statement that is retried.
+// MarkRun returns a function that undoes all calls of NextRun made after MarkRun. It is used when a statement is retried.
 func (s *Session) MarkRun() (rewind func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,7 +124,7 @@ func (s *Session) MarkRun() (rewind func()) {
 	}
 }
 
-// NextRun identifies the next INSERT into a table with a handler.
+// NextRun returns the run identifier for the next INSERT into a table with a storage handler, and advances the session's INSERT counter.
 func (s *Session) NextRun() *winnowpb.Run {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -146,7 +147,8 @@ func (s *Session) Warn(warnings ...string) {
 	s.warnNext(warnings...)
 }
 
-// warnNext saves warnings for the next statement, since they arose where the protocol has no place for them. s.mu is held.
+// warnNext saves warnings to be reported with the next statement. It is for warnings that arise where the protocol cannot report them. The caller holds
+// s.mu.
 func (s *Session) warnNext(warnings ...string) {
 	for _, text := range warnings {
 		if text != "" && !slices.Contains(s.pending, text) {

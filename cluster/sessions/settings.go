@@ -15,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// checkSetting returns an error for an unknown setting of winnow, and for an invalid value. The names of rules are checked here, because the
-// declarations cannot know the optimiser.
+// checkSetting returns an error for an unknown winnow setting or an invalid value. Optimiser rule names are validated here, because the package that
+// declares the settings cannot depend on the optimiser.
 func checkSetting(key, value string) *diag.Error {
 	if err := settings.Check(key, value); err != nil || !settings.RulesOff.Names(key) {
 		return err
@@ -38,7 +38,7 @@ func IsSetting(key string) bool {
 	return settings.Own(key) || settings.Find(key) != nil || noEffect(key) != ""
 }
 
-// noEffect returns the warning for a setting that has no effect, or "". Keys without a dot are variables of a script.
+// noEffect returns a warning if the setting key has no effect, and "" otherwise. Keys without a dot are treated as script variables.
 func noEffect(key string) string {
 	if settings.Find(key) == nil && strings.Contains(key, ".") && property.Tables.Find(key) != nil {
 		return strings.ToLower(key) + " has no effect: it is a table property; set it with alter table … set tblproperties"
@@ -46,7 +46,7 @@ func noEffect(key string) string {
 	return settings.Unheeded(key)
 }
 
-// assign gives a setting a value that has been checked. s.mu is held.
+// assign sets a setting to a value that has already been validated. The caller holds s.mu.
 func (s *Session) assign(key, value string) {
 	for _, k := range settings.Spellings(key) {
 		s.settings[k] = value
@@ -54,7 +54,7 @@ func (s *Session) assign(key, value string) {
 	s.changed(key)
 }
 
-// restore gives a setting the value that it has in old, or none. s.mu is held.
+// restore resets a setting to its value in the map old, or unsets it if old has no value for it. The caller holds s.mu.
 func (s *Session) restore(key string, old map[string]string) {
 	for _, k := range settings.Spellings(key) {
 		delete(s.settings, k)
@@ -65,7 +65,7 @@ func (s *Session) restore(key string, old map[string]string) {
 	s.changed(key)
 }
 
-// changed updates the state that follows from a setting. s.mu is held.
+// changed updates the session state that is derived from the setting key. The caller holds s.mu.
 func (s *Session) changed(key string) {
 	switch {
 	case settings.TimeZone.Names(key):
@@ -75,14 +75,14 @@ func (s *Session) changed(key string) {
 	}
 }
 
-// resetAll gives all settings the values of the options. s.mu is held.
+// resetAll resets all settings to the connection options (see Option). The caller holds s.mu.
 func (s *Session) resetAll() {
 	s.settings = maps.Clone(s.options)
 	s.changed(settings.TimeZone.Key)
 }
 
-// Option sets a setting to a value that RESET restores. If the value is invalid, every statement returns that error. If the setting has no effect, the
-// next statement gets a warning.
+// Option sets a connection option: it sets a setting and makes that value the one that RESET restores. If the value is invalid, every later statement
+// fails with that error. If the setting has no effect, the next statement gets a warning.
 func (s *Session) Option(key, value string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -97,7 +97,7 @@ func (s *Session) Option(key, value string) {
 	}
 }
 
-// Overlay sets values until undo is called. It sets none of them if any is invalid.
+// Overlay temporarily overrides settings with the given values, until undo is called. It changes nothing if any value is invalid.
 func (s *Session) Overlay(values map[string]string) (undo func(), err error) {
 	keys := slices.Sorted(maps.Keys(values))
 	for _, key := range keys {
@@ -123,7 +123,8 @@ func (s *Session) Overlay(values map[string]string) (undo func(), err error) {
 	}, nil
 }
 
-// SetProperty does what SET SESSION does, without a statement. If the property or its value is invalid, every statement returns that error.
+// SetProperty sets a session property directly, as SET SESSION would. If the property or its value is invalid, every later statement fails with that
+// error.
 func (s *Session) SetProperty(name, text string) {
 	p, err := settings.FindProperty(name)
 	value := ""

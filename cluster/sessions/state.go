@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 
-// State holds the settings of a client, with which it can continue on another connection or after a restart of the server. It does not include temporary
-// tables, macros and prepared statements.
+// State is the session state that lets a client continue on another connection or after a server restart. It does not include temporary tables, macros
+// or prepared statements.
 type State struct {
 	Database string            `json:"d,omitempty"` // "": the default database
 	Zone     string            `json:"z,omitempty"` // "": the server's
@@ -55,8 +55,8 @@ func (s State) Redacted() State {
 	return s
 }
 
-// Resume replaces the state of the session by st, which an older release may have stored. A setting that SET would refuse is left out, with a warning
-// for the next statement. A time zone that this machine does not know is dropped silently. Settings that a client sends now go through Option.
+// Resume replaces the state of the session with st, which an older release may have stored. A setting that SET would reject is omitted, with a warning
+// for the next statement. A time zone that this machine does not know is dropped silently. For new settings from a client, use Option instead.
 func (s *Session) Resume(st State) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

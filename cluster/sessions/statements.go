@@ -27,7 +27,7 @@ type Outcome struct {
 // SetColumn is the name of the column in which SET lists settings.
 const SetColumn = "set"
 
-// Run runs a statement for which Handles is true. checkDatabase returns an error if USE may not name that database.
+// Run runs a statement for which Handles is true. The function checkDatabase must return an error if USE may not switch to the given database.
 func (s *Session) Run(st ast.Statement, checkDatabase func(ast.Ident) error) (Outcome, error) {
 	switch st := st.(type) {
 	case *ast.Use:
@@ -131,7 +131,7 @@ func onlyReads(st ast.Statement) bool {
 	return Handles(st)
 }
 
-// ReturnsRows reports whether sql is a statement that returns rows, even if there are none. It only reads the text.
+// ReturnsRows reports whether sql is a statement that returns a result set, even an empty one. It only parses the statement.
 func (s *Session) ReturnsRows(sql string) bool {
 	_, st, err := s.Parse(sql)
 	return err == nil && s.returnsRows(st)

@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// kinds are the kinds of summaries.
+// kinds lists the kinds of column summaries (the statistics that are cached for each file range).
 var kinds = [...]bounds.Need{bounds.Range, bounds.Values, bounds.Words}
 
 // column is an output column of a scan, or a field of a struct column.
@@ -45,7 +45,7 @@ func outputColumns(n *winnowpb.Node) ([]*column, error) {
 	return out, nil
 }
 
-// ofFile reports whether all rows of a file have the same value, which the listing knows.
+// ofFile reports whether c has the same value in all rows of a file, so that the value is known from the file listing.
 func (c *column) ofFile() bool {
 	switch c.source.Source {
 	case winnowpb.ScanColumn_DATA, winnowpb.ScanColumn_BLOCK_OFFSET, winnowpb.ScanColumn_LINE:
@@ -54,7 +54,7 @@ func (c *column) ofFile() bool {
 	return true
 }
 
-// possible returns the summaries that c can have. Whole records are too varied for any summary except the word summary.
+// possible returns the kinds of summaries that c can have. The column with the raw record text is too varied for any kind except the word summary.
 func (c *column) possible() bounds.Need {
 	switch c.source.Source {
 	case winnowpb.ScanColumn_DATA:
@@ -65,14 +65,15 @@ func (c *column) possible() bounds.Need {
 	return 0
 }
 
-// use notes that a filter needs summaries, and returns those that c can have. Words cost more than a scan, so a query does not build them.
+// use records that a filter needs the given kinds of summaries of c, and returns the kinds that c can have. Word summaries are used if they exist, but a
+// query does not build them, because that costs more than a scan.
 func (c *column) use(need bounds.Need) bounds.Need {
 	need &= c.possible()
 	c.used, c.wanted = c.used|need, c.wanted|need&^bounds.Words
 	return need
 }
 
-// identify computes the digests in the keys of c's summaries.
+// identify computes the digests that identify the summaries of c in cache keys.
 func (c *column) identify(spec *winnowpb.Scan) {
 	if c.used == 0 {
 		return
@@ -88,7 +89,7 @@ func (c *column) identify(spec *winnowpb.Scan) {
 	}
 }
 
-// is reports whether w asks for a summary of c.
+// is reports whether the summary request w refers to column c.
 func (c *column) is(w *winnowpb.WantedSummary) bool {
 	return int(w.GetColumn()) == c.output && slices.Equal(w.GetFields(), c.fields)
 }
@@ -104,7 +105,7 @@ func (s *Scan) field(parent, k int) int {
 	return len(s.columns) - 1
 }
 
-// fieldAsColumn returns a column of s.columns if e is a field of a struct column, and otherwise e.
+// fieldAsColumn rewrites e to a reference into s.columns if e accesses a field of a struct column. Otherwise it returns e unchanged.
 func (s *Scan) fieldAsColumn(e expr.Expr) expr.Expr {
 	call, ok := e.(*expr.Call)
 	if !ok || call.Name != "getfield" {
@@ -129,7 +130,7 @@ func (s *Scan) fieldAsColumn(e expr.Expr) expr.Expr {
 	return &expr.Column{ID: uint32(i), Index: i, T: call.T}
 }
 
-// wantAll asks for all summaries of all columns, and of all fields of structs.
+// wantAll requests every possible summary of every column and struct field.
 func (s *Scan) wantAll() {
 	for i := 0; i < len(s.columns); i++ {
 		c := s.columns[i]

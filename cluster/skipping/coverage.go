@@ -8,7 +8,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Coverage describes which rows of a split a filter is known to keep. If that is known, the constants of the filter do not matter for the split.
+// Coverage describes which rows of a split are known to pass a filter. If the coverage is known, the split's result does not depend on the constants in
+// the filter.
 type Coverage uint8
 
 // The kinds of coverage.
@@ -18,7 +19,7 @@ const (
 	AllValues          // it tests one column, and keeps exactly the rows in which that is not NULL; most logs have a few rows without a time
 )
 
-// Holds returns the coverage of each filter of the scan. After Store, it takes the summaries that the task returned into account.
+// Holds returns the coverage of each of the scan's filters for split. When called after Store, it also uses the summaries that the task returned.
 func (s *Scan) Holds(split *winnowpb.Split) ([]Coverage, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -40,7 +41,8 @@ func (s *Scan) Holds(split *winnowpb.Split) ([]Coverage, error) {
 	return holds, nil
 }
 
-// byNulls returns the coverage of cond, which was tested before, by considering the NULLs of its single column separately from the other values.
+// byNulls returns the coverage of a condition on a single column, by considering the column's NULLs separately from its other values. The condition must
+// already have been passed to z.test.
 func (z *zones) byNulls(cond expr.Expr) Coverage {
 	var columns []*column
 	expr.Walk(cond, func(e expr.Expr) bool {

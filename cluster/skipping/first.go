@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// firstRows is an ORDER BY with a LIMIT directly above a scan without filters. If the statistics show that enough rows come no later than some
-// value, a range whose rows all come after it is not needed.
+// firstRows describes an ORDER BY with a LIMIT directly above a scan without filters. If the statistics show that enough rows sort at or before some
+// value, a file range whose rows all sort after that value can be skipped.
 type firstRows struct {
 	column                 *column // the first key
 	count                  int64
@@ -21,7 +21,7 @@ type firstRows struct {
 	last                   bound // no row after it is among the first; unknown until Foresee finds one
 }
 
-// bound is a value in an array; the zero value is unknown.
+// bound refers to one value in an Arrow array. The zero value means that the bound is unknown.
 type bound struct {
 	values arrow.Array
 	at     int
@@ -29,7 +29,7 @@ type bound struct {
 
 func (b bound) known() bool { return b.values != nil && !vec.IsNull(b.values, b.at) }
 
-// findFirstRows sets s.first if a node of the tree n needs only the first rows of the scan.
+// findFirstRows sets s.first if the plan tree n has an ORDER BY with a LIMIT that needs only the first rows of the scan.
 func (s *Scan) findFirstRows(n *winnowpb.Node) error {
 	for _, in := range n.Inputs {
 		if err := s.findFirstRows(in); err != nil {
@@ -69,7 +69,7 @@ func (f *firstRows) compare(a, b bound) int {
 	return vec.Compare(a.values, a.at, b.values, b.at)
 }
 
-// ends returns the bounds of range i in the order of the sort.
+// ends returns the minimum and maximum of file range i, ordered so that the first result sorts first.
 func (f *firstRows) ends(c *bounds.Column, i int) (early, late bound) {
 	if f.descending {
 		return bound{c.Largest, i}, bound{c.Least, i}
@@ -77,7 +77,7 @@ func (f *firstRows) ends(c *bounds.Column, i int) (early, late bound) {
 	return bound{c.Least, i}, bound{c.Largest, i}
 }
 
-// excludes reports whether no row of range i can be among the first.
+// excludes reports whether file range i can be skipped because none of its rows can fall within the LIMIT.
 func (f *firstRows) excludes(c *bounds.Column, i int) bool {
 	if !f.last.known() || f.nullsFirst && c.Nulls[i] != bounds.None {
 		return false
@@ -86,10 +86,10 @@ func (f *firstRows) excludes(c *bounds.Column, i int) bool {
 	return c.Nulls[i] == bounds.All || early.known() && f.compare(early, f.last) > 0
 }
 
-// NeedsAll reports whether Foresee should get all splits before Apply gets the first.
+// NeedsAll reports whether all splits should be passed to Foresee before the first call of Apply.
 func (s *Scan) NeedsAll() bool { return s.first != nil }
 
-// Foresee looks at all splits of the scan, so that Apply can skip the ranges that a LIMIT does not need.
+// Foresee examines the statistics of all splits of the scan, so that Apply can skip the file ranges that an ORDER BY with a LIMIT does not need.
 func (s *Scan) Foresee(splits []*winnowpb.Split) {
 	f := s.first
 	if f == nil {

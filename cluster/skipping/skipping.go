@@ -1,6 +1,6 @@
-// Package skipping removes from splits the ranges in which no row can pass the filters of the scan. It knows that from the listing, for conditions
-// on $path and the like, and from the statistics that tasks of earlier queries have returned. It also asks tasks for the statistics that are
-// missing, and stores them. It reads no data files.
+// Package skipping implements data skipping: it removes from splits the file ranges in which no row can pass the filters of the scan. For conditions on
+// $path and similar columns it uses the file listing. Otherwise it uses statistics that tasks of earlier queries have returned. It also asks tasks for
+// missing statistics, and caches them. It reads no data files.
 //
 // Read Scan first.
 package skipping
@@ -35,7 +35,7 @@ type Config struct {
 	Hidden bool
 }
 
-// Scan decides which ranges one scan of a query reads. Several goroutines may use it.
+// Scan decides which file ranges one scan of a query reads. It is safe for concurrent use.
 type Scan struct {
 	cache   *diskcache.Cache // nil: the scan uses none
 	queryID string
@@ -111,7 +111,8 @@ func WhyNoStatistics(spec *winnowpb.Scan) string {
 	return ""
 }
 
-// addFilter notes a condition, and the summaries that it needs, unless nothing could decide it.
+// addFilter registers a filter condition and the summaries that it needs. It ignores a condition that neither the file listing nor any summary could
+// decide.
 func (s *Scan) addFilter(index int, cond expr.Expr, statistics bool) {
 	f := filter{index: index, cond: expr.Rewrite(cond, s.fieldAsColumn)}
 	if statistics {
@@ -128,7 +129,7 @@ func (s *Scan) addFilter(index int, cond expr.Expr, statistics bool) {
 	}
 }
 
-// Skipped counts the ranges that are not read. A file that is cut into ranges is counted with its first range.
+// Skipped counts the files and bytes that are not read. A file that is divided into ranges is counted in Files only by its first range.
 type Skipped struct{ Files, Bytes int64 }
 
 func (k *Skipped) add(f *winnowpb.FileRange) {
@@ -137,8 +138,8 @@ func (k *Skipped) add(f *winnowpb.FileRange) {
 	}
 }
 
-// Apply returns the part of split that a task must read, together with the cache information that the task needs, or nil if no range is left. It does
-// not change split.
+// Apply returns the part of split that a task must read, together with the cache information that the task needs. It returns nil if all ranges are
+// skipped. It does not modify split.
 func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 	if s.cache == nil && len(s.filters) == 0 && !s.analyze {
 		return split, Skipped{}, nil
@@ -173,7 +174,7 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 	return out, skipped, nil
 }
 
-// marked returns a copy of f that asks for summaries.
+// marked returns a copy of f that asks the task to build summaries of that range.
 func marked(f *winnowpb.FileRange) *winnowpb.FileRange {
 	f = proto.CloneOf(f)
 	f.Summarize = true
@@ -183,11 +184,11 @@ func marked(f *winnowpb.FileRange) *winnowpb.FileRange {
 // Decides reports whether the scan has a filter or a limit that can exclude ranges.
 func (s *Scan) Decides() bool { return len(s.filters) > 0 || s.first != nil }
 
-// mostEstimateBytes bounds the Bloom filters that the estimates of one scan read.
+// mostEstimateBytes limits the bytes of Bloom filters that Estimate reads for one scan.
 const mostEstimateBytes = 64 << 20
 
-// Estimate returns how much of the splits Apply would skip, and stores nothing. To stay quick on a large table it stops reading Bloom filters at some
-// point, so Apply may skip more.
+// Estimate returns how much of the splits Apply would skip, without storing anything. To stay fast on a large table, it stops reading Bloom filters
+// after mostEstimateBytes, so Apply may skip more than estimated.
 func (s *Scan) Estimate(ctx context.Context, splits []*winnowpb.Split) (skipped Skipped, err error) {
 	s.Foresee(splits)
 	s.mu.Lock()

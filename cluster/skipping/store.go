@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Store caches the summaries of a committed task that describe split, which Apply has returned.
+// Store caches the summaries that a committed task returned for split. The split must be one that Apply returned.
 func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 	type place struct {
 		path   string
@@ -45,8 +45,8 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 	}
 }
 
-// readBefore reports whether earlier queries have read all data columns of the scan, and leaves a marker for each that is new. That matters only for
-// plain local files, so it returns false until it is given such a file.
+// readBefore reports whether earlier queries have read all data columns of the scan. It stores a marker in the cache for each column that is read for
+// the first time. The answer matters only for plain local files, so it returns false until files includes one.
 func (s *Scan) readBefore(files []*winnowpb.FileRange) bool {
 	if s.again == nil && slices.ContainsFunc(files, func(f *winnowpb.FileRange) bool { return f.Pack != 0 && scan.IsPlainLocal(f) }) {
 		records := scan.Identity(s.spec)
@@ -64,7 +64,7 @@ func (s *Scan) readBefore(files []*winnowpb.FileRange) bool {
 	return s.again != nil && *s.again
 }
 
-// mark ensures that the cache has an empty marker entry for the key what, and reports whether another query created it.
+// mark ensures that the cache has an empty marker entry for the given key, and reports whether another query created it.
 func (s *Scan) mark(what []byte) bool {
 	key := diskcache.Key{Table: scan.CacheName(s.spec), Kind: diskcache.Statistics, Sum: sha256.Sum256(what)}
 	own := diskcache.Member{Version: xxh3.HashString(s.queryID)}

@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// zones holds the known statistics of the ranges of one split. Entries are opened, and summaries read, only when a range that is not yet excluded needs
-// them.
+// zones holds the known statistics (zone maps) of the file ranges of one split. Cache entries are opened and summaries are read lazily, only for ranges
+// that are not yet excluded.
 type zones struct {
 	s          *Scan
 	files      []*winnowpb.FileRange
@@ -24,7 +24,8 @@ type zones struct {
 	known   map[*column]*bounds.Column
 }
 
-// entryKey names the entry with one kind of summary of one column for the ranges of a pack.
+// entryKey identifies the cache entry that holds one kind of summary of one column for a pack. A pack is a group of neighbouring file ranges that share
+// their cache entries.
 type entryKey struct {
 	column *column
 	need   bounds.Need
@@ -53,7 +54,7 @@ func (z *zones) close() {
 	}
 }
 
-// exclude finds the ranges in which a filter is true for no row, or whose rows come too late for a limit.
+// exclude marks the file ranges that can be skipped, either because no row in them passes a filter or because all their rows fall beyond the LIMIT.
 func (z *zones) exclude() error {
 	if f := z.s.first; f != nil && f.last.known() {
 		c := z.summarized(f.column)
@@ -77,7 +78,7 @@ func (z *zones) exclude() error {
 	return nil
 }
 
-// test returns the verdict on cond for each range.
+// test evaluates cond against the statistics, and returns a verdict for each file range on which of its rows can satisfy cond.
 func (z *zones) test(cond expr.Expr) (verdicts []bounds.Verdict, err error) {
 	verdicts = bounds.Test(z.s.funcs, cond, len(z.files), func(col *expr.Column) *bounds.Column {
 		c := z.s.columns[col.Index]
@@ -106,7 +107,7 @@ func (z *zones) summarized(c *column) *bounds.Column {
 	return summary.Column(c.t, len(z.files), func(need bounds.Need, i int) []byte { return z.load(c, need, i) })
 }
 
-// entry returns the entry that would have a summary of range i, or nil.
+// entry returns the cache entry in which the given summary of file range i would be stored, or nil if there is no such entry.
 func (z *zones) entry(c *column, need bounds.Need, i int) *diskcache.Entry {
 	k := entryKey{c, need, z.files[i].Pack}
 	e, ok := z.entries[k]
@@ -117,7 +118,7 @@ func (z *zones) entry(c *column, need bounds.Need, i int) *diskcache.Entry {
 	return e
 }
 
-// load returns a summary of range i, or nil. It is valid until the next call.
+// load returns the encoded summary of column c for file range i, or nil. The data is valid until the next call.
 func (z *zones) load(c *column, need bounds.Need, i int) []byte {
 	if z.excluded[i] || z.onlyRanges && need != bounds.Range {
 		return nil
@@ -137,7 +138,7 @@ func (z *zones) load(c *column, need bounds.Need, i int) []byte {
 	return data
 }
 
-// request adds to caching the summaries that range i lacks, and reports whether there are any.
+// request adds to caching a request for each wanted summary that file range i lacks. It reports whether any summary was missing.
 func (z *zones) request(i int, caching *winnowpb.Caching) (lacks bool) {
 	if z.files[i].Pack == 0 {
 		return false

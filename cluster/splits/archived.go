@@ -10,15 +10,15 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// archived counts the archived objects of a partition that are not read. Unless the session specifies which objects to skip, a Glue table skips them as
-// Athena does, and other tables read all objects as Hadoop does.
+// archived counts the objects of a partition that are skipped because they are in archive storage. The session can specify which objects to skip. By
+// default, a Glue table skips them as Athena does, and other tables read all objects as Hadoop does.
 type archived struct {
 	table *catalog.Table // may be nil
 	count int
 	first string
 }
 
-// leavesOut reports whether o is not read.
+// leavesOut reports whether o is skipped because it is archived, and counts it if so.
 func (a *archived) leavesOut(o connectors.Object) bool {
 	if o.Archive == connectors.Readable {
 		return false

@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// linked returns the files whose paths are in lists, as in Hive's SymlinkTextInputFormat. Each line is the path of a file or folder. Blank lines
-// are skipped. A path that does not exist is an error.
+// linked returns the files that the given manifest files refer to, as in Hive's SymlinkTextInputFormat. Each line of a manifest is the path of a file or
+// folder. Blank lines are skipped. A path that does not exist is an error.
 func linked(ctx context.Context, set *connectors.Set, lists []connectors.Object) ([]connectors.Object, error) {
 	var out []connectors.Object
 	for _, list := range lists {

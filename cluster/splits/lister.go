@@ -16,20 +16,21 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// manyFiles is the number of files at which a partition starts to be delivered in parts, so that its first tasks need not wait for its last files.
+// manyFiles is the number of files from which a partition's listing is delivered in several parts, so that its first tasks can start before its last
+// files are listed.
 const manyFiles = 1024
 
-// part is the next data files of a partition. The first part has all of them, or at least manyFiles.
+// part is a chunk of the data files of one partition. The first part holds either all of the partition's files or at least manyFiles of them.
 type part struct {
 	dir         *winnowpb.PartitionDir
 	objects     []connectors.Object
 	first, last bool
 }
 
-// eachPart is called with the parts of a listing in order.
+// eachPart is a callback that receives the parts of a listing in order.
 type eachPart func(part) error
 
-// partitionsAhead is how many partitions are listed in advance, if they are not all being listed already.
+// partitionsAhead is how many partitions may be listed ahead of the consumer. A larger Config.Listings overrides it.
 const partitionsAhead = 128
 
 // lister lists the partitions of one scan.
@@ -46,7 +47,7 @@ type lister struct {
 	taken chan chan part // the parts of each partition, in the order of src.Partitions
 }
 
-// list lists the data files of every partition of src, several partitions at a time, and passes them to each in the order of src.Partitions. It
+// list lists the data files of every partition of src, several partitions at a time, and passes them to the callback in the order of src.Partitions. It
 // calls warn, from several goroutines, for files that look like data but are skipped.
 func list(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cfg Config, warn func(string), each eachPart) error {
 	gather(set, src)
@@ -79,7 +80,7 @@ func (l *lister) work(ctx context.Context) error {
 	}
 }
 
-// take returns the next partition, or nil, and the channel for its parts.
+// take returns the next partition to list and the channel for its parts. The partition is nil if none is left.
 func (l *lister) take(ctx context.Context) (*winnowpb.PartitionDir, chan part, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -91,7 +92,7 @@ func (l *lister) take(ctx context.Context) (*winnowpb.PartitionDir, chan part, e
 	return dir, parts, send(ctx, l.taken, parts)
 }
 
-// handOver calls each with the parts of all partitions in order.
+// handOver passes the parts of all partitions to the callback, in order.
 func (l *lister) handOver(ctx context.Context, each eachPart) error {
 	for range l.src.Partitions {
 		parts, err := receive(ctx, l.taken)
@@ -170,7 +171,7 @@ func (l *lister) partition(ctx context.Context, dir *winnowpb.PartitionDir, each
 	return each(next)
 }
 
-// warnOfLinks warns if two of some neighbouring objects are the same file, as a link to the current log is.
+// warnOfLinks warns if two of the given objects are the same file, as happens with a link to the current log file.
 func (l *lister) warnOfLinks(objects []connectors.Object) {
 	if len(objects) < 2 || l.following || l.src.Links {
 		return
@@ -189,7 +190,7 @@ func (l *lister) warnOfLinks(objects []connectors.Object) {
 	}
 }
 
-// gather announces the folders to a store that can list many folders with few requests.
+// gather tells the store in advance which folders will be listed, if the store can list many folders with few requests (see connectors.Gatherer).
 func gather(set *connectors.Set, src *winnowpb.ScanSource) {
 	if len(src.Partitions) < 2 {
 		return

@@ -27,7 +27,7 @@ func (l *Listing) Warn(text string) {
 	l.warnings = append(l.warnings, text)
 }
 
-// Warnings returns the warnings in order of their texts.
+// Warnings returns the warnings in lexical order.
 func (l *Listing) Warnings() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -38,8 +38,8 @@ func (l *Listing) Warnings() []string {
 // the clock.
 const settledAge = 2 * time.Second
 
-// settled reports whether o, if listed at the given time or later, is certain to appear as a different version in the next listing after it is
-// rewritten.
+// settled reports whether any later rewrite of o is certain to show up as a different version in the next listing. The object must have been listed at
+// or after the given time.
 func settled(set *connectors.Set, o connectors.Object, at time.Time) bool {
 	if o.ETag == "" && o.ModTime.Unix() <= 0 || o.ModTime.Add(settledAge).After(at) {
 		return false
@@ -52,8 +52,8 @@ func settled(set *connectors.Set, o connectors.Object, at time.Time) bool {
 	return !ok || s.Settled(o, at)
 }
 
-// Settled reports whether every file, if listed at the given time or later, is certain to appear as a different version in the next listing after it is
-// rewritten.
+// Settled reports whether any later rewrite of a file in l is certain to show up as a different version in the next listing. The files must have been
+// listed at or after the given time.
 func (l *Listing) Settled(set *connectors.Set, at time.Time) bool {
 	for _, s := range l.Splits {
 		for _, f := range s.Files {
@@ -80,7 +80,7 @@ func Collect(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource,
 	return l, g.Wait()
 }
 
-// Found holds the files of a listing. They are cut into splits when more is known about the plan.
+// Found holds the files of a listing before they are grouped into splits. Pack does that later, when more is known about the plan.
 type Found struct {
 	set      *connectors.Set
 	objects  map[string][]connectors.Object // by location
@@ -106,7 +106,7 @@ func Find(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cf
 	return f, err
 }
 
-// Stored returns how many files are at location, and their bytes.
+// Stored returns the number of files at location and their total size in bytes.
 func (f *Found) Stored(location string) (files int, bytes int64) {
 	for _, o := range f.objects[location] {
 		bytes += o.Size
@@ -127,7 +127,7 @@ func (f *Found) Changed(location string) (newest time.Time) {
 	return newest
 }
 
-// Pack is Collect without listing again: src has the partitions that were listed, in any order.
+// Pack is like Collect, but uses the files in f instead of listing them again. The partitions of src must be those that were listed, in any order.
 func (f *Found) Pack(src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config) (*Listing, error) {
 	l := &Listing{warnings: f.warnings.Warnings()}
 	return l, pack(f.set, src, scan, cfg, l.Warn, func(each eachPart) error {

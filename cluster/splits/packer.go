@@ -20,11 +20,11 @@ const (
 	packBytes = 4 << 20
 )
 
-// packer fills splits. It chooses the places to cut by names, and not by the bytes that the query has listed before. Two queries that begin at
-// different partitions, or that see one file more or fewer, therefore soon cut at the same places.
+// packer groups files into splits. It chooses split boundaries based on names, not on how many bytes the query has listed so far. Two queries that start
+// at different partitions, or that differ by one file, therefore soon arrive at the same boundaries.
 //
-// The best place is the end of a family: of the hours of a day, or the days of a month. The next best is the start of a partition, and the last is
-// the start of a file. Among places of the same type, the one with the lowest hash wins.
+// The best boundary is the end of a family of partitions, such as the hours of a day or the days of a month. The next best is the start of a partition,
+// and the last resort is the start of a file. Among boundaries of the same type, the one with the lowest hash wins.
 type packer struct {
 	set  *connectors.Set
 	src  *winnowpb.ScanSource
@@ -51,8 +51,8 @@ type place struct {
 	hash      uint64
 }
 
-// family returns the prefix that the name or location of a partition shares with its closest neighbours: all but the last one or two digits, or the
-// folder above if it does not end with a digit.
+// family returns the prefix that a partition's name or location shares with its closest neighbours. That is the name without its last one or two digits,
+// or the parent folder if the name does not end with a digit.
 func family(name string) string {
 	name = strings.TrimSuffix(name, "/")
 	digits := len(name) - len(strings.TrimRight(name, "0123456789"))
@@ -62,13 +62,14 @@ func family(name string) string {
 	return name[:len(name)-min(digits, 2)]
 }
 
-// endsSplit reports whether the family that has just ended is the last of its split. For a small family, the chance is in proportion to its size.
+// endsSplit reports whether the current split should end after the partition family that has just ended. The decision is based on a hash of the family's
+// name. For a small family, the probability is proportional to its size.
 func (p *packer) endsSplit() bool {
 	chance := float64(p.familyBytes) * familyPart / float64(p.cfg.TargetBytes)
 	return float64(xxh3.HashString(p.family))/math.MaxUint64 < chance
 }
 
-// add adds the next files.
+// add adds the next part of the listing, and emits any splits that are complete.
 func (p *packer) add(next part) error {
 	dir, objects := next.dir, next.objects
 	if len(objects) == 0 {
@@ -111,7 +112,7 @@ func (p *packer) add(next part) error {
 	return nil
 }
 
-// begin ends the split before dir, or notes that it may end there.
+// begin is called at the start of the partition dir. It either ends the current split there or records the position as a possible boundary.
 func (p *packer) begin(dir *winnowpb.PartitionDir) error {
 	inGroup := dir.Group != 0 && dir.Group == p.group
 	// A task of a scan with a limit could stop before its second group.
@@ -140,7 +141,7 @@ func (p *packer) mark(partition bool, name string) {
 
 func (p *packer) mostBytes() int64 { return int64(min(float64(p.cfg.TargetBytes)*tailFactor, 1<<62)) }
 
-// trim emits splits until the files that are left would fit into one.
+// trim emits splits until the remaining files fit into a single split.
 func (p *packer) trim() error {
 	for len(p.places) > 0 && (p.bytes > p.mostBytes() || len(p.files) > p.cfg.MaxFiles) {
 		if err := p.cut(p.best()); err != nil {
@@ -188,7 +189,7 @@ func (p *packer) divide(dir *winnowpb.PartitionDir, o connectors.Object) error {
 	return p.flush()
 }
 
-// put adds a range.
+// put appends a byte range of the file o to the pending files.
 func (p *packer) put(dir *winnowpb.PartitionDir, o connectors.Object, offset, length int64) {
 	f := &winnowpb.FileRange{
 		Path: o.Path, Size: o.Size, Etag: o.ETag, ModTimeUnixNanos: o.ModTime.UnixNano(),
@@ -203,12 +204,12 @@ func (p *packer) put(dir *winnowpb.PartitionDir, o connectors.Object, offset, le
 	p.bytes += length
 }
 
-// anchorAt returns the name of a pack that begins with f. It is not 0.
+// anchorAt returns a non-zero ID for a pack that starts with the range f. A pack is a group of neighbouring ranges that share their cache entries.
 func anchorAt(f *winnowpb.FileRange, seed uint64) uint64 {
 	return xxh3.HashStringSeed(f.Path, seed+uint64(f.Offset)) | 1
 }
 
-// flush makes a split of all files that are left.
+// flush emits all pending files as one split.
 func (p *packer) flush() error {
 	if len(p.files) == 0 {
 		return nil
@@ -216,7 +217,7 @@ func (p *packer) flush() error {
 	return p.cut(place{files: len(p.files), bytes: p.bytes})
 }
 
-// cut makes a split of the files before end.
+// cut emits the pending files before the position end as one split.
 func (p *packer) cut(end place) error {
 	s := &winnowpb.Split{ScanId: p.src.ScanId, Files: p.files[:end.files:end.files]}
 	p.files, p.bytes = p.files[end.files:], p.bytes-end.bytes
@@ -232,8 +233,8 @@ func (p *packer) cut(end place) error {
 	return p.emit(s)
 }
 
-// namePacks turns the anchors of the ranges of s into packs. A pack that an earlier split has begun continues under another name, so that no two
-// tasks write the same cache entry.
+// namePacks replaces the provisional pack IDs (anchors) in the ranges of s with final ones. A pack that was started in an earlier split continues under
+// a different ID, so that no two tasks write the same cache entry.
 func (p *packer) namePacks(s *winnowpb.Split) {
 	if p.anchors == nil {
 		p.anchors = map[uint64]bool{}

@@ -1,7 +1,7 @@
-// Package splits turns the pruned partitions of a scan into splits: byte ranges of listed object versions. Their size makes a task neither too
-// small to be worth its start nor too large to run again. Small files share a split, and large plain files are cut; a compressed file is never cut.
-// The partitions of one group are in one split. Queries that read the same files mostly get the same splits, whatever else they read, so that the
-// caches find them again.
+// Package splits turns the pruned partitions of a scan into splits, which are sets of byte ranges of specific object versions. Splits are sized so that
+// a task is worth starting but still cheap to retry. Small files share a split and large uncompressed files are divided; a compressed file is never
+// divided. Partitions that the plan puts in one group stay in one split. Queries that read the same files mostly get the same splits, whatever else they
+// read, so that they can reuse cache entries.
 //
 // Read List first.
 package splits
@@ -20,7 +20,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Config sizes the splits.
+// Config specifies which files are listed and how large the splits are.
 type Config struct {
 	TargetBytes int64 // of a split
 	MaxFiles    int   // in a split
@@ -44,7 +44,7 @@ func List(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, sc
 	}, func(s *winnowpb.Split) error { return send(ctx, out, s) })
 }
 
-// pack cuts the files that the function listed finds into splits and passes them to emit.
+// pack groups the files that the function listed yields into splits, and passes each split to emit.
 func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config, warn func(string), listed func(eachPart) error, emit func(*winnowpb.Split) error) error {
 	sent := int64(0)
 	p := &packer{set: set, src: src, scan: scan, cfg: cfg, emit: func(s *winnowpb.Split) error {
@@ -69,7 +69,7 @@ func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cf
 	return err
 }
 
-// StoredBytes returns the length of the ranges of splits.
+// StoredBytes returns the total length in bytes of the file ranges in splits.
 func StoredBytes(splits ...*winnowpb.Split) (n int64) {
 	for _, split := range splits {
 		for _, f := range split.Files {
@@ -82,8 +82,8 @@ func StoredBytes(splits ...*winnowpb.Split) (n int64) {
 // errEnough ends the listing of a sample that has reached its size.
 var errEnough = errors.New("the sample is full")
 
-// Missing returns a NOT_FOUND error if nothing is at location: no object and, on stores with real
-// folders, no folder either.
+// Missing returns a NOT_FOUND error if location does not exist. A location exists if it has an object or, on stores with real folders, if the folder
+// exists.
 func Missing(ctx context.Context, set *connectors.Set, table, location string) error {
 	folder, _ := connectors.Glob(location)
 	store, err := set.Store(folder)

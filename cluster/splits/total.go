@@ -4,7 +4,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Total returns the number and the bytes of the files that f found in the partitions of src.
+// Total returns the number and total size of the files that f holds for the partitions of src.
 func (f *Found) Total(src *winnowpb.ScanSource) (files int, bytes int64) {
 	for _, dir := range src.Partitions {
 		n, b := f.Stored(dir.Location)

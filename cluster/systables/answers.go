@@ -24,7 +24,7 @@ func ShowSession(st *ast.Show) string {
 		"from sys.settings" + whereLike("name", st) + " order by name"
 }
 
-// whereLike returns the condition on column for the pattern of st, or nothing.
+// whereLike returns a WHERE clause that matches column against the LIKE pattern of st, or "" if st has no pattern.
 func whereLike(column string, st *ast.Show) string {
 	if st.Pattern == nil {
 		return ""
@@ -68,7 +68,7 @@ func DescribeInput(params []arrow.DataType) string {
 	return queryOf(`"Position", "Type"`, "(0, '')", rows)
 }
 
-// queryOf returns a query that produces rows. like is a row of the same types, which is used if there are no rows.
+// queryOf returns a VALUES query that produces the given rows. If there are none, the placeholder row in the argument like supplies the column types.
 func queryOf(columns, like string, rows []string) string {
 	if len(rows) == 0 {
 		return "select * from (values " + like + ") t (" + columns + ") where false"
@@ -76,8 +76,8 @@ func queryOf(columns, like string, rows []string) string {
 	return "select * from (values " + strings.Join(rows, ", ") + ") t (" + columns + ")"
 }
 
-// ShowStats returns the query that implements SHOW STATS for t: a row for each column and one for the table. Text files have no statistics, so only the
-// list of partitions provides any. Trino omits the minimum and maximum of strings.
+// ShowStats returns the query that implements SHOW STATS for t: a row for each column and one for the table. Text files have no statistics, so only
+// partition columns have values, which come from the list of partitions. As in Trino, the minimum and maximum of strings are omitted.
 func ShowStats(t *catalog.Table) string {
 	const none = "select %d as place, %s as column_name, cast(null as double) as data_size, cast(null as double) as distinct_values_count, " +
 		"cast(null as double) as nulls_fraction, cast(null as double) as row_count, cast(null as varchar) as low_value, cast(null as varchar) as high_value"

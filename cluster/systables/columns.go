@@ -13,7 +13,7 @@ type columnSet map[string]bool
 
 func (c columnSet) has(name string) bool { return c == nil || c[name] }
 
-// parts returns the large fields of the history that the columns query and plan need.
+// parts returns which large fields of the query history must be loaded, depending on whether c includes the columns "query" and "plan".
 func (c columnSet) parts() (parts history.Parts) {
 	if c.has("query") {
 		parts |= history.SQL
@@ -24,9 +24,9 @@ func (c columnSet) parts() (parts history.Parts) {
 	return parts
 }
 
-// columnsRead returns the columns that st can read of db.table. The rows of a system table are produced while the statement is bound, before the
-// optimiser knows which columns are needed. So the columns are derived from the syntax, and only for the plain form: one SELECT from this table alone
-// that names its columns.
+// columnsRead returns the columns of db.table that st may read, or nil for all columns. The rows of a system table are produced during binding, before
+// the optimiser knows which columns are needed, so the columns are derived from the syntax. That works only for a single SELECT that reads just this
+// table and names its columns.
 func columnsRead(st ast.Statement, db, table string) columnSet {
 	q, ok := st.(*ast.Query)
 	if !ok || len(q.With) > 0 {
@@ -65,7 +65,7 @@ func columnsRead(st ast.Statement, db, table string) columnSet {
 	return names
 }
 
-// isPattern reports whether a name may be a regular expression over the names of columns.
+// isPattern reports whether name may be a regular expression that selects columns by name.
 func isPattern(name ast.Ident) bool {
 	return name.Quoted && strings.Trim(name.Name, "abcdefghijklmnopqrstuvwxyz_") != ""
 }

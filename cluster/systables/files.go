@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// partitionsTable returns the rows of "t$partitions", which Trino and Athena have: a row per partition, a column per key.
+// partitionsTable returns the rows of "t$partitions", as in Trino and Athena: one row per partition and one column per partition key.
 func (r Reader) partitionsTable(ctx context.Context, t *catalog.Table) (*logical.Values, error) {
 	if !t.IsPartitioned() {
 		return nil, diag.Errorf(diag.Unknown, "cannot list partitions: %s is not partitioned", t.FullName())

@@ -15,7 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// liveSys returns the rows of a table of sys about statements, tasks, nodes and settings; nil if there is no such table.
+// liveSys returns the rows of a table in sys that shows live server state, such as statements, tasks, nodes or settings. It returns nil if there is no
+// such table.
 func (r Reader) liveSys(ctx context.Context, who *privileges.Set, table string) (*logical.Values, error) {
 	switch strings.ToLower(table) {
 	case "queries":
@@ -113,7 +114,7 @@ func (r Reader) nodesTable(ctx context.Context) *logical.Values {
 	return t.rows
 }
 
-// memoryUsed returns for each node how many bytes queries hold on it; nil if it does not report that.
+// memoryUsed returns the bytes of memory that queries use on each node. An element is nil if that node does not report it.
 func (r Reader) memoryUsed(ctx context.Context, nodes []member.Node) []any {
 	ctx, cancel := context.WithTimeout(ctx, memoryTimeout)
 	defer cancel()

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 )
 
-// usersTable returns a row for each user who has read something today, has running queries or has a quota of their own: an administrator sees all.
+// usersTable returns a row for each user who has read data today, has running queries or has an individual quota. Only an administrator sees all users.
 func (r Reader) usersTable(who *privileges.Set) *logical.Values {
 	type user struct{ queries, bytes int64 }
 	all := map[string]*user{}
@@ -51,7 +51,8 @@ func (r Reader) usersTable(who *privileges.Set) *logical.Values {
 	return t.rows
 }
 
-// quotasTable returns a row for each user and role for whom a statement has limited queries or bytes; NULL is a limit that it has not set.
+// quotasTable returns a row for each user and role whose quota of queries or bytes has been set with an SQL statement. A limit that has not been set is
+// NULL.
 func (r Reader) quotasTable(who *privileges.Set) *logical.Values {
 	t := newTyped("principal_name", "", "principal_type", "", "max_queries", int64(0), "max_bytes", int64(0))
 	limit := func(n *int64) any {
@@ -68,8 +69,8 @@ func (r Reader) quotasTable(who *privileges.Set) *logical.Values {
 	return t.rows
 }
 
-// timeQuotasTable returns a row for each user and role for whom a statement has limited the run time. It is a table of its own so that
-// sys.quotas keeps its columns for the scripts that read all of them.
+// timeQuotasTable returns a row for each user and role whose run time quota has been set with an SQL statement. It is a separate table so that the
+// columns of sys.quotas stay the same for scripts that select all of them.
 func (r Reader) timeQuotasTable(who *privileges.Set) *logical.Values {
 	t := newTyped("principal_name", "", "principal_type", "", "max_run_seconds", 0.0)
 	eachQuota(who, func(name, kind string, q *catalog.Quota) {

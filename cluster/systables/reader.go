@@ -26,7 +26,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Host gives a Reader access to the statement that it serves.
+// Host gives a Reader access to the context of the statement that it serves, such as its catalog snapshot and privileges.
 type Host interface {
 	// Env returns the environment in which the names of the statement are resolved.
 	Env(ctx context.Context) (*ddl.Env, error)
@@ -98,8 +98,8 @@ func (r Reader) Table(ctx context.Context, env *bind.Env, db, table string) (*lo
 	return Rows(snap, db, table, dialect.Of(r.Values.Settings).Literals, func(t *catalog.Table) bool { return who == nil || who.SeesAll(t) })
 }
 
-// checkVisible refuses tables that would reveal hidden data: "t$partitions", "t$files" and "t$errors" if the user may only see a part of t, and
-// the tables of sys and information_schema about the statements of others.
+// checkVisible returns an error for system tables that would reveal hidden data to the user. These are "t$partitions", "t$files" and "t$errors" if the
+// user may see only part of t, and the tables in sys and information_schema that show other users' statements.
 func checkVisible(r *privileges.Set, snap *catalog.Snapshot, database, table string) error {
 	if r == nil || r.Admin() {
 		return nil
@@ -118,10 +118,10 @@ func checkVisible(r *privileges.Set, snap *catalog.Snapshot, database, table str
 	return nil
 }
 
-// builtinDatabases contain the system tables. They are in no catalog.
+// builtinDatabases lists the databases that contain the system tables. They are not stored in any catalog.
 var builtinDatabases = []string{InformationSchema, Sys, trinoRuntime, "system.jdbc", "system.metadata"}
 
-// CheckDatabase returns an error unless the catalog or winnow itself has a database of this name.
+// CheckDatabase returns an error unless the database exists in the catalog or is built in.
 func CheckDatabase(ctx context.Context, source catalog.Source, database ast.Ident) error {
 	snap, err := source.Load(ctx)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 )
 
-// trinoRuntime is the database about running queries in Trino's catalog "system". Its tables are the tables of sys under Trino's names. Values that
-// winnow does not measure are NULL.
+// trinoRuntime is the database in Trino's catalog "system" that describes running queries. Its tables present the data of the sys tables under Trino's
+// names. Values that winnow does not measure are NULL.
 const trinoRuntime = "system.runtime"
 
 // liveRuntime returns the rows of a table of trinoRuntime; nil if there is no such table.
@@ -39,7 +39,7 @@ func (r Reader) liveRuntime(who *privileges.Set, table string) (*logical.Values,
 	return nil, nil
 }
 
-// end returns when q ended, or the zero time.
+// end returns the end time of a statement or task from its start time and wall time. It returns the zero time if the state is running or queued.
 func (r Reader) end(state string, started time.Time, wall time.Duration) time.Time {
 	if state == history.Running || state == history.Queued {
 		return time.Time{}

@@ -14,7 +14,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// Columns of the tables of information_schema about scheduled queries. The first ones are those of Hive. Times are in the session's time zone.
+// Columns of the information_schema tables that describe scheduled queries. The leading columns are the same as in Hive. Times are in the session's time
+// zone.
 var (
 	scheduledQueries = []logical.Field{
 		{Name: "scheduled_query_id", T: datatype.BigInt}, {Name: "schedule_name", T: datatype.String}, {Name: "enabled", T: datatype.Bool},
@@ -31,10 +32,10 @@ var (
 	}
 )
 
-// MaxExecutions is the maximum number of executions of a query that the table shows. It shows the newest.
+// MaxExecutions is the maximum number of executions per scheduled query that the table scheduled_executions shows. It shows the newest.
 const MaxExecutions = 1000
 
-// Schedules returns the rows of the tables of information_schema about scheduled queries.
+// Schedules produces the rows of the information_schema tables that describe scheduled queries.
 type Schedules struct {
 	// Read calls f with the state of the scheduled queries.
 	Read func(ctx context.Context, f func(schedule.State) error) error

@@ -98,8 +98,8 @@ func (r Reader) showStats(ctx context.Context, st *ast.Show) (string, error) {
 	return ShowStats(logical.TableOf(n, "")), nil // nothing is known of a query but its columns
 }
 
-// describePrepared returns the query for DESCRIBE INPUT or OUTPUT. It returns "" if there is no such prepared statement but a table called input or
-// output, because Hive uses the same syntax to describe a column of that table.
+// describePrepared returns the query that implements DESCRIBE INPUT or DESCRIBE OUTPUT. It returns "" if the prepared statement does not exist but a
+// table named "input" or "output" does, because Hive uses the same syntax to describe a column of that table.
 func (r Reader) describePrepared(ctx context.Context, st *ast.Describe) (string, error) {
 	text, named, err := r.Session.Executed(&ast.Execute{Name: st.Name.Parts[0]})
 	if err != nil {
@@ -119,7 +119,8 @@ func (r Reader) describePrepared(ctx context.Context, st *ast.Describe) (string,
 	return DescribeOutput(schema.Fields()), nil
 }
 
-// ofTable returns DESCRIBE INPUT c and DESCRIBE OUTPUT c as statements about a column of a table, and other statements as they are.
+// ofTable reinterprets DESCRIBE INPUT c or DESCRIBE OUTPUT c as describing column c of a table named "input" or "output". It returns other statements
+// unchanged.
 func ofTable(st *ast.Describe) *ast.Describe {
 	if st.Kind != ast.DescribeInput && st.Kind != ast.DescribeOutput {
 		return st

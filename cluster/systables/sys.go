@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// Sys is the database in which Hive shows its metastore. Its tables here have the columns that scripts use. The ids that join them are
-// positions in the sorted lists of one snapshot.
+// Sys is the name of the database in which Hive exposes its metastore. winnow's versions of its tables have the columns that scripts commonly use. The
+// IDs that join the tables are positions in sorted lists, so they are valid only within one catalog snapshot.
 const Sys = "sys"
 
 // virtualSys returns the rows of a table of sys; nil if there is no such table.
@@ -70,7 +70,7 @@ func eachNumbered(snap *catalog.Snapshot, f func(id int, t *catalog.Table)) {
 	})
 }
 
-// sysRows are rows that begin with an id.
+// sysRows builds the rows of a sys table whose first column is an ID.
 type sysRows struct{ rows *logical.Values }
 
 func newSys(id string, columns ...string) sysRows {
@@ -79,7 +79,7 @@ func newSys(id string, columns ...string) sysRows {
 	return sysRows(v)
 }
 
-// number returns the ID of row i, counted from 1.
+// number returns the ID literal for the row with index i. IDs start at 1.
 func number(i int) expr.Expr { return expr.BigInt(int64(i) + 1) }
 
 func (v sysRows) add(i int, cells ...string) {

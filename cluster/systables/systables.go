@@ -1,5 +1,5 @@
-// Package systables implements the system tables, and runs SHOW and DESCRIBE. The tables are those of information_schema, Hive's sys and
-// Trino's catalog system, and those such as "t$files". Their rows come from a snapshot of the catalog or from the state of the server.
+// Package systables implements the system tables, and runs SHOW and DESCRIBE. It covers information_schema, Hive's database sys, Trino's catalog
+// "system", and per-table metadata tables such as "t$files". Their rows come from a snapshot of the catalog or from the state of the server.
 //
 // Read Reader first, then Rows.
 package systables
@@ -22,8 +22,9 @@ import (
 // InformationSchema is the name of the standard SQL metadata database.
 const InformationSchema = "information_schema"
 
-// Rows returns the rows of a table of information_schema, sys or Trino's catalog system; nil if there is no such table. If trino is set, columns have
-// the type names of Trino, as its clients expect. sees reports whether the user may see all of a table; its properties are shown only in that case.
+// Rows returns the rows of a table in information_schema, sys or Trino's catalog "system". It returns nil if there is no such table. If trino is true,
+// columns are described with Trino's type names, as its clients expect. The function sees reports whether the user may see all of a table; the table's
+// properties are shown only in that case.
 func Rows(snap *catalog.Snapshot, database, table string, trino bool, sees func(*catalog.Table) bool) (*logical.Values, error) {
 	switch database {
 	case InformationSchema, Sys, trinoJDBC, trinoMetadata:
@@ -120,7 +121,7 @@ func (v virtualRows) add(cells ...string) {
 	v.rows.Rows = append(v.rows.Rows, row)
 }
 
-// AddRow adds a row to v. cells are values of v's column types; nil is NULL.
+// AddRow adds a row to v. The cells must be values of v's column types, or nil for NULL.
 func AddRow(v *logical.Values, cells ...any) error {
 	row := make([]expr.Expr, len(cells))
 	for i, c := range cells {

@@ -22,7 +22,7 @@ const (
 // CatalogName is the name of the only catalog that clients see.
 const CatalogName = "winnow"
 
-// virtualTrino returns the rows of a table of the catalog system; nil if there is no such table.
+// virtualTrino returns the rows of a table in Trino's catalog "system", or nil if there is no such table.
 func virtualTrino(snap *catalog.Snapshot, database, table string) (*logical.Values, error) {
 	if database == trinoMetadata {
 		switch table {
@@ -83,7 +83,7 @@ func virtualTrino(snap *catalog.Snapshot, database, table string) (*logical.Valu
 	return nil, nil
 }
 
-// texts returns a table without rows. names lists its columns, which are strings, or integers if the name ends with #.
+// texts returns an empty table with the columns in the space-separated list names. A column has type string, or int if its name ends with #.
 func texts(names string) *logical.Values {
 	v := &logical.Values{}
 	for name := range strings.FieldsSeq(names) {
@@ -97,7 +97,7 @@ func texts(names string) *logical.Values {
 	return v
 }
 
-// jdbcType describes a type in java.sql.Types and the metadata of JDBC.
+// jdbcType holds the java.sql.Types code and the JDBC metadata of a type.
 type jdbcType struct {
 	t       arrow.DataType
 	code    int32
@@ -172,5 +172,5 @@ func trinoTypes() (v *logical.Values, err error) {
 	return v, err
 }
 
-// TrinoType returns the name of a type for clients of Trino: row(a integer, b varchar).
+// TrinoType returns the name of t as Trino's clients expect it, such as row(a integer, b varchar).
 func TrinoType(t arrow.DataType) string { return datatype.TrinoName(t, true) }

@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// TrinoError is Trino's representation of an error code. Clients choose their exception by Type.
+// TrinoError is Trino's representation of an error code. Clients choose which exception to raise based on Type.
 type TrinoError struct {
 	Name string
 	Code int
@@ -30,7 +30,8 @@ var trinoErrors = map[diag.Kind]TrinoError{
 	diag.Unavailable: {"REMOTE_HOST_GONE", 65541, "EXTERNAL"},
 }
 
-// unknownNames are Trino's errors for unknown names other than those of columns, by a part of winnow's message.
+// unknownNames maps a fragment of winnow's error message to Trino's error for an unknown table, database or function. Unknown columns are not listed
+// here.
 var unknownNames = map[string]TrinoError{
 	`no table "`:    {"TABLE_NOT_FOUND", 46, "USER_ERROR"},
 	`no database "`: {"SCHEMA_NOT_FOUND", 45, "USER_ERROR"},

@@ -17,7 +17,7 @@ type typedRows struct {
 	columns []typedColumn
 }
 
-// newTyped returns a table without rows. columns are pairs of a name and a value of the column's type.
+// newTyped returns an empty table. The arguments alternate between a column name and a sample value whose Go type determines the column's type.
 func newTyped(columns ...any) typedRows {
 	t := typedRows{rows: &logical.Values{}}
 	for i := 0; i < len(columns); i += 2 {
@@ -40,7 +40,7 @@ func newTyped(columns ...any) typedRows {
 	return t
 }
 
-// only makes the values of all other columns NULL.
+// only makes t store NULL in all columns that are not in the given set.
 func (t typedRows) only(read columnSet) typedRows {
 	for i, f := range t.rows.Out {
 		t.columns[i].unread = !read.has(f.Name)
@@ -87,7 +87,7 @@ func (c *typedColumn) literal(value any) expr.Expr {
 	return l
 }
 
-// timestamp returns t in its own time zone, or NULL for the zero time.
+// timestamp returns a timestamp literal with the wall-clock time of t in its own time zone, or NULL for the zero time.
 func timestamp(t time.Time) expr.Expr {
 	if t.IsZero() {
 		return expr.Null(datatype.Timestamp)

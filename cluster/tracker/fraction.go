@@ -2,10 +2,10 @@ package tracker
 
 import "github.com/winnowdb/winnow/cluster/dispatch"
 
-// MaxFraction is the fraction of a statement that has read all its input and has not ended.
+// MaxFraction is the progress fraction reported for a statement that has read all its input but has not ended.
 const MaxFraction = 0.99
 
-// ramp maps the part of a plan's known input that has been read to the fraction of its statement.
+// ramp maps how much of a plan's known input has been read to the progress fraction of its statement.
 type ramp struct {
 	from, to float64 // the fractions for none and for all of it
 	unlisted int     // the number of scans of unknown size for which the ramp was made

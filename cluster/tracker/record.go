@@ -16,7 +16,7 @@ const (
 	longestError = 4 << 10
 )
 
-// record writes s, which returned err, to the history.
+// record writes the statement s to the history. The argument err is the error with which s ended, or nil.
 func (t *Tracker) record(s *Statement, err error) {
 	if s.Quiet {
 		return
@@ -36,12 +36,12 @@ func (t *Tracker) record(s *Statement, err error) {
 	})
 }
 
-// identify returns the information about s that is available when it begins.
+// identify returns a history record with the information about s that is available when it begins.
 func (s *Statement) identify() *history.Statement {
 	return &history.Statement{ID: s.ID, User: s.User, Client: s.Client, SQL: cut(s.SQL(), longestSQL), State: history.Running, Started: s.Started, Trace: s.trace}
 }
 
-// describe returns the state of s at the time now.
+// describe returns a history record with the state of s at the given time.
 func (t *Tracker) describe(s *Statement, now time.Time) *history.Statement {
 	t.mu.Lock()
 	plan, queued := s.plan, s.queued

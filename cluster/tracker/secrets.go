@@ -13,7 +13,7 @@ import (
 // SQL returns the statement without its secrets.
 func (s *Statement) SQL() string { return redact.SQL(cut(s.sql, redact.Longest)) }
 
-// Secrets returns the secrets that are relevant to s: its own, those that its session has set, and those of the tables that its running plan reads.
+// Secrets returns the secrets that are relevant to s. They come from its text, its session's settings and the tables that its running plan reads.
 func (s *Statement) Secrets() redact.Known {
 	if p := s.currentPlan(); p != nil {
 		return s.SecretsWith(p.Planned)
@@ -21,7 +21,7 @@ func (s *Statement) Secrets() redact.Known {
 	return s.Session.Secrets(s.sql)
 }
 
-// SecretsWith is Secrets for a plan that need not run.
+// SecretsWith is like Secrets, but takes the tables from the plan p, which need not be running.
 func (s *Statement) SecretsWith(p *planner.Planned) redact.Known {
 	k := s.Session.Secrets(s.sql)
 	for _, scan := range p.Scans() {

@@ -8,14 +8,14 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Admitted reports whether s has a slot.
+// Admitted reports whether s holds an admission slot, which allows it to run.
 func (s *Statement) Admitted() bool {
 	s.tracker.mu.Lock()
 	defer s.tracker.mu.Unlock()
 	return s.admitted
 }
 
-// Arrive notes that s will request a slot. It reports whether its user has more such statements than there are slots.
+// Arrive records that s will request a slot. It reports whether the user now has more statements holding or awaiting a slot than there are slots.
 func (s *Statement) Arrive() (surplus bool) {
 	t := s.tracker
 	t.mu.Lock()
@@ -25,7 +25,7 @@ func (s *Statement) Arrive() (surplus bool) {
 	return t.arrived[s.User] > t.opts.Running
 }
 
-// WaitForSlot returns when s has a slot.
+// WaitForSlot blocks until s has an admission slot.
 func (s *Statement) WaitForSlot(ctx context.Context) error {
 	if s.Admitted() {
 		return nil
@@ -50,8 +50,8 @@ func (s *Statement) ReleaseSlot() {
 	s.leave()
 }
 
-// Pause gives up the slot of s because its client is not fetching rows or its files have no new rows, and reports whether s is without a slot now. A
-// paused plan still holds rows in memory and on disk, so s keeps its slot if too many statements of its user are paused.
+// Pause releases the slot of s while its client is not fetching rows or its files have no new rows. It reports whether s is now without a slot. A paused
+// plan still holds rows in memory and on disk, so s keeps its slot if too many of its user's statements are already paused.
 func (s *Statement) Pause() bool {
 	t := s.tracker
 	t.mu.Lock()
@@ -73,7 +73,7 @@ func (s *Statement) Pause() bool {
 	return true
 }
 
-// leave frees the slot of s and takes s out of the counts of its user. The tracker's mutex is held.
+// leave frees the slot of s and removes s from its user's statement counts. The caller holds the tracker's mutex.
 func (s *Statement) leave() {
 	t := s.tracker
 	s.counted = false
@@ -89,8 +89,8 @@ func (s *Statement) leave() {
 	}
 }
 
-// CheckQuota refuses s if its user, who has the privileges r, runs too many statements or has read too much. A plan that reads no files is
-// allowed in the second case, so that the user can look up the usage.
+// CheckQuota returns an error if the user of s, who has the privileges r, is running too many statements or has read too many bytes. A plan that reads
+// no files is exempt from the byte quota, so that the user can still look up their usage.
 func (s *Statement) CheckQuota(r *privileges.Set, readsFiles bool) error {
 	t := s.tracker
 	s.quota = t.opts.Quota.Of(r)
@@ -127,7 +127,7 @@ func (t *Tracker) counted(user string) (n int) {
 	return n
 }
 
-// DefaultQuota returns the quota of users for whom no statement has set one.
+// DefaultQuota returns the quota of users for whom no quota has been set with an SQL statement.
 func (t *Tracker) DefaultQuota() admission.Quota { return t.opts.Quota }
 
 // BytesToday returns the bytes that each user has read today.
@@ -136,7 +136,8 @@ func (t *Tracker) BytesToday() map[string]int64 {
 	return t.usage.Today(t.machine.Now())
 }
 
-// countPast adds today's statements of the history to the usage, so that a restart does not reset quotas. It reads the history once, on first need.
+// countPast adds the bytes read by today's statements in the history to the quota usage, so that a restart does not reset quotas. It reads the history
+// only on the first call.
 func (t *Tracker) countPast() {
 	t.past.Do(func() {
 		past, err := t.opts.History.All(0)

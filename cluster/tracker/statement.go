@@ -84,7 +84,7 @@ func (t *Tracker) Begin(ctx context.Context, from Origin, sql string) (context.C
 	return progress.NewContext(ctx, &s.counters), s
 }
 
-// Audit writes to the audit log that s is about to run. An error refuses the statement.
+// Audit records in the audit log that s is about to run. If it returns an error, the statement must be refused.
 func (s *Statement) Audit() error {
 	if s.tracker.opts.Audit == nil {
 		return nil
@@ -152,7 +152,7 @@ func (s *Statement) currentPlan() *Plan {
 	return s.plan
 }
 
-// Progress describes the progress of a statement: its plan, if one has started, and its other work.
+// Progress describes the progress of a statement. It covers the statement's plan, if one has started, and its work outside the plan.
 type Progress struct {
 	dispatch.Progress
 	progress.Counts
@@ -172,10 +172,11 @@ func (s *Statement) Progress() Progress {
 	return out
 }
 
-// HideStatistics notes that s reads data that its user may only see in part. Its metrics, plan and error are then shown to administrators only.
+// HideStatistics records that s reads data that its user may see only in part. The statement's metrics, plan and error are then shown only to
+// administrators.
 func (s *Statement) HideStatistics() { s.hidden.Store(true) }
 
-// VisibleProgress returns the part of the progress that the user may see: nothing after HideStatistics.
+// VisibleProgress returns the progress of s as its user may see it. After HideStatistics, that is the zero Progress.
 func (s *Statement) VisibleProgress() Progress {
 	if s.hidden.Load() {
 		return Progress{}

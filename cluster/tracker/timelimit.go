@@ -9,7 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// LimitTime cancels s when it has run as long as the settings of its session or the default of the server allow. ctx is the context that Begin returned.
+// LimitTime arranges for s to be cancelled when it exceeds the run time limit from the session settings in values, or else the server's default limit.
+// The context must be the one that Begin returned.
 func (s *Statement) LimitTime(ctx context.Context, values map[string]string) {
 	// Trino's clients expect a timeout for these two, and 0 is a limit there.
 	for _, setting := range []settings.Setting[time.Duration]{settings.MaxRunTime, settings.MaxExecutionTime} {
@@ -31,8 +32,8 @@ func (s *Statement) LimitTime(ctx context.Context, values map[string]string) {
 	}
 }
 
-// LimitTimeByQuota cancels s when it has run for as long as its user's quota allows. r holds the user's privileges, and ctx is the context that Begin
-// returned.
+// LimitTimeByQuota arranges for s to be cancelled when it exceeds the run time quota of its user, whose privileges are r. The context must be the one
+// that Begin returned.
 func (s *Statement) LimitTimeByQuota(ctx context.Context, r *privileges.Set) {
 	if limit := s.tracker.opts.Quota.Of(r).RunTime; limit > 0 {
 		s.cancelAfter(ctx, limit, diag.Errorf(diag.Limit, "the statement ran longer than the %s allowed by the quota max_run_time of %s", limit, s.User).

@@ -6,8 +6,8 @@ import (
 	"google.golang.org/grpc/metadata"
 )
 
-// WithTrace returns a context whose statements belong to the client's trace, a traceparent of W3C Trace Context; "" is none. Calls by gRPC
-// carry their own.
+// WithTrace returns a context whose statements belong to the client's trace. The argument parent is a W3C Trace Context traceparent header, or "" for
+// none. gRPC calls do not need WithTrace, because their context already carries the header.
 func WithTrace(ctx context.Context, parent string) context.Context {
 	if parent == "" {
 		return ctx

@@ -77,7 +77,7 @@ func (t *Tracker) NewID() string {
 	return fmt.Sprintf("%s_%05d_%s", t.machine.Now().UTC().Format("20060102_150405"), t.ids.Add(1), t.tag)
 }
 
-// Running returns the running statements, oldest first, without the quiet ones.
+// Running returns the running statements, oldest first, except those with Origin.Quiet set.
 func (t *Tracker) Running() []*Statement {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -91,7 +91,8 @@ func (t *Tracker) Running() []*Statement {
 	return out
 }
 
-// Kill cancels the statement with this ID. message is for its client, and may be empty. The error code is UNKNOWN if there is no such statement.
+// Kill cancels the statement with this ID. The message, which may be empty, is shown to the statement's client. The error code is UNKNOWN if there is no
+// such statement.
 func (t *Tracker) Kill(id, message string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -130,7 +131,7 @@ type Load struct {
 	Tasks           int // number of tasks that run or wait
 }
 
-// Load returns the load.
+// Load returns the current numbers of statements and tasks.
 func (t *Tracker) Load() (l Load) {
 	for _, s := range t.Running() {
 		t.mu.Lock()

@@ -9,13 +9,13 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// View is the part of the statements that one user may see: their own, or all for an administrator.
+// View gives access to the statements that one user may see. Users see their own statements, and an administrator sees all.
 type View struct {
 	tracker *Tracker
 	rights  *privileges.Set
 }
 
-// View returns the view of the user with the privileges r; nil sees everything.
+// View returns the view for the user with the privileges r. If r is nil, the view includes all statements.
 func (t *Tracker) View(r *privileges.Set) View { return View{t, r} }
 
 // Sees reports whether the view includes the statements of a user.
@@ -28,7 +28,7 @@ func (v View) Statements() []*Statement {
 	return slices.DeleteFunc(v.tracker.Running(), func(s *Statement) bool { return !v.Sees(s.User) })
 }
 
-// Kill is Tracker.Kill for a statement in the view.
+// Kill is like Tracker.Kill, but only for a statement in the view.
 func (v View) Kill(id, message string) error {
 	if !slices.ContainsFunc(v.Statements(), func(s *Statement) bool { return s.ID == id }) {
 		return notRunning(id)
@@ -76,7 +76,8 @@ func (v View) Find(id string) (*history.Statement, error) {
 	return nil, diag.Errorf(diag.NotFound, "no query %q is running or in the history", id)
 }
 
-// visible returns the part of q that the user may see. With hidden statistics it has no metrics, no plan and no error.
+// visible returns the part of q that the user may see. If the statistics of q are hidden from the user, the result has no metrics, plan or error
+// message.
 func (v View) visible(q *history.Statement) *history.Statement {
 	if !q.Closed || v.rights == nil || v.rights.Admin() {
 		return q

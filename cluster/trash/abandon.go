@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Staging returns the temporary folder of w for files of folder, which is outside of the warehouse.
+// Staging returns the temporary folder in which the write w stages its files for folder, a location outside the warehouse.
 func Staging(folder string, w *catalog.Write) string {
 	return strings.TrimSuffix(folder, "/") + "/" + connectors.WritingFolder + "/" + w.Name
 }
@@ -57,8 +57,8 @@ func (t *Trash) Abandon(ctx context.Context, w *catalog.Write, folders []string,
 	return nil
 }
 
-// removeEmptyBelow removes the folders without files below a folder of the warehouse. A write that is killed just before it moves the first file of a
-// partition leaves such a folder.
+// removeEmptyBelow removes the empty subfolders of a folder in the warehouse. A write leaves such a subfolder if it is killed just before it moves the
+// first file of a partition into place.
 func (t *Trash) removeEmptyBelow(ctx context.Context, folder string) error {
 	store, err := t.Set.Store(folder)
 	lister, lists := store.(connectors.DirLister)

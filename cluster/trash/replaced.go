@@ -18,7 +18,8 @@ func (t *Trash) visible(ctx context.Context) (*visibility.Filter, error) {
 	return &visibility.Filter{Snapshot: snap}, err
 }
 
-// discardFiles moves the replaced files of f to the trash, unless they have changed since. A store that cannot move files copies them, or keeps them.
+// discardFiles moves the replaced files of f to the trash, unless they have changed since they were replaced. On a store that cannot move files, it
+// moves them by copying if f.Copy is set, and otherwise leaves them in place.
 func (t *Trash) discardFiles(ctx context.Context, visible *visibility.Filter, d *catalog.Discarded, f catalog.Folder) error {
 	store, err := t.Set.Store(f.Path)
 	if err != nil {
@@ -83,7 +84,8 @@ func (t *Trash) moveByCopy(ctx context.Context, moves []connectors.Rename) (int,
 	return len(moves), nil
 }
 
-// moveEncrypted moves a file by a copy that is encrypted as the file is, since the trash is filled without the session that wrote it.
+// moveEncrypted moves a file by copying it with the same encryption as the original. It takes the encryption from the file, because the session that
+// wrote the file is not available when files are moved to the trash.
 func (t *Trash) moveEncrypted(ctx context.Context, m connectors.Rename) error {
 	store, err := t.Set.Store(m.From)
 	if e, ok := store.(connectors.Encrypter); ok {
@@ -95,7 +97,8 @@ func (t *Trash) moveEncrypted(ctx context.Context, m connectors.Rename) error {
 	return err
 }
 
-// tombstones returns the markers that hide the files of f from other warehouses. They are removed after those files.
+// tombstones returns the paths of the marker files that hide the replaced files of f from other warehouses. The markers are removed only after the files
+// that they hide.
 func (t *Trash) tombstones(d *catalog.Discarded, f catalog.Folder) []string {
 	if d.Write == "" || t.InWarehouse(f.Path) {
 		return nil

@@ -18,8 +18,8 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// Folder is the name of hidden folders to which dropped tables and replaced files are moved: the one in the warehouse, or one beside the files if
-// they are outside of it. The catalog has a list of them.
+// Folder is the name of the hidden folders to which dropped tables and replaced files are moved. There is one in the warehouse, and one next to the
+// files if they are outside the warehouse. The catalog lists these folders.
 const Folder = ".trash"
 
 const timeFormat = "20060102T150405" // in the names of entries
@@ -31,7 +31,7 @@ type Trash struct {
 	Source    catalog.Warehouse
 }
 
-// pathOf returns the folder to which d is moved from folder.
+// pathOf returns the trash folder to which the files of d in folder are moved.
 func (t *Trash) pathOf(d *catalog.Discarded, folder string) string {
 	name := EntryPath(d)
 	if warehouse := strings.TrimSuffix(t.Warehouse, "/"); t.InWarehouse(folder) {
@@ -43,7 +43,7 @@ func (t *Trash) pathOf(d *catalog.Discarded, folder string) string {
 // InWarehouse reports whether a location is in the warehouse.
 func (t *Trash) InWarehouse(location string) bool { return connectors.Below(location, t.Warehouse) }
 
-// root returns the warehouse's folder of discarded files.
+// root returns the path of the warehouse's trash folder.
 func (t *Trash) root() string { return strings.TrimSuffix(t.Warehouse, "/") + "/" + Folder }
 
 // EntryPath returns the path of d in the trash, relative to the folder that contains the trash.
@@ -68,8 +68,8 @@ func (t *Trash) Discard(ctx context.Context, d *catalog.Discarded) error {
 	return nil
 }
 
-// discardTable moves the folder of a dropped table to the trash. The folder stays if it is on another machine or disk, or another table or copy of
-// the warehouse reads it.
+// discardTable moves the folder of a dropped table to the trash. It leaves the folder in place if it is on another machine or disk, or if another table
+// or a copy of the warehouse reads it.
 func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	from := catalog.Canonical(d.Table.Location)
 	store, err := t.Set.Store(from)
@@ -109,8 +109,8 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	return nil
 }
 
-// Movable implements catalog.Keeper. A warehouse and its copy may both have created a table in the same folder since they diverged, which the other
-// warehouse's files reveal.
+// Movable implements catalog.Keeper. A warehouse and its copy may each have created a table in the same folder since they diverged. Movable detects that
+// by looking for files that the other warehouse wrote.
 func (t *Trash) Movable(ctx context.Context, table *catalog.Table) (bool, error) {
 	if shared, err := t.shared(ctx, table); shared || err != nil {
 		return false, err
@@ -134,7 +134,7 @@ func (t *Trash) Movable(ctx context.Context, table *catalog.Table) (bool, error)
 	return true, nil
 }
 
-// shared reports whether the warehouse is a copy, and its original may still have the folder of table.
+// shared reports whether the warehouse is a copy of another warehouse that may still use the folder of table.
 func (t *Trash) shared(ctx context.Context, table *catalog.Table) (bool, error) {
 	shared, err := t.Source.Shared(ctx)
 	return shared.Overlaps(new(catalog.Resolver).Folder(table.Location)), err

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// Entry is a dropped table, or replaced files, that no statement reads any more.
+// Entry is an item in the trash that no statement reads any more: either a dropped table or a set of replaced files.
 type Entry struct {
 	Name  string // db.table
 	When  time.Time
@@ -86,7 +86,7 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 	return free, nil
 }
 
-// used reports whether a table reads files in any of folders, or the warehouse is stored there.
+// used reports whether any of the folders contains files that a table reads, or contains the warehouse.
 func (t *Trash) used(ctx context.Context, folders []string) (bool, error) {
 	for _, folder := range folders {
 		hidden := strings.Contains(folder, "/"+Folder+"/") // tables above do not read it, and no other catalog knows it
@@ -105,7 +105,8 @@ func (t *Trash) used(ctx context.Context, folders []string) (bool, error) {
 	return false, nil
 }
 
-// folders returns the folders from which Vacuum deletes files that a table could read. No table reads replaced files in their place.
+// folders returns the folders that must be unused before Vacuum deletes e, because a table could read the files in them. Replaced files that were left
+// in place need no such check, since no table reads them.
 func (e Entry) folders() []string {
 	switch {
 	case e.known == nil || len(e.paths) == 0:
@@ -116,7 +117,7 @@ func (e Entry) folders() []string {
 	return e.known.Trash
 }
 
-// entryOf returns the entry of the warehouse's trash that has the path p, or "" if p is not in that trash.
+// entryOf returns the name of the entry in the warehouse's trash that contains the path p, or "" if p is not in that trash.
 func (t *Trash) entryOf(p string) string {
 	rest, ok := strings.CutPrefix(p, t.root()+"/")
 	if !ok {
@@ -163,7 +164,8 @@ func (t *Trash) stayed(ctx context.Context, e *Entry, d *catalog.Discarded) erro
 	return nil
 }
 
-// stayedTable adds the folder of d, a dropped table that could not be moved, to e. If files were put there since, it adds only the others.
+// stayedTable adds to e the folder of the dropped table d, which could not be moved to the trash. If files have been put in that folder since the drop,
+// it adds only the files that the table had.
 func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded) error {
 	folder := strings.TrimSuffix(d.Table.Location, "/")
 	if shared, err := t.shared(ctx, d.Table); shared || err != nil {
@@ -202,7 +204,8 @@ func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded)
 	return nil
 }
 
-// unknown returns the entries of the warehouse's trash that are not in the catalog. Earlier versions of winnow did not list them there.
+// unknown returns the entries in the warehouse's trash folder that the catalog does not list. Earlier versions of winnow did not record trash entries in
+// the catalog.
 func (t *Trash) unknown(ctx context.Context, known map[string]bool) ([]Entry, error) {
 	base := t.root() + "/"
 	store, err := t.Set.Store(base)
@@ -233,7 +236,8 @@ func (t *Trash) unknown(ctx context.Context, known map[string]bool) ([]Entry, er
 	return out, nil
 }
 
-// Vacuum deletes e, which List has returned. An entry that is Left stays on the list, so that a new table in its folder does not get its rows.
+// Vacuum deletes an entry that List has returned. An entry whose field Left is set is not deleted and stays on the list, so that a new table in its
+// folder does not pick up its rows.
 func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 	if e.Left != "" {
 		return nil

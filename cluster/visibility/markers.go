@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Markers are empty hidden files, so a listing conveys all their information.
+// Markers are empty hidden files. All their information is in their names, so a listing is enough to read them.
 const (
 	// pendingSuffix is appended to the name of a write to form its marker in connectors.WritingFolder. The marker exists from before the write's first
 	// file until its commit.
@@ -30,7 +30,8 @@ const (
 	tombstonePrefix = ".winnow-replaced-"
 )
 
-// Root returns the folder with the markers of writes to folder: the folder of t if folder is below it. t may be nil.
+// Root returns the folder that holds the markers of writes to folder. That is the location of t if folder is below it, and otherwise folder itself. The
+// table t may be nil.
 func Root(t *catalog.Table, folder string) string {
 	if t != nil && t.Location != "" && connectors.Below(catalog.Canonical(folder), catalog.Canonical(t.Location)) {
 		return strings.TrimSuffix(t.Location, "/")
@@ -38,12 +39,12 @@ func Root(t *catalog.Table, folder string) string {
 	return folder
 }
 
-// Pending returns the path of the marker which says that a write to root has not committed.
+// Pending returns the path of the marker file that indicates that a write to root has not committed yet.
 func Pending(root, write string) string {
 	return root + "/" + connectors.WritingFolder + "/" + write + pendingSuffix
 }
 
-// Publish removes the marker of Pending. The write has committed, or its files are gone.
+// Publish removes the pending marker of a write (see Pending). It is called when the write has committed or its files have been removed.
 func Publish(ctx context.Context, set *connectors.Set, root, write string) error {
 	marker := Pending(root, write)
 	err := set.Remove(ctx, marker)
@@ -68,7 +69,7 @@ func pendingIn(ctx context.Context, set *connectors.Set, root string) (map[strin
 	return pendingAmong(markers), nil
 }
 
-// pendingAmong returns the writes that have not committed, by the markers in a sorted listing.
+// pendingAmong returns the set of uncommitted writes, according to the markers in a sorted listing.
 func pendingAmong(objects []connectors.Object) map[string]bool {
 	pending := map[string]bool{}
 	for _, o := range objects {
@@ -80,7 +81,7 @@ func pendingAmong(objects []connectors.Object) map[string]bool {
 	return pending
 }
 
-// Tombstones returns the paths of the markers which say that a write has replaced the files of f.
+// Tombstones returns the paths of the marker files that indicate that a write has replaced the files of f.
 func Tombstones(write string, f catalog.Folder) []string {
 	var paths []string
 	for _, file := range f.Files {
@@ -96,13 +97,14 @@ func Wrote(write, p string) bool {
 	return catalog.WriteOf(p) == write || strings.HasPrefix(path.Base(p), tombstonePrefix+write+"-")
 }
 
-// unique reports whether the name of a file has the random ID of a write. No other file ever has that name.
+// unique reports whether a file name contains the random ID of a write, which guarantees that no other file ever has that name.
 func unique(name string) bool {
 	w, _ := catalog.ParseWrite(catalog.WriteOf(name))
 	return w.ID != ""
 }
 
-// keyOf identifies a file in a tombstone. The files of one write in one folder are always replaced together and share a key.
+// keyOf returns the key that identifies the file f in the name of a tombstone. The files of one write in one folder are always replaced together, so
+// they share a key.
 func keyOf(f catalog.File) string {
 	if unique(f.Name) {
 		return catalog.WriteOf(f.Name)
@@ -114,7 +116,7 @@ func keyOf(f catalog.File) string {
 // marksAtOnce is the number of markers that are created concurrently.
 const marksAtOnce = 16
 
-// Mark creates markers.
+// Mark creates empty marker files at the given paths.
 func Mark(ctx context.Context, set *connectors.Set, paths ...string) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(marksAtOnce)
@@ -139,7 +141,8 @@ func Mark(ctx context.Context, set *connectors.Set, paths ...string) error {
 	return g.Wait()
 }
 
-// Checksum returns the Sum by which o is recognised in a copy of the warehouse, where it can have another time. It is "" if the name is enough.
+// Checksum returns the value of catalog.File.Sum for o. It identifies the file in a copy of the warehouse, where its modification time can differ. The
+// result is "" if the file name alone identifies the file.
 func Checksum(ctx context.Context, set *connectors.Set, o connectors.Object) (string, error) {
 	if unique(o.Path) {
 		return "", nil
@@ -151,7 +154,7 @@ func Checksum(ctx context.Context, set *connectors.Set, o connectors.Object) (st
 	return sum, err
 }
 
-// Same reports whether o is the same file as the replaced file (was) at the same path. Another program may have put a new file there.
+// Same reports whether o is still the replaced file that the catalog recorded at that path. Another program may have put a new file there.
 func (f *Filter) Same(ctx context.Context, set *connectors.Set, was catalog.File, o connectors.Object) (bool, error) {
 	switch {
 	case unique(o.Path):

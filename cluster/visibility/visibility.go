@@ -1,6 +1,6 @@
-// Package visibility decides which files in a folder belong to its table: all except hidden files, those of writes that have not committed, and
-// replaced ones. The catalog knows this for its own writes. Outside the warehouse's folder a write also leaves markers beside its files, from which
-// other warehouses, and copies of this one, know the same.
+// Package visibility decides which files in a folder belong to its table. It excludes hidden files, files of uncommitted writes, and replaced files. The
+// catalog has this information for its own writes. Outside the warehouse folder, a write also leaves marker files next to its data, so that other
+// warehouses and copies of this one have the same information.
 //
 // Read Filter first.
 package visibility
@@ -31,7 +31,7 @@ type Filter struct {
 	told    map[string]bool                            // warnings, by table and kind
 }
 
-// Table returns the table of the snapshot with a full name, or nil.
+// Table looks up a table in the snapshot by its qualified name. It returns nil if there is none.
 func (f *Filter) Table(name string) *catalog.Table {
 	if f.Snapshot == nil {
 		return nil
@@ -61,10 +61,11 @@ func (f *Filter) List(ctx context.Context, set *connectors.Set, t *catalog.Table
 // partFiles is how many files Stream gathers before it passes them on.
 const partFiles = 512
 
-// Stream is List, but passes the files to each in parts while the listing goes on, until it returns an error. each may keep them.
+// Stream is like List, but passes the files to the callback in batches while the listing continues. It stops if the callback returns an error. The
+// callback may retain the slices.
 //
-// The markers that hide a file are in its folder or above it, and begin with a dot. So a sorted listing has them before the file, unless a name in
-// its path sorts as early as they do. Such a file waits until the listing has passed the markers.
+// The markers that hide a file are in its folder or above it, and their names begin with a dot. A sorted listing therefore returns them before the file,
+// unless a name in the file's path sorts just as early. Such a file is held back until the listing has passed the markers.
 func (f *Filter) Stream(
 	ctx context.Context, set *connectors.Set, t *catalog.Table, location string, warn func(string), each func([]connectors.Object) error,
 ) error {
@@ -87,7 +88,8 @@ func (f *Filter) Stream(
 	return l.pass(ctx, each)
 }
 
-// listError returns the error of a listing. An error with a code already names its path, and its message must still begin with the code.
+// listError adds the location to an error from a listing. It returns a diag.Error unchanged, because that already names its path and its message must
+// still begin with the error code.
 func listError(location string, err error) error {
 	if _, ok := errors.AsType[*diag.Error](err); ok {
 		return err
@@ -118,7 +120,7 @@ func (l *listing) add(o connectors.Object) {
 	}
 }
 
-// pass calls each with the visible files among those found so far.
+// pass filters the files found since its last call, and passes the visible ones to the callback.
 func (l *listing) pass(ctx context.Context, each func([]connectors.Object) error) error {
 	files, err := l.filter(ctx, l.found, l.tombstones)
 	if err != nil {
@@ -128,7 +130,7 @@ func (l *listing) pass(ctx context.Context, each func([]connectors.Object) error
 	return each(files)
 }
 
-// Hidden reports whether a part of a relative path is hidden.
+// Hidden reports whether any component of a relative path is hidden.
 func Hidden(relative string) bool {
 	for part := range strings.SplitSeq(relative, "/") {
 		if part != "" && connectors.Hidden(part) {
@@ -145,7 +147,7 @@ func (f *Filter) files() *catalog.Files {
 	return f.Snapshot.Files
 }
 
-// listing is one call of Stream.
+// listing holds the state of one call of Stream.
 type listing struct {
 	*Filter
 	set    *connectors.Set
@@ -222,7 +224,7 @@ func (l *listing) counts(ctx context.Context, write, p string) (bool, error) {
 	return counts, nil
 }
 
-// other is like counts for a write that the catalog has no record of. unknown means that the write carries this catalog's tag nonetheless.
+// other implements listing.counts for a write that the catalog has no record of. If unknown is true, the write nonetheless carries this catalog's tag.
 func (l *listing) other(ctx context.Context, write, p string, unknown bool) (bool, error) {
 	what := l.folder
 	if l.table != nil {
@@ -261,7 +263,8 @@ func (l *listing) tell(kind, text string) {
 	}
 }
 
-// isPending reports whether a write has its marker in the folder or in the table's folder. The latter is listed once for the statement.
+// isPending reports whether a write has a pending marker in the listed folder or in the table's folder. The markers in the table's folder are listed
+// only once per statement.
 func (l *listing) isPending(ctx context.Context, write string) (bool, error) {
 	root := Root(l.table, l.folder)
 	if here := pendingAmong(l.markers)[write]; here || root == l.folder {

@@ -16,18 +16,18 @@ func Guard() []grpc.ServerOption {
 	return []grpc.ServerOption{grpc.ChainUnaryInterceptor(guardUnary), grpc.ChainStreamInterceptor(guardStream)}
 }
 
-// Pinging makes a client send pings to a server that is silent during a call. A server that does not respond is lost.
+// Pinging returns a dial option that makes a client ping a server that is silent during a call. A server that does not respond is considered lost.
 func Pinging() grpc.DialOption {
 	return grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 3 * time.Second})
 }
 
-// Pings allows the clients of a server to send pings every few seconds, also between calls.
+// Pings returns a server option that allows clients to send pings every few seconds, even between calls.
 func Pings() grpc.ServerOption {
 	return grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true})
 }
 
-// Watching makes the server of a node send pings to nodes that are silent, and close their streams if they do not respond. That frees the resources that
-// a worker holds for a coordinator that is cut off.
+// Watching returns a server option that makes a node ping silent peers, and close their streams if they do not respond. That frees the resources that a
+// worker holds for an unreachable coordinator.
 func Watching() grpc.ServerOption {
 	return grpc.KeepaliveParams(keepalive.ServerParameters{Time: 10 * time.Second, Timeout: 20 * time.Second})
 }
@@ -42,7 +42,7 @@ func guardStream(srv any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, ne
 	return next(srv, stream)
 }
 
-// Recovered turns a panic into an error. Call it by defer.
+// Recovered converts a panic to an error and stores it in *err. It must be called with defer.
 func Recovered(err *error) {
 	if p := recover(); p != nil {
 		*err = Status(diag.Errorf(diag.Internal, "%v\n%s", p, debug.Stack()))

@@ -28,7 +28,7 @@ const (
 // headBytes is the approximate size of an encoded batch without its values.
 const headBytes = 1 << 10
 
-// Encode cuts rec into messages of a few MiB and hands them to send, in plain types.
+// Encode splits rec into messages of a few MiB and passes them to send. The columns are encoded in their plain Arrow storage types.
 func Encode(rec arrow.Record, partition uint32, send func(*winnowpb.Batch) error) error {
 	rows := rec.NumRows()
 	step := max(1, rows*aimMessage/max(1, vec.Size(rec)))
@@ -75,7 +75,7 @@ func Decode(b *winnowpb.Batch) (arrow.Record, error) {
 	return rec, nil
 }
 
-// Fault returns err as a message; nil for nil.
+// Fault converts err to its protobuf message. It returns nil if err is nil.
 func Fault(err error) *winnowpb.Fault {
 	if err == nil {
 		return nil

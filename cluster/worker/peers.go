@@ -21,7 +21,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Peers are the connections to other nodes, one per address, made when first used.
+// Peers holds the connections to other nodes. There is one per address, opened on first use.
 type Peers struct {
 	TLS *tls.Config // for connections that are made from now on; nil: unencrypted
 	// Exchange serves the outputs of tasks on this node, and fetches those on the others.
@@ -55,8 +55,8 @@ func NewPeers(machine *sys.Machine, known Known) *Peers {
 	return p
 }
 
-// Inside returns a listener that receives this process's calls to its own address, which need neither the network nor encryption. It must be called
-// before the first Conn.
+// Inside returns an in-process listener that receives this node's calls to its own address. Those calls need neither the network nor encryption. Inside
+// must be called before the first call of Conn.
 func (p *Peers) Inside(address string) net.Listener {
 	p.own, p.inside = address, bufconn.Listen(insideBuffer)
 	return p.inside
@@ -72,7 +72,8 @@ func (p *Peers) dial(ctx context.Context, address string) (net.Conn, error) {
 	return p.machine.Dial(ctx, "tcp", address)
 }
 
-// A connection to a lost node is retried every second. Gossip reports when the node is back, and then it gets tasks immediately.
+// reconnect makes gRPC retry a connection to a lost node at least every second, so that the node can get tasks as soon as gossip reports that it is
+// back.
 var reconnect = grpc.ConnectParams{
 	Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 2, Jitter: 0.2, MaxDelay: time.Second},
 	MinConnectTimeout: 5 * time.Second,

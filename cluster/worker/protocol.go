@@ -10,18 +10,18 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Protocol is the version of the messages between nodes. Nodes of neighbouring versions work together, so that a cluster can be upgraded node by node.
-// CONTRIBUTING.md says when to increase it, and what must stay the same.
+// Protocol is the version of the messages between nodes. Nodes whose versions differ by one can work together, so that a cluster can be upgraded node by
+// node. CONTRIBUTING.md says when to increase it, and what must stay the same.
 const Protocol = 11
 
-// firstMixing is the first version that works with its neighbours.
+// firstMixing is the lowest protocol version that can work together with an adjacent version.
 const firstMixing = 10
 
 // Compatible reports whether nodes of two versions of the protocol work together.
 func Compatible(a, b int) bool { return a == b || min(a, b) >= firstMixing && max(a, b)-min(a, b) == 1 }
 
-// unknownPart returns an error if a message of a newer coordinator has a field, a value of an enum or a setting that this version does not know.
-// Ignoring it could change the result.
+// unknownPart returns an error if a message from a newer coordinator contains a field, enum value or setting that this version does not know. Ignoring
+// it could change the result.
 func unknownPart(req proto.Message) (err error) {
 	unknown := func(what string, name any) {
 		err = diag.Errorf(diag.Protocol, "the query needs a newer version of winnow: this worker does not support %s %s", what, name).WithHint("upgrade the worker")

@@ -44,7 +44,7 @@ type query struct {
 	stream  winnowpb.WorkerService_WorkServer
 }
 
-// attempt is a task that runs or waits for a slot.
+// attempt is one execution of a task, which is running or waiting for a slot.
 type attempt struct {
 	cancel   context.CancelFunc
 	counters *op.Counters
@@ -92,7 +92,7 @@ func (q *query) close() {
 	q.budget.Close()
 }
 
-// holder serves the outputs of a query, and logs if its disk fails.
+// holder serves the stored task outputs of a query, and logs disk failures.
 type holder struct{ *query }
 
 func (h holder) Fetch(ctx context.Context, req *winnowpb.FetchRequest, send func(*winnowpb.Batch) error) error {
@@ -103,15 +103,15 @@ func (h holder) Fetch(ctx context.Context, req *winnowpb.FetchRequest, send func
 	return err
 }
 
-// logFailure logs the first failure of the query that this worker has caused.
+// logFailure logs a task failure that is this worker's fault. It logs only the first such failure of the query.
 func (q *query) logFailure(err error) {
 	q.logged.Do(func() {
 		q.server.Log.Warn("a task has failed on this node, and may run on another one", "query", q.opening.Task.QueryId, "why", Trouble(err))
 	})
 }
 
-// Trouble describes a failure that is a worker's own, for logs and the list of nodes. It quotes only the errors of disks, because others may quote
-// the query.
+// Trouble describes a failure that is the worker's fault, for logs and the list of nodes. It includes the error message only for disk errors, because
+// other messages may quote the query.
 func Trouble(err error) string {
 	if kind := diag.KindOf(err); kind != diag.Limit {
 		return fmt.Sprintf("it has refused a task with %s, probably because its version is older than the coordinator's", kind)
@@ -155,7 +155,7 @@ func (q *query) handle(req *winnowpb.WorkRequest) error {
 	return nil
 }
 
-// start starts an attempt, which ends with a message.
+// start starts a task attempt in the background. When the attempt ends, it sends a reply to the coordinator.
 func (q *query) start(a *winnowpb.Assignment) error {
 	stage := q.stages[a.Stage]
 	if stage == nil {
@@ -189,8 +189,8 @@ func (q *query) start(a *winnowpb.Assignment) error {
 	return nil
 }
 
-// isOwn reports whether err may be a failure of this worker, and not of the task. A newer coordinator may plan something that this version rejects, such
-// as a new function.
+// isOwn reports whether err may be this worker's fault, so that the task could succeed elsewhere. For example, a newer coordinator may plan something
+// that this version rejects, such as a new function.
 func (q *query) isOwn(err error) bool {
 	switch diag.KindOf(err) {
 	case diag.Unknown, diag.Type, diag.Unsupported, diag.Config, diag.Protocol:
@@ -199,7 +199,8 @@ func (q *query) isOwn(err error) bool {
 	return op.IsSpillError(err)
 }
 
-// run runs a task. It stores the output, or sends it and leaves the last batches in reply.
+// run runs a task. It either stores the output on this worker or sends it to the coordinator. In the second case it leaves the last batches in reply for
+// the caller to send.
 func (q *query) run(ctx context.Context, task *winnowpb.Task, a *winnowpb.Assignment, inputs *exchange.Inputs, counters *op.Counters, reply *winnowpb.WorkReply) (err error) {
 	defer func() {
 		if r := recover(); r != nil {

@@ -24,7 +24,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Emit receives one batch of a task's output for a partition. It calls Retain to keep the batch.
+// Emit is a callback that receives one batch of a task's output for a partition. It must call Retain on the batch if it keeps it.
 type Emit func(partition uint32, rec arrow.Record) error
 
 // Run runs env.Task to its end and hands its output to emit. It first waits for env.Slot, and counts the time for which it held the slot as
@@ -119,8 +119,8 @@ func SessionProto(s *funcs.Session) *winnowpb.Session {
 	}
 }
 
-// NewEnv returns the environment in which task runs here. base holds the parts that all tasks of a process share; inputs and shared belong to the task's
-// query.
+// NewEnv returns the environment in which task runs in this process. The argument base holds the parts that all tasks of the process share. The
+// arguments inputs and shared belong to the task's query.
 func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inputs, shared *op.Shared, budget *op.Budget, counters *op.Counters) (*op.Env, error) {
 	session, err := Session(task.Session)
 	if err != nil {
@@ -155,7 +155,7 @@ func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inp
 	return &env, nil
 }
 
-// NewTask returns the task of an attempt. common holds the fields that all tasks of the query share.
+// NewTask builds the task for the given assignment. The argument common holds the fields that all tasks of the query share.
 func NewTask(common *winnowpb.Task, stage *winnowpb.Stage, a *winnowpb.Assignment) *winnowpb.Task {
 	return &winnowpb.Task{
 		QueryId: common.QueryId, Session: common.Session, MemoryBytes: common.MemoryBytes, BatchRows: common.BatchRows,

@@ -21,7 +21,8 @@ import (
 // maxParams is how many parameters a statement may have.
 const maxParams = 10_000
 
-// readParams reads all rows of parameters, each with want values, and converts them to the types of exec/datatype. It returns nil if there are none.
+// readParams reads all parameter rows that a client sends, and converts them to the types of exec/datatype. Each row must have the number of values
+// given by want. It returns nil if there are no rows.
 func readParams(r flight.MessageReader, want int) (arrow.Record, error) {
 	var all []arrow.Record
 	for {
@@ -69,7 +70,7 @@ func nextRows(r flight.MessageReader) (rec arrow.Record, err error) {
 	return stdarrow.Import(in)
 }
 
-// arrayOfRows returns all rows as one value: an array of structs.
+// arrayOfRows converts all rows of rec to a single SQL literal: an array with one struct per row.
 func arrayOfRows(rec arrow.Record) (*expr.Literal, error) {
 	fields, columns := make([]arrow.Field, rec.NumCols()), make([]arrow.ArrayData, rec.NumCols())
 	for i, c := range rec.Columns() {

@@ -27,8 +27,8 @@ type prepared struct {
 	params    arrow.Record   // those parameters, or nil
 }
 
-// statement is the content of the handle of a prepared statement. With it, any server can prepare the statement again. It includes the parameters,
-// for clients that use the new handle which they get when they bind parameters.
+// statement is the data encoded in the handle of a prepared statement. It lets any server prepare the statement again. It includes the bound parameters,
+// for clients that switch to the updated handle that the server returns when parameters are bound.
 type statement struct {
 	ID     string `json:"i"`
 	SQL    string `json:"q"`
@@ -40,7 +40,7 @@ const maxPrepared = 10_000
 
 var errTooManyPrepared = status.Errorf(codes.ResourceExhausted, "this session already has %d open prepared statements: close those that you no longer need", maxPrepared)
 
-// prepare describes st and stores it. params may be nil.
+// prepare determines the result schema and parameter types of st, and stores it in the session. The params may be nil.
 func (ss *session) prepare(ctx context.Context, st statement, params arrow.Record) (*prepared, error) {
 	var values []expr.Expr
 	var err error
@@ -127,7 +127,8 @@ func (s *server) ClosePreparedStatement(ctx context.Context, req flightsql.Actio
 	return nil
 }
 
-// GetFlightInfoPreparedStatement runs a statement that has an effect. For a query it returns a ticket, and DoGet runs it.
+// GetFlightInfoPreparedStatement runs a statement with side effects immediately. For a query it only returns a ticket, and the query runs when the
+// client calls DoGet.
 func (s *server) GetFlightInfoPreparedStatement(ctx context.Context, q flightsql.PreparedStatementQuery, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
 	p, err := s.session(ctx).statement(ctx, q.GetPreparedStatementHandle())
 	if err != nil {
@@ -136,7 +137,7 @@ func (s *server) GetFlightInfoPreparedStatement(ctx context.Context, q flightsql
 	return s.execute(ctx, desc, p.SQL, p.described, p.params)
 }
 
-// GetSchemaPreparedStatement returns only the schema.
+// GetSchemaPreparedStatement returns the result schema of a prepared statement without running it.
 func (s *server) GetSchemaPreparedStatement(ctx context.Context, q flightsql.PreparedStatementQuery, _ *flight.FlightDescriptor) (*flight.SchemaResult, error) {
 	p, err := s.session(ctx).statement(ctx, q.GetPreparedStatementHandle())
 	if err != nil {
@@ -145,7 +146,8 @@ func (s *server) GetSchemaPreparedStatement(ctx context.Context, q flightsql.Pre
 	return &flight.SchemaResult{Schema: flight.SerializeSchema(clientSchema(p.described.Schema, wantsRaw(ctx)), memory.DefaultAllocator)}, nil
 }
 
-// DoGetPreparedStatement runs a prepared statement with the parameters bound last, for clients that send its command as the ticket.
+// DoGetPreparedStatement runs a prepared statement with the most recently bound parameters. It serves clients that use the prepared statement's command
+// as the ticket.
 func (s *server) DoGetPreparedStatement(ctx context.Context, q flightsql.PreparedStatementQuery) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	ss := s.session(ctx)
 	p, err := ss.statement(ctx, q.GetPreparedStatementHandle())
@@ -159,8 +161,8 @@ func (s *server) DoGetPreparedStatement(ctx context.Context, q flightsql.Prepare
 	return send(ctx, rows, wantsRaw(ctx), func() {})
 }
 
-// DoPutPreparedStatementQuery binds rows of parameters. The types of the values may change the schema of the rows, so the statement
-// is planned again.
+// DoPutPreparedStatementQuery binds parameter rows to a prepared statement. The types of the values may change the result schema, so the statement is
+// planned again.
 func (s *server) DoPutPreparedStatementQuery(ctx context.Context, q flightsql.PreparedStatementQuery, r flight.MessageReader, w flight.MetadataWriter) error {
 	ss := s.session(ctx)
 	p, err := ss.statement(ctx, q.GetPreparedStatementHandle())
@@ -192,7 +194,7 @@ func (s *server) DoPutPreparedStatementQuery(ctx context.Context, q flightsql.Pr
 	return w.WriteMetadata(b)
 }
 
-// DoPutPreparedStatementUpdate runs the statement with the received rows of parameters, or with those that were bound last.
+// DoPutPreparedStatementUpdate runs the statement with the parameter rows in the request. If there are none, it uses the most recently bound parameters.
 func (s *server) DoPutPreparedStatementUpdate(ctx context.Context, q flightsql.PreparedStatementUpdate, r flight.MessageReader) (int64, error) {
 	ss := s.session(ctx)
 	p, err := ss.statement(ctx, q.GetPreparedStatementHandle())

@@ -29,8 +29,8 @@ type Server struct{ *grpc.Server }
 // Serve serves the clients that l accepts until the server is stopped.
 func (s *Server) Serve(l net.Listener) error { return s.Server.Serve(heardListener{l}) }
 
-// NewServer returns a server that serves c by Flight SQL. If users is nil, there is no authentication. more are options of the server, such as its
-// certificate.
+// NewServer returns a Flight SQL server for the coordinator c. If users is nil, there is no authentication. The remaining arguments are gRPC server
+// options, such as TLS credentials.
 func NewServer(c *coord.Coordinator, version string, users *auth.Users, more ...grpc.ServerOption) *Server {
 	s := &server{coord: c, users: users, silence: cmp.Or(c.Requests.SilenceTimeout, c.Requests.ClientTimeout), sessions: map[string]*session{}}
 	s.registerInfo(version)

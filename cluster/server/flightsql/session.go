@@ -21,15 +21,15 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// An unused session is closed: after disconnectedTimeout if its client has no connection any more, and after idleTimeout if it has one, because that
-// can be the connection of a proxy. The client's token restores everything except temporary tables.
+// Timeouts after which an unused session is closed. disconnectedTimeout applies if its client no longer has a connection. idleTimeout applies even if a
+// connection remains, because it may belong to a proxy. The client's token can restore all session state except temporary tables.
 const (
 	disconnectedTimeout = 15 * time.Minute
 	idleTimeout         = 24 * time.Hour
 )
 
-// session is the state of one client. It belongs to the token that the client sends on any connection. A client that keeps neither cookies nor
-// tokens has one session for each connection.
+// session is the state of one client. It is identified by the token that the client sends, on whichever connection. A client that sends back neither
+// cookies nor tokens has one session per connection.
 type session struct {
 	id   string
 	conn *coord.Conn
@@ -42,8 +42,8 @@ type session struct {
 	connections int            // the number of connections that use it
 }
 
-// newSession begins the session of t. Headers with the names of settings are options of the connection: JDBC and ADBC drivers send options that they do
-// not recognise as headers.
+// newSession creates the session for the token t. Headers named after settings are applied as connection options, because JDBC and ADBC drivers send
+// options that they do not recognise as headers.
 func (s *server) newSession(t token, md metadata.MD) *session {
 	t.id = cmp.Or(t.id, handle())
 	ss := &session{id: t.id, conn: s.coord.Connect(t.user), token: t, prepared: map[string]*prepared{}}
@@ -69,7 +69,8 @@ func (ss *session) current() token {
 	return ss.token
 }
 
-// resume returns the session of t. It recreates the session if this server does not have it, or has only an earlier state than t.
+// resume returns the session for the token t. It restores the session from the token if this server does not have it, or has an older state than the
+// token.
 func (s *server) resume(t token, md metadata.MD) *session {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -103,7 +104,7 @@ func (s *server) close(ss *session) {
 	ss.conn.Close(context.Background()) // there is no client to report an error to
 }
 
-// connection is a network connection. It stores the sessions of clients that keep no token.
+// connection is the state of one network connection. It holds the sessions of clients that do not send a session token.
 type connection struct {
 	mu        sync.Mutex
 	tokenless map[string]*session // by the authorization that they send
@@ -121,7 +122,8 @@ func (s *server) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Cont
 	return context.WithValue(ctx, connectionKey{}, &connection{tokenless: map[string]*session{}, used: map[*session]bool{}})
 }
 
-// HandleConn closes the sessions of a connection that has ended. Sessions with a token wait for another connection.
+// HandleConn closes the tokenless sessions of a connection that has ended. Sessions with a token stay open for a while, so that the client can
+// reconnect.
 func (s *server) HandleConn(ctx context.Context, st stats.ConnStats) {
 	l, _ := ctx.Value(connectionKey{}).(*connection)
 	if _, ended := st.(*stats.ConnEnd); !ended || l == nil {
@@ -163,7 +165,7 @@ type call struct {
 	stats winnowpb.Stats // with the warnings of the statements that the call has run
 }
 
-// warn adds the warnings of a statement to those of ctx's call.
+// warn adds the warnings of a statement to the call that ctx carries.
 func warn(ctx context.Context, sum coord.Summary) {
 	c := ctx.Value(callKey{}).(*call)
 	c.mu.Lock()
@@ -171,7 +173,7 @@ func warn(ctx context.Context, sum coord.Summary) {
 	op.MergeStats(&c.stats, sum.Stats)
 }
 
-// trailers returns the warnings of the call, for which Flight SQL has no message.
+// trailers returns the warnings of the call as gRPC trailers, because Flight SQL has no message for warnings.
 func (c *call) trailers() metadata.MD {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -209,8 +211,8 @@ func (s *server) begin(ctx context.Context) (*call, error) {
 	return c, nil
 }
 
-// headers returns the token that the client must send from now on. A client that has sent none gets a new token, with the options that were set on its
-// connection, because a proxy can share a connection among clients.
+// headers returns the response headers with the session token that the client must send from now on. A client that sent no token gets one with a new
+// session ID, because a proxy can share a connection among clients. That token carries the options that were set on the connection.
 func (c *call) headers() metadata.MD {
 	if c.headersSent {
 		return nil
@@ -234,11 +236,11 @@ func (c *call) headers() metadata.MD {
 // session returns the session of a call.
 func (s *server) session(ctx context.Context) *session { return ctx.Value(callKey{}).(*call).session }
 
-// admit returns an error if the call of ctx may not run statements. A draining server still serves other calls: the client of a write that has been
-// committed fetches its ticket and its warnings, and must not mistake a refusal for the failure of the write.
+// admit returns an error if the call in ctx may not run statements, which is the case while the server is draining. Other calls are still served. After
+// a committed write the client still fetches its ticket and warnings, and it must not mistake a refusal for a failed write.
 func admit(ctx context.Context) error { return ctx.Value(callKey{}).(*call).request.Admit() }
 
-// handle runs the handler of c as a request, with a context that carries c.
+// handle runs the handler of the call c, with a context that carries c. It registers the call as an open request, so that a drain waits for it.
 func (s *server) handle(parent context.Context, c *call, handler func(context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(context.WithValue(parent, callKey{}, c))
 	defer cancel(nil)
@@ -280,7 +282,7 @@ func (s *server) stream(srv any, stream grpc.ServerStream, _ *grpc.StreamServerI
 	return err
 }
 
-// sessionStream sends the session's token before the first message.
+// sessionStream is a gRPC server stream that sends the session's token before the first message.
 type sessionStream struct {
 	grpc.ServerStream
 	ctx  context.Context

@@ -23,8 +23,8 @@ func silentError(timeout time.Duration) error {
 		WithHint("run it again; the server's --client-timeout sets this limit")
 }
 
-// heardListener accepts connections that record when their client last sent data. gRPC's own reaction to a missed ping is to close the connection, so a
-// client that was only paused would never learn the reason.
+// heardListener is a listener whose connections record when their client last sent data, so that the server can detect silent clients itself. gRPC
+// reacts to a missed ping by closing the connection, so a client that was only paused would never learn the reason.
 type heardListener struct{ net.Listener }
 
 // Accept implements net.Listener.
@@ -36,7 +36,7 @@ func (l heardListener) Accept() (net.Conn, error) {
 	return &heardConn{Conn: c, opened: time.Now()}, nil
 }
 
-// heardConn notes the time of each read.
+// heardConn is a connection that records the time of its last read.
 type heardConn struct {
 	net.Conn
 	opened time.Time
@@ -58,7 +58,7 @@ type heardAddr struct {
 	conn *heardConn
 }
 
-// afterSilence calls f if the client of a call sends nothing for limit, not even the response to a ping, before ctx ends.
+// afterSilence calls f if the client of a call sends nothing, not even a ping response, for the duration limit. It stops watching when ctx ends.
 func afterSilence(ctx context.Context, limit time.Duration, f func()) {
 	p, _ := peer.FromContext(ctx)
 	c := p.LocalAddr.(heardAddr).conn

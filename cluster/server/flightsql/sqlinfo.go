@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// mask returns the set of values of an enumeration of Flight SQL, as a number.
+// mask returns a bit mask with one bit set for each of the given Flight SQL enum values.
 func mask[E ~int32](values ...E) int32 {
 	out := int32(0)
 	for _, v := range values {
@@ -24,8 +24,8 @@ func mask[E ~int32](values ...E) int32 {
 	return out
 }
 
-// registerInfo sets the values that clients request when they connect. It sets all that Flight SQL defines, because some clients stop at the first
-// one that is missing.
+// registerInfo registers the SqlInfo values that clients request when they connect. It registers every value that Flight SQL defines, because some
+// clients stop at the first missing one.
 func (s *server) registerInfo(version string) {
 	values := map[flightsql.SqlInfo]any{
 		flightsql.SqlInfoFlightSqlServerName:                "winnow",
@@ -116,7 +116,7 @@ const (
 	ingestTransactions flightsql.SqlInfo = 11
 )
 
-// limits are the maximum counts and lengths that clients request. winnow has no limit that a tool could reach.
+// limits lists the SqlInfo items about maximum counts and lengths. winnow has no such limit that a client tool could reach.
 var limits = []flightsql.SqlInfo{
 	flightsql.SqlInfoMaxBinaryLiteralLen, flightsql.SqlInfoMaxCharLiteralLen, flightsql.SqlInfoMaxColumnNameLen, flightsql.SqlInfoMaxColumnsInGroupBy,
 	flightsql.SqlInfoMaxColumnsInIndex, flightsql.SqlInfoMaxColumnsInOrderBy, flightsql.SqlInfoMaxColumnsInSelect, flightsql.SqlInfoMaxColumnsInTable,
@@ -125,7 +125,7 @@ var limits = []flightsql.SqlInfo{
 	flightsql.SqlInfoMaxStatements, flightsql.SqlInfoMaxTableNameLen, flightsql.SqlInfoMaxTablesInSelect, flightsql.SqlInfoMaxUsernameLen,
 }
 
-// functions returns the sorted names of the functions of some families, without operators.
+// functions returns the sorted names of the SQL functions in the given families, excluding operators.
 func functions(families ...string) []string {
 	names := []string{}
 	for f := range funcs.Docs() {
@@ -141,7 +141,7 @@ func functions(families ...string) []string {
 	return slices.Compact(names)
 }
 
-// conversions returns the types that CAST can convert to, by the type of the argument.
+// conversions maps each source type to the types that CAST can convert it to.
 func conversions() map[int32][]int32 {
 	types := []struct {
 		id flightsql.SqlSupportsConvert

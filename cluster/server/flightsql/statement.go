@@ -25,7 +25,8 @@ func wantsRaw(ctx context.Context) bool {
 	return len(md.Get(client.RawHeader)) > 0
 }
 
-// GetFlightInfoStatement runs a statement that has an effect. For a query it returns a ticket, and DoGet runs it.
+// GetFlightInfoStatement runs a statement with side effects immediately. For a query it only returns a ticket, and the query runs when the client calls
+// DoGet.
 func (s *server) GetFlightInfoStatement(ctx context.Context, q flightsql.StatementQuery, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
 	p, err := s.session(ctx).conn.Prepare(ctx, q.GetQuery())
 	if err != nil {
@@ -34,7 +35,7 @@ func (s *server) GetFlightInfoStatement(ctx context.Context, q flightsql.Stateme
 	return s.execute(ctx, desc, q.GetQuery(), p, nil)
 }
 
-// execute handles GetFlightInfo for sql, which p describes. The rows of parameters may be nil.
+// execute implements GetFlightInfo for the statement sql, whose prepared form is p. The argument params holds the parameter rows and may be nil.
 func (s *server) execute(ctx context.Context, desc *flight.FlightDescriptor, sql string, p coord.Prepared, params arrow.Record) (*flight.FlightInfo, error) {
 	ss := s.session(ctx)
 	t := ticket{Session: ss.current().text()}
@@ -71,7 +72,7 @@ func (s *server) execute(ctx context.Context, desc *flight.FlightDescriptor, sql
 	return info(desc, clientSchema(res.rows[0].Schema(), wantsRaw(ctx)), -1, tickets...), nil
 }
 
-// GetSchemaStatement returns only the schema.
+// GetSchemaStatement returns the result schema of a statement without running it.
 func (s *server) GetSchemaStatement(ctx context.Context, q flightsql.StatementQuery, _ *flight.FlightDescriptor) (*flight.SchemaResult, error) {
 	p, err := s.session(ctx).conn.Prepare(ctx, q.GetQuery())
 	if err != nil {
@@ -105,7 +106,7 @@ func (s *server) DoGetStatement(ctx context.Context, q flightsql.StatementQueryT
 	return send(ctx, rows, raw, done)
 }
 
-// storedRows returns encoded rows as a result. nil represents a statement without rows.
+// storedRows decodes the rows stored in a ticket and returns them as a result stream. A nil input represents a statement without rows.
 func storedRows(encoded []byte, raw bool) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	out := make(chan flight.StreamChunk, 1)
 	defer close(out)
@@ -122,8 +123,8 @@ func storedRows(encoded []byte, raw bool) (*arrow.Schema, <-chan flight.StreamCh
 	return schema, out, nil
 }
 
-// sessionOf returns the session that a ticket belongs to: the caller's session, another session that is open on this server, or a session recreated from
-// the token for as long as the rows are being read.
+// sessionOf returns the session that a ticket belongs to, given the ticket's session token. That is the caller's session, another session that is open
+// on this server, or a temporary session restored from the token. The caller calls done when the rows have been read.
 func (s *server) sessionOf(ctx context.Context, text string) (ss *session, done func()) {
 	ss, done = s.session(ctx), func() {}
 	t, ok, _ := readToken(s.users, text)
@@ -140,7 +141,7 @@ func (s *server) sessionOf(ctx context.Context, text string) (ss *session, done 
 	return ss, func() { s.close(ss) }
 }
 
-// queryRows are the rows of a query, which runs once for each row of its parameters.
+// queryRows iterates over the result rows of a query. The query runs once for each parameter row.
 type queryRows struct {
 	ss     *session
 	sql    string
@@ -186,7 +187,7 @@ func (a *queryRows) read(ctx context.Context) (arrow.Record, error) {
 	}
 }
 
-// close ends the run and stores its summary and warnings.
+// close ends the current execution of the query, and stores its summary and warnings.
 func (a *queryRows) close(ctx context.Context) error {
 	if a.res == nil {
 		return nil
@@ -201,7 +202,7 @@ func (a *queryRows) close(ctx context.Context) error {
 	return err
 }
 
-// send sends rows to the client, in batches that it accepts, and calls done at the end.
+// send streams rows to the client in batches small enough for it to accept, and calls done at the end.
 func send(ctx context.Context, rows *queryRows, raw bool, done func()) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	schema := clientSchema(rows.res.Schema, raw)
 	out := make(chan flight.StreamChunk)
@@ -231,7 +232,8 @@ func send(ctx context.Context, rows *queryRows, raw bool, done func()) (*arrow.S
 	return schema, out, nil
 }
 
-// sendBatches sends all rows until send returns false, which it does when ctx has ended. It runs in a goroutine of its own, so it handles panics itself.
+// sendBatches passes each batch of rows to the function send. It stops early if that returns false, which happens when ctx has ended. It runs in its own
+// goroutine, so it recovers from panics itself.
 func sendBatches(ctx context.Context, rows *queryRows, schema *arrow.Schema, raw bool, send func(arrow.Record) bool) (err error) {
 	defer wire.Recovered(&err)
 	for {
@@ -257,7 +259,7 @@ func sendBatches(ctx context.Context, rows *queryRows, schema *arrow.Schema, raw
 	}
 }
 
-// outcome is the result of a statement that changes something.
+// outcome is the result of a statement with side effects.
 type outcome struct {
 	changed int64          // rows written
 	rows    []arrow.Record // that it returned, which are few
@@ -269,8 +271,8 @@ func (o *outcome) release() {
 	}
 }
 
-// execStatement runs a statement to its end, once for each row of params, or once if these are nil. An INSERT of one row of values writes
-// all of them together.
+// execStatement runs a statement to completion, once for each row of params, or just once if params is nil. An INSERT with a single row of values is
+// instead run as one batch that writes all parameter rows.
 func (ss *session) execStatement(ctx context.Context, sql string, params arrow.Record) (*outcome, error) {
 	out, runs := &outcome{}, int64(1)
 	if params != nil {
@@ -296,7 +298,8 @@ func (ss *session) execStatement(ctx context.Context, sql string, params arrow.R
 	return out, nil
 }
 
-// execBatch runs an INSERT or CREATE TABLE AS with one row of values once for all rows of params. It returns false if sql is another statement.
+// execBatch runs an INSERT or CREATE TABLE AS that has a single row of values as one statement over all rows of params. It returns false if sql is any
+// other statement.
 func (ss *session) execBatch(ctx context.Context, sql string, params arrow.Record, out *outcome) (bool, error) {
 	if err := admit(ctx); err != nil {
 		return false, err
@@ -312,7 +315,7 @@ func (ss *session) execBatch(ctx context.Context, sql string, params arrow.Recor
 	return true, out.take(ctx, &queryRows{ss: ss, res: res})
 }
 
-// take reads all rows of a into o.
+// take reads all rows of the query into o and closes the query.
 func (o *outcome) take(ctx context.Context, a *queryRows) error {
 	for {
 		rec, err := a.read(ctx)
@@ -328,7 +331,7 @@ func (o *outcome) take(ctx context.Context, a *queryRows) error {
 	}
 }
 
-// DoPutCommandStatementUpdate runs a statement without rows.
+// DoPutCommandStatementUpdate runs a statement that returns no rows.
 func (s *server) DoPutCommandStatementUpdate(ctx context.Context, u flightsql.StatementUpdate) (int64, error) {
 	return s.session(ctx).update(ctx, u.GetQuery(), nil)
 }
@@ -343,7 +346,7 @@ func (ss *session) update(ctx context.Context, sql string, params arrow.Record) 
 	return done.changed, nil
 }
 
-// statusError converts err for clients, which show only its message. The message therefore includes the position in sql and the hint.
+// statusError converts err to a gRPC status. Clients show only the status message, so that message includes the hint and the error's position in sql.
 func statusError(err error, sql string) error {
 	st := status.Convert(wire.Status(err)).Proto()
 	var d *diag.Error

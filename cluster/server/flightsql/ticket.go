@@ -18,8 +18,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ticket contains everything that is needed to return rows. Any connection can redeem it, at any coordinator and any number of times. It is either a
-// query, or the result of a statement that has already changed something.
+// ticket is the content of a Flight ticket. It holds either a query to run, or the result of a statement with side effects that has already run. It is
+// self-contained, so any connection can redeem it at any coordinator, any number of times.
 type ticket struct {
 	Session string `json:"s"`           // the token of the session that it belongs to
 	SQL     string `json:"q,omitempty"` // if it is "", Rows are the result
@@ -43,7 +43,7 @@ func readTicket(b []byte) (t ticket, err error) {
 	return t, nil
 }
 
-// info returns the FlightInfo of one endpoint on this server. rows is the number of rows, or -1 if it is unknown.
+// info returns a FlightInfo with an endpoint on this server for each ticket. The argument rows is the number of rows, or -1 if it is unknown.
 func info(desc *flight.FlightDescriptor, schema *arrow.Schema, rows int64, tickets ...[]byte) *flight.FlightInfo {
 	out := &flight.FlightInfo{FlightDescriptor: desc, Schema: flight.SerializeSchema(schema, memory.DefaultAllocator), TotalRecords: rows, TotalBytes: -1}
 	for _, t := range tickets {

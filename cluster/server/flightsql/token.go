@@ -44,7 +44,7 @@ const (
 	maxState = 3 << 10
 )
 
-// text returns t as headers carry it: user:id:state in base64.
+// text encodes t for use in headers, as user:id:state in base64. With authentication, a signature is appended.
 func (t token) text() string {
 	b, err := json.Marshal(t)
 	if err != nil || len(b) > maxState {
@@ -57,8 +57,8 @@ func (t token) text() string {
 	return text
 }
 
-// readToken is the inverse of text. ok is false for a malformed token. verified reports that the token alone authenticates the user: it has a valid,
-// unexpired signature, or there is no authentication.
+// readToken decodes a token that was encoded by token.text. The result ok is false for a malformed token. The result verified reports whether the token
+// alone authenticates the user, because it has a valid, unexpired signature or authentication is off.
 func readToken(users *auth.Users, text string) (t token, ok, verified bool) {
 	text, proof, _ := strings.Cut(text, ".")
 	b, err := base64.RawURLEncoding.DecodeString(text)
@@ -74,7 +74,7 @@ func readToken(users *auth.Users, text string) (t token, ok, verified bool) {
 	return t, true, users == nil || users.Signed(user, text, proof, time.Unix(t.Login, 0))
 }
 
-// callerInfo identifies the client of a call, by the headers.
+// callerInfo identifies the client of a call, as determined from the request headers.
 type callerInfo struct {
 	token
 	sent          string // the newest token of ours, "" if there is none
@@ -82,9 +82,9 @@ type callerInfo struct {
 	access        string // that credential, if it is a token
 }
 
-// identify reads the headers: a cookie or token of this server, else the user name of Basic authentication, and the database and time zone with which
-// the client begins. JDBC sends unknown options of its URL as headers. A user name takes precedence over a cookie, because a proxy can store one
-// cookie for all its clients.
+// identify determines the caller from the request headers: from a cookie or token that this server issued, or else from Basic authentication. An
+// explicit user name takes precedence over a cookie, because a proxy can store one cookie for all its clients. It also reads the client's initial
+// database and time zone, since JDBC sends unknown URL options as headers.
 func (s *server) identify(ctx context.Context, md metadata.MD) (callerInfo, error) {
 	w := callerInfo{token: token{user: anonymous, users: s.users}}
 	w.Database, w.Zone = strings.ToLower(first(md, "schema")), first(md, "zone")
@@ -171,8 +171,8 @@ func (s *server) identify(ctx context.Context, md metadata.MD) (callerInfo, erro
 	return w, nil
 }
 
-// loginStatus returns the gRPC status for a failed authentication. refused is the message for wrong credentials. If the credentials could not be
-// checked, the status is UNAVAILABLE, so that clients keep their password and try again.
+// loginStatus returns the gRPC status for a failed authentication. The argument refused is the message for wrong credentials. If the credentials could
+// not be checked, the status is UNAVAILABLE, so that clients keep their password and try again.
 func loginStatus(err error, refused string) error {
 	if diag.KindOf(err) == diag.Unavailable {
 		return wire.Status(err)

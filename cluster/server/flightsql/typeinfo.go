@@ -21,7 +21,7 @@ func (s *server) GetFlightInfoXdbcTypeInfo(_ context.Context, _ flightsql.GetXdb
 	return describe(desc, schema_ref.XdbcTypeInfo)
 }
 
-// DoGetXdbcTypeInfo lists all types, or those with one code.
+// DoGetXdbcTypeInfo lists all types, or only those with the XDBC type code that cmd requests.
 func (s *server) DoGetXdbcTypeInfo(_ context.Context, cmd flightsql.GetXdbcTypeInfo) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.XdbcTypeInfo)
 	for _, t := range metadata.Types() {

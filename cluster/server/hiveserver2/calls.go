@@ -11,13 +11,13 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// protocolLimits keep a length in a message from allocating more memory than a message can have.
+// protocolLimits prevents a length field in a Thrift message from causing an allocation larger than the maximum message size.
 var protocolLimits = &thrift.TConfiguration{MaxMessageSize: maxMessage}
 
-// call reads the arguments of a function of the service, runs it and returns its result.
+// call is the handler of one Thrift service method. It reads the method's arguments, runs the method and returns its result.
 type call func(*client, context.Context, thrift.TProtocol) (thrift.TStruct, error)
 
-// calls are the functions of the service TCLIService.
+// calls maps the method names of the Thrift service TCLIService to their handlers.
 var calls = map[string]call{
 	"OpenSession":          method((*client).openSession),
 	"CloseSession":         method((*client).closeSession),
@@ -41,7 +41,7 @@ var calls = map[string]call{
 	"GetCrossReference":    method((*client).getCrossReference),
 }
 
-// method adapts f to a call. The request is Thrift argument 1.
+// method adapts the typed method f to the type call. It reads the request from Thrift argument 1.
 func method[Q any, R interface {
 	*Q
 	thrift.TStruct

@@ -23,7 +23,7 @@ const (
 	firstThrift = 0x80 // of a message without SASL
 )
 
-// serveConn detects the protocol of a connection and serves it to its end. It returns true if the HTTP server has taken over c.
+// serveConn detects the protocol of a connection and serves it until it closes. It returns true if it has passed c to the HTTP server instead.
 func (s *Server) serveConn(c net.Conn) (taken bool) {
 	c.SetDeadline(time.Now().Add(loginTimeout))
 	in := bufio.NewReader(c)
@@ -90,7 +90,7 @@ type framing struct {
 	write func(io.Writer, []byte) error
 }
 
-// serveCalls serves the calls of a connection, one after the other. Its sessions end with it.
+// serveCalls serves the calls on a connection sequentially. When the connection ends, it closes the sessions that were opened on it.
 func (c *client) serveCalls(conn net.Conn, in *bufio.Reader, f framing) {
 	ctx, gone := context.WithCancelCause(context.Background())
 	defer gone(errGone)
@@ -156,7 +156,7 @@ func writeFrame(w io.Writer, b []byte) error {
 	return err
 }
 
-// readMessage reads a message without a length prefix. Its end follows from Thrift's own structure.
+// readMessage reads a message that has no length prefix. It finds the end by parsing the Thrift structure.
 func readMessage(in *bufio.Reader) ([]byte, error) {
 	var message bytes.Buffer
 	limited := &io.LimitedReader{R: in, N: maxMessage}

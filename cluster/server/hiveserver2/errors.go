@@ -11,7 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// code identifies a kind of error for clients: an SQLSTATE of the standard or of ODBC, and a number, which is Hive's if Hive has one.
+// code identifies a class of errors for clients. It consists of a standard or ODBC SQLSTATE and an error number, which is the same as in Hive where Hive
+// has one.
 type code struct {
 	state  string
 	number int32
@@ -41,7 +42,7 @@ func success() *hiveserver2pb.TStatus {
 	return &hiveserver2pb.TStatus{StatusCode: hiveserver2pb.TStatusCode_SUCCESS_STATUS}
 }
 
-// noTable is the catalog's error for a missing table.
+// noTable matches the catalog's error message for a missing table.
 var noTable = lazyregexp.New(`^no table "(.*)" in database "(.*)"`)
 
 // errorStatus returns the status for err, with its hint and its position in sql. sql may be "".

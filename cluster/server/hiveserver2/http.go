@@ -15,7 +15,7 @@ import (
 
 const thriftType = "application/x-thrift"
 
-// certificateKey is the key of a connection's TLS state in the contexts of its requests.
+// certificateKey is the context key under which an HTTP request carries the TLS state of its connection.
 type certificateKey struct{}
 
 // withCertificate implements http.Server.ConnContext.
@@ -34,7 +34,8 @@ func (s *Server) handler() http.Handler {
 	})
 }
 
-// serveHTTP serves the call in the body of a request. It refuses browsers, which unlike programs send an origin.
+// serveHTTP serves the Thrift call in the body of a request. It refuses requests from browsers, which it recognises by headers such as Origin that other
+// clients do not send.
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case r.Header.Get("Origin") != "" || r.Header.Get("Sec-Fetch-Site") != "":

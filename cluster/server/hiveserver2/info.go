@@ -9,7 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/hiveserver2pb"
 )
 
-// info returns the values of GetInfo by the numbers of ODBC's SQLGetInfo: strings, 16-bit numbers, and lengths, where 0 means no limit.
+// info returns the values for GetInfo, keyed by the info type numbers of ODBC's SQLGetInfo. A value is a string, a 16-bit number or a length. A length
+// of 0 means no limit.
 func (c *client) info(ss *session) map[int32]any {
 	return map[int32]any{
 		2:     "winnow",                                             // data source

@@ -21,8 +21,8 @@ import (
 
 // The catalog's name is empty, as in Hive, because clients would prefix table names with any other name.
 
-// list starts a metadata operation whose rows fill adds. columns are the names of the columns. A column is a string, unless its name ends with #
-// (int), % (smallint) or ? (boolean).
+// list starts a metadata operation, and calls fill to add its rows. The argument columns is a space-separated list of column names. A column has type
+// string, unless its name ends with # (int), % (smallint) or ? (boolean).
 func (c *client) list(h *hiveserver2pb.TSessionHandle, kind hiveserver2pb.TOperationType, columns string, fill func(context.Context, *session, *array.RecordBuilder) error) *hiveserver2pb.TOperationResp {
 	ss, err := c.session(h)
 	if err != nil {
@@ -64,14 +64,14 @@ func (c *client) list(h *hiveserver2pb.TSessionHandle, kind hiveserver2pb.TOpera
 	return &hiveserver2pb.TOperationResp{Status: success(), OperationHandle: o.handle()}
 }
 
-// noRows fills the lists that are always empty in winnow.
+// noRows is the fill function for metadata lists that are always empty in winnow.
 func noRows(context.Context, *session, *array.RecordBuilder) error { return nil }
 
 func (c *client) getCatalogs(_ context.Context, req *hiveserver2pb.TSessionReq) *hiveserver2pb.TOperationResp {
 	return c.list(req.SessionHandle, hiveserver2pb.TOperationType_GET_CATALOGS, "TABLE_CAT", noRows)
 }
 
-// matches reports whether name matches a JDBC pattern, or an impyla pattern, which writes .* or * for %.
+// matches reports whether name matches a JDBC pattern. It also accepts impyla's patterns, which use .* or * in place of %.
 func matches(pattern *string, name string) bool {
 	if pattern == nil {
 		return true
@@ -139,7 +139,7 @@ func (c *client) getTableTypes(_ context.Context, req *hiveserver2pb.TSessionReq
 		})
 }
 
-// jdbcTypes are the numbers of java.sql.Types; types that are not here are OTHER.
+// jdbcTypes maps Hive type IDs to the constants of java.sql.Types. Types that are not listed map to OTHER.
 var jdbcTypes = map[hiveserver2pb.TTypeId]int32{
 	hiveserver2pb.TTypeId_BOOLEAN_TYPE: 16, hiveserver2pb.TTypeId_TINYINT_TYPE: -6, hiveserver2pb.TTypeId_SMALLINT_TYPE: 5,
 	hiveserver2pb.TTypeId_INT_TYPE: 4, hiveserver2pb.TTypeId_BIGINT_TYPE: -5, hiveserver2pb.TTypeId_FLOAT_TYPE: 6, hiveserver2pb.TTypeId_DOUBLE_TYPE: 8,

@@ -91,13 +91,13 @@ func (s *Server) begin(ss *session, kind hiveserver2pb.TOperationType, sql strin
 	return o, nil
 }
 
-// guard turns a panic into an error, because nothing else does in a goroutine.
+// guard calls f and converts a panic to an error. It is for background goroutines, in which nothing else would recover the panic.
 func guard(f func() error) (err error) {
 	defer wire.Recovered(&err)
 	return f()
 }
 
-// query runs o's statement up to its first rows. A timeout other than 0 cancels it.
+// query runs the operation's statement until its first rows are available. If timeout is not 0, the statement is cancelled after that time.
 func (o *operation) query(timeout time.Duration) error {
 	if timeout > 0 {
 		timer := time.AfterFunc(timeout, func() {
@@ -199,7 +199,7 @@ func (o *operation) close(why error) {
 	o.rows, o.last = nil, true
 }
 
-// fetchLog returns the log lines that it has not returned yet. Warnings about the data of a long result come after its last row.
+// fetchLog returns the log lines added since the previous call. For a long result, warnings about the data appear only after its last row.
 func (o *operation) fetchLog() []string {
 	if !o.isReady() {
 		return nil
@@ -211,8 +211,8 @@ func (o *operation) fetchLog() []string {
 	return lines
 }
 
-// fetch returns up to limit rows, and whether there may be more. At the end it returns none. fromFirst requests the first rows, which is refused
-// once they have been fetched. If ctx ends first, the statement is cancelled.
+// fetch returns up to limit rows and reports whether more may follow. At the end of the result it returns no rows. If fromFirst is true, the client
+// requests the result from the beginning, which is refused once any rows have been fetched. If ctx ends first, the statement is cancelled.
 func (o *operation) fetch(ctx context.Context, limit int64, fromFirst bool) (set *hiveserver2pb.TRowSet, more bool, err error) {
 	defer context.AfterFunc(ctx, func() { o.cancel(errGone) })()
 	o.mu.Lock()

@@ -40,7 +40,7 @@ func (s *Server) negotiate(in *bufio.Reader, out io.Writer) (user string, err er
 	return user, thriftsasl.Write(out, thriftsasl.Complete, "")
 }
 
-// check returns the user of a name and password. Without authentication every name is accepted.
+// check authenticates a name and password and returns the user name. If authentication is off, every name is accepted.
 func (s *Server) check(name, password string) (string, error) {
 	if s.cfg.Users == nil {
 		return cmp.Or(name, anonymous), nil

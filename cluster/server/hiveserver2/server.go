@@ -110,7 +110,7 @@ func (s *Server) track(c net.Conn, open bool) bool {
 	return true
 }
 
-// Close ends all connections, sessions and statements, and returns when nothing of them is left.
+// Close ends all connections, sessions and statements, and waits until they have stopped.
 func (s *Server) Close() {
 	s.mu.Lock()
 	if s.closed {
@@ -142,7 +142,7 @@ var (
 	errGone     = diag.Errorf(diag.Cancelled, "the client has disconnected")
 )
 
-// connListener gives an HTTP server the connections that turned out to speak HTTP.
+// connListener is a net.Listener that passes to the HTTP server the connections that were detected to use HTTP.
 type connListener struct {
 	address net.Addr
 	conns   chan net.Conn
@@ -165,7 +165,7 @@ func (h *connListener) Close() error { return nil }
 // Addr implements net.Listener.
 func (h *connListener) Addr() net.Addr { return h.address }
 
-// peeked is a connection whose first bytes have been looked at.
+// peeked is a connection whose first bytes have been buffered for protocol detection. Read returns those bytes first.
 type peeked struct {
 	net.Conn
 	in  *bufio.Reader

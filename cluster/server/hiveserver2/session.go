@@ -45,7 +45,7 @@ func keyOf(h *hiveserver2pb.THandleIdentifier) string {
 	return string(h.GetGUID()) + string(h.GetSecret())
 }
 
-// fetchSize is the setting with hive-jdbc 4's default number of rows for one fetch.
+// fetchSize is the name of the setting from which hive-jdbc 4 takes its default number of rows per fetch.
 const fetchSize = "hive.server2.thrift.resultset.default.fetch.size"
 
 func (c *client) openSession(ctx context.Context, req *hiveserver2pb.TOpenSessionReq) *hiveserver2pb.TOpenSessionResp {
@@ -134,7 +134,8 @@ func (ss *session) configure(ctx context.Context, given map[string]string) error
 	return nil
 }
 
-// session returns the session of a handle, which must be the caller's. Hue shares one session among several connections.
+// session returns the session for the handle h, which must belong to the calling user. It may come from another connection, because Hue shares one
+// session among several connections.
 func (c *client) session(h *hiveserver2pb.TSessionHandle) (*session, error) {
 	c.server.mu.Lock()
 	ss := c.server.sessions[keyOf(h.GetSessionId())]

@@ -44,7 +44,7 @@ func (o *operation) handle() *hiveserver2pb.TOperationHandle {
 	return &hiveserver2pb.TOperationHandle{OperationId: o.id, OperationType: o.kind, HasResultSet: o.hasRows}
 }
 
-// operation returns the operation of a handle, which must be the caller's. The operation is in use until done is called.
+// operation returns the operation for the handle h, which must belong to the calling user. The operation counts as in use until done is called.
 func (c *client) operation(h *hiveserver2pb.TOperationHandle) (o *operation, done func(), err error) {
 	key := keyOf(h.GetOperationId())
 	c.server.mu.Lock()
@@ -77,7 +77,7 @@ func (c *client) operation(h *hiveserver2pb.TOperationHandle) (o *operation, don
 	return nil, nil, errNoOperation
 }
 
-// remove ends o and forgets it when its work has stopped: until then the session's end waits for it.
+// remove closes o and, once its work has stopped, removes it from its session. Until then o stays registered, so that closing the session waits for it.
 func (o *operation) remove() {
 	o.close(errGone)
 	o.session.mu.Lock()

@@ -108,7 +108,7 @@ func schemaOf(s *arrow.Schema, version hiveserver2pb.TProtocolVersion) *hiveserv
 	return out
 }
 
-// columns converts the rows of page to the protocol's columnar form. Instants are shown in zone.
+// columns converts the record batches in page to the protocol's columnar form. Instants are shown in the given time zone.
 func columns(s *arrow.Schema, page []arrow.Record, zone *time.Location) []*hiveserver2pb.TColumn {
 	out := make([]*hiveserver2pb.TColumn, len(s.Fields()))
 	for i, f := range s.Fields() {
@@ -156,7 +156,7 @@ func widened(a *array.Float32, i int) float64 {
 	return v
 }
 
-// values returns the values of all parts. The value for a NULL is arbitrary.
+// values concatenates the values of the Arrow arrays in parts, converting each with the function value. The element for a NULL is arbitrary.
 func values[A arrow.Array, V any](parts []arrow.Array, value func(A, int) V) []V {
 	out := make([]V, 0, length(parts))
 	for _, part := range parts {
@@ -192,8 +192,8 @@ func nullsOf(parts []arrow.Array) []byte {
 	return out
 }
 
-// stringsOf returns all values as Hive shows them, with U+FFFD for bytes that are not UTF-8, on which Python's clients fail. The strings share one
-// allocation.
+// stringsOf formats the values of the Arrow arrays in parts as Hive does. It replaces invalid UTF-8, on which Python clients fail, with U+FFFD. The
+// strings share one allocation.
 func stringsOf(parts []arrow.Array, zone *time.Location) []string {
 	var all []byte
 	ends := make([]int, 0, length(parts))

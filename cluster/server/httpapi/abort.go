@@ -11,7 +11,7 @@ import (
 // connKey is the key of a request's TCP connection in its context.
 type connKey struct{}
 
-// ConnContext is the http.Server.ConnContext that Query needs to abort an HTTP/1.0 response.
+// ConnContext stores the TCP connection in the context. It must be set as http.Server.ConnContext, so that Query can abort an HTTP/1.0 response.
 func ConnContext(ctx context.Context, c net.Conn) context.Context {
 	if secure, ok := c.(*tls.Conn); ok {
 		c = secure.NetConn()
@@ -19,7 +19,8 @@ func ConnContext(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, c)
 }
 
-// abort sends last, ends the response in such a way that its client reports an error, and does not return. HTTP/2 resets the stream.
+// abort sends the final bytes in last and then breaks off the response so that the client reports an error. Over HTTP/2 it resets the stream. It does
+// not return.
 func (r *response) abort(req *http.Request, last []byte, patience time.Duration) {
 	switch {
 	case req.ProtoMajor > 1:
@@ -39,9 +40,9 @@ func (r *response) send(b []byte) bool {
 	return err == nil && r.flush() == nil
 }
 
-// endInChunk sends last, and closes the connection between the data of a chunk and the line break after it. That is the only position at which all
-// clients notice the truncation: Python's urllib, when it reads lines, treats a close between two chunks as a normal end, and wget does the same for a
-// close within the data.
+// endInChunk sends the final bytes in last, and closes the connection between the data of an HTTP chunk and the line break after it. That is the only
+// position at which all clients notice the truncation. Python's urllib, when it reads lines, treats a close between two chunks as a normal end, and wget
+// does the same for a close within the data.
 func (r *response) endInChunk(last []byte, patience time.Duration) {
 	end := len(last) - 1
 	if !r.send(last[:end]) {
@@ -54,8 +55,8 @@ func (r *response) endInChunk(last []byte, patience time.Duration) {
 	}
 }
 
-// reset resets the connection of a request, because in HTTP/1.0 a closed connection is the regular end of a response. A reset discards unsent data, so
-// the function first waits up to patience for that data to be sent.
+// reset aborts the TCP connection of a request with a reset, because in HTTP/1.0 a normal close marks the regular end of a response. A reset discards
+// unsent data, so the function first waits for that data to be sent, for at most the duration patience.
 func reset(ctx context.Context, patience time.Duration) {
 	conn, ok := ctx.Value(connKey{}).(*net.TCPConn)
 	if !ok {

@@ -38,9 +38,11 @@ import (
 // maxBody is the size limit of a request's body, in bytes.
 const maxBody = 1 << 20
 
-// Query returns the handler of POST /v1/query. The body has SQL statements. The result is CSV or, if Accept says so, JSON lines or an Arrow stream. An
-// error within the first maxBuffered bytes has an HTTP status and a line of JSON. After a later error that line follows the rows, and the response is
-// aborted, so that nobody mistakes a partial result for a complete one.
+// Query returns the handler of POST /v1/query. The request body contains SQL statements. The result is CSV, or JSON lines or an Arrow stream if the
+// Accept header requests it.
+//
+// An error within the first maxBuffered bytes is reported as an HTTP error status with one line of JSON. For a later error, that line follows the rows
+// and the response is aborted, so that nobody mistakes a partial result for a complete one.
 func Query(c *coord.Coordinator) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
@@ -115,7 +117,7 @@ func (q *request) serve(ctx context.Context, r *http.Request) error {
 	return q.out.start()
 }
 
-// batches are the rows of a result.
+// batches iterates over the record batches of a result.
 type batches = iter.Seq2[arrow.Record, error]
 
 // runScript runs the statements of the body until one fails, and writes their rows in a format of package render.
@@ -142,7 +144,8 @@ func (q *request) runScript(ctx context.Context, format string) (err error) {
 	return cmp.Or(err, out.Flush())
 }
 
-// run runs one statement and passes its result to write. It sends the statement's warnings when it begins, and the rest after its last row.
+// run runs one statement and passes its result to write. It sends the warnings that are known when the statement starts, and the remaining warnings
+// after the last row.
 func (q *request) run(ctx context.Context, sql string, write func(*arrow.Schema, batches) error) (err error) {
 	q.from = q.to
 	if i := strings.Index(q.body[q.to:], sql); i >= 0 {
@@ -213,8 +216,8 @@ func (q *request) writeArrow(schema *arrow.Schema, rows batches) error {
 	return w.Close()
 }
 
-// lateError returns err as the last line of a response that has started. In an Arrow stream it is part of a message that ends too early, because
-// readers take a stream that ends between two messages for a complete one.
+// lateError formats err as the last line of a response that has already started. In an Arrow stream it embeds the line in a deliberately truncated
+// message, because readers treat a stream that ends between two messages as complete.
 func (q *request) lateError(err error) []byte {
 	line := q.errorLine(err)
 	if q.arrow {
@@ -225,7 +228,8 @@ func (q *request) lateError(err error) []byte {
 	return line
 }
 
-// errorStatus returns the status for err. Clients repeat a request after 429 and 5xx by themselves, so these are not sent after a change.
+// errorStatus returns the HTTP status for err. Clients automatically retry a request after 429 or 5xx, so it returns 409 instead if the request has
+// already changed something.
 func (q *request) errorStatus(err error) int {
 	status := diag.KindOf(err).HTTP()
 	if q.conn.HasChanged() && (status == http.StatusTooManyRequests || status >= http.StatusInternalServerError) {
@@ -251,8 +255,8 @@ func (q *request) errorLine(err error) []byte {
 	return append(line, '\n')
 }
 
-// applyParameters gives conn the database and the settings of a request. Any other parameter is a warning, or an error if it looks like a
-// misspelt "database", since the statements would run in the wrong one.
+// applyParameters applies the database and the settings in a request's URL parameters to conn. An unknown parameter causes a warning. It causes an error
+// if it looks like a misspelling of "database", since the statements would run in the wrong database.
 func applyParameters(conn *coord.Conn, query url.Values) error {
 	const database = "database"
 	for _, key := range slices.Sorted(maps.Keys(query)) {

@@ -10,7 +10,7 @@ import (
 // maxBuffered is the number of bytes of a response that are held back, so that an error can still replace them.
 const maxBuffered = 64 << 10
 
-// response holds back the beginning of a response's body.
+// response is an http.ResponseWriter that buffers the first maxBuffered bytes of the body.
 type response struct {
 	http.ResponseWriter
 	request  *requests.Request // is abandoned if the client stops reading

@@ -10,7 +10,8 @@ import (
 	"github.com/winnowdb/winnow/exec/stdarrow"
 )
 
-// Schema returns s with standard Arrow types, and with the metadata of Column. stdarrow.Record converts a batch to that schema.
+// Schema converts s to standard Arrow types and adds to each field the metadata that Column returns. Use stdarrow.Record to convert a batch to that
+// schema.
 func Schema(s *arrow.Schema) *arrow.Schema {
 	fields := stdarrow.Schema(s).Fields()
 	for i, f := range s.Fields() {
@@ -19,7 +20,8 @@ func Schema(s *arrow.Schema) *arrow.Schema {
 	return arrow.NewSchema(fields, nil)
 }
 
-// Column returns the metadata that JDBC and ODBC expect for a column of type t. more are pairs of further keys and values.
+// Column returns the metadata that JDBC and ODBC expect for a column of type t. The remaining arguments are additional metadata, as alternating keys and
+// values.
 func Column(t arrow.DataType, more ...string) arrow.Metadata {
 	pairs := append([]string{stdarrow.TypeKey, datatype.Name(t), flightsql.TypeNameKey, stdarrow.BareTypeName(datatype.Name(t)), flightsql.IsAutoIncrementKey, "0",
 		flightsql.IsReadOnlyKey, "0", flightsql.IsSearchableKey, "1"}, more...)

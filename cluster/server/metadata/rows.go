@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 )
 
-// AddRow appends a row of strings, numbers, booleans, lists of strings, and nil for NULL.
+// AddRow appends a row to b. Each cell is a string, a number, a boolean, a list of strings, or nil for NULL.
 func AddRow(b *array.RecordBuilder, cells ...any) {
 	for i, c := range cells {
 		switch c := c.(type) {
@@ -54,7 +54,8 @@ func TableType(t *catalog.Table) string {
 	return Table
 }
 
-// WantedType reports whether a client requests tables of this kind. Some clients use the names of the SQL standard.
+// WantedType reports whether the table type kind is among the types that a client requested. An empty list requests all types. It also accepts the SQL
+// standard's name BASE TABLE, which some clients use.
 func WantedType(kinds []string, kind string) bool {
 	return len(kinds) == 0 || slices.ContainsFunc(kinds, func(k string) bool {
 		return strings.EqualFold(k, kind) || kind == Table && strings.EqualFold(k, "BASE TABLE")

@@ -52,7 +52,7 @@ type exporter struct {
 	cancel  context.CancelFunc
 }
 
-// newExporter starts an exporter, which connects when it has spans. The caller must close it.
+// newExporter starts an exporter, which does not connect until it has spans to send. The caller must close it.
 func newExporter(ctx context.Context, env otelEnv, endpoint string, resource *resourcepb.Resource) (*exporter, error) {
 	target, creds := env.target(endpoint)
 	call := []grpc.CallOption{grpc.MaxRetryRPCBufferSize(maxRetryBytes)}

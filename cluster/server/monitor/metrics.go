@@ -35,7 +35,7 @@ type Metrics struct {
 	avoidedBytes *prometheus.CounterVec
 }
 
-// Node holds the sources of the metrics that are read only when they are requested.
+// Node is a prometheus.Collector for the metrics that are read from their sources at scrape time.
 type Node struct {
 	Coordinator *coord.Coordinator // nil on a worker
 	Members     member.Members
@@ -80,7 +80,7 @@ func NewMetrics() *Metrics {
 	return m
 }
 
-// Ended counts a statement.
+// Ended updates the metrics for a statement that has ended.
 func (m *Metrics) Ended(s *history.Statement) {
 	m.statements.WithLabelValues(s.State).Inc()
 	if s.State == history.Failed {
@@ -203,7 +203,8 @@ func (n Node) collectReports(out chan<- prometheus.Metric) {
 	}
 }
 
-// wanted returns how many workers, of the same size as the current workers, could run all tasks concurrently.
+// wanted returns how many workers would be needed to run the given number of tasks concurrently, assuming the average number of slots of the current
+// workers.
 func (n Node) wanted(tasks int) int {
 	each, all := 0, n.Members.Workers()
 	for _, w := range all {

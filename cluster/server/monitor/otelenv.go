@@ -29,7 +29,8 @@ func lookup(names ...string) (name, value string) {
 	return "", ""
 }
 
-// exporterNames returns the variables of an option of the exporter. The one for traces overrides the general one.
+// exporterNames returns the names of the environment variables for an OTLP exporter option. The variable for traces comes first, because it overrides
+// the general one.
 func exporterNames(option string) []string {
 	return []string{"OTEL_EXPORTER_OTLP_TRACES_" + option, "OTEL_EXPORTER_OTLP_" + option}
 }
@@ -38,7 +39,8 @@ func (e otelEnv) invalid(name, want string) {
 	e.log.Warn("ignoring an invalid environment variable", "name", name, "want", want) // the value can be a secret
 }
 
-// number returns the value of the first of these variables that is set, or def if it is less than least.
+// number returns the integer value of the first of the named variables that is set. It returns def if none is set, or if the value is invalid or below
+// the given minimum.
 func (e otelEnv) number(def, least int, names ...string) int {
 	name, value := lookup(names...)
 	if value == "" {
@@ -56,7 +58,7 @@ func (e otelEnv) milliseconds(def, least int, names ...string) time.Duration {
 	return time.Duration(e.number(def, least, names...)) * time.Millisecond
 }
 
-// pairs reads a list key=value,key=value with percent-encoded values. It returns false if it has left out an item that is not a pair.
+// pairs parses a list of the form key=value,key=value with percent-encoded values. It skips items that are not of that form, and then returns false.
 func pairs(list string) (values map[string]string, ok bool) {
 	values, ok = map[string]string{}, true
 	for item := range strings.SplitSeq(list, ",") {

@@ -47,7 +47,7 @@ type sampler struct {
 	ratio       float64 // of the trace IDs
 }
 
-// samples reports whether spans below parent are sent. It reads the same bits of the trace ID as OpenTelemetry's SDK for Go.
+// samples reports whether the child spans of parent should be exported. It uses the same bits of the trace ID as OpenTelemetry's SDK for Go.
 func (s sampler) samples(parent spanContext) bool {
 	if s.parentBased && parent.remote {
 		return parent.flags&flagSampled != 0

@@ -32,8 +32,8 @@ type Traces struct {
 	maxLength     int // of the value of an attribute, in characters
 }
 
-// NewTraces returns traces that are sent to the endpoint in the variables of OpenTelemetry (OTEL_EXPORTER_OTLP_ENDPOINT and similar ones). It
-// returns nil if there is none. Failed exports are logged.
+// NewTraces returns a Traces that exports to the endpoint configured in the OpenTelemetry environment variables, such as OTEL_EXPORTER_OTLP_ENDPOINT. It
+// returns nil if no endpoint is configured. Failed exports are logged.
 func NewTraces(ctx context.Context, node, version string, log *slog.Logger) (*Traces, error) {
 	_, endpoint := lookup(exporterNames("ENDPOINT")...)
 	if endpoint == "" {
@@ -55,7 +55,7 @@ func NewTraces(ctx context.Context, node, version string, log *slog.Logger) (*Tr
 	return t, nil
 }
 
-// resourceOf describes this node. The environment overrides its attributes.
+// resourceOf returns the OpenTelemetry resource that describes this node. Environment variables override its attributes.
 func resourceOf(node, version string) (*resourcepb.Resource, error) {
 	values := map[string]string{"service.name": "winnow", "service.version": version, "service.instance.id": node}
 	name, list := lookup("OTEL_RESOURCE_ATTRIBUTES")
@@ -186,7 +186,7 @@ func stringAttribute(key, value string, maxLength int) *commonpb.KeyValue {
 // validUTF8 replaces invalid bytes, because protobuf would refuse to encode the whole batch.
 func validUTF8(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
 
-// byStage returns the tasks of each stage.
+// byStage groups tasks by stage.
 func byStage(tasks []history.Task) [][]history.Task {
 	var out [][]history.Task
 	tasks = slices.Clone(tasks)

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// queryError is an error in the form of the protocol. Clients choose their exception by the type.
+// queryError is an error as represented in Trino's protocol. Clients choose which exception to raise based on Type.
 type queryError struct {
 	Message  string         `json:"message"`
 	Code     int            `json:"errorCode"`

@@ -91,8 +91,8 @@ func (s *Server) Close() {
 	}
 }
 
-// sweep ends the statements whose clients have requested nothing for the client timeout. It keeps their error for a client that comes back, unless
-// that client has had the last page.
+// sweep ends the statements whose clients have made no request within the client timeout. It retains a statement's error in case the client comes back,
+// unless the client has already received the last page.
 func (s *Server) sweep() {
 	timeout := s.coord.Requests.ClientTimeout
 	s.mu.Lock()
@@ -113,8 +113,8 @@ func (s *Server) sweep() {
 	}
 }
 
-// query is a running statement. It keeps the last page until the next one is requested: a client that has lost a response requests the page again,
-// and gets the same one.
+// query is a running statement. It keeps the last page until the next one is requested, so that a client that has lost a response can request the same
+// page again.
 type query struct {
 	id          string
 	session     session
@@ -166,7 +166,7 @@ type response struct {
 	headers http.Header
 }
 
-// send writes a as a response.
+// send writes the response and its headers to w.
 func (a *response) send(w http.ResponseWriter) {
 	maps.Copy(w.Header(), a.headers)
 	write(w, a)
@@ -267,7 +267,7 @@ func (s *Server) cancel(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// reply sends the next page, or an empty one after some time. The caller holds q.mu.
+// reply sends the next page of results, or an empty page if none is ready within pollWait. The caller holds q.mu.
 func (s *Server) reply(w http.ResponseWriter, r *http.Request, q *query, number int) {
 	p := page{}
 	select {
@@ -372,7 +372,7 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 	}
 }
 
-// response returns p in the form of the protocol. URLs are absolute, because clients accept no others.
+// response converts the page p to a protocol response. Its URLs are absolute, because clients do not accept relative URLs.
 func (q *query) response(r *http.Request, p page, number int) *response {
 	scheme := "http"
 	if r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https" {

@@ -35,7 +35,8 @@ type session struct {
 	ignoredHeaders []string // the headers that have no effect
 }
 
-// Session properties are all that a client keeps for a server, so the rest of the state travels as properties with these names.
+// Session properties are the only state that a client stores on behalf of the server, so the remaining session state is encoded as properties with these
+// names.
 const (
 	varPrefix       = "hivevar:"       // a variable
 	keyPrefix       = "hiveconf:"      // a key of SET that has no effect by itself
@@ -48,7 +49,7 @@ const (
 // noTransaction is the transaction ID of a client that supports transactions but has none open.
 const noTransaction = "NONE"
 
-// sessionOf reads the headers of a request; ok is false where no user is named.
+// sessionOf reads the session from the headers of a request. The result ok is false if the request names no user.
 func sessionOf(r *http.Request) (s session, ok bool, err error) {
 	s = session{family: "X-Trino-", properties: map[string]string{}, prepared: map[string]string{}}
 	for name := range r.Header {
@@ -87,7 +88,8 @@ func sessionOf(r *http.Request) (s session, ok bool, err error) {
 	return s, s.user != "", nil
 }
 
-// unescaped returns the name that a header has escaped. A client that has not escaped it may have left a single % in it.
+// unescaped decodes a URL-escaped name from a header. It returns the name unchanged if it cannot be decoded, because a client that does not escape names
+// may send a lone %.
 func unescaped(name string) string {
 	if plain, err := url.QueryUnescape(name); err == nil {
 		return plain
@@ -95,7 +97,7 @@ func unescaped(name string) string {
 	return name
 }
 
-// keyOf returns the key of the setting that a property of the header corresponds to, or "" if there is none.
+// keyOf returns the key of the winnow setting that corresponds to a session property name, or "" if there is none.
 func keyOf(name string) string {
 	if key, ok := strings.CutPrefix(name, keyPrefix); ok {
 		return strings.ToLower(unescaped(key))
@@ -106,7 +108,8 @@ func keyOf(name string) string {
 	return ""
 }
 
-// connect opens a connection with the state of the session. base holds the settings without the properties, which RESET restores.
+// connect opens a connection with the state of the session. The result base holds the settings as they were before the session properties were applied;
+// RESET restores them.
 func (s *session) connect(ctx context.Context, c *coord.Coordinator) (n *coord.Conn, base map[string]string) {
 	n = c.Connect(s.user)
 	n.SetClient(s.source)
@@ -146,7 +149,8 @@ func (s *session) connect(ctx context.Context, c *coord.Coordinator) (n *coord.C
 	return n, base
 }
 
-// database returns the database that the catalog and the schema of the headers name. It need not exist: tools connect to a schema to create it.
+// database returns the database that corresponds to the catalog and schema in the request headers. The database need not exist, because tools connect to
+// a schema in order to create it.
 func (s *session) database(ctx context.Context, n *coord.Conn) string {
 	within, attached := s.catalog+"."+s.schema, n.Session.Dialect().Catalog
 	switch {
@@ -170,7 +174,7 @@ type change struct {
 	prepared      map[string]string // afterwards
 }
 
-// headers returns the headers that make the client send the state after c from now on.
+// headers returns the response headers that tell the client about the state change c, so that it sends the new state with later requests.
 func (s *session) headers(c change) http.Header {
 	h := http.Header{}
 	add := func(name, value string) { h.Add(s.family+name, value) }
@@ -247,7 +251,7 @@ func (s *session) changedProperties(c change) (set map[string]string, cleared []
 	return set, cleared
 }
 
-// propertyName returns the name under which a key of SET travels.
+// propertyName returns the name of the session property that carries the setting with this key.
 func propertyName(key string) string {
 	switch {
 	case key == settings.TimeZone.Key:

@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// submitted is a statement of a client.
+// submitted is a statement that a client has submitted.
 type submitted struct {
 	text      string        // the text to which the positions of errors refer
 	statement ast.Statement // for EXECUTE, the statement that it runs; nil if there is none
@@ -51,7 +51,8 @@ func start(ctx context.Context, conn *coord.Conn, id, sql string) (a submitted, 
 	return a, res, err
 }
 
-// checkStateless returns an error for a statement that creates state that would be lost when the request ends, since no header can carry it.
+// checkStateless returns an error if st creates session state that no header can carry, such as a temporary table. That state would be lost when the
+// request ends.
 func checkStateless(st ast.Statement) error {
 	what, hint := "", ""
 	switch st := st.(type) {
@@ -91,7 +92,7 @@ func describedTable(st ast.Statement) *ast.QName {
 	return nil
 }
 
-// columnsOf replaces described, which contains Hive's description of a table, with Trino's.
+// columnsOf closes described, which is a Hive-style description of a table, and returns the table's columns in Trino's format instead.
 func columnsOf(ctx context.Context, conn *coord.Conn, described *coord.Result, table ast.QName) (*coord.Result, error) {
 	for _, text := range described.Summary().Stats.GetWarnings() {
 		conn.Session.Warn(text)
@@ -110,7 +111,8 @@ func columnsOf(ctx context.Context, conn *coord.Conn, described *coord.Result, t
 // showColumnNames holds Trino's names for the column of SHOW TABLES and similar statements. Superset looks for them.
 var showColumnNames = map[ast.ShowKind]string{ast.ShowFunctions: "Function", ast.ShowDatabases: "Schema", ast.ShowTables: "Table"}
 
-// updateType returns the protocol's name for a statement without rows, which is its first words.
+// updateType returns the value of the protocol's updateType field for a statement that returns no rows. The value is the statement's leading keywords,
+// such as SET SESSION.
 func (a submitted) updateType() string {
 	switch st := a.statement.(type) {
 	case nil:

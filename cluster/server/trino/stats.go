@@ -51,8 +51,8 @@ func (q *query) updateStats(p page, now time.Time) {
 	st.ElapsedTimeMillis, st.WallTimeMillis = elapsed.Milliseconds(), elapsed.Milliseconds()
 }
 
-// follow copies the splits and the fraction of the running statement to q.stats, and returns its metrics. It returns nil if no plan runs, or if the
-// user may not see its progress.
+// follow copies the split counts and the completed fraction of the running statement to q.stats, and returns the statement's metrics. It returns nil if
+// no plan is running, or if the user may not see its progress.
 func (q *query) follow() *winnowpb.Stats {
 	conn := q.conn.Load()
 	if conn == nil {

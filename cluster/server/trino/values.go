@@ -14,14 +14,14 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// column describes a column in the form of the protocol.
+// column describes a result column in Trino's protocol.
 type column struct {
 	Name      string    `json:"name"`
 	Type      string    `json:"type"`
 	Signature signature `json:"typeSignature"`
 }
 
-// signature is the structure of a type, for clients that do not read its name.
+// signature is the structured form of a type, for clients that do not parse the type name.
 type signature struct {
 	RawType   string     `json:"rawType"`
 	Arguments []argument `json:"arguments"`
@@ -99,7 +99,7 @@ func (s style) signature(t arrow.DataType) signature {
 	return out
 }
 
-// appendValue appends value i of a as the protocol's JSON.
+// appendValue appends element i of the Arrow array to dst, in the JSON encoding of Trino's protocol.
 func (s style) appendValue(dst []byte, a arrow.Array, i int) []byte {
 	return datatype.AppendNested(dst, a, i, s)
 }
@@ -145,7 +145,8 @@ func (s style) AppendScalar(dst []byte, a arrow.Array, i int) []byte {
 	return datatype.AppendJSONString(dst, string(text))
 }
 
-// withDigits returns a time with three decimal places, or with six or nine if it has more and the client can read them. A trailing zone is preserved.
+// withDigits pads or truncates the fractional seconds in text to three digits. If text has more digits and the client supports them, it uses six or
+// nine. A trailing time zone is preserved.
 func (s style) withDigits(text string) string {
 	end := strings.IndexByte(text, ':') + len(":04:05")
 	rest := strings.TrimPrefix(text[end:], ".")

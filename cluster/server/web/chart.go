@@ -19,11 +19,11 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// maxChartCells limits the values of a result that a chart is made from.
+// maxChartCells is the maximum number of result cells that a chart is built from.
 const maxChartCells = 600_000
 
-// Limits for automatic charts. A chart that the user did not request takes room from the grid, so results with more columns or longer strings than these
-// get none.
+// Limits for automatic charts. A chart that the user did not request takes space from the result grid, so none is shown for results with more columns or
+// longer strings than these limits.
 const (
 	maxUnaskedColumns = 6
 	maxUnaskedText    = 80
@@ -156,8 +156,8 @@ func newDrawing(c *chart.Chart, in chartRequest) *drawing {
 	return d
 }
 
-// fill adds a row with a count of 0 for each bucket that has none, so that the chart covers the whole time range. It removes the rows without a
-// time, and returns the sum of their counts. The time is the first column, and the count the last.
+// fill completes the rows of a histogram. It adds a row with a count of 0 for each bucket that has no row, so that the chart covers the whole time
+// range. It removes the rows without a time, and returns the sum of their counts. The time is the first column and the count is the last.
 func fill(b *logview.Buckets, rows [][]chart.Cell) (_ [][]chart.Cell, untimed int64) {
 	if len(rows) == 0 {
 		return nil, 0

@@ -24,8 +24,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// save sends a result as a file in its current order, with only the rows that match the search. The name of the file decides the format. If the rows are
-// only a part of the result, the name of the saved file and a warning say so.
+// save sends a result as a file download, sorted and filtered as the request specifies. The file name determines the format. If the stored rows are only
+// part of the result, the download's file name and a warning say so.
 func (s *Server) save(w http.ResponseWriter, r *http.Request) {
 	u := s.find(w, r)
 	if u == nil {
@@ -68,7 +68,7 @@ func (s *Server) save(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// attachment records whether a part of the response has been sent.
+// attachment is the http.ResponseWriter of a file download. It records whether any part of the response has been sent.
 type attachment struct {
 	http.ResponseWriter
 	kind   string
@@ -85,7 +85,7 @@ func (s *attachment) Write(b []byte) (int, error) {
 	return s.ResponseWriter.Write(b)
 }
 
-// sorted yields the rows of v in their order.
+// sorted yields the rows that v selects, in the order that v specifies.
 func (r *result) sorted(ctx context.Context, v selection) iter.Seq2[arrow.Record, error] {
 	return func(yield func(arrow.Record, error) bool) {
 		errStopped := errors.New("the reader has enough")
@@ -131,7 +131,7 @@ func workbook(ctx context.Context, w io.Writer, m *sys.Machine, r *result, rows 
 	return errors.Join(in.err, err)
 }
 
-// download is a Store with a single new object, which is sent to a browser.
+// download is a write-only connectors.Store. The single object that is created in it is sent to the browser.
 type download struct{ io.Writer }
 
 // List implements connectors.Store. It returns no objects.
@@ -152,7 +152,7 @@ func (download) Close() error { return nil }
 
 var sheetTimestamp = &arrow.TimestampType{Unit: arrow.Microsecond}
 
-// sheetType returns the type in which values of type t are written to a spreadsheet: text if spreadsheets do not have the type.
+// sheetType returns the type in which values of type t are written to a spreadsheet. Types that spreadsheets do not support are written as strings.
 func sheetType(t arrow.DataType) arrow.DataType {
 	if _, ok := t.(*datatype.TimestampType); ok {
 		return sheetTimestamp
@@ -163,7 +163,7 @@ func sheetType(t arrow.DataType) arrow.DataType {
 	return arrow.BinaryTypes.String
 }
 
-// reader returns rows in the types of sheetType.
+// reader is an array.RecordReader that converts rows to the types that sheetType chooses.
 type reader struct {
 	schema *arrow.Schema
 	zone   *time.Location

@@ -9,8 +9,9 @@ import (
 	"strings"
 )
 
-// Guard refuses cross-site requests, because every site that is open in a browser can reach the browser's own machine and network. Such a request has a
-// foreign origin or, after DNS rebinding, a foreign host. The accepted hosts are IP addresses, localhost, the machine's name, and the entries of names.
+// Guard refuses cross-site requests. It is needed because any site that is open in a browser can send requests to the browser's own machine and network.
+// Such a request has a foreign Origin header or, after DNS rebinding, a foreign Host header. The accepted hosts are IP addresses, localhost, the
+// machine's name and the given names.
 func Guard(names []string, next http.Handler) http.Handler {
 	if host, err := os.Hostname(); err == nil {
 		names = append(slices.Clone(names), host)
@@ -33,7 +34,8 @@ func Guard(names []string, next http.Handler) http.Handler {
 	})
 }
 
-// GuardPrograms is Guard for routes that programs use too. It checks only browsers: programs may know the server by any name, and send no origin.
+// GuardPrograms is like Guard, for routes that non-browser clients use too. It checks only requests from browsers, because other clients may know the
+// server by any name and send no Origin header.
 func GuardPrograms(names []string, next http.Handler) http.Handler {
 	guarded := Guard(names, next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -45,7 +47,7 @@ func GuardPrograms(names []string, next http.Handler) http.Handler {
 	})
 }
 
-// knownHost reports whether hostport is an address or one of names.
+// knownHost reports whether the host in hostport is an IP address, localhost or one of the given names.
 func knownHost(hostport string, names []string) bool {
 	host := hostport
 	if h, _, err := net.SplitHostPort(hostport); err == nil {
@@ -56,8 +58,8 @@ func knownHost(hostport string, names []string) bool {
 		slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, host) })
 }
 
-// sameOrigin reports whether r comes from this server's web UI, or from a program, which sends no origin. Behind a proxy the host differs from the
-// origin, so the proxy's name has to be one of names.
+// sameOrigin reports whether r comes from this server's web UI, or from a non-browser client, which sends no Origin header. Behind a proxy the host
+// differs from the origin, so the proxy's name must be among the given names.
 func sameOrigin(r *http.Request, names []string) bool {
 	switch r.Header.Get("Sec-Fetch-Site") {
 	case "same-origin":

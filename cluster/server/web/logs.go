@@ -19,7 +19,7 @@ func (s *Server) planLogs(w http.ResponseWriter, r *http.Request) {
 	s.withPlanner(w, r, &in, func(p logview.Planner) (any, error) { return p.Plan(r.Context(), in.Search, in.Allowed) })
 }
 
-// latestLogs returns the search with which the view of a table begins.
+// latestLogs responds with the initial search that the Logs view shows for a table.
 func (s *Server) latestLogs(w http.ResponseWriter, r *http.Request) {
 	var in struct{ Table string }
 	s.withPlanner(w, r, &in, func(p logview.Planner) (any, error) { return p.Latest(r.Context(), in.Table) })
@@ -31,7 +31,8 @@ func (s *Server) linesAround(w http.ResponseWriter, r *http.Request) {
 	s.withPlanner(w, r, &in, func(p logview.Planner) (any, error) { return p.Around(r.Context(), in) })
 }
 
-// withPlanner decodes the request into in, and responds with the result of f. The planner uses a new connection, as do the queries that it writes.
+// withPlanner decodes the request body into the argument in, and responds with the result of f. The planner uses a new connection, as will the queries
+// that it generates.
 func (s *Server) withPlanner(w http.ResponseWriter, r *http.Request, in any, f func(logview.Planner) (any, error)) {
 	if !read(w, r, in) {
 		return

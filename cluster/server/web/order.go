@@ -29,7 +29,8 @@ type order struct {
 	rows []uint32
 }
 
-// cachedOrders is the number of orders of a result that stay in memory. maxKeyBytes is the size limit in bytes of the values to sort by.
+// cachedOrders is the number of sorted or filtered row orders that are cached for each result. maxKeyBytes limits the total size in bytes of the sort
+// keys.
 const (
 	cachedOrders = 3
 	maxKeyBytes  = 256 << 20
@@ -90,7 +91,7 @@ func (r *result) order(ctx context.Context, v selection) (*order, error) {
 	return o, nil
 }
 
-// keyList is a list of keys in one piece of memory.
+// keyList is a list of sort keys stored in one contiguous buffer.
 type keyList struct {
 	bytes []byte
 	ends  []int
@@ -109,7 +110,7 @@ func (k *keyList) key(i uint32) []byte {
 	return k.bytes[from:k.ends[i]]
 }
 
-// sorted returns rows in the order of their keys. Row i of rows has key i. Rows with equal keys keep their order.
+// sorted returns the row numbers in rows, stably sorted by their keys. Key i of k belongs to rows[i].
 func (k *keyList) sorted(rows []uint32) []uint32 {
 	at := make([]uint32, len(rows))
 	for i := range at {

@@ -8,8 +8,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// report handles a scheduled query after a failed run. It reports whether a new run would fail too. With Again it adds one more run for the same
-// time. Readable skips the unreadable parts of damaged files.
+// report handles a request to retry a failed run of a scheduled query. By default it only checks whether a new run would fail too. If the request sets
+// Again, it adds a new run for the same scheduled time. If the request sets Readable, the unreadable parts of damaged files are skipped.
 func (s *Server) report(w http.ResponseWriter, r *http.Request) {
 	var in struct {
 		Run             string

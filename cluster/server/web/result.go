@@ -21,8 +21,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// result stores the rows of a result in a spill file, as batches of an Arrow stream with their positions. They can be read in any order while more are
-// added.
+// result stores the rows of a query result in a spill file, as an Arrow stream with an index of batch positions. Batches can be read in any order while
+// more are being added.
 type result struct {
 	schema  *arrow.Schema
 	columns []column
@@ -39,10 +39,10 @@ type result struct {
 	orders  []*order // found or sorted rows, the latest last
 }
 
-// batchPosition is the position of a batch in the file, and its first row.
+// batchPosition holds the offset of a batch in the file, and the number of its first row.
 type batchPosition struct{ at, row int64 }
 
-// Limits of the rows and bytes of a batch on disk. Each row of a sorted page can be in another batch.
+// Limits on the rows and bytes of a batch on disk. Batches are small because each row of a sorted page can be in a different batch.
 const (
 	batchRows  = 1024
 	batchBytes = 1 << 20
@@ -178,7 +178,7 @@ func (r *result) close() {
 	}
 }
 
-// batchOf returns the batch that has row.
+// batchOf returns the index of the batch that contains the given row.
 func (r *result) batchOf(row int64) int {
 	r.mu.RLock()
 	defer r.mu.RUnlock()

@@ -37,8 +37,9 @@ func selectionOf(r *http.Request, rows *result) (selection, error) {
 	return v, err
 }
 
-// rows returns a part of a result: the rows ?from= and count= of the columns=1,2,3, in the order of sort= and desc=, filtered by find=. A value is
-// its text, null, or a pair: the start of the text and its length in bytes.
+// rows responds with part of a result. The parameters "from" and "count" select the rows, "columns" (such as 1,2,3) selects the columns, "sort" and
+// "desc" set the order, and "find" filters the rows. Each value is sent as its text or as null. A long value is sent as a two-element array with the
+// start of its text and its length in bytes.
 func (s *Server) rows(w http.ResponseWriter, r *http.Request) {
 	u := s.find(w, r)
 	if u == nil {
@@ -125,7 +126,8 @@ func columnList(text string, n int) ([]int, error) {
 	return out, nil
 }
 
-// pick calls f with the batch and position of each of the rows, in their order. It reads a batch once for consecutive rows.
+// pick calls f for each of the given row numbers in order, with the batch that contains the row and the row's index in that batch. Consecutive rows in
+// the same batch cause only one read.
 func (r *result) pick(ctx context.Context, rows []uint32, f func(rec arrow.Record, i int) error) error {
 	var rec arrow.Record
 	var first, end int64 // of rec
@@ -160,7 +162,7 @@ func (r *result) pick(ctx context.Context, rows []uint32, f func(rec arrow.Recor
 	return nil
 }
 
-// cell returns a value as the table shows it.
+// cell returns element i of the Arrow array as the result grid displays it. Long values are truncated.
 func (r *result) cell(a arrow.Array, i int) any {
 	if vec.IsNull(a, i) {
 		return nil
@@ -185,7 +187,7 @@ func (r *result) cell(a arrow.Array, i int) any {
 	return []any{string(text[:cut]), size}
 }
 
-// value returns the complete text of the value in row= and column=.
+// value responds with the complete text of the value that the parameters "row" and "column" select.
 func (s *Server) value(w http.ResponseWriter, r *http.Request) {
 	u := s.find(w, r)
 	if u == nil {

@@ -22,8 +22,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Limits for results on disk. A result that reaches maxResultBytes is truncated there. If all results together exceed the other two limits, trim deletes
-// some.
+// Limits for results on disk. A result is truncated when it reaches maxResultBytes. If all results together exceed maxTotalBytes or maxRuns, trim
+// deletes some of them.
 const (
 	maxResultBytes = 1 << 30
 	maxTotalBytes  = 4 << 30
@@ -92,7 +92,7 @@ type column struct {
 	Number bool   `json:"number,omitempty"`
 }
 
-// badValues counts the values of a column in a file that could not be read. Without a column it counts records.
+// badValues counts the unreadable values of one column in one file. If Column is empty, it counts unreadable records.
 type badValues struct {
 	Table  string `json:"table"`
 	Column string `json:"column"`
@@ -243,7 +243,7 @@ func (u *run) incomplete() string {
 	return ""
 }
 
-// find returns the run with the ID of the request, or responds that it is gone.
+// find returns the run whose ID is in the request path. If there is no such run, it sends an error response and returns nil.
 func (s *Server) find(w http.ResponseWriter, r *http.Request) *run {
 	return s.get(w, r, r.PathValue("id"))
 }
@@ -263,7 +263,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, id string) *run {
 	return u
 }
 
-// status returns the progress of a run. ?wait= is the number of milliseconds to wait for its end.
+// status responds with the progress of a run. The parameter "wait" is the number of milliseconds to wait for the run to end.
 func (s *Server) status(w http.ResponseWriter, r *http.Request) {
 	u := s.find(w, r)
 	if u == nil {
@@ -355,7 +355,7 @@ func (u *run) errorInfo() *errorInfo {
 	return errorInfoOf(u.err, u.sql)
 }
 
-// forget drops u.
+// forget removes the run u from the server, ends it and deletes its rows.
 func (s *Server) forget(u *run) {
 	s.mu.Lock()
 	delete(s.runs, u.id)
@@ -389,7 +389,7 @@ func number(r *http.Request, name string, def int64) (int64, error) {
 	return n, nil
 }
 
-// numbers parses several parameters.
+// numbers parses the named request parameters as non-negative integers.
 func numbers(r *http.Request, names ...string) ([]int64, error) {
 	out := make([]int64, len(names))
 	for i, name := range names {

@@ -40,8 +40,8 @@ func (s *Server) trim() {
 	}
 }
 
-// surplus returns the runs whose results exceed the limits. Each is the least recently used result of the user who has the most, so that one user does
-// not push out the results of the others.
+// surplus returns the runs whose results must be deleted to stay within the limits. It repeatedly picks the least recently used result of the user with
+// the highest usage, so that one user does not evict the results of others.
 func surplus(results []stored) (runs []*run) {
 	sortby.Func(results, func(a, b stored) int { return a.used.Compare(b.used) })
 	limitTo := func(limit int64, size func(stored) int64) {

@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// views are the statements for the parts of the web UI that show the catalog and the history.
+// views maps each view of the web UI that shows catalog or history data to the SQL statement that fetches the data.
 var views = map[string]string{
 	"functions": "show functions",
 	"queries": "select id, user, client, state, query, started, wall_seconds, rows_returned, rows_read, bytes, files, partitions, " +
@@ -163,7 +163,7 @@ func (s *Server) state(ctx context.Context, conn *coord.Conn, user string) (any,
 	return out, nil
 }
 
-// sample returns some rows of a table, with only the start of long values.
+// sample returns a few rows of a table, with long values truncated.
 func sample(ctx context.Context, conn *coord.Conn, database, name string) (*table, error) {
 	t, err := queryTable(ctx, conn, "select * from "+ast.HiveName(database)+"."+ast.HiveName(name)+" limit "+strconv.Itoa(sampleRows))
 	if err != nil {
@@ -179,7 +179,7 @@ func sample(ctx context.Context, conn *coord.Conn, database, name string) (*tabl
 	return t, nil
 }
 
-// knownTable is a table as the web UI lists and completes it.
+// knownTable describes a table for the web UI's table list and autocompletion.
 type knownTable struct {
 	Database  string      `json:"database"`
 	Name      string      `json:"name"`

@@ -55,7 +55,7 @@ type Server struct {
 	runs     map[string]*run
 }
 
-// asset is a static file of the web UI. Its URL includes its tag, so that browsers can cache it forever and still get a new version.
+// asset is a static file of the web UI. Its URL includes tag, a hash of its content, so that browsers can cache it forever and still get a new version.
 type asset struct {
 	kind, tag  string
 	compressed []byte
@@ -75,7 +75,7 @@ func New(cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// readAsset reads an embedded file. The files are stored compressed, as browsers fetch them.
+// readAsset reads an embedded file. The files are stored gzip-compressed, which is the form in which browsers fetch them.
 func readAsset(name, kind string) (*asset, error) {
 	compressed, err := built.ReadFile("built/" + name + ".gz")
 	if err != nil {
@@ -111,7 +111,8 @@ func (s *Server) Register(mux *http.ServeMux) {
 	}
 }
 
-// asRequest makes a drain wait for h. The drain does not cancel it: a browser that waits for a run gets the error of that run.
+// asRequest wraps h so that draining the node waits for it to finish. The drain does not cancel h, so a browser that is waiting for a run receives that
+// run's error.
 func (s *Server) asRequest(h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		defer s.cfg.Coordinator.Requests.Open(func(error) {}).End()
@@ -148,7 +149,7 @@ const indexHTML = `<!doctype html>
 </html>
 `
 
-// index sends the HTML page. The library of the editor creates its style sheet at run time, which only the nonce allows.
+// index sends the HTML page. Its Content-Security-Policy includes a nonce, because the editor library creates its style sheet at run time.
 func (s *Server) index(w http.ResponseWriter, r *http.Request) {
 	user := "" // whose tabs the browser shows
 	if s.cfg.Authenticated {
@@ -189,10 +190,10 @@ func (s *Server) file(w http.ResponseWriter, r *http.Request) {
 	io.Copy(w, z)
 }
 
-// maxBody is the size limit of a request in bytes: a statement is text that a person has written or pasted.
+// maxBody is the size limit of a request body in bytes. It only has to fit a statement that a person has written or pasted.
 const maxBody = 16 << 20
 
-// read decodes the JSON of a request into v. If that fails, it sends the response itself.
+// read decodes the JSON body of a request into v. If that fails, it sends an error response and returns false.
 func read(w http.ResponseWriter, r *http.Request, v any) bool {
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBody)).Decode(v)
 	if err != nil {
@@ -230,7 +231,7 @@ type errorInfo struct {
 	End     int    `json:"end"`
 }
 
-// errorInfoOf describes err, whose span is in sql.
+// errorInfoOf converts err to an errorInfo. The error's position refers to sql.
 func errorInfoOf(err error, sql string) *errorInfo {
 	var d *diag.Error
 	if !errors.As(err, &d) {
@@ -243,7 +244,7 @@ func errorInfoOf(err error, sql string) *errorInfo {
 	return f
 }
 
-// units returns the length of text in units of UTF-16.
+// units returns the length of text in UTF-16 code units.
 func units(text string) (n int) {
 	for _, c := range text {
 		n++
@@ -254,7 +255,7 @@ func units(text string) (n int) {
 	return n
 }
 
-// session is a tab of the web UI. Its settings are stored until it has been unused for a long time.
+// session is the server-side state of one tab of the web UI. It is kept until it has been unused for idleTimeout.
 type session struct {
 	failed error // of making its temporary tables
 	conn   *coord.Conn
@@ -262,7 +263,7 @@ type session struct {
 	turn   chan struct{} // holds a token while a statement runs: a connection runs one at a time
 }
 
-// clientName is the client of the web UI's statements in the history.
+// clientName is the client name that the query history records for statements from the web UI.
 const clientName = "page"
 
 // idleTimeout is how long an unused session or result is retained.
@@ -300,7 +301,7 @@ func (s *Server) session(user, id string, state sessions.State) *session {
 	return ss
 }
 
-// makeTables gives a new connection the temporary tables of the configuration.
+// makeTables creates the temporary tables of Config.Tables on a new connection.
 func (s *Server) makeTables(ctx context.Context, conn *coord.Conn) error {
 	return conn.Quietly(func() error {
 		for _, sql := range s.cfg.Tables {
@@ -316,7 +317,7 @@ func (s *Server) makeTables(ctx context.Context, conn *coord.Conn) error {
 	})
 }
 
-// close ends the connection after its statement.
+// close waits for the running statement, if any, and then closes the connection.
 func (ss *session) close() {
 	ss.turn <- struct{}{}
 	ss.conn.Close(context.Background()) // there is no client to report an error to

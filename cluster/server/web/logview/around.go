@@ -15,7 +15,7 @@ const (
 	maxRotated = 1e9  // bytes that are read to find a record again
 )
 
-// Place is where a record was in its file when it was found.
+// Place identifies a record by its file and position at the time when a search found it.
 type Place struct {
 	Table, Path string
 	Offset      int64    `json:",string"`
@@ -24,13 +24,13 @@ type Place struct {
 	Lines       int      // before and after the record
 }
 
-// Lines are a record and its neighbours.
+// Lines describes how to fetch a record and the lines around it.
 type Lines struct {
 	Path string `json:"path"` // of the file that has them now
 	SQL  string `json:"sql"`  // for their offsets and texts
 }
 
-// Around returns the lines around a record.
+// Around returns the query for the lines around a record.
 func (p Planner) Around(ctx context.Context, at Place) (Lines, error) {
 	if at.Lines < 1 || at.Lines > maxLines {
 		return Lines{}, diag.Errorf(diag.Limit, "the number of context lines must be between 1 and %d", maxLines)
@@ -53,8 +53,8 @@ func (p Planner) Around(ctx context.Context, at Place) (Lines, error) {
 		lines, at.Offset, at.Lines+1, at.Lines)}, err
 }
 
-// currentPath returns the file that now contains a record at its offset: the record's original file, or else a file whose name starts the same way, such
-// as app.log.1 for app.log.
+// currentPath returns the path of the file that now contains the record, which may have been rotated. That is the record's original file, or else a file
+// with the same name prefix, such as app.log.1 for app.log.
 func (p Planner) currentPath(ctx context.Context, src *source, at Place) (string, error) {
 	folder, name := path.Split(at.Path)
 	stem := name[:strings.IndexAny(name+".", ".-_")]

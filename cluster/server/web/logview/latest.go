@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Latest returns a search that shows the latest records of a table, however old they are, without reading all of a large table. Without a name it takes
-// the first table that has a time column, or else the first table.
+// Latest returns a search that shows the latest records of a table, however old they are, without reading all of a large table. If name is empty, it
+// uses the first table that has a time column, or else the first table.
 func (p Planner) Latest(ctx context.Context, name string) (Search, error) {
 	src, err := p.sourceOrFirst(ctx, name)
 	if err != nil || src.table == nil {
@@ -40,7 +40,8 @@ func (p Planner) Latest(ctx context.Context, name string) (Search, error) {
 	return p.lastHours(ctx, src, s)
 }
 
-// hasFewRecords is used instead of the size of a table when privileges hide that size. It counts the records that the user sees, and gives up early.
+// hasFewRecords reports whether a table is small, for use when the user's privileges hide its size. It counts the records that the user can see, and
+// stops early at a row limit or timeout.
 func (p Planner) hasFewRecords(ctx context.Context, src *source) (bool, error) {
 	const recordBytes, patience = 256, 3 * time.Second
 	most := p.Small / recordBytes
@@ -53,7 +54,7 @@ func (p Planner) hasFewRecords(ctx context.Context, src *source) (bool, error) {
 	return err == nil && *row[0] == "true", err
 }
 
-// isFirstView reports whether s still has filters from Latest.
+// isFirstView reports whether s still has filters that Latest added for the initial view.
 func (s Search) isFirstView() bool {
 	return slices.ContainsFunc(s.Filters, func(f Filter) bool { return f.First })
 }
@@ -80,7 +81,8 @@ func (p Planner) sourceOrFirst(ctx context.Context, name string) (*source, error
 	return nil, diag.Errorf(diag.NotFound, "no readable table was found").WithHint("run winnow ui PATH to view the log files at a path")
 }
 
-// lastPartition returns the filters for the last partition that has rows. The maximum of a partition column is found by reading one row.
+// lastPartition returns the filters that select the last partition that has rows. This is cheap, because finding the maximum of a partition column reads
+// only one row.
 func (p Planner) lastPartition(ctx context.Context, src *source) (filters []Filter, err error) {
 	for _, f := range src.fields {
 		if !f.Partition || !f.comparable() {
@@ -108,7 +110,8 @@ func (p Planner) aggregate(ctx context.Context, src *source, aggregate string, f
 	return row[0], nil
 }
 
-// lastHours replaces the filters of s with a time range of one day before the last matching record, or of one hour if a day is too much to read.
+// lastHours replaces the filters of s with a time range that ends at the last matching record. The range is one day long, or one hour if a day is too
+// much to read.
 func (p Planner) lastHours(ctx context.Context, src *source, s Search) (Search, error) {
 	text, err := p.aggregate(ctx, src, "max("+src.time+")", s.Filters)
 	if err != nil || text == nil {
@@ -131,7 +134,8 @@ func (p Planner) lastHours(ctx context.Context, src *source, s Search) (Search, 
 	return Search{Table: s.Table, From: from.Format(time.DateTime), To: to.Format(time.DateTime)}, err
 }
 
-// newestFile returns the filter for the file with records that was written last. It returns no filter if the table or its user has no access to files.
+// newestFile returns a filter that selects the most recently written file that has records. It returns no filter if the table has no files or the user
+// may not access them.
 func (p Planner) newestFile(ctx context.Context, src *source) ([]Filter, error) {
 	sizes, err := p.Conn.Browser().PartitionSizes(ctx, src.table.Database, src.table.Name, 0)
 	if err != nil || src.place == nil || len(sizes) == 0 {

@@ -47,7 +47,7 @@ type Filter struct {
 	First bool `json:"first,omitempty"`
 }
 
-// Planner writes queries for the user and in the dialect of a connection.
+// Planner generates the queries of the Logs view, for the user and in the SQL dialect of a connection.
 type Planner struct {
 	Conn *coord.Conn
 	Now  time.Time
@@ -55,10 +55,10 @@ type Planner struct {
 	Small int64
 }
 
-// maxTables is how many tables are searched together. Opening one takes a few statements.
+// maxTables is the maximum number of tables that are searched together. Opening each table takes a few statements.
 const maxTables = 200
 
-// qualifier returns the name of a database; "" for the default one, which queries need not name.
+// qualifier returns the database name with which to qualify table names in queries. It is "" for the default database.
 func qualifier(database string) string {
 	if database == catalog.DefaultDatabase {
 		return ""
@@ -74,7 +74,7 @@ func nameOf(database, table string) string {
 	return database + "." + table
 }
 
-// tables returns the tables that the user sees and that match, with the tables of the default database first.
+// tables returns the tables that are visible to the user and for which match returns true. Tables of the default database come first.
 func (p Planner) tables(ctx context.Context, match func(*catalog.Table) bool) (list []*catalog.Table, err error) {
 	snap, err := p.Conn.Snapshot(ctx)
 	if err == nil {
@@ -109,7 +109,7 @@ func (p Planner) open(ctx context.Context, t *catalog.Table) (*source, error) {
 	return tableSource(t, log), nil
 }
 
-// source returns the table or the tables with a name.
+// source returns the search source for name, which denotes either one table or, with *, all tables of a database.
 func (p Planner) source(ctx context.Context, name string) (*source, error) {
 	all := name == "*" || strings.HasSuffix(name, ".*")
 	var views []string
@@ -183,7 +183,7 @@ func (p Planner) row(ctx context.Context, sql string) (row []*string, err error)
 	}
 }
 
-// bytes returns how much a query reads; 0 if the user may not know.
+// bytes returns the estimated number of bytes that a query reads, or 0 if the user may not see that.
 func (p Planner) bytes(ctx context.Context, sql string) (n int64, err error) {
 	reads, err := p.Conn.EstimateScans(ctx, sql)
 	for _, read := range reads {

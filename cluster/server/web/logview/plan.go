@@ -40,7 +40,7 @@ type Plan struct {
 	Held  bool  `json:"held,omitempty"` // that is more than was allowed, so no record was read and only Records is set
 }
 
-// Plan returns the queries of a search that reads at most allowed bytes.
+// Plan returns the queries for the search s. The argument allowed is the maximum number of bytes that the search may read.
 func (p Planner) Plan(ctx context.Context, s Search, allowed int64) (*Plan, error) {
 	from, to, err := p.bounds(s)
 	if err != nil {
@@ -179,7 +179,8 @@ func (plan *Plan) setHistogram(src *source, split, selected string, from, to tim
 	return nil
 }
 
-// setKinds writes the query for the kinds of messages. To determine which are new, it also counts them in a range of the same length just before.
+// setKinds generates the query that groups the messages by kind (message template). To determine which kinds are new, the query also counts them in the
+// preceding time range of the same length.
 func (plan *Plan) setKinds(src *source, s Search, match logsearch.Search) error {
 	for _, f := range slices.Concat(src.fields, src.hidden) {
 		if f.isText() && f.Name != file {

@@ -81,10 +81,11 @@ func placeOf(text string) []string {
 	return []string{"`$path`", "`$offset`", checksum(text) + " as `$checksum`"}
 }
 
-// checksum returns the expression that distinguishes a record from a different record at the same position after a rotation.
+// checksum returns the SQL expression for a checksum of a record's text. It distinguishes the record from a different record at the same position after
+// a log rotation.
 func checksum(text string) string { return "crc32(to_utf8(" + text + "))" }
 
-// addFields adds columns, and for a struct each of its fields.
+// addFields adds the given columns to the fields of s. For a struct column it adds each of the struct's fields.
 func (s *source) addFields(namePrefix, sqlPrefix string, columns []arrow.Field) {
 	for _, c := range columns {
 		name, sql := namePrefix+c.Name, sqlPrefix+ast.QuoteName(c.Name)
@@ -105,7 +106,7 @@ func (s *source) unusedName(name string) string {
 	return name
 }
 
-// unionSource returns a source with the columns of the union query.
+// unionSource returns a source that searches several tables. Its fields are the columns of the query that source.union generates.
 func unionSource(logs []*logsearch.Table, notes []string) *source {
 	s := &source{logs: logs, notes: notes, place: placeOf("text"), order: []string{"instant", "source", "changed", "`$path`", "`$offset`"}, fields: []Field{
 		newField("time", "time", datatype.Timestamp), newField("source", "source", datatype.String), newField("text", "text", datatype.String),
@@ -116,7 +117,7 @@ func unionSource(logs []*logsearch.Table, notes []string) *source {
 	return s
 }
 
-// dropUntimed leaves out the tables without a time, which no time range can select from.
+// dropUntimed removes from s the tables that have no time column, because a time range cannot apply to them.
 func (s *source) dropUntimed() {
 	var names []string
 	s.logs = slices.DeleteFunc(s.logs, func(t *logsearch.Table) bool {
@@ -130,7 +131,8 @@ func (s *source) dropUntimed() {
 	}
 }
 
-// union returns the query for the records of all tables that match. Unlike logsearch.Search.Records it does not sort, which counts do not need.
+// union returns the query for the matching records of all tables in s. Unlike logsearch.Search.Records it does not sort them, because counting needs no
+// order.
 func (s *source) union(match logsearch.Search) (string, error) {
 	queries := make([]string, len(s.logs))
 	for i, t := range s.logs {
@@ -157,7 +159,8 @@ func (s *source) field(name string) (Field, error) {
 	return Field{}, diag.Errorf(diag.Unknown, "no column %q", name)
 }
 
-// usual returns the name of the field that matches the first of names, either in full or by its last component. It returns "" if there is none.
+// usual looks for a field with one of the given conventional names, in order of preference, and returns the field's name. A nested field also matches by
+// its last component. It returns "" if there is none.
 func (s *source) usual(names ...string) string {
 	for _, name := range names {
 		for _, f := range s.fields {
@@ -169,7 +172,7 @@ func (s *source) usual(names ...string) string {
 	return ""
 }
 
-// selection returns the clauses FROM and WHERE for the records that match and pass the filters.
+// selection returns the FROM and WHERE clauses that select the records that satisfy both match and filters.
 func (s *source) selection(match logsearch.Search, filters []Filter) (string, error) {
 	var from string
 	var conditions []string
@@ -222,7 +225,7 @@ func (s *source) condition(filter Filter) (string, error) {
 	return f.sql + " = " + s.literal(*filter.Value, f), nil
 }
 
-// comparable reports whether the text of a value can be converted back to that value.
+// comparable reports whether values of f can be converted to text and back without loss.
 func (f Field) comparable() bool {
 	return f.isText() || datatype.IsNumeric(f.typ) || slices.Contains([]string{"boolean", "date", "ipaddress", "uuid"}, f.Type) || strings.HasPrefix(f.Type, "timestamp")
 }
@@ -231,7 +234,7 @@ func (f Field) isText() bool {
 	return f.Type == "string" || strings.HasPrefix(f.Type, "varchar") || strings.HasPrefix(f.Type, "char")
 }
 
-// literal returns a value of f as SQL. The text may be anything.
+// literal returns an SQL literal of the type of f for text, which may be an arbitrary string.
 func (s *source) literal(text string, f Field) string {
 	quoted := s.logs[0].Quote(text)
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil && datatype.IsInteger(f.typ) {

@@ -49,7 +49,7 @@ func (p Planner) bounds(s Search) (from, to time.Time, err error) {
 	return clock(p.Now).Add(-length.Truncate(time.Second)), clock(p.Now), nil
 }
 
-// Buckets are the bars of a histogram. Times are seconds from 1970 on the wall clock.
+// Buckets describes the bars of a histogram. Times are wall-clock seconds since 1970.
 type Buckets struct {
 	First int64 `json:"first"`
 	Step  int64 `json:"step"`
@@ -65,7 +65,8 @@ const bucketOrigin = 946857600
 // The first and the last second of the years 1 to 9999.
 const firstSecond, lastSecond = -62135596800, 253402300799
 
-// bucketsOf returns the narrowest round buckets that cover a range, and their width as a number of units of SQL's intervals.
+// bucketsOf returns the narrowest buckets of a round width that cover a time range. It also returns that width as a count and an SQL interval unit, such
+// as 5 and "minute".
 func bucketsOf(from, to time.Time) (b Buckets, n int64, unit string) {
 	for _, u := range []struct {
 		name      string
