@@ -20,8 +20,8 @@ func Empty(location string) *Snapshot {
 	}}
 }
 
-// Apply returns the snapshot after change c. s is not modified. Snapshots do not contain partitions, so for a change to partitions only the table name
-// is checked. If there is nothing to do, as with IF EXISTS, it returns s.
+// Apply returns a new snapshot with the change c applied, and leaves s unmodified. If there is nothing to do, as can happen with IF EXISTS, it returns
+// s. Snapshots do not contain partitions, so for a change to partitions Apply only checks the table name.
 func (s *Snapshot) Apply(c Change) (*Snapshot, error) {
 	switch c := c.(type) {
 	case CreateDatabase:

@@ -109,7 +109,8 @@ type Format struct {
 // Links reports whether the format is Hive's SymlinkTextInputFormat. The files of such a table list the paths of the data files, one per line.
 func (f Format) Links() bool { return strings.HasSuffix(f.InputFormat, ".SymlinkTextInputFormat") }
 
-// Reader returns the class name of the SerDe that reads the files. This is f.SerDe unless the input format implies a different SerDe.
+// Reader returns the class name of the SerDe (Hive serializer/deserializer) that reads the files. This is f.SerDe unless the input format implies a
+// different SerDe.
 func (f Format) Reader() string {
 	if strings.HasSuffix(f.InputFormat, ".CloudTrailInputFormat") {
 		return "com.amazon.emr.hive.serde.CloudTrailSerde"
@@ -141,8 +142,8 @@ type ViewDef struct {
 	Outputs []string `json:"-"` // for each column of the view, its name in the query; nil: columns match by position
 }
 
-// Macro is an SQL macro, as in create temporary macro f(x int) x + 1, or a user-defined function. A function is a macro that can be
-// permanent, and whose body can call code in another language.
+// Macro is an SQL macro or a user-defined function. For example, "create temporary macro f(x int) x + 1" defines a macro. Unlike a macro, a function can
+// be permanent and can call code in another language.
 type Macro struct {
 	Name      string
 	Params    []Column
@@ -223,7 +224,7 @@ func (s *Snapshot) Table(database, name string) *Table {
 // Database returns the database called name, or nil. Names are case-insensitive.
 func (s *Snapshot) Database(name string) *Database { return s.Databases[strings.ToLower(name)] }
 
-// Value is the value of a partition column: a string, or NULL, which is __HIVE_DEFAULT_PARTITION__ in paths.
+// Value is the value of a partition column: a string or NULL. In paths, NULL is written as __HIVE_DEFAULT_PARTITION__.
 type Value struct {
 	Text string
 	Null bool
@@ -236,8 +237,8 @@ type PartitionSpec struct {
 	Own      Own     // its own definition; "": it uses the table's
 }
 
-// Own is a serialized format and column list that a partition uses instead of its table's. It is "" if the partition uses the table's definition. The
-// Definition method parses it.
+// Own is the serialized definition (format and columns) of a partition that overrides the definition of its table. It is "" if the partition uses the
+// table's definition. The Definition method parses it.
 type Own string
 
 // Definition describes how the files of a partition are read.

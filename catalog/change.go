@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/schedule"
 )
 
-// Change is a change of the catalog: one of the types below. It never touches a file.
+// Change is a modification of the catalog. The types below implement it. Applying a Change never touches data files.
 type Change interface{ sealed() }
 
 // CreateDatabase adds a database.
@@ -95,7 +95,7 @@ type Undrop struct {
 // BeginDelete disables UNDROP for the dropped table Of. It is applied before the table's first file is deleted.
 type BeginDelete struct{ Of *Discarded }
 
-// Schedules is a change of the scheduled queries and their executions.
+// Schedules is a Change that modifies the scheduled queries and their executions.
 type Schedules struct {
 	Do func(schedule.State) error
 }

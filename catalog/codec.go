@@ -157,8 +157,8 @@ func DecodeTable(b []byte) (*Table, error) {
 	return t, nil
 }
 
-// difference returns the fields that the JSON object all has and the JSON object known lacks. It recurses into nested objects that both contain. An
-// array is treated as a single value.
+// difference returns the fields that are present in the first JSON object but missing from the second. It recurses into nested objects that both
+// contain. An array is treated as a single value.
 func difference(all, known map[string]any) map[string]any {
 	out := map[string]any{}
 	for k, v := range all {
@@ -178,8 +178,7 @@ func difference(all, known map[string]any) map[string]any {
 	return out
 }
 
-// union copies each field of the JSON object more into the JSON object known, unless known already has the field. It recurses into nested objects and
-// returns known.
+// union adds to the first JSON object any fields of the second that it lacks, and returns the first object. It recurses into nested objects.
 func union(known, more map[string]any) map[string]any {
 	for k, v := range more {
 		old, ok := known[k]

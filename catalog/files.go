@@ -12,7 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ErrStale means that a table was altered or has lost partitions since its snapshot was taken. The statement is planned again.
+// ErrStale means that a table was altered, or some of its partitions were removed, after the statement took its snapshot. The statement is then planned
+// again.
 var ErrStale = errors.New("the catalog has changed since the statement began")
 
 // State is the commit status of the write that created a file, as far as the catalog knows it.
@@ -65,8 +66,8 @@ func (f *Files) Wrote(p string) (bool, error) {
 	return commit.State == Committed, err
 }
 
-// OlderError returns the error for an outdated catalog, which has no record of some of the writes to its tables. The parameter what is the error
-// message.
+// OlderError returns an error with the given message for an outdated catalog. A catalog is outdated if it has no record of some of the writes to its
+// tables.
 func OlderError(what string) *diag.Error {
 	return diag.Errorf(diag.Conflict, "%s", what).
 		WithHint("use the newest catalog, or accept the files as they are with winnow restore --adopt, and then check the partitions with MSCK")
@@ -110,8 +111,8 @@ func Canonical(location string) string {
 	return strings.TrimSuffix(location, "/")
 }
 
-// Discarded is a dropped table, or a set of replaced files. The files are either in the trash, or still at their original location because a running
-// statement may read them.
+// Discarded records a dropped table or a set of replaced files. The files are either in the trash or still at their original location, where a running
+// statement may be reading them.
 type Discarded struct {
 	Number   uint64 // its key in the catalog
 	Name     string // db.table
@@ -126,8 +127,8 @@ type Discarded struct {
 	Stays    bool     // its store cannot move files, so they stay in their original place
 }
 
-// Had reports whether the file o in the folder of the dropped table d already existed when the table was dropped. For files written through this catalog
-// it compares commit numbers, which does not require synchronized clocks.
+// Had reports whether the file o already existed when the table d was dropped. o is a file in the table's folder. For files written through this
+// catalog, Had compares commit numbers, so it does not need synchronized clocks.
 func (d *Discarded) Had(files *Files, o connectors.Object) (bool, error) {
 	commit, err := files.Commit(WriteOf(o.Path), o.Path)
 	if commit.State == Foreign {
@@ -151,8 +152,8 @@ type Keeper interface {
 
 // Displaced returns the managed table whose default folder contains location, if that table is actually stored elsewhere. Otherwise it returns nil.
 //
-// This happens when a table is recreated or swapped by a rename while its old folder remains. Anyone who reads the location would keep getting the old
-// rows.
+// This happens when a table is recreated, or swapped with another by renaming, and its old folder remains. Anyone who reads the location would keep
+// getting the old rows.
 func (s *Snapshot) Displaced(location string) *Table {
 	location = Canonical(location)
 	for _, db := range s.Databases {
@@ -168,7 +169,7 @@ func (s *Snapshot) Displaced(location string) *Table {
 	return nil
 }
 
-// DisplacedWarning returns the warning for a statement that uses the default folder of t although t is stored elsewhere; see Displaced.
+// DisplacedWarning returns the warning for a statement that uses the default folder of t when t is stored elsewhere; see Displaced.
 func DisplacedWarning(t *Table) string {
 	return "the statement uses a folder that is named after " + t.FullName() + " but does not belong to it and may contain old rows: that table is stored in " + t.Location
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 )
 
-// Memory is a Source in the memory of this process, for temporary tables and tests.
+// Memory is an in-memory Source, used for temporary tables and in tests.
 type Memory struct {
 	mu    sync.Mutex
 	snap  *Snapshot

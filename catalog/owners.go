@@ -52,7 +52,8 @@ const (
 	Exhaustive
 )
 
-// Question is a request to find the owners (tables, partitions and databases) whose folders equal, contain or are inside the given locations.
+// Question is a request to find the owners (tables, partitions and databases) of some locations. An owner matches if its folder equals, contains or is
+// inside one of the locations.
 type Question struct {
 	Locations []string
 	Of        *Table // adds the locations of this table and its partitions; may be nil
@@ -177,7 +178,7 @@ func (p PartitionSpec) Owner(t *Table) Owner {
 }
 
 // Scan returns the owners for tables that are not in the location index. It reads the definition of each table and, if parts is not nil, its partitions.
-// Since is set to the maximum, so these owners count as newer than all others.
+// The field Owner.Since is set to its maximum value, so these owners count as newer than all others.
 func Scan(ctx context.Context, tables []*Table, parts Source) (all []Owner, err error) {
 	for _, t := range tables {
 		all = append(all, t.Owners()...)
@@ -199,7 +200,8 @@ func Scan(ctx context.Context, tables []*Table, parts Source) (all []Owner, err 
 	return all, nil
 }
 
-// With returns a copy of q that also searches the locations of the given owners, as far as they belong to the table q.Of.
+// With returns a copy of q with the locations of the given owners added. It adds only owners that belong to the table q.Of, and skips partitions in
+// their default folders.
 func (q Question) With(owners []Owner) Question {
 	q.Locations = slices.Clip(q.Locations)
 	for _, o := range owners {

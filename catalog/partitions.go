@@ -270,8 +270,7 @@ func (r *Registry) Get(values []Value) *PartitionSpec {
 	return nil
 }
 
-// with returns a copy of r from which the partitions in drop are removed and to which the partitions in put are added. An added partition replaces an
-// existing one with the same values.
+// with returns a copy of r with the given partitions added (put) and removed (drop). An added partition replaces an existing one with the same values.
 func (r *Registry) with(put []PartitionSpec, drop [][]Value) *Registry {
 	gone := &Registry{}
 	for _, v := range drop {

@@ -14,7 +14,7 @@ type Sweep interface {
 	database(s *Snapshot, db *Database) *Database
 }
 
-// KeepGrants is a Sweep that removes all grants except those that Keep returns.
+// KeepGrants is a Sweep that filters every list of grants through the function Keep.
 type KeepGrants struct {
 	// Keep receives the grants on a table of db, or on a database if db is nil. It must not modify the list.
 	Keep func(s *Snapshot, db *Database, grants []Grant) []Grant

@@ -90,7 +90,7 @@ func CutWrite(s string) (name, rest string) {
 	return name, rest
 }
 
-// Bare returns the name of the file at p without FilePrefix and the name of its write.
+// Bare returns the base name of the file at p, with FilePrefix and the write's name removed.
 func Bare(p string) string {
 	base := path.Base(p)
 	if name := WriteOf(p); name != "" {
@@ -107,8 +107,8 @@ type Access struct {
 	Moved    []string `json:",omitempty"` // it drops, renames or reformats what is in these and below
 }
 
-// Conflict returns an error if the write with the access a conflicts with another write. earlier is the access of that other write, which committed
-// after the first write took its snapshot.
+// Conflict returns an error if two writes conflict. The receiver describes the write that is about to commit. The argument describes another write,
+// which committed after the receiver's write took its snapshot.
 func (a Access) Conflict(earlier Access) error {
 	mine, theirs := slices.Concat(a.Added, a.Replaced, a.Moved), slices.Concat(earlier.Added, earlier.Replaced, earlier.Moved)
 	conflict := func(what, folder string) error {
@@ -133,8 +133,8 @@ func (a Access) Conflict(earlier Access) error {
 	return nil
 }
 
-// common returns an element of folders that is also in set. If below is true, a descendant of a folder in set also matches. It returns "" if there is no
-// match.
+// common returns a folder that appears in both lists, or "" if there is none. If the last argument is true, a folder in the second list also matches if
+// it is a descendant of a folder in the first.
 func common(set, folders []string, below bool) string {
 	if len(set) == 0 {
 		return ""

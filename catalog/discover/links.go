@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// Owners implements catalog.Warehouse. It replaces the placeholder owner of each symlink table (OfLinks) with owners for the files that the table's
-// manifests list.
+// Owners implements catalog.Warehouse. The data files of a symlink table are listed in manifest files, so the wrapped catalog returns only a placeholder
+// owner (OfLinks) for such a table. Owners replaces the placeholder with owners for the listed files.
 func (s Source) Owners(ctx context.Context, q catalog.Question) ([]catalog.Owner, error) {
 	owners, err := s.Warehouse.Owners(ctx, q)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 // mostProjected is the maximum number of projected partitions that may remain after pruning, before folders are listed.
 const mostProjected = 2_000_000
 
-// projected returns the partitions that p describes, that prune keeps, and that have a folder.
+// projected returns the partitions described by the projection p. It omits partitions that are rejected by prune or have no folder.
 func (s Source) projected(ctx context.Context, t *catalog.Table, p *projection.Projection, prune catalog.Pruner) ([]catalog.PartitionSpec, error) {
 	now := s.Now()
 	values := make([][]string, len(t.Partition))

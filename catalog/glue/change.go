@@ -108,7 +108,7 @@ func (s *Service) addPage(ctx context.Context, t *hmspb.Table, page []*hmspb.Par
 // class classifies the error that Glue reported for one partition of a batch. The class determines how the error is handled.
 func (e partitionError) class() awsclient.Class { return awsclient.ClassOf(0, e.ErrorDetail.ErrorCode) }
 
-// made returns the partitions of page that exist in Glue with the locations given in page.
+// made looks up the given partitions in Glue, and returns those that exist there with the expected location.
 func (s *Service) made(ctx context.Context, t *hmspb.Table, page []*hmspb.Partition) ([]*hmspb.Partition, error) {
 	names := make([]string, len(page))
 	for i, p := range page {

@@ -89,7 +89,7 @@ type request struct {
 	PartitionsToDelete []values    `json:",omitempty"`
 }
 
-// segment is one of the parts of a list that can be read in parallel.
+// segment identifies one part of a partition listing. Glue lets clients read the parts in parallel.
 type segment struct{ SegmentNumber, TotalSegments int }
 
 // response holds the output fields of all operations that winnow calls.

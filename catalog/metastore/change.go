@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Apply implements catalog.Warehouse. It changes the metastore first, because the files of w become visible only when the warehouse commits them. If
-// that commit fails, the tables and partitions just created are removed.
+// Apply implements catalog.Warehouse. It changes the metastore before it commits w in the warehouse, because that commit makes the files of w visible.
+// If the commit fails, Apply removes the tables and partitions that it has just created.
 func (s *Source) Apply(ctx context.Context, w *catalog.Write, changes ...catalog.Change) error {
 	var own, there []catalog.Change
 	for _, c := range changes {
@@ -90,8 +90,8 @@ func (s *Source) databaseOf(c catalog.Change) string {
 	return ""
 }
 
-// change applies c to the metastore. undo, which may be nil, reverts it. A change in progress is not abandoned when the statement is cancelled, because
-// the metastore would apply it anyway and nothing would revert it.
+// change applies c to the metastore and returns a function that reverts it, or nil. A change in progress is not abandoned when the statement is
+// cancelled, because the metastore would apply it anyway and nothing would revert it.
 func (s *Source) change(ctx context.Context, c catalog.Change) (undo func(context.Context) error, err error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)

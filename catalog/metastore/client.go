@@ -98,8 +98,8 @@ func newClient(at []string, cfg HiveConfig, m *sys.Machine) *client {
 	}
 }
 
-// call runs do, which makes one metastore call. A read-only call is retried on the next server if there is no response. The error is ErrNone if the
-// object does not exist, and a *diag.Error otherwise.
+// call runs the given function, which must make one metastore call. A read-only call is retried on the next server if there is no response. The error is
+// ErrNone if the object does not exist, and a *diag.Error otherwise.
 func (c *client) call(ctx context.Context, reads bool, do func(context.Context, *hmspb.ThriftHiveMetastoreClient) error) error {
 	select {
 	case c.slots <- struct{}{}:
@@ -300,7 +300,7 @@ func (c *client) login(ctx context.Context, conn *connection, mechanism thriftsa
 	})
 }
 
-// run calls do with the connection, and interrupts it when ctx is done.
+// run calls the given function with the connection's Thrift client, and interrupts the call when ctx is done.
 func (c *connection) run(ctx context.Context, do func(context.Context, *hmspb.ThriftHiveMetastoreClient) error) error {
 	past := time.Unix(1, 0)
 	stop := context.AfterFunc(ctx, func() { c.SetDeadline(past) }) // its error means that the connection is closed
@@ -314,7 +314,7 @@ func (c *connection) run(ctx context.Context, do func(context.Context, *hmspb.Th
 	return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 }
 
-// next fails over from the server with the index failed to the following server. It closes the idle connections to the failed server.
+// next fails over to the next server. The argument is the index of the server that failed; idle connections to that server are closed.
 func (c *client) next(failed int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -334,7 +334,7 @@ func (c *client) release(conn *connection) {
 	c.idle = append(c.idle, conn)
 }
 
-// answered reports whether err, which may be nil, is a response from the metastore, after which the connection can be used again.
+// answered reports whether a call that returned err got a response from the metastore. If so, the connection can be reused. err may be nil.
 func answered(err error) bool {
 	switch err.(type) {
 	case nil, *hmspb.MetaException, *hmspb.NoSuchObjectException, *hmspb.AlreadyExistsException, *hmspb.InvalidObjectException,

@@ -172,8 +172,8 @@ func fromFormat(sd *hmspb.StorageDescriptor) catalog.Format {
 	return f
 }
 
-// refused returns an error if the definition of t shows that reading its files in the declared format would not give the correct rows. Otherwise it
-// returns nil.
+// refused returns an error if winnow must not read the table t. That is the case if its definition shows that reading the files in the declared format
+// would give wrong rows.
 func refused(t *hmspb.Table) error {
 	params := map[string]string{}
 	for key, value := range t.Parameters {

@@ -43,7 +43,7 @@ type asking[T any] struct {
 	slow  bool // a caller has already waited for the duration of patience
 }
 
-// age returns the maximum age of the cached value.
+// age returns how long the cached value stays fresh. The longer the value took to fetch, the longer it is cached.
 func (k *kept[T]) age() time.Duration { return max(minAge, loadPart*k.took) }
 
 // get returns the cached response if it is fresh enough, and otherwise calls ask. The error is ErrNone if the object no longer exists in the metastore.

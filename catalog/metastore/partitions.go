@@ -298,8 +298,8 @@ func (s *Source) specs(ctx context.Context, p *partitions, rows []int) ([]catalo
 	return out, nil
 }
 
-// due selects the rows whose location and format must be fetched. missing holds the rows that have never been fetched, and old holds the rows whose
-// cached data is stale. A stale row is not returned to other callers for the next minAge.
+// due selects the rows whose location and format must be fetched. It returns two lists: rows that have never been fetched, and rows whose cached data is
+// stale. Once a stale row has been returned, it is not returned again until minAge has passed.
 func (p *partitions) due(rows []int, now time.Time) (missing, old []int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

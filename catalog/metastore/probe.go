@@ -20,7 +20,7 @@ const (
 	probeTime = 10 * time.Second
 )
 
-// errHangs is the error for a call that gets no response from a server that does not respond to a probe either.
+// errHangs is returned when a server responds neither to a call nor to a health probe.
 var errHangs = errors.New("the metastore responded neither to the request nor to a connection test")
 
 // failure returns err if the failed call counts toward opening the circuit breaker, and nil otherwise. Authentication failures and malformed responses

@@ -91,7 +91,7 @@ func (s *Source) Hold(ctx context.Context) (*catalog.Snapshot, func(), error) {
 	return whole, release, nil
 }
 
-// with returns own extended with the databases of the metastore. If they cannot be fetched, the snapshot records the reason.
+// with returns the given warehouse snapshot extended with the databases of the metastore. If they cannot be fetched, the result records the reason.
 func (s *Source) with(ctx context.Context, own *catalog.Snapshot) (*catalog.Snapshot, error) {
 	now := s.cfg.Machine.Now()
 	s.mu.Lock()
@@ -135,7 +135,7 @@ func (s *Source) with(ctx context.Context, own *catalog.Snapshot) (*catalog.Snap
 	return &whole, nil
 }
 
-// empty returns an error if the warehouse snapshot own contains a table. Making the metastore the only catalog would hide such a table, and nothing
+// empty returns an error if the given warehouse snapshot contains a table. Making the metastore the only catalog would hide such a table, and nothing
 // would then prevent other users from reading or deleting its files.
 func empty(own *catalog.Snapshot) error {
 	if err := own.List(); err != nil {
@@ -243,8 +243,8 @@ func (t *tables) Table(name string) *catalog.Table {
 // tablesPage is how many definitions are fetched in one call.
 const tablesPage = 100
 
-// ahead returns the names, starting at name, whose definitions are worth prefetching. It returns nil unless the caller is reading the tables in
-// sequence.
+// ahead returns the names of the tables whose definitions should be prefetched, starting with the given name. It returns nil unless the caller is
+// reading the tables in sequence.
 func (t *tables) ahead(name string) []string {
 	names, _, ok := t.s.namesOf(t.db).last(t.s.cfg.Machine.Now)
 	if !ok {

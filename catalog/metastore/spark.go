@@ -43,7 +43,7 @@ var sparkFormats = map[string]sparkFormat{
 var sparkIgnored = strings.Fields(`path serialization.format compression codec inferschema samplingratio mergeschema quoteall escapequotes
 	ignorenullfields maxrecordsperfile partitionoverwritemode maxcolumns maxcharspercolumn`)
 
-// fromSpark replaces the fields of out that came from the storage descriptor with the definition of a Spark data source table.
+// fromSpark applies the definition of a Spark data source table to out. It overwrites the fields that were taken from the storage descriptor.
 func fromSpark(out *catalog.Table) error {
 	out.Location = cmp.Or(fromLocation(out.Format.Props["path"]), out.Location)
 	out.Bucketing = catalog.Bucketing{Columns: lower(numbered(out.Props, sparkSchema+".bucketCol."))}

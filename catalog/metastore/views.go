@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
-// Presto and Trino store the definition of a view as Base64 of JSON in a comment.
+// Presto and Trino store the definition of a view as Base64-encoded JSON inside an SQL comment.
 const (
 	prestoBegin = "/* Presto View: "
 	prestoEnd   = " */"
@@ -29,8 +29,8 @@ type prestoView struct {
 	} `json:"columns"`
 }
 
-// fromView sets the query and the columns of the view out from its metastore definition t. The query's default database is set to its name inside the
-// metastore, without the catalog prefix; "" means the database of the view.
+// fromView reads the query and the columns of a view from its metastore definition t, and stores them in out. The query's default database is named as
+// in the metastore, without the catalog prefix; "" means the database of the view.
 func fromView(out *catalog.Table, t *hmspb.Table) (err error) {
 	out.View = catalog.ViewDef{Original: t.GetViewOriginalText(), Text: t.GetViewExpandedText()}
 	if text, ok := strings.CutPrefix(out.View.Original, prestoBegin); ok {
@@ -51,8 +51,8 @@ func fromView(out *catalog.Table, t *hmspb.Table) (err error) {
 	return sparkView(out)
 }
 
-// sparkView adds the information that Spark stores in a view's properties. Unlike Hive, Spark stores the query as it was typed: with * and with names
-// that depend on the database that was current then.
+// sparkView adds the information that Spark stores in a view's properties. Unlike Hive, Spark stores the query as it was typed. The query may therefore
+// contain *, and names that depend on the current database at the time the view was created.
 func sparkView(out *catalog.Table) error {
 	db := out.Props["view.default.database"] // before Spark 3
 	if current := numbered(out.Props, "view.catalogAndNamespace.part."); len(current) == 2 {

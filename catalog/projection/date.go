@@ -150,8 +150,8 @@ func (l Layout) Parse(text string) (time.Time, bool) {
 	return t, text == "" && int(t.Month()) == rest['M'] && t.Day() == rest['d'] && t.Hour() == rest['H'] && t.Minute() == rest['m']
 }
 
-// later returns t plus n units. unit is a pattern letter from the constant letters, or 'w' for weeks. If the resulting month is too short for the day of
-// t, the result is the last day of that month.
+// later returns t plus n units. unit is a date pattern letter (one of yMdHmsS), or 'w' for weeks. If the resulting month is too short for the day of t,
+// the result is the last day of that month.
 func later(t time.Time, n int, unit byte) time.Time {
 	switch unit {
 	case 'y':

@@ -31,8 +31,8 @@ func Behind(s State, now time.Time) (failed, late int, err error) {
 	return failed, late, nil
 }
 
-// Left returns the names of the scheduled queries that have a due run but can only be run by a server with authentication. A process without
-// authentication must skip them.
+// Left returns the names of the scheduled queries that are due but can only be run by a server with authentication. A process without authentication
+// must skip them.
 func Left(s State, now time.Time) (names []string, err error) {
 	all, err := s.Queries()
 	for _, q := range all {

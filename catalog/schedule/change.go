@@ -120,7 +120,7 @@ func Now(s State, q *Query, now time.Time) (*Execution, error) {
 	return Again(s, q, t, previous)
 }
 
-// Again creates a new execution that reruns q for the scheduled time t.
+// Again creates a new execution that reruns q for the scheduled time t. The argument previous is the start of the time range that the execution covers.
 func Again(s State, q *Query, t Time, previous time.Time) (*Execution, error) {
 	e := &Execution{Query: q.ID, Name: q.Name, Planned: t.At, Clock: t.Clock, Previous: previous, Status: Waiting, Repeat: 1}
 	if e.Extends = t.Clock.After(q.Previous); e.Extends {

@@ -97,10 +97,11 @@ type Owners interface {
 	Alive(owner uint64) (bool, error)
 }
 
-// Claim creates the due executions of all queries and assigns the oldest ready execution to the process owner. It returns nil if none is ready.
+// Claim creates the due executions of all queries, and assigns the oldest ready execution to the process identified by owner. It returns nil if none is
+// ready.
 //
-// A query has at most one running execution. An execution whose owner has died becomes ready again. logins must be true if the process authenticates
-// users and therefore knows their privileges.
+// A query has at most one running execution. An execution whose owner has died becomes ready again. The argument logins must be true if the process
+// authenticates users and therefore knows their privileges.
 func Claim(s State, now time.Time, owner uint64, owners Owners, logins bool) (*Query, *Execution, error) {
 	queries, err := s.Queries()
 	if err == nil && logins {
@@ -195,8 +196,8 @@ func (e *Execution) lose(s State, now time.Time) error {
 
 // waits checks the dependencies of e, an execution of q. It returns a description of the dependency that still blocks e, or "" if there is none.
 //
-// For each query listed in the "after" property, all its runs since the previous run of q must have succeeded. If there were no such runs, its latest
-// earlier run must have succeeded.
+// The dependencies are the queries listed in the "after" property. Every run of a dependency since the previous run of q must have succeeded. If the
+// dependency had no run in that period, its most recent run before it must have succeeded.
 func waits(s State, queries []*Query, q *Query, e *Execution) (string, error) {
 	when, err := q.Schedule()
 	if err != nil {

@@ -25,8 +25,8 @@ func (p Span) contains(t time.Time) bool {
 // sameDay is an upper bound on the distance between two times on the same calendar day, in any two time zones.
 const sameDay = 50 * time.Hour
 
-// has reports whether p covers the run that the schedule when plans for time t. Daily schedules are compared by day, so past days stay covered after a
-// daily query is moved to another hour.
+// has reports whether p covers the run at time t of the given schedule. Daily schedules are compared by day, so past days stay covered after a daily
+// query is moved to another hour.
 func (p Span) has(t Time, when *Schedule) (bool, error) {
 	if p.When == "" || t.At.Before(p.After.Add(-sameDay)) || t.At.After(p.Until.Add(sameDay)) {
 		return p.contains(t.At), nil
@@ -116,7 +116,7 @@ func CoverHistory(s State, q *Query) error {
 	return s.PutQuery(q)
 }
 
-// taken returns the spans that q has already covered or that its unfinished runs will cover. It omits spans that end well before the time since.
+// taken returns the spans that q has already covered or that its unfinished runs will cover. It omits spans that end well before the given time.
 func taken(s State, q *Query, when *Schedule, since time.Time) ([]Span, error) {
 	spans, err := s.Covered(q.ID, since.Add(-sameDay))
 	if err != nil {
@@ -141,7 +141,7 @@ func covers(spans []Span, t Time, when *Schedule) (bool, error) {
 	return false, nil
 }
 
-// run holds the previous and the scheduled time of an execution.
+// run is the time range of an execution: it starts at the previous run's time and ends at its own scheduled time.
 type run struct{ previous, time Time }
 
 // missing returns the runs that are needed for the part of r that spans do not cover. For a statement that uses ${run.previous}, it returns one run per
@@ -174,8 +174,8 @@ func missing(spans []Span, q *Query, when *Schedule, r run) ([]run, error) {
 	return gaps, nil
 }
 
-// Backfill creates executions of q for the given times, which must be sorted and in the past. It returns the number of executions created. Unless again
-// is set, it skips times that other runs cover, because their rows would otherwise be added twice.
+// Backfill creates executions of q for the given times, which must be sorted and in the past. It returns the number of executions created. It skips
+// times that other runs cover, so that their rows are not added twice. Passing again=true disables this skipping.
 func Backfill(s State, q *Query, times []Time, now time.Time, again bool) (added int, err error) {
 	when, err := q.Schedule()
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// The outcomes of a run about which receivers are notified. A recovery is a success after a failure.
+// The run outcomes that can trigger a notification. A recovery is a success after a failure.
 const (
 	Success  = "success"
 	Failure  = "failure"
@@ -74,8 +74,8 @@ const (
 
 // Notifies reports whether the receivers of q are notified of the given outcome of a run.
 //
-// If the property notify.on is not set, they are notified of failures and recoveries. They are then also notified of each success if the statement
-// returns rows, or if q sets a property that configures success notifications.
+// If the property notify.on is not set, the default is to notify them of failures and recoveries. The default also includes every success if the
+// statement returns rows, or if q sets a property that configures success notifications.
 func (q *Query) Notifies(outcome string, rows Rows) bool {
 	if len(q.Receivers()) == 0 {
 		return false
@@ -97,7 +97,8 @@ type Ineffective struct {
 	Err *diag.Error
 }
 
-// NoEffect returns an Ineffective. why completes the sentence "the property has no effect", and hint says what to do.
+// NoEffect returns an Ineffective for the property d. The argument why is the text that follows "the property has no effect" in the message. The hint
+// tells the user what to do.
 func NoEffect(d *settings.Declaration, why, hint string) Ineffective {
 	return Ineffective{d.Key, diag.Errorf(diag.BadValue, "the property %q has no effect: %s", d.Key, why).WithHint("%s", hint)}
 }

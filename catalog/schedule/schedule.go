@@ -121,8 +121,8 @@ func (s *Schedule) Next(t time.Time) Time {
 	return Time{}
 }
 
-// nextElapsed implements Next for schedules that follow elapsed time rather than the wall clock. It searches one period with a constant UTC offset at a
-// time.
+// nextElapsed implements Next for schedules that follow elapsed time rather than the wall clock. It divides time into periods with a constant UTC
+// offset, and searches them one by one.
 func (s *Schedule) nextElapsed(t time.Time) Time {
 	for range 12 { // for five years, with two changes of the offset per year
 		_, offset := t.In(s.zone).Zone()
@@ -243,12 +243,12 @@ func (s *Schedule) Before(t Time) Time {
 	return s.At(t.Clock.AddDate(-1, 0, 0))
 }
 
-// The property row.count compares a run with earlier runs on the same weekday and in the same hour. It needs at least ComparedRuns such runs within the
-// last ComparedWeeks weeks.
+// ComparedRuns and ComparedWeeks configure the check that the "row.count" property enables. The check compares a run with earlier runs on the same
+// weekday and in the same hour. It needs at least ComparedRuns such runs within the last ComparedWeeks weeks.
 const ComparedRuns, ComparedWeeks = 4, 8
 
-// Comparable reports whether the schedule runs often enough for the property row.count. That is the case if some run in the two years after now has
-// enough earlier runs to be compared with.
+// Comparable reports whether the schedule runs often enough for the "row.count" check, which compares a run with earlier runs. That is the case if at
+// least one run in the next two years has enough earlier runs; see ComparedRuns.
 func (s *Schedule) Comparable(now time.Time) bool {
 	runs := map[[2]int][]time.Time{}
 	for t := s.Next(now); !t.At.IsZero() && t.At.Before(now.AddDate(2, 0, 0)); t = s.Next(t.At) {

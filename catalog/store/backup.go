@@ -44,8 +44,8 @@ func (s *Store) HoldCopy(file string) (snap *catalog.Snapshot, release func(), e
 	return snap, release, err
 }
 
-// Kept reports whether the files of snap are known not to have been moved since HoldCopy returned snap. The check is needed because HoldCopy takes no
-// lock if the lock file is missing and the user may not create it.
+// Kept reports whether the files of snap, a snapshot returned by HoldCopy, are certain to be still in place. The check is needed because HoldCopy cannot
+// protect them if the lock file is missing and the user may not create it.
 func (s *Store) Kept(ctx context.Context, snap *catalog.Snapshot) (bool, error) {
 	s.locks.mu.Lock()
 	held := s.locks.held[firstVersion+int64(snap.Version)] > 0
@@ -134,9 +134,9 @@ func (c *Copy) Relocate(r Relocation) error {
 	})
 }
 
-// Detach turns the copy into the catalog of an independent warehouse, which contains exactly the visible files. The catalog gets a new tag and forgets
-// dropped tables and replaced files, so that it never removes a file of the original warehouse. Detach calls pause to let the caller change the
-// scheduled queries.
+// Detach turns the copy into the catalog of an independent warehouse that contains only the visible files. The catalog gets a new tag and forgets
+// dropped tables and replaced files, so that it never removes a file of the original warehouse. The callback lets the caller pause the scheduled
+// queries.
 func (c *Copy) Detach(pause func(schedule.State) error) error {
 	return c.update(func(c *change) error {
 		for _, bucket := range [][]byte{replacedBucket, trashBucket} {
@@ -158,8 +158,8 @@ func (c *Copy) Detach(pause func(schedule.State) error) error {
 	})
 }
 
-// keepHidden records the replaced files of d in hiddenBucket, so that they stay invisible. This applies only to files that are still at their original
-// location outside the warehouse and that no tombstone hides.
+// keepHidden records the replaced files of d in hiddenBucket, so that they stay invisible. It records only files that are still at their original
+// location outside the warehouse. Files that are already hidden by a tombstone are skipped.
 func (c *change) keepHidden(d *catalog.Discarded) error {
 	outside := slices.DeleteFunc(slices.Clone(d.Folders), func(f catalog.Folder) bool { return c.s.inside(f.Path) })
 	if len(outside) == 0 || d.Write != "" || len(d.Trash) > 0 && !d.Stays {

@@ -245,8 +245,8 @@ func (c *change) apply(now *catalog.Snapshot, w *catalog.Write, ch catalog.Chang
 	return next, nil
 }
 
-// write stores the databases and tables that differ between first, the snapshot at the start of the transaction, and now, the snapshot after its
-// changes.
+// write stores the databases and tables that the transaction has changed. It finds them by comparing the snapshots from before (first) and after (now)
+// the changes.
 func (c *change) write(first, now *catalog.Snapshot, changes []catalog.Change) error {
 	if err := c.writePrincipals(first, now); err != nil {
 		return err

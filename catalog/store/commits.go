@@ -69,8 +69,8 @@ func (c *change) commit(w *catalog.Write) error {
 	return b.Put(keyOf(w.Name), ended{n, w.Export, w.User}.encode())
 }
 
-// validate checks w for conflicts with the writes that have committed since its snapshot. It then records the folders of w, so that statements that are
-// still running can be checked against w.
+// validate checks w for conflicts with the writes that have committed since its snapshot. It then records the folders of w, so that concurrent
+// statements can later be checked for conflicts with w.
 func (c *change) validate(w *catalog.Write) error {
 	b := c.tx.Bucket(recentBucket)
 	cur := b.Cursor()
@@ -131,7 +131,7 @@ type writes struct {
 	unknown map[string]bool  // by ID
 }
 
-// writesOf returns the lookup of write records for the snapshot that tx sees.
+// writesOf returns a value that looks up write records as of the snapshot that tx sees.
 func (s *Store) writesOf(tx *bbolt.Tx, now state) (*writes, error) {
 	meta := tx.Bucket(metaBucket)
 	w := &writes{

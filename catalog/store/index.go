@@ -25,8 +25,8 @@ var (
 // anywhere is the pseudo-folder under which symlink tables are indexed, since their manifests change without the catalog's knowledge.
 const anywhere = "*"
 
-// ownerKey returns the key of an owner in the location index. id is the ID of the owner's table, or 0 for a database. part is the partition key for a
-// partition, or the name for a database.
+// ownerKey returns the key of an owner in the location index. id is the ID of the owner's table, or 0 for a database. The argument part is the key of
+// the partition or the name of the database, depending on the kind of owner.
 func ownerKey(id uint64, kind catalog.OwnerKind, part []byte) []byte {
 	return slices.Concat(numberKey(id), []byte{byte(kind)}, part)
 }
@@ -91,8 +91,8 @@ func inRoots(roots []string, folder string) string {
 	return folder
 }
 
-// enter adds an owner to the location index, or updates its entry. The entry keeps its since version if the owner already had this location, either in
-// its current entry or in one of the earlier entries passed as was.
+// enter adds an owner to the location index, or updates its entry. The entry records the catalog version since which the owner has had the location.
+// That version is preserved if the location matches the owner's current entry, or one of its earlier entries given in the last argument.
 func (c *change) enter(key []byte, table, location string, was ...entry) error {
 	e := entry{since: c.version, table: table, location: c.s.relative(location), folders: []string{anywhere}}
 	old, _ := entryAt(c.tx, key)

@@ -59,8 +59,8 @@ func (s *Store) renew() error {
 	return catalog.ErrStale
 }
 
-// first reads a catalog file in format 1, which stored absolute locations. If the warehouse has since been moved, locations in its old folder are mapped
-// to the new folder, provided that they exist there.
+// first is a reader for catalog files in format 1, which stored absolute locations. If the warehouse has since been moved, the reader maps locations in
+// the old folder to the new folder, provided that they exist there.
 type first struct {
 	s   *Store
 	old string // the old folder of the warehouse; "" if it has not moved

@@ -137,8 +137,9 @@ func (x *search) near(folder string) {
 	}
 }
 
-// relinked collects the tables whose folders now resolve to a local location in q because a symbolic link was created or changed after they were
-// indexed. The catalog is not notified of such changes, so relinked checks the folder of every table. It reads no definitions or partitions.
+// relinked finds tables that the index misses because a symbolic link was created or changed after they were indexed. It collects those whose folders
+// now resolve to a local location in q. The catalog is not notified of such changes, so relinked checks the folder of every table. It reads no
+// definitions or partitions.
 func (x *search) relinked(q catalog.Question) {
 	var asked []string
 	for _, location := range q.Locations {
@@ -192,8 +193,8 @@ func (x *search) owner(key []byte) (o catalog.Owner, err error) {
 	return o, nil
 }
 
-// defaultPartitions returns the owners for the partitions of a table that are in their default folders and whose folders equal or contain one of the
-// locations.
+// defaultPartitions returns owners for the partitions of a table that are stored in their default folders. It includes a partition only if its folder
+// equals or contains one of the locations.
 func (x *search) defaultPartitions(table catalog.Owner, locations []string) (owners []catalog.Owner) {
 	t := table.Table
 	parts := x.tx.Bucket(partitionsBucket).Bucket(numberKey(t.ID))
@@ -233,8 +234,8 @@ func (c *change) checkOwners(check catalog.CheckOwners) error {
 	return check.Check(owners)
 }
 
-// eachDropped calls f for each dropped table that has not been moved to the trash and whose folder equals or contains location. above is true if the
-// folder is an ancestor of location.
+// eachDropped calls f for each dropped table whose folder equals or contains location. It skips tables that have been moved to the trash. The second
+// argument of f is true if the folder is an ancestor of location.
 func (c *change) eachDropped(location string, f func(d *catalog.Discarded, above bool) error) error {
 	owners, err := c.owners(location)
 	folder := c.resolver.Folder(location)

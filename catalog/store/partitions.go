@@ -146,8 +146,8 @@ func (c *change) keepPlaces(old, t *catalog.Table) error {
 // restored.
 const inTable = "\x01"
 
-// encodePartition returns the stored form of p, excluding its partition values. The result is empty if p is in its default folder and uses the table's
-// definition. It is JSON, which cannot be mistaken for a location, if p has its own definition. Otherwise it is the location of p.
+// encodePartition returns the stored form of p, excluding its partition values. If p overrides the table's definition, the result is JSON, which cannot
+// be mistaken for a location. Otherwise the result is the location of p, or empty if p is in its default folder.
 func (s *Store) encodePartition(t *catalog.Table, p catalog.PartitionSpec) []byte {
 	location := ""
 	if p.Location != t.PartitionLocation(p.Values) {

@@ -135,8 +135,8 @@ func (s *Store) read(tx *bbolt.Tx, now state) (*catalog.Snapshot, error) {
 	return snap, nil
 }
 
-// moved returns db with the location of t corrected, for a table whose folder is due to be moved. A process may have been killed after it moved the
-// folder but before it updated the catalog, so moved checks which folder exists.
+// moved returns db with the location of t corrected. t is a table whose folder is scheduled to be moved. A process may have been killed after moving the
+// folder but before updating the catalog, so this function checks which folder exists.
 func moved(db *catalog.Database, t *catalog.Table) *catalog.Database {
 	if exists(t.Location) || !exists(t.Wanted) {
 		return db
@@ -182,8 +182,8 @@ func (s *Store) readDatabases(tx *bbolt.Tx, now state, snap *catalog.Snapshot) e
 	return nil
 }
 
-// stored implements catalog.Stored for one database, and reads each table on first use. A table that was created or altered after the catalog state in
-// the field seen is returned with ErrStale as its error.
+// stored implements catalog.Stored for one database, and reads each table on first use. If a table was created or altered after the snapshot was taken,
+// it is returned with ErrStale as its error.
 type stored struct {
 	s        *Store
 	seen     state

@@ -11,7 +11,7 @@ import (
 
 var usersBucket = []byte("users") // name: catalog.ReplaceUser, JSON
 
-// readPrincipals adds the roles, quotas, groups and replaced users to snap.
+// readPrincipals adds the roles, quotas, groups and catalog.ReplaceUser records to snap.
 func readPrincipals(tx *bbolt.Tx, snap *catalog.Snapshot) (err error) {
 	if snap.Roles, err = readNamed[catalog.Role](tx, rolesBucket); err == nil {
 		snap.Quotas, err = readNamed[catalog.Quota](tx, quotasBucket)
@@ -47,7 +47,7 @@ func (c *change) sweepTrash(now *catalog.Snapshot, sweep catalog.Sweep) error {
 	return nil
 }
 
-// writePrincipals stores the roles, quotas, groups and replaced users that have changed.
+// writePrincipals stores the roles, quotas, groups and catalog.ReplaceUser records that have changed.
 func (c *change) writePrincipals(old, now *catalog.Snapshot) error {
 	if err := writeNamed(c.tx, rolesBucket, old.Roles, now.Roles); err != nil {
 		return err

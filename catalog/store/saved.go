@@ -14,8 +14,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// savedBucket contains one bucket per user, keyed by savedKey, which maps the name of each SavedQuery to its JSON. A catalog without saved queries lacks
-// it, and earlier versions ignore it. Saved queries do not change the version of the catalog, because no statement reads them.
+// savedBucket contains one nested bucket per user, keyed by savedKey. Each nested bucket maps the name of a SavedQuery to its JSON. savedBucket is
+// absent from a catalog without saved queries, and earlier winnow versions ignore it. Saved queries do not change the version of the catalog, because no
+// statement reads them.
 var savedBucket = []byte("saved")
 
 // Limits of the saved queries of one user.

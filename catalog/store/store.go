@@ -29,7 +29,7 @@ import (
 // lockWait is how long a read or a change waits for a lock.
 const lockWait = 10 * time.Second
 
-// Store is the catalog of one warehouse. It may be used by several goroutines and processes. Its fault points are "catalog.begin",
+// Store is the catalog of one warehouse. It may be used by several goroutines and processes. Its fault injection points for tests are "catalog.begin",
 // "catalog.change", "catalog.changed" and "catalog.tidy".
 type Store struct {
 	// Earlier, if set, returns the name of a running node that has an earlier version and may use the warehouse, or "". The format of the catalog
@@ -73,7 +73,7 @@ func Open(warehouse string, m *sys.Machine) (*Store, error) {
 	return storedAt(filepath.Join(abs, File), abs, m), nil
 }
 
-// File is the name of the catalog file in the warehouse folder. The names of the lock file and of the catalog's copies have it as a prefix.
+// File is the name of the catalog file in the warehouse folder. It is also the prefix of the names of the lock file and of copies of the catalog.
 const File = ".catalog.db"
 
 // storedAt returns the catalog of warehouse that is stored at path.

@@ -264,7 +264,7 @@ func (s *Store) tidyMoves(ctx context.Context, k catalog.Keeper) error {
 	return err
 }
 
-// moving returns the tables whose folders wait to be moved.
+// moving returns the tables whose folders are scheduled to be moved.
 func (s *Store) moving(tx *bbolt.Tx) (tables []*catalog.Table) {
 	eachWith(tx.Bucket(movesBucket), nil, func(key, _ []byte) {
 		if entry := tx.Bucket(tablesBucket).Get(key); entry != nil {

@@ -111,8 +111,8 @@ func (s *Store) Enter(w *catalog.Write, folders ...string) error {
 	}
 }
 
-// writeIntent writes the intent file into a write's temporary folder. If durable is set, it syncs the file. durable must be set if the write has files
-// outside the warehouse; otherwise the folder is synced together with the data files.
+// writeIntent writes the intent file into a write's temporary folder, and syncs the file if durable is true. Callers must pass true if the write has
+// files outside the warehouse. For other writes, the folder is synced later together with the data files.
 func writeIntent(folder string, in intent, durable bool) error {
 	err := os.MkdirAll(folder, 0o777)
 	if err != nil {
@@ -146,8 +146,8 @@ func writeIntent(folder string, in intent, durable bool) error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// intentOf returns the folders that an unfinished write uses. copied is true if the write belongs to the original warehouse from which this warehouse
-// was copied. The error is fs.ErrNotExist if the write has ended, or has no files yet.
+// intentOf returns the folders that an unfinished write uses. The result copied is true if this warehouse is a copy and the write belongs to the
+// original. The error is fs.ErrNotExist if the write has ended or has no files yet.
 func (s *Store) intentOf(write string) (folders []string, copied bool, err error) {
 	folder := filepath.FromSlash(s.folderOf(write))
 	b, err := os.ReadFile(filepath.Join(folder, intentFile))

@@ -1,5 +1,6 @@
-// Package access authorizes statements. It checks the privileges of the user, the paths that a statement names, and tables that share files, and it
-// shows each user only their part of the catalog. What a privilege allows is defined in planner/privileges; the binder checks the tables of queries.
+// Package access authorizes statements. It checks the user's privileges, the paths named in a statement, and access to tables that share files. It also
+// filters the catalog, so that users see only the objects that they are allowed to see. Package planner/privileges defines what each privilege allows,
+// and the binder checks the tables that a query reads.
 //
 // Read Checker first.
 package access
@@ -102,7 +103,8 @@ func denied(n ast.Node, format string, args ...any) *diag.Error {
 	return diag.At(n.Span(), diag.Denied, format, args...)
 }
 
-// Restrict installs callbacks in env with which the binder authorizes the paths that a query names and the tables that share files with other tables.
+// Restrict installs authorization callbacks in env. The binder calls them for each path named in a query, and for each table that shares files with
+// another table.
 func (c *Checker) Restrict(ctx context.Context, env *bind.Env) {
 	env.Place = func(r *privileges.Set, path string) error { return c.checkPath(ctx, r, path) }
 	env.Files = func(r *privileges.Set, t *catalog.Table) error { return c.checkShared(ctx, r, t, false) }

@@ -73,8 +73,8 @@ func targetsOf(st ast.Statement) (all []ast.InsertTarget) {
 	return all
 }
 
-// checkShared returns an error if using t would let a user with the privileges r bypass the privileges on another table that has the same files. It is
-// called at each use of t, since privileges can be revoked and the other table can be created later.
+// checkShared returns an error if t shares files with another table and using t would bypass the privileges on that table. r holds the user's
+// privileges. The check runs at each use of t, since privileges can be revoked and the other table can be created later.
 func (c *Checker) checkShared(ctx context.Context, r *privileges.Set, t *catalog.Table, removes bool) error {
 	if r == nil || !r.MayShare(t, removes) {
 		return nil

@@ -1,4 +1,4 @@
-// Package admission limits how many statements run at the same time, and shares the slots fairly between users. Read Queue first.
+// Package admission limits how many statements run at the same time, and shares the slots fairly between users. Start with the type Queue.
 package admission
 
 import (
@@ -15,7 +15,7 @@ const (
 	DefaultQueued  = 1000
 )
 
-// reservedPart determines the share of slots, 1/reservedPart, that is reserved for users who are running few statements.
+// reservedPart is a divisor: 1/reservedPart of the slots is reserved for users who are running few statements.
 const reservedPart = 8
 
 // Queue limits how many statements run at the same time, and lets the others wait. Three rules keep a user with many statements from holding up
@@ -131,8 +131,8 @@ func (q *Queue) take(u *user) bool {
 	return true
 }
 
-// makeRoom frees a place in the queue for u by rejecting the newest statement of the waiting user with the most statements. It does nothing and returns
-// false if u, with the new statement, would have at least as many statements as that user.
+// makeRoom frees a place in the queue for u. It finds the waiting user with the most statements and rejects that user's newest statement. If u would
+// then have at least as many statements as that user has now, makeRoom does nothing and returns false.
 func (q *Queue) makeRoom(u *user) bool {
 	if len(q.turns) == 0 {
 		return false

@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Quota limits what one user may run. 0 is no limit. Administrators have no quota. For scheduled queries and the web UI's own queries only RunTime
-// applies.
+// Quota limits what one user may run. A limit of 0 means unlimited. Administrators have no quota. Scheduled queries and the web UI's internal queries
+// are subject only to RunTime.
 type Quota struct {
 	Queries int           // queries that may run or wait concurrently
 	Bytes   int64         // stored bytes that queries may read per UTC day
@@ -35,7 +35,7 @@ func (q Quota) Of(r *privileges.Set) Quota {
 	return q
 }
 
-// Usage counts the bytes that each user has read on the current day of UTC. The zero value is ready for use.
+// Usage counts the bytes that each user has read during the current UTC day. The zero value is ready for use.
 type Usage struct {
 	mu    sync.Mutex
 	day   string
@@ -47,7 +47,7 @@ func SameDay(a, b time.Time) bool { return dayOf(a) == dayOf(b) }
 
 func dayOf(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
-// startDay drops the counts of an earlier day. u.mu is held.
+// startDay resets the counts if a new day has begun. The caller holds u.mu.
 func (u *Usage) startDay(now time.Time) {
 	if day := dayOf(now); u.day != day {
 		u.day, u.bytes = day, map[string]int64{}

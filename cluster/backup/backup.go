@@ -1,5 +1,5 @@
-// Package backup copies a warehouse as it is at one moment, while statements run, and makes a new warehouse from such a copy. It holds a
-// snapshot as a query does, so it stops no write and needs no server.
+// Package backup creates a point-in-time copy of a warehouse while statements keep running, and restores a new warehouse from such a copy. A backup
+// holds a catalog snapshot just as a query does, so it does not block writes and needs no server.
 //
 // Read Create first, then Restore.
 package backup
@@ -30,8 +30,8 @@ func Create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse,
 	return s, explain("backup", err)
 }
 
-// attempts is the maximum number of attempts to copy a file that changes during the copy, and to create a backup during which a file disappears. Both
-// can happen because a snapshot does not protect workbooks, exports or the files of other programs.
+// attempts limits two kinds of retries: copying a file again if it changes during the copy, and restarting a backup if a file disappears. Both can
+// happen because a snapshot does not protect workbooks, exports or the files of other programs.
 const attempts = 3
 
 func create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse, dest string) (_ *Summary, err error) {
@@ -77,7 +77,7 @@ func create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse,
 	return &p.Summary, nil
 }
 
-// begin creates the folder for the data of a backup on disk. Only its owner may enter it, because the catalog contains secrets in plain text and the
+// begin creates the data folder of a local backup. Only its owner may access the folder, because the catalog contains secrets in plain text and the
 // original folders may have had restricted permissions too.
 func begin(dest string) error {
 	if !isLocal(dest) {
@@ -116,8 +116,8 @@ func (p *plan) write(ctx context.Context, copied, dest string) (err error) {
 	return p.manifest.write(ctx, p.set, dest)
 }
 
-// copy copies the file s into folder and returns its manifest entry. It returns an empty entry if the file has disappeared, was written by another
-// program and is not read by any table.
+// copy copies the file s into folder and returns its manifest entry. If the file has disappeared, it returns an empty entry, provided that another
+// program wrote the file and no table reads it.
 func (p *plan) copy(ctx context.Context, s source, folder string) (entry, error) {
 	store, err := p.set.Store(s.Path)
 	if err != nil {

@@ -49,7 +49,7 @@ type Moved struct {
 	To   string // relative to the warehouse
 }
 
-// Elsewhere is a table with data that is not in the backup.
+// Elsewhere describes a table whose data is partly or entirely outside the backup.
 type Elsewhere struct {
 	Table string
 	Where string // the first such location, or the name of its storage handler

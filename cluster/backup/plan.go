@@ -108,8 +108,8 @@ func folderOf(location string) (string, func(string) bool) {
 	return strings.TrimSuffix(folder, "/"), matches
 }
 
-// inside returns location relative to the warehouse folder. ok is false if the location is outside the warehouse, or in an entry that passedOver
-// excludes.
+// inside returns location relative to the warehouse folder. ok is false if the location is outside the warehouse, or in a part of it that is not backed
+// up (see passedOver).
 func (p *plan) inside(location string) (rel string, ok bool) {
 	location = catalog.Canonical(location)
 	if location == p.Warehouse {

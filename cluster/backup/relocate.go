@@ -97,8 +97,8 @@ func (p *plan) readers(all *store.Contents, tables []*catalog.Table) readers {
 	return out
 }
 
-// highest returns the outermost folder inside the warehouse that equals or contains location and is read by a table other than t. It returns "" if there
-// is none.
+// highest looks for folders inside the warehouse that are read by a table other than t. It returns the outermost one that equals or contains location,
+// or "" if there is none.
 func (r readers) highest(t *catalog.Table, location, warehouse string) (folder string) {
 	for at := catalog.Canonical(location); at != warehouse && connectors.Below(at, warehouse); at = path.Dir(at) {
 		if slices.ContainsFunc(r[at], func(id uint64) bool { return id != t.ID }) {
@@ -108,7 +108,8 @@ func (r readers) highest(t *catalog.Table, location, warehouse string) (folder s
 	return folder
 }
 
-// relocateTable sets the remaining locations in next, the definition that t has in the backup. It returns the partitions that get a new location.
+// relocateTable maps the remaining locations of t to their locations in the backup. It stores them in next, which is the backup's definition of t. It
+// returns the partitions that get a new location.
 func (p *plan) relocateTable(ctx context.Context, t, next *catalog.Table, parts []catalog.PartitionSpec, readers readers) (changed []catalog.PartitionSpec, err error) {
 	if t.Kind == catalog.View {
 		return nil, nil
@@ -188,7 +189,7 @@ func (p *plan) free(folder string) string {
 	}
 }
 
-// bring adds the files at location to the backup and returns their new location. The parameter to is the destination folder.
+// bring adds the files at location to the backup, under the destination folder given by the last argument. It returns their new location.
 func (p *plan) bring(ctx context.Context, name, location, to string) (string, error) {
 	from, matches := folderOf(location)
 	if err := p.apart(from); err != nil {
@@ -215,8 +216,8 @@ func (p *plan) bring(ctx context.Context, name, location, to string) (string, er
 	return to + strings.TrimPrefix(catalog.Canonical(location), from), nil
 }
 
-// note records in the summary that an object was relocated. It skips a table that was restored by UNDROP and whose files are still in the warehouse's
-// trash.
+// note records in the summary that an object was relocated. It skips objects that were already inside the warehouse, such as a table that was restored
+// by UNDROP and still has its files in the trash.
 func (p *plan) note(name, from, to string) {
 	if !connectors.Below(catalog.Canonical(from), p.Warehouse) {
 		rel, _ := p.inside(to)

@@ -24,8 +24,8 @@ type Restored struct {
 	Paused  []string // the scheduled queries that were enabled in the original
 }
 
-// stagingFolder is the folder in the new warehouse that holds the restored files until all of them are verified. The name of the lock file begins with
-// it.
+// stagingFolder is the folder in the new warehouse that holds the restored files until all of them are verified. It is also the prefix of the name of
+// the restore's lock file.
 const stagingFolder = ".winnow-restore"
 
 // Restore creates a warehouse in a new or empty folder from the backup at source. On error the folder is left unchanged.

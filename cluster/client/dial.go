@@ -43,8 +43,9 @@ const (
 	loginTimeout   = 30 * time.Second // the server may have to wait for several LDAP servers
 )
 
-// A client pings the server if it receives nothing during a call. The timeout is longer than the one between nodes, for two reasons. No other server can
-// take over the client's statement. Also, the client process itself may have been paused; gRPC counts any such pause as at most pingEvery.
+// Keepalive settings. A client pings the server if it receives nothing during a call. The timeout is longer than the timeout between nodes, for two
+// reasons. First, no other server can take over the client's statement. Second, the client process itself may have been suspended; gRPC counts at most
+// pingEvery of such a pause.
 const (
 	pingEvery   = 10 * time.Second
 	pingTimeout = 30 * time.Second

@@ -19,9 +19,9 @@ import (
 
 // keepColumns checks that the existing files of a table stay readable when its columns change.
 //
-// It applies to tables that are Parquet only because no format was specified, which must behave like text tables. If columns are renamed, it sets the
-// property on c.New that matches columns by position. A change that is incompatible with the files is an error. dependsOnFiles is true if the result is
-// valid only for the files that exist now.
+// It applies to tables that defaulted to Parquet because no format was specified. Such tables must behave like text tables, so if columns are renamed,
+// keepColumns configures c.New to match columns by position. A change that is incompatible with the files is an error. dependsOnFiles is true if the
+// result is valid only for the files that exist now.
 func (s *Statement) keepColumns(ctx context.Context, c catalog.ReplaceTable) (dependsOnFiles bool, err error) {
 	old, next := c.Old, c.New
 	if !ddl.ParquetByDefault(old) {
@@ -88,8 +88,8 @@ func (s *Statement) partitionsOrAll(ctx context.Context, t *catalog.Table) ([]ca
 	return []catalog.PartitionSpec{{Location: t.Location}}, nil
 }
 
-// warnLostName warns if a column of a managed table is renamed so that it no longer matches its name in the existing files. partitions holds the changes
-// to partitions that override the table's format.
+// warnLostName warns if a renamed column of a managed table no longer matches the column name stored in the existing files. The last argument holds the
+// changes to partitions that override the table's format.
 func (s *Statement) warnLostName(ctx context.Context, c catalog.ReplaceTable, partitions []catalog.Change) error {
 	t := c.Old
 	lost := slices.IndexFunc(t.Columns, func(was catalog.Column) bool { return !c.New.Has(was.Name) })

@@ -123,7 +123,8 @@ func (t *transaction) markReplaced(ctx context.Context) error {
 	return visibility.Mark(ctx, t.s.Set, tombstones...)
 }
 
-// commitUnrecorded completes an export that cannot be recorded because the catalog is not writable. It does so by moving the replaced files away.
+// commitUnrecorded completes an export without recording it in the catalog, for use when the catalog is not writable. It moves the replaced files to the
+// trash immediately.
 func (t *transaction) commitUnrecorded(ctx context.Context) error {
 	if len(t.changes) > len(t.replaced()) {
 		return diag.Errorf(diag.Denied, "the warehouse is read-only: nothing was changed")

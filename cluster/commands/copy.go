@@ -42,7 +42,7 @@ func (s *Statement) copyTo(ctx context.Context, st *ast.Unload) error {
 }
 
 // copyFile returns the absolute path of the file that COPY writes, or an error if writing it is not allowed. The file is written outside any
-// transaction, so it must not be a file that a table reads.
+// transaction, so no table may read it.
 func (s *Statement) copyFile(ctx context.Context, given string, overwrite bool) (string, error) {
 	file, err := connectors.Absolute(strings.TrimPrefix(given, "file://"))
 	if err != nil {

@@ -55,8 +55,8 @@ func (s *Statement) createAs(ctx context.Context, st *ast.CreateTable) error {
 	})
 }
 
-// inOrder returns a projection of n whose columns have the order and types of the columns of t: data columns first, then partition columns. names holds
-// the column names that the statement assigns to the leading columns of n.
+// inOrder returns a projection of n that matches the columns of t in order and type: data columns first, then partition columns. The last argument holds
+// the names that the statement assigns to the leading columns of n.
 func inOrder(n logical.Node, t *catalog.Table, names []ast.ColumnDef) (logical.Node, error) {
 	fields := slices.Clone(n.Fields())
 	for i, c := range names {

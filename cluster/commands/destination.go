@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// placedByProjection is the reason why a table with projected partitions is read-only.
+// placedByProjection is the message that explains why a table with projected partitions is read-only.
 const placedByProjection = "storage.location.template or the format of a projected date sets the locations of its partitions"
 
 // readOnly returns the reason why winnow cannot change the files of t, or "" if t is writable. The second result is a hint on how to add rows to the

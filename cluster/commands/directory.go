@@ -92,9 +92,9 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 	return err
 }
 
-// checkWriter prevents a non-administrator from replacing another user's files that no table privileges protect. It returns an error if another user
-// wrote one of the files as an export or, if byPath is set, in any way. byPath means that the statement names the folder by its path. Setting
-// winnow.force.overwrite disables the check.
+// checkWriter prevents a non-administrator from replacing another user's files where table privileges do not protect them. It returns an error if
+// another user exported one of the files. If byPath is true, the statement names the folder by its path, and any file written by another user is an
+// error. Setting winnow.force.overwrite disables the check.
 func (s *Statement) checkWriter(folder string, files []catalog.File, byPath bool) error {
 	if !s.limited() || s.force() {
 		return nil

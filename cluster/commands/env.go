@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// NewEnv returns the environment in which DDL is checked. The function allow returns an error for a table definition that the user may not create. If it
-// is nil, all definitions are allowed.
+// NewEnv returns the environment in which DDL is checked. The last argument is a callback that returns an error if the user may not create a table
+// definition. If it is nil, all definitions are allowed.
 func NewEnv(b *bind.Env, set *connectors.Set, source catalog.Warehouse, warehouse string, allow func(*catalog.Table) *diag.Error) *ddl.Env {
 	return &ddl.Env{
 		Bind: b, Source: source, Warehouse: warehouse, Now: b.Session.Now, Check: inspect.Check, Allow: allow,

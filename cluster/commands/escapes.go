@@ -35,8 +35,8 @@ func (s *Statement) withBackslash(ctx context.Context, t *catalog.Table, files [
 	return "", nil
 }
 
-// warnEscapes warns if t will interpret the backslashes in loaded files differently from how they were written. That happens when only one of t and the
-// files' source table uses backslash escapes by default.
+// warnEscapes warns if t will misinterpret the backslashes in loaded files. That happens if t uses backslash escapes by default and the table that the
+// files came from does not, or vice versa.
 func (s *Statement) warnEscapes(ctx context.Context, t *catalog.Table, files []connectors.Object) error {
 	written, err := InEscapedTable(ctx, s.Source, files[0].Path)
 	read := ddl.EscapedByDefault(t)
@@ -56,9 +56,9 @@ func (s *Statement) warnEscapes(ctx context.Context, t *catalog.Table, files []c
 	return err
 }
 
-// exchangedFormat decides which format partition p keeps when EXCHANGE PARTITION moves it to table t. own is the definition that p had in the source
-// table, and is normally returned. The result is "", meaning the format of t, if the two tables differ only in backslash escaping and the partition's
-// files do not use it.
+// exchangedFormat decides which format partition p has after EXCHANGE PARTITION moves it to table t. It normally returns its last argument, the
+// definition that p had in the source table. It returns "", meaning the format of t, if the two tables differ only in backslash escaping and the
+// partition's files contain no escapes.
 func (s *Statement) exchangedFormat(ctx context.Context, t, from *catalog.Table, p catalog.PartitionSpec, own catalog.Own) (catalog.Own, error) {
 	if own == "" || p.Own != "" {
 		return own, nil

@@ -170,9 +170,9 @@ func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, fille
 
 // inherit handles a new table whose location is in the folder of a dropped table. It prevents that folder from being moved to the trash.
 //
-// A new managed table must start without the rows that were inserted into a dropped table at the same location, even if a restore had relocated that
-// table. inherit therefore schedules the files with those rows for removal and returns their names. Files written by other programs stay, and all files
-// stay if another managed table reads them. For external tables over the same folder, the effect is an overwrite.
+// A new managed table must not contain the rows of a dropped table at the same location. This holds even if restoring a backup had relocated the dropped
+// table. inherit therefore schedules the files with those rows for removal and returns their names. It keeps files written by other programs, and keeps
+// all files if another managed table reads them. External tables over the same folder see the removal as an overwrite.
 func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners []catalog.Owner) (map[string]bool, error) {
 	if table.Temporary {
 		return nil, nil
@@ -219,8 +219,9 @@ func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners 
 	return names, t.replace(ctx, table, old)
 }
 
-// madeAgain reports whether t recreates a dropped table of the same name in a folder that this warehouse shares with the warehouse it was copied from.
-// folder is the resolved folder of t. This happens when a job drops and recreates its table after a restore has relocated the table.
+// madeAgain reports whether t recreates a dropped table of the same name in a shared folder. A folder is shared if this warehouse is a copy and the
+// original warehouse uses the folder too. This happens when a job drops and recreates a table that was relocated by restoring a backup. The argument
+// folder is the resolved folder of t.
 func (s *Statement) madeAgain(ctx context.Context, t *catalog.Table, folder string) (bool, error) {
 	shared, err := s.Source.Shared(ctx)
 	if err != nil || !slices.Contains(shared.Folders, folder) {

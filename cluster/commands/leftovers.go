@@ -84,8 +84,8 @@ func (t *transaction) chosen() map[string]*catalog.Table {
 	return folders
 }
 
-// newFolders returns the folders from chosen that are new to their tables. It omits folders that the table already uses, and folders of partitions that
-// the transaction drops or moves.
+// newFolders returns the folders that the transaction newly assigns to tables and partitions. It filters the result of t.chosen, omitting folders that
+// the table already uses and folders of partitions that the transaction drops or moves.
 func (t *transaction) newFolders(ctx context.Context) ([]string, error) {
 	chosen := t.chosen()
 	if len(chosen) == 0 {
@@ -123,7 +123,7 @@ func (t *transaction) hasEarlierWrites(ctx context.Context, folder string) bool 
 	return false
 }
 
-// hasLeftovers reports whether files that winnow wrote are visible in a folder after the commit.
+// hasLeftovers reports whether folder will still contain files from earlier winnow writes after the transaction commits.
 func (t *transaction) hasLeftovers(ctx context.Context, folder string) (bool, error) {
 	objects, err := t.s.objectsIn(ctx, nil, folder, true)
 	replaced := map[string]bool{}

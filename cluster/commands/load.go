@@ -125,8 +125,8 @@ func (s *Statement) counting(ctx context.Context, location string) (map[string]b
 	return counts, err
 }
 
-// loadedAs looks up a file in a table's folder by its original name. p is the path that the file would have if LOAD or INSERT had not added a numbered
-// prefix to its name.
+// loadedAs finds files in a table's folder by their original name. LOAD and INSERT add a numbered prefix to file names; p is the path without that
+// prefix.
 func (s *Statement) loadedAs(ctx context.Context, p string) ([]connectors.Object, error) {
 	p, err := connectors.Absolute(p)
 	if err != nil || parent(p) == "" { // no table is stored at the root

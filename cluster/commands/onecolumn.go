@@ -108,8 +108,8 @@ func jsonKey(t *catalog.Table, column string) string {
 	return cmp.Or(t.Properties()["mapping."+column], column)
 }
 
-// fitAdded checks the columns and struct fields that c.New adds. If one of them would pick up values in the existing files that were written for another
-// column, it returns an explanation. Otherwise it returns "".
+// fitAdded checks the columns and struct fields that c.New adds. It returns an explanation if one of them would read another column's values from the
+// existing files, and "" otherwise.
 func fitAdded(c catalog.ReplaceTable, parts []filled) string {
 	gone := dropped(c.New)
 	if n := len(c.Old.Columns); len(gone) > 0 && len(c.New.Columns) > n && (byPosition(parts) || !matchesByName(c.New)) {
@@ -138,8 +138,8 @@ func fitAdded(c catalog.ReplaceTable, parts []filled) string {
 	return ""
 }
 
-// fitDropped checks whether the column called name can be dropped without changing the values that other columns read from the existing files. It
-// returns the reason if not, and "" otherwise.
+// fitDropped returns the reason why the named column cannot be dropped, or "" if it can. Dropping it must not change the values that other columns read
+// from the existing files.
 func fitDropped(c catalog.ReplaceTable, name string, parts []filled) string {
 	if len(parts) == 0 {
 		return ""
@@ -157,8 +157,8 @@ func fitDropped(c catalog.ReplaceTable, name string, parts []filled) string {
 	return ""
 }
 
-// fitRenamed configures c.New so that a renamed column still reads its values from the existing files. from and to are the old and new column names. If
-// that is not possible, it returns the reason.
+// fitRenamed configures c.New so that a renamed column still reads its values from the existing files. If that is not possible, it returns the reason.
+// The two string arguments are the old and the new column name.
 func (s *Statement) fitRenamed(ctx context.Context, c catalog.ReplaceTable, from, to string, parts []filled) (string, error) {
 	for _, p := range parts {
 		if p.own || !matchesByName(p.table) { // a partition with a definition of its own keeps its names
@@ -181,8 +181,8 @@ func (s *Statement) fitRenamed(ctx context.Context, c catalog.ReplaceTable, from
 	return "", nil
 }
 
-// mapKey makes a renamed column of a JSON table keep reading and writing its old key, or returns the reason why it cannot. from and to are the old and
-// new column names.
+// mapKey makes a renamed column of a JSON table keep reading and writing its old key. If that is not possible, it returns the reason. The two string
+// arguments are the old and the new column name.
 func mapKey(c catalog.ReplaceTable, from, to string) string {
 	if hasField(c.New, to) {
 		return "a struct field is also named " + to + ", and would be looked up under the column's old name"

@@ -41,8 +41,8 @@ func (t *transaction) checkOwners(ctx context.Context) error {
 	return nil
 }
 
-// require calls check with the current owners of locations, and arranges for the commit to repeat the check, because another statement may claim a
-// folder in the meantime. table is the table that the locations are assigned to.
+// require passes the current owners of locations to the check function. It also arranges for the commit to repeat the check, because another statement
+// may claim a folder in the meantime. The locations are being assigned to the given table.
 func (t *transaction) require(ctx context.Context, table *catalog.Table, locations []string, check func([]catalog.Owner) error) error {
 	owners, err := t.s.Source.Owners(ctx, catalog.At(locations...))
 	if err != nil {
@@ -129,8 +129,8 @@ func (t *transaction) checkPartitions(ctx context.Context, database, name string
 	})
 }
 
-// warnReader checks whether the folder of a dropped or renamed managed table must stay in place because another table reads it. If so, it returns true
-// and warns that the other table can still read the rows. The parameter dropped names a database that is being dropped; its tables cause no warning.
+// warnReader reports whether the folder of t, a dropped or renamed managed table, must stay in place because another table reads it. If so, it warns
+// that the other table can still read the rows. The last argument names a database that is being dropped; readers in that database cause no warning.
 func (s *Statement) warnReader(ctx context.Context, t *catalog.Table, dropped string) (stays bool) {
 	if t.Kind != catalog.Managed || t.Temporary || t.Catalog != "" || !t.InFiles() {
 		return false
@@ -176,8 +176,8 @@ func (s *Statement) ownerName(o catalog.Owner) string {
 	return "table " + o.Table.FullName()
 }
 
-// readers returns a lookup function for the given folders. For one of those folders, the function returns the tables and partitions through which
-// queries read any of its files.
+// readers returns a function that takes one of the given folders and returns its readers. A reader is a table or partition that includes at least one of
+// the folder's files.
 func (s *Statement) readers(ctx context.Context, depth catalog.Depth, folders ...catalog.Folder) (func(catalog.Folder) []catalog.Owner, error) {
 	q := catalog.Question{Depth: depth}
 	for _, f := range folders {
@@ -271,8 +271,8 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 	return nil
 }
 
-// checkShared prevents a copy of a warehouse from removing the files of the original's managed tables. If the original is not on this machine, the
-// warehouse may just have been moved and its jobs must keep working, so the statement only warns.
+// checkShared prevents a copy of a warehouse from removing files that belong to managed tables of the original warehouse. If the original is not on this
+// machine, it only warns: the warehouse may just have been moved, and its jobs must keep working.
 func (t *transaction) checkShared(ctx context.Context) error {
 	var removed []catalog.Folder
 	for _, change := range t.changes {
@@ -304,8 +304,8 @@ func (t *transaction) checkShared(ctx context.Context) error {
 	return nil
 }
 
-// renews reports whether c is part of an overwrite that is allowed to change the rows of another table, given by o. That is the case if o is external,
-// and either this warehouse wrote the replaced files or the location of o is a wildcard pattern.
+// renews reports whether c is part of an overwrite that is allowed to change the rows of another table, identified by o. That table must be external. In
+// addition, either this warehouse must have written the replaced files, or the table's location must be a wildcard pattern.
 func (t *transaction) renews(c catalog.Replace, o catalog.Owner) (bool, error) {
 	if !t.overwritten[c.Path] || owns(o.Table, o.Location) {
 		return false, nil

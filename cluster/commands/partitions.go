@@ -242,8 +242,7 @@ func (t *transaction) movePartition(ctx context.Context, from *catalog.Table, p 
 	return t.move(ctx, to, to.PartitionLocation(values))
 }
 
-// copyPartition copies the files of partition p of t to another folder, and discards the old files. The parameters into and to are the destination table
-// and folder.
+// copyPartition copies the files of partition p of t to the given destination table and folder, and discards the old files.
 func (s *Statement) copyPartition(ctx context.Context, tx *transaction, t *catalog.Table, p catalog.PartitionSpec, into *catalog.Table, to string) error {
 	files, err := s.objectsIn(ctx, t, folderOf(p), bind.Recursive(s.env.Bind, t))
 	if err != nil {

@@ -106,8 +106,8 @@ func (s *Statement) addFound(ctx context.Context, t *catalog.Table, add catalog.
 	return tx.commit(ctx)
 }
 
-// difference compares the registered partitions (have) with the partitions found in storage (found). It returns the found partitions that are not
-// registered, and the registered partitions that were not found. Both inputs must be sorted.
+// difference compares the registered partitions (first argument) with the partitions found in storage (second argument). It returns the partitions that
+// exist only in storage, and those that exist only in the catalog. Both inputs must be sorted.
 func difference(have, found []catalog.PartitionSpec) (missing, gone []catalog.PartitionSpec) {
 	missing, gone = nil, nil
 	i, j := 0, 0
@@ -136,7 +136,8 @@ func order(a []catalog.PartitionSpec, i int, b []catalog.PartitionSpec, j int) i
 	return catalog.CompareValues(a[i].Values, b[j].Values)
 }
 
-// withoutDropped removes from found the folders of dropped partitions that still exist only because they contain a trash folder.
+// withoutDropped filters the partitions that were found in storage. It omits a dropped partition if its folder still exists only because it contains a
+// trash folder.
 func (s *Statement) withoutDropped(ctx context.Context, t *catalog.Table, found []catalog.PartitionSpec) (kept []catalog.PartitionSpec, err error) {
 	if t.Kind != catalog.Managed || len(found) == 0 {
 		return found, nil

@@ -27,8 +27,8 @@ func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Tab
 	return tx.replace(ctx, t, old)
 }
 
-// replaceable lists the files in a folder of t that is about to be emptied. If t is external, or the folder is outside the folder of the managed table,
-// it returns an error for files that this warehouse did not write.
+// replaceable lists the files in a folder of t that is about to be emptied. If t is external, or the folder is outside the location of t, this warehouse
+// must have written all the files. Any other file is then an error.
 func (s *Statement) replaceable(ctx context.Context, t *catalog.Table, folder string) (catalog.Folder, error) {
 	files, err := s.filesIn(ctx, t, folder, bind.Recursive(s.env.Bind, t))
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// SavedHandler is the handler of tables that store the rows of a scheduled run in a file.
+// SavedHandler is the name of the storage handler that saves the rows of a scheduled run in a file.
 const SavedHandler = "saved"
 
 // Scheduled holds the settings and callbacks for a statement that is executed as a run of a scheduled query.

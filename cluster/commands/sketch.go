@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/chart"
 )
 
-// withSketch returns a copy of the spreadsheet table that is the n-th target of an INSERT. The copy has an additional property (chart.SketchKey) that
-// describes how the query computes each column, for use by the spreadsheet's charts.
+// withSketch returns a copy of the spreadsheet table that is the n-th target of an INSERT. The copy has an additional property, chart.SketchKey, which
+// describes how the query computes each column. The spreadsheet's charts use this property.
 func withSketch(b *bind.Target, st ast.Statement, n int) *catalog.Table {
 	var with []ast.CTE
 	var text string

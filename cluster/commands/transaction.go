@@ -102,9 +102,8 @@ func (t *transaction) into(ctx context.Context, table *catalog.Table, folder str
 	return t.stage(folder, folder)
 }
 
-// stage decides where new files for folder are written first. It returns a temporary staging folder and the prefix for the file names. The staging
-// folder is "" if the store cannot move files. For a destination outside the warehouse, the staging folder is inside the folder given by the parameter
-// beside.
+// stage chooses the staging folder to which new files are written before they are moved to folder. It also returns the prefix for the file names. The
+// staging folder is "" if the store cannot move files. For a destination outside the warehouse, it is inside the folder given by the second argument.
 func (t *transaction) stage(folder, beside string) (staging, name string, err error) {
 	store, err := t.s.Set.Store(folder)
 	if err != nil {
@@ -123,8 +122,8 @@ func (t *transaction) stage(folder, beside string) (staging, name string, err er
 	return staging + "/" + at, name, t.enter(folder, staging)
 }
 
-// pend creates a marker that tells other warehouses that the write has not committed yet. It is called before the write changes a folder, and does
-// nothing for a folder inside the warehouse. table may be nil.
+// pend creates a marker to tell other warehouses that the write has not committed yet. It is called before the write changes a folder, and does nothing
+// for a folder inside the warehouse. table may be nil.
 func (t *transaction) pend(ctx context.Context, table *catalog.Table, folder string) error {
 	if t.s.Trash.InWarehouse(folder) {
 		return nil

@@ -34,8 +34,8 @@ func (s *statement) commands() *commands.Statement {
 // commandHost implements commands.Host.
 type commandHost struct{ *statement }
 
-// Offload implements commands.Host. It discards any plan that was built for the offload decision, because a command plans the query again together with
-// its write.
+// Offload implements commands.Host. Deciding whether to offload the query to another engine may produce a plan. Offload discards that plan, because a
+// command plans the query again together with its write.
 func (h commandHost) Offload(ctx context.Context, query logical.Node) (logical.Node, error) {
 	query, _, err := h.statement.Offload(ctx, query)
 	return query, err
@@ -48,7 +48,7 @@ func (s *statement) noteRead(scan *logical.Scan) {
 	}
 }
 
-// commandResult returns the result of a command that returned out and err.
+// commandResult converts the outcome and the error of a command to the result of the statement.
 func (s *statement) commandResult(out commands.Outcome, err error) (*Result, error) {
 	if err != nil {
 		return nil, err

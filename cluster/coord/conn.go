@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/tracker"
 )
 
-// Conn is a client's connection. It has a session, and temporary tables and macros. Front ends must run one statement of a connection at a time.
+// Conn is a client's connection, with its own session, temporary tables and macros. Front ends must run only one statement at a time on a connection.
 type Conn struct {
 	// Session has the current database, settings, variables and prepared statements.
 	Session *sessions.Session
@@ -37,7 +37,8 @@ func (c *Coordinator) Connect(user string) *Conn {
 // SetClient sets the name of the client program. It is called before the first statement.
 func (n *Conn) SetClient(name string) { n.origin.Client = name }
 
-// SetNextID gives the next statement an ID from Tracker.NewID, for a front end that sends its client the ID before the statement runs.
+// SetNextID sets the ID of the next statement. The ID must come from Tracker.NewID. Front ends use this to send the ID to the client before the
+// statement runs.
 func (n *Conn) SetNextID(id string) { n.origin.ID = id }
 
 // SetQuiet hides the statements of the connection from the history and from the list of running statements. Front ends use it for their own

@@ -25,8 +25,8 @@ func (n *Conn) EstimateScans(ctx context.Context, sql string) ([]scans.Estimate,
 	return estimates, err
 }
 
-// estimateScans is like EstimateScans, but takes a parsed statement. If the statement reads a table that the user may only see in part, it returns the
-// error ifHidden, which may be nil.
+// estimateScans is like EstimateScans, but takes a parsed statement. If the statement reads a table that is partly hidden from the user, it returns no
+// estimates and the error passed as ifHidden, which may be nil.
 func (n *Conn) estimateScans(ctx context.Context, parsed ast.Statement, params []expr.Expr, ifHidden error) ([]scans.Estimate, error) {
 	switch st := parsed.(type) {
 	case *ast.Query, *ast.Insert:

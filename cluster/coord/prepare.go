@@ -27,8 +27,8 @@ type Prepared struct {
 	Acts bool
 }
 
-// Prepare checks sql without running it. The optional values are the arguments for its ? marks, whose types can affect the result schema. SHOW, DESCRIBE
-// and queries that cannot be bound without reading rows are started in order to determine their schema.
+// Prepare checks sql without running it. The optional values are the arguments for its ? placeholders; their types can affect the result schema. As an
+// exception, some statements are started in order to determine their schema: SHOW, DESCRIBE, and queries that cannot be bound without reading rows.
 func (n *Conn) Prepare(ctx context.Context, sql string, values ...expr.Expr) (Prepared, error) {
 	text, st, err := n.Parse(ctx, sql)
 	if err != nil || st == nil {
@@ -51,8 +51,8 @@ func (n *Conn) prepare(ctx context.Context, text string, st ast.Statement, value
 	return p, err
 }
 
-// PrepareUnplanned is Prepare for a caller that only needs the number of parameters. It only parses sql, so the statement is assumed to have side
-// effects (Acts).
+// PrepareUnplanned is like Prepare, but determines only the number of parameters. It does nothing but parse sql, so it assumes that the statement has
+// side effects and sets Prepared.Acts.
 func (n *Conn) PrepareUnplanned(ctx context.Context, sql string) (Prepared, error) {
 	_, st, err := n.Parse(ctx, sql)
 	if err != nil {
@@ -61,7 +61,8 @@ func (n *Conn) PrepareUnplanned(ctx context.Context, sql string) (Prepared, erro
 	return Prepared{Schema: arrow.NewSchema(nil, nil), Params: make([]arrow.DataType, ast.CountParams(st)), Acts: true}, nil
 }
 
-// refuseStoredParams returns an error if st would store a ? in a definition. The ? would take its value from the statements that use the definition.
+// refuseStoredParams returns an error if st would store a ? placeholder in a definition, such as a view. The placeholder would wrongly take its value
+// from whichever statement later uses the definition.
 func refuseStoredParams(st ast.Statement) error {
 	switch st.(type) {
 	case *ast.CreateView, *ast.AlterViewAs, *ast.CreateMacro, *ast.CreateFunction:

@@ -23,8 +23,8 @@ func (n *Conn) Query(ctx context.Context, sql string, params ...expr.Expr) (res 
 	return n.Run(ctx, text, st, params...)
 }
 
-// Parse is the first half of Query, for a front end that looks at a statement before it runs. text is sql with its variables substituted. st is nil for
-// an empty statement. A statement that does not parse is added to the history.
+// Parse performs the first half of Query, for front ends that inspect a statement before running it. It returns the SQL text with its variables
+// substituted, and the parsed statement, which is nil if the text is empty. A statement with a syntax error is added to the history.
 func (n *Conn) Parse(ctx context.Context, sql string) (text string, st ast.Statement, err error) {
 	if text, st, err = n.Session.Parse(sql); err != nil {
 		err = n.refuse(ctx, text, err, false)

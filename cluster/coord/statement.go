@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// statement is one statement of a connection. It is the Host of the packages that authorize and run it.
+// statement is one statement of a connection. It provides the Host interfaces required by the packages that authorize and run statements.
 type statement struct {
 	*execution.Statement // its snapshot, plans, warnings and metrics
 

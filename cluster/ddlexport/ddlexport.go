@@ -137,7 +137,7 @@ func scriptOf(ctx context.Context, e *instance.Engine, conn *coord.Conn, names [
 }
 
 // checkView returns an error if the query of the view v is invalid, or would produce different columns if the view were recreated. The columns can
-// differ if the view was stored with a different TrinoForms setting than its dialect has now.
+// differ if the TrinoForms option of the view's dialect has changed since the view was stored.
 func checkView(ctx context.Context, conn *coord.Conn, snap *catalog.Snapshot, v *catalog.Table) error {
 	stored, err := conn.Prepare(ctx, "select * from "+ast.HiveName(v.Database)+"."+ast.HiveName(v.Name))
 	if d, _ := dialect.Named(v.View.Dialect); err != nil || d.TrinoForms == v.View.TrinoForms {
@@ -167,8 +167,8 @@ func checkView(ctx context.Context, conn *coord.Conn, snap *catalog.Snapshot, v 
 		WithHint("recreate it with CREATE OR REPLACE VIEW; check rows in VALUES and UNNEST, and intervals written without the keyword INTERVAL")
 }
 
-// formOf returns a signature of the aspects of a type that the TrinoForms dialect option can change: its nesting and the positions of interval types. It
-// ignores other aspects, which may have changed because the view's tables have changed.
+// formOf returns a signature of t that captures only its nesting and the positions of its interval types. Those are the aspects that the TrinoForms
+// dialect option affects. Other aspects are ignored, because they also change when the tables under a view are altered.
 func formOf(t arrow.DataType) string {
 	return datatype.Name(datatype.MapLeaves(t, func(leaf arrow.DataType) arrow.DataType {
 		if strings.HasPrefix(datatype.Name(leaf), "interval") {

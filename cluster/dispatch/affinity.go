@@ -20,8 +20,8 @@ const (
 	ranked  = 16
 )
 
-// readsOf returns the affinity key of a split, which identifies the files that it reads. The key is the first nonzero FileRange.Pack (the ID of a group
-// of ranges that share cache entries), or else a hash of the first range.
+// readsOf returns the affinity key of a split, a number that identifies the split's files. The key is the first nonzero FileRange.Pack (the ID of a
+// group of ranges that share cache entries). If there is none, it is a hash of the first range.
 func readsOf(split *winnowpb.Split) uint64 {
 	for _, f := range split.Files {
 		if f.Pack != 0 {
@@ -43,8 +43,8 @@ type owners struct {
 	classes []class
 }
 
-// class groups the workers that have the same number of slots. They have the same weight, so their hashes can be compared directly, without the
-// logarithm in rank.
+// class is a group of workers with the same number of slots. They have equal weights in rendezvous hashing, so their hashes can be compared directly,
+// without calling rank.
 type class struct {
 	slots  int
 	seeds  []uint64

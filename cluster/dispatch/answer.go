@@ -22,8 +22,8 @@ type answer struct {
 	holding bool
 }
 
-// mostHeld is the maximum number of result bytes that are held back for a union of aggregates. A larger result is assumed to contain detail rows, not
-// totals, and users want to see those as soon as possible.
+// mostHeld limits how many result bytes are buffered before the result of a UNION of aggregates is sent to the client. A larger result is assumed to
+// contain detail rows, not totals, and users want to see those as soon as possible.
 const mostHeld = 1 << 20
 
 func newAnswer(plan *winnowpb.Plan, damage *damage, emit worker.Emit) *answer {

@@ -66,7 +66,7 @@ func (q *Query) inputOf(s *stageState) *winnowpb.Input {
 	return in
 }
 
-// holder returns the Holder message that tells tasks how to fetch the outputs stored in this process.
+// holder returns a Holder message for this process. Tasks use it to fetch the outputs that are stored here.
 func (q *Query) holder() *winnowpb.Holder {
 	if q.cfg.Remote == nil {
 		return &winnowpb.Holder{}
@@ -144,8 +144,8 @@ func onWorker(t *taker, err error) error {
 	return wire.Error(fault)
 }
 
-// won commits the output of the first attempt of a task that completes. An attempt that found a damaged file is committed with an empty output, so that
-// the query continues and finds the other damaged files.
+// won commits the output of a, the first attempt of its task to complete. An attempt that found a damaged file is committed with an empty output, so
+// that the query continues and finds the other damaged files.
 func (q *Query) won(a *attempt, r result, rerun bool) error {
 	it := a.task
 	if it.endExpecting != nil {

@@ -64,7 +64,7 @@ func (q *Query) Fetch(ctx context.Context, req *winnowpb.FetchRequest, send func
 	return err
 }
 
-// forward fetches the batches that req asks for from the link's worker and passes them to send. It gives up when the link ends.
+// forward fetches the requested batches from the link's worker and passes them to the callback. It gives up when the link ends.
 func (l *link) forward(ctx context.Context, req *winnowpb.FetchRequest, send func(*winnowpb.Batch) error) error {
 	if l.ctx.Err() != nil {
 		return context.Cause(l.ctx)

@@ -38,8 +38,8 @@ func (r *recentTimes) median() time.Duration {
 	return slices.Sorted(slices.Values(r.times))[len(r.times)/2]
 }
 
-// review handles state changes that depend on time. It updates workers whose backoff has ended, that have stopped responding or that respond again, and
-// starts speculative attempts for late tasks.
+// review handles state changes that depend on time. It updates a worker's state when its backoff ends, when it stops responding and when it responds
+// again. It also starts speculative attempts for late tasks.
 func (q *queue) review() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -65,8 +65,8 @@ func (q *queue) review() {
 	}
 }
 
-// busy reports whether the queries of this coordinator occupy all slots of t. A speculative attempt of a task that is merely late should avoid such a
-// worker, because it would add to the overload that delays the task.
+// busy reports whether the queries of this coordinator occupy all slots of the worker t. If a task is merely late, its speculative attempt should avoid
+// busy workers, because it would worsen the overload that delays the task.
 func (t *taker) busy() bool { return int(t.health.attempts.Load()) >= t.slots() }
 
 // late reports whether attempt a takes much longer than the other tasks of its stage, or longer than its progress justifies.

@@ -174,7 +174,7 @@ func (l *link) work() {
 	l.q.q.loseLink(l, lost, b, err)
 }
 
-// workerFault wraps an error that means that the worker cannot run the tasks of this query. It closes the link.
+// workerFault wraps an error that prevents a worker from running the tasks of this query. Such an error closes the link.
 type workerFault struct{ error }
 
 func (f workerFault) Unwrap() error { return f.error }

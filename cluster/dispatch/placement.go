@@ -13,15 +13,16 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// A worker sends an output of up to smallOutput bytes back to the coordinator instead of storing it, until the stage has sent back smallOutputs bytes in
-// total. A small query therefore does not depend on a worker after its task has ended, nor on the network between two workers.
+// Limits on the task outputs that a worker sends back to the coordinator instead of storing them. smallOutput is the limit in bytes for one output, and
+// smallOutputs is the total for a stage. Sending outputs back makes a small query independent of workers whose tasks have ended, and of the network
+// between workers.
 const (
 	smallOutput  = 32 << 10
 	smallOutputs = 256 << 10
 )
 
-// returnBytes returns the maximum size of an output of a that the worker sends back to the coordinator instead of storing it. nil means that the output
-// is always sent back.
+// returnBytes returns a size limit for the attempt's output. The worker sends an output up to this size back to the coordinator, and stores a larger
+// one. nil means that the output is always sent back.
 func (a *attempt) returnBytes() *int64 {
 	s := a.task.stage
 	if s.returned {
@@ -80,9 +81,8 @@ func reproducible(n *winnowpb.Node) bool {
 	return false
 }
 
-// hasEqualVariants reports whether the type of f has values that compare equal but that a function can tell apart. Examples are 0.0 and -0.0, maps with
-// their entries in a different order, and the same instant in two time zones. For such a type, a group key, minimum or maximum depends on which variant
-// arrives first.
+// hasEqualVariants reports whether the type of f has distinguishable values that compare equal. Examples are 0.0 and -0.0, maps with their entries in a
+// different order, and the same instant in two time zones. For such a type, a group key, minimum or maximum depends on which variant arrives first.
 func hasEqualVariants(f *winnowpb.Field) bool {
 	t, err := datatype.Parse(f.Type)
 	return err != nil || typeHasEqualVariants(t)

@@ -168,8 +168,9 @@ func (q *queue) start(it *taskState, t *taker) {
 	q.actor.start(a)
 }
 
-// win is called when an attempt has succeeded. won is true if it is the first attempt of its task to succeed, in which case the other attempts are
-// stopped. rerun is true if the task has been committed before. The caller must then call commit if won is true, and finish in any case.
+// win is called when an attempt has succeeded. The first result is true if it is the first successful attempt of its task, in which case the other
+// attempts are stopped. The second result is true if the task has been committed before. Afterwards the caller must call q.commit if the attempt won,
+// and must always call q.finish.
 func (q *queue) win(a *attempt) (won, rerun bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -209,7 +210,7 @@ func (q *queue) commit(it *taskState, output place) {
 	}
 }
 
-// finish frees the slot of an attempt that has succeeded. The parameter returned is the number of output bytes that the worker sent back to the
+// finish frees the slot of an attempt that has succeeded. The second argument is the number of output bytes that the worker sent back to the
 // coordinator.
 func (q *queue) finish(a *attempt, returned int64) {
 	q.mu.Lock()
@@ -235,7 +236,8 @@ func (q *queue) outputBytes(s *stageState) int64 {
 	return s.bytes
 }
 
-// underWay returns the total progress of the running tasks that have not been counted yet, and the number of their splits.
+// underWay returns the combined progress of the running tasks and the number of their splits. It omits tasks that have been committed before, because
+// those are already counted.
 func (q *queue) underWay() (sum op.Progress, splits int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -57,7 +57,7 @@ func (q *queue) fail(err error) {
 	q.actor.fail(err)
 }
 
-// detach makes sure that a link that has ended gets no more attempts.
+// detach ensures that no more attempts are sent over l after it has ended.
 func (q *queue) detach(l *link) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -116,8 +116,8 @@ func (q *queue) rerun(cause error) {
 	}
 }
 
-// toHandOver returns the outputs that are stored on the worker of l and may still be read, as a map from output ID to task. If there are none and no
-// attempt is running on the worker, it detaches l and sets done.
+// toHandOver returns the outputs on the worker of l that may still be read, as a map from output ID to task. If there are none and no attempt is running
+// on the worker, it detaches l and returns done=true.
 func (q *queue) toHandOver(l *link) (outputs map[uint32]*taskState, done bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

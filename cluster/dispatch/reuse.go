@@ -56,8 +56,10 @@ func (q *Query) reuse(it *taskState, outputs *fragmentcache.Stage) (bool, error)
 // encodingBytes is about how much larger a batch becomes when it is encoded.
 const encodingBytes = 2 << 10
 
-// keepOutput stores the output of a task's successful attempt in the fragment cache, if it is worth caching. The file statistics that the task returned
-// have been stored by now. They may show that more filters are true for all rows than was known before the task ran, which affects the cache key.
+// keepOutput stores the output of a task's successful attempt in the fragment cache, if it is worth caching.
+//
+// The cache key depends on which filters are known to be true for all rows. The task may have returned file statistics that prove this for additional
+// filters. Those statistics have been stored by the time keepOutput is called, so it takes them into account.
 func (it *taskState) keepOutput(out *exchange.Output, stats *winnowpb.Stats) (err error) {
 	if it.cached == nil || out.Spilled() > 0 { // then memory is short
 		return nil

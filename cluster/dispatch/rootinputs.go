@@ -180,8 +180,8 @@ func (x *rootInputs) Open(ctx context.Context, stage, partition uint32, schema *
 	}
 }
 
-// rootReader is an operator that returns the batches of a range of a stage's committed outputs. The fields output and last are the indexes of the
-// current and the final output. If last is -1, it reads all remaining outputs.
+// rootReader is an operator that returns the batches from a range of a stage's committed outputs. The range runs from index r.output, the current
+// output, to index r.last. If r.last is -1, the operator reads all remaining outputs.
 type rootReader struct {
 	x                *rootInputs
 	stage, partition uint32

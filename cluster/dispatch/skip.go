@@ -25,8 +25,8 @@ func (q *Query) skipper(ctx context.Context, s *winnowpb.Stage, src *winnowpb.Sc
 	return skipping.New(ctx, cfg, s, src, ScanNode(s, src))
 }
 
-// foreseen returns an iterator over the splits of a listing. It normally yields them as they arrive. If skip needs to see all splits first, it waits for
-// the listing to finish.
+// foreseen returns an iterator over the splits of a listing. It normally yields them as they arrive. If the given skipping.Scan needs to see all splits
+// in advance, foreseen waits for the listing to finish.
 func foreseen(skip *skipping.Scan, listing <-chan *winnowpb.Split) iter.Seq[*winnowpb.Split] {
 	each := func(yield func(*winnowpb.Split) bool) {
 		for split := range listing {

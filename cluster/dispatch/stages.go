@@ -105,13 +105,13 @@ func (q *Query) scanTasks(ctx context.Context, s *stageState, pending *pending) 
 	return nil
 }
 
-// A broadcast input of more than 1/broadcastPart of a query's memory may be spilled.
+// broadcastPart is a divisor: a broadcast input may be spilled to disk if it exceeds 1/broadcastPart of a query's memory.
 const broadcastPart = 4
 
 // leastTaskBytes returns the minimum number of file bytes that a task of s should read.
 //
-// Every task rereads a spilled broadcast input in full. If each task reads several times that amount from its own files, the total work does not grow
-// with the product of the two input sizes.
+// Every task rereads a spilled broadcast input in full. Each task should therefore read several times as many bytes from its own files. That keeps the
+// total work from growing with the product of the two input sizes.
 func (q *Query) leastTaskBytes(s *stageState) (least int64) {
 	for _, in := range s.inputs {
 		if n := q.q.outputBytes(in); q.cfg.MemoryBytes > 0 && n > max(q.cfg.MemoryBytes/broadcastPart, 1<<20) {

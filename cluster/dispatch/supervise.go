@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// tickEvery is the interval between checks of the workers and the running tasks. Silence is counted in ticks, so that a pause of this process does not
-// count against its workers.
+// tickEvery is the interval between checks of the workers and the running tasks. The time that a worker has been unresponsive is measured in ticks, so
+// that a pause of this process is not blamed on its workers.
 const tickEvery = 250 * time.Millisecond
 
 // followMembers passes the current set of live workers to the queue. It returns a channel that is closed when that set changes.

@@ -39,8 +39,8 @@ func (t *taker) available() bool {
 	return !t.gone && !t.excluded && (t.here || !draining) && !t.health.silent.Load()
 }
 
-// setWorkers applies a change in the set of live workers. describe sets the here and health fields of a new worker. A worker that was restarted at
-// another address is a new worker.
+// setWorkers applies a change in the set of live workers. For each new worker it calls the callback, which must set taker.here and taker.health. A
+// worker that was restarted at another address counts as new.
 func (q *queue) setWorkers(alive []member.Worker, describe func(*taker, member.Worker)) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -23,10 +23,10 @@ type detour struct {
 	until time.Time
 }
 
-// fetch reads one partition of the outputs stored on node h, and passes the batches to send.
+// fetch reads one partition of the outputs stored on node h, and passes the batches to the callback.
 //
-// If h fails, fetch requests the remaining batches from the coordinator, which may be able to reach h or may have copied its outputs. If that fails too,
-// the coordinator has learned from the request that the outputs are lost.
+// If h fails, fetch requests the remaining batches from the coordinator, which may be able to reach h or may have copied its outputs. Even if that
+// request fails too, it informs the coordinator that the outputs are lost.
 func (s *Service) fetch(ctx context.Context, h, coordinator *winnowpb.Holder, partition uint32, reader string, send func([]*winnowpb.Batch) error) error {
 	req := &winnowpb.FetchRequest{Store: h.Store, Outputs: h.Outputs, Partition: &partition}
 	if h.Store == coordinator.GetStore() {

@@ -66,8 +66,8 @@ func (in *Inputs) reader(holders []*winnowpb.Holder, partition uint32, schema *a
 // fetchesAtOnce is the number of nodes from which a reader fetches at the same time.
 const fetchesAtOnce = 4
 
-// reader is an operator that returns the batches of one partition. It returns the batches stored on this node first, and then the batches from other
-// nodes as they arrive.
+// reader is an operator that returns the batches of one partition. It returns locally stored batches first, and then batches from other nodes as they
+// arrive.
 type reader struct {
 	in        *Inputs
 	partition uint32

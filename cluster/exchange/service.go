@@ -91,7 +91,7 @@ func Skip(n int64, send func(*winnowpb.Batch) error) func(*winnowpb.Batch) error
 	}
 }
 
-// Packer combines small batches into one message, because the per-message overhead exceeds the cost of their bytes.
+// Packer combines small batches into one message, because the overhead of a message costs more than the data of a small batch.
 type Packer struct {
 	Send    func([]*winnowpb.Batch) error
 	batches []*winnowpb.Batch
@@ -119,8 +119,8 @@ func (p *Packer) Rest() []*winnowpb.Batch {
 	return rest
 }
 
-// Read sends req to the node at address, and passes the returned batches to send. Errors reported by send or by the remote node are returned with their
-// own code. Any other error has the code Lost.
+// Read sends req to the node at address, and passes the returned batches to the callback. Errors from the callback or from the remote node keep their
+// error code. Any other error has the code Lost.
 func (s *Service) Read(ctx context.Context, address string, req *winnowpb.FetchRequest, send func(*winnowpb.Batch) error) error {
 	return s.read(ctx, address, req, false, func(batches []*winnowpb.Batch) error {
 		for _, b := range batches {

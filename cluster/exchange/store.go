@@ -15,7 +15,7 @@ import (
 )
 
 // Store holds the task outputs of one query on one node. It keeps them in memory up to a fraction of the query's memory budget, and writes the rest to a
-// single spill file. Space in that file that failed attempts have used is not reused before the query ends. It is safe for concurrent use.
+// single spill file. File space used by failed attempts is not reclaimed until the query ends. A Store is safe for concurrent use.
 type Store struct {
 	machine *sys.Machine
 	budget  *op.Budget
@@ -30,7 +30,7 @@ type Store struct {
 	end     int64    // of the file
 }
 
-// Outputs use at most 1/outputPart of a query's memory, because operators need the rest.
+// outputPart is a divisor: outputs use at most 1/outputPart of a query's memory, because operators need the rest.
 const outputPart = 2
 
 // NewStore returns an empty store, which takes its memory from budget. The caller closes it.

@@ -127,8 +127,8 @@ func (s *Statement) warnStale(t *catalog.Table) {
 
 // checkFolder returns an error if the location of an external table does not exist.
 //
-// It only warns if the folder of a managed table outside the warehouse is missing. That folder is created with the table, even if the table has no rows,
-// so it must have been moved away or its disk is not mounted.
+// For a managed table outside the warehouse, a missing folder only causes a warning. The folder is created with the table, even if the table has no
+// rows, so it must have been moved or its disk is not mounted.
 func (s *Statement) checkFolder(ctx context.Context, t *catalog.Table) error {
 	if t.Kind == catalog.External {
 		return splits.Missing(ctx, s.stores, t.FullName(), t.Location)
@@ -145,7 +145,8 @@ func (s *Statement) checkFolder(ctx context.Context, t *catalog.Table) error {
 	return nil
 }
 
-// warnDisplaced warns if an external or projected table, or one of the partitions that a scan reads, is stored in the former folder of a managed table.
+// warnDisplaced warns if a scan reads from the former folder of a managed table. It checks the locations of external and path-partitioned tables, and of
+// the partitions that the scan reads.
 func (s *Statement) warnDisplaced(ctx context.Context, scan *logical.Scan) error {
 	t := scan.Table
 	if t.Kind != catalog.External && !t.PathPartitioned() || t.Catalog != "" || s.hidden || s.snap == nil {

@@ -95,7 +95,7 @@ func (s *Statement) list(ctx context.Context, plan resultcache.Digest, p *winnow
 	return listed
 }
 
-// fillCache makes r store its rows in the result cache once all of them have been read. The parameter begun must be a time before the files were listed.
+// fillCache makes r store its rows in the result cache once all of them have been read. The given time must precede the listing of the files.
 func (s *Statement) fillCache(r *Output, plan resultcache.Digest, begun time.Time) {
 	running := r.Rows.(*runningRows)
 	r.Rows = &cachingRows{running, resultcache.NewWriter(s.executor.results, s.executor.Set), plan, begun}

@@ -66,10 +66,10 @@ type CachedCatalog interface {
 	Refresh(t *catalog.Table)
 }
 
-// A table is broadcast if its estimated size is at most 1/broadcastPart of a query's memory.
+// broadcastPart is a divisor: a table is broadcast if its estimated size is at most 1/broadcastPart of a query's memory.
 const broadcastPart = 8
 
-// New returns an executor for the warehouse that owns trash. metastore may be nil.
+// New returns an Executor for a warehouse, given that warehouse's trash. metastore may be nil.
 func New(c Cluster, trash *trash.Trash, metastore CachedCatalog) *Executor {
 	if c.Splits.TargetBytes == 0 {
 		c.Splits = splits.DefaultConfig
@@ -129,7 +129,7 @@ type Statement struct {
 	isPart      bool // this is a copy of the statement that runs a part of its plan first, with the same listings
 }
 
-// NewStatement returns the state for the plans of one statement.
+// NewStatement returns a Statement that plans and runs the queries of the request r.
 func (e *Executor) NewStatement(r Request) *Statement {
 	return &Statement{Request: r, Stats: &winnowpb.Stats{}, executor: e}
 }
@@ -156,7 +156,7 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 	return env, nil
 }
 
-// Context returns ctx with the settings of the statement, which stores and handlers read.
+// Context returns a copy of ctx that carries the statement's settings, for use by stores and storage handlers.
 func (s *Statement) Context(ctx context.Context) context.Context {
 	return settings.NewContext(ctx, s.Session.Settings)
 }

@@ -58,7 +58,7 @@ func (s *Statement) Route(ctx context.Context, n logical.Node) (r *offload.Route
 	return r, p, err
 }
 
-// replaced returns a function that lists the folders that still contain replaced files, because those files have not been moved to the trash.
+// replaced returns a function that lists the folders with replaced files that have not been moved to the trash yet.
 func (s *Statement) replaced(ctx context.Context) func() ([]string, error) {
 	return sync.OnceValues(func() (folders []string, err error) {
 		all, err := s.Source.Discarded(ctx)

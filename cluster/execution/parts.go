@@ -25,8 +25,8 @@ import (
 // maxRowsFirst is the maximum number of rows in a subquery that runs before the rest of the query is planned. These rows become part of the plan.
 const maxRowsFirst = 1_000_000
 
-// ErrMustRun is the cause of the error when a statement that is not being executed cannot be bound without running part of it. WITH RECURSIVE and PIVOT,
-// for example, need rows at bind time.
+// ErrMustRun is the cause of a bind error for a statement that is only being planned, not executed. It means that binding would require running part of
+// the statement. WITH RECURSIVE and PIVOT, for example, need rows at bind time.
 var ErrMustRun = errors.New("the query cannot be planned without running it, because its plan depends on the data")
 
 // rowsFirst runs the subquery n while the statement is being bound. It returns all rows as one SQL literal, an array of structs.

@@ -128,7 +128,7 @@ func (s *Statement) SplitsIn(snap *catalog.Snapshot) splits.Config {
 	return cfg
 }
 
-// Inspect returns t with everything that is needed to read its files.
+// Inspect returns an inspect.Table for t, which holds everything that is needed to read the table's files.
 func (s *Statement) Inspect(t *catalog.Table) inspect.Table {
 	return inspect.Table{Table: t, Set: s.executor.Set, Source: s.Source, Splits: s.Splits()}
 }

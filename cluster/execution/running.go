@@ -17,8 +17,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// The constant buffered is the number of batches that a running plan buffers for its client. If a batch waits for longer than slowClient, the statement
-// gives up its slot and its memory, because it is idle anyway.
+// Limits on buffering result batches. A running plan holds at most "buffered" batches for its client. If a batch waits for longer than slowClient, the
+// statement gives up its slot and its memory, because it is idle anyway.
 const (
 	buffered   = 4
 	slowClient = time.Second

@@ -16,7 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// scan runs the plan over some ranges of one scan, as one task, so that the rows keep their order. The statement holds a slot only during this run.
+// scan runs the plan over the given file ranges of one table scan. It uses a single task, so that the rows keep their order. The statement holds an
+// admission slot only during this run.
 func (t *tail) scan(ctx context.Context, scan *tailScan, ranges []*winnowpb.FileRange, each func(arrow.Record) error) error {
 	if len(ranges) == 0 {
 		return nil

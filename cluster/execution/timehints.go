@@ -42,11 +42,11 @@ func (s *Statement) timeProposals(p *planner.Planned) (out []timeProposal) {
 	return out
 }
 
-// manyFiles is the number of files that a query must have read unnecessarily before it gets a hint.
+// manyFiles is the threshold for suggesting a time column: a query must have read at least this many files unnecessarily.
 const manyFiles = 20
 
-// timeHints returns hints that suggest declaring a time column. A proposal gets a hint if it would have let the finished query skip many files, and no
-// row was found whose time contradicts its folder.
+// timeHints returns hints that suggest declaring a time column. A proposed column gets a hint if declaring it would have let the finished query skip
+// many files. It gets none if the query found a row outside the time range of its folder.
 func timeHints(proposals []timeProposal, p dispatch.Progress) (hints []string) {
 	if p.Listing || p.SplitsDone < p.SplitsTotal {
 		return nil

@@ -72,7 +72,8 @@ var (
 	infixed  = lazyregexp.New(`^(.+?)(?:[._-]\d{4}-?\d\d-?\d\d[\d._T:-]*|\.(\d+))(\.[A-Za-z]\w*)$`)
 )
 
-// familyOf returns the path that a file would have had before it was rotated, and the number of rotations if its name has one.
+// familyOf returns the path that a log file had before it was rotated, judging by its name. It also returns the rotation number, if the name contains
+// one.
 func familyOf(name string) (family string, number int) {
 	folder, base := path.Split(textfile.UncompressedName(name))
 	parts := suffixed().FindStringSubmatch(base)
@@ -94,7 +95,7 @@ func Origin(name string) string {
 	return family
 }
 
-// list returns the files of src. It also returns rotated files in the same folders that the locations of src do not match.
+// list returns the files of src. It also returns rotated files in the same folders, even if their new names no longer match the locations of src.
 func (t *Table) list(ctx context.Context, src *winnowpb.ScanSource, cfg splits.Config) ([]*file, error) {
 	found, err := splits.Find(ctx, t.set, src, cfg)
 	if err != nil {
@@ -146,8 +147,8 @@ func (t *Table) describe(f *file) {
 	}
 }
 
-// rotatedOut returns the rotated files that no longer match a location that is a single file or a glob pattern. They contain the records that were
-// written between the last listing and the rotation.
+// rotatedOut returns the files that rotation has renamed so that they no longer match the location of dir. This applies if the location is a single file
+// or a glob pattern. Such files contain the records that were written between the last listing and the rotation.
 func (t *Table) rotatedOut(ctx context.Context, store connectors.Store, dir *winnowpb.PartitionDir, listed []*file) (beside []*file, err error) {
 	lister, ok := store.(connectors.DirLister)
 	top, inside := connectors.Glob(dir.Location)

@@ -28,8 +28,8 @@ import (
 // Emit is a callback that receives a file range with new records. If it returns an error other than ErrUnread, following stops.
 type Emit func(*winnowpb.FileRange) error
 
-// ErrUnread is returned by an Emit callback that failed to read a range from the file itself, which is necessary if the range has no Excerpt. The file
-// is tried again when it has changed.
+// ErrUnread is returned by an Emit callback if it failed to read a range from the file. The callback has to read the file itself when the range has no
+// Excerpt. The file is tried again after it changes.
 var ErrUnread = errors.New("the file was not read")
 
 // Table follows the files of one scan. It is not safe for concurrent use, and must be closed.
@@ -59,7 +59,7 @@ type known struct {
 	waiting bool // it has an incomplete record or is not read yet, and more data may still arrive
 }
 
-// family is the result of familyOf.
+// family holds the results of familyOf: the path of a log file before rotation, and its rotation number.
 type family struct {
 	path   string
 	number int

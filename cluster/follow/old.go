@@ -19,7 +19,7 @@ const (
 )
 
 // Old emits the records that Skip has marked as old, or all records if Skip was not called. It emits them in parts, from the newest part to the oldest;
-// within a part the records are in file order. After each part it calls the function enough, and stops if that returns true.
+// within a part the records are in file order. After each part it calls enough(), and stops if the result is true.
 func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) error {
 	seen := map[identity]bool{} // a link is a second name of a file
 	files := slices.DeleteFunc(slices.Clone(t.files), func(f *file) bool {

@@ -68,8 +68,8 @@ func (t *Table) read(text *text, emit Emit) error {
 	return err
 }
 
-// unchanged detects that f contains nothing new without reading it, judging by names and sizes. That is the case if only its modification time changed,
-// or if it is the compressed copy of an old file. It returns the file's cold stream (see stream.cold), or nil if f must be read.
+// unchanged checks whether f has no new records, using only file names and sizes. That is the case if only its modification time changed, or if it is
+// the compressed copy of an old file. It then returns the file's cold stream (see stream.cold). It returns nil if f must be read.
 func (t *Table) unchanged(f *file, own *stream, before *known) *stream {
 	if own != nil && own.cold && f.grows() && f.Size == before.Size {
 		return own
@@ -86,7 +86,7 @@ func (t *Table) unchanged(f *file, own *stream, before *known) *stream {
 	return nil
 }
 
-// candidates returns the known streams of which the given file content may be a continuation, most likely first.
+// candidates returns the known streams that the given file content may continue, most likely first.
 func (t *Table) candidates(text *text, own *stream) (list []*stream) {
 	f := text.file
 	for _, s := range t.hot {

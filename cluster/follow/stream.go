@@ -56,7 +56,7 @@ func (s *stream) begins(t *text) bool {
 }
 
 // advance emits the records of t that follow the current position of s. It first verifies that t continues s, by comparing the bytes before that
-// position with s.mark. The callback final decides whether the text after the last complete record also counts as a record.
+// position with s.mark. If text remains after the last complete record, advance passes it to final(), which decides whether it also counts as a record.
 func (s *stream) advance(t *text, final func(rest []byte) bool, emit Emit) (match, error) {
 	defer t.close()
 	r, err := t.from(s.offset - int64(len(s.mark)))
@@ -103,7 +103,8 @@ func (s *stream) advance(t *text, final func(rest []byte) bool, emit Emit) (matc
 	}
 }
 
-// check returns ErrChanged if a file that is held open was truncated during a read. next holds the bytes that were read at the position of s.
+// check returns ErrChanged if a file that is held open was truncated during a read. The second argument holds the bytes that were read at the position
+// of s.
 func (s *stream) check(t *text, next []byte) error {
 	if t.held == nil || !t.plain {
 		return nil
@@ -149,7 +150,8 @@ func (s *stream) skip(b []byte) {
 	s.mark, s.offset, s.rest = s.mark[max(0, len(s.mark)-markBytes):], s.offset+int64(len(b)), nil
 }
 
-// keepOpen updates s.open, the last record read if it may still continue, after the bytes in b have been read.
+// keepOpen updates s.open after the bytes in b have been read. s.open holds the last record that was read, if more text may still be appended to that
+// record.
 func (s *stream) keepOpen(b []byte) {
 	if s.framing.Last(b) == 0 {
 		b = slices.Concat(s.open, b)
@@ -170,8 +172,8 @@ func (s *stream) excerpt(off int64, records []byte) *winnowpb.FileRange {
 	return r
 }
 
-// warm initializes a cold stream by reading the bytes that identify it (head and mark). It sets the stream's position to the file offset size. If that
-// offset is within a line, the position moves back to the start of the line.
+// warm initializes a cold stream by reading the bytes that identify it (s.head and s.mark). It positions the stream at the file offset given by size. If
+// that offset is within a line, the position moves back to the start of the line.
 func (s *stream) warm(t *text, size int64) error {
 	if !t.plain {
 		return s.warmByReading(t, size)
@@ -216,7 +218,7 @@ func (s *stream) warmByReading(t *text, size int64) error {
 	return nil
 }
 
-// cool makes s cold: it frees the bytes by which s is recognised in a file's content.
+// cool makes s a cold stream by freeing the stored bytes that identify its content.
 func (s *stream) cool() {
 	s.cold, s.head, s.mark, s.open = true, nil, nil, nil
 }

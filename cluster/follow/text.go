@@ -167,8 +167,8 @@ func (t *text) before(end, size int64) ([]byte, error) {
 	}
 }
 
-// directiveBefore returns the last directive (a header line that names the fields) before the offset end, or nil if there is none. It also returns an
-// offset from which, up to end, that directive is known to be in effect. The file must allow random access (t.plain).
+// directiveBefore returns the last directive (a header line that names the fields) before the given offset, or nil if there is none. It also returns an
+// offset at, such that the directive is known to apply to the range [at, end). The file must allow random access (t.plain).
 func (t *text) directiveBefore(end int64) (line []byte, at int64, err error) {
 	for t.directives && end > 0 {
 		records, err := t.before(end, pieceBytes)

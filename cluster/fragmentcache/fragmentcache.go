@@ -87,8 +87,8 @@ func (s *Stage) Task(split *winnowpb.Split) *Task {
 	return &Task{stage: s, source: src, split: split, member: memberOf(split), period: period(split.Files[0])}
 }
 
-// Get returns the cached output of the task and its counters. The counters are nil on a cache miss. The parameter holds has one element per filter of
-// the scan, which says what is known about the rows that the filter keeps. The caller releases the batches.
+// Get returns the cached output of the task and its counters. The counters are nil on a cache miss. The argument has one element per filter of the scan,
+// which says whether that filter is known to keep all rows. The caller releases the batches.
 func (t *Task) Get(holds []skipping.Coverage) ([]Batch, *winnowpb.Stats) {
 	s, key := t.stage, t.entry(holds)
 	s.reading.Lock()

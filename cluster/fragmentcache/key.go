@@ -53,15 +53,15 @@ func reduces(n *winnowpb.Node) bool {
 	return n.GetAggregate() != nil || n.GetSort().GetLimit() > 0 || n.GetWindow().GetFirst() > 0 || slices.ContainsFunc(n.Inputs, reduces)
 }
 
-// source is a scan of a stage.
+// source describes one table scan in a stage, for building cache keys.
 type source struct {
 	spec    *winnowpb.Scan
 	ordinal int      // among the scans of the stage
 	filters [][]byte // each filter of spec, encoded without names
 }
 
-// digest returns a hash of everything that determines the output of a task of s, apart from its files and the constants that the filters of its scans
-// compare with. It also returns the scans by their IDs.
+// digest returns a hash of everything that determines the output of a task of s, with two exceptions: the task's files, and the comparison constants in
+// scan filters. It also returns the scans, keyed by ID.
 func digest(s *winnowpb.Stage, session *winnowpb.Session) (sum [sha256.Size]byte, sources map[uint32]*source, err error) {
 	relevant, err := relevantOf(session)
 	if err != nil {
@@ -148,8 +148,8 @@ func encode(m proto.Message) ([]byte, error) {
 	return b, nil
 }
 
-// entry returns the key of the cache entry that contains the output of t. The parameter holds has one element per filter of the scan, which says what is
-// known about the rows that the filter keeps.
+// entry returns the key of the cache entry that contains the output of t. The argument has one element per filter of the scan, which says whether that
+// filter is known to keep all rows.
 func (t *Task) entry(holds []skipping.Coverage) diskcache.Key {
 	le := binary.LittleEndian
 	b := le.AppendUint32(append(make([]byte, 0, 256), t.stage.digest[:]...), uint32(t.source.ordinal))
@@ -187,9 +187,10 @@ func chain(a, b uint64) uint64 {
 }
 
 // period returns a hash that groups splits into cache entries, given a split's first file f. Splits share an entry if their first files were modified in
-// the same week and, in a table with hourly folders, are in the same month's folder.
+// the same week. In a table with hourly folders, the files must also be in the same month's folder.
 //
-// One cache file per task would cost more than running many of the tasks, and a single file for all tasks would be rewritten for each new split.
+// Grouping is a compromise. A separate cache file would often cost more than running the task, and a single file for all tasks would be rewritten for
+// each new split.
 func period(f *winnowpb.FileRange) uint64 {
 	const week = 7 * 24 * time.Hour
 	return xxh3.HashStringSeed(path.Dir(path.Dir(path.Dir(f.Path))), uint64(f.ModTimeUnixNanos/int64(week)))

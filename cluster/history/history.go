@@ -128,8 +128,8 @@ func Open(dir string, keep time.Duration, log *slog.Logger) (*Log, error) {
 	return l, nil
 }
 
-// Add adds a completed statement to the log. The callback must return the statement's record. It is called shortly afterwards, in a batch with the
-// callbacks of other statements, because that is much cheaper than calling it between the steps of a query.
+// Add adds a completed statement to the log. The callback must return the statement's record. It is called shortly after Add returns, because building
+// the records of several statements in a batch is much cheaper than building each one during its query.
 func (l *Log) Add(tell func() *Statement) {
 	l.mu.Lock()
 	l.untold = append(l.untold, tell)

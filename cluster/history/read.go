@@ -92,7 +92,8 @@ func (l *Log) decode(line []byte) *Statement {
 	return s
 }
 
-// eachLine calls f for each line of the history files, starting with the newest file. Before each file it calls enough, and stops if that returns true.
+// eachLine calls f for each line of the history files, starting with the newest file. Before each file it calls enough(), and stops if the result is
+// true.
 func (l *Log) eachLine(enough func() bool, f func(line []byte)) error {
 	l.adoptOrphans()
 	l.Flush()

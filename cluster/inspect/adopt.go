@@ -35,9 +35,9 @@ func Adopt(t *catalog.Table) error {
 	return nil
 }
 
-// AdoptAthena is like Adopt for a Glue table, which must return the same rows as in Athena: CSV columns keep their declared types, and the pattern of a
-// regex table may have any number of groups. It sets the properties for this behaviour only on tables that need them, because they prevent offloading
-// the table to other engines.
+// AdoptAthena is like Adopt, but for a Glue table, which must return the same rows as in Athena. CSV columns keep their declared types, and the pattern
+// of a regex table may have any number of groups. The properties for this behaviour prevent offloading queries to other engines, so they are set only on
+// tables that need them.
 func AdoptAthena(t *catalog.Table) error {
 	typed := slices.ContainsFunc(t.Columns, func(c catalog.Column) bool { return !datatype.Equal(c.Type, datatype.String) })
 	if typed && strings.HasSuffix(t.Format.SerDe, ".OpenCSVSerde") && t.Properties()[property.Typed.Key] == "" {

@@ -184,8 +184,8 @@ func shownText(b []byte) string {
 	return strings.ToValidUTF8(string(b[:min(len(b), faultText)]), "\ufffd")
 }
 
-// lineCounter is an io.Reader that converts byte offsets in its input to line numbers. It buffers the input that follows the offset last passed to the
-// method at.
+// lineCounter is an io.Reader that converts byte offsets in its input to line numbers. It buffers the input that follows the most recently converted
+// offset.
 type lineCounter struct {
 	src  io.Reader
 	kept []byte

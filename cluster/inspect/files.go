@@ -48,7 +48,7 @@ func (t Table) Files(ctx context.Context) ([]File, error) {
 	return files, err
 }
 
-// filesAtEnds returns the data files of the first n and the last n partitions, or of all partitions if n is 0. The result more reports whether any
+// filesAtEnds returns the data files of the first n and the last n partitions, or of all partitions if n is 0. The boolean result is true if any
 // partitions were omitted.
 func (t Table) filesAtEnds(ctx context.Context, n int) (files []File, more bool, err error) {
 	if t.Handler != "" || t.Kind == catalog.View {
@@ -94,7 +94,7 @@ func (t Table) filesAtEnds(ctx context.Context, n int) (files []File, more bool,
 	return files, more, nil
 }
 
-// Faults reads the files of t in sequence and calls the callback for every record or value that cannot be read. The callback's argument alike is the
+// Faults reads the files of t in sequence and calls the callback for every record or value that cannot be read. The callback's last argument is the
 // number of faults so far in that file with the same column and reason. Faults stops after MaxFaults faults and then returns false. At most MaxAlike
 // faults per file, column and reason count towards that limit, so that one kind cannot crowd out the others.
 func (t Table) Faults(ctx context.Context, each func(f File, e Fault, alike int)) (all bool, err error) {

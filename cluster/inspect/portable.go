@@ -18,7 +18,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Unportable describes data in a table's files that winnow can read, but that Hive's classes in other engines silently turn into NULL.
+// Unportable describes data in a table's files that only winnow reads correctly. Other engines, which use Hive's SerDe classes, silently read it as
+// NULL.
 type Unportable struct {
 	File    string   // a sentence that describes a problem of a whole file; "": none
 	Columns []string // with dates or timestamps in other forms than 2024-05-06 and 2024-05-06 07:08:09
@@ -67,7 +68,7 @@ func (t Table) firstFile(ctx context.Context, prefix string) (o connectors.Objec
 	return o, false, nil
 }
 
-// add records the findings from the start of a file.
+// add checks the start of a file for unportable data and records the findings in u.
 func (u *Unportable) add(spec serde.Spec, t *serde.Table, path string, raw io.Reader) error {
 	in, err := t.OpenInput(path, raw, func(string) {})
 	if kind := diag.KindOf(err); err != nil && (kind == diag.Unsupported || kind == diag.BadFile) {

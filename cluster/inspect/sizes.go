@@ -27,7 +27,8 @@ type PartitionSize struct {
 	Changed   time.Time `json:"changed"` // when the newest file was written; zero without files
 }
 
-// maxListedPartitions is the maximum number of partitions that are listed. The last partitions are listed, which for logs are the latest.
+// maxListedPartitions is the maximum number of partitions whose files are listed. The last partitions in sort order are chosen; in a log table, those
+// are the most recent.
 const maxListedPartitions = 24 * 92
 
 // PartitionSizes returns the file statistics of the last partitions of a table. It covers at most limit partitions, or maxListedPartitions if limit is

@@ -23,7 +23,7 @@ type TimeSample struct {
 	Timeless string            // the name of a partition, if no sampled one has a time
 }
 
-// endFolders is the number of oldest partitions, and of newest partitions, that are sampled. Only partitions with files count.
+// endFolders is the number of partitions sampled at each end of a table, the oldest and the newest. Only partitions with files count.
 const endFolders = 2
 
 // endFiles returns one file from each of the oldest and newest non-empty partitions. Empty partitions are skipped because a partition projection often
@@ -109,7 +109,7 @@ func (t Table) timeSampler(column *timecolumn.Column) *timeSampler {
 	return &timeSampler{t: t, column: column, check: timerange.New(column.Proto(ast.QuoteTable(t.Database, t.Name))), form: candidate{time: column}}
 }
 
-// add adds the first rows of f to the sample. The argument shown is the file name to use in messages.
+// add adds the first rows of f to the sample. The last argument is the file name to use in messages.
 func (s *timeSampler) add(ctx context.Context, f File, shown string) error {
 	rng := fileRange(f.Object, s.column.RangeProto(f.spec.Values))
 	if rng.Time == nil {

@@ -46,7 +46,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// connectorSet returns all stores and storage handlers of winnow. The argument copies is the disk cache for S3 files; it and guard may be nil. The
+// connectorSet returns all stores and storage handlers of winnow. The disk cache holds copies of S3 files. Both the cache and the guard may be nil. The
 // argument roots lists the root folders for local.Store.
 func connectorSet(m *sys.Machine, copies *diskcache.Cache, guard *egress.Guard, roots []string, login *kerberos.Login) *connectors.Set {
 	files := local.New(m)

@@ -19,8 +19,8 @@ const (
 	queriesPercent = 60
 )
 
-// AvailableMemory returns the memory in bytes that this process may use: that of its container or of the machine, whichever is less. It is 0 if unknown,
-// and is determined once.
+// AvailableMemory returns the number of bytes of memory that this process may use, or 0 if unknown. This is the container's limit or the machine's
+// memory, whichever is less. The value is computed once.
 var AvailableMemory = sync.OnceValue(func() int64 {
 	least := uint64(math.MaxInt64)
 	for _, of := range []memlimit.Provider{memlimit.FromCgroup, memlimit.FromSystem} {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// ParseSize reads a number of bytes with a unit: 512MiB, 4GB, 100k, 0. Both KiB and K are 1024, KB is 1000.
+// ParseSize parses a byte count with an optional unit, such as 512MiB, 4GB, 100k or 0. KiB and K mean 1024 bytes, and KB means 1000.
 func ParseSize(s string) (int64, error) {
 	digits := strings.TrimRight(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ")
 	unit := strings.ToLower(strings.TrimSpace(s[len(digits):]))

@@ -1,6 +1,6 @@
-// Package logsearch writes the SQL with which logs are searched: for a pattern in the text of records, within a range of time, in several
-// tables together, and for the records around a match. winnow grep, winnow tail and the web UI use it. It learns about tables only through the
-// statements of a client, so privileges apply as to any query.
+// Package logsearch generates the SQL for searching logs. A search can match a pattern against the text of records, be limited to a time range, span
+// several tables, and include the records around each match. The commands winnow grep and winnow tail use it, as does the web UI. It gets table metadata
+// only by running statements through a client, so privileges apply as for any query.
 //
 // Read Open first, then Search.
 package logsearch
@@ -95,8 +95,8 @@ func (t *Table) DeclaresTime() bool {
 	return typ != nil
 }
 
-// MayHideText reports whether t may be skipping lines that a search should see. That is the case if t skips a header or comment lines, and has no
-// timestamp or date column to confirm that the skipped lines are of a different kind than its records.
+// MayHideText reports whether t may be skipping lines that a search should see. That is the case if t skips header or comment lines and has no timestamp
+// or date column. Without such a column, nothing confirms that the skipped lines differ from ordinary records.
 func (t *Table) MayHideText() bool {
 	skips := t.details[property.Header.Key] != "" || t.details[property.CommentPrefix.Key] != ""
 	return skips && t.Records && !slices.ContainsFunc(t.Columns, func(f arrow.Field) bool { return isTimestamp(f.Type) || f.Type.ID() == arrow.DATE32 })

@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// timeNames are the usual names of the column with the time of a record, in the order in which they are preferred.
+// timeNames lists the conventional names of a log's time column, in order of preference.
 var timeNames = []string{
 	"@timestamp", "timestamp", "ts", "time", "datetime", "event_time", "eventtime", "log_time", "time_local", "requestdatetime", "asctime", "date",
 }

@@ -17,8 +17,9 @@ import (
 // A scan reads times with an offset, and seconds since 1970, as UTC. Other times stay as they are written, which is taken to be the session's zone. Only
 // the text of a record shows which kind it has.
 
-// Patterns that detect whether the time of a record was read as UTC. If the record's text contains the wall-clock time of its time column, the time is
-// UTC if zeroOffset matches right after it. Otherwise the time has been converted to UTC if anyOffset matches anywhere in the record.
+// Patterns that detect whether the time of a record was read as UTC. There are two cases. If the record's text contains the same wall-clock time as its
+// time column, zeroOffset must match right after that time. If it does not, a match of anyOffset anywhere in the record shows that the time was
+// converted to UTC.
 const (
 	zeroOffset = `[.,\d]* ?(Z|UTC|GMT|[+-]00(:?00)?)\b`
 	anyOffset  = `\d:\d\d[.,\d]* ?(Z|UTC|GMT|[A-Z]{1,2}[ESD]T|[+-]\d\d(:?\d\d)?)\b`
@@ -79,8 +80,8 @@ func isUTC(zone *time.Location) bool {
 	return offset == 0 && change.IsZero()
 }
 
-// inUTC returns an SQL condition that is true if the scan has read the time of a record as UTC. If the record's text contains neither the wall-clock
-// time nor an offset, the condition evaluates to the argument usual.
+// inUTC returns an SQL condition that is true if the scan has read the time of a record as UTC. The boolean argument is the default, for records whose
+// text contains neither the wall-clock time nor an offset.
 func (t *Table) inUTC(r reading, usual bool) string {
 	if r.written != "" {
 		return "regexp_like(" + r.written + ", " + t.Quote(endsInOffset) + ")"
@@ -119,7 +120,7 @@ func mostlyInUTC(rows [][]string) bool {
 	return 2*n > len(rows)
 }
 
-// isInUTC reports whether the time at was read from record as UTC, which is the case if the record gives it with an offset or as a Unix timestamp.
+// isInUTC reports whether the given time was read from record as UTC. That is the case if the record writes it with a UTC offset or as a Unix timestamp.
 func isInUTC(at time.Time, record string) bool {
 	if after := strings.Split(record, at.Format(time.TimeOnly))[1:]; len(after) > 0 {
 		return slices.ContainsFunc(after, beginsZero().MatchString)

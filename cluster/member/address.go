@@ -70,7 +70,7 @@ func lookup(host string) ([]netip.Addr, error) {
 	return slices.Compact(ips), nil
 }
 
-// Resolve returns the address to listen at: that of host, or the wildcard address if host is "".
+// Resolve returns the IP address to listen on for host. If host is "", it returns the wildcard address.
 func Resolve(host string) (netip.Addr, error) {
 	if host == "" {
 		return netip.IPv4Unspecified(), nil

@@ -51,7 +51,7 @@ type GossipConfig struct {
 	Network func(memberlist.NodeAwareTransport) memberlist.NodeAwareTransport
 }
 
-// Node is the data about a node that gossip sends. It has at most 512 bytes as JSON.
+// Node is the metadata that a node publishes through gossip. Its JSON encoding is at most 512 bytes long.
 type Node struct {
 	Name     string `json:"n,omitempty"` // not gossiped: it is the node's own
 	Role     string `json:"r"`
@@ -70,8 +70,8 @@ type Node struct {
 
 // Gossip is a node's view of the cluster. It implements Members.
 //
-// The name of a node in gossip includes its address. So a node that returns at another address is a new member immediately, and need not wait until the
-// old one counts as dead.
+// The name of a node in gossip includes its address. A node that restarts at another address therefore joins immediately as a new member, without
+// waiting for its old entry to be declared dead.
 type Gossip struct {
 	list       *memberlist.Memberlist
 	transport  memberlist.NodeAwareTransport
@@ -218,8 +218,8 @@ func compareBool(a, b bool) int {
 	return -1
 }
 
-// Workers returns the nodes that run tasks, except those that this node cannot work with. It returns this node with its RPC address, like any
-// other.
+// Workers returns the nodes that run tasks, except those that this node cannot work with. The local node is not treated specially: it is listed with its
+// RPC address.
 func (g *Gossip) Workers() []Worker {
 	var out []Worker
 	for _, n := range g.Nodes() {
@@ -230,7 +230,7 @@ func (g *Gossip) Workers() []Worker {
 	return out
 }
 
-// knownWithin is how long Known waits, since a task can arrive before the gossip about the node that sends it.
+// knownWithin is how long Gossip.Known waits for a member to appear. A task can arrive before gossip has announced the node that sent it.
 const knownWithin = 5 * time.Second
 
 // Known verifies that address is the RPC address of a cluster member, waiting up to knownWithin for such a member to appear. The check is needed because

@@ -22,11 +22,13 @@ import (
 // defaultGossip supplies the missing parts of a --join address.
 const defaultGossip = "127.0.0.1:7946"
 
-// joinFor is how long a starting node tries to reach one of the nodes of --join.
+// joinFor is how long a starting node keeps trying to reach one of the nodes given by --join.
 const joinFor = 10 * time.Second
 
-// lookEvery is the interval between searches for missing members. knownAsFor is how long an address counts as a member's after a node that advertises a
-// different address has responded there.
+// lookEvery is the interval between searches for missing members.
+//
+// knownAsFor applies when a node responds at one address but advertises another. It is how long the first address is then treated as belonging to a
+// member.
 const (
 	lookEvery  = time.Second
 	knownAsFor = 30 * time.Second
@@ -38,7 +40,7 @@ const (
 	triedLost = 3
 )
 
-// exchangeTimeout is the timeout of connecting to a node, and of each step of an exchange of states.
+// exchangeTimeout is the timeout for connecting to a node, and for each step of exchanging gossip state with it.
 const exchangeTimeout = 2 * time.Second
 
 // search holds addresses at which other nodes may be. Gossip.mu guards it.
@@ -100,7 +102,7 @@ func (g *Gossip) enter() error {
 	}
 }
 
-// neverReached returns the error for a --join address that retrying cannot fix.
+// neverReached returns an error if a --join address has failed because of a configuration error, which retrying cannot fix. Otherwise it returns nil.
 func (g *Gossip) neverReached() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -210,8 +212,8 @@ func (g *Gossip) isMember(at netip.AddrPort) bool {
 	return time.Since(g.search.knownAs[at]) < knownAsFor
 }
 
-// join adds the node at the given address to the cluster, unless it is already a member. It exchanges state up to twice. After a network partition each
-// side considers the other dead, and accepts it again only when the other refutes that, which happens in the second exchange.
+// join adds the node at the given address to the cluster, unless it is already a member. It exchanges state with the node up to twice. After a network
+// partition, each side considers the other dead until the other announces that it is alive, which happens in the second exchange.
 func (g *Gossip) join(at netip.AddrPort) error {
 	for range 2 {
 		if g.isMember(at) {

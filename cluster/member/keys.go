@@ -9,11 +9,11 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// keysEvery is how often the keys of gossip are checked for changes.
+// keysEvery is how often the gossip encryption keys are checked for changes.
 const keysEvery = 5 * time.Second
 
-// followKeys keeps ring up to date until ctx ends, by polling the function now for the current keys. All nodes accept a new key before any node encrypts
-// with it.
+// followKeys keeps the keyring up to date until ctx ends, by polling the callback for the current keys. All nodes accept a new key before any node
+// encrypts with it.
 func (g *Gossip) followKeys(ctx context.Context, ring *memberlist.Keyring, now func() [][]byte, have [][]byte) {
 	tick := time.NewTicker(keysEvery)
 	defer tick.Stop()

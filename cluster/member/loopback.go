@@ -64,7 +64,7 @@ func (t loopbackTransport) DialAddressTimeout(a memberlist.Address, timeout time
 // listenTries limits the attempts to find a free port, since a port that is free for TCP can be in use for UDP.
 const listenTries = 10
 
-// listen opens the ports of gossip; port 0 picks a free one.
+// listen opens the TCP and UDP ports for gossip. If the port is 0, it picks a free one.
 func listen(at netip.AddrPort) (*memberlist.NetTransport, error) {
 	var err error
 	for range listenTries {

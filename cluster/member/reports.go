@@ -39,7 +39,7 @@ func (g *Gossip) Report(worker, trouble string) {
 	}
 }
 
-// withReports fills in the Trouble field of each node for which a problem was reported recently, and after the node started.
+// withReports sets the Trouble field of each node that has a recently reported problem. It ignores reports from before the node started.
 func (g *Gossip) withReports(nodes []Node) []Node {
 	now := g.now()
 	g.mu.Lock()

@@ -20,7 +20,7 @@ func checksum(n *memberlist.Node) uint64 {
 	return h.Sum64()
 }
 
-// view returns a checksum of the whole cluster as this node sees it, independent of the order.
+// view returns a checksum of the whole cluster as this node sees it. The order of the members does not affect the checksum.
 func (g *Gossip) view() uint64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -34,8 +34,8 @@ func (g *Gossip) view() uint64 {
 // AckPayload implements memberlist.PingDelegate. The response to a ping has a checksum of this node's view of the cluster.
 func (g *Gossip) AckPayload() []byte { return binary.BigEndian.AppendUint64(nil, g.view()) }
 
-// NotifyPingComplete implements memberlist.PingDelegate. If the other node has a different view of the cluster, it has just started at the address of a
-// killed node, or has missed a message. The two then exchange their states.
+// NotifyPingComplete implements memberlist.PingDelegate. It schedules a state exchange if the other node has a different view of the cluster. That
+// happens if the node has missed a message, or has just started at the address of a killed node.
 func (g *Gossip) NotifyPingComplete(other *memberlist.Node, _ time.Duration, payload []byte) {
 	if len(payload) != 8 || binary.BigEndian.Uint64(payload) == g.view() {
 		return
@@ -46,7 +46,7 @@ func (g *Gossip) NotifyPingComplete(other *memberlist.Node, _ time.Duration, pay
 	}
 }
 
-// greeting is the data that nodes send besides the list of members when they exchange their states.
+// greeting is the extra data that nodes send along with the member list when they exchange state.
 type greeting struct {
 	Name string `json:"n"`
 	Now  int64  `json:"t"` // Unix milliseconds

@@ -98,8 +98,8 @@ func partitionNames(t *catalog.Table, parts []catalog.PartitionSpec) []string {
 	return names
 }
 
-// partitionName returns the normalized name of the partition with these values. It is needed because engines drop the leading zero of an integer such
-// as 07, and add zeros to fractions.
+// partitionName returns the normalized name of the partition with these values. Normalization is needed because engines drop the leading zero of an
+// integer such as 07, and add zeros to fractions.
 func partitionName(t *catalog.Table, values []string) string {
 	parts := make([]string, len(t.Partition))
 	for i, c := range t.Partition {

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// otherFiles returns an error if x may read different files of t than winnow does, although both have the same definition of t.
+// otherFiles returns an error if the engine x and winnow may read different files for t, even though their definitions of t match.
 func (x *Engine) otherFiles(t *catalog.Table, parts []catalog.PartitionSpec, replaced func() ([]string, error)) error {
 	if property.Recursive.Get(t.Props) && !x.Tables.Recursive && !x.definesFormat(t) {
 		return diag.Errorf(diag.Unsupported, "cannot offload the query: %s includes files in subfolders, and %s does not report whether it reads those", t.FullName(), x.Name()).

@@ -46,8 +46,9 @@ func hiveName(t *catalog.Table) string {
 	return ast.HiveName(t.DatabaseThere()) + "." + ast.HiveName(t.Name)
 }
 
-// withNulls returns the FROM item for the table with the given name. If a partition has NULL in a string column, that is a subquery that restores the
-// NULL; otherwise it is just the name. For text files, Hive and Spark return the name of the default partition's folder instead of NULL.
+// withNulls returns the SQL that refers to the named table in a FROM clause. This is normally just the name. For text files, however, Hive and Spark
+// return the folder name of the default partition instead of NULL. If a string partition column has a NULL value, the result is therefore a subquery
+// that restores the NULL.
 func withNulls(name string, t *catalog.Table, parts []catalog.PartitionSpec) string {
 	var columns []string
 	needed := false

@@ -1,5 +1,5 @@
-// Package offload runs queries on other SQL engines. It decides which engine runs a query, compares the tables there with winnow's, and reads the
-// result as if it were a table. Every statement that can read a table can therefore read the result of a remote query.
+// Package offload runs queries on other SQL engines. It decides which engine runs a query, verifies that the engine's tables match winnow's, and reads
+// the result as if it were a table. Every statement that can read a table can therefore read the result of a remote query.
 //
 // Read Engines first, then Engines.Route and RemoteQuery.
 package offload
@@ -47,7 +47,7 @@ type Engines struct {
 	same    map[compared]outcome
 }
 
-// New returns the engines in list. Auto tries them in this order.
+// New returns an Engines that holds the given engines. The Auto setting tries them in the given order.
 func New(now func() time.Time, list ...*Engine) *Engines {
 	return &Engines{list: list, now: now, queries: map[string]*RemoteQuery{}, same: map[compared]outcome{}}
 }

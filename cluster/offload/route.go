@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// The values of the setting winnow.engine besides the names of engines.
+// Special values of the setting winnow.engine. Any other value is the name of an engine.
 const (
 	Local   = "local"   // run in winnow
 	Cluster = "cluster" // the same as Local, which uses all available workers
@@ -78,7 +78,7 @@ func (e *Engines) Route(ctx context.Context, to string, q *Query) (*Route, error
 	return r, nil
 }
 
-// WithOffloadHint adds a hint about offloading to an error that says that a query is too large for winnow. It returns other errors unchanged.
+// WithOffloadHint adds a hint about offloading to err, if err says that a query is too large for winnow. It returns other errors unchanged.
 func (e *Engines) WithOffloadHint(err error) error {
 	var d *diag.Error
 	if !errors.As(err, &d) || d.Kind != diag.Limit || !strings.Contains(d.Hint, op.MoreMemory) && !strings.Contains(d.Hint, op.FewerRows) {

@@ -83,7 +83,7 @@ func (r *reader) Next() bool {
 	return err == nil
 }
 
-// convert returns rows with winnow's types.
+// convert converts a batch of string values from the remote engine to the column types that winnow expects.
 func (r *reader) convert(texts arrow.Record) (arrow.Record, error) {
 	columns := r.result.Columns()
 	if !r.begun {

@@ -16,7 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sameFor is how long the outcome of comparing a table with winnow's is cached. A table that changes in winnow is compared again immediately.
+// sameFor is how long the result of comparing a remote table with winnow's definition is cached. A table that changes in winnow is compared again
+// immediately.
 const sameFor = 10 * time.Minute
 
 // Tables holds the statements and parsers with which winnow gets the metadata of an engine's tables.
@@ -87,8 +88,8 @@ func (e *Engines) table(ctx context.Context, x *Engine, q *Query, t *catalog.Tab
 	return usable{x.Tables.Name(t), misread}, err
 }
 
-// definesFormat reports whether the engine x is authoritative on how the files of t are read. That is the case if winnow cannot read them, or only
-// imitates x when it does.
+// definesFormat reports whether the engine x is the authority on how the files of t are read. That is the case if winnow cannot read the files, or reads
+// them only by emulating x.
 func (x *Engine) definesFormat(t *catalog.Table) bool {
 	return t.Foreign || x.Tables.DataSources && t.SparkProvider() != ""
 }
@@ -212,8 +213,8 @@ func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, par
 	return nil
 }
 
-// locate finds the location of t in the engine x by querying the path of one of its files. It returns the expected location want if that file is below
-// want or in one of the partitions. Otherwise it returns the file's path.
+// locate determines the location of t in the engine x, by querying the path of one of the table's files. The last argument is the expected location.
+// locate returns that location if the file is inside it or inside one of the partitions. Otherwise it returns the file's path.
 func (x *Engine) locate(ctx context.Context, t *catalog.Table, parts []catalog.PartitionSpec, want string) (string, error) {
 	rows, err := x.queryMetadata(ctx, x.Tables.File(t))
 	if err != nil {

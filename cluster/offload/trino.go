@@ -41,8 +41,8 @@ func Trino(e remote.Engine) *Engine {
 	}}
 }
 
-// trinoOtherFormats are the format names that Trino shows for metastore tables whose SerDe class export.Table never writes for Trino. PrestoSQL 350
-// shows no format for them.
+// trinoOtherFormats lists the format names that Trino shows for certain metastore tables: those with a SerDe class that winnow never uses in definitions
+// exported for Trino (see export.Table). PrestoSQL 350 shows no format for these tables.
 var trinoOtherFormats = []string{"", "REGEX", "OPENX_JSON"}
 
 func shownByTrino(t *catalog.Table) {

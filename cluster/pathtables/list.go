@@ -93,7 +93,7 @@ func readText(ctx context.Context, store connectors.Store, o connectors.Object) 
 	return string(b), nil
 }
 
-// Timestamp returns the time of a file as an SQL value in UTC.
+// Timestamp converts t, a file's modification time, to an SQL timestamp in UTC.
 func Timestamp(t time.Time) (expr.Expr, error) {
 	return expr.NewCast(expr.String(t.UTC().Format("2006-01-02 15:04:05.999999999")), datatype.Timestamp, diag.Span{})
 }

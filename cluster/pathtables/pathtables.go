@@ -1,5 +1,5 @@
-// Package pathtables resolves a path in FROM. The path of data files becomes a table that is inferred for the statement; files('…') and
-// read_text('…') become one row for each file. The caller checks first that the user may read the path.
+// Package pathtables resolves file paths in a FROM clause. A path to data files becomes a table whose definition is inferred for the statement. The
+// functions files('…') and read_text('…') return one row per file. The caller must first check that the user may read the path.
 //
 // Read Resolver first.
 package pathtables
@@ -29,7 +29,8 @@ type Resolver struct {
 	Warn func(text string)
 }
 
-// Resolve resolves a path in FROM. It returns the inferred table of the files, or for files and read_text one row per file.
+// Resolve resolves a path in a FROM clause. It returns a table inferred from the files. For the functions files('…') and read_text('…'), it returns one
+// row per file instead.
 func (r Resolver) Resolve(ctx context.Context, from *ast.Table) (*catalog.Table, *logical.Values, error) {
 	location := connectors.ReadPath(from.Path)
 	if how := from.Name.Name(); ast.ListsFiles(how) {

@@ -1,6 +1,6 @@
-// Package requests tracks the open requests of a coordinator's clients, in all protocols, so that the node can drain and no client holds a
-// statement for ever. A request lasts until its client has the whole response, which can be long after the statement has computed it. The
-// package knows neither protocols nor statements.
+// Package requests tracks the open requests of a coordinator's clients, in all protocols. This lets the node drain, and prevents a client from keeping a
+// statement open forever. A request lasts until its client has received the whole response, which can be long after the statement has computed it. The
+// package is independent of protocols and statements.
 //
 // Read Gate first, then Request.
 package requests
@@ -55,8 +55,8 @@ type Request struct {
 	late   bool // it was opened during the drain
 }
 
-// Open registers a request, even during a drain. The caller must call End on it. The function cancel must stop the request's work, and the client must
-// receive the cause as its error.
+// Open registers a request, even during a drain. The caller must call End on it. The given cancel function must stop the request's work, and the client
+// must receive the cancellation cause as its error.
 func (g *Gate) Open(cancel context.CancelCauseFunc) *Request {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -124,9 +124,8 @@ func (g *Gate) Draining() bool {
 	return g.draining
 }
 
-// Wait blocks until no request is open and returns true. It returns false if ctx ends first. It also waits until linger has passed since the end of the
-// last request that was opened before the drain. The reason is that clients come back immediately to fetch warnings, close a statement or repeat a
-// request whose response was lost.
+// Wait blocks until no request is open and returns true. It returns false if ctx ends first. After the last request from before the drain has ended, it
+// waits for the additional duration linger. This gives clients time to fetch warnings, close a statement, or repeat a request whose response was lost.
 func (g *Gate) Wait(ctx context.Context, linger time.Duration) bool {
 	for {
 		g.mu.Lock()

@@ -189,9 +189,8 @@ func (k *Writer) Stop() {
 	k.batches, k.size, k.Closed = nil, 0, true
 }
 
-// Store puts the result into the cache. It is called after the last batch. The argument listed holds the file listings of the plan's scans, and begun is
-// a time before those listings started. The result is not cached if a listing is incomplete, or if a file is so new that a later change could go
-// unnoticed.
+// Store puts the result into the cache. It is called after the last batch. It takes the file listings of the plan's scans, and a time before those
+// listings started. The result is not cached if a listing is incomplete, or if a file is so new that a later change could go unnoticed.
 func (k *Writer) Store(plan Digest, listed map[uint32]*splits.Listing, stats *winnowpb.Stats, begun time.Time) {
 	for _, l := range listed {
 		if !l.Settled(k.set, begun) {

@@ -66,8 +66,8 @@ func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o
 	return bound, nil
 }
 
-// watchingUnseen returns a variant of t in which the columns that had no value in the sample accept only strings. Any other value in such a column then
-// triggers a correction of its type.
+// watchingUnseen returns a variant of t for detecting wrongly inferred types. In the variant, columns that had no value in the sample accept only
+// strings. Any other value in such a column then triggers a correction of its type.
 func (t *Table) watchingUnseen() *Table {
 	paths, _ := t.Unseen()
 	if len(paths) == 0 {
@@ -84,8 +84,8 @@ func (g *Guesses) Any() bool {
 	return slices.ContainsFunc(g.list, func(t *guessed) bool { return t.bound != nil && t.bound.Guessed })
 }
 
-// Compared records that the statement compares the string text with a value whose type cannot represent that string. If the files contain the string,
-// the inferred type is wrong.
+// Compared records that the statement compares the given string with a value of a type that cannot represent it. If the files contain the string, the
+// inferred type is wrong.
 func (g *Guesses) Compared(text string) { g.doubts = append(g.doubts, valueNeedle(text)) }
 
 // Passed records that a name in a subquery was resolved to a column of an enclosing query. If the subquery's own files turn out to have a column of that
@@ -98,9 +98,11 @@ func (g *Guesses) Starred() { g.starred = true }
 // errCorrected signals that a table has changed since the statement was bound.
 var errCorrected = errors.New("an inferred table has changed")
 
-// Check verifies the inferred tables after the statement has been bound. If it changes a table, it returns an error that the caller should pass to
-// Correct. A table changes if its files contain a value or name recorded by Compared or Passed, or if the plan computes with a column that was inferred
-// as a string only because of a few stray words.
+// Check verifies the inferred tables after the statement has been bound. If it changes a table, it returns an error, which the caller should pass to
+// Correct.
+//
+// A table changes in two cases. Its files may contain a value or name recorded by Compared or Passed. Or the plan may compute with a column that was
+// inferred as a string only because of a few stray words.
 func (g *Guesses) Check(ctx context.Context, plan logical.Node) error {
 	if len(g.list) > 0 && g.convert(plan) {
 		return errCorrected
@@ -170,8 +172,8 @@ func (g *Guesses) Correct(ctx context.Context, failed error) error {
 	return failed
 }
 
-// undo reverts the last type widening if the statement no longer type-checks after it, for example x.field on a string. The values that caused the
-// widening are then NULL, with a warning. It returns false if there was no widening.
+// undo reverts the most recent widening of an inferred type. It is used if the statement no longer type-checks, for example because x.field now refers
+// to a string. The values that caused the widening are then read as NULL, with a warning. undo returns false if there was no widening.
 func (g *Guesses) undo() (undone bool) {
 	for _, t := range g.list {
 		if t.narrower != nil {
@@ -237,7 +239,7 @@ func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 	return nil
 }
 
-// search looks for n in the files of all inferred tables and adds the matches to their samples. Each needle is searched for only once. The result all
+// search looks for n in the files of all inferred tables and adds the matches to their samples. Each needle is searched for only once. The second result
 // reports whether every file was searched.
 func (g *Guesses) search(ctx context.Context, n needle, limit int64) (changed, all bool, err error) {
 	if g.searched[n.text] {

@@ -150,7 +150,7 @@ func (s *sorter) divide(group []connectors.Object, looks map[string]look) []*kin
 	return s.kindsOf(groupsOf(group, unrotated), looks, whole.look)
 }
 
-// kindsOf returns a kind for each group of files. A group with no recognizable format is given the format in the argument usual.
+// kindsOf returns a kind for each group of files. The last argument is the default format, for groups with no recognizable format.
 func (s *sorter) kindsOf(groups [][]connectors.Object, looks map[string]look, usual look) (kinds []*kind) {
 	for _, g := range groups {
 		k := s.kindOf(g, looks)
@@ -320,8 +320,8 @@ func lookOf(g *infer.Guess, class string) look {
 // OtherKinds is the text that introduces the list of excluded files in the warning about an inferred table.
 const OtherKinds = "files of other kinds are left out: "
 
-// largestKind selects, among the files at location, the group of same-format files that holds the most data. It returns those files and a location that
-// matches only them. The notes list the files that are left out.
+// largestKind groups the files at location by format, and selects the group with the most data. It returns the group's files and a location that matches
+// only them. The returned notes list the files that are left out.
 func largestKind(ctx context.Context, store connectors.Store, location string, files []connectors.Object, o infer.Options) (
 	at string, chosen []connectors.Object, notes []string, err error) {
 	kinds, others, err := (&sorter{store: store, options: o, most: 32, few: 6}).kinds(ctx, files)

@@ -79,8 +79,8 @@ func streamedParts(text io.Reader, size int64) [][]byte {
 	}
 }
 
-// wholeLines removes the partial line at the start of text. It also removes the partial line at the end, unless ends is true, which means that text
-// extends to the end of the file.
+// wholeLines removes the partial lines at the start and the end of text. If the second argument is true, text extends to the end of the file, and its
+// last line is kept.
 func wholeLines(text []byte, ends bool) []byte {
 	_, n := textfile.AnyLine{}.Next(text, true)
 	if text = text[n:]; ends {

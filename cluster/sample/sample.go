@@ -30,8 +30,8 @@ const (
 	headBytes = 128  // leading bytes of a file, which identify its format
 )
 
-// effort specifies how much of a file is sampled in three cases: when it is the only file, when it is one of several, and when it is the newest of
-// several.
+// effort specifies how much of a file is sampled. It has separate values for a table's only file, for each of several files, and for the newest of
+// several files.
 type effort struct{ alone, each, newest extent }
 
 var (
@@ -136,7 +136,7 @@ func inferAs(ctx context.Context, set *connectors.Set, location string, o infer.
 	return t, nil
 }
 
-// Create returns the parsed CREATE TABLE of t.
+// Create returns the CREATE TABLE statement for t as a syntax tree.
 func (t *Table) Create() (*ast.CreateTable, error) {
 	list, err := parse.Parse(dialect.Hive, t.DDL(ast.QuoteName(t.Name), t.Location, false))
 	if err != nil {
@@ -301,8 +301,8 @@ func isData(o connectors.Object) bool {
 	return o.Size > 0 && !o.Archive.LeftOut(settings.ReadAll) && !strings.HasSuffix(o.Path, "/")
 }
 
-// listFiles returns the first files at location that are neither empty nor hidden, up to the given maximum. The result all reports whether the list is
-// complete.
+// listFiles returns the first files at location that are neither empty nor hidden, up to the given maximum. The boolean result reports whether the list
+// is complete.
 func listFiles(ctx context.Context, store connectors.Store, location string, most int) (files []connectors.Object, all bool, err error) {
 	folder, matches := connectors.Glob(location)
 	base := len(strings.TrimSuffix(folder, "/"))

@@ -108,7 +108,7 @@ type searcher struct {
 	lower []byte
 }
 
-// search looks for n in the files of t, newest first. The result all is false if the search stopped at the byte limit.
+// search looks for n in the files of t, newest first. The boolean result is false if the search stopped at the byte limit.
 func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limit int64) (found []evidence, all bool, err error) {
 	if n.matches != nil && len(n.literal) == 0 {
 		return nil, true, nil
@@ -182,8 +182,8 @@ func (s *searcher) file(ctx context.Context, store connectors.Store, o connector
 	return err
 }
 
-// header records the file at path as evidence if its header contains a name that is being searched for and has not been seen in another file. The
-// argument unknown lists the header's names that are not columns yet.
+// header checks the header of the file at path. The second argument lists the names in the header that are not columns yet. The file is recorded as
+// evidence if one of those names matches the search and has not been seen in another file.
 func (s *searcher) header(path string, unknown []string) {
 	if slices.ContainsFunc(unknown, func(name string) bool {
 		return !s.seen[name] && (s.text == "" || csvform.Name(name) == strings.ToLower(s.text))

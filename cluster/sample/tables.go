@@ -37,7 +37,7 @@ func Tables(ctx context.Context, set *connectors.Set, paths []string) (tables []
 	return distinct(tables), notes, nil
 }
 
-// Unsorted returns one table for each path, for files that cannot be inspected from this process.
+// Unsorted is like Tables, but returns one table per path without grouping the files by format. It is for files that this process cannot inspect.
 func Unsorted(paths []string) (tables []Named) {
 	for _, p := range paths {
 		tables = append(tables, Named{TableName(p), p})

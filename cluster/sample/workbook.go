@@ -79,8 +79,8 @@ func (o *objectAt) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// workbookAmong returns the workbook if files consists of one, or nil if there is no workbook among the files. The argument head holds the first bytes
-// of the first file.
+// workbookAmong returns the workbook if it is the only element of files, or nil if none of the files is a workbook. The last argument holds the first
+// bytes of the first file.
 func workbookAmong(ctx context.Context, store connectors.Store, files []connectors.Object, head []byte) (*connectors.Object, error) {
 	if len(files) == 0 {
 		return nil, nil

@@ -42,8 +42,8 @@ func (e Estimate) Lines() []string {
 	return []string{line}
 }
 
-// Estimates returns what each scan of p would read. It lists files and opens none. skip specifies which statistics of files may be used, and now is the
-// current time.
+// Estimates returns an estimate of what each scan of p would read. It lists files but does not open them. The skipping.Config specifies which file
+// statistics may be used, and the last argument is the current time.
 func (l *Lister) Estimates(ctx context.Context, p *planner.Planned, skip skipping.Config, now time.Time) ([]Estimate, error) {
 	var out []Estimate
 	for _, stage := range p.Plan.Stages {

@@ -227,7 +227,7 @@ func (e *FileError) Error() string { return e.Path + ":" + e.Err.Render(e.Text) 
 // Unwrap returns the error without its file.
 func (e *FileError) Unwrap() error { return e.Err }
 
-// IsFile reports whether name is that of a file.
+// IsFile reports whether name is the path of a file. It also returns true if permission to check the path is denied.
 func IsFile(name string) bool {
 	st, err := os.Stat(name)
 	return err == nil && !st.IsDir() || errors.Is(err, fs.ErrPermission)

@@ -28,8 +28,8 @@ const (
 
 var errTooLarge = errors.New("over the limit")
 
-// attach attaches the rows of p to the email, in the file format given by kind. If p was written to a spreadsheet file of that format, it attaches that
-// file. Otherwise it creates a new file with the rows of p.
+// attach attaches the rows of p to the email, in the file format given by kind. If the rows were written to a spreadsheet file of that format, it
+// attaches that file. Otherwise it creates a new file with the rows.
 func (r *report) attach(ctx context.Context, p *part, kind string) {
 	if p.doc.Path != "" && strings.EqualFold(p.sheet.Table.Handler, kind) {
 		name := path.Base(p.doc.Path)

@@ -9,8 +9,8 @@ import (
 )
 
 // Backfill adds a run for each scheduled time of a query in [from, to], in order and in the schedule's time zone. It returns the number of runs added.
-// Unless the argument again is true, it skips times that already have a successful run, because their rows would be added twice. If the range is a
-// single day or instant that contains no scheduled time, it adds one run.
+// It skips times that already have a successful run, so that their rows are not added twice; passing again=true disables this skipping. If the range is
+// a single day or instant that contains no scheduled time, it adds one run.
 func (r *Runner) Backfill(ctx context.Context, name string, from, to time.Time, again bool) (added int, err error) {
 	err = r.Schedules.ChangeSchedules(ctx, func(s schedule.State) error {
 		q, err := schedule.Find(s, name)

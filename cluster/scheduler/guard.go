@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// guardFiles returns a notYet error, which postpones the run, until the run's input files exist and have been unchanged for a while. Modification times
-// are not reliable, because copied files can keep old ones, so the run records when it first saw the files.
+// guardFiles postpones a run, by returning a notYet error, until its input files exist and have been unchanged for a while. It records when the run
+// first saw the files. Modification times are not reliable for this, because copying a file can preserve its old time.
 func (r *Runner) guardFiles(ctx context.Context, conn *coord.Conn, q *schedule.Query, e *schedule.Execution, text string) error {
 	quiet := property.WaitQuiet.Get(q.Props)
 	partitions := property.WaitPartitions.Get(q.Props)

@@ -25,7 +25,7 @@ const (
 	footerStyle = "margin:24px 0 0;padding-top:8px;border-top:1px solid #d1d9e0;font-size:12px;color:#59636e"
 )
 
-// chartFile returns the name and the content ID of the chart of table i.
+// chartFile returns the file name of the chart for table i. The name also serves as the chart's content ID in the email.
 func chartFile(i int) string { return fmt.Sprintf("chart%d.png", i+1) }
 
 // page is the HTML part of an email. Every value that is written to it is escaped.

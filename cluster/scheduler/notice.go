@@ -68,8 +68,8 @@ type Senders struct {
 	Guard *egress.Guard
 }
 
-// SendersFromEnv reads WINNOW_SMTP, WINNOW_SMTP_PASSWORD and WINNOW_WEBHOOK_SECRET; with the suffix _FILE, each variable names a file that holds the
-// value.
+// SendersFromEnv reads the environment variables WINNOW_SMTP, WINNOW_SMTP_PASSWORD and WINNOW_WEBHOOK_SECRET. Each has a variant with the suffix _FILE,
+// which names a file that holds the value.
 func SendersFromEnv(dial func(ctx context.Context, network, addr string) (net.Conn, error)) (*Senders, error) {
 	s := &Senders{Dial: dial}
 	server, err := secret("WINNOW_SMTP")

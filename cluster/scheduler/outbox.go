@@ -71,8 +71,8 @@ func (r *report) expand(p settings.Setting[string]) string {
 	return text
 }
 
-// swapSent stores the digest of the rows that a scheduled query has sent last, and returns the previous digest. The query is read again, because it may
-// have been altered or dropped during the run.
+// swapSent stores the digest of the rows most recently sent by a scheduled query, and returns the previous digest. It reloads the query, because the
+// query may have been altered or dropped during the run.
 func swapSent(s schedule.State, name, digest string) (string, error) {
 	q, err := schedule.Find(s, name)
 	if diag.KindOf(err) == diag.Unknown {
@@ -163,7 +163,7 @@ func (r *Runner) deliver(ctx context.Context) error {
 	return nil
 }
 
-// recordAttempt records the delivery state of a notice in the warnings of its run. It does so only if delivery has failed at least once.
+// recordAttempt records the delivery state of the notification m in the warnings of its run. It does nothing if the first attempt succeeded.
 func recordAttempt(s schedule.State, m *schedule.Message, failure error, last bool) error {
 	if failure == nil && m.Attempts == 1 {
 		return nil

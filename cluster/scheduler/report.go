@@ -19,8 +19,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// report collects the content of the notices of one run. It is complete before the end of the run is committed, so that the notices are queued in the
-// same transaction. An attempt that is killed leaves nothing behind: the next attempt builds the report again from the saved rows.
+// report collects the content of the notifications for one run. It is completed before the run's outcome is committed, so that the notifications are
+// queued in the same transaction. A killed attempt leaves nothing behind: the next attempt builds the report again from the saved rows.
 type report struct {
 	*Runner
 	q     *schedule.Query
@@ -60,8 +60,8 @@ func (r *report) newPart(saved string) *part {
 	return p
 }
 
-// addResult adds the result of a query to the report. If the rows are to be attached to an email, the argument saved is the path of a file that also
-// contains them.
+// addResult adds the result of a query to the report. If the rows will be attached to an email, the last argument is the path of a file that holds a
+// copy of them.
 func (r *report) addResult(ctx context.Context, res *coord.Result, saved string) error {
 	p := r.newPart(saved)
 	if err := p.read(ctx, res); err != nil {
@@ -134,7 +134,7 @@ func (r *report) illustrate(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// note adds a sentence for the readers of the email. The cause, if there is one, is for the owner of the report, and becomes a warning of the run.
+// note adds text to the email as a note on p. If cause is not nil, it also adds a warning with the cause to the run, for the owner of the report.
 func (r *report) note(p *part, text string, cause error) {
 	p.shown.Notes = append(p.shown.Notes, text)
 	if cause != nil {

@@ -32,7 +32,7 @@ type Schedules interface {
 	Own(ctx context.Context) (owner uint64, release func(), err error)
 }
 
-// Runner runs scheduled queries when they are due. Any number of Runners, also in different processes, can work on one warehouse.
+// Runner runs scheduled queries when they are due. Any number of Runners can work on one warehouse, even from different processes.
 type Runner struct {
 	Schedules Schedules
 	Coord     *coord.Coordinator
@@ -132,8 +132,8 @@ func (r *Runner) warnLeft(ctx context.Context) error {
 	})
 }
 
-// one claims and runs one execution for Serve, by calling r.run, and logs any error. Draining the coordinator waits for it to finish. If the coordinator
-// is already draining, it claims nothing.
+// one runs a single execution on behalf of Serve. It calls r.run and logs any error. A drain of the coordinator waits for the execution to finish. If
+// the coordinator is already draining, no execution is claimed.
 func (r *Runner) one(ctx context.Context, claimed func()) (ran bool) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -209,7 +209,7 @@ func (r *Runner) execute(ctx context.Context, q *schedule.Query, e *schedule.Exe
 	return r.Schedules.ChangeSchedules(ctx, func(s schedule.State) error { return r.end(s, shown, err) })
 }
 
-// end stores how the run of a report ended, and queues its notifications.
+// end stores the outcome of a run and queues its notifications.
 func (r *Runner) end(s schedule.State, shown *report, err error) error {
 	q, e, now := shown.q, shown.e, r.Now()
 	var skip *skipped
@@ -318,7 +318,7 @@ func (r *Runner) removeSaved(e *schedule.Execution) error {
 	return err
 }
 
-// skipped is the error that ends a run that has nothing to do, which is not a failure.
+// skipped is the error type for a run that has nothing to do. The run ends but does not count as failed.
 type skipped struct{ reason string }
 
 func (s *skipped) Error() string { return s.reason }

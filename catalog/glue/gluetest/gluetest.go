@@ -1,4 +1,5 @@
-// Package gluetest is a Glue Data Catalog in memory, for tests. It speaks the JSON protocol with Glue's limits, and stores definitions unchanged.
+// Package gluetest provides an in-memory Glue Data Catalog for tests. It implements the JSON protocol, enforces Glue's limits, and stores definitions
+// unchanged.
 package gluetest
 
 import (

@@ -1,4 +1,5 @@
-// Package metastoretest is a Hive metastore in memory, for tests. It serves the calls that winnow makes, behaving like Hive 4 or, optionally, Hive 2.
+// Package metastoretest provides an in-memory Hive metastore for tests. It serves the calls that winnow makes, and behaves like Hive 4 or, optionally,
+// Hive 2.
 package metastoretest
 
 import (
@@ -367,7 +368,8 @@ func (h handler) GetPartitionsByNames(_ context.Context, db, table string, names
 	return out, nil
 }
 
-// GetPartitionsByFilter supports comparisons of a column with a string, joined by "or" inside parentheses, with the groups joined by "and".
+// GetPartitionsByFilter implements a subset of the filter syntax: comparisons of a column with a string. Comparisons can be joined by "or" in
+// parenthesized groups, and groups can be joined by "and".
 func (h handler) GetPartitionsByFilter(_ context.Context, db, table, filter string, most int16) ([]*hmspb.Partition, error) {
 	defer h.enter("get_partitions_by_filter")()
 	t := h.s.tables[db+"."+table]

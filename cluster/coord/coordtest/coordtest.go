@@ -21,8 +21,8 @@ import (
 	"github.com/winnowdb/winnow/exec/slots"
 )
 
-// New returns a coordinator that runs tasks in this process, over local files and an empty warehouse, and the sys.Machine that it uses. The batch size
-// is small, so that even small test results span several batches. The change functions can modify the configuration.
+// New returns a coordinator and the sys.Machine that it uses. The coordinator runs tasks in this process, reads local files and has an empty warehouse.
+// Its batch size is small, so that even small test results span several batches. The optional functions can modify the configuration.
 func New(t testing.TB, change ...func(*coord.Config)) (c *coord.Coordinator, m *sys.Machine) {
 	t.Helper()
 	warehouse, m := t.TempDir(), sys.Host(t.TempDir())

@@ -24,7 +24,7 @@ type winnowDriver struct{}
 // OpenConnector implements driver.DriverContext. All connections of a sql.DB share one engine.
 func (winnowDriver) OpenConnector(dsn string) (driver.Connector, error) { return openDSN(dsn) }
 
-// Open implements driver.Driver, for wrappers of drivers that do not use connectors. The connection has an engine of its own.
+// Open implements driver.Driver. It exists for driver wrappers that do not use connectors. Each connection that it returns has its own engine.
 func (winnowDriver) Open(dsn string) (driver.Conn, error) {
 	connector, err := openDSN(dsn)
 	if err != nil {

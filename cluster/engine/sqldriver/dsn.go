@@ -101,7 +101,7 @@ func (s *source) set(key, value string) error {
 	return nil
 }
 
-// setEngine applies a parameter of an engine in this process.
+// setEngine applies a parameter that configures an in-process engine.
 func (s *source) setEngine(key, value string) (err error) {
 	switch key {
 	case "memory":

@@ -59,7 +59,7 @@ func (r *rows) Next(dest []driver.Value) error {
 	return nil
 }
 
-// loadZone gets the session's time zone if the result has dates or timestamps. With a server that costs a request.
+// loadZone gets the session's time zone if the result has dates or timestamps. If the session is on a server, this requires an extra request.
 func (r *rows) loadZone() (err error) {
 	for i := 0; r.zone == nil && i < r.result.Schema().NumFields(); i++ {
 		if name := r.typeName(i); name != "date" && !strings.Contains(name, "timestamp") {

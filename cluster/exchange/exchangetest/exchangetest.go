@@ -46,7 +46,7 @@ func Values(t *testing.T, in op.Operator) []int64 {
 	}
 }
 
-// Machine returns a sys.Machine for tests that keeps the number of its open spill files in the given counter.
+// Machine returns a sys.Machine for tests. The given counter tracks how many spill files the machine has open.
 func Machine(t *testing.T, open *atomic.Int64) *sys.Machine {
 	m := sys.Host(t.TempDir())
 	spill := m.Spill

@@ -16,7 +16,8 @@ type Answer struct {
 	Warnings     string
 }
 
-// Tally counts the columns whose values were all generated with a single type, and how many of them the reader gave a type other than string.
+// Tally measures type inference. It counts the columns that were generated with a single type, and how many of those the reader did not infer as
+// strings.
 type Tally struct {
 	Columns int
 	Typed   int // not read as strings
@@ -55,9 +56,9 @@ func (a *Answer) warns(words string) bool {
 	return strings.Contains(doubts, words)
 }
 
-// showsHeader reports whether a reader can tell from the data if f has a header. This requires a column in which most values, including the one in the
-// first row, are typed. In a file without a header, the first row must also have no value that could be mistaken for a column name. An empty first field
-// counts as such a value, because a header may have an empty corner cell.
+// showsHeader reports whether a reader can tell from the data alone whether f has a header. This requires a column in which most values, including the
+// first, are typed (not plain strings). If the file has no header, its first row must also contain nothing that looks like a column name. An empty first
+// field looks like one, because the top-left cell of a header may be empty.
 func (f *file) showsHeader() (shows bool) {
 	for _, i := range f.columns {
 		typed := 0
@@ -143,8 +144,8 @@ func (t *Table) compare(a *Answer, tally *Tally) *Difference {
 	return nil
 }
 
-// compareColumn compares one column of t with the corresponding column of the result a. The argument at is the column's index in the result, or -1 if it
-// is missing.
+// compareColumn compares one column of t with the corresponding column of the reader's result. The two integer arguments are the column's index in t and
+// its index in the result; the latter is -1 if the column is missing.
 func (t *Table) compareColumn(a *Answer, column, at int, tally *Tally) *Difference {
 	rows, values, odd := a.Rows, 0, false
 	for i, f := range t.files {
@@ -178,7 +179,7 @@ func (t *Table) compareColumn(a *Answer, column, at int, tally *Tally) *Differen
 	return nil
 }
 
-// keeps reports whether got, which the reader returned with type typ, preserves the written value v.
+// keeps reports whether a value that was read back preserves the written value v. The reader returned it as got, with the type typ.
 func (f *file) keeps(v value, typ string, got *string) bool {
 	written := f.written(v)
 	switch {

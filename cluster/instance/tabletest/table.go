@@ -1,5 +1,5 @@
-// Package tabletest writes random tables of typed values in random dialects, encodings and notations, and checks what a reader makes of the files.
-// It uses no code of the readers.
+// Package tabletest generates random tables of typed values, writes them in random dialects, encodings and notations, and checks how a reader interprets
+// the files. It shares no code with the readers under test.
 //
 // Read Table first.
 package tabletest
@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// Table is a set of files with the values that they are written from.
+// Table is a generated table: a set of files, together with the original values that they contain.
 type Table struct {
 	headers []string
 	typed   []bool // for each column: a reader should give it a type other than string
@@ -82,7 +82,7 @@ func New(r *rand.Rand, large bool) *Table {
 	return t
 }
 
-// isEmpty reports whether a row has only blank values. Readers leave such rows out, as spreadsheets write them below and between the data.
+// isEmpty reports whether a row has only blank values. Readers skip such rows, because spreadsheets write them between and after the data rows.
 func isEmpty(row []value) bool {
 	return !slices.ContainsFunc(row, func(v value) bool { return strings.TrimSpace(v.text) != "" })
 }
@@ -119,7 +119,8 @@ func (t *Table) addRarity(r *rand.Rand) {
 	}
 }
 
-// Shrink returns the smallest and simplest variant of t that it can find for which fails returns true.
+// Shrink minimizes a failing test case. It returns the smallest and simplest variant of t that it can find that still fails. The callback reports
+// whether a variant fails.
 func (t *Table) Shrink(fails func(*Table) bool) *Table {
 	try := func(change func(*Table)) bool {
 		c := &Table{t.headers, t.typed, slices.Clone(t.files)}

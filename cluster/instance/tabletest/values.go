@@ -47,7 +47,7 @@ func digits(r *rand.Rand, n int) string {
 	return string(b)
 }
 
-// source returns the next value of a column.
+// source is a generator that returns the next value of a column on each call.
 type source func() value
 
 // family is a kind of column.
@@ -154,7 +154,7 @@ func dayLayout(r *rand.Rand) string {
 		"01-02-2006", "06-01-02", "06/01/02", "2 Jan 2006", "02-Jan-2006", "02-Jan-06", "Jan 2, 2006", "January 2, 2006", "Mon, 02 Jan 2006", "2006-1-2")
 }
 
-// moments returns a source of times in a layout. The times have no component that the layout omits.
+// moments returns a generator of times in the given layout. Time components that the layout omits are left unset.
 func moments(r *rand.Rand, layout string) source {
 	from, years, days := pick(r, 2024, 2024, 1995, 1930), pick(r, 1, 5, 70), pick(r, 31, 31, 31, 12)
 	zones := pick(r, []int{0}, []int{7200}, []int{-28800, 0, 3600, 19800})
@@ -245,7 +245,7 @@ func texts(r *rand.Rand) source {
 	}
 }
 
-// oddValue returns an outlier: a value that may not fit the type of the rest of its column. The argument usual is a typical value of that column.
+// oddValue returns an outlier: a value that may not fit the type of the rest of its column. The second argument is a typical value of that column.
 func oddValue(r *rand.Rand, usual value, json bool) value {
 	v := value{sort: text, text: pick(r, "pending", "007", "12 kg", "<5", "2023-02-30", "1.2.3", "yes", "1_000", `say "no"`, "two\nlines", "a,b;c|d", "naïve")}
 	switch {
