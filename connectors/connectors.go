@@ -53,8 +53,8 @@ const (
 	Restored                // like Archived, but a restored copy can be read
 )
 
-// LeftOut reports whether readers should skip an object with this archive status. usual is the value of settings.Archived that applies if the session
-// has not set it.
+// LeftOut reports whether readers should skip an object with this archive status. The argument usual is the default for settings.Archived, which applies
+// if the session has not set it.
 func (a Archive) LeftOut(usual string) bool {
 	return a == Skipped || a == Archived && usual != settings.ReadAll || a == Restored && usual == settings.SkipArchived
 }
@@ -129,8 +129,8 @@ type DirLister interface {
 	ListDir(ctx context.Context, dir string) iter.Seq2[Object, error]
 }
 
-// FolderChecker is a Store with a cheap check for the existence of a folder. It is for stores that must read all names in a folder before they can list
-// the first one.
+// FolderChecker is a Store with a cheap check for the existence of a folder. It is for stores where a listing is expensive because it reads all names in
+// a folder before it returns the first one.
 type FolderChecker interface {
 	// HasFolder reports whether path is a folder that can be listed.
 	HasFolder(path string) bool

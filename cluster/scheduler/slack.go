@@ -46,8 +46,8 @@ func (n *Notice) slack() string {
 	return text + end
 }
 
-// slack formats as much of the table as fits into the length given by room. It first truncates long cells and then omits rows. It omits columns only if
-// not even one row fits.
+// slack formats as much of the table as fits into a length limit, given by room. It first truncates long cells and then omits rows. It omits columns
+// only if not even one row fits.
 func (t *Table) slack(room int) string {
 	if text := t.block(0); units(text) <= room {
 		return text

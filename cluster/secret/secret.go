@@ -141,7 +141,7 @@ func (k *Key) Gossip() [][]byte {
 	return out
 }
 
-// A node's certificate is renewed long before it expires. Clocks may differ by a day.
+// Validity periods for a node's certificate. The certificate is renewed long before it expires, and the clocks of nodes may differ by a day.
 const (
 	certLife  = 90 * 24 * time.Hour
 	certSkew  = 24 * time.Hour

@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// auditLog is a file with a line of JSON for each authentication attempt, and for the start and end of each statement. A line is written before
-// the attempt or statement continues, so no line is missing after the server was killed.
+// auditLog is a file with a line of JSON for each authentication attempt, and for the start and end of each statement. Each line is written before the
+// attempt or statement continues, so no line is lost if the server is killed.
 type auditLog struct {
 	path string
 

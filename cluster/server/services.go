@@ -65,8 +65,8 @@ func (n *Node) openEngine() (err error) {
 	return nil
 }
 
-// earlierCoordinator returns the function for Store.Earlier, which names a running coordinator of an earlier version. The function logs a warning once
-// for each such node, because it delays catalog changes.
+// earlierCoordinator returns the callback for Store.Earlier. The callback returns the name of a running coordinator with an older version of winnow, if
+// there is one. It logs one warning for each such node, because catalog changes must wait until the node has stopped.
 func (n *Node) earlierCoordinator() func() string {
 	var logged sync.Map
 	return func() string {

@@ -16,8 +16,8 @@ func (s *Session) Secrets(sql string) redact.Known {
 	return k.WithSettings(s.settings).WithSettings(s.vars)
 }
 
-// RedactUnparsed returns versions of an unparsable statement and its error that are safe to record. If the session holds a secret, a statement without
-// spaces is hidden entirely. It may be the rest of that secret, cut off at a semicolon by a client that splits scripts.
+// RedactUnparsed returns an unparsable statement and its error in a form that is safe to record. If the session holds a secret, a statement without
+// spaces is hidden entirely. Such a statement may be the rest of the secret, if a client has split a script at a semicolon inside the secret.
 func (s *Session) RedactUnparsed(sql string, err error) (string, error) {
 	shown := redact.Unparsed(sql)
 	if len(strings.Fields(sql)) == 1 && s.holdsSecret() {

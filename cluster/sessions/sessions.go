@@ -112,7 +112,7 @@ func (s *Session) BeginRun(r connectors.Run) {
 	s.run, s.inserts = r, 0
 }
 
-// MarkRun returns a function that undoes all calls of NextRun made after MarkRun. It is used when a statement is retried.
+// MarkRun saves the session's INSERT counter (see NextRun), and returns a function that restores it. It is used when a statement is retried.
 func (s *Session) MarkRun() (rewind func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

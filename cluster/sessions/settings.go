@@ -81,8 +81,8 @@ func (s *Session) resetAll() {
 	s.changed(settings.TimeZone.Key)
 }
 
-// Option sets a connection option: it sets a setting and makes that value the one that RESET restores. If the value is invalid, every later statement
-// fails with that error. If the setting has no effect, the next statement gets a warning.
+// Option sets a connection option, which is a setting whose value also becomes the default that RESET restores. If the value is invalid, every later
+// statement fails with the validation error. If the setting has no effect, the next statement gets a warning.
 func (s *Session) Option(key, value string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

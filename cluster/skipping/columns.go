@@ -65,8 +65,8 @@ func (c *column) possible() bounds.Need {
 	return 0
 }
 
-// use records that a filter needs the given kinds of summaries of c, and returns the kinds that c can have. Word summaries are used if they exist, but a
-// query does not build them, because that costs more than a scan.
+// use records that a filter needs the given kinds of summaries of c. It returns the subset of those kinds that c supports. Word summaries are used if
+// they exist, but a query does not build them, because that costs more than a scan.
 func (c *column) use(need bounds.Need) bounds.Need {
 	need &= c.possible()
 	c.used, c.wanted = c.used|need, c.wanted|need&^bounds.Words

@@ -129,7 +129,7 @@ func (s *Scan) addFilter(index int, cond expr.Expr, statistics bool) {
 	}
 }
 
-// Skipped counts the files and bytes that are not read. A file that is divided into ranges is counted in Files only by its first range.
+// Skipped counts the files and bytes that are not read. A file that is divided into ranges is counted in Files only if its first range is skipped.
 type Skipped struct{ Files, Bytes int64 }
 
 func (k *Skipped) add(f *winnowpb.FileRange) {

@@ -46,7 +46,7 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 }
 
 // readBefore reports whether earlier queries have read all data columns of the scan. It stores a marker in the cache for each column that is read for
-// the first time. The answer matters only for plain local files, so it returns false until files includes one.
+// the first time. The answer matters only for plain local files, so readBefore returns false until it is called with such a file.
 func (s *Scan) readBefore(files []*winnowpb.FileRange) bool {
 	if s.again == nil && slices.ContainsFunc(files, func(f *winnowpb.FileRange) bool { return f.Pack != 0 && scan.IsPlainLocal(f) }) {
 		records := scan.Identity(s.spec)

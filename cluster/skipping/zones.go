@@ -78,7 +78,7 @@ func (z *zones) exclude() error {
 	return nil
 }
 
-// test evaluates cond against the statistics, and returns a verdict for each file range on which of its rows can satisfy cond.
+// test evaluates cond against the statistics. It returns one verdict per file range, which says whether rows in that range can satisfy cond.
 func (z *zones) test(cond expr.Expr) (verdicts []bounds.Verdict, err error) {
 	verdicts = bounds.Test(z.s.funcs, cond, len(z.files), func(col *expr.Column) *bounds.Column {
 		c := z.s.columns[col.Index]
@@ -138,7 +138,8 @@ func (z *zones) load(c *column, need bounds.Need, i int) []byte {
 	return data
 }
 
-// request adds to caching a request for each wanted summary that file range i lacks. It reports whether any summary was missing.
+// request adds a request to the caching argument for each summary that the scan wants but file range i does not have. It reports whether any summary was
+// missing.
 func (z *zones) request(i int, caching *winnowpb.Caching) (lacks bool) {
 	if z.files[i].Pack == 0 {
 		return false

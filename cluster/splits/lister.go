@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// manyFiles is the number of files from which a partition's listing is delivered in several parts, so that its first tasks can start before its last
-// files are listed.
+// manyFiles is the file count at which a partition's listing starts to be delivered in several parts. The partition's first tasks can then start before
+// the listing is complete.
 const manyFiles = 1024
 
 // part is a chunk of the data files of one partition. The first part holds either all of the partition's files or at least manyFiles of them.

@@ -38,8 +38,8 @@ func (l *Listing) Warnings() []string {
 // the clock.
 const settledAge = 2 * time.Second
 
-// settled reports whether any later rewrite of o is certain to show up as a different version in the next listing. The object must have been listed at
-// or after the given time.
+// settled reports whether a later rewrite of o is certain to change its listed version. The argument at must be no later than the time when o was
+// listed.
 func settled(set *connectors.Set, o connectors.Object, at time.Time) bool {
 	if o.ETag == "" && o.ModTime.Unix() <= 0 || o.ModTime.Add(settledAge).After(at) {
 		return false
@@ -52,8 +52,8 @@ func settled(set *connectors.Set, o connectors.Object, at time.Time) bool {
 	return !ok || s.Settled(o, at)
 }
 
-// Settled reports whether any later rewrite of a file in l is certain to show up as a different version in the next listing. The files must have been
-// listed at or after the given time.
+// Settled reports whether a later rewrite of any file in l is certain to change its listed version. The argument at must be no later than the time when
+// the files were listed.
 func (l *Listing) Settled(set *connectors.Set, at time.Time) bool {
 	for _, s := range l.Splits {
 		for _, f := range s.Files {

@@ -62,8 +62,8 @@ func family(name string) string {
 	return name[:len(name)-min(digits, 2)]
 }
 
-// endsSplit reports whether the current split should end after the partition family that has just ended. The decision is based on a hash of the family's
-// name. For a small family, the probability is proportional to its size.
+// endsSplit reports whether to end the current split after the family of partitions that was just completed (see packer). The decision is pseudo-random,
+// based on a hash of the family's name. For a small family, the probability is proportional to its size.
 func (p *packer) endsSplit() bool {
 	chance := float64(p.familyBytes) * familyPart / float64(p.cfg.TargetBytes)
 	return float64(xxh3.HashString(p.family))/math.MaxUint64 < chance

@@ -44,7 +44,7 @@ func List(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, sc
 	}, func(s *winnowpb.Split) error { return send(ctx, out, s) })
 }
 
-// pack groups the files that the function listed yields into splits, and passes each split to emit.
+// pack groups files into splits and passes each split to emit. The files come from the iterator function listed.
 func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config, warn func(string), listed func(eachPart) error, emit func(*winnowpb.Split) error) error {
 	sent := int64(0)
 	p := &packer{set: set, src: src, scan: scan, cfg: cfg, emit: func(s *winnowpb.Split) error {

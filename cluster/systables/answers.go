@@ -68,7 +68,7 @@ func DescribeInput(params []arrow.DataType) string {
 	return queryOf(`"Position", "Type"`, "(0, '')", rows)
 }
 
-// queryOf returns a VALUES query that produces the given rows. If there are none, the placeholder row in the argument like supplies the column types.
+// queryOf returns a VALUES query that produces the given rows. The argument like is a sample row, which supplies the column types if there are no rows.
 func queryOf(columns, like string, rows []string) string {
 	if len(rows) == 0 {
 		return "select * from (values " + like + ") t (" + columns + ") where false"

@@ -24,9 +24,9 @@ func (c columnSet) parts() (parts history.Parts) {
 	return parts
 }
 
-// columnsRead returns the columns of db.table that st may read, or nil for all columns. The rows of a system table are produced during binding, before
-// the optimiser knows which columns are needed, so the columns are derived from the syntax. That works only for a single SELECT that reads just this
-// table and names its columns.
+// columnsRead returns the columns of db.table that st may read, or nil for all columns. It derives them from the syntax, because the rows of a system
+// table are produced before the optimiser knows which columns are needed. This works only for a single SELECT that reads just this table and names its
+// columns.
 func columnsRead(st ast.Statement, db, table string) columnSet {
 	q, ok := st.(*ast.Query)
 	if !ok || len(q.With) > 0 {

@@ -23,7 +23,7 @@ type inputTable struct {
 	Estimate    estimate `json:"estimate"`
 }
 
-// Cost is the result of EXPLAIN (TYPE IO, FORMAT JSON), with which Superset asks how many bytes of each table a query would read.
+// Cost is the result of EXPLAIN (TYPE IO, FORMAT JSON). Superset uses that statement to find out how many bytes of each table a query would read.
 type Cost struct {
 	Tables   []inputTable `json:"inputTableColumnInfos"`
 	Estimate estimate     `json:"estimate"`

@@ -6,8 +6,8 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 )
 
-// TablePrivileges returns the rows of information_schema.table_privileges. They are the grants on whole tables and views that SHOW GRANT shows to the
-// user with the privileges r. Without authentication r is nil, and there are no rows.
+// TablePrivileges returns the rows of information_schema.table_privileges. They are the grants on whole tables and views, limited to those that SHOW
+// GRANT would show to the user. r holds the user's privileges. Without authentication r is nil, and there are no rows.
 func TablePrivileges(snap *catalog.Snapshot, r *privileges.Set) (*logical.Values, error) {
 	v := newVirtual("grantor", "grantor_type", "grantee", "grantee_type", "table_catalog", "table_schema", "table_name", "privilege_type",
 		"is_grantable", "with_hierarchy")

@@ -23,8 +23,8 @@ import (
 const InformationSchema = "information_schema"
 
 // Rows returns the rows of a table in information_schema, sys or Trino's catalog "system". It returns nil if there is no such table. If trino is true,
-// columns are described with Trino's type names, as its clients expect. The function sees reports whether the user may see all of a table; the table's
-// properties are shown only in that case.
+// columns are described with Trino's type names, as Trino's clients expect. The last argument reports whether the user may see all of a table's data.
+// The table's properties are shown only in that case.
 func Rows(snap *catalog.Snapshot, database, table string, trino bool, sees func(*catalog.Table) bool) (*logical.Values, error) {
 	switch database {
 	case InformationSchema, Sys, trinoJDBC, trinoMetadata:

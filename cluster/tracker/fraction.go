@@ -11,8 +11,8 @@ type ramp struct {
 	unlisted int     // the number of scans of unknown size for which the ramp was made
 }
 
-// advance returns the completed fraction of s, given the progress p of its plan. While more input of unknown size is to come, the known input accounts
-// for half of the remaining work.
+// advance updates and returns the completed fraction of s, given the progress p of its plan. If further input of unknown size will follow, the known
+// input is assumed to be half of the remaining work.
 func (s *Statement) advance(plan *Plan, p dispatch.Progress) float64 {
 	s.tracker.mu.Lock()
 	defer s.tracker.mu.Unlock()

@@ -15,7 +15,8 @@ func (s *Statement) Admitted() bool {
 	return s.admitted
 }
 
-// Arrive records that s will request a slot. It reports whether the user now has more statements holding or awaiting a slot than there are slots.
+// Arrive records that s will request an admission slot. It counts the user's statements that hold or await a slot, and reports whether they now
+// outnumber the slots.
 func (s *Statement) Arrive() (surplus bool) {
 	t := s.tracker
 	t.mu.Lock()
@@ -50,8 +51,8 @@ func (s *Statement) ReleaseSlot() {
 	s.leave()
 }
 
-// Pause releases the slot of s while its client is not fetching rows or its files have no new rows. It reports whether s is now without a slot. A paused
-// plan still holds rows in memory and on disk, so s keeps its slot if too many of its user's statements are already paused.
+// Pause releases the admission slot of s while s is idle, because its client is not fetching rows or its files have no new rows. It reports whether s is
+// now without a slot. A paused plan still holds rows in memory and on disk, so s keeps its slot if too many of the user's statements are already paused.
 func (s *Statement) Pause() bool {
 	t := s.tracker
 	t.mu.Lock()

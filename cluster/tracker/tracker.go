@@ -109,7 +109,7 @@ func (t *Tracker) Kill(id, message string) error {
 
 func notRunning(id string) error { return diag.Errorf(diag.Unknown, "no query %q is running", id) }
 
-// Current returns the ID of the statement that a session runs, and the part of its progress that the user may see. The ID is "" if there is none.
+// Current returns the ID of the statement that a session is running, and its progress as visible to the user. The ID is "" if no statement is running.
 func (t *Tracker) Current(session *sessions.Session) (id string, p Progress) {
 	var current *Statement
 	t.mu.Lock()

@@ -109,8 +109,8 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	return nil
 }
 
-// Movable implements catalog.Keeper. A warehouse and its copy may each have created a table in the same folder since they diverged. Movable detects that
-// by looking for files that the other warehouse wrote.
+// Movable implements catalog.Keeper. After a warehouse has been copied, the original and the copy may each have created a table in the same folder.
+// Movable detects this by looking for files that the other warehouse wrote.
 func (t *Trash) Movable(ctx context.Context, table *catalog.Table) (bool, error) {
 	if shared, err := t.shared(ctx, table); shared || err != nil {
 		return false, err

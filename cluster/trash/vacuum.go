@@ -105,8 +105,8 @@ func (t *Trash) used(ctx context.Context, folders []string) (bool, error) {
 	return false, nil
 }
 
-// folders returns the folders that must be unused before Vacuum deletes e, because a table could read the files in them. Replaced files that were left
-// in place need no such check, since no table reads them.
+// folders returns the folders to check before Vacuum deletes e, because a table might still read the files in them. Replaced files that were left in
+// place need no such check, since no table reads them.
 func (e Entry) folders() []string {
 	switch {
 	case e.known == nil || len(e.paths) == 0:
@@ -236,8 +236,8 @@ func (t *Trash) unknown(ctx context.Context, known map[string]bool) ([]Entry, er
 	return out, nil
 }
 
-// Vacuum deletes an entry that List has returned. An entry whose field Left is set is not deleted and stays on the list, so that a new table in its
-// folder does not pick up its rows.
+// Vacuum deletes an entry that List has returned. If e.Left is set, it does nothing. The entry then stays on record, so that a new table in the same
+// folder does not pick up the old rows.
 func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 	if e.Left != "" {
 		return nil

@@ -39,7 +39,7 @@ func Root(t *catalog.Table, folder string) string {
 	return folder
 }
 
-// Pending returns the path of the marker file that indicates that a write to root has not committed yet.
+// Pending returns the path of the pending marker for a write to root. The marker file exists until the write has committed.
 func Pending(root, write string) string {
 	return root + "/" + connectors.WritingFolder + "/" + write + pendingSuffix
 }
@@ -81,7 +81,7 @@ func pendingAmong(objects []connectors.Object) map[string]bool {
 	return pending
 }
 
-// Tombstones returns the paths of the marker files that indicate that a write has replaced the files of f.
+// Tombstones returns the paths of the tombstones for f. A tombstone is a marker file that records that the given write has replaced files of f.
 func Tombstones(write string, f catalog.Folder) []string {
 	var paths []string
 	for _, file := range f.Files {

@@ -224,7 +224,8 @@ func (l *listing) counts(ctx context.Context, write, p string) (bool, error) {
 	return counts, nil
 }
 
-// other implements listing.counts for a write that the catalog has no record of. If unknown is true, the write nonetheless carries this catalog's tag.
+// other implements listing.counts for a write that is not recorded in the catalog. The argument unknown is true if the write's name nevertheless
+// contains this catalog's tag, as happens when a newer version or a copy of the catalog made the write.
 func (l *listing) other(ctx context.Context, write, p string, unknown bool) (bool, error) {
 	what := l.folder
 	if l.table != nil {

@@ -16,7 +16,7 @@ func Guard() []grpc.ServerOption {
 	return []grpc.ServerOption{grpc.ChainUnaryInterceptor(guardUnary), grpc.ChainStreamInterceptor(guardStream)}
 }
 
-// Pinging returns a dial option that makes a client ping a server that is silent during a call. A server that does not respond is considered lost.
+// Pinging returns a dial option that makes a client ping the server if it is silent during a call. A server that does not respond is considered lost.
 func Pinging() grpc.DialOption {
 	return grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 3 * time.Second})
 }

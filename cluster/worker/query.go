@@ -199,8 +199,8 @@ func (q *query) isOwn(err error) bool {
 	return op.IsSpillError(err)
 }
 
-// run runs a task. It either stores the output on this worker or sends it to the coordinator. In the second case it leaves the last batches in reply for
-// the caller to send.
+// run runs a task. It either stores the output on this worker or sends it to the coordinator. When sending, it puts the final batches into the reply
+// argument, which the caller then sends.
 func (q *query) run(ctx context.Context, task *winnowpb.Task, a *winnowpb.Assignment, inputs *exchange.Inputs, counters *op.Counters, reply *winnowpb.WorkReply) (err error) {
 	defer func() {
 		if r := recover(); r != nil {

@@ -64,8 +64,8 @@ func unlessMissing(err error) error {
 // diskBlock is the unit in which files take space.
 const diskBlock = 4096
 
-// within returns the disk space used by all cache entries, including unfinished ones. It returns an error if the total exceeds bound by more than the
-// size of the largest entry multiplied by tasks.
+// within returns the disk space used by all cache entries, including unfinished ones. It returns an error if the total exceeds bound. Each of the given
+// number of tasks is allowed to overshoot the bound by the size of the largest entry.
 func (c cacheFolder) within(bound int64, tasks int) (size int64, err error) {
 	files, err := c.files()
 	var largest int64

@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// settling is how long the test waits after it changes a local file. winnow does not cache a file that has just been modified, and settling exceeds that
-// period.
+// settling is how long the test waits after it changes a local file. winnow does not cache a file for a short time after a modification, so the test
+// waits longer than that.
 const settling = 22 * time.Millisecond
 
 // longAgo is the modification time of all old files, so that it reveals nothing about their contents.

@@ -83,8 +83,9 @@ func (t archiveTrial) shorten(steps []life.Step, err error) string {
 	return fmt.Sprintf("seed %d, %+v: %v\n%s", t.seed, t.setup(), err, &script)
 }
 
-// cacheConsistency tests that caching never changes a result. It performs the number of random steps given by total, spread over log archives with
-// consecutive seeds starting at first. It compares the outcome of each query with that from an engine without a cache.
+// cacheConsistency tests that caching never changes a result. It performs random steps on log archives and compares the outcome of each query with that
+// from an engine without a cache. The argument total is the number of steps over all archives, and first is the seed of the first archive. Later
+// archives use consecutive seeds.
 func cacheConsistency(out *fence, dir string, first, total uint64) (r result) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // little stays alive, so the collector would run all the time
 	r.Counts = map[string]int{}

@@ -177,7 +177,7 @@ func cancelledQueries(out *fence, dir string, first, seeds uint64) result {
 	return st.r
 }
 
-// settle waits up to two seconds for the number of goroutines to drop to the value of before or lower. It returns the final number.
+// settle waits up to two seconds for the number of goroutines to drop to the given count or lower. It returns the final number.
 func settle(before int) int {
 	n := runtime.NumGoroutine()
 	for end := time.Now().Add(2 * time.Second); n > before && time.Now().Before(end); n = runtime.NumGoroutine() {

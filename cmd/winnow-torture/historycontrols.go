@@ -37,7 +37,7 @@ var controls = []struct {
 	{coverageDefence, []string{"schedule", "report"}},
 }
 
-// controlSeeds is the maximum number of histories that are run in search of a failure caused by a disabled defence.
+// controlSeeds is the maximum number of histories that a control run tries in order to provoke a failure.
 const controlSeeds = 300
 
 // controlHistories disables each defence in turn. Some history that passes with the defence must then fail.

@@ -182,8 +182,8 @@ func (h *history) kill(e event) (err error) {
 	return err
 }
 
-// cleanUp runs a query in the warehouse in which a step was killed. This makes winnow complete the work that the step left unfinished. Other warehouses
-// see the step's commit only after that.
+// cleanUp runs a query in a warehouse after a step was killed there. The query makes winnow complete the step's unfinished work. Until then, other
+// warehouses do not see the step's commit.
 func (h *history) cleanUp() error {
 	if h.killed == nil {
 		return nil
@@ -274,7 +274,8 @@ func answerOf(rows []string, err error) string {
 	return model.Answer(rows)
 }
 
-// compare runs those model queries of a warehouse for which wanted returns true. It returns the states that are consistent with the results.
+// compare runs the model's queries on a warehouse, and returns the states that are consistent with the results. The function wanted selects the queries
+// to run.
 func (h *history) compare(states model.States, warehouse int, wanted func(model.Query) bool) (model.States, error) {
 	for _, q := range states.Queries(warehouse) {
 		if !wanted(q) {

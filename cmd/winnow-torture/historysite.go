@@ -172,8 +172,8 @@ type held struct {
 	err                   error // of the work, when it is done
 }
 
-// hold starts work on srv, and returns when the work has finished or has reached the nth fault point for which counts is true. From then on, all fault
-// points block.
+// hold starts work on srv, and returns when the work has finished or has reached its nth fault point. The function counts selects which fault points are
+// counted. After the nth one, all fault points block.
 func hold(srv *server, n int, counts func(point string) bool, work func() error) *held {
 	h := &held{counts: counts, reached: make(chan struct{}), resume: make(chan struct{}), done: make(chan struct{})}
 	h.left.Store(int64(n))

@@ -116,7 +116,8 @@ func (r *result) say(format string, args ...any) {
 	}
 }
 
-// control records the result of the control runs, in which a safety mechanism is disabled. runs is their number, and hurt is how many of them failed.
+// control records the result of the control runs, in which a safety mechanism is disabled. The arguments are the number of failed runs and the total
+// number of runs.
 func (r *result) control(hurt, runs int) {
 	percent := 0
 	if runs > 0 {

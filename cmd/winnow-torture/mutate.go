@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// broken returns a corrupted copy of the message good, with one to three bytes changed or with its end cut off.
+// broken returns a corrupted copy of a valid message, with one to three bytes changed or with its end cut off.
 func broken(r *rand.Rand, good []byte) []byte {
 	b := bytes.Clone(good)
 	for range 1 + r.IntN(3) {

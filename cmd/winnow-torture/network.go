@@ -54,8 +54,8 @@ func (n *network) set(state wayState, a int, others ...int) {
 
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
-// dialer returns the dial function for the node with the number given by from. Each connection passes through the simulated network only once, on the
-// side that opened it.
+// dialer returns the dial function for a node. The argument from is the node's number. Each connection passes through the simulated network only once,
+// on the side that opened it.
 func (n *network) dialer(from int, numberOf func(address string) int, dial dialFunc) dialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)

@@ -163,8 +163,8 @@ func (p *ports) attack(r *rand.Rand) string {
 	return t.method
 }
 
-// call opens a stream to the method t, sends n of its sample messages starting at the index given by at, and reads the responses. One of the messages is
-// corrupted.
+// call opens a stream to the method t, sends n of its sample messages, and reads the responses. One of the messages is corrupted. The argument at is the
+// index of the first message to send.
 func (p *ports) call(t target, at, n int, r *rand.Rand) {
 	ctx, cancel := context.WithTimeout(context.Background(), answerTime)
 	defer cancel()

@@ -103,9 +103,9 @@ func (o *overwriter) before(_ http.ResponseWriter, r *http.Request) bool {
 	return false
 }
 
-// replacedObjects overwrites an S3 object while a query runs. It does so either at every read of that object, or once: before the k-th read of that or
-// another object, or before the k-th listing. The result must match the contents of the bucket at some moment. A CHANGED error that names the object is
-// allowed if rows were already returned, or if the retry also encountered a change.
+// replacedObjects overwrites an S3 object while a query runs. The object is overwritten either at every read of it, or only once. A single overwrite
+// happens before the k-th read of that or another object, or before the k-th listing. The result must match the contents of the bucket at some moment. A
+// CHANGED error that names the object is allowed if rows were already returned, or if the retry also encountered a change.
 func replacedObjects(out *fence, dir string, first, seeds uint64) (r result) {
 	srv := s3test.New()
 	defer srv.Close()

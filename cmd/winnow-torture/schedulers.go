@@ -140,7 +140,7 @@ type timeline struct {
 	rnd    *rand.Rand
 }
 
-// process is a child process that runs reports. It is nil once the process has been killed.
+// process is a child process that runs scheduled queries. A nil *process stands for one that has been killed.
 type process struct {
 	cmd  *exec.Cmd
 	said bytes.Buffer

@@ -189,7 +189,8 @@ func (w *writing) draw(busy map[string]bool) *attempt {
 	return a
 }
 
-// run runs the statement a in a separate process. The process is killed at the fault point whose number is given by kill, if it gets that far.
+// run runs the attempt's statement in a separate process. The argument kill is the number of the fault point at which the process is killed, if it gets
+// that far.
 func (w *writing) run(a *attempt, kill int) error {
 	o := w.order
 	o.SQL, o.Kill = a.sql, kill
@@ -414,7 +415,7 @@ func killWriters(out *fence, dir, scheme string, seed uint64, kills, off int) (w
 	return w, err
 }
 
-// controlKills is the maximum number of writers that are killed in search of an error caused by a disabled commit rule.
+// controlKills is the maximum number of writers that a control run kills in order to provoke an error while a commit rule is disabled.
 const controlKills = 200
 
 // killedWrites kills processes at each step of statements that insert, overwrite, create, drop and rename. It does so on local files, S3 and HDFS. It

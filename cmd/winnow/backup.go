@@ -116,7 +116,7 @@ func takeOverFolders(cmd *cobra.Command, e *instance.Engine) error {
 	return printFolders(cmd, e.Warehouse+" now shares no managed table with an original", "taken over", folders)
 }
 
-// printFolders prints the heading given by first, and then one line for each folder, prefixed with label.
+// printFolders prints a heading and then one line for each folder, prefixed with label. The argument first is the heading.
 func printFolders(cmd *cobra.Command, first, label string, folders []string) error {
 	lines := []string{first}
 	for _, folder := range folders {

@@ -88,9 +88,9 @@ func askingFiles(root *cobra.Command, args []string) []string {
 	return append(out, args...)
 }
 
-// makeTables creates a temporary table for each kind of file found at paths, by calling run for each table. It writes a list of the tables to the writer
-// tell. set is nil if the files are on a server. If a table cannot be created, run shows the error and that kind of file is skipped, unless it is the
-// only kind at its path.
+// makeTables creates a temporary table for each kind of file found at paths, by calling run for each table. It writes a list of the tables to the given
+// writer. The argument set is nil if the files are on a server. If a table cannot be created, run shows the error. That kind of file is then skipped,
+// unless it is the only kind at its path.
 func makeTables(ctx context.Context, set *connectors.Set, paths []string, tell io.Writer, run func(sample.Named) error) error {
 	tables, notes := sample.Unsorted(paths), []string(nil)
 	if set != nil {

@@ -87,7 +87,8 @@ func manPage(cmd *cobra.Command, name string) string {
 	return b.String()
 }
 
-// hasDefault reports whether f has a default value that is not a zero value, and that its description does not already explain.
+// hasDefault reports whether the man page should show the default value of f. It should unless the default is a zero value or the flag's description
+// already explains it.
 func hasDefault(f *pflag.Flag) bool {
 	return !slices.Contains([]string{"", "false", "[]", "0", "0s"}, f.DefValue) && !strings.Contains(f.Usage, "(default")
 }

@@ -68,7 +68,7 @@ func reportNames(n int) cobra.PositionalArgs {
 	}
 }
 
-// reportShowCommand returns a command that prints the result of query. query can have the command's argument as a parameter.
+// reportShowCommand returns a command that prints the result of an SQL query. If the query contains %s, the command's argument is substituted for it.
 func reportShowCommand(use, short string, args int, query string) *cobra.Command {
 	var f engineflags.Flags
 	cmd := &cobra.Command{
@@ -273,8 +273,8 @@ func reportBackfillCommand() *cobra.Command {
 	return cmd
 }
 
-// backfill creates and executes the runs of the named scheduled query whose scheduled times are between from and to. If from is "", it creates a single
-// run for the current time.
+// backfill creates and executes runs of the named scheduled query for the scheduled times in a range. The arguments from and to are the bounds of the
+// range. If from is "", it creates a single run for the current time.
 func backfill(ctx context.Context, f *engineflags.Flags, name, from, to string, again bool) error {
 	e, err := f.Open(version, instance.Cluster{})
 	if err != nil {

@@ -168,8 +168,8 @@ func (f *sqlFlags) connect(ctx context.Context) (*engine.DB, *engine.Conn, error
 	return db, conn, err
 }
 
-// stdinData returns a function that provides standard input to statements that read the table stdin. That function fails if standard input is a
-// terminal, or if hasStatements says that it already supplies the SQL statements.
+// stdinData returns a function that provides standard input to statements that read the table stdin. The function fails if standard input is a terminal.
+// It also fails if hasStatements is true, which means that the SQL statements themselves come from standard input.
 func stdinData(hasStatements bool) func() (io.Reader, error) {
 	return func() (io.Reader, error) {
 		const hint = "pipe the data in, as in: cat a.csv | winnow sql -e 'select * from stdin'"

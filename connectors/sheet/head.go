@@ -103,8 +103,8 @@ func count(row []string) (n int) {
 	return n
 }
 
-// twoRows returns the column names of a header that spans two rows, in two variants. In alone, each name is the lower cell by itself. In both, it is the
-// upper and the lower cell joined. An upper cell also applies to the columns to its right whose upper cells are empty.
+// twoRows returns the column names of a header that spans two rows, in two variants. The first result uses only the lower cell of each column. The
+// second result joins the upper and the lower cell. An empty upper cell takes the text of the nearest non-empty cell to its left.
 func twoRows(upper, lower []string) (alone, both []string) {
 	group := ""
 	for i := range max(len(upper), len(lower)) {

@@ -8,7 +8,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// periods maps the values of property.Period to the time layouts of worksheet names. The first layout that loses no precision is used.
+// periods maps the values of property.Period to the time layouts of worksheet names. Where there are two layouts, the second is used for times whose
+// seconds are not zero.
 var periods = map[string][]string{
 	"run":   {"2006-01-02 15.04", "2006-01-02 15.04.05"}, // names of worksheets hold no colons
 	"day":   {time.DateOnly},

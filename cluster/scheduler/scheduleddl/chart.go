@@ -26,8 +26,8 @@ func FormatsOf(q *schedule.Query, target *catalog.Table) map[string]numformat.Fo
 	return formats
 }
 
-// ChartOf returns the chart settings that the properties of q specify for rows with these fields. The result ok is false if the property chart.columns
-// names none of the fields, which means that it refers to another target of the statement.
+// ChartOf returns the chart settings that the properties of q specify for rows with the given fields. The result ok is false if the property
+// chart.columns is set but names none of the fields. In that case the property is meant for another target of the statement.
 func ChartOf(q *schedule.Query, fields []arrow.Field, formats map[string]numformat.Format) (columns []chart.Column, o chart.Options, ok bool) {
 	for _, f := range fields {
 		format, named := formats[strings.ToLower(f.Name)]

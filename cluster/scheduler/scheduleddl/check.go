@@ -70,8 +70,9 @@ func (r Runner) Effective(ctx context.Context, q *schedule.Query) map[string]str
 	return props
 }
 
-// checkAltered validates q, which is the result of applying the ALTER statement st to the query old. It rejects ineffective properties that st sets or
-// makes ineffective. It only warns about properties that were already ineffective, so that a query accepted by an earlier release can still be altered.
+// checkAltered validates q, which is the result of applying the ALTER statement st to the previous definition, old. It rejects an ineffective property
+// if st sets it or makes it ineffective. It only warns about properties that were already ineffective, so that a query accepted by an earlier release
+// can still be altered.
 func (r Runner) checkAltered(ctx context.Context, old, q *schedule.Query, st *ast.AlterSchedule, now time.Time) error {
 	found, err := r.check(ctx, q, st.Definition, st.Span(), now)
 	if err != nil || len(found) == 0 {
@@ -91,8 +92,8 @@ func (r Runner) checkAltered(ctx context.Context, old, q *schedule.Query, st *as
 	return nil
 }
 
-// checkDefinition binds the statement of q in a session like the one that a run would use, and stores the results in b. If written is true, the
-// statement was written in the client's session and must not refer to that session's temporary tables.
+// checkDefinition binds the statement of q in a session like that of a scheduled run, and stores the results in b. The argument written indicates that
+// the client has just supplied the statement, which then must not refer to the client's temporary tables.
 func (r Runner) checkDefinition(ctx context.Context, session *sessions.Session, env *bind.Env, q *schedule.Query, run schedule.Run, written bool, b *bound) error {
 	sql, err := parse.Expand(q.Statement, run)
 	if err == nil {

@@ -66,7 +66,7 @@ func ineffective(q *schedule.Query, b *bound, when *schedule.Schedule, run sched
 	return e.found
 }
 
-// refuse records as ineffective each of the given properties that the query sets. An empty hint defaults to advice to remove the property.
+// refuse records the given properties as ineffective if the query sets them. If hint is empty, the user is advised to remove the property.
 func (e *effects) refuse(why, hint string, properties ...settings.Declared) {
 	for _, d := range settings.ListOf(properties...) {
 		if !e.q.Sets(d) {

@@ -13,9 +13,9 @@ import (
 // publicPaths are the paths that need no authentication. Load balancers request them, and they reveal nothing.
 var publicPaths = []string{"/healthz", "/readyz"}
 
-// Handler passes authenticated requests to next. It accepts Basic authentication (for which browsers show a dialog), a bearer token or a client
-// certificate. The handler next receives the user name as the request's Basic authentication user. The headers that Trino clients use to name a
-// different user are removed. If u is nil, there is no authentication.
+// Handler returns a handler that authenticates requests and passes them to next. It accepts Basic authentication (for which browsers show a dialog), a
+// bearer token or a client certificate. It stores the user name as the request's Basic authentication user, and removes the headers with which Trino
+// clients name a different user. If u is nil, there is no authentication.
 func Handler(u *Users, next http.Handler) http.Handler {
 	if u == nil {
 		return next
@@ -48,7 +48,8 @@ func Handler(u *Users, next http.Handler) http.Handler {
 	})
 }
 
-// Reason returns the message for a client whose authentication has failed. For ErrRefused it returns the argument refused.
+// Reason returns the message for a client whose authentication has failed with err. If err is ErrRefused, the message is the one passed in the second
+// argument.
 func Reason(err error, refused string) string {
 	var d *diag.Error
 	if errors.Is(err, ErrRefused) || !errors.As(err, &d) {

@@ -47,8 +47,8 @@ var algorithms = []jose.SignatureAlgorithm{
 	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 }
 
-// user returns the identity in a token. The error is ErrRefused if the issuer did not sign the token. Otherwise it gives the reason, which reveals
-// nothing that is not in the token.
+// user returns the identity in a token. The error is ErrRefused if the issuer did not sign the token. Any other error explains why the token was
+// rejected, using only information from the token itself.
 func (i *Issuer) user(token string) (identity, error) {
 	t, err := jwt.ParseSigned(token, algorithms)
 	if err != nil || len(t.Headers) != 1 {

@@ -12,15 +12,15 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sessionLife is how long a signature from Sign stays valid as evidence of password authentication. ldapSessionLife is the same for LDAP passwords,
-// whose changes the server cannot see.
+// sessionLife is how long a signature from Sign is accepted as proof that the user has entered a password. ldapSessionLife is the same limit for LDAP
+// users, whose password changes the server cannot detect.
 const (
 	sessionLife     = 30 * 24 * time.Hour
 	ldapSessionLife = 24 * time.Hour
 )
 
-// Sign returns a signature that proves that the server issued text to the named user. The signature becomes invalid when the user's password in the
-// users file changes.
+// Sign returns a signature as proof that the server issued text to the named user. The signature becomes invalid when the user's password in the users
+// file changes.
 func (u *Users) Sign(name, text string) string {
 	u.mu.Lock()
 	defer u.mu.Unlock()

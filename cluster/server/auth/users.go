@@ -231,8 +231,8 @@ func (u *Users) Certificate(conn *tls.ConnectionState) (Login, bool) {
 	return u.accept(identity{name: name}, string(cert.Raw)), true
 }
 
-// accept returns the Login for a valid credential that clients present with every call, such as a token. It reports each credential to OnAttempt only
-// once, provided that the user's groups could be stored.
+// accept returns the Login for a valid credential, such as a token, that a client presents with every call. It reports the credential to OnAttempt only
+// on first use. If the user's groups cannot be stored, the next use counts as the first again.
 func (u *Users) accept(who identity, credential string) Login {
 	sum := u.sum(who.name, credential)
 	u.mu.Lock()
@@ -257,8 +257,8 @@ func (u *Users) accept(who identity, credential string) Login {
 	return Login{User: who.name}
 }
 
-// storeGroups stores the groups of a user who is authenticating. If it returns false, the user keeps the previous groups, and the next call has to try
-// again.
+// storeGroups stores the groups of a user who is authenticating, and reports whether it succeeded. After a failure the user keeps the previous groups,
+// and the caller must try again on the next request.
 func (u *Users) storeGroups(who identity) bool {
 	if !who.hasGroups || u.StoreGroups == nil {
 		return true
@@ -275,7 +275,8 @@ func (u *Users) storeGroups(who identity) bool {
 // storeGroupsTimeout bounds how long authentication waits until the user's groups are stored.
 const storeGroupsTimeout = 5 * time.Second
 
-// refuse reports a failed authentication, and returns err once failureDelay has passed since began.
+// refuse reports a failed authentication and returns err. It delays its return until failureDelay after the start of the attempt, which is given by
+// began.
 func (u *Users) refuse(name string, began time.Time, err error) error {
 	u.report(name, false)
 	time.Sleep(u.failureDelay - time.Since(began))

@@ -21,8 +21,8 @@ import (
 // maxParams is how many parameters a statement may have.
 const maxParams = 10_000
 
-// readParams reads all parameter rows that a client sends, and converts them to the types of exec/datatype. Each row must have the number of values
-// given by want. It returns nil if there are no rows.
+// readParams reads all parameter rows that a client sends, and converts them to the types of exec/datatype. The argument want is the required number of
+// values per row. The result is nil if there are no rows.
 func readParams(r flight.MessageReader, want int) (arrow.Record, error) {
 	var all []arrow.Record
 	for {

@@ -27,8 +27,8 @@ type prepared struct {
 	params    arrow.Record   // those parameters, or nil
 }
 
-// statement is the data encoded in the handle of a prepared statement. It lets any server prepare the statement again. It includes the bound parameters,
-// for clients that switch to the updated handle that the server returns when parameters are bound.
+// statement is the data encoded in the handle of a prepared statement. It lets any server prepare the statement again. After parameters are bound, the
+// server returns an updated handle that also contains their values, for clients that support updated handles.
 type statement struct {
 	ID     string `json:"i"`
 	SQL    string `json:"q"`

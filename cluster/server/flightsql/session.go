@@ -21,8 +21,9 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Timeouts after which an unused session is closed. disconnectedTimeout applies if its client no longer has a connection. idleTimeout applies even if a
-// connection remains, because it may belong to a proxy. The client's token can restore all session state except temporary tables.
+// Timeouts after which an unused session is closed. disconnectedTimeout applies if the client no longer has a connection. idleTimeout applies even if a
+// connection remains, because that connection may belong to a proxy. A closed session can be restored from the client's token, except for its temporary
+// tables.
 const (
 	disconnectedTimeout = 15 * time.Minute
 	idleTimeout         = 24 * time.Hour
@@ -236,8 +237,8 @@ func (c *call) headers() metadata.MD {
 // session returns the session of a call.
 func (s *server) session(ctx context.Context) *session { return ctx.Value(callKey{}).(*call).session }
 
-// admit returns an error if the call in ctx may not run statements, which is the case while the server is draining. Other calls are still served. After
-// a committed write the client still fetches its ticket and warnings, and it must not mistake a refusal for a failed write.
+// admit returns an error if the call in ctx may not run statements because the server is draining. Calls that run no statements are still served.
+// Otherwise a client that fetches the result and warnings of a committed write could mistake the refusal for a failed write.
 func admit(ctx context.Context) error { return ctx.Value(callKey{}).(*call).request.Admit() }
 
 // handle runs the handler of the call c, with a context that carries c. It registers the call as an open request, so that a drain waits for it.

@@ -23,8 +23,8 @@ func silentError(timeout time.Duration) error {
 		WithHint("run it again; the server's --client-timeout sets this limit")
 }
 
-// heardListener is a listener whose connections record when their client last sent data, so that the server can detect silent clients itself. gRPC
-// reacts to a missed ping by closing the connection, so a client that was only paused would never learn the reason.
+// heardListener is a listener whose connections record when their client last sent data. This lets the server detect silent clients without relying on
+// gRPC. gRPC would simply close the connection after a missed ping, and a client that was only paused would never learn why.
 type heardListener struct{ net.Listener }
 
 // Accept implements net.Listener.

@@ -232,8 +232,8 @@ func send(ctx context.Context, rows *queryRows, raw bool, done func()) (*arrow.S
 	return schema, out, nil
 }
 
-// sendBatches passes each batch of rows to the function send. It stops early if that returns false, which happens when ctx has ended. It runs in its own
-// goroutine, so it recovers from panics itself.
+// sendBatches calls the function send for each batch of rows. It stops early if send returns false, which happens when ctx has ended. sendBatches runs
+// in its own goroutine, so it recovers from panics itself.
 func sendBatches(ctx context.Context, rows *queryRows, schema *arrow.Schema, raw bool, send func(arrow.Record) bool) (err error) {
 	defer wire.Recovered(&err)
 	for {
@@ -298,7 +298,7 @@ func (ss *session) execStatement(ctx context.Context, sql string, params arrow.R
 	return out, nil
 }
 
-// execBatch runs an INSERT or CREATE TABLE AS that has a single row of values as one statement over all rows of params. It returns false if sql is any
+// execBatch runs sql only once for all rows of params, if sql is an INSERT or CREATE TABLE AS with a single row of values. It returns false for any
 // other statement.
 func (ss *session) execBatch(ctx context.Context, sql string, params arrow.Record, out *outcome) (bool, error) {
 	if err := admit(ctx); err != nil {

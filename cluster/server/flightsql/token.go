@@ -58,7 +58,7 @@ func (t token) text() string {
 }
 
 // readToken decodes a token that was encoded by token.text. The result ok is false for a malformed token. The result verified reports whether the token
-// alone authenticates the user, because it has a valid, unexpired signature or authentication is off.
+// alone authenticates the user. That is the case if it has a valid, unexpired signature, or if authentication is off.
 func readToken(users *auth.Users, text string) (t token, ok, verified bool) {
 	text, proof, _ := strings.Cut(text, ".")
 	b, err := base64.RawURLEncoding.DecodeString(text)

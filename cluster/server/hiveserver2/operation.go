@@ -67,7 +67,7 @@ type operation struct {
 	warned  []string       // all warnings so far
 }
 
-// begin registers an operation of ss that calls the function run in the background. A draining server rejects it.
+// begin registers a new operation in ss, and calls the function run for it in the background. It returns an error if the server is draining.
 func (s *Server) begin(ss *session, kind hiveserver2pb.TOperationType, sql string, hasRows bool, run func(*operation) error) (*operation, error) {
 	now := s.cfg.Now()
 	o := &operation{id: handle(), kind: kind, sql: sql, session: ss, hasRows: hasRows, started: now, lastRequest: now, ready: make(chan struct{})}

@@ -142,7 +142,7 @@ var (
 	errGone     = diag.Errorf(diag.Cancelled, "the client has disconnected")
 )
 
-// connListener is a net.Listener that passes to the HTTP server the connections that were detected to use HTTP.
+// connListener is the net.Listener of the HTTP server. It delivers the connections that protocol detection has identified as HTTP.
 type connListener struct {
 	address net.Addr
 	conns   chan net.Conn

@@ -97,8 +97,8 @@ func (c *client) open(ctx context.Context, req *hiveserver2pb.TOpenSessionReq, v
 	return ss, id, nil
 }
 
-// Prefixes of the keys in a session's configuration. JDBC uses them for the parts of its URL after ? and #, while Python's clients send plain names of
-// settings.
+// Prefixes of the keys in a session's configuration. JDBC adds them to the options that follow ? and # in its URL. Python clients send setting names
+// without a prefix.
 const (
 	useDatabase  = "use:database"
 	hiveconfKey  = "set:hiveconf:"

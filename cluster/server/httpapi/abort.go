@@ -19,8 +19,8 @@ func ConnContext(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, c)
 }
 
-// abort sends the final bytes in last and then breaks off the response so that the client reports an error. Over HTTP/2 it resets the stream. It does
-// not return.
+// abort sends the given final bytes and then breaks off the response, so that the client reports an error. Over HTTP/2 it resets the stream. It does not
+// return.
 func (r *response) abort(req *http.Request, last []byte, patience time.Duration) {
 	switch {
 	case req.ProtoMajor > 1:
@@ -40,8 +40,8 @@ func (r *response) send(b []byte) bool {
 	return err == nil && r.flush() == nil
 }
 
-// endInChunk sends the final bytes in last, and closes the connection between the data of an HTTP chunk and the line break after it. That is the only
-// position at which all clients notice the truncation. Python's urllib, when it reads lines, treats a close between two chunks as a normal end, and wget
+// endInChunk sends the given final bytes as an HTTP chunk, and closes the connection before the line break that ends the chunk. That is the only
+// position at which all clients notice the truncation. Python's urllib, when it reads lines, treats a close between two chunks as a normal end. wget
 // does the same for a close within the data.
 func (r *response) endInChunk(last []byte, patience time.Duration) {
 	end := len(last) - 1
@@ -55,8 +55,8 @@ func (r *response) endInChunk(last []byte, patience time.Duration) {
 	}
 }
 
-// reset aborts the TCP connection of a request with a reset, because in HTTP/1.0 a normal close marks the regular end of a response. A reset discards
-// unsent data, so the function first waits for that data to be sent, for at most the duration patience.
+// reset aborts the TCP connection of a request with a TCP reset, because in HTTP/1.0 a normal close means that the response is complete. A reset
+// discards unsent data, so the function first waits for that data to be sent. The argument patience limits the wait.
 func reset(ctx context.Context, patience time.Duration) {
 	conn, ok := ctx.Value(connKey{}).(*net.TCPConn)
 	if !ok {

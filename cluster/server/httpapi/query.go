@@ -228,8 +228,8 @@ func (q *request) lateError(err error) []byte {
 	return line
 }
 
-// errorStatus returns the HTTP status for err. Clients automatically retry a request after 429 or 5xx, so it returns 409 instead if the request has
-// already changed something.
+// errorStatus returns the HTTP status for err. If the request has already changed something, it returns 409 in place of 429 or 5xx, because clients
+// retry automatically after those statuses.
 func (q *request) errorStatus(err error) int {
 	status := diag.KindOf(err).HTTP()
 	if q.conn.HasChanged() && (status == http.StatusTooManyRequests || status >= http.StatusInternalServerError) {
@@ -255,8 +255,8 @@ func (q *request) errorLine(err error) []byte {
 	return append(line, '\n')
 }
 
-// applyParameters applies the database and the settings in a request's URL parameters to conn. An unknown parameter causes a warning. It causes an error
-// if it looks like a misspelling of "database", since the statements would run in the wrong database.
+// applyParameters applies the database and the settings in a request's URL parameters to conn. An unknown parameter normally causes only a warning. A
+// likely misspelling of "database" is an error, since the statements would run in the wrong database.
 func applyParameters(conn *coord.Conn, query url.Values) error {
 	const database = "database"
 	for _, key := range slices.Sorted(maps.Keys(query)) {

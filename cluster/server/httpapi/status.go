@@ -47,7 +47,7 @@ func Queries(c *coord.Coordinator, authenticated bool) http.Handler {
 	})
 }
 
-// running returns the statements of a user, or all of them for an administrator.
+// running returns the running statements of the given user. If the argument all is true, as for an administrator, it returns those of all users.
 func running(c *coord.Coordinator, user string, all bool) []runningQuery {
 	out := []runningQuery{}
 	for _, r := range c.Tracker.Running() {

@@ -35,8 +35,8 @@ type session struct {
 	ignoredHeaders []string // the headers that have no effect
 }
 
-// Session properties are the only state that a client stores on behalf of the server, so the remaining session state is encoded as properties with these
-// names.
+// Names and prefixes of the session properties that carry the remaining session state, such as variables. Properties are used because they are the only
+// state that a client stores on behalf of the server.
 const (
 	varPrefix       = "hivevar:"       // a variable
 	keyPrefix       = "hiveconf:"      // a key of SET that has no effect by itself

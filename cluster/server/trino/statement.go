@@ -92,7 +92,8 @@ func describedTable(st ast.Statement) *ast.QName {
 	return nil
 }
 
-// columnsOf closes described, which is a Hive-style description of a table, and returns the table's columns in Trino's format instead.
+// columnsOf returns the columns of a table in Trino's format. Its result replaces the Hive-style description in the argument described, which columnsOf
+// closes.
 func columnsOf(ctx context.Context, conn *coord.Conn, described *coord.Result, table ast.QName) (*coord.Result, error) {
 	for _, text := range described.Summary().Stats.GetWarnings() {
 		conn.Session.Warn(text)

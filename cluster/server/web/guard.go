@@ -34,8 +34,8 @@ func Guard(names []string, next http.Handler) http.Handler {
 	})
 }
 
-// GuardPrograms is like Guard, for routes that non-browser clients use too. It checks only requests from browsers, because other clients may know the
-// server by any name and send no Origin header.
+// GuardPrograms is like Guard, but for routes that non-browser clients also use. It checks only requests from browsers, because other clients may reach
+// the server under any host name and send no Origin header.
 func GuardPrograms(names []string, next http.Handler) http.Handler {
 	guarded := Guard(names, next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -31,8 +31,8 @@ func (s *Server) linesAround(w http.ResponseWriter, r *http.Request) {
 	s.withPlanner(w, r, &in, func(p logview.Planner) (any, error) { return p.Around(r.Context(), in) })
 }
 
-// withPlanner decodes the request body into the argument in, and responds with the result of f. The planner uses a new connection, as will the queries
-// that it generates.
+// withPlanner decodes the request body into the argument in, and responds with the result of f. The planner uses a new connection, because the queries
+// that it generates will also run on new connections.
 func (s *Server) withPlanner(w http.ResponseWriter, r *http.Request, in any, f func(logview.Planner) (any, error)) {
 	if !read(w, r, in) {
 		return

@@ -98,7 +98,7 @@ func (r *result) add(rec arrow.Record) error {
 	return nil
 }
 
-// relabel returns rec with the types of schema, which have the same representation.
+// relabel returns rec with its column types replaced by those in schema. Each new type must have the same physical representation as the old one.
 func relabel(rec arrow.Record, schema *arrow.Schema) arrow.Record {
 	cols := make([]arrow.Array, rec.NumCols())
 	for i := range cols {

@@ -40,8 +40,8 @@ func (s *Server) trim() {
 	}
 }
 
-// surplus returns the runs whose results must be deleted to stay within the limits. It repeatedly picks the least recently used result of the user with
-// the highest usage, so that one user does not evict the results of others.
+// surplus returns the runs whose results must be deleted to stay within the limits. It repeatedly finds the user with the highest usage and picks that
+// user's least recently used result. That way one user cannot evict the results of others.
 func surplus(results []stored) (runs []*run) {
 	sortby.Func(results, func(a, b stored) int { return a.used.Compare(b.used) })
 	limitTo := func(limit int64, size func(stored) int64) {

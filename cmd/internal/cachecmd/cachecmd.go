@@ -134,8 +134,8 @@ func clearNamed(out io.Writer, c *diskcache.Cache, held []diskcache.Usage, name 
 	return err
 }
 
-// meant returns the tables that the user means by name. It first looks for a table with exactly this full name, then for tables with this name in any
-// database. Finally it treats name as a path and returns the queried paths at or below it.
+// meant returns the cached tables that match a name given by the user. It first looks for a table with exactly this full name, then for tables with this
+// name in any database. Finally it treats name as a path and returns the queried paths at or below it.
 func meant(tables []string, name string) []string {
 	among := func(is func(table string) bool) []string {
 		return slices.DeleteFunc(slices.Clone(tables), func(table string) bool { return !is(table) })

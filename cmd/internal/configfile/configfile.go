@@ -215,7 +215,7 @@ func set(f *pflag.Flag, values ...string) error {
 	return fmt.Errorf("%q: %w", values[0], err)
 }
 
-// Default copies the value of the flag named by from to the flag named by flag, unless the latter has already been set.
+// Default gives the named flag the value of another flag, whose name is the second argument. It does nothing if the first flag has already been set.
 func (s *Settings) Default(flag, from string) {
 	if s.origin[flag] != "" {
 		return

@@ -21,7 +21,7 @@ type menu struct {
 	chosen int // -1: none
 }
 
-// complete completes the word at the cursor up to the point where the completions differ, and lists them if there are several.
+// complete extends the word at the cursor to the longest common prefix of its completions, and lists the completions if there are several.
 func (e *Editor) complete() {
 	if strings.Trim(e.text[e.lineStart():e.at], " \t") == "" && e.text != "" || e.Complete == nil {
 		e.insert("\t") // an indent

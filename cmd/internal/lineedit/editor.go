@@ -277,7 +277,7 @@ func (e *Editor) kill(from, to int) {
 	}
 }
 
-// step replaces the input with an older history entry if by is negative, or with a newer one if by is positive.
+// step replaces the input with another history entry. A negative argument selects an older entry, and a positive one a newer entry.
 func (e *Editor) step(by int) {
 	to := e.past + by
 	if to < 0 || to > e.History.Len() {

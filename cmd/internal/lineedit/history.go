@@ -96,8 +96,8 @@ func (h *History) Add(text string) error {
 	return err
 }
 
-// withoutSecrets returns text with secrets removed, so that it is safe to store. The history knows neither the session's dialect nor its variables, so
-// the text counts as parsable if it parses in any dialect with placeholder values.
+// withoutSecrets returns text with secrets removed, so that it is safe to store. Text that cannot be parsed is redacted more strictly. The history knows
+// neither the session's dialect nor its variables, so withoutSecrets tries each dialect and substitutes a placeholder for variables.
 func withoutSecrets(text string) string {
 	if plain, err := parse.Substitute(text, func(_, _ string) (string, bool) { return "x", true }); err == nil {
 		for _, d := range []dialect.Dialect{dialect.Hive, dialect.Athena} {

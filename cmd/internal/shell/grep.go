@@ -269,8 +269,8 @@ func (r *grepRun) withContext(ctx context.Context) error {
 	return err
 }
 
-// query runs sql and calls the function each for every result row. unwritten is the error, if any, from generating sql. If it is not nil, query reports
-// it and runs nothing.
+// query runs sql and calls the callback for every result row. The argument unwritten is the error, if any, from generating sql. If it is not nil, query
+// reports it and runs nothing.
 func (r *grepRun) query(ctx context.Context, sql string, unwritten error, each func(c cells, i int) error) error {
 	s := r.shell
 	if unwritten != nil {

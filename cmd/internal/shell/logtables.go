@@ -178,8 +178,8 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 	return err
 }
 
-// infer creates a table with the inferred format of a group of files. made is false if the format is unknown, as for empty files, or if the table would
-// hide some of the files' text. If the search needs columns (src.needsFormat), the lack of a usable format is an error.
+// infer creates a table for a group of files, using their inferred format. The result made is false if the format is unknown, as for empty files, or if
+// the table would hide some of the files' text. If the search needs columns (src.needsFormat), the lack of a usable format is an error.
 func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, err error) {
 	warnings, err := src.shell.do(ctx, kind.Statement())
 	if k := diag.KindOf(err); (k == diag.NotFound || k == diag.BadFile) && src.needsFormat {
@@ -206,7 +206,7 @@ func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, 
 	return false, cmp.Or(err, refusal)
 }
 
-// keep removes from src the tables that lack a column that the search needs, such as a time column. If that would remove every table, it removes none,
+// keep removes tables from src if they lack a column required by the search, such as a time column. If that would remove every table, it removes none,
 // so that the query reports the error.
 func (src *logTables) keep(ctx context.Context, search logsearch.Search) {
 	if len(src.tables) < 2 {
@@ -233,8 +233,8 @@ func (src *logTables) keep(ctx context.Context, search logsearch.Search) {
 	}
 }
 
-// pruneByTime enables partition pruning by time for the temporary tables by declaring their time columns. It does so only for tables whose folder names
-// are dates that agree with the first records. It allows one day of slack, which covers every time zone.
+// pruneByTime enables partition pruning by time for the temporary tables by declaring their time columns. A table qualifies only if its folder names are
+// dates and those dates match its first records. The dates may be off by one day, which covers every time zone.
 func (src *logTables) pruneByTime(ctx context.Context) error {
 	for _, t := range src.temporary {
 		if t.TimeColumn == "" {

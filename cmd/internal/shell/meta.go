@@ -172,7 +172,7 @@ func hasWords(form, topic string) bool {
 	return len(want) == 0
 }
 
-// choose parses the argument "on" or "off". If arg is empty, it returns the opposite of the current value, now.
+// choose parses the argument "on" or "off". If arg is empty, it toggles the current value, which is the second argument.
 func choose(arg string, now bool) (bool, error) {
 	switch strings.ToLower(arg) {
 	case "":

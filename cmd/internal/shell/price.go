@@ -194,7 +194,7 @@ func readSpeed(file string) speed {
 	return s
 }
 
-// learn updates the throughput with a new measurement: the given number of bytes was read in the duration took.
+// learn updates the throughput with a new measurement, given as the number of bytes read and the time taken.
 func (s *speed) learn(bytes int64, took time.Duration) {
 	if bytes < leastRead || took <= 0 {
 		return

@@ -68,8 +68,8 @@ func (c cells) number(column, i int) int64 {
 	return c.Column(column).(*array.Int64).Value(i)
 }
 
-// eachRow runs a query, calls the function each for every row, and finally calls the function end. It flushes the output after each batch. A returned
-// error has already been shown to the user.
+// eachRow runs a query. It calls the first callback for every row, and the second one when the query has ended. It flushes the output after each batch.
+// A returned error has already been shown to the user.
 func (s *Shell) eachRow(ctx context.Context, sql string, each func(c cells, i int) error, end func(coord.Summary) error) error {
 	return s.statement(ctx, sql, func(ctx context.Context, rows client.Rows, bar *progress) error {
 		for rec, err := range render.Batches(ctx, rows.Next) {

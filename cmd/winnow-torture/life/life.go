@@ -208,7 +208,7 @@ func (g *Generator) Next() (s Step) {
 	return q
 }
 
-// follow schedules the given number of queries, and then s, as the next steps. It is used to undo a change under which little can be cached.
+// follow schedules the given number of queries as the next steps, followed by s. It is used to undo a change soon if that change prevents most caching.
 func (g *Generator) follow(queries int, s Step) {
 	for range queries {
 		g.pending = append(g.pending, g.ask())

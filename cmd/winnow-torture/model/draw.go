@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// kind is a family of steps. Its draw function generates a random step, or returns nil if the current state offers nothing to apply one to.
+// kind is a family of steps. Its draw function generates a random step, or returns nil if no step of this kind is possible in the current state.
 type kind struct {
 	name   string
 	weight int
@@ -83,8 +83,8 @@ func NewGenerator(rnd *rand.Rand, prefer []string) *Generator {
 // firstTables is the number of tables that a warehouse gets before anything else happens in it.
 const firstTables = 2
 
-// Draw returns a random step for a warehouse. It returns only steps whose outcome is specified, even when they run concurrently with the step other,
-// which may be nil. A step that is bound to fail is usually discarded and generated again.
+// Draw returns a random step for a warehouse. The last argument is a step that will run concurrently, or nil. Draw returns only steps whose outcome is
+// specified despite that concurrency. A step that is bound to fail is usually discarded and generated again.
 func (g *Generator) Draw(all States, warehouse int, other *Step) *Step {
 	for {
 		d := &draft{Generator: g, scope: all[0].scope(warehouse, Admin), other: other}
@@ -137,8 +137,8 @@ func (d *draft) use(name string) string {
 	return name
 }
 
-// table picks a random table for which fits returns true, preferring one that the concurrent step uses. The returned name is "" if there is no such
-// table.
+// table picks a random table, preferring one that the concurrent step uses. The function fits selects the candidates. The returned name is "" if there
+// is no candidate.
 func (d *draft) table(fits func(table) bool) (string, table) {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(d.tables)), func(name string) bool { return !fits(d.tables[name]) })
 	if i := slices.IndexFunc(names, inDatabase); i >= 0 && d.borrows && d.oneIn(2) {
@@ -196,7 +196,7 @@ func alteration(name, text string, change func(*effect, *table) verdict) *Step {
 	})
 }
 
-// table looks up a table that the step uses. The verdict is fails if the table does not exist.
+// table looks up a table that the step uses. If the table does not exist, the verdict is that the step must fail.
 func (e *effect) table(name string) (table, verdict) {
 	t, ok := e.tables[name]
 	return t, max(when(!ok, fails), when(ok && e.stranded(t), unspecified))

@@ -39,7 +39,8 @@ func observe() *Step {
 	}}
 }
 
-// location is a path in a statement. It is either a shared folder, or the folder of a managed table with the suffix in the field rest.
+// location is a path in a statement. It is either a shared folder, or the folder of a managed table followed by a suffix. The field rest holds the
+// suffix.
 type location struct {
 	shared      string
 	table, rest string

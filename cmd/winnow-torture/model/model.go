@@ -92,8 +92,8 @@ func (s *Step) Resumption() *Step {
 	return &next
 }
 
-// FollowsDirectly reports whether s can run directly after the step killed, that is, whether the model is valid for s even if nothing has cleaned up in
-// between.
+// FollowsDirectly reports whether s can run directly after the given killed step. That requires the model to be valid for s even if no cleanup has
+// happened in between.
 func (s *Step) FollowsDirectly(killed *Step) bool {
 	return s.Warehouse == killed.Warehouse && s.Killable && !strings.Contains(s.Text, folderMark)
 }
@@ -140,7 +140,7 @@ func (e *effect) either() bool {
 	return e.choices>>(e.asked-1)&1 == 1
 }
 
-// outcomes calls f with each state that the step can lead to. The state is meaningless if the verdict is fails.
+// outcomes calls f with each state that the step can lead to. The state is meaningless if the verdict says that the step must fail.
 func (s *state) outcomes(step *Step, killed bool, f func(*state, verdict)) {
 	for choices, asked := uint(0), uint(0); choices < 1<<asked; choices++ {
 		e := &effect{scope: s.clone().scope(step.Warehouse, step.User), number: step.number, killed: killed, choices: choices}
@@ -155,8 +155,8 @@ func (s *state) outcomes(step *Step, killed bool, f func(*state, verdict)) {
 	}
 }
 
-// without returns the state that results from s if a step does not commit. next is the state that a commit would have produced. The step may still have
-// left empty folders behind.
+// without returns the state that results from s if a step does not commit. Such a step may still leave empty folders behind. The argument next is the
+// state that a commit would have produced.
 func (s *state) without(next *state) *state {
 	out := s.clone()
 	touch := func(have, wanted folders) {

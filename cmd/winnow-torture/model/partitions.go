@@ -108,8 +108,8 @@ func (d *draft) dropPartition() *Step {
 	})
 }
 
-// handOver moves partition p of the source table (from) to partition q of the destination table (to). The two may be the same table. The files are moved
-// too if the source table owns them.
+// handOver moves partition p of the source table to partition q of the destination table. The two may be the same table. The files are moved too if the
+// source table owns them.
 func (e *effect) handOver(from, to *table, p, q int) (v verdict) {
 	part := from.partitions[p]
 	if part.folder == "" || to.partitions[q].folder != "" {

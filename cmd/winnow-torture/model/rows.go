@@ -130,8 +130,8 @@ func (e *effect) add(folder string, f format, rows []row) {
 	e.setFiles(folder, files)
 }
 
-// clear removes the files of a folder that is being overwritten. owned says whether the table owns the folder. If it does not, files that another
-// catalog or program wrote can be removed only if force is set.
+// clear removes the files of a folder that is being overwritten. The argument owned says whether the table owns the folder. In a folder that the table
+// does not own, files written by another catalog or program can be removed only if force is set.
 func (e *effect) clear(folder string, owned, force bool) (v verdict) {
 	for _, f := range e.files(folder) {
 		exported := e.exporter != "" || f.exporter != "" // no privileges protect exports, so users may be kept to their own

@@ -120,8 +120,8 @@ func (e *effect) runDue() (v verdict) {
 	return v
 }
 
-// report generates a command that runs the scheduled query. If such a command is killed, a RunDue step follows it. RunNow and Backfill are generated
-// only when no run is due, so that this RunDue step has nothing else to do.
+// report generates a command that runs the scheduled query. If such a command is killed, a RunDue step follows to finish its work. RunNow and Backfill
+// are generated only when no run is due, so that the RunDue step starts no other runs.
 func (d *draft) report() *Step {
 	if !d.schedule.defined {
 		return nil

@@ -32,13 +32,13 @@ func (d *draft) newName() string {
 	return d.use(name)
 }
 
-// free returns the required outcome of giving a table this name. It is fails if the name is taken or its database does not exist.
+// free returns the required outcome of giving a table this name. The step must fail if the name is taken or its database does not exist.
 func (e *effect) free(name string) verdict {
 	_, taken := e.tables[name]
 	return when(taken || inDatabase(name) && !e.database, fails)
 }
 
-// create adds the table t under the given name. A managed table gets a new folder. An external table gets the folder that the location at refers to.
+// create adds the table t under the given name. A managed table gets a new folder. An external table gets the folder at the given location.
 func (e *effect) create(name string, t table, at location) (v verdict) {
 	if v = e.free(name); v != succeeds {
 		return v

@@ -53,9 +53,9 @@ func (s scope) managesOutside() bool {
 	})
 }
 
-// onBorrowed returns the required outcome of a step that runs in a copied warehouse and uses a database whose folders belong to the original warehouse.
-// A step that only removes or moves data may succeed or fail, but must change nothing in the original. The model does not track the copy's tables in
-// that database.
+// onBorrowed returns the required outcome of a step that uses a borrowed database. A database is borrowed if it is in a copied warehouse but its folders
+// belong to the original. A step that only removes or moves data may succeed or fail, but must change nothing in the original. The model does not track
+// the copy's tables in that database.
 func onBorrowed(step *Step) verdict {
 	removes := slices.Contains([]string{"drop", "rename", "truncate", "delete", "drop partition", "rename partition"}, step.Kind)
 	if removes && !slices.ContainsFunc(step.uses, func(name string) bool { return !inDatabase(name) }) {

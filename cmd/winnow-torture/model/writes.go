@@ -46,7 +46,7 @@ func (to target) clause(name string) string {
 	return fmt.Sprintf("insert %s table %s%s select %s", verb, name, partition, columns)
 }
 
-// forced returns the statement that allows other programs' files to be replaced, if force is set.
+// forced returns a statement that permits replacing the files of other programs. It returns "" unless force is set.
 func forced(force bool) string {
 	if force {
 		return forceSQL

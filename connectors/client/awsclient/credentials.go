@@ -61,8 +61,8 @@ func (c *Credentials) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	return r.wait(ctx)
 }
 
-// Renew reports whether a request that failed with err should be retried with new credentials. used holds the credentials that the request was signed
-// with. Renew returns true if the server reported them as expired and different credentials are now available.
+// Renew reports whether a request that failed with err should be retried with new credentials. That is the case if the server reported the request's
+// credentials as expired and different ones are now available. The argument used holds the credentials that signed the request.
 func (c *Credentials) Renew(ctx context.Context, used aws.Credentials, err error) bool {
 	if !expired(Code(err)) {
 		return false

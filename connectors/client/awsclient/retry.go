@@ -63,8 +63,8 @@ type Retrier struct {
 	loop           backoff.Loop
 }
 
-// NewRetrier returns a Retrier. total is how long it retries one request. refused is a separate time limit that applies after a refused connection or an
-// unknown host, because the user has then probably mistyped the address.
+// NewRetrier returns a Retrier. The argument total is the time limit for retrying one request. The second argument is a separate limit that applies
+// after a refused connection or an unknown host, because the user has then probably mistyped the address.
 func NewRetrier(total, refused time.Duration, m *sys.Machine) *Retrier {
 	retryable := func(err error) bool {
 		var f *Failure

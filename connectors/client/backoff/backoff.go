@@ -46,9 +46,9 @@ func New(retryable func(err error) bool, delay func(err error, attempts int) tim
 	}
 }
 
-// Delay returns how long to wait after the given number of failed attempts. The delay starts at the value of first and doubles with each attempt, up to
-// limit. The argument random adds jitter by selecting a value between half the delay and the full delay, so that callers that failed together do not
-// retry together.
+// Delay returns how long to wait after the given number of failed attempts. The argument first is the initial delay, which doubles with each attempt, up
+// to limit. The argument random adds jitter: it selects a value between half the delay and the full delay. This keeps callers that failed together from
+// retrying together.
 func Delay(first, limit time.Duration, attempts int, random uint64) time.Duration {
 	d := min(limit, first<<min(attempts-1, 10))
 	return d/2 + time.Duration(random%uint64(d/2+1))

@@ -125,8 +125,8 @@ func (s *Service) HalfOpen() bool {
 	return s.state == halfOpen
 }
 
-// EndPauseAfter ends the pause of an open circuit breaker early if the last failure matches cause. The next call is then the test call. It is meant for
-// failures where testing the service again costs nothing.
+// EndPauseAfter ends the pause of an open circuit breaker early if the last failure matches the given error (see errors.Is). The next call is then the
+// test call. It is meant for failures after which testing the service again costs nothing.
 func (s *Service) EndPauseAfter(cause error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

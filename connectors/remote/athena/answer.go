@@ -175,8 +175,8 @@ func (a *answer) wait(ctx context.Context) error {
 	}
 }
 
-// fault converts Athena's description of a failed statement to an error that includes Athena's message, reason. For queries, that message begins with
-// the name of a Trino error; for DDL it does not.
+// fault converts Athena's description of a failed statement to an error. The argument reason is Athena's message, which is included in the error. For
+// queries, that message begins with the name of a Trino error; for DDL it does not.
 func (a *answer) fault(state, reason string, category int) error {
 	name, _, _ := strings.Cut(reason, ":")
 	kind, known := trino.KindOf(name)

@@ -50,8 +50,8 @@ const (
 // oldestHive is the first major version of Hive whose functions, especially the date functions, return the same values as winnow's.
 const oldestHive = 4
 
-// noSession returns the error to report when opening a session failed with err. It detects Spark and Hive 2, which reject one of the session settings
-// before identify has a chance to check the product.
+// noSession returns the error to report when opening a session failed with err. It recognizes the errors of Spark and Hive 2. Those servers reject one
+// of the session settings, so the product check in answer.identify is never reached.
 func (e *Engine) noSession(err error) error {
 	if !strings.Contains(err.Error(), "hive.local.time.zone does not exist") {
 		return err
@@ -60,7 +60,7 @@ func (e *Engine) noSession(err error) error {
 		WithHint("for Spark, start winnow with --spark ADDRESS, and set winnow.engine=spark")
 }
 
-// identify returns an error if the server is known to be a different product from the one that queries are generated for.
+// identify returns an error if the server is known not to be the configured product, for which the queries are generated.
 func (a *answer) identify(ctx context.Context) error {
 	name, err := a.info(ctx, infoProduct)
 	is := map[string]Product{"Apache Hive": Hive, "Spark SQL": Spark}[name]

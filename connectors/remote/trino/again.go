@@ -33,8 +33,8 @@ func (r repeat) again(status int) bool {
 	return status == http.StatusTooManyRequests || gateway && r >= afterGateway
 }
 
-// insist is like send, but retries the request for a limited time, as the protocol requires of clients behind a load balancer. The argument when selects
-// the failures that are retried. insist returns the outcome of the last attempt.
+// insist is like send, but retries the request for a limited time, as the protocol requires of clients behind a load balancer. The given retry policy
+// selects which failures are retried. insist returns the outcome of the last attempt.
 func (e *Engine) insist(ctx context.Context, when repeat, method, path, body string, headers http.Header) (*response, error) {
 	begun, lost := time.Now(), 0
 	for pause := min(firstPause, e.busyFor); ; pause = min(2*pause, longestPause) {

@@ -139,8 +139,8 @@ func (a *appender) collect(ctx context.Context, rows array.RecordReader) (record
 	return records, n, rows.Err()
 }
 
-// readMarks reads the metadata entries that winnow stores in the spreadsheet to record which chunks of rows were added. It notes the chunks that earlier
-// attempts of this run have added, and the entries that are stale and can be deleted.
+// readMarks reads the metadata entries in which winnow records the chunks of rows that it has added to the spreadsheet. It notes which chunks earlier
+// attempts of this run have added, and which entries are stale and can be deleted.
 func (a *appender) readMarks(ctx context.Context, now time.Time) error {
 	entries, err := a.search(ctx, metadataLookup{Key: markKey})
 	if err != nil {
@@ -202,8 +202,9 @@ const onceDigits = 16
 
 var onceID = lazyregexp.New(`^[0-9a-f]{16}$`)
 
-// forget deletes the last metadata entry of a run that will not be repeated. To save a request, it does so only if the spreadsheet's space for metadata
-// is at least half full. If the request is skipped or fails, a later run deletes the entry.
+// forget deletes the metadata entry of the final chunk after an Append without a run ID. Such an Append is never repeated, so the entry is no longer
+// needed to detect duplicates. To save a request, forget does nothing unless the spreadsheet's space for metadata is at least half full. If the request
+// is skipped or fails, a later run deletes the entry.
 func (a *appender) forget(ctx context.Context) {
 	if a.own == 0 || a.marked < maxMarks/2 {
 		return
@@ -315,8 +316,8 @@ func (a *appender) send(ctx context.Context) error {
 	return diag.Errorf(diag.Conflict, "%s: no free metadata ID is left to record chunk %d of run %q", a.where(), a.chunk, a.run.ID)
 }
 
-// sendAs appends the current chunk of rows together with a metadata entry that has the given ID. attempts is the number of times the request was tried.
-// free is false if the ID is already used by another run.
+// sendAs appends the current chunk of rows together with a metadata entry that has the given ID. The result free is false if another run already uses
+// the ID. The result attempts is the number of times the request was tried.
 func (a *appender) sendAs(ctx context.Context, id int64) (free bool, attempts int, err error) {
 	request := a.request(id)
 	err = a.c.do(ctx, a.spreadsheet, func(ctx context.Context) error {

@@ -133,8 +133,8 @@ func newLoop(m *sys.Machine) backoff.Loop {
 	})
 }
 
-// do runs the function call, and retries it until the service responds or the time for retries runs out. If call modifies data, it must itself check
-// whether an earlier attempt took effect although its response was lost. The argument what identifies the spreadsheet in error messages.
+// do runs the given function, and retries it until the service responds or the time for retries runs out. An attempt may take effect even though its
+// response is lost, so a function that modifies data must check for that itself. The string argument identifies the spreadsheet in error messages.
 func (c *client) do(ctx context.Context, what string, call func(ctx context.Context) error) error {
 	if err := c.watched.Enter(); err != nil {
 		return err
@@ -200,7 +200,7 @@ func classify(err error) *failure {
 	return &failure{err: err} // the response was lost or truncated, or did not come from the service
 }
 
-// explain turns err into a user-facing error. The argument what identifies the spreadsheet in the message.
+// explain turns err into a user-facing error. The string argument identifies the spreadsheet in the message.
 func explain(err error, what string) error {
 	var d *diag.Error
 	var f *failure

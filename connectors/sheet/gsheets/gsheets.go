@@ -75,8 +75,8 @@ type tab struct {
 	more        []*sheetProperties // to be read after it: one worksheet a month, for example
 }
 
-// open finds the table's worksheet and reads its header. For a write, it finds the worksheet that receives the rows for the time given by at. If reading
-// is set, it finds all worksheets of the table.
+// open finds the table's worksheet and reads its header. For a write, it finds the worksheet that receives the rows for the given time. If reading is
+// set, it finds all worksheets of the table.
 func (h *Handler) open(ctx context.Context, props map[string]string, at time.Time, reading bool) (*tab, error) {
 	columns, err := sheet.Columns(props, property.SheetHeaders.Key, property.SheetHeaders.Older, property.Headers.Key)
 	if err != nil {
@@ -131,7 +131,7 @@ func (t *tab) list(ctx context.Context) (tabs []*sheetProperties, err error) {
 	return tabs, nil
 }
 
-// findPeriod finds the worksheet for the time given by at, in a table that has one worksheet per period. If that worksheet does not exist, it is created
+// findPeriod finds the worksheet for the given time, in a table that has one worksheet per period. If that worksheet does not exist, it is created
 // later, when its first rows are added. If reading is set, findPeriod finds the worksheets of all periods.
 func (t *tab) findPeriod(ctx context.Context, period sheet.Period, base string, at time.Time, reading bool) error {
 	tabs, err := t.list(ctx)

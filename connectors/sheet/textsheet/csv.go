@@ -118,9 +118,9 @@ func eachRow(in io.Reader, delimiter rune, yield func([]string) bool) error {
 	}
 }
 
-// delimiterOf detects the delimiter of a CSV file from start, the beginning of the file. It tries each candidate and picks the one with which the
-// headers of all columns are found earliest. Data rows are not used for this, because values may contain any character. If no candidate yields the
-// headers, it returns the candidate that occurs most often.
+// delimiterOf detects the delimiter of a CSV file, given the beginning of the file. It tries each candidate delimiter and picks the one that yields a
+// complete header in the earliest row. Data rows are not used for this, because values may contain any character. If no candidate yields a header, it
+// returns the candidate that occurs most often.
 func delimiterOf(start string, columns []sheet.Column) rune {
 	const candidates = ",;\t|"
 	best, first := ',', math.MaxInt

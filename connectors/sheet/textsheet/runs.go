@@ -62,8 +62,8 @@ func (t *target) writeRuns(ctx context.Context, have *runs) error {
 	return errors.Join(err, w.Close())
 }
 
-// begin checks whether the rows of run are already in the file, and sets known if they are. Otherwise it returns the function note, which records the
-// run and must be called before the rows are written.
+// begin checks whether the rows of the given run are already in the file. If so, the result known is true. Otherwise begin returns a function that
+// records the run, which the caller must call before it writes the rows.
 func (t *target) begin(ctx context.Context, run connectors.Run, old *connectors.Object) (note func() error, known bool, err error) {
 	if run.ID == "" {
 		return func() error { return nil }, false, nil
@@ -88,8 +88,8 @@ func (t *target) begin(ctx context.Context, run connectors.Run, old *connectors.
 	return func() error { return t.writeRuns(ctx, have) }, false, nil
 }
 
-// forget removes the record of a run whose write failed because another writer replaced the file first. Otherwise the change in file size that the other
-// writer caused would be taken as evidence that this run's rows were written.
+// forget removes the record of a run after its write has failed because another writer replaced the file first. Otherwise a retry would see the changed
+// file size and conclude that this run's rows were written.
 func (t *target) forget(ctx context.Context, run connectors.Run) error {
 	have, err := t.readRuns(ctx)
 	if err != nil {

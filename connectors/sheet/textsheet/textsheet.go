@@ -104,7 +104,7 @@ func (t *target) head(ctx context.Context, o connectors.Object, reading bool) (*
 	return sheet.FindHead(t.columns, rows, t.path, reading)
 }
 
-// headRows returns the first sheet.HeadRows rows that the iterator each yields. These are the rows that are searched for the header.
+// headRows returns the first sheet.HeadRows rows from the given iterator. These are the rows that are searched for the header.
 func headRows(each func(yield func([]string) bool) error) (rows [][]string, err error) {
 	err = each(func(row []string) bool {
 		rows = append(rows, slices.Clone(row))
@@ -214,8 +214,8 @@ func (h *Handler) lock(ctx context.Context, t *target) (unlock func(), err error
 	return h.mu.Unlock, nil
 }
 
-// replace writes a new version of the file in place of the version old. The new version contains the given rows, and also the old contents if keep is
-// set. The callback before is called after everything has been written, but before it becomes visible.
+// replace writes a new version of the file in place of the given old version. The new version contains the given rows, and also the old contents if keep
+// is set. The callback runs after the new version has been written, but before it becomes visible.
 func (t *target) replace(ctx context.Context, old *connectors.Object, keep bool, rows array.RecordReader, before func() error) (n int64, err error) {
 	var head *sheet.Head
 	if old != nil && keep {

@@ -22,8 +22,8 @@ type sharedFormula struct {
 	row, column int
 }
 
-// takeFormat makes the last row of a table the template for new rows. New rows copy its cell formats. They also copy each of its formulas that repeats
-// in the preceding row, which is passed as before.
+// takeFormat makes the last row of a table the template for new rows. New rows copy its cell formats. They also copy a formula if the second-to-last row
+// has the same formula. The argument before is that second-to-last row.
 func (p *section) takeFormat(last, before line, rows int, h *head, shared map[string]sharedFormula) {
 	p.aboveRow = last.row
 	for _, a := range last.attrs {

@@ -172,8 +172,8 @@ func relsOf(part string) string {
 	return path.Join(path.Dir(part), "_rels", path.Base(part)+".rels")
 }
 
-// resolve returns the name of the part (zip entry) that a relationship points to. part is the source of the relationship, and target is its Target
-// attribute.
+// resolve returns the name of the part (zip entry) that a relationship points to. The arguments are the source part of the relationship and the value of
+// its Target attribute.
 func resolve(part, target string) string {
 	if strings.HasPrefix(target, "/") {
 		return target[1:]

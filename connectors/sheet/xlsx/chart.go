@@ -69,8 +69,8 @@ func (b *book) updateCharts(t *target, p *section) error {
 
 var cellReference = lazyregexp.New(`f>[^<#]+!\$?[A-Za-z]`)
 
-// warnOfFrozen warns if charts are no longer updated because the hidden worksheet with their data was deleted. Depending on the spreadsheet program,
-// such a chart still contains the worksheet's name, or contains #REF! or a copy of the values instead.
+// warnOfFrozen warns if charts are no longer updated because the hidden worksheet with their data was deleted. Depending on the program that deleted the
+// worksheet, such a chart contains the worksheet's name, #REF!, or a copy of the values.
 func (b *book) warnOfFrozen(t *target, p *section, charts []string) error {
 	for _, part := range charts {
 		text, err := b.text(part)
@@ -182,7 +182,8 @@ func corner(column, row int) string {
 	return fmt.Sprintf(`<xdr:col>%d</xdr:col><xdr:colOff>0</xdr:colOff><xdr:row>%d</xdr:row><xdr:rowOff>0</xdr:rowOff>`, column, row)
 }
 
-// remove deletes part from the workbook, together with the relationship that points to it from the part named by from. It is the inverse of relate.
+// remove deletes a part from the workbook, together with the relationship that points to it. The argument from names the source part of that
+// relationship. It is the inverse of relate.
 func (b *book) remove(from, part string) error {
 	b.changed[part] = nil
 	drop := func(data []byte) ([]byte, error) {

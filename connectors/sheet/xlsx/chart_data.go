@@ -60,9 +60,9 @@ type chartData struct {
 
 // findChartData returns the hidden worksheet that holds the chart values for the worksheet of p, or nil if there is none.
 //
-// Normally this is the hidden worksheet that the given charts read. That one is not used if it is named after another worksheet, because the charts were
-// then copied from there. If the charts were moved elsewhere, the hidden worksheet is found by its name. A new worksheet never has a hidden worksheet,
-// even if it has the former name of a renamed worksheet.
+// Normally this is the hidden worksheet that the given charts read. However, if its name belongs to another worksheet, the charts are copies of that
+// worksheet's charts and are ignored. If the charts were moved elsewhere, the hidden worksheet is found by its name. A new worksheet never has a hidden
+// worksheet, even if it has the former name of a renamed worksheet.
 func (b *book) findChartData(p *section, charts []string) (*sheetRef, error) {
 	for _, part := range charts {
 		text, err := b.text(part)
@@ -123,8 +123,8 @@ func (b *book) readChartData(ref *sheetRef) (old summary, err error) {
 	return old, nil
 }
 
-// place assigns a column of the hidden worksheet to each series. old holds the columns of the previous append. A series keeps its previous column if it
-// had one. Otherwise it takes over the column of a series that is no longer drawn and came from the same table column, or else it gets a new column.
+// place assigns a column of the hidden worksheet to each series. The argument old holds the columns of the previous append. A series keeps its previous
+// column if it had one. Otherwise it reuses the column of a dropped series from the same table column. Failing that, it gets a new column.
 func (d *chartData) place(old []dataColumn) {
 	d.columns = slices.Clone(old)
 	var rest []dataColumn

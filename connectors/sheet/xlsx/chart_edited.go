@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// chartsReading returns the part names of all charts in the workbook that read from the hidden worksheet given by data. Charts listed in the argument
-// without are excluded.
+// chartsReading returns the part names of all charts in the workbook that read from the given hidden worksheet. The second argument lists charts to
+// exclude.
 func (b *book) chartsReading(data *sheetRef, without []string) (parts []string, err error) {
 	for _, f := range b.zip.File {
 		if data == nil || !isChart(f.Name) || slices.Contains(without, f.Name) {
@@ -32,8 +32,8 @@ func (b *book) chartsReading(data *sheetRef, without []string) (parts []string, 
 var dataRange = lazyregexp.New(`^'(winnow chart [0-9a-f]{8})'!\$([A-Z]+)\$([0-9]+)(?::\$[A-Z]+\$([0-9]+))?$`)
 
 // refresh updates the XML of a chart that another program has saved, while preserving manual edits. It updates references to whole data columns, the
-// range and format of the x axis, and the caption, but each only if it is unchanged since the last append. A new series is added to the chart that shows
-// the other series of its panel.
+// range and format of the x axis, and the caption. Each of these is left alone if it was edited since the last append. A new series is added to the
+// chart that shows the other series of its panel.
 func (d *chartData) refresh(text []byte, old summary) ([]byte, error) {
 	var edits, axis []edit // the edits of an axis wait until it is known to be ours
 	var last *element      // series that reads the hidden worksheet
@@ -117,9 +117,9 @@ func (d *chartData) locate(formula string, old summary) (column, row int, ok boo
 	return column, firstValueRow, m[3] == strconv.Itoa(firstValueRow) && m[4] == strconv.Itoa(firstValueRow+old.rows-1)
 }
 
-// belongsWith reports whether the new data column i should be added to a given chart. known is the number of columns that existed before, and shown
-// marks those that the chart shows. The new column goes into the chart that shows a related old column. That is the first old column of the same panel,
-// or else the last old column from the same table column, or else the last old column.
+// belongsWith reports whether the new data column i should be added to a chart, which is the case if the chart shows a related old column. The related
+// column is the first old column of the same panel. If there is none, it is the last old column from the same table column, or else simply the last old
+// column. The map holds the columns that the chart shows, and the argument known is the number of old columns.
 func (d *chartData) belongsWith(i int, shown map[int]bool, known int) bool {
 	at := slices.IndexFunc(d.columns[:known], func(c dataColumn) bool { return c.series != nil && c.panel == d.columns[i].panel })
 	for n := known - 1; at < 0 && n >= 0; n-- {

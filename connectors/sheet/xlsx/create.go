@@ -178,8 +178,8 @@ func (b *book) relate(from, part, relation, contentType string) error {
 	})
 }
 
-// addItem returns the XML in data with an empty element appended to the children of the element named by list. item is the new element's name followed
-// by its attributes.
+// addItem returns the XML in data with an empty child element appended. The argument list is the name of the parent element, and item is the new
+// element's name followed by its attributes.
 func addItem(data []byte, list, item string) ([]byte, error) {
 	found := false
 	data, err := rewrite(data, func(e *element) []edit {

@@ -61,8 +61,8 @@ func areaOf(refs string) (a area, ok bool) {
 	return a, true
 }
 
-// grow returns refs with its cell ranges extended to the new last row. A range is extended if it ended at the old last row, or if it had empty rows at
-// its end that now hold only some of the new rows.
+// grow returns refs with its cell ranges extended to the new last row. A range is extended if it ended at the old last row. It is also extended if it
+// included spare rows below the data, but too few for all the new rows.
 func (p *section) grow(refs string) string {
 	return span().ReplaceAllStringFunc(refs, func(ref string) string {
 		a, _ := areaOf(ref)
@@ -204,7 +204,8 @@ func (p *section) covers(a area) bool {
 // oneCell matches a reference to one cell of a worksheet.
 var oneCell = lazyregexp.New(`^([^!]+!)(\$?[A-Z]{1,3}\$?)([0-9]+)$`)
 
-// growCell extends a chart's reference to the only data row so that it covers all rows. Programs write such a reference as a single cell.
+// growCell extends a chart's single-cell reference so that it covers all data rows. Spreadsheet programs write such a reference when a series has only
+// one data row.
 func (p *section) growCell(ref string) string {
 	cell := oneCell().FindStringSubmatch(ref)
 	if cell == nil || !p.isNamedIn(ref) || cell[3] != strconv.Itoa(p.was) || p.was != p.headRow+1 || p.row <= p.was {
@@ -225,7 +226,8 @@ func (p *section) isNamedIn(refs string) bool {
 	return strings.HasPrefix(refs, "'"+strings.ReplaceAll(p.ref.name, "'", "''")+"'!") || strings.HasPrefix(refs, p.ref.name+"!")
 }
 
-// growNames extends to the new rows the named ranges that Excel creates for filters and print areas. User-defined names stay unchanged.
+// growNames extends the named ranges that Excel creates for filters and print areas, so that they include the new rows. User-defined names stay
+// unchanged.
 func (b *book) growNames(p *section) error {
 	return b.edit(b.workbook, func(data []byte) ([]byte, error) {
 		return rewrite(data, func(e *element) []edit {
@@ -241,7 +243,7 @@ func isChart(part string) bool {
 	return strings.Contains(part, "charts/chart") && strings.HasSuffix(part, ".xml")
 }
 
-// growCharts extends to the new rows every chart series that ended at the old last row, on whichever sheet the chart is.
+// growCharts extends chart series that ended at the old last row, so that they include the new rows. The charts may be on any sheet.
 func (b *book) growCharts(p *section) error {
 	for _, f := range b.zip.File {
 		if !isChart(f.Name) {

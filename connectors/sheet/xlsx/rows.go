@@ -233,7 +233,8 @@ func appendNumber(b []byte, v float64) []byte {
 	return strconv.AppendFloat(b, v, 'g', -1, 64)
 }
 
-// widthOf estimates the width in characters of a value in a column of format f. It returns 0 for values that fit into the width of f.
+// widthOf estimates the width in characters of a text or number cell in a column of format f. It returns 0 for other kinds of cells, which always fit
+// into the width of f.
 func widthOf(c sheet.Cell, f sheet.Format) int {
 	switch {
 	case c.Kind == sheet.Text:

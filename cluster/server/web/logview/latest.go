@@ -40,8 +40,8 @@ func (p Planner) Latest(ctx context.Context, name string) (Search, error) {
 	return p.lastHours(ctx, src, s)
 }
 
-// hasFewRecords reports whether a table is small, for use when the user's privileges hide its size. It counts the records that the user can see, and
-// stops early at a row limit or timeout.
+// hasFewRecords reports whether a table is small. It is used when the user is not allowed to see the table's size. It counts the records that the user
+// can see, and stops early at a row limit or timeout.
 func (p Planner) hasFewRecords(ctx context.Context, src *source) (bool, error) {
 	const recordBytes, patience = 256, 3 * time.Second
 	most := p.Small / recordBytes

@@ -115,9 +115,9 @@ func (s *source) records(selected string, oldestFirst bool) string {
 	return fmt.Sprintf("select %s\n%s\n%slimit %d", strings.Join(append(items, s.place...), ", "), selected, order, maxRecords)
 }
 
-// closeRange returns the time range of match, with missing bounds filled in from the times of the first and last records. It returns zero times if there
-// is no record. If it is cheap to do so, it considers all records and not only the selected ones, so that the histogram also shows periods without
-// matches.
+// closeRange returns the time range of the search given by match. It fills in missing bounds from the times of the first and last records, and returns
+// zero times if there is no record. Where that is cheap, it looks at all records and not only the matching ones, so that the histogram also shows
+// periods without matches.
 func (p Planner) closeRange(ctx context.Context, src *source, match logsearch.Search, selected string) (from, to time.Time, err error) {
 	all, err := src.selection(logsearch.Search{Since: match.Since, Until: match.Until}, nil)
 	if err != nil {
