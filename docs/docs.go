@@ -33,8 +33,8 @@ func Page(name string) (text string, ok bool) {
 	return string(data), err == nil
 }
 
-// Search returns the names of the pages in which a single heading, or the page's entry in the table of contents, contains all the given words. It
-// ignores case.
+// Search returns the names of the pages that match the given words, ignoring case. A page matches if all the words occur in one of its headings, or in
+// its entry in the table of contents.
 func Search(words string) (names []string) {
 	wanted := strings.Fields(strings.ToLower(words))
 	matches := func(title string) bool {

@@ -23,7 +23,7 @@ import (
 // maxDepth is how deep operators may nest.
 const maxDepth = 2000
 
-// Build returns the operator tree of n, a node of the task in env. The caller closes it.
+// Build returns the operator tree for n, a plan node of the task that env describes. The caller must close the operator.
 func Build(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 	return build(env, n, &selfTimer{}, 0, false)
 }

@@ -259,8 +259,8 @@ func (c *checker) schema(t fbTable, k *Checker) error {
 	return firstOf(t.tables(1, func(f fbTable) error { return c.field(f, 0, k, &k.batch) }), c.metadata(t, 2))
 }
 
-// field checks a Field table, whose flatbuffer fields are name (0), type (3), dictionary (4), children (5) and custom metadata (6). It adds the number
-// of arrays and buffers that the field needs to the shape in.
+// field checks a Field table, whose flatbuffer fields are name (0), type (3), dictionary (4), children (5) and custom metadata (6). It counts the arrays
+// and buffers that the field needs, and adds them to the given shape.
 func (c *checker) field(t fbTable, depth int, k *Checker, in *shape) error {
 	if c.fields++; c.fields > maxFields || depth > maxNest {
 		return fmt.Errorf("an Arrow schema of more than %d fields or %d levels is not accepted", maxFields, maxNest)

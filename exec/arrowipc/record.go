@@ -134,8 +134,8 @@ func checkPlaces(d arrow.ArrayData, t *arrow.DictionaryType) error {
 	return nil
 }
 
-// checkOffsets checks that the offsets of d are ascending and do not exceed within, the number of bytes or values that they point into. The function
-// cast decodes the offsets buffer.
+// checkOffsets checks that the offsets of d are ascending and in bounds. The parameter within is the number of bytes or values that they point into. The
+// function cast decodes the offsets buffer.
 func checkOffsets[T int32 | int64](d arrow.ArrayData, cast func([]byte) []T, within int) error {
 	n := d.Offset() + d.Len()
 	if n == 0 {

@@ -41,9 +41,9 @@ type Column struct {
 	ISOTime bool
 }
 
-// Test returns a Verdict for each zone (such as a file or partition), which states whether cond is true for all, none or possibly some of its rows. The
-// column callback returns the statistics of a column, or nil if there are none. cond must not be prepared (see expr.Prepare). A subexpression whose
-// evaluation fails is treated as unknown.
+// Test returns a Verdict for each zone, such as a file or partition. The Verdict states whether cond is true for all, none or possibly some of the
+// zone's rows. The column callback returns the statistics of a column, or nil if there are none. cond must not be prepared (see expr.Prepare). A
+// subexpression whose evaluation fails is treated as unknown.
 func Test(c *funcs.Ctx, cond expr.Expr, zones int, column func(*expr.Column) *Column) []Verdict {
 	verdicts := make([]Verdict, zones)
 	if zones == 0 {

@@ -69,8 +69,8 @@ func (t *tester) compare(op string, x, y expr.Expr) []outcome {
 	})
 }
 
-// hidesErrors reports whether value is a computed expression and other is the NULL literal. Such a comparison is never true, but skipping rows because
-// of that could hide an error in computing value.
+// hidesErrors reports whether a comparison has a computed expression (value) on one side and the NULL literal (other) on the other. Such a comparison is
+// never true, but skipping its rows could hide an error in the computed expression.
 func hidesErrors(value, other expr.Expr) bool {
 	literal, ok := other.(*expr.Literal)
 	_, isColumn := value.(*expr.Column)
@@ -86,8 +86,8 @@ func isNoTime(e expr.Expr) bool {
 	return ok && (year != len("2006") || rest != "" && rest[0] != '-' && rest[0] != '%')
 }
 
-// lookup returns a function that reports whether x may, in a given zone, equal one of the values and contain all of the words. The function returns
-// false only if Column.Has or Column.HasWords rules that out. values may be nil.
+// lookup returns a function that tests a zone for possible matches. A match is a value of x that equals one of the given values and contains all of the
+// given words. The function returns false only if Column.Has or Column.HasWords rules out a match. values may be nil.
 func (t *tester) lookup(x expr.Expr, values arrow.Array, words []string) func(zone int) bool {
 	var c *Column
 	col := plainColumn(x)

@@ -16,7 +16,7 @@ const (
 	unknown = isTrue | isFalse | isNull
 )
 
-// when returns o if ok, and else the empty set.
+// when returns o if ok is true, and the empty set otherwise.
 func when(ok bool, o outcome) outcome {
 	if ok {
 		return o

@@ -29,7 +29,7 @@ func varying(e *expr.Call) int {
 	return at
 }
 
-// orderedColumn returns the column from whose minimum and maximum the bounds of e can be derived, or nil if there is none.
+// orderedColumn returns the column whose minimum and maximum determine the bounds of e, or nil if there is none.
 func orderedColumn(e expr.Expr) *expr.Column {
 	for {
 		call, ok := e.(*expr.Call)
@@ -112,13 +112,14 @@ func afterCalendar(least, largest arrow.Array, i int, perSecond float64) bool {
 	return numberAt(least, i)/perSecond > 1.1*datatype.MaxSecond && !math.IsNaN(numberAt(largest, i))
 }
 
-// hasLongYear reports whether a bound is the text of a time whose year has more than four digits. No function parses these.
+// hasLongYear reports whether a bound is the text of a time whose year has more than four digits. No SQL function can parse such a time.
 func hasLongYear(bound arrow.Array, i int) bool {
 	texts, ok := bound.(*array.String)
 	return ok && strings.HasPrefix(texts.Value(i), "+")
 }
 
-// isOrdinary reports whether an ISO time is far from the ends of the calendar. If such a time fails to parse, the cause can only be its layout.
+// isOrdinary reports whether bound[i], an ISO 8601 time, is safely inside the supported range of dates. If such a time fails to parse, the cause can
+// only be its format.
 func isOrdinary(bound arrow.Array, i int) bool {
 	day, ok := datatype.ParseDate([]byte(bound.(*array.String).Value(i)))
 	return ok && day > datatype.MinDay+1 && day < datatype.MaxDay-1

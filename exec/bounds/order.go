@@ -30,7 +30,7 @@ type order struct {
 	writesISO bool // the result is an ISO time
 }
 
-// orderOf returns the conditions under which e preserves the order of the argument at index at. ok is false if e is not known to preserve it.
+// orderOf returns the conditions under which e preserves the order of e.Args[at]. ok is false if e is not known to preserve that order.
 func orderOf(e *expr.Call, at int) (o order, ok bool) {
 	from, last := e.Args[at].Type(), at == len(e.Args)-1
 	text := datatype.IsText(from)
@@ -136,8 +136,8 @@ func arithmeticOrder(op string, e *expr.Call, at int) (order, bool) {
 	return order{within: fitting(e.T, result)}, !math.IsNaN(c) && !math.IsInf(c, 0) && (c > 0 || op == "+" || op == "-")
 }
 
-// monthOrder returns the conditions under which adding months preserves order. It allows a margin of one day, because the last days of a long month all
-// map to the last day of a short month while keeping their time of day.
+// monthOrder returns the conditions under which adding months preserves order. The last days of a long month all map to the last day of a short month,
+// but keep their time of day. The result therefore allows a margin of one day.
 func monthOrder(from arrow.DataType) order { return order{margin: day, ownClock: isTZ(from)} }
 
 // unitOrder is orderOf for date_add(unit, n, t).

@@ -10,7 +10,8 @@ import (
 	"github.com/winnowdb/winnow/exec/words"
 )
 
-// pattern describes what all strings that satisfy a call of LIKE, starts_with or search have in common: a prefix and a set of words.
+// pattern holds a prefix and a set of words. Every string that matches a given call of LIKE, starts_with or search has this prefix and contains these
+// words.
 type pattern struct {
 	prefix string
 	enough bool // every text with the prefix matches
@@ -35,7 +36,8 @@ func patternOf(e *expr.Call) (pattern, bool) {
 	return likePattern(text), true
 }
 
-// likePattern reads a pattern of LIKE. A backslash counts as a wildcard, which is right whether or not it escapes the next character.
+// likePattern extracts the prefix and the words from a LIKE pattern. It treats a backslash as a wildcard, which is safe whether or not the backslash
+// escapes the next character.
 func likePattern(text string) pattern {
 	var p pattern
 	for first := true; ; first = false {

@@ -151,7 +151,8 @@ func textOf(e expr.Expr) (string, bool) {
 	return "", false
 }
 
-// plainColumn returns e as a column reference, looking through a cast that changes no value. It returns nil for any other expression.
+// plainColumn returns e as a column reference. If e is a cast that cannot change any value, the cast is ignored. plainColumn returns nil for any other
+// expression.
 func plainColumn(e expr.Expr) *expr.Column {
 	if call, ok := e.(*expr.Call); ok && call.Name == expr.CastName {
 		from := call.Args[0].Type()

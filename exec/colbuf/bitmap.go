@@ -30,7 +30,8 @@ func copyBits(dst []byte, at int, src []byte, from, n int) {
 	}
 }
 
-// gatherBits copies the bits of src selected by rows, which are relative to from, to dst, starting at bit at. dst may be src if at equals from.
+// gatherBits copies selected bits of src to dst, starting at bit index at. rows lists the source indexes, relative to the offset from. dst may be src if
+// the two offsets are equal.
 func gatherBits(dst []byte, at int, src []byte, from int, rows []uint32) {
 	for ; len(rows) > 0 && at&7 != 0; at, rows = at+1, rows[1:] {
 		putBit(dst, at, bit(src, from+int(rows[0])))
@@ -59,7 +60,7 @@ func appendBits(dst, src []byte, from, to int) []byte {
 // countBits returns the number of set bits in the range [from, from+n) of b.
 func countBits(b []byte, from, n int) int { return bitutil.CountSetBits(b, from, n) }
 
-// fillNulls sets each value of v whose bit in valid is clear to x. The bit of v[0] has the index from.
+// fillNulls replaces each NULL in v with x. valid is the validity bitmap, and the parameter from is the index of the bit for v[0].
 func fillNulls[T any](v []T, x T, valid []byte, from int) {
 	for i := -(from & 7); i < len(v); i += 8 {
 		for nulls := ^valid[(from+i)>>3]; nulls != 0; nulls &= nulls - 1 {

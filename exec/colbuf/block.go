@@ -94,8 +94,8 @@ type Block struct {
 
 var errMalformed = errors.New("malformed block of column values")
 
-// Open prepares b to decode the block in data. The block must have been encoded from a column with the same type and the same absent fields as the
-// column passed as like. b refers to data until the next call of Open.
+// Open prepares b to decode the block in data. The given column serves as a template: the encoded column must have had the same type and the same absent
+// fields. b refers to data until the next call of Open.
 func (b *Block) Open(data []byte, like *Column) error {
 	in := input{rest: data}
 	b.open(&in, like, in.count())
@@ -149,7 +149,7 @@ func (b *Block) Len() int { return b.n }
 // AppendRange appends n values, starting at index from, to c.
 func (b *Block) AppendRange(c *Column, from, n int) { b.appendTo(c, selection{from: from, n: n}) }
 
-// AppendRows appends the values at rows to c. rows are ascending and relative to from.
+// AppendRows appends the selected values to c. rows lists their indexes in ascending order, relative to the offset from.
 func (b *Block) AppendRows(c *Column, from int, rows []uint32) {
 	s := selection{from: from, n: len(rows), rows: rows}
 	if s.n > 0 && int(rows[s.n-1]-rows[0]) == s.n-1 {
@@ -158,7 +158,8 @@ func (b *Block) AppendRows(c *Column, from int, rows []uint32) {
 	b.appendTo(c, s)
 }
 
-// selection identifies n values of a block: the values at rows, which are relative to from, or, if rows is nil, consecutive values starting at from.
+// selection identifies n values of a block. The field rows lists their indexes, relative to the offset from. If rows is nil, the values are consecutive
+// and start at that offset.
 type selection struct {
 	from, n int
 	rows    []uint32

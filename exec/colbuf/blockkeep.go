@@ -1,7 +1,7 @@
 package colbuf
 
-// Keep is like Condition.Keep, but tests the values in the block without decoding them into a column. The row indexes in sel are relative to from, and
-// sel is overwritten. If ok is false, nothing was tested; the caller must then append the values to a column and test them there.
+// Keep is like Condition.Keep, but tests the values in the block without decoding them into a column. The row indexes in sel are relative to the offset
+// from, and sel is overwritten. If ok is false, nothing was tested; the caller must then append the values to a column and test them there.
 func (b *Block) Keep(cond *Condition, from int, sel []uint32) (kept []uint32, ok bool) {
 	t := &b.texts
 	if b.kind != KindString || t.coded && len(sel) < len(t.offsets)-1 {

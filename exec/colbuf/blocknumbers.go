@@ -34,8 +34,8 @@ const (
 	wideDecimals          // 16 bytes follow for each
 )
 
-// appendIntegers appends v to dst, encoded as described at the numbers type. valid is nil or a validity bitmap, in which the bit for v[0] has the index
-// from.
+// appendIntegers appends v to dst, encoded as described at the numbers type. valid is nil or a validity bitmap, and the parameter from is the index of
+// the bit for v[0].
 func appendIntegers[T signed](e *Encoder, dst []byte, v []T, valid []byte, from int) []byte {
 	if valid == nil {
 		return appendNumbers(dst, v)

@@ -167,7 +167,7 @@ func (t *texts) appendTo(c *Column, s selection) {
 	}
 }
 
-// gatherTexts appends the bytes and offsets of selected entries to c. The entries are given by their indexes into offsets, which is a subslice of
+// gatherTexts appends the bytes and offsets of selected entries to c. The parameter which lists the entries as indexes into offsets, a subslice of
 // t.offsets.
 func (t *texts) gatherTexts(c *Column, offsets []int32, which []uint32) {
 	ends, _ := c.moreOffsets(len(which))
@@ -194,8 +194,9 @@ func (t *texts) gatherTexts(c *Column, offsets []int32, which []uint32) {
 // textSlack is the largest number of bytes that copyPieces copies at a time. Buffers have this much spare room after the entries.
 const textSlack = 256
 
-// copyPieces copies strings from src to dst, starting at index at, and stores their end offsets in ends. It copies a fixed number of bytes, given by
-// piece, for each string. It stops at a string that is longer than that or too close to the end of dst or src, and returns the number of strings copied.
+// copyPieces copies strings from src to dst, starting at index at, and stores their end offsets in ends. For each string it copies the same number of
+// bytes, the piece size. It stops at a string that is longer than a piece or too close to the end of dst or src. It returns the number of strings
+// copied.
 func copyPieces(dst []byte, at int, ends []int32, src []byte, offsets []int32, which []uint32, piece int) int {
 	for i, k := range which[:len(ends)] {
 		from := int(offsets[k])

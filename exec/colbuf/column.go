@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// Kind is the type of a column as a small number, on which hot loops switch.
+// Kind identifies the type of a column by a small number, so that hot loops can switch on it cheaply.
 type Kind uint8
 
 // The kinds. Those without a comment have the names of their Hive types.

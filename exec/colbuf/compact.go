@@ -1,7 +1,7 @@
 package colbuf
 
-// Compact removes values and their nested items. Of the values at or after start, only those at the indexes in keep remain. The indexes are relative to
-// start and ascending.
+// Compact removes values from the column, together with their nested items. Values before index start are not affected. Among the rest, only those
+// listed in keep remain. The indexes in keep are ascending and relative to start.
 func (c *Column) Compact(start int, keep []uint32) {
 	if c.Kind == kindAbsent || len(keep) == c.N-start {
 		return
@@ -53,8 +53,8 @@ func compactSlice[T any](v []T, keep []uint32) {
 	}
 }
 
-// itemsOf appends to items the element indexes of the lists selected by rows, relative to offsets[0]. It also stores in ends the offset at which each
-// selected list ends after compaction; the parameter end is the offset at which the first list starts.
+// itemsOf appends to items the element indexes of the selected lists, relative to offsets[0]. rows selects the lists. itemsOf also fills ends with the
+// end offset of each selected list after compaction. The parameter end is the offset at which the first list starts.
 func itemsOf(items []uint32, offsets []int32, rows []uint32, ends []int32, end int32) []uint32 {
 	first := offsets[0]
 	for i, r := range rows {

@@ -30,8 +30,8 @@ type Test struct {
 	Idle    bool             // of InKeySet: it rejects too few values and is no longer checked
 }
 
-// A decoder stops checking a KeySet that is not selective enough: one that has rejected fewer than 1/spared of the values after askedFirst values have
-// been checked.
+// These constants determine when a decoder stops checking a KeySet that is not selective enough. The decision is made after askedFirst values have been
+// checked. The set must have rejected at least the fraction 1/spared of them.
 const (
 	askedFirst = 4096
 	spared     = 4
@@ -186,8 +186,8 @@ func (t *Test) keepDecimals(v []decimal128.Num, sel []uint32) []uint32 {
 	return sel[:n]
 }
 
-// sparseRows limits when a substring search scans all strings in one pass instead of only the selected ones. It does so if at least one in sparseRows
-// strings is selected.
+// sparseRows is the threshold for a bulk substring search. If at least one in this many strings is selected, the search scans all strings in one pass
+// instead of only the selected ones.
 const sparseRows = 8
 
 // keepTexts filters sel in place and returns the indexes of the strings that pass the test. The indexes refer to offsets.
@@ -204,7 +204,7 @@ func (t *Test) keepTexts(data []byte, offsets []int32, sel []uint32) []uint32 {
 	return out
 }
 
-// keepContaining is keepTexts for Contains. It searches all strings in one pass, since most do not match.
+// keepContaining is keepTexts for Contains. It searches all strings in one pass, since most of them do not match.
 func (t *Test) keepContaining(data []byte, offsets []int32, sel []uint32) []uint32 {
 	n, size := 0, len(t.Texts[0])
 	for at := 0; at < len(sel); {

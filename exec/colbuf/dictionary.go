@@ -51,8 +51,8 @@ func (d *dictionary) build(data []byte, offsets []int32) bool {
 	return d.encode(d.codes[:sample], data, offsets, min(most, sample*3/4)) && d.encode(d.codes[sample:], data, offsets[sample:], most)
 }
 
-// encode stores the dictionary indexes of the first len(codes) strings in codes, adding an entry for each new string. It returns false if the number of
-// entries would exceed the limit given by most.
+// encode stores the dictionary indexes of the first len(codes) strings in codes, adding an entry for each new string. The parameter most is the maximum
+// number of entries. encode returns false if more would be needed.
 func (d *dictionary) encode(codes []int32, data []byte, offsets []int32, most int) bool {
 	for i := 0; i < len(codes); {
 		if offsets[i+1]-offsets[i] > shortText {
@@ -76,8 +76,8 @@ func (d *dictionary) encode(codes []int32, data []byte, offsets []int32, most in
 	return true
 }
 
-// guessShort is the fast path of encode. It fills codes until it reaches a string that is not short or whose entry it guesses wrong, and returns the
-// number of codes set. Its loop contains no function calls.
+// guessShort is the fast path of encode. It fills codes until it reaches a long string or makes a wrong guess, and returns the number of codes set. Its
+// loop contains no function calls.
 func (d *dictionary) guessShort(codes []int32, data []byte, offsets []int32) int {
 	keys, guesses, from := d.keys, d.guesses, int(offsets[0])
 	for i, end := range offsets[1:][:len(codes)] {
@@ -111,8 +111,8 @@ func (d *dictionary) guessLong(codes []int32, data []byte, offsets []int32) int 
 	return len(codes)
 }
 
-// find returns the dictionary index of text, adding an entry if text is new. It returns -1 if text is new and the number of entries has reached the
-// limit given by most.
+// find returns the dictionary index of text, adding an entry if text is new. The parameter most is the maximum number of entries. find returns -1 if
+// text is new and the dictionary is full.
 func (d *dictionary) find(text []byte, most int) int {
 	mask := uint64(len(d.slots) - 1)
 	at := xxh3.Hash(text) & mask

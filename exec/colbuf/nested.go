@@ -55,8 +55,8 @@ func (c *Column) Unwanted(b []byte, sep, end byte) bool {
 	return c.Keys != nil
 }
 
-// FieldsBelow returns those of the dot-separated paths that lead into the struct field with the given name, with that name removed. wanted reports
-// whether any part of the field is needed. If wanted is true and below is nil, the whole field is needed.
+// FieldsBelow selects the dot-separated paths that begin with the given struct field name, and returns them without that name. The result wanted reports
+// whether any part of the field is needed. If it is true and no paths are returned, the whole field is needed.
 func FieldsBelow(paths []string, name string) (below []string, wanted bool) {
 	if len(paths) == 0 {
 		return nil, true
@@ -100,11 +100,10 @@ func (c *Column) finishAbsent() *array.Data {
 	return d.(*array.Data)
 }
 
-// ManyKeys is the number of map keys at or above which duplicates are found with a hash table.
+// ManyKeys is the minimum number of map keys for which a hash table is used to find duplicates.
 const ManyKeys = 16
 
-// KeepLast removes entries of the current map whose key occurs again later: in JSON the last occurrence wins. first is the index of the map's first
-// entry.
+// KeepLast removes duplicate keys from the current map. As in JSON, the last occurrence of a key wins. first is the index of the map's first entry.
 func KeepLast(c *Column, first int) {
 	keys, values := c.Children[0], c.Children[1]
 	n := keys.N - first

@@ -24,7 +24,7 @@ type valueCounts struct {
 	examples  uint32 // length of Column.unread
 }
 
-// Oddity is a log entry for a value that differs from its source text.
+// Oddity is a log entry for a value that could not be decoded faithfully, such as an unparsable string or a number that lost its fraction.
 type Oddity struct {
 	Row    int32
 	vector uint32 // the column is 0; the vectors below it follow, each before its own children
@@ -63,7 +63,8 @@ func (c *Column) note(kind oddKind, i int, text []byte) {
 	*to = append(*to, Oddity{Row: int32(i), kind: kind, text: string(text[:min(len(text), maxShown)])})
 }
 
-// NoteFraction records that the next value of an integer column loses its fraction, if its source text b has one. Hive truncates the fraction.
+// NoteFraction checks b, the source text of the next value of an integer column. If b has a fraction, it records that the fraction is lost, because Hive
+// truncates it.
 func (c *Column) NoteFraction(b []byte) {
 	if v, ok := datatype.ParseDouble(b); ok && v != math.Trunc(v) {
 		c.fractions++
@@ -234,8 +235,8 @@ func (c *Column) vector(n uint32) (*Column, uint32) {
 	return nil, n
 }
 
-// CountValues adds to the counts of column i the logged oddities that a decoder would encounter when parsing the given rows. The row numbers are
-// ascending and relative to start.
+// CountValues updates the counts of column i from an Oddity log, as if a decoder had parsed the given rows. The row numbers are ascending and relative
+// to start.
 func (c *Columns) CountValues(i int, oddities []Oddity, start int, rows []uint32) {
 	eachAmong(oddities, start, rows, func(o *Oddity) {
 		switch v, _ := c.Cols[i].vector(o.vector); {
@@ -250,7 +251,8 @@ func (c *Columns) CountValues(i int, oddities []Oddity, start int, rows []uint32
 	})
 }
 
-// CountTexts is CountValues for strings that are not valid UTF-8, which a decoder encounters only in the rows that it adds.
+// CountTexts is like CountValues, but counts the strings that are not valid UTF-8. A decoder counts such strings only in the rows that it adds to its
+// output.
 func (c *Columns) CountTexts(oddities []Oddity, start int, rows []uint32) {
 	eachAmong(oddities, start, rows, func(o *Oddity) {
 		if o.kind == oddBytes {

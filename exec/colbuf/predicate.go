@@ -51,7 +51,7 @@ type Condition struct {
 	Tests  []Test
 }
 
-// NewConditions groups predicates by column. columns are the needed columns; they include all columns of the predicates.
+// NewConditions groups predicates by column. The parameter columns lists the columns to decode, and must include every column that a predicate tests.
 func NewConditions(columns []int, where []Predicate) []Condition {
 	var out []Condition
 	for _, p := range where {
@@ -130,7 +130,8 @@ func (s *SavedCounts) Save(out *Columns) {
 	}
 }
 
-// Restore reverts the counts of out to the last Save. It leaves alone the columns of the conditions in looked, which have already been evaluated.
+// Restore reverts the counts of out to the last Save. The parameter looked lists the conditions that have already been evaluated; the counts of their
+// columns are not reverted.
 func (s *SavedCounts) Restore(out *Columns, looked []Condition) {
 	saved := s.bad
 	for place, c := range out.Cols {

@@ -156,8 +156,8 @@ func (d Dialect) endsField(b []byte, i int) bool {
 	return i == len(b) || b[i] == d.Sep || b[i] == '\n' || b[i] == '\r'
 }
 
-// afterStray continues the search of closing after a stray quote, that is, a quote at b[stray] that is followed by more text. It looks no further than
-// the end of that line.
+// afterStray continues the search for a closing quote on behalf of the closing method. It starts after b[stray], a stray quote that is followed by more
+// text, and looks no further than the end of that line.
 func (d Dialect) afterStray(b []byte, stray int) (at int, how ending) {
 	before := bytes.TrimRight(b[:stray], " ")
 	sameLine := !bytes.ContainsAny(b[:stray], "\r\n")

@@ -65,7 +65,7 @@ func (d *Detector) Form(file string, head []byte, whole bool) Form {
 	return d.complete(f, l, rows)
 }
 
-// prefers reports whether the detected dialect, found, parses t better than the table's dialect does.
+// prefers reports whether the detected dialect parses t better than the table's dialect does.
 func (d *Detector) prefers(found Found, t Text) bool {
 	if len(d.Columns) == 1 { // its values may have any character
 		return found.Width > 1 && d.named(found.rows[0]) > 0
@@ -129,7 +129,7 @@ func (d *Detector) named(r Row) int {
 	return n
 }
 
-// layout returns the layout of rows. A row that names columns of the table is the header, whatever is below it.
+// layout returns the layout of rows. A row that names columns of the table is taken as the header, regardless of the rows below it.
 func (d *Detector) layout(rows []Row, tabular bool) Layout {
 	if !d.Header {
 		return Layout{Titles: d.Skip, Sure: true}
@@ -175,7 +175,7 @@ func (d *Detector) complete(f Form, l Layout, rows []Row) Form {
 	return f
 }
 
-// EndsEmpty reports whether the last field is empty in all rows that have width fields.
+// EndsEmpty reports whether the last field is empty in every row that has exactly the given number of fields.
 func EndsEmpty(rows []Row, width int) bool {
 	return len(rows) > 0 && !slices.ContainsFunc(rows, func(r Row) bool { return len(r.Fields) == width && strings.TrimSpace(r.Fields[width-1]) != "" })
 }

@@ -20,8 +20,8 @@ type evidence struct {
 	years   int // above numbers that are not years
 }
 
-// isHeader reports whether the row first is a header for the rows in data, and whether that conclusion is certain. Without evidence either way, the row
-// counts as a header if the file name indicates a table (tabular).
+// isHeader reports whether the given first row is a header for the data rows, and whether that conclusion is certain. Without evidence either way, the
+// row counts as a header if tabular is set, which means that the file name indicates a table.
 func isHeader(first Row, data []Row, tabular bool) (header, sure bool) {
 	if data = data[:min(len(data), judgedRows)]; !first.hasOnlyValues() { // a header can be repeated
 		data = slices.DeleteFunc(slices.Clone(data), func(r Row) bool { return slices.Equal(r.Fields, first.Fields) })
@@ -86,8 +86,8 @@ func isNameLetter(r rune) bool {
 	return r|0x20 >= 'a' && r|0x20 <= 'z' || r >= 0xc0 || r == '%' || r == '#'
 }
 
-// isSeries reports whether the numbers in the first row are column labels, such as years or 0, 1, 2. next is the second row. corner is true if the first
-// field of the first row is empty although the rest of its column never is.
+// isSeries reports whether the numbers in the first row are column labels, such as years or 0, 1, 2. next is the second row. corner is true if the
+// top-left field is empty and the first column has no other empty fields.
 func (e *evidence) isSeries(next Row, corner bool) bool {
 	n := e.numbers
 	if e.years == e.values && e.years > 1 && e.names+e.unlike > 0 {

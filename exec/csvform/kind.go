@@ -117,7 +117,7 @@ func shapeOf(s string) string {
 	return ""
 }
 
-// column describes the fields of one column.
+// column summarizes the appearance of the fields in one column.
 type column struct {
 	kind    kind           // of most fields that are not missing
 	shape   string         // of nearly all words; "" if they differ or have none

@@ -81,7 +81,8 @@ func firstAfterComments(rows []Row, width int) int {
 	return at
 }
 
-// isLabelAbove reports whether the first field of r is a word and r is followed by more than two rows, none of which has an empty field.
+// isLabelAbove reports whether r looks like a label above a table. Its first field must be a word, and it must be followed by more than two rows, none
+// of which has an empty field.
 func isLabelAbove(r Row, below []Row) bool {
 	return kindOf(r.Fields[0]) == word && len(below) > 2 && !slices.ContainsFunc(below, func(r Row) bool { return r.filled() < len(r.Fields) })
 }
@@ -106,7 +107,7 @@ func isData(r Row, width int) bool {
 	return len(r.Fields) >= width && values*2 >= width || len(r.Fields) == values && values > 0 && width < 3
 }
 
-// isEven reports whether at least 90% of the rows have exactly the number of fields given by width.
+// isEven reports whether at least 90% of the rows have exactly the given number of fields.
 func isEven(rows []Row, width int) bool {
 	n := 0
 	for _, r := range rows {
@@ -138,8 +139,8 @@ func LayoutAt(rows []Row, at int, tabular bool) Layout {
 	return l
 }
 
-// hasRowNames reports whether the table has row names as R writes them: each data row begins with a unique name or number, for which the header row,
-// first, has no field.
+// hasRowNames reports whether the table has row names in the style of R. In that style, each data row begins with a unique name or number, and the
+// header has no field for that column. The parameter first is the header row.
 func hasRowNames(first Row, data []Row) bool {
 	n := len(first.Fields)
 	if len(data) < 2 || n < 2 && first.Quoted == 0 || slices.ContainsFunc(first.Fields, isValue) {

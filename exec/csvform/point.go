@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textvalue"
 )
 
-// notation records under which decimal marks a string, or all strings of a column, parse as numbers.
+// notation records which decimal marks allow a string, or all strings of a column, to be parsed as numbers.
 type notation struct {
 	point, comma bool
 	written      bool // not in Java's notation
@@ -101,8 +101,9 @@ func DecimalMark(rows []Row, sep byte) byte {
 	return 0
 }
 
-// Doubtful returns an ambiguous number from rows, which parses with the decimal mark of f although the other mark could be meant: 1.234 or 1,234 in a
-// file that does not reveal its mark. It returns "" if there is none. In a comma-separated file, a point is ambiguous only next to whole hundreds.
+// Doubtful returns an example of an ambiguous number from rows, or "" if there is none. A number is ambiguous if it parses with the decimal mark of f
+// but could also be meant with the other mark. Examples are 1.234 and 1,234 in a file that does not reveal its mark. In a comma-separated file, a number
+// such as 2.670 is ambiguous only if its column also has one such as 917.
 func (f Form) Doubtful(rows []Row) string {
 	m := marksOf(rows)
 	switch {

@@ -25,8 +25,8 @@ type Text struct {
 	Comment string // lines that begin with it are not rows; "": none
 }
 
-// Rows parses the records of t, up to the limit given by most, and skips blank records. The result blank is the number of skipped records that contain
-// separators.
+// Rows parses the records of t and skips blank records. The parameter most limits the number of rows. The result blank is the number of skipped records
+// that contain separators.
 func (d Dialect) Rows(t Text, most int) (rows []Row, blank int) {
 	ignored, cutter := textfile.Ignored{Blank: true, Separator: d.Sep, Comment: []byte(t.Comment)}, Cutter{Dialect: d}
 	var values []byte
@@ -88,8 +88,8 @@ func (r Row) isComment() bool {
 	return f != "" && (f[0] == '#' && f != "#N/A" || f[0] == '%' && len(r.Fields) == 1 || strings.HasPrefix(f, "//"))
 }
 
-// UsualWidth returns the most common number of fields per row, the greater number in a tie. Comments count only if there are no other rows, and titles
-// do not count if a table of uniform width follows them.
+// UsualWidth returns the most common number of fields per row. In a tie, the greater number wins. Comment rows count only if there are no other rows.
+// Title rows do not count if a table of uniform width follows them.
 func UsualWidth(rows []Row) (width int) {
 	if slices.ContainsFunc(rows, func(r Row) bool { return !r.isComment() }) && slices.ContainsFunc(rows, Row.isComment) {
 		rows = slices.DeleteFunc(slices.Clone(rows), Row.isComment)

@@ -241,7 +241,7 @@ func isPadded(text []byte, sep byte) bool {
 	return padded > 1 && padded*20 >= all*19
 }
 
-// quotes returns the numbers of fields in quotes, and of fields whose quotes break the rules.
+// quotes returns the number of quoted fields and the number of fields with malformed quotes.
 func (f Found) quotes() (quoted, flaws int) {
 	for _, r := range f.rows {
 		quoted, flaws = quoted+r.Quoted, flaws+r.Flaws

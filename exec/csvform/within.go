@@ -73,7 +73,8 @@ func Revised(d Dialect, parts [][]byte, h Hints) Dialect {
 	return d
 }
 
-// needsQuotes reports whether parts contain fields in double quotes, which d does not recognize, and no quotes that contradict this.
+// needsQuotes reports whether double quotes should be enabled for d. That is the case if d does not recognize them, the samples in parts contain
+// double-quoted fields, and no other quotes in the samples contradict this.
 func (d Dialect) needsQuotes(parts [][]byte) (needs bool) {
 	quoting := Dialect{d.Sep, '"', 0, d.Padded}
 	for _, text := range parts {

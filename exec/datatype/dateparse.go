@@ -33,7 +33,7 @@ func scanDate(b []byte) (days int32, rest []byte, ok bool) {
 	return DaysOf(y, m, d), b, true
 }
 
-// scanDigits parses the decimal digits at the start of b, up to the number given by most. ok is false if there is no digit.
+// scanDigits parses the decimal digits at the start of b. The parameter most limits the number of digits. ok is false if there is no digit.
 func scanDigits(b []byte, most int) (v int, rest []byte, ok bool) {
 	i := 0
 	for i < len(b) && i < most && b[i] >= '0' && b[i] <= '9' {
@@ -184,7 +184,8 @@ func zoneWord(b []byte) bool {
 	return len(b) > 2 && letter(b[0])
 }
 
-// scanZoned parses a date, a time of day and a zone. The last two can be missing. named checks a zone that is not an offset.
+// scanZoned parses a date, followed by an optional time of day and an optional time zone. The callback validates a zone that is given by name rather
+// than as an offset.
 func scanZoned(b []byte, named func([]byte) bool) (sec int64, nano int32, zone []byte, ok bool) {
 	b = TrimBlanks(b)
 	days, rest, ok := scanDate(b)

@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// AppendDate appends days since 1970-01-01 as 2020-01-05.
+// AppendDate appends a date, given as days since 1970-01-01, in the form 2020-01-05.
 func AppendDate(dst []byte, days int32) []byte {
 	y, m, d := Civil(days)
 	return appendYMD(dst, y, m, d)
@@ -43,7 +43,7 @@ func appendPadded(dst []byte, v, width int) []byte {
 	return strconv.AppendInt(dst, int64(v), 10)
 }
 
-// AppendTimestamp appends a stored timestamp as 2020-01-05 01:02:03.5, without fraction if it is 0.
+// AppendTimestamp appends a stored timestamp in the form 2020-01-05 01:02:03.5. The fraction is omitted if it is 0.
 func AppendTimestamp(dst []byte, ts decimal128.Num) []byte {
 	sec, nano := SplitTimestamp(ts)
 	return appendClock(dst, sec, nano)

@@ -6,7 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// ten19 is the largest power of ten in 64 bits.
+// ten19 is the largest power of ten that fits in 64 bits.
 const ten19 = 10_000_000_000_000_000_000
 
 // pow10of holds the powers 10^0 to 10^38.
@@ -196,7 +196,8 @@ func exponent(b []byte) (int, bool) {
 	return v, true
 }
 
-// RescaleDecimal converts n, whose scale is given by from, to decimal(p,to), rounding half up. It returns false if the result has more than p digits.
+// RescaleDecimal converts n to a decimal with precision p, rounding half up. The parameters from and to are the old and the new scale. It returns false
+// if the result has more than p digits.
 func RescaleDecimal(n decimal128.Num, from, p, to int) (decimal128.Num, bool) {
 	neg := n.Sign() < 0
 	if neg {

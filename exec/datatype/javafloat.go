@@ -91,9 +91,9 @@ func appendJavaFloat(dst []byte, v float64, bits int) []byte {
 	return append(dst, exp...)
 }
 
-// largeWhole returns the digits that Java, until version 18, prints for an integer with more digits than the floating-point type can represent. Java
-// omits only the last digits: 1234567890 as a float is 1.23456794E9. pow is the power of ten of the last digit returned. ok is false for all other
-// numbers.
+// largeWhole returns the digits that Java, until version 18, prints for a large integer: one with more digits than the floating-point type can
+// represent. Java omits only the last digits, so 1234567890 as a float is 1.23456794E9. pow is the power of ten of the last digit returned. ok is false
+// if abs is not such an integer.
 func largeWhole(abs float64, bits int) (digits uint64, pow int, ok bool) {
 	precision := 53
 	if bits == 32 {

@@ -58,7 +58,7 @@ func (s JSONStyle) AppendKey(dst []byte, a arrow.Array, i int) []byte {
 	return s.appendQuoted(dst, a, i)
 }
 
-// appendQuoted is appendText in quotes.
+// appendQuoted is like appendText, but encloses the text in quotes.
 func (s JSONStyle) appendQuoted(dst []byte, a arrow.Array, i int) []byte {
 	return append(s.appendText(append(dst, '"'), a, i), '"')
 }

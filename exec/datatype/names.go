@@ -52,7 +52,8 @@ var typeNames = []typeName{
 	{hive: unionMark},
 }
 
-// The indexes of typeNames: by the names that Parse accepts, by the keywords of all statements, and by those of Athena's queries.
+// These maps index typeNames. The keys of byName are the names that Parse accepts. Those of byKeyword are the type keywords valid in all statements, and
+// those of byAthenaKeyword are the type keywords of Athena queries.
 var byName, byKeyword, byAthenaKeyword = indexTypeNames()
 
 func indexTypeNames() (names, keywords, athena map[string]*typeName) {
@@ -78,7 +79,7 @@ func indexTypeNames() (names, keywords, athena map[string]*typeName) {
 // starts with word.
 func Keyword(word string) string { return hiveName(byKeyword, word) }
 
-// AthenaKeyword is Keyword for the words that begin a type only in queries of Athena's dialect.
+// AthenaKeyword is like Keyword, but for words that begin a type name only in queries in the Athena dialect.
 func AthenaKeyword(word string) string { return hiveName(byAthenaKeyword, word) }
 
 // hiveName returns Hive's name of the type stored in index under name, or "".

@@ -2,7 +2,7 @@ package datatype
 
 import "math"
 
-// TrimBlanks cuts bytes up to 0x20 from both ends, as Java's String.trim does.
+// TrimBlanks removes spaces and control characters (bytes up to 0x20) from both ends of b, as Java's String.trim does.
 func TrimBlanks(b []byte) []byte {
 	for len(b) > 0 && b[0] <= ' ' {
 		b = b[1:]
@@ -59,7 +59,7 @@ func ParseInt(b []byte, lazy bool) (int64, bool) {
 	return int64(v), v <= math.MaxInt64
 }
 
-// fraction reports whether b is a point and any number of digits.
+// fraction reports whether b consists of a decimal point followed by any number of digits.
 func fraction(b []byte) bool {
 	if b[0] != '.' {
 		return false

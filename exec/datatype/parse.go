@@ -12,8 +12,8 @@ import (
 // MaxDepth is how deep types may nest.
 const MaxDepth = 64
 
-// Parse reads a Hive type name, such as "map<string,struct<a:int,b:decimal(10,2)>>". It accepts everything that Name returns, any case, and spaces
-// between parts. Its error is a *diag.Error with the code Type.
+// Parse reads a Hive type name, such as "map<string,struct<a:int,b:decimal(10,2)>>". It accepts everything that Name returns, ignores letter case, and
+// allows spaces between tokens. Its error is a *diag.Error with the code Type.
 func Parse(s string) (arrow.DataType, error) {
 	p := &typeParser{s: s}
 	t, err := p.parse(0)

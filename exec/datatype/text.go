@@ -166,7 +166,7 @@ func (s hiveStyle) AppendScalar(dst []byte, a arrow.Array, i int) []byte {
 	return append(appendScalar(append(dst, '"'), a, i, s.zone), '"')
 }
 
-// hasEscape reports whether one of eight bytes is a quote, a backslash or a control character.
+// hasEscape reports whether any of the eight given bytes is a quote, a backslash or a control character.
 func hasEscape(eight string) bool {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	x := binary.LittleEndian.Uint64([]byte(eight))

@@ -7,13 +7,13 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// TimeType is Trino's time(p): a time of day. Use Time and WithDigits.
+// TimeType is Trino's time(p): a time of day. Use the variable Time, and WithDigits to set the precision.
 type TimeType struct {
 	*arrow.Decimal128Type
 	secondDigits
 }
 
-// TimeTZType is Trino's time(p) with time zone: a time of day and its offset from UTC. Use TimeTZ and WithDigits.
+// TimeTZType is Trino's time(p) with time zone: a time of day and its offset from UTC. Use the variable TimeTZ, and WithDigits to set the precision.
 type TimeTZType struct {
 	*arrow.Decimal128Type
 	secondDigits
@@ -95,7 +95,7 @@ func appendZonedTime(dst []byte, v decimal128.Num, digits int) []byte {
 	return AppendOffset(appendTime(dst, local, digits), offset)
 }
 
-// AppendOffset appends seconds ahead of UTC as +09:00.
+// AppendOffset appends a UTC offset, given in seconds, in the form +09:00.
 func AppendOffset(dst []byte, offset int32) []byte {
 	sign := byte('+')
 	if offset < 0 {

@@ -58,16 +58,16 @@ var (
 
 var nanos = &arrow.Decimal128Type{Precision: 38, Scale: 0}
 
-// TimestampType is Hive's timestamp: a wall clock without zone. Use Timestamp, and WithDigits for timestamp(p).
+// TimestampType is Hive's timestamp type: a date and time without a time zone. Use the variable Timestamp, and WithDigits for timestamp(p).
 type TimestampType struct {
 	*arrow.Decimal128Type
 	secondDigits
 }
 
-// TimestampLTZType is Hive's timestamp with local time zone: a point in time. Use TimestampLTZ.
+// TimestampLTZType is Hive's timestamp with local time zone: a point in time. Use the variable TimestampLTZ.
 type TimestampLTZType struct{ *arrow.Decimal128Type }
 
-// DayTimeType is Hive's interval_day_time: a length of time. Use DayTime.
+// DayTimeType is Hive's interval_day_time: a length of time. Use the variable DayTime.
 type DayTimeType struct{ *arrow.Decimal128Type }
 
 // Varchar is varchar(N): at most N code points.
@@ -82,7 +82,7 @@ type Char struct {
 	N int
 }
 
-// JSONType is Trino's json: a string whose casts read and write JSON. Use JSON.
+// JSONType is Trino's json: a string whose casts read and write JSON. Use the variable JSON.
 type JSONType struct{ arrow.StringType }
 
 // The Name, String and Fingerprint methods of the wrapper types return the Hive type name.
@@ -170,7 +170,7 @@ func IsZoned(t arrow.DataType) bool {
 	return strings.Contains(name, TimestampLTZ.Name()) || strings.Contains(name, withZone)
 }
 
-// Name returns the Hive name of t, such as map<string,array<int>>; struct field names in lower case.
+// Name returns the Hive name of t, such as map<string,array<int>>. Struct field names are written in lower case.
 func Name(t arrow.DataType) string {
 	switch t := t.(type) {
 	case *arrow.NullType:

@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// TimestampTZType is Trino's timestamp with time zone: a point in time, and the zone in which it is displayed. Use TimestampTZ.
+// TimestampTZType is Trino's timestamp with time zone: a point in time, and the zone in which it is displayed. Use the variable TimestampTZ.
 type TimestampTZType struct {
 	arrow.BinaryType
 	secondDigits
@@ -47,7 +47,7 @@ func AppendZoned(dst []byte, ts decimal128.Num, zone *time.Location) []byte {
 	return append(dst, ZoneTitle(zone)...)
 }
 
-// SplitZoned parses the result of AppendZoned. Zone points into b.
+// SplitZoned parses the result of AppendZoned. The Zone field of the result points into b.
 func SplitZoned(b []byte) Zoned {
 	if len(b) < zonedHead {
 		return Zoned{}

@@ -92,7 +92,7 @@ func (d Dialect) Definitions() Dialect {
 	return h
 }
 
-// Attached reports whether the current database is in the attached catalog.
+// Attached reports whether the current database belongs to d.Catalog, the attached catalog.
 func (d Dialect) Attached() bool {
 	return d.Catalog != "" && strings.HasPrefix(d.Database, d.Catalog+".")
 }

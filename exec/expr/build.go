@@ -88,8 +88,8 @@ func CastArgs(args []Expr, casts []arrow.DataType, at diag.Span) ([]Expr, error)
 	return out, nil
 }
 
-// NewCast returns e as type t: e itself if it has that type, else a call of the cast. The error is a *diag.Error with code Type if there is no such
-// cast.
+// NewCast returns e converted to type t. If e already has that type, it is returned unchanged; otherwise the result is a cast. The error is a
+// *diag.Error with code Type if there is no such cast.
 func NewCast(e Expr, t arrow.DataType, at diag.Span) (Expr, error) {
 	if datatype.Equal(e.Type(), t) {
 		return e, nil
@@ -109,7 +109,7 @@ func NewCast(e Expr, t arrow.DataType, at diag.Span) (Expr, error) {
 	return call, nil
 }
 
-// foldSigns folds expressions such as -1, so that functions that need a constant argument get one.
+// foldSigns folds arguments such as -1 into literals, because some functions require a constant argument.
 func foldSigns(args []Expr) []Expr {
 	var out []Expr
 	for i, a := range args {

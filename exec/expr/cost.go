@@ -44,8 +44,8 @@ func callCost(e *Call) int {
 	return parseCost
 }
 
-// lookupCost returns the per-row cost of evaluating once per distinct value of type t: looking up the row's value and copying the result. It returns 0
-// if the type does not support this.
+// lookupCost returns the per-row overhead of evaluating an expression only once per distinct value of type t. The overhead consists of looking up the
+// row's value and copying the result. lookupCost returns 0 if the type does not support this strategy.
 func lookupCost(t arrow.DataType) int {
 	switch t.ID() {
 	case arrow.STRING, arrow.BINARY:
@@ -56,8 +56,8 @@ func lookupCost(t arrow.DataType) int {
 	return 0
 }
 
-// worthDistinct reports whether the expression that n describes is expensive enough to evaluate only once per distinct value of its source (see notes).
-// It must cost clearly more than the lookup.
+// worthDistinct reports whether an expression is expensive enough to be evaluated only once per distinct value of its source (see notes). n describes
+// the expression. Its cost must clearly exceed that of the lookup.
 func worthDistinct(n *notes) bool {
 	lookup := lookupCost(n.source.Type())
 	if datatype.IsNested(n.of.Type()) { // copying an array costs about as much as splitting a string

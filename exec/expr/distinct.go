@@ -87,7 +87,8 @@ func (in *input) dictionary(c *funcs.Ctx, n *notes) (*dictionary, error) {
 }
 
 // distinctRows dictionary-encodes a. firsts holds the first row with each distinct value, and codes holds each row's index into firsts. NULL counts as a
-// value. Both results are nil if the number of distinct values exceeds the limit given by most, or if a sample of the first rows suggests that it will.
+// value. The parameter most limits the number of distinct values. Both results are nil if that limit is exceeded, or if a sample of the first rows
+// suggests that it will be.
 func distinctRows(a arrow.Array, most int) (firsts, codes []int32) {
 	values, hasNulls := storedOf(a), a.NullN() > 0
 	// A slot holds the upper half of a hash and the code plus 1. The table starts small so that it fits in the CPU cache when there are few values.

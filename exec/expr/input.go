@@ -10,7 +10,7 @@ import (
 
 // input is the set of rows for which an expression is evaluated: a batch, or a selection of its rows. Columns are copied for the selected rows only on
 // demand, so a branch pays only for the columns that it reads. The values of shared expressions are cached in the input for which they were computed,
-// and its sub-inputs reuse them. Nothing is therefore computed for a row that does not reach it.
+// and are reused by its sub-inputs. An expression is therefore computed only for the rows that reach it.
 type input struct {
 	batch  columns
 	n      int
@@ -39,7 +39,7 @@ func (l columnList) Column(i int) arrow.Array { return l[i] }
 // wholeBatch returns an input that covers all rows of b. The caller releases it.
 func wholeBatch(b arrow.Record) *input { return &input{batch: b, n: int(b.NumRows())} }
 
-// sub returns an input that covers the rows of in selected by sel. The caller releases it.
+// sub returns a new input that covers the rows of the receiver listed in sel. The caller must release it.
 func (in *input) sub(sel []int32) *input {
 	rows := sel
 	if in.rows != nil {

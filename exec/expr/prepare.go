@@ -64,7 +64,7 @@ func Prepare(lists ...[]Expr) {
 	}
 }
 
-// markShared records a use of e. used holds the expressions that have been used before.
+// markShared records a use of e, and marks the subexpressions that occur more than once as shared. The map holds the expressions seen so far.
 func markShared(e Expr, used map[Expr]bool) {
 	Walk(e, func(x Expr) bool {
 		n := notesOf(x)
@@ -141,7 +141,7 @@ func (p *preparer) describe(e Expr) string {
 	return string(id)
 }
 
-// annotate adds the information from the subexpressions to n, which on entry describes only the expression's own operation.
+// annotate completes n with information from the subexpressions. On entry, n describes only the expression's own operation.
 func (p *preparer) annotate(n *notes) {
 	own := n.volatile
 	counted := map[Expr]bool{}

@@ -22,9 +22,9 @@ func (in *input) selected(column int) (source arrow.Array, rows []int32) {
 	return source, rows
 }
 
-// selectedDictionary returns a dictionary encoding of n.source if it is a column whose selection refers to the same underlying rows many times, as
-// happens after a join or with a dictionary-encoded file. Otherwise it returns nil. This encoding needs no hashing and avoids copying the column, so it
-// pays off even for a string comparison.
+// selectedDictionary derives a dictionary encoding of n.source from its row selection. n.source must be a column whose selection refers to the same
+// underlying rows many times, as happens after a join or with a dictionary-encoded file. Otherwise the result is nil. This encoding needs no hashing and
+// avoids copying the column, so it pays off even for a string comparison.
 func (in *input) selectedDictionary(n *notes) *dictionary {
 	col, ok := n.source.(*Column)
 	if !ok || n.cost < textCost && !datatype.IsText(col.T) {

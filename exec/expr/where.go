@@ -13,7 +13,7 @@ type cursor struct {
 	open truth   // of the rows of in
 }
 
-// newCursor returns a cursor over the rows of the input whose bit is set in the bitmap open. The caller must release the cursor.
+// newCursor returns a cursor over the given input. The bitmap open marks the rows that are still undecided. The caller must release the cursor.
 func newCursor(in *input, open truth) *cursor { return &cursor{top: in, in: in, open: open} }
 
 func (s *cursor) release() {
@@ -59,7 +59,8 @@ func (s *cursor) widen(t truth) truth {
 	return out
 }
 
-// where returns a bitmap of the input rows whose bit is set in open and for which e is true. It may evaluate e for the other rows too.
+// where returns a bitmap of the input rows for which e is true. Only the rows marked in the bitmap open can appear in the result, but e may be evaluated
+// for the other rows too.
 func where(c *funcs.Ctx, e Expr, in *input, open truth) (truth, error) {
 	if n := notesOf(e); n != nil && n.connective {
 		return whereConnected(c, e.(*Call), n, in, open)

@@ -42,8 +42,8 @@ func ToProto(e Expr) *winnowpb.Expr {
 	return out
 }
 
-// FromProto decodes an expression from a message and rebinds its kernels from the argument types. It returns a *diag.Error with code Protocol for a
-// message that ToProto of the same version could not have written.
+// FromProto decodes an expression from a message and rebinds its kernels from the argument types. It returns a *diag.Error with code Protocol if the
+// message is not a possible output of ToProto in this version of winnow.
 func FromProto(p *winnowpb.Expr) (Expr, error) {
 	e, err := fromProto(p, 0)
 	if err != nil {

@@ -277,7 +277,8 @@ func wantArgs(name string, args []Arg, least, most int) error {
 	return diag.Errorf(diag.Type, "%s takes %d to %d arguments, not %d", name, least, most, len(args))
 }
 
-// badArg returns the error that argument i (zero-based) of the function name has the wrong type t. what describes the expected type.
+// badArg returns an error that reports the wrong type t for argument i (zero-based) of the named function. The parameter what describes the expected
+// type.
 func badArg(name string, i int, what string, t arrow.DataType) error {
 	return diag.Errorf(diag.Type, "%s takes %s as argument %d, not %s", name, what, i+1, datatype.Name(t))
 }

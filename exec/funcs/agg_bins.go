@@ -154,8 +154,8 @@ func (h *histogram) join(c, i int) {
 	h.measureFrom(c, i)
 }
 
-// merge adds the bins (x, y) of another histogram. Bins with the same x become one. Hive keeps them apart, but then the result would depend on how
-// the rows were divided among tasks.
+// merge adds the bins (x, y) of another histogram. Bins with the same x are combined. Hive keeps them apart, but doing so would make the result depend
+// on how the rows were divided among tasks.
 func (h *histogram) merge(x, y []float64, bins int) {
 	if len(h.chunks) == 0 {
 		h.rng = newJavaRandom(histogramSeed)

@@ -76,7 +76,7 @@ func (h *bulkHistogram) flush(bins int, s *bulkScratch) {
 	h.take(out, i, bins, s)
 }
 
-// take replaces the bins of h with the merged bins in out, followed by the bins of h from index i onwards.
+// take completes a merge. It appends the remaining bins of h, from index i onwards, to the merged bins in out, and stores the result in h.
 func (h *bulkHistogram) take(out merger, i, bins int, s *bulkScratch) {
 	for ; i < len(h.x); i++ {
 		out.push(h.x[i], h.y[i])

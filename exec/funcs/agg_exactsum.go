@@ -46,8 +46,8 @@ func (a int192) big() *big.Int {
 	return n.Lsh(n, 64).Add(n, new(big.Int).SetUint64(a[0]))
 }
 
-// exactSumType is the type of the partial state of an exactSum, which is sent between tasks. Its field rest holds the overflow as an int192, or is empty
-// if that is zero.
+// exactSumType is the type of the partial state of an exactSum, which is sent between tasks. The field named rest holds the overflow as an int192, and
+// is empty if the overflow is zero.
 var exactSumType = datatype.Struct(
 	arrow.Field{Name: "n", Type: datatype.BigInt},
 	arrow.Field{Name: "sum", Type: datatype.BigInt},
@@ -83,8 +83,8 @@ func (p *narrowSum) add(v int64) bool {
 	return true
 }
 
-// addWide adds a 128-bit value that does not fit the 64-bit sum of group g to the group's 192-bit sum. It also moves the 64-bit sum there, to make room
-// for the next values.
+// addWide adds a 128-bit value to the 192-bit sum of group g. It is used when the value does not fit into the group's 64-bit sum. It also moves the
+// 64-bit sum into the 192-bit sum, to make room for the next values.
 func (s *exactSum) addWide(g uint32, lo uint64, hi int64) {
 	p := &s.groups[g]
 	s.addRest(g, int192Of(lo, hi))

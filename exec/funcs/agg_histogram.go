@@ -199,7 +199,7 @@ type percentileApprox struct {
 	percentiles
 }
 
-// percentiles holds the percentiles that a call requests. many means that the result is an array.
+// percentiles holds the percentiles that a call requests. If the field many is set, the result is an array.
 type percentiles struct {
 	ps   []float64
 	many bool
@@ -284,8 +284,8 @@ func (s *percentileBulk) Size() int64 {
 	return n
 }
 
-// percentileArray returns n doubles, or n lists of doubles if many is set. of(g) returns a function that computes a percentile of group g, or nil
-// if the group is empty.
+// percentileArray returns n doubles, or n lists of doubles if many is set. The callback receives a group number. It returns a function that computes a
+// percentile of that group, or nil if the group is empty.
 func percentileArray(mem memory.Allocator, n int, ps []float64, many bool, of func(g int) func(p float64) float64) arrow.Array {
 	var out []float64
 	ends, valid := make([]int32, n), make([]bool, n)

@@ -8,7 +8,7 @@ import (
 )
 
 // bindIntervalTotal binds sum or avg for intervals of type t. The intervals are added exactly, as integer numbers of nanoseconds or months. The callback
-// read receives the type of those numbers and returns the function that computes the result.
+// receives the type of those numbers and returns the function that computes the result.
 func bindIntervalTotal(t arrow.DataType, read func(arrow.DataType) readSums) AggBound {
 	number := datatype.Decimal(datatype.MaxPrecision, 0)
 	b := boundExact(number, nil, read(number))

@@ -48,8 +48,8 @@ var exactPercentiles = []Aggregate{
 	},
 }
 
-// descending is the value of the third argument that Hive adds to percentile_cont and percentile_disc for WITHIN GROUP (ORDER BY x DESC). A value of 1,
-// or no third argument, means ascending order.
+// descending is the value that selects descending order in the third argument of percentile_cont and percentile_disc. Hive adds that argument for WITHIN
+// GROUP (ORDER BY x DESC). A value of 1, or no third argument, means ascending order.
 const descending = 0
 
 func bindPercentile(name string, args []Arg, pick pickFunc) (AggBound, error) {

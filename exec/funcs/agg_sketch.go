@@ -160,7 +160,7 @@ func (s *frequency) count(groups []uint32, v Vec, times []int64) error {
 	return nil
 }
 
-// prune drops all but the most frequent values of each group. It is next called when the number of values has doubled.
+// prune drops all but the most frequent values of each group. It is called again when the number of values has doubled.
 func (s *frequency) prune() {
 	idx, ends := s.top(s.keep)
 	groups, n := make([]uint32, 0, len(idx)), make([]int64, 0, len(idx))

@@ -104,7 +104,7 @@ func (p *chunkedValues) array() arrow.Array {
 	return p.chunks[0]
 }
 
-// bytesIn estimates the bytes of d's values.
+// bytesIn estimates the size in bytes of the values in d.
 func bytesIn(d arrow.ArrayData) int64 {
 	n := int64(0)
 	for _, b := range d.Buffers() {

@@ -110,8 +110,8 @@ func integerArith[T integer](op string, t arrow.DataType) Kernel {
 	return loopKernel[T](op, t)
 }
 
-// dividing returns the kernel of an integer division operator. The result is NULL if the divisor is 0. The callback named one computes a single row;
-// loop is the fast path that computes all rows when the divisor is a positive constant.
+// dividing returns the kernel of an integer division operator. The result is NULL if the divisor is 0. The first callback is the fast path, which
+// computes all rows when the divisor is a positive constant. The second callback computes a single row.
 func dividing[T integer](t arrow.DataType, loop func(out, a []T, b T), one func(a, b T) (T, bool)) Kernel {
 	byRow := tryFixed2(t, func(a, b T) (T, bool) {
 		if b == 0 {

@@ -9,9 +9,9 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// exactArith returns a fast kernel for +, - or * over decimals of types a and b. It applies if the results need no rounding and fit type t for at least
-// most rows. The kernel is a single loop over all stored values, including NULL rows, with no call or check per row. exactArith returns nil if results
-// must be rounded, or for any other operator.
+// exactArith returns a fast kernel for +, - or * over decimals of types a and b. It applies if the results need no rounding and all or most of them fit
+// type t. The kernel is a single loop over all stored values, including NULL rows, with no call or check per row. exactArith returns nil if results must
+// be rounded, or for any other operator.
 func exactArith(op string, a, b, t arrow.DataType) Kernel {
 	p1, s1 := precision(a)
 	p2, s2 := precision(b)
@@ -111,7 +111,7 @@ func multiplyBy(out, a []decimal128.Num, y decimal128.Num) (small bool) {
 	return wide == 0
 }
 
-// raiseAll returns the values of v multiplied by 10^digits. It may store the result in the buffer room.
+// raiseAll returns the values of v multiplied by 10^digits. The parameter room is a buffer that may be used for the result.
 func raiseAll(v []decimal128.Num, digits int, room []decimal128.Num) []decimal128.Num {
 	if digits == 0 {
 		return v

@@ -41,8 +41,8 @@ func elementType(name string, args []Arg, i int) (arrow.DataType, error) {
 	return nil, badArg(name, i, "an array", args[i].Type)
 }
 
-// bindElementOf checks the arguments of a function f(array, value) and returns their casts and the element type. The value must be convertible to the
-// element type.
+// bindElementOf checks the arguments of a function f(array, value) and returns the types to which they are cast, and the element type. The value must be
+// convertible to the element type.
 func bindElementOf(name string, args []Arg) ([]arrow.DataType, arrow.DataType, error) {
 	if err := wantArgs(name, args, 2, 2); err != nil {
 		return nil, nil, err
@@ -141,7 +141,7 @@ func compareNullsFirst(values arrow.Array, a, b int32) int {
 	return vec.Compare(values, int(a), values, int(b))
 }
 
-// sortedBy appends to take the indexes of the elements of list i, stably sorted by compare.
+// sortedBy stably sorts the element indexes of list i with compare, and appends them to the slice take.
 func sortedBy(take []int32, offset func(int) (int, int), i int, compare func(a, b int32) int) []int32 {
 	base := len(take)
 	from, to := offset(i)

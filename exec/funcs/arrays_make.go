@@ -159,7 +159,8 @@ func leadsAway(args []Vec, i int, from, to decimal128.Num) bool {
 	return sign > 0 && to.Less(from) || sign < 0 && from.Less(to)
 }
 
-// stepOf returns a function that returns element k of the sequence of row i. Its ok is false if the element is out of the range of dates.
+// stepOf returns a function that computes element k of the sequence in row i. That function returns false if the element is outside the supported range
+// of dates.
 func stepOf(args []Vec, i int, from, to decimal128.Num) (func(k int64) (decimal128.Num, bool), error) {
 	sign := 1
 	if to.Less(from) {
@@ -225,7 +226,7 @@ func zipLists(c *Ctx, lists []Vec, n int) zippedLists {
 	return zipRows(c, lists, n, &strict)
 }
 
-// zipRows is like zipLists, but the validity passed as rows determines which results are NULL. In the other rows, a NULL list is treated as empty.
+// zipRows is like zipLists, but the parameter rows determines which result rows are NULL. In all other rows, a NULL list is treated as empty.
 func zipRows(c *Ctx, lists []Vec, n int, rows *validity) zippedLists {
 	z := zippedLists{elems: make([][]int32, len(lists)), ends: make([]int32, n), valid: make([]bool, n)}
 	for _, a := range lists {

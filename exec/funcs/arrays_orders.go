@@ -92,8 +92,8 @@ func bindArrayNgrams(args []Arg) (Bound, error) {
 	}), nil
 }
 
-// arraysOfParts binds a function that takes an array and a number and returns an array of subarrays. The callback, each, must call add once per subarray
-// with the positions of its elements in the input array.
+// arraysOfParts binds a function that takes an array and a number and returns an array of subarrays. The callback must call add once per subarray with
+// the positions of its elements in the input array.
 func arraysOfParts(inner arrow.DataType, casts []arrow.DataType, each func(size, n int, add func(places []int)) error) Bound {
 	t := datatype.Array(inner)
 	return Bound{Casts: casts, Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {

@@ -53,8 +53,8 @@ func bindListOf(name string, args []Arg, pick func(values arrow.Array) func(take
 	}}, nil
 }
 
-// bindRange binds a function that takes an array and integer arguments and returns a slice of the array. numbers is the count of integer arguments. The
-// callback part computes the range of elements to keep from the size of the array and those arguments.
+// bindRange binds a function that takes an array and integer arguments and returns a slice of the array. The parameter numbers is the count of integer
+// arguments. The callback receives the size of the array and those arguments, and returns the range of elements to keep.
 func bindRange(name string, args []Arg, numbers int, part func(size int64, arg func(k int) int64) (from, to int64, err error)) (Bound, error) {
 	if err := wantArgs(name, args, numbers+1, numbers+1); err != nil {
 		return Bound{}, err
@@ -215,8 +215,8 @@ var sortElements = []Scalar{{Name: "sort elements", Bind: func(args []Arg) (Boun
 	}}, nil
 }}}
 
-// fieldOrder returns a function that compares two structs by all fields but the first. how gives the sort directions, in the format described at
-// sortElements.
+// fieldOrder returns a function that compares two structs by all fields but the first. The parameter how gives the sort directions, in the format
+// described at sortElements.
 func fieldOrder(fields *array.Struct, how string) func(a, b int32) int {
 	type key struct {
 		values                       arrow.Array

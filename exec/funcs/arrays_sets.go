@@ -7,7 +7,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// These functions decide whether a set function keeps an element of its first array, given whether the second array contains that element.
+// These predicates decide whether an array set operation keeps an element of its first array. Their argument says whether the second array contains that
+// element.
 func keepFirst(bool) bool      { return true }
 func keepAbsent(in bool) bool  { return !in }
 func keepPresent(in bool) bool { return in }

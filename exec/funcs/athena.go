@@ -54,7 +54,7 @@ var athenas = slices.Concat(athenaOperators, athenaRounding, athenaEqual, athena
 	{Name: "try", Guards: true, Params: func([]Arg, int, int) ([]arrow.DataType, error) { return nil, nil }, Bind: bindTry},
 })
 
-// named returns list with each function renamed to the name under which the binder looks it up.
+// named returns a copy of list in which each function name has the Athena dialect's prefix. The binder looks the functions up by these names.
 func named(list []Scalar) []Scalar {
 	out := slices.Clone(list)
 	for i := range out {
@@ -70,7 +70,7 @@ func hiveBind(name string) bindFunc {
 	return func(args []Arg) (Bound, error) { return hiveScalar(name).Bind(args) }
 }
 
-// hiveScalar returns the function called name of Hive's dialect.
+// hiveScalar returns the named scalar function of the Hive dialect.
 func hiveScalar(name string) *Scalar { return hives()[name] }
 
 // strictBind binds a function with fixed parameters whose result has type t.
@@ -78,7 +78,8 @@ func strictBind(t arrow.DataType, k Kernel, params ...param) bindFunc {
 	return strict("function", "", t, k, params...).Bind
 }
 
-// defaulting wraps bind, a function of n arguments, so that the last argument is optional. Its default is the constant given by text, with type t.
+// defaulting wraps bind, a function of n arguments, so that the last argument is optional. The default is a constant of type t, whose value is given as
+// text.
 func defaulting(n int, t arrow.DataType, text string, bind bindFunc) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		if len(args) != n-1 {

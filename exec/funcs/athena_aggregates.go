@@ -48,7 +48,7 @@ func hiveAggregate(name string) func(args []Arg) (AggBound, error) {
 }
 
 // percentileAsIs binds a percentile aggregate that returns one of the input values instead of interpolating. For integer input, the result is bigint.
-// The callback place returns the index of percentile p among n sorted values.
+// The callback returns the index of percentile p among n sorted values.
 func percentileAsIs(name string, args []Arg, place func(p float64, n int64) int64) (AggBound, error) {
 	pick := func(p float64, n int64, at func(i int64) float64) float64 { return at(place(p, n)) }
 	b, err := bindPercentile(name, args, pick)

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// athenaCasts are CAST and TRY_CAST; the second argument names the type.
+// athenaCasts lists CAST and TRY_CAST. Their second argument names the target type.
 var athenaCasts = []Scalar{
 	{Name: "cast", Bind: func(args []Arg) (Bound, error) { return bindAthenaCast(args, false) }},
 	{Name: "typeof", Bind: bindAthenaTypeof},
@@ -95,8 +95,8 @@ func toJSON(result arrow.DataType) Kernel {
 	}
 }
 
-// textTo returns a kernel that parses strings as Java does, rejecting spaces and any fraction that it would have to drop. It returns nil for a type that
-// is parsed as in Hive.
+// textTo returns a kernel that parses strings as Java does. The kernel rejects spaces, and rejects a fraction instead of dropping it. textTo returns nil
+// if the target type is parsed as in Hive.
 func textTo(to arrow.DataType) Kernel {
 	switch {
 	case datatype.IsInteger(to):
@@ -142,7 +142,7 @@ func parseTruth(b []byte) (v, ok bool) {
 	return false, false
 }
 
-// then returns a kernel that runs first and passes its result to k.
+// then returns a kernel that chains two kernels: the result of the first is passed to k.
 func then(first, k Kernel) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		out, err := first(c, args, n)

@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// athenaRounding lists the rounding functions, whose result has the type of their argument, except that a decimal may gain a digit or lose some. A
-// result that does not fit is an error.
+// athenaRounding lists Athena's rounding functions. The result has the type of the argument, except that the number of digits of a decimal may grow by
+// one or shrink. A result that does not fit is an error.
 var athenaRounding = []Scalar{
 	{Name: "round", Bind: bindAthenaRound},
 	{Name: "truncate", Bind: bindAthenaTruncate},
@@ -20,8 +20,8 @@ var athenaRounding = []Scalar{
 	{Name: "sign", Bind: ofOwnType("sign", signOf, func(v, _ int64) (int64, bool) { return int64(order(v, 0)), true })},
 }
 
-// ofOwnType binds a numeric function of one argument whose result has the argument's type, unlike the Hive function of the same name. The callbacks
-// named double and integer compute the result for floating-point and integer arguments. Decimals use Hive's implementation.
+// ofOwnType binds a numeric function of one argument. Unlike in the Hive function of the same name, the result has the argument's type. The two
+// callbacks compute the result for floating-point and integer arguments. Decimals use Hive's implementation.
 func ofOwnType(name string, double func(float64) float64, integer func(v, _ int64) (int64, bool)) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		if len(args) != 1 {

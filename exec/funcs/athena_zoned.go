@@ -100,8 +100,8 @@ func zonedToFixed[R arrow.FixedWidthType](to arrow.DataType, f func(datatype.Zon
 	return textToFixed(to, func(b []byte) (R, bool) { return f(datatype.SplitZoned(b)), true })
 }
 
-// fixedToZoned returns a kernel that converts fixed-width values to timestamps with the session's time zone. The callback instant converts one value to
-// a point in time, given that zone.
+// fixedToZoned returns a kernel that converts fixed-width values to timestamps with the session's time zone. The callback converts one value to a point
+// in time, given that zone.
 func fixedToZoned[A arrow.FixedWidthType](to arrow.DataType, instant func(A, *time.Location) decimal128.Num) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		return fixedToText(to, func(dst []byte, v A) []byte {
@@ -130,7 +130,7 @@ func textToZoned(to arrow.DataType, parse func([]byte) (decimal128.Num, []byte, 
 	}
 }
 
-// nanosTZ is the type that the functions whose names end in _nanos return.
+// nanosTZ is the result type of the functions whose names end in _nanos.
 var nanosTZ = datatype.WithDigits(datatype.TimestampTZ, datatype.StoredDigits)
 
 // bindFromISO binds a function that parses an ISO 8601 string as the given timestamp type. Fractional digits beyond that type's precision are dropped.
@@ -342,8 +342,8 @@ func bindZoneName(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.String, Kernel: k}, err
 }
 
-// ofOwnClock adapts bind, a function that takes and returns a timestamp, to accept a timestamp with time zone as args[at]. The function then operates on
-// the local time in that value's zone.
+// ofOwnClock adapts a timestamp function so that args[at] can be a timestamp with time zone. bind binds the original function, which takes and returns a
+// plain timestamp. The function then operates on the local time in that value's zone.
 func ofOwnClock(at int, bind bindFunc) bindFunc {
 	return zonedResult(at, bind, datatype.Zoned.Local, fromLocal)
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// byteCodes lists the Trino functions that sign bytes, encode bytes as strings, and encode numbers as bytes.
+// byteCodes lists the Trino functions that compute signatures of bytes, encode bytes as strings, and encode numbers as bytes.
 var byteCodes = []Scalar{
 	hmacOf("hmac_md5", "hmac_md5(b, key): the HMAC of a string or binary with MD5, as binary", md5.New),
 	hmacOf("hmac_sha1", "hmac_sha1(b, key): the HMAC with SHA-1, as binary", sha1.New),

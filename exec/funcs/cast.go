@@ -68,8 +68,8 @@ func castKernel(from, to arrow.DataType) Kernel {
 	return castToTime(from, to)
 }
 
-// castInside moves the casts of the first n arguments into the kernel of b. It is for functions whose result depends on the argument types before those
-// casts. A worker binds the function again, and would otherwise see only the types after the casts.
+// castInside moves the casts of the first n arguments into the kernel of b. It is for functions whose result depends on the original argument types. A
+// worker binds the function again, and would otherwise see only the converted types.
 func castInside(b Bound, args []Arg, n int) (Bound, error) {
 	casts := make([]Kernel, n)
 	for i := range casts {
@@ -319,7 +319,7 @@ func castToDecimal(from, to arrow.DataType) Kernel {
 	return nil
 }
 
-// boolToFixed returns a kernel that maps false to 0 and true to the value passed as the parameter one.
+// boolToFixed returns a kernel that maps false to 0 and true to the given value, which represents 1 in type t.
 func boolToFixed[R arrow.FixedWidthType](t arrow.DataType, one R) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[R](c, t, n, args[0])

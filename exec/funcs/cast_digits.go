@@ -55,9 +55,9 @@ func rounded(to arrow.DataType) Kernel {
 	}
 }
 
-// withDigitsOf gives the result of b, if it is a timestamp, the fractional-second precision that t declares. That precision originates from the
-// function's argument at the given index, whose type is arg. Any cast of that argument is changed to preserve the precision, because a worker rebinds
-// the function from the types after the casts.
+// withDigitsOf gives a timestamp result of b the fractional-second precision that t declares. Other result types are unchanged. The precision originates
+// from one of the function's arguments; the last two parameters are its index and type. If b casts that argument, the cast is changed to preserve the
+// precision, because a worker rebinds the function from the converted argument types.
 func withDigitsOf(b Bound, t arrow.DataType, at int, arg arrow.DataType) Bound {
 	if !isTimestamp(b.Type) && !isTZ(b.Type) {
 		return b

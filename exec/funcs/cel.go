@@ -56,8 +56,8 @@ func celType(t arrow.DataType) (cast arrow.DataType, typ *cel.Type) {
 	return datatype.String, cel.StringType
 }
 
-// CompileCEL checks that source is a valid CEL expression. Its variables are given by names, with the types in params, and its value is cast to the type
-// given by returns. The error is a *diag.Error with the line and column in source.
+// CompileCEL checks that source is a valid CEL expression. names and params list the names and types of its variables. The last parameter is the type to
+// which its value is cast. The error is a *diag.Error with the line and column in source.
 func CompileCEL(source string, names []string, params []arrow.DataType, returns arrow.DataType) error {
 	_, _, err := compileCEL(source, names, params, returns)
 	return err
@@ -277,7 +277,7 @@ func celFunctions() []cel.EnvOption {
 	}
 }
 
-// stringSlice is the Go type to which join converts a list.
+// stringSlice is the Go type to which the CEL function join converts its list argument.
 var stringSlice = reflect.TypeFor[[]string]()
 
 func shortText(size int, f func() string) ref.Val {

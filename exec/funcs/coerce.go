@@ -42,8 +42,8 @@ func commonDecimal(a, b arrow.DataType) arrow.DataType {
 }
 
 // commonNumber returns the common type of two numeric types. For two integers, it is the wider type. If one type is decimal and neither is
-// floating-point, it is a decimal. Hive treats float as wider than decimal, so 1.0 - x is a float if x is. For a float and an integer, the result is
-// intFloat.
+// floating-point, it is a decimal. Hive treats float as wider than decimal, so 1.0 - x is a float if x is a float. For a float and an integer, the
+// result is the type passed as intFloat.
 func commonNumber(a, b, intFloat arrow.DataType) arrow.DataType {
 	fa, fb := datatype.IsFloating(a), datatype.IsFloating(b)
 	switch {
@@ -219,7 +219,7 @@ func branchTo(a, b arrow.DataType) arrow.DataType {
 	return nil
 }
 
-// commonText returns the longer of two varchar or two char types, else string.
+// commonText returns the type with the greater length if a and b are both varchar or both char. Otherwise it returns string.
 func commonText(a, b arrow.DataType) arrow.DataType {
 	switch a := a.(type) {
 	case *datatype.Varchar:
@@ -340,8 +340,8 @@ func DecimalResult(op string, a, b arrow.DataType) arrow.DataType {
 	return adjusted(max(p1-s1, p2-s2)+s+1, s)
 }
 
-// asDecimal returns the decimal type that argument a has in decimal arithmetic. As in Hive a constant integer has as many digits as its value: 1.5+1 is
-// decimal(3,1).
+// asDecimal returns the decimal type that argument a has in decimal arithmetic. As in Hive, the precision of a constant integer is its number of digits:
+// 1.5+1 is decimal(3,1).
 func asDecimal(a Arg) arrow.DataType {
 	if datatype.IsDecimal(a.Type) {
 		return a.Type

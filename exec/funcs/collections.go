@@ -348,8 +348,8 @@ func bindMapPart(name string, part int) func([]Arg) (Bound, error) {
 	}
 }
 
-// takeLists builds a list column of type t from the elements in values. For each row i, the callback pick appends the indexes of that row's elements. A
-// row in which any of args is NULL becomes NULL, without a call of pick.
+// takeLists builds a list column of type t from the elements in values. For each row i, the callback appends the indexes of that row's elements. If any
+// of args is NULL in a row, the result is NULL and the callback is not called.
 func takeLists(c *Ctx, t arrow.DataType, args []Vec, n int, values arrow.Array, pick func(take []int32, i int) []int32) arrow.Array {
 	strict := strictValidity(c.Mem, n, args...)
 	defer strict.release()

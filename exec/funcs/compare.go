@@ -243,7 +243,8 @@ func lessDecimals(dst []byte, a, b []decimal128.Num, n int) {
 	}
 }
 
-// markText sets the bits of dst for each of the n strings that equals want. The lengths and first 16 bytes are compared without branches.
+// markText compares n strings with want, and sets the bit in dst for each one that is equal. The lengths and first 16 bytes are compared without
+// branches.
 func markText(dst []byte, texts byteView, want []byte, n int) {
 	var head, mask [16]byte
 	for i := range copy(head[:], want) {

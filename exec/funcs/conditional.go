@@ -44,8 +44,8 @@ func choose(c *Ctx, t arrow.DataType, args []Vec, n int, pick func(i int) int) a
 	return vec.Interleave(c.Mem, t, arrays, refs)
 }
 
-// commonArgs returns the common type of args[from:], by folding their types with common. The error names the first argument that is incompatible with
-// the preceding ones.
+// commonArgs returns the common type of args[from:], which it finds by combining their types pairwise with the callback. The error names the first
+// argument that is incompatible with the preceding ones.
 func commonArgs(name string, args []Arg, from int, common func(a, b arrow.DataType) (arrow.DataType, error)) (arrow.DataType, error) {
 	if len(args) <= from {
 		return datatype.Void, nil
@@ -114,7 +114,7 @@ func bindCoalesce(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// category returns Hive's category of type t: number, boolean, time, binary or text. For a nested type it returns the type.
+// category returns Hive's category of type t: number, boolean, time, binary or text. For a nested type it returns the type's name.
 func category(t arrow.DataType) string {
 	switch {
 	case datatype.IsNumeric(t):
@@ -127,7 +127,8 @@ func category(t arrow.DataType) string {
 	return "text"
 }
 
-// bindNullif binds nullif(a, b), which has the type of a. It compares them like =, but both must be of the same category, as in Hive.
+// bindNullif binds nullif(a, b), whose result has the type of a. The arguments are compared as with =. As in Hive, their types must be in the same
+// category (see category).
 func bindNullif(args []Arg) (Bound, error) {
 	return bindNullifBy(args, func(t arrow.DataType) Kernel { return compareKernel("=", t) })
 }

@@ -176,7 +176,8 @@ func (u timeUnit) ceil(ts decimal128.Num) (decimal128.Num, bool) {
 }
 
 // bindWindowStart binds a function that returns the start of the fixed-width time window that contains a given time. Its arguments are the time, the
-// window width and an optional origin. The default origin is epoch, in days since 1970.
+// window width and an optional origin. The parameter epoch is the default origin, in days since 1970. Widths in months default to the origin 2000-01-01
+// instead.
 func bindWindowStart(name string, timeAt, widthAt int, epoch int32) func(args []Arg) (Bound, error) {
 	anInterval := param{what: "an interval", cast: func(t arrow.DataType) arrow.DataType {
 		if isInterval(t) {

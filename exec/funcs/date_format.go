@@ -25,7 +25,7 @@ var dateFormats = []Scalar{
 	{Name: "strftime", Doc: "strftime(t, format): formats t with a strftime format; strftime(timestamp '2020-01-05 13:00:00', '%d.%m.%y %H') is '05.01.20 13'", Bind: bindStrftime},
 }
 
-// simpleDates reports whether the session's Hive setting selects the syntax of Java's SimpleDateFormat for date patterns.
+// simpleDates reports whether the session's settings select the syntax of Java's SimpleDateFormat for date patterns.
 func simpleDates(c *Ctx) bool {
 	return settings.DateFormatter.Get(c.Session.Settings) == "simple"
 }
@@ -321,7 +321,8 @@ func (p *formatArg) of(v Vec) func(i int) (*javatime.Format, error) {
 	}
 }
 
-// bindPercentParse binds a function that parses a string with %-style formats. most is the maximum number of arguments, or -1 for no limit.
+// bindPercentParse binds a function that parses a string with %-style formats. The parameter most is the maximum number of arguments, or -1 for no
+// limit.
 func bindPercentParse(name string, compile func(string) (*javatime.Format, error), most int) func(args []Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 2, most); err != nil {
@@ -349,7 +350,8 @@ func bindPercentParse(name string, compile func(string) (*javatime.Format, error
 	}
 }
 
-// parseRows parses the strings in args[0] as timestamps in the session's zone, using the first of each row's formats that matches.
+// parseRows parses the strings in args[0] as timestamps in the session's zone. Each row can have several formats, and the first one that matches is
+// used.
 func parseRows(c *Ctx, args []Vec, n int, formats func(i int) ([]*javatime.Format, error)) (arrow.Array, error) {
 	o := newFixed[decimal128.Num](c, datatype.Timestamp, n, args...)
 	texts := bytesOf(args[0])

@@ -88,8 +88,8 @@ func isoWeek(d int32) int32 {
 	return (thursday-datatype.DaysOf(y, 1, 1))/7 + 1
 }
 
-// clockPart returns the definition of a SQL function that extracts a field, such as the hour, from a time. The field is the second of the day divided by
-// unit, modulo wrap.
+// clockPart returns the definition of a SQL function that extracts a field, such as the hour, from a time. The field is computed as (seconds since
+// midnight / unit) % wrap.
 func clockPart(name, doc string, unit, wrap int) Scalar {
 	return Scalar{Name: name, Doc: doc, Bind: func(args []Arg) (Bound, error) {
 		ofSecond := func(sec int64) int32 {
@@ -127,7 +127,7 @@ func bindMillisecond(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.Int, Kernel: mapFixed(datatype.Int, part)}, err
 }
 
-// spanPart extracts a field from a day-time interval: its length in seconds divided by unit, rounded toward zero, modulo wrap.
+// spanPart extracts a field from a day-time interval. The field is computed as (length in seconds / unit) % wrap, where the division rounds toward zero.
 func spanPart(v decimal128.Num, unit, wrap int) int32 {
 	q, _ := datatype.QuoRem(v, decimal128.FromI64(1e9))
 	return int32(int64(q.LowBits()) / int64(unit) % int64(wrap))

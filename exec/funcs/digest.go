@@ -56,7 +56,8 @@ func bindBytes(name string, t arrow.DataType, k Kernel) func([]Arg) (Bound, erro
 	}
 }
 
-// appendSHA appends the digest of v: SHA-1 if bits is 1, as in Hive, else SHA-2. It appends nothing for other sizes.
+// appendSHA appends the SHA digest of v. As in Hive, bits selects SHA-1 if it is 1, and a SHA-2 digest size otherwise. Nothing is appended for an
+// unsupported size.
 func appendSHA(dst, v []byte, bits int) []byte {
 	switch bits {
 	case 1:
@@ -78,7 +79,7 @@ func appendSHA(dst, v []byte, bits int) []byte {
 	return dst
 }
 
-// appendDigest is hex.AppendEncode for a multiple of four bytes, converting four bytes at a time.
+// appendDigest is like hex.AppendEncode, but converts four bytes at a time. The length of sum must be a multiple of four.
 func appendDigest(dst, sum []byte) []byte {
 	const ones = 0x0101010101010101
 	for ; len(sum) >= 4; sum = sum[4:] {

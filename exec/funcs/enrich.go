@@ -95,7 +95,8 @@ var geoType = datatype.Struct(
 	arrow.Field{Name: "longitude", Type: datatype.Double}, arrow.Field{Name: "asn", Type: datatype.BigInt},
 	arrow.Field{Name: "organization", Type: datatype.String})
 
-// geoRecord has the fields of the country, city and ASN databases of MaxMind, DB-IP and IPinfo's MaxMind edition.
+// geoRecord holds the fields of a record in a country, city or ASN database. It supports the databases of MaxMind and DB-IP, and IPinfo's MaxMind
+// edition.
 type geoRecord struct {
 	Country struct {
 		Code  string            `maxminddb:"iso_code"`

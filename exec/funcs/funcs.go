@@ -46,8 +46,8 @@ type Session struct {
 // Athena reports whether tables follow Athena's rules and not Hive's.
 func (s *Session) Athena() bool { return dialect.Of(s.Settings) == dialect.Athena }
 
-// Period returns a number that identifies the parts of Now that functions with arguments depend on: the year, used by casts of two-digit years, and the
-// zone offset, used by times without a zone. Results of those functions can be cached as long as Period does not change.
+// Period returns a number that identifies the current year and UTC offset. These are the only parts of Now that affect functions with arguments: casts
+// of two-digit years use the year, and times without a zone use the offset. Results of those functions can be cached as long as Period does not change.
 func (s *Session) Period() int64 { return int64(s.Now.Year())<<32 + int64(s.offset()) }
 
 // offset returns the UTC offset of the session's time zone, in seconds, at the start of the statement.
@@ -219,7 +219,7 @@ type WindowPart struct {
 	Total bool
 }
 
-// Window is a function that only exists with OVER. Its value depends on the position of the row in its partition. The window operator itself
+// Window is a function that can only be used with OVER. Its value depends on the position of the row in its partition. The window operator itself
 // computes first_value, last_value and nth_value, which depend on the frame.
 type Window struct {
 	Name    string

@@ -6,9 +6,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// NoFunction returns the error, without a span, for an unknown function name. The parameter what describes the kind of function that was expected, and
-// known lists the valid names. If name is another engine's name for a winnow function, the hint gives winnow's name; otherwise it gives the most similar
-// name in known.
+// NoFunction returns the error, without a span, for an unknown function name. The first parameter describes the kind of function that was expected, and
+// the last lists the valid names. If name is another engine's name for a winnow function, the hint gives winnow's name; otherwise it gives the most
+// similar name in known.
 func NoFunction(what, name string, known []string) *diag.Error {
 	err := diag.Errorf(diag.Unknown, "no %s %q", what, name)
 	name = strings.ToLower(name)
@@ -29,7 +29,7 @@ func NoFunction(what, name string, known []string) *diag.Error {
 	return err
 }
 
-// internalNames are functions of Hive that queries do not need, with advice on what to use instead.
+// internalNames lists the Hive functions that queries do not need. It maps each name to advice on what to use instead.
 var internalNames = map[string]string{
 	"tomap": "write map(k, v, …)", "toarray": "write array(a, …)", "tostruct": "write struct(a, …)",
 	"internal_interval":      "write INTERVAL '1' DAY",

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// fileLookups look up values in a file. They are volatile because the tasks can read the file but the planner cannot.
+// fileLookups lists the functions that look up values in a file. They are marked as volatile because the tasks can read the file but the planner cannot.
 var fileLookups = []Scalar{
 	{Name: "in_file", Volatile: true, Bind: bindInFile,
 		Doc: "in_file(s, path): whether s is a line of the file at path. The path must be a constant: a local file on every worker, or a URL such as s3://bucket/key. Each task holds the file (at most 64 MiB) in memory"},
@@ -20,7 +20,7 @@ var fileLookups = []Scalar{
 // maxLookupFile is the size limit in bytes of a file that is read into memory.
 const maxLookupFile = 64 << 20
 
-// lookupFile holds the lines of the file of one bound call, read when the first batch needs them.
+// lookupFile holds the lines of the file that one bound call of in_file uses. The file is read when the first batch needs it.
 type lookupFile struct {
 	path  string
 	once  sync.Once

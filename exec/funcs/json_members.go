@@ -166,7 +166,8 @@ func (f *memberFinder) validNumbers(end int) bool {
 // key handles the key that ends before the given colon. If it is the name of member, or of another requested member with the same keyEnding, key records
 // the position of the value. It returns false if that member occurs twice.
 //
-// The document begins at byte start and at token number first. The slice in, from the document's outline, gives the enclosing object of each token.
+// The parameters start and first are the byte offset and the token number at which the document begins. The last parameter comes from the document's
+// outline and gives the enclosing object of each token.
 func (f *memberFinder) key(member int32, colon, start, first int, in []int32) bool {
 	b, token := f.chunk, f.tokens.Tokens(colon)-first
 	m := &f.members[member]
@@ -205,7 +206,7 @@ func (f *memberFinder) key(member int32, colon, start, first int, in []int32) bo
 	return true
 }
 
-// byBytes finds the requested children of the member with index object, using the bytewise scanner s, which is positioned at that member's value. It
+// byBytes finds the requested children of f.members[object] with the bytewise scanner s. The scanner must be positioned at that member's value. byBytes
 // returns false if the value is not regular (see next).
 func (f *memberFinder) byBytes(s *jsonScanner, object int) bool {
 	return s.members(func(key []byte, escaped bool, v span) bool {

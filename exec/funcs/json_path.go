@@ -182,7 +182,7 @@ func (f *jsonFinder) find(doc []byte, p *jsonPath) bool {
 	return f.follow(steps)
 }
 
-// findFrom is like find for a document that is known to be valid, and in which the key of steps[0] has already been found with the value v.
+// findFrom is like find, but resumes after the first key. doc must be valid JSON, and v must be the value of the key of steps[0].
 func (f *jsonFinder) findFrom(doc []byte, v span, steps []jsonStep) bool {
 	f.doc, f.vals, f.list = doc, append(f.vals[:0], v), false
 	return doc[v.from] != 'n' && f.indexes(steps[0].index) && f.follow(steps[1:])

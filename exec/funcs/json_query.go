@@ -28,11 +28,11 @@ type jsonScratch struct {
 	path   pathRun
 }
 
-// pathParser parses a JSON path and returns the JSONQuery with which a SQL function evaluates it.
+// pathParser parses a JSON path for a SQL function, and returns the JSONQuery that evaluates it.
 type pathParser func(path string) (*JSONQuery, error)
 
-// atJSONPath returns f, a SQL function of a JSON document and a path, with a kernel that evaluates the path with parse. An invalid path is an error only
-// for the rows that use it.
+// atJSONPath adds a kernel to f, a SQL function of a JSON document and a path. The kernel evaluates the query that parse returns for the path. An
+// invalid path is an error only for the rows that use it.
 func atJSONPath(parse pathParser, f Scalar) Scalar {
 	bind := f.Bind
 	f.Bind = func(args []Arg) (Bound, error) {

@@ -63,8 +63,8 @@ func (s *jsonScanner) str() (raw []byte, escaped, ok bool) {
 	}
 }
 
-// quoteOrBackslash returns the index of the first quote or backslash at or after i, or -1. It examines eight bytes at a time: the lowest high bit that
-// is set in (x-1)&^x marks a zero byte of x.
+// quoteOrBackslash returns the index of the first quote or backslash at or after i, or -1. It examines eight bytes at a time with the usual zero-byte
+// trick: after subtracting 1 from each byte of x and masking with ^x, the first byte whose top bit is set is a zero byte of x.
 func quoteOrBackslash(b []byte, i int) int {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	for ; i+8 <= len(b); i += 8 {

@@ -3,7 +3,7 @@ package funcs
 import "bytes"
 
 // jsonTree records the positions of all values of a JSON text, for functions that need all of them. It accepts the same texts as jsonScanner, but reads
-// each byte once however deep the values nest.
+// each byte only once, no matter how deeply the values are nested.
 type jsonTree struct {
 	b     []byte
 	nodes []jsonNode // in the order of the text; in an object, a key comes before each value

@@ -126,7 +126,7 @@ func (w *jsonWriter) compact(dst, b []byte) ([]byte, bool) {
 	return append(dst, b[done:]...), true
 }
 
-// endOfPlain returns the index of the first quote, backslash or control character of b from i on, or len(b).
+// endOfPlain returns the index of the first quote, backslash or control character in b at or after index i. It returns len(b) if there is none.
 func endOfPlain(b []byte, i int) int {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	for ; i+8 <= len(b); i += 8 {

@@ -198,7 +198,8 @@ func (o *textOut) release() {
 	}
 }
 
-// addAll appends several values that are stored consecutively in text. ends holds their end offsets, and from is the offset that corresponds to text[0].
+// addAll appends several values that are stored consecutively in text. ends holds their end offsets, and the parameter from is the offset that
+// corresponds to text[0].
 func (o *textOut) addAll(text []byte, from int32, ends []int32) {
 	shift := int32(len(o.data)) - from
 	for _, end := range ends[:len(ends)-1] {
@@ -326,7 +327,7 @@ func textToFixed[R arrow.FixedWidthType](t arrow.DataType, f func([]byte) (R, bo
 	}
 }
 
-// textToBool returns a kernel that applies f to each string or binary value. If f returns false for ok, the result is NULL.
+// textToBool returns a kernel that applies f to each string or binary value. The result is NULL if the second result of f is false.
 func textToBool(f func([]byte) (v, ok bool)) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newBools(c, n, args[0])
@@ -418,7 +419,7 @@ func oneText(name string, t arrow.DataType, k Kernel) func([]Arg) (Bound, error)
 	}
 }
 
-// textType returns the type to which an argument of type t is cast so that it can be read as text: t itself if it is stored as text.
+// textType returns the type to which an argument of type t is cast so that it can be read as text. If t is already stored as text, the result is t.
 func textType(t arrow.DataType) arrow.DataType {
 	if datatype.IsText(t) {
 		return t

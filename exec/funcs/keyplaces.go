@@ -82,8 +82,8 @@ type valueKeys struct {
 	data    []byte  // the strings or integers; else the keys that have been encoded since reset
 }
 
-// newValueKeys returns the keys for the array values. They are encoded so that they can be compared with the keys for others, a second array of the same
-// type.
+// newValueKeys returns the keys for the first array. They are encoded so that they can be compared with the keys for the second array, which has the
+// same type.
 func newValueKeys(values, others arrow.Array) valueKeys {
 	k, t := valueKeys{values: values}, values.DataType()
 	switch {
@@ -123,7 +123,7 @@ type valueSet struct {
 	places keyPlaces
 }
 
-// newValueSet returns an empty set for elements of the array values. Elements of the array others can be looked up in it too.
+// newValueSet returns an empty set for elements of the first array. Elements of the second array can be looked up in it too.
 func newValueSet(values, others arrow.Array) *valueSet {
 	return &valueSet{keys: newValueKeys(values, others)}
 }

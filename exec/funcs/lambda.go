@@ -74,8 +74,8 @@ func zipParams(args []Arg, i, _ int) ([]arrow.DataType, error) {
 	return []arrow.DataType{x, y}, err
 }
 
-// wantLambdas checks that args consists of ordinary arguments followed by lambdas. plain is the required number of ordinary arguments, and the number of
-// lambdas must be in the range [least, most].
+// wantLambdas checks that args consists of ordinary arguments followed by lambdas. The parameter plain is the required number of ordinary arguments, and
+// the number of lambdas must be in the range [least, most].
 func wantLambdas(name string, args []Arg, plain, least, most int) error {
 	if err := wantArgs(name, args, plain+least, plain+most); err != nil {
 		return err
@@ -122,8 +122,8 @@ func explodeLists(list Vec, n int) exploded {
 	return x
 }
 
-// storedElements returns the total number of elements stored for the lists or maps in v, measured from the start offset of its first row to the end
-// offset of its last.
+// storedElements returns the total number of elements stored for the lists or maps in v. It is the distance from the start offset of the first row to
+// the end offset of the last row.
 func storedElements(v Vec) int {
 	if v.Len() == 0 {
 		return 0
@@ -134,7 +134,7 @@ func storedElements(v Vec) int {
 	return to - from
 }
 
-// take returns the entries of the child array values that correspond to the elements of x. The caller must release the result.
+// take returns the entries of the given child array that correspond to the elements of x. The caller must release the result.
 func (x exploded) take(c *Ctx, values arrow.Array) Vec {
 	return Vec{Array: takeElements(c.Mem, values, x.elem)}
 }
@@ -148,7 +148,7 @@ func takeElements(mem memory.Allocator, values arrow.Array, elem []int32) arrow.
 	return vec.Take(mem, values, elem)
 }
 
-// eval evaluates l with the given parameters, which it releases, and with the captured values of the given rows.
+// eval evaluates the lambda l. It passes params, followed by the captured values of the given rows. It releases params.
 func (l *Lambda) eval(c *Ctx, params []Vec, captures []Vec, rows []int32) (arrow.Array, error) {
 	args := append([]Vec{}, params...)
 	for _, v := range captures {
@@ -232,8 +232,8 @@ func bindFilter(args []Arg) (Bound, error) {
 	}}, wantCondition("filter", args, 1)
 }
 
-// bindMatch binds a function that reports whether a lambda condition has the value given by sought for any element of an array. If the flag not is set,
-// the result is negated.
+// bindMatch binds a function that tests a lambda condition on the elements of an array. The function reports whether the condition equals the parameter
+// sought for any element. If the last parameter is true, the result is negated.
 func bindMatch(name string, sought, not bool) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if err := wantLambdas(name, args, 1, 1, 1); err != nil {

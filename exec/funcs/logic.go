@@ -44,8 +44,8 @@ func bindLogic(op string) func([]Arg) (Bound, error) {
 	}
 }
 
-// logicKernel returns the kernel of AND, or of OR if the flag is set. It works on bitmaps, eight rows at a time. Its bitmaps yes and no mark the rows
-// that are true and false; the other rows are NULL.
+// logicKernel returns the kernel of AND, or of OR if the flag is set. It works on bitmaps, eight rows at a time. One bitmap marks the rows that are
+// true, and another marks those that are false; the remaining rows are NULL.
 func logicKernel(or bool) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		size := int(bitutil.BytesForBits(int64(n)))
@@ -78,7 +78,7 @@ func logicKernel(or bool) Kernel {
 	}
 }
 
-// truth copies the values of the boolean column v to the bitmap val, and its validity (not NULL) to the bitmap known.
+// truth copies the boolean column v into two bitmaps. The bitmap val receives the values, and the bitmap known marks the rows that are not NULL.
 func truth(v Vec, val, known []byte, n int) {
 	b := v.Array.(*array.Boolean)
 	if v.Const {

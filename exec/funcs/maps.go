@@ -69,7 +69,7 @@ func mapLookup(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return vec.Take(c.Mem, items, take), nil
 }
 
-// lookUpInConstant looks up each key of wanted in m, a constant map that may be large, and returns the values.
+// lookUpInConstant looks up the key of each row in m, a constant map that may be large, and returns the values.
 func lookUpInConstant(c *Ctx, m *array.Map, wanted Vec, n int) arrow.Array {
 	set, keys := newValueSet(m.Keys(), wanted.Array), newValueKeys(wanted.Array, m.Keys())
 	pairs := []int32{-1} // by 1 + the place of the key

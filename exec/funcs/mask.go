@@ -34,7 +34,7 @@ func maskLast(length, n int) (int, int)      { return max(length-n, 0), length }
 func maskShowFirst(length, n int) (int, int) { return min(n, length), length }
 func maskShowLast(length, n int) (int, int)  { return 0, max(length-n, 0) }
 
-// masker holds the replacements for classes of characters. -1 leaves a character unchanged.
+// masker holds the replacement for each class of characters. A replacement of -1 leaves a character unchanged.
 type masker struct {
 	upper, lower, digit, other rune
 	number                     int64 // the digit that integers' digits become; -1 leaves them

@@ -117,8 +117,8 @@ func (s *matchState) Eval(args []Vec, at WindowRows) (arrow.Array, error) {
 }
 
 // match returns the number of rows in the path that begins at row i, or 0 if the pattern does not match there. As in Hive, quantifiers are greedy and
-// there is no backtracking. Also as in Hive, + does not match the last row of a partition (see ptf_matchpath.q in Hive's tests), while * matches that
-// row even if its condition is false.
+// there is no backtracking. Hive's handling of a partition's last row is reproduced too: the quantifier + does not match that row (see ptf_matchpath.q
+// in Hive's tests), while * matches it even if its condition is false.
 func (s *matchState) match(i, n int) int {
 	row := i
 	for _, sym := range s.symbols {

@@ -92,7 +92,7 @@ func appendUnhex(dst, v []byte) ([]byte, bool) {
 	return dst, true
 }
 
-// digitOf returns the value of a digit of a base up to 36, 255 for other bytes.
+// digitOf returns the value of the digit c in a base up to 36. It returns 255 if c is not a digit.
 func digitOf(c byte) byte {
 	switch {
 	case c >= '0' && c <= '9':

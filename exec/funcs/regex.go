@@ -28,8 +28,8 @@ var regexes = []Scalar{
 	{Name: "str_to_map", Doc: "str_to_map(s[, d1 = ',', d2 = ':']): parses s into a map. The regular expression d1 separates the entries, and d2 separates each key from its value; str_to_map('a:1,b:2')['b'] is '2'", Bind: bindStrToMap},
 }
 
-// Engine returns the engine that runs pattern in a call of the function name: literal, linear or backtracking. The backtracking engine has a step limit.
-// It returns "" if the function has no pattern argument or the pattern is invalid.
+// Engine returns the name of the regular expression engine that the named function uses for pattern: literal, linear or backtracking. The backtracking
+// engine has a step limit. The result is "" if the function has no pattern argument or the pattern is invalid.
 func Engine(name, pattern string) string {
 	for _, f := range regexes {
 		if f.Name == name || slices.Contains(f.Aliases, name) {
@@ -57,8 +57,7 @@ func regexFunc(names, doc string, t arrow.DataType, k regexKernel, params ...par
 	return f
 }
 
-// tooHard reports whether err, the error from a regular expression match, is non-nil, and if so records it as a warning. The result for such a row is
-// NULL.
+// tooHard reports whether a regular expression match has failed with an error, and if so records err as a warning. The result for such a row is NULL.
 func tooHard(c *Ctx, err error) bool {
 	if err != nil {
 		c.Warn(err.Error())

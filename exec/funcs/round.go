@@ -123,8 +123,8 @@ func (r rounder) whole(v int64, d int) int64 {
 	return q * unit
 }
 
-// float rounds the decimal text of v. 2.675 becomes 2.68, although its double is less than 2.675. The last step adds 0, which turns -0 into 0,
-// because Hive's decimals have no -0.
+// float rounds v using its decimal representation, so 2.675 becomes 2.68 even though the nearest double is less than 2.675. The last step adds 0, which
+// turns -0 into 0, because Hive's decimals have no -0.
 func (r rounder) float(v float64, d, bits int) float64 {
 	if v != v || math.IsInf(v, 0) {
 		return v

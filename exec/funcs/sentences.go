@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sentenceFuncs lists the functions that split natural-language text into words and that decompress strings.
+// sentenceFuncs lists the functions that split natural-language text into words, and those that decompress strings.
 var sentenceFuncs = []Scalar{
 	strict("sentences", "sentences(s[, language, country]): the words of each sentence of s; sentences('Hello there! I am.')[1][0] is 'I'", wordLists, sentencesKernel, anyText, anyText.optional(), anyText.optional()),
 	{Name: "deserialize", Doc: "deserialize(s, 'gzip'): decompresses a base64-encoded gzip string, or returns NULL if s is not one; deserialize('H4sIAAAAAAAA/8tIzcnJBwCGphA2BQAAAA==', 'gzip') is 'hello'", Bind: bindDeserialize},

@@ -50,7 +50,8 @@ func programVersion() string {
 	return "winnow (devel)"
 }
 
-// refused returns the entry of a function that calls Java methods in Hive and always fails in winnow. The error's hint names a replacement.
+// refused returns the table entry for a function that winnow does not support, because Hive implements it by calling Java methods. The function always
+// fails, and the error's hint names a replacement.
 func refused(name string) Scalar {
 	return Scalar{Name: name, Doc: name + "(class, method, …): calls a Java method in Hive. winnow rejects it with an error that names the function to use instead", Bind: func(args []Arg) (Bound, error) {
 		class, _ := constText(args, 0)

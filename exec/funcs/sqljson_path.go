@@ -125,7 +125,7 @@ func (r *pathReader) blanks() {
 	}
 }
 
-// accept consumes and returns the first of signs that comes next in the text, or returns "".
+// accept consumes and returns the first of the given tokens that matches at the current position. It returns "" if none matches.
 func (r *pathReader) accept(signs ...string) string {
 	r.blanks()
 	for _, s := range signs {

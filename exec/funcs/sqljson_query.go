@@ -116,7 +116,8 @@ func bindJSONByPath(args []Arg) (Bound, error) {
 	return call.bind(args, casts)
 }
 
-// bind returns a kernel that writes the result of each row as a string, casts the strings, and fills in the defaults.
+// bind returns the Bound for the call. Its kernel writes the result of each row as a string, casts the strings to the result type, and fills in the
+// DEFAULT values of ON EMPTY and ON ERROR.
 func (p *pathCall) bind(args []Arg, casts []arrow.DataType) (_ Bound, err error) {
 	var constant *sqlPath
 	if text, ok := constText(args, ByPathPath); ok {
@@ -244,7 +245,7 @@ func (p *pathCall) otherwise(dst []byte, clause string, why pathFault) ([]byte, 
 	return dst, false, nil
 }
 
-// write appends the result of the function, given the items or the fault that evaluating its path produced.
+// write appends the function's result for one row. items and fault are the outcome of evaluating the path.
 func (p *pathCall) write(w *jsonWriter, dst []byte, items [][]byte, fault pathFault) ([]byte, pathOutcome, pathFault) {
 	switch {
 	case fault != "":
@@ -275,7 +276,7 @@ func (p *pathCall) write(w *jsonWriter, dst []byte, items [][]byte, fault pathFa
 	return appendScalarFor(dst, item, p.t), pathFound, ""
 }
 
-// appendScalarFor appends a string, number or boolean as a string that, when cast to t, gives the same result as casting the value itself.
+// appendScalarFor appends a JSON string, number or boolean as text. Casting that text to t gives the same result as casting the value itself.
 func appendScalarFor(dst, item []byte, t arrow.DataType) []byte {
 	switch number := isNumberItem(item); {
 	case number && t.ID() == arrow.BOOL:

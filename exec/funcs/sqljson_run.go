@@ -27,8 +27,8 @@ type pathRun struct {
 // pathFault says why a path has no result. It is empty if the path has one.
 type pathFault string
 
-// spareItems is the constant term in the limit on the number of items during the evaluation of a path; the rest of the limit is twice the document's
-// size in bytes. Only paths that repeat items reach this limit.
+// spareItems is part of the limit on the number of items during the evaluation of a path. The limit is spareItems plus twice the document's size in
+// bytes. Only paths that repeat items reach this limit.
 const spareItems = 1 << 20
 
 // run evaluates p on doc and returns the resulting items. They are valid until the next call.
@@ -42,8 +42,8 @@ func (r *pathRun) run(p *sqlPath, doc []byte) ([][]byte, pathFault) {
 	return r.items, fault
 }
 
-// runBelowKeys is like run, but skips the leading steps listed in p.keys. The caller has already followed those keys in doc and passes the value that it
-// found as member.
+// runBelowKeys is like run, but skips the leading steps listed in p.keys. The caller has already followed those keys in doc, and member is the value
+// that it found.
 func (r *pathRun) runBelowKeys(p *sqlPath, doc, member []byte) ([][]byte, pathFault) {
 	r.begin(p, doc)
 	r.items = append(r.items, member)
@@ -218,7 +218,7 @@ func (r *pathRun) pushDescendants(item []byte, name string) {
 	}
 }
 
-// pick replaces the elements of an array, which are the items from base on, with the elements selected by ranges.
+// pick replaces the elements of an array on the stack with those selected by ranges. The elements are the items from index base onwards.
 func (r *pathRun) pick(base int, ranges [][2]*pathNode) pathFault {
 	end, outer := len(r.items), r.last
 	defer func() { r.last = outer }()

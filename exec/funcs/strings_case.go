@@ -57,8 +57,8 @@ func appendFolded(dst, v []byte) []byte {
 	return dst
 }
 
-// changeCase returns a copy of the strings in v with their letter case converted. It calls the function ascii once to convert the ASCII letters of all
-// strings. For each string that contains non-ASCII characters, it calls the function other, which appends the string with those characters converted.
+// changeCase returns a copy of the strings in v with their letter case converted. The first callback is called once and converts the ASCII letters of
+// all strings. The second is called for each string that contains non-ASCII characters, and appends the string with those characters converted.
 func changeCase(c *Ctx, v Vec, n int, ascii func([]byte), other func(dst, v []byte) []byte) (arrow.Array, error) {
 	o, in := newText(c, datatype.String, n, v), bytesOf(v)
 	for o.row < n {

@@ -73,7 +73,7 @@ func textTest(f func(s, t []byte) bool) Kernel {
 }
 
 // rowsWith calls f for each row of v that may contain one of the literals, or for every row if literals is nil. It searches the values of all rows as
-// one string, which is faster than searching each separately. The argument has of f is true if the row is known to contain a literal.
+// one string, which is faster than searching each separately. The second argument of f is true if the row is known to contain a literal.
 func rowsWith(literals *textsearch.Set, v Vec, n int, f func(i int, has bool)) {
 	if literals == nil || v.Const || n == 0 {
 		for i := range n {
@@ -165,7 +165,7 @@ func instr(s, sub []byte, pos, nth int64) int {
 	return 1 + utf8.RuneCount(s[:at])
 }
 
-// locateKernel computes locate. As in Hive, a position that is NULL gives 0.
+// locateKernel computes locate. As in Hive, the result is 0 if the start position is NULL.
 func locateKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	sub, s := bytesOf(args[0]), bytesOf(args[1])
 	pos := func(int) int64 { return 1 }

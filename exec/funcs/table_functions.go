@@ -74,8 +74,8 @@ func positions(c *Ctx, row []int32) arrow.Array {
 	return pos.finish()
 }
 
-// elementsOf flattens the lists in v. For each element, row holds the input row that it belongs to, and take holds its index among the elements of all
-// lists.
+// elementsOf flattens the lists in v. Both results have one entry per element. The first gives the element's input row, and the second gives its index
+// among the elements of all lists.
 func elementsOf(c *Ctx, v Vec, n int) (row, take []int32) {
 	offsets, nulls := offsetsOf(v.Array), nullsOf(v)
 	counted := c.scratch(0, storedElements(v), 8) // of their capacity, as scratch

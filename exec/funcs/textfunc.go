@@ -193,7 +193,7 @@ func boolRows(c *Ctx, args []Vec, n int, f func(i int) bool) (arrow.Array, error
 	return o.finish(), nil
 }
 
-// runeOffset returns the byte offset of character k of s, at most len(s).
+// runeOffset returns the byte offset of character k in s, or len(s) if s is too short.
 func runeOffset(s []byte, k int) int {
 	if k >= len(s) {
 		return len(s)
@@ -224,5 +224,5 @@ func (b *byteView) isASCII() bool { return isASCIIBytes(b.all()) }
 
 func itoa(n int) string { return strconv.Itoa(n) }
 
-// foldName returns the form in which names of fields are compared.
+// foldName normalizes a field name for case-insensitive comparison.
 func foldName(s string) string { return strings.ToLower(s) }

@@ -2,8 +2,8 @@ package funcs
 
 import "github.com/apache/arrow/go/v15/arrow/memory"
 
-// textRoom holds the bytes of a string column under construction. Kernels append to data. Before data fills up, textRoom moves it to a buffer whose size
-// is predicted from the rows so far. The allocator reuses such buffers, whereas append would allocate new memory several times.
+// textRoom holds the bytes of a string column under construction. Kernels append to its data field. Before that slice fills up, textRoom moves the bytes
+// to a buffer whose size is predicted from the rows so far. The allocator reuses such buffers, whereas append would allocate new memory several times.
 type textRoom struct {
 	c       *Ctx
 	data    []byte

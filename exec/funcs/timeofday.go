@@ -15,7 +15,7 @@ func isTime(t arrow.DataType) bool { _, ok := t.(*datatype.TimeType); return ok 
 
 func isTimeTZ(t arrow.DataType) bool { _, ok := t.(*datatype.TimeTZType); return ok }
 
-// clockReader returns the local time of a stored value, and its offset from UTC.
+// clockReader is a function that returns the local time and the UTC offset of a stored value.
 type clockReader func(v decimal128.Num) (local decimal128.Num, offset int32)
 
 // clockOf returns the clockReader for type t, which is a time or timestamp type whose values are stored as numbers.

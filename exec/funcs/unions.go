@@ -122,7 +122,7 @@ func opened(t arrow.DataType) arrow.DataType {
 	return t
 }
 
-// openUnions removes the tag field from each union in d. The parameter to is the result type, as computed by the function opened. The values are not
+// openUnions removes the tag field from each union in d. The second parameter is the result type, which the opened function computes. The values are not
 // copied. The caller releases the result.
 func openUnions(d arrow.ArrayData, to arrow.DataType) arrow.ArrayData {
 	kids := d.Children()

@@ -128,7 +128,7 @@ func (u *url) javaKnows() bool {
 	return false
 }
 
-// part returns the component of u that parse_url calls name, such as HOST or PATH.
+// part returns the named component of u. The names are those of parse_url, such as HOST or PATH.
 func (u *url) part(name string) (string, bool) {
 	switch name {
 	case "HOST":
@@ -168,7 +168,7 @@ func (u *url) parameter(key string, bare bool) (_ string, found bool) {
 	return "", found
 }
 
-// urlParser stores the last URL and the last key, because parse_url is often called several times for the same URL.
+// urlParser caches the last parsed URL and the last query key, because parse_url is often called several times for the same URL.
 type urlParser struct {
 	last string
 	u    url
@@ -303,7 +303,7 @@ func urlParameter(parse func(string) (url, bool)) Kernel {
 
 func appendURLDecoded(dst, v []byte) ([]byte, bool) { return appendPercentDecoded(dst, v, ' ') }
 
-// appendPercentDecoded appends v with each %xx escape decoded and each '+' replaced by the byte given as plus. It returns false if an escape is
+// appendPercentDecoded appends v with each %xx escape decoded. The last parameter is the byte that replaces each '+'. It returns false if an escape is
 // malformed.
 func appendPercentDecoded[T string | []byte](dst []byte, v T, plus byte) ([]byte, bool) {
 	from := 0

@@ -215,7 +215,8 @@ func badDistance(name, distance string) error {
 	return diag.Errorf(diag.BadValue, "the offset of %s must be 0 or greater, not %s", name, distance)
 }
 
-// shiftState computes lag and lead: the value of row i is that of row i+by, or the default if there is no such row.
+// shiftState computes lag and lead. The result for a row is the value of the row at a given offset from it (the field named by), or the default if there
+// is no such row.
 type shiftState struct {
 	mem     memory.Allocator
 	name    string
@@ -225,7 +226,8 @@ type shiftState struct {
 	source  func(i int) int
 }
 
-// sources returns a function that maps each of the n rows to the row whose value lag or lead returns for it. The resulting index may be out of range.
+// sources returns a function that maps each of the n rows to its source row, the row from which lag or lead takes the value. The resulting index may be
+// out of range.
 func (s *shiftState) sources(args []Vec, n int) func(i int) int {
 	x, distance := args[0], func(int) int { return s.by }
 	if s.varies {

@@ -42,7 +42,7 @@ type xmlRows struct {
 	ok   bool
 }
 
-// eval returns the path's value for row i: a float64, string, bool or *xpath.NodeIterator; nil for malformed XML.
+// eval returns the path's value for row i as a float64, string, bool or *xpath.NodeIterator. It returns nil for malformed XML.
 func (x *xmlRows) eval(i int) any {
 	text := x.xml.at(i)
 	if x.root == nil && !x.ok || text != x.last {

@@ -35,7 +35,7 @@ func inline(b *[pairBytes]byte, n int) pair {
 	}
 }
 
-// inlineCopy is like inline, but copies s first. It is for strings where the memory after the end of s cannot be read.
+// inlineCopy is like inline, but copies s first. It is used when reading past the end of s is not safe.
 func inlineCopy(s []byte) pair {
 	var b [pairBytes]byte
 	return inline(&b, copy(b[:], s))
@@ -199,6 +199,6 @@ func compareStrings(s *step, keys []pair, from *keyColumn, long *arena) {
 	}
 }
 
-// cachedBytes is the largest amount of memory that is likely to be in the CPU cache. If the long strings in a table's arena exceed this size, a
-// branch-free loop prefetches the strings needed for a group of rows (a step) before they are compared.
+// cachedBytes is the largest amount of memory that is likely to be in the CPU cache. If the long strings in a table's arena exceed this size, they are
+// prefetched before they are compared. A branch-free loop does this for one group of rows (a step) at a time.
 const cachedBytes = 256 << 10

@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Keys holds the keys of a batch of rows and their hashes. The hashes are the same on all machines, because they determine which node a row is sent to.
-// Keys refers to the memory of the input columns, so the columns must not be released before the last call of Insert or Find.
+// Keys holds the keys of a batch of rows and their hashes. The hashes must be the same on all machines, because they determine which node a row is sent
+// to. Keys refers to the memory of the input columns, so the columns must not be released before the last call of Insert or Find.
 type Keys struct {
 	rows    int
 	columns []keyColumn

@@ -19,8 +19,9 @@ type Set struct {
 	pairs []pair        // buffer of Column
 }
 
-// firstValues holds the first value seen for each key in one column. It is needed for types whose equal values can differ in representation: NaNs, 0 and
-// -0, and maps with their entries in a different order. The values are on the Go heap, so that a Set does not have to be released.
+// firstValues holds the first value seen for each key in one column. It is needed for types in which equal values can have different representations.
+// Examples are NaNs, 0 and -0, and maps with their entries in a different order. The values are on the Go heap, so that a Set does not have to be
+// released.
 type firstValues struct {
 	chunks []arrow.Array
 	refs   []vec.Ref

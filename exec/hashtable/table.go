@@ -141,7 +141,7 @@ func (t *Table) Insert(k *Keys, ids []uint32) []int32 {
 	return t.fresh
 }
 
-// Find sets ids to the number of each row's key, or -1 if the table does not have the key.
+// Find sets ids[i] to the number of the key in row i, or to -1 if the table does not contain that key.
 func (t *Table) Find(k *Keys, ids []int32) {
 	ids = ids[:k.rows]
 	switch {
@@ -298,8 +298,8 @@ func (t *Table) reserve(n int) {
 	t.place(old[:used])
 }
 
-// zeroed returns a slice of n zeros, reusing s if it has enough capacity. It clears even newly allocated memory, because a page that is read before it
-// is written is mapped twice.
+// zeroed returns a slice of n zeros, reusing s if it has enough capacity. It clears even newly allocated memory, because the operating system maps a new
+// page twice if it is read before it is written.
 func zeroed[T uint32 | uint64](s []T, n int) []T {
 	if cap(s) < n {
 		s = arrow.GetData[T](extend(nil, n*int(unsafe.Sizeof(s[0])), 0))[:n:n]

@@ -33,7 +33,7 @@ type scanner struct {
 	started, ended, alone bool
 }
 
-// cell is a cell with its column, counted from 0. It may be empty.
+// cell is a worksheet cell together with its zero-based column index. The cell may be empty.
 type cell struct {
 	column   int
 	value    sheet.Cell
@@ -55,9 +55,9 @@ func newScanner(r io.Reader) *scanner {
 	return &scanner{dec: xml.NewDecoder(bufio.NewReaderSize(&limited{r: r, left: maxPart}, 1<<16))}
 }
 
-// filled reports whether cells form a data row of the table. That is the case if a cell below a header has a value that was entered and not computed,
-// because formulas are often prefilled for future rows. computed means that the whole table consists of formulas, as in a sheet that mirrors another
-// one. A computed value is then enough.
+// filled reports whether cells form a data row of the table. A data row needs a value in at least one column that has a header. Formula results do not
+// count, because formulas are often prefilled for future rows. They do count if the computed flag is set, which means that the whole table consists of
+// formulas, as in a sheet that mirrors another one.
 func filled(cells []cell, headers []string, computed bool) bool {
 	for i := range cells {
 		c := &cells[i]
@@ -211,7 +211,7 @@ func (s *scanner) readCell(t xml.StartElement, c *cell) error {
 	}
 }
 
-// value makes a cell from the content of its element.
+// value converts the attributes and content of a cell's XML element to a sheet.Cell.
 func (s *scanner) value(kind, style, v, inline string) sheet.Cell {
 	switch kind {
 	case "inlineStr":
@@ -243,7 +243,7 @@ func (s *scanner) value(kind, style, v, inline string) sheet.Cell {
 	return c
 }
 
-// columnOf returns the column of a reference such as "AB12", counted from 0.
+// columnOf returns the zero-based column index of a cell reference such as "AB12".
 func columnOf(ref string) (int, bool) {
 	n := 0
 	for i := range len(ref) {
@@ -258,7 +258,7 @@ func columnOf(ref string) (int, bool) {
 	return n - 1, n > 0
 }
 
-// appendColumn appends the letters of a column, counted from 0.
+// appendColumn appends the letters, such as "AB", for a zero-based column index.
 func appendColumn(dst []byte, column int) []byte {
 	if column >= 26 {
 		dst = appendColumn(dst, column/26-1)
@@ -282,7 +282,7 @@ func unescape(s string) string {
 	})
 }
 
-// readStrings reads the shared strings of a book.
+// readStrings reads the workbook's table of shared strings.
 func (b *book) readStrings() ([]string, error) {
 	f, err := b.related("/sharedStrings")
 	if err != nil || f == nil {

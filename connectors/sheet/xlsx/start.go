@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// start is the position of the first data cell of a table whose columns are not located by a header row. The table's columns are the worksheet's columns
-// from that cell onwards. Each row with a value in one of these columns is a row of the table.
+// start is the position of a table's first data cell. It is used for tables whose columns are not located by a header row. The table's columns are the
+// worksheet's columns from that cell onwards. Each row with a value in one of these columns is a row of the table.
 type start struct {
 	column, row int
 	totals      bool // the last row is left out

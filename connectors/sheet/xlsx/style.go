@@ -129,7 +129,7 @@ func kindOfFormat(id int, code string) sheet.Kind {
 	return sheet.Number
 }
 
-// edit describes replacing the bytes [from, to) of a document by the string in its text field.
+// edit is a replacement of the bytes [from, to) of a document with new text.
 type edit struct {
 	from, to int64
 	text     string
@@ -147,7 +147,7 @@ func apply(data []byte, edits []edit) []byte {
 	return append(out, data[last:]...)
 }
 
-// builtIn lists the number formats that winnow writes and that have a fixed ID in all programs.
+// builtIn maps number format codes to their IDs, which are the same in all spreadsheet programs. It lists only the formats that winnow writes.
 var builtIn = map[string]int{"General": 0, "0": 1, "0.00": 2, "#,##0": 3, "#,##0.00": 4, "0%": 9, "0.00%": 10}
 
 // codeOf returns the number format code of a cell style. It returns false if the style uses a built-in format that winnow never writes.
@@ -199,7 +199,7 @@ var (
 	xfTag       = lazyregexp.New(`^<[^\s/>]+`)
 )
 
-// with returns the index of the cell style that key describes, and adds the style if the file lacks it. It returns -1 if the book has no styles.
+// with returns the index of the cell style that key describes, and adds the style if the file lacks it. It returns -1 if the workbook has no styles.
 func (s *styles) with(key likeStyle) int {
 	xfs := s.lists["cellXfs"]
 	if xfs == nil || len(xfs.items) == 0 {

@@ -21,8 +21,8 @@ import (
 )
 
 // While somebody has a workbook open, new rows for it are stored in a folder next to it, ".NAME.xlsx.waiting", with one Arrow IPC file for each INSERT.
-// They are added in order once the workbook is closed. If that happens soon, the INSERT adds them itself. Otherwise a process that is still running adds
-// them, or the next process that uses the table.
+// They are added in order once the workbook is closed. If that happens soon, the INSERT adds them itself. Otherwise they are added by a process that is
+// still running, or by the next process that uses the table.
 const (
 	closePause = 200 * time.Millisecond // between two checks whether the workbook is closed
 	watchPause = 2 * time.Second        // the same, after the INSERT has ended
@@ -60,8 +60,8 @@ func (t *target) waiting(ctx context.Context) ([]connectors.Object, error) {
 	return files, nil
 }
 
-// save writes rows to a file of pending rows, where they stay until the workbook is closed. The returned file name is "" if an earlier attempt of run
-// has already saved them.
+// save writes rows to a file of pending rows, where they stay until the workbook is closed. The returned file name is "" if an earlier attempt with the
+// same run.ID has already saved the rows.
 func (h *Handler) save(ctx context.Context, t *target, props map[string]string, run connectors.Run, rows array.RecordReader) (file string, n int64, err error) {
 	files, err := t.waiting(ctx)
 	if err != nil {
@@ -126,7 +126,7 @@ func (t *target) openWaiting(ctx context.Context, o connectors.Object) (in inser
 	return in, &waitingReader{rows, file}, nil
 }
 
-// waitingReader closes its file when it is released.
+// waitingReader reads a file of pending rows. Releasing the reader closes the file.
 type waitingReader struct {
 	*ipc.Reader
 	file interface{ Close() error }
@@ -138,7 +138,7 @@ func (r *waitingReader) Release() {
 	r.file.Close()
 }
 
-// deliver adds the waiting rows to the workbook. The caller has locked the workbook, and no program has it open.
+// deliver adds the pending rows to the workbook. The caller must have locked the workbook, and no other program may have it open.
 func (h *Handler) deliver(ctx context.Context, t *target) error {
 	return sheet.Rewrite(ctx, h.machine, t.store, t.path, func() error { return h.deliverOnce(ctx, t) })
 }

@@ -127,7 +127,7 @@ func cleanName(name string) string {
 	}, sheet.Clean(name, 1<<10)), "'"), maxSheetName)
 }
 
-// cutName cuts name to limit UTF-16 units.
+// cutName truncates name to at most limit UTF-16 code units.
 func cutName(name string, limit int) string {
 	units := 0
 	for i, c := range name {
@@ -202,8 +202,8 @@ func (h *Handler) open(ctx context.Context, t *target) (*reader, error) {
 	return r, nil
 }
 
-// lock keeps others from appending to the file of t until the returned function is called. If the store has no locks, it only excludes other goroutines
-// of this process, and a writer retries if another process replaces the file first.
+// lock prevents other writers from appending to the file of t until the returned function is called. If the store has no locks, only other goroutines of
+// this process are excluded. In that case, a writer retries if another process replaces the file first.
 func (h *Handler) lock(ctx context.Context, t *target) (unlock func(), err error) {
 	if l, ok := t.store.(connectors.Locker); ok {
 		return l.Lock(ctx, t.path)

@@ -31,7 +31,7 @@ const (
 	Columns    Kind = "columns"
 )
 
-// Key identifies a cache entry. An entry that a different build of winnow wrote under the same key is not found.
+// Key identifies a cache entry. Keys are specific to a build of winnow, so a lookup never finds an entry written by a different build.
 type Key struct {
 	Table string   // as it is shown to users
 	Kind  Kind     // not Objects

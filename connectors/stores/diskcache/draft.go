@@ -22,7 +22,7 @@ const (
 )
 
 // draft is the temporary file of a cache entry that is being written. The file is created when the buffer fills up or the draft is committed, and it
-// stays locked while it is open. Its length always equals the length recorded for it in the ledger, which tracks the size of the cache. After a failure,
+// stays locked while it is open. The file's length always equals the length recorded in the ledger, which tracks the size of the cache. After a failure,
 // the draft's methods do nothing.
 type draft struct {
 	c        *Cache
@@ -185,8 +185,8 @@ func (d *draft) publish(l *ledger) error {
 	return os.Rename(d.f.Name(), d.c.path(d.name))
 }
 
-// failIf aborts the draft if err is not nil. It also pauses all writes to the cache, because most errors would affect the next entry too. It does not
-// pause them if the cache is full, the ledger is locked by another process, or the folder was deleted.
+// failIf aborts the draft if err is not nil. It also pauses all writes to the cache, because most errors would affect the next entry too. Writes are not
+// paused if the error means that the cache is full, another process has locked the ledger, or the folder was deleted.
 func (d *draft) failIf(err error) {
 	if err == nil {
 		return

@@ -32,8 +32,8 @@ func (c *Cache) statFolder() (os.FileInfo, error) {
 	return info, err
 }
 
-// createFolder creates the cache folder. It refuses to create the default folder in another user's home folder, because that user could then not use it.
-// This situation arises under sudo if $HOME is preserved.
+// createFolder creates the cache folder. It refuses to create the default folder in another user's home folder, because that user would then be unable
+// to use the cache. This situation arises under sudo if $HOME is preserved.
 func (c *Cache) createFolder() error {
 	for dir := c.dir; c.own && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if info, err := os.Stat(dir); err == nil {
@@ -46,8 +46,8 @@ func (c *Cache) createFolder() error {
 	return os.MkdirAll(c.dir, 0o700)
 }
 
-// markFolder makes the default cache folder private, which it is not if winnow demo created it. It also marks the folder so that backup programs skip
-// it. The cache works even if either step fails, because its files are private anyway.
+// markFolder restricts the default cache folder to its owner, which is necessary if winnow demo created the folder. It also marks the folder so that
+// backup programs skip it. The cache works even if either step fails, because its files are private anyway.
 func (c *Cache) markFolder() {
 	if info, err := os.Stat(c.dir); err == nil {
 		os.Chmod(c.dir, info.Mode()&^0o077)
@@ -83,7 +83,7 @@ func isDraft(name string) bool {
 	return cut && isEntry(entry)
 }
 
-// eachFile calls visit for each regular file in dir for whose name wanted returns true. A missing folder is treated as empty.
+// eachFile calls visit for each regular file in dir. The function wanted selects the files by name. A missing folder is treated as empty.
 func eachFile(dir string, wanted func(name string) bool, visit func(os.FileInfo)) error {
 	d, err := os.Open(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -110,8 +110,8 @@ func eachFile(dir string, wanted func(name string) bool, visit func(os.FileInfo)
 	}
 }
 
-// diskBlock is the unit in which disks give space to files.
+// diskBlock is the unit, in bytes, in which disk space is allocated to files.
 const diskBlock = 4 << 10
 
-// onDisk returns the space that a file of n bytes counts towards the size limit.
+// onDisk rounds a file size of n bytes up to whole disk blocks. The result is what counts towards the cache's size limit.
 func onDisk(n int64) int64 { return (n + diskBlock - 1) / diskBlock * diskBlock }

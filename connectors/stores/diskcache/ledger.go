@@ -31,7 +31,7 @@ var (
 	errNoRoom = errors.New("the entry does not fit into the cache")
 )
 
-// account is the contents of the ledger's file.
+// account holds the contents of the ledger file, which records the size of the cache.
 type account struct {
 	size    int64 // of all entries and drafts
 	changed int64 // the modification time of the folder when size was right
@@ -222,7 +222,7 @@ func (l *ledger) remove(name string, n int64) error {
 	return err
 }
 
-// stored describes the file of an entry.
+// stored describes the file in which a cache entry is stored.
 type stored struct {
 	name       string
 	size, used int64

@@ -17,8 +17,8 @@ import (
 // without a version (ETag) are not copied.
 const sumBytes = 4
 
-// objectName returns the file name of the cached copy of n bytes of o, starting at off. Unlike other entry names, it does not depend on the build of
-// winnow, because the bytes do not. Older releases use a different checksum, and therefore different names.
+// objectName returns the file name of the cached copy of n bytes of o, starting at off. Unlike other entry names, this name is the same for all builds
+// of winnow, because the cached bytes are the same too. Older releases use a different checksum, and therefore different names.
 func objectName(o connectors.Object, off, n int64) string {
 	h := sha256.Sum256(fmt.Appendf(nil, "2 %d %q %q %d %d", o.Size, o.Path, o.ETag, off, n))
 	return hex.EncodeToString(h[:hashBytes]) + "." + string(Objects)

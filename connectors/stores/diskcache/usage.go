@@ -17,7 +17,7 @@ type Usage struct {
 	Bytes map[Kind]int64 // that count towards the bound
 }
 
-// Total returns the bytes of all kinds.
+// Total returns the number of bytes used by entries of all kinds.
 func (u Usage) Total() (n int64) {
 	for _, bytes := range u.Bytes {
 		n += bytes
@@ -65,8 +65,8 @@ func (c *Cache) Usage() ([]Usage, error) {
 	return all, err
 }
 
-// Clear deletes the entries of some tables, or all entries if it is given none. It returns the bytes that it has freed. Queries that run at the
-// same time may add entries.
+// Clear deletes the entries of the given tables, or all entries if no table is given. It returns the number of bytes freed. Concurrent queries may add
+// new entries in the meantime.
 func (c *Cache) Clear(tables ...string) (freed int64, err error) {
 	if _, err := c.statFolder(); errors.Is(err, fs.ErrNotExist) {
 		return 0, nil

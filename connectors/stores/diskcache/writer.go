@@ -102,8 +102,8 @@ func (w *Writer) Abort() {
 
 func byName(a, b extent) int { return cmp.Compare(a.Name, b.Name) }
 
-// copyOthers copies the members of the present entry that the writer has not replaced. Their checksums are copied with them, so damage is still
-// found when they are read.
+// copyOthers carries over the members of the existing entry, except for those that w has replaced. Their checksums are copied too, so corruption is
+// still detected when the members are read.
 func (w *Writer) copyOthers() {
 	old, _ := w.draft.c.openEntry(w.draft.name) // a damaged one has no members
 	if old == nil {

@@ -127,8 +127,8 @@ func (c *conf) property(d *xml.Decoder, start xml.StartElement) error {
 	return nil
 }
 
-// include reads the file that an XML include element names. A relative path is resolved against the including file, from. A missing file is not an error
-// if the element has a fallback, but the contents of the fallback are ignored.
+// include reads the file named by an XML include element. The parameter from is the including file, against which a relative path is resolved. A missing
+// file is not an error if the element has a fallback, but the contents of the fallback are ignored.
 func (c *conf) include(d *xml.Decoder, start xml.StartElement, from string, depth int) error {
 	var e struct {
 		Href     string    `xml:"href,attr"`

@@ -60,7 +60,7 @@ type Store struct {
 	clusters map[string]*cluster // by the host of a path
 }
 
-// site holds the HDFS settings of the environment.
+// site holds the HDFS settings that come from the environment.
 type site struct {
 	conf hadoopconf.HadoopConf // nil: there is none
 	user string
@@ -222,8 +222,8 @@ func (s *Store) Move(ctx context.Context, from, to string) error {
 // movesAtOnce is how many files MoveAll renames at a time.
 const movesAtOnce = 16
 
-// MoveAll is like Move, but for many files; see connectors.Mover. After an error, it returns a count n such that the first n files have all been moved.
-// Some later files may have been moved too.
+// MoveAll is like Move, but for many files; see connectors.Mover. After an error, the returned count is the number of files at the start of the list
+// that were moved. Some later files may have been moved too.
 func (s *Store) MoveAll(ctx context.Context, moves []connectors.Rename) (int, error) {
 	for i := 0; i < len(moves); i += movesAtOnce {
 		g, ctx := errgroup.WithContext(ctx)

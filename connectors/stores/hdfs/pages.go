@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/progress"
 )
 
-// pageEntries is how many entries of a folder a name node sends at a time, unless it is configured otherwise.
+// pageEntries is the default number of folder entries that a name node sends in one response.
 const pageEntries = 1000
 
 // page is one batch of a folder's entries, in the name node's order.
@@ -33,8 +33,8 @@ type cursor struct {
 	folder  *hdfs.FileReader
 }
 
-// readDir yields the entries of a folder as their pages arrive. They are sorted bytewise as if folder names ended in a slash, so the file "a.gz" comes
-// before the folder "a". If dir is a file, it is treated as a missing folder.
+// readDir yields the entries of a folder as their pages arrive. The entries are sorted bytewise, as if folder names ended in a slash, so the file "a.gz"
+// comes before the folder "a". If dir is a file, it is treated as a missing folder.
 func (c *cluster) readDir(ctx context.Context, dir string) iter.Seq2[os.FileInfo, error] {
 	var at cursor
 	return inPathOrder(func(n int) (_ page, err error) {

@@ -252,7 +252,7 @@ func (f *fetch) read(b []byte) (int, error) {
 	return n, nil
 }
 
-// some reads at least one byte, or fails.
+// some reads at least one byte into b, or returns an error.
 func (f *fetch) some(b []byte) (int, error) {
 	if err := f.s.machine.Fault("hdfs.read"); err != nil {
 		return 0, err

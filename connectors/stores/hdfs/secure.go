@@ -82,9 +82,9 @@ func (s *security) logIn(options hdfs.ClientOptions) (hdfs.ClientOptions, error)
 	return options, nil
 }
 
-// weakest returns the weakest protection level listed in value, the setting dfs.data.transfer.protection. The client library treats that level as the
-// minimum. Each data node chooses the actual level itself. Unless it listens on a privileged port, it requires some protection even if the setting is
-// absent.
+// weakest returns the weakest protection level in value, which is the value of the setting dfs.data.transfer.protection. The client library treats that
+// level as the minimum, and each data node chooses the actual level. A data node that does not listen on a privileged port requires some protection even
+// if the setting is absent.
 func weakest(value string) (string, error) {
 	known := []string{hdfs.DataTransferProtectionAuthentication, hdfs.DataTransferProtectionIntegrity, hdfs.DataTransferProtectionPrivacy}
 	least := len(known)

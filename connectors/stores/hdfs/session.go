@@ -46,8 +46,8 @@ type cluster struct {
 	service    *breaker.Service
 }
 
-// session is one connection to a name node. It is closed once the cluster has dropped it and its last user has released it. Writers hold on to it,
-// because they renew their leases through it.
+// session is one connection to a name node. It is closed once the cluster has dropped it and its last user has released it. A writer keeps its session,
+// because the writer's lease is renewed through that connection.
 type session struct {
 	client *hdfs.Client
 	c      *cluster
@@ -91,8 +91,8 @@ type lost struct {
 func (l *lost) Error() string { return l.err.Error() }
 func (l *lost) Unwrap() error { return l.err }
 
-// do runs the function call with a session, and retries it until the name node responds or the time for retries runs out. call must itself check whether
-// an earlier attempt succeeded although its response was lost.
+// do invokes the callback with a session, and retries until the name node responds or the retry period ends. An attempt can succeed even though its
+// response is lost, so the callback must check for that case itself.
 func (c *cluster) do(ctx context.Context, call func(*session) error) error {
 	if err := c.service.Enter(); err != nil {
 		return err
@@ -123,7 +123,7 @@ func (c *cluster) do(ctx context.Context, call func(*session) error) error {
 	return err
 }
 
-// once runs the function call with the current session, without retries. It discards the session after a connection error.
+// once invokes the callback with the current session, without retries. It discards the session after a connection error.
 func (c *cluster) once(ctx context.Context, call func(*session) error) error {
 	if err := c.machine.Fault("hdfs.call"); err != nil {
 		return err
@@ -164,8 +164,8 @@ func (c *cluster) known() bool {
 	return c.connected
 }
 
-// current returns the current session and increments its user count, or returns nil. It returns a session that is due for replacement only if aged is
-// true.
+// current returns the current session and increments its user count. It returns nil if there is no session. Unless aged is true, it also returns nil if
+// the session is due for replacement.
 func (c *cluster) current(aged bool) *session {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -261,7 +261,7 @@ func (u *session) release() {
 	}
 }
 
-// isResponse reports whether err is a reply of a name node, which would be the same after a retry.
+// isResponse reports whether err is a reply from a name node. A retry would get the same reply.
 func isResponse(err error) bool {
 	var remote hdfs.Error
 	if errors.As(err, &remote) {
@@ -322,7 +322,7 @@ func (b brief) Error() string {
 	return name[strings.LastIndexByte(name, '.')+1:] + ": " + line
 }
 
-// dialer wraps the dial function next so that its connections time out after being idle for the duration stall.
+// dialer wraps a dial function so that its connections time out when they are idle. The parameter stall is the idle timeout.
 func dialer(next func(context.Context, string, string) (net.Conn, error), now func() time.Time, stall time.Duration) func(context.Context, string, string) (net.Conn, error) {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)

@@ -67,7 +67,7 @@ type opened struct {
 	session *session
 }
 
-// writer is an unfinished file. The context is stored because Write and Close have no parameter for it.
+// writer writes a new file. It stores the context because Write and Close have no parameter for it.
 type writer struct {
 	opened
 	ctx      context.Context

@@ -75,8 +75,8 @@ func (s *Store) gather(r run) {
 	g.Wait() // the errors are in the trees
 }
 
-// fill stores the objects of those folders of r that end within page, and returns the number of such folders. The argument before holds the objects of
-// the first folder that came from the previous page.
+// fill distributes the objects in page to the folders of r. It handles only the folders whose listings end within the page, and returns their number.
+// The argument before holds any objects of the first folder from the previous page.
 func (r run) fill(page connectors.Page, before []connectors.Object) int {
 	all := append(before, page.Objects...)
 	for i, f := range r.folders {

@@ -134,7 +134,8 @@ func below(objects []connectors.Object, prefix string) []connectors.Object {
 	return objects[from : from+n]
 }
 
-// List implements connectors.Store. If Gather has listed a folder, List does not search for an object with the same name unless the folder is empty.
+// List implements connectors.Store. If prefix names a folder that Gather has listed, List looks for an object with exactly that name only if the folder
+// is empty.
 func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
 	folder := withSlash(prefix)
 	t, of := s.known(folder)
@@ -238,8 +239,8 @@ func (s *Store) first(ctx context.Context, folder, after string) (connectors.Pag
 	return connectors.Page{Last: true}, nil
 }
 
-// fits reports whether everything below dir is likely to fit in one page. It judges by s.sample, the first page of a parent folder's listing: dir is
-// likely to fit if that page covers several folders at the depth of dir. sampled is false if there is no such page for dir.
+// fits reports whether everything below dir is likely to fit in one page. The estimate is based on s.sample, the first page of a parent folder's
+// listing. If that page covers several folders at the same depth as dir, dir is likely to fit. sampled is false if there is no such page for dir.
 func (s *Store) fits(dir string) (fits, sampled bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

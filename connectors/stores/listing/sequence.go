@@ -23,7 +23,7 @@ type sequence struct {
 	err     error // errEnd after the last object
 }
 
-// newSequence starts consuming the iterator all in the background. It stays about runAhead objects ahead of the fastest reader.
+// newSequence starts consuming the given iterator in the background. It stays about runAhead objects ahead of the fastest reader.
 func newSequence(ctx context.Context, all iter.Seq2[connectors.Object, error]) *sequence {
 	s := &sequence{}
 	s.changed.L = &s.mu

@@ -4,7 +4,7 @@ package local
 
 import "os"
 
-// file is an open file that is read at offsets.
+// file is a file that is open for random-access reads.
 type file struct{ *os.File }
 
 func openFile(name string) (*file, error) {
@@ -12,7 +12,7 @@ func openFile(name string) (*file, error) {
 	return &file{f}, err
 }
 
-// version returns the present version of the file.
+// version returns the current version of the file.
 func (f *file) version() (version, error) {
 	info, err := f.Stat()
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// file is an open file that is read at offsets. It is cheaper than an os.File, which makes system calls to find out whether it can be polled, and
-// allocates in each Stat.
+// file is a file that is open for random-access reads. It is cheaper than an os.File, which makes system calls to find out whether the file can be
+// polled, and allocates in each Stat call.
 type file struct {
 	fd   int
 	name string
@@ -29,7 +29,7 @@ func openFile(name string) (*file, error) {
 	}
 }
 
-// version returns the present version of the file.
+// version returns the current version of the file.
 func (f *file) version() (version, error) {
 	var st unix.Stat_t
 	for {

@@ -37,7 +37,7 @@ const (
 	direntName   = unsafe.Offsetof(unix.Dirent{}.Name)
 )
 
-// each calls found with the name and type of each entry of the folder, in no particular order. It stops when found returns an error.
+// each calls the callback with the name and type of each entry of the folder, in no particular order. It stops when the callback returns an error.
 func (f folder) each(ctx context.Context, found func(name string, typ fs.FileMode) error) error {
 	var buf [4 << 10]byte
 	for ctx.Err() == nil {
@@ -72,8 +72,8 @@ func (f folder) each(ctx context.Context, found func(name string, typ fs.FileMod
 	return ctx.Err()
 }
 
-// typeOf returns the file type of the named entry. told is the type that getdents(2) reported. Some file systems report none, and typeOf then calls
-// stat.
+// typeOf returns the file type of the named entry. The parameter told is the type that getdents(2) reported. Some file systems report none, and typeOf
+// then calls stat.
 func (f folder) typeOf(name string, told byte) (fs.FileMode, error) {
 	if told == unix.DT_UNKNOWN {
 		var st unix.Stat_t

@@ -21,7 +21,7 @@ func openFolder(name string) (folder, error) {
 
 func (f folder) close() {}
 
-// each calls found with the name and type of each entry of the folder, in no particular order. It stops when found returns an error.
+// each calls the callback with the name and type of each entry of the folder, in no particular order. It stops when the callback returns an error.
 func (f folder) each(ctx context.Context, found func(name string, typ fs.FileMode) error) error {
 	for _, e := range f.entries {
 		if err := found(e.Name(), e.Type()); err != nil {

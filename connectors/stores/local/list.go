@@ -107,8 +107,8 @@ func (w *walk) folder(ctx context.Context, dir folder, path string) bool {
 	return true
 }
 
-// descend lists the subfolder whose file system name is given by file. It skips a folder that the walk is already inside, which happens with a cycle of
-// symbolic links. It returns false if the listing should stop.
+// descend lists a subfolder. The parameter file is its name in the file system. If the walk is already inside that folder, as happens with a cycle of
+// symbolic links, the folder is skipped. descend returns false if the listing should stop.
 func (w *walk) descend(ctx context.Context, file, path string) bool {
 	if len(w.above) == 0 {
 		top, err := os.Stat(w.top)
@@ -201,7 +201,8 @@ func (s *Store) enter(ctx context.Context) error {
 	return s.machine.Fault("local.list")
 }
 
-// checkLink returns an error if the symbolic link found below the folder top points outside both top and all folders in s.Roots.
+// checkLink checks a symbolic link that was found below the folder top. If s.Roots is set, it returns an error unless the link's target is inside top or
+// inside a folder in s.Roots.
 func (s *Store) checkLink(top, link string) error {
 	if s.Roots == nil {
 		return nil
@@ -241,8 +242,8 @@ func withSlash(path string) string {
 	return path + "/"
 }
 
-// absent reports whether err means that the file does not exist, which results in an empty listing. That includes "a/b" below a file "a", a loop of
-// links, and a file instead of a folder.
+// absent reports whether err means that the path does not exist, in which case its listing is empty. This includes a cycle of symbolic links, and a file
+// where a folder is expected, as in "a/b" when "a" is a file.
 func absent(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, syscall.ELOOP)
 }

@@ -71,7 +71,7 @@ func fault(err error) error {
 	return err
 }
 
-// Move renames from to to, creating the parent folders; see connectors.Mover.
+// Move renames a file or folder and creates the parent folders of the destination; see connectors.Mover.
 func (s *Store) Move(ctx context.Context, from, to string) error {
 	_, err := s.MoveAll(ctx, []connectors.Rename{{From: from, To: to}})
 	return err

@@ -29,7 +29,8 @@ func isStdin(file string) bool {
 const writerWait = 10 * time.Second
 
 // Pipes lets a Store read standard input and named pipes like files. A pipe can be read only once, so it is copied to a spill file when it is first
-// listed. The spill file has no name, so it disappears however the process ends. Other processes cannot read it, which is why servers do not use Pipes.
+// listed. The spill file has no name, so it disappears no matter how the process ends. Other processes cannot read that file, which is why servers do
+// not use Pipes.
 type Pipes struct {
 	// Stdin returns standard input, or the reason why statements cannot read it.
 	Stdin func() (io.Reader, error)
@@ -38,7 +39,7 @@ type Pipes struct {
 	copies map[string]*pipeCopy // by the name of the pipe
 }
 
-// pipeCopy holds the complete contents of a pipe. Its fields may be read once the channel done is closed.
+// pipeCopy holds the complete contents of a pipe. Its fields may be read once its done channel is closed.
 type pipeCopy struct {
 	opened, done chan struct{}
 	file         sys.File

@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 )
 
-// OpenRange returns a reader of n bytes of o from off; see connectors.Store. A file that has only
-// grown since it was listed (a log that is still written) is read up to the listed length.
+// OpenRange returns a reader for n bytes of o, starting at offset off; see connectors.Store. If the file has only grown since it was listed, as an
+// active log file does, it is read up to the listed length.
 func (s *Store) OpenRange(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error) {
 	if c := s.Pipes.copyOf(o.Path); c != nil {
 		return c.openRange(ctx, off, n)

@@ -40,7 +40,7 @@ func (v version) content(b []byte) []byte {
 	return strconv.AppendUint(append(b, '-'), v.inode, 16)
 }
 
-// sameContent reports whether tag, which was returned by etag, identifies this version or one that differs only in the inode change time.
+// sameContent reports whether tag, a result of etag, identifies the version v. It ignores the inode change time.
 func (v version) sameContent(tag string) bool {
 	content, _, _ := strings.Cut(tag, changedMark)
 	return string(v.content(nil)) == content

@@ -53,7 +53,7 @@ func (s *Store) Create(ctx context.Context, path string) (io.WriteCloser, error)
 	}
 }
 
-// writer is an unfinished file. The context is stored because Write and Close have no parameter for it.
+// writer writes a new file. It stores the context because Write and Close have no parameter for it.
 type writer struct {
 	ctx     context.Context
 	machine *sys.Machine

@@ -132,7 +132,7 @@ func (l *Limit) Want(n int) {
 }
 
 // begin reports whether the limit allows one more part of an object to be prefetched. If so, the part counts against the limit until end is called. The
-// argument must overrides the limit; it is set when a reader is already waiting for the part.
+// flag named must overrides the limit. It is set when a reader is already waiting for the part.
 func (l *Limit) begin(must bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

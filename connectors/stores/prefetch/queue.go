@@ -43,7 +43,7 @@ type Queue struct {
 	free   [32][][]byte // buffers, indexed by the base-2 logarithm of their size
 }
 
-// New returns a Queue that opens objects with open.
+// New returns a Queue that uses the given function to open objects.
 func New(open Open) *Queue { return &Queue{open: open, known: map[string][]*part{}} }
 
 // readPlan holds the ranges that one task will read, in order.
@@ -57,7 +57,7 @@ type readPlan struct {
 	maxUnread int // the limit on unread; 0 means no limit
 }
 
-// part is a range of an object that a goroutine fills while its reader consumes it.
+// part is a prefetched range of an object. A goroutine fills its buffer while a reader consumes the bytes.
 type part struct {
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -161,8 +161,8 @@ func (q *Queue) next() *part {
 	return p
 }
 
-// turn returns the read plan from which the next part is fetched, or nil if no plan needs more. It prefers the plans that a reader has started on, and
-// among them the one with the fewest unread prefetched parts. After those, the other plans are served in the order in which they were announced.
+// turn returns the read plan from which the next part is fetched, or nil if no plan needs more. Plans that are already being read come first, starting
+// with the one that has the fewest unread prefetched parts. The other plans follow in the order in which they were announced.
 func (q *Queue) turn() *readPlan {
 	q.active = slices.DeleteFunc(q.active, (*readPlan).done)
 	var best *readPlan

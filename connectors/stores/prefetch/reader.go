@@ -125,8 +125,8 @@ func (r *reader) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// ready returns the bytes of p that have arrived so far, skipping the number of bytes given by used. If no more bytes will arrive, the error gives the
-// reason.
+// ready returns the bytes of p that have arrived but have not been consumed. The parameter used is the number of bytes already consumed. If no more
+// bytes will arrive, the error gives the reason.
 func (p *part) ready(used int) ([]byte, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

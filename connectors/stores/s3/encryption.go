@@ -32,7 +32,7 @@ type encryption struct {
 	pairs  map[string]string
 }
 
-// encryptionOf returns the encryption that the session of ctx has set for the bucket.
+// encryptionOf returns the bucket's encryption options from the session settings in ctx.
 func (b *bucket) encryptionOf(ctx context.Context) (encryption, error) {
 	values := settings.FromContext(ctx)
 	algorithm, ownAlgorithm, badAlgorithm := settings.ReadOfBucket(settings.Encryption, b.name, values)

@@ -19,8 +19,8 @@ func (b *bucket) explain(err error, path string) error {
 	return awsclient.Explain(err, path, b.conn.where())
 }
 
-// explainArchived returns the error for an archived object, which must be restored before it can be read. The setting settings.Archived helps only if a
-// listing shows the object as archived, and listings do not show the archive tiers of S3 Intelligent-Tiering.
+// explainArchived returns the error for an archived object, which must be restored before it can be read. settings.Archived takes effect only if a
+// listing shows the object as archived. Listings do not show the archive tiers of S3 Intelligent-Tiering.
 func (b *bucket) explainArchived(ctx context.Context, state *types.InvalidObjectState, path string) error {
 	err := diag.Errorf(diag.Denied, "%s is archived: %w", path, awsclient.Reason(state))
 	set := settings.OfBucket(settings.Archived, b.name).Get(settings.FromContext(ctx))

@@ -93,8 +93,8 @@ func (b *bucket) head(ctx context.Context, base, key string) (connectors.Object,
 }
 
 // named looks up an object by listing its key. It is the fallback for users who lack permission for a HEAD request; reading the object then fails with a
-// clear error. If listing the key is denied too, as with a grant that covers only the objects under a folder, named returns the zero Object and no
-// error.
+// clear error. If the listing is denied too, named returns the zero Object and no error. That happens if the user's permissions cover only the objects
+// under a folder.
 func (b *bucket) named(ctx context.Context, base, key string) (connectors.Object, error) {
 	pages := pager{b: b, listing: listing{base: base, prefix: key}}
 	page, _, err := pages.next(ctx)

@@ -173,7 +173,7 @@ func (r *stream) open() error {
 	return r.check(resp)
 }
 
-// check compares the headers of a response with the request. It detects servers that ignore the range or the condition, or that send an error
+// check compares the headers of a response with the request. It detects servers that ignore the requested range or version, or that send an error
 // document with status 200.
 func (r *stream) check(resp *http.Response) error {
 	var first, last, size int64

@@ -105,8 +105,9 @@ func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call
 // expecting extracts the bucket's actual region from a server's error message.
 var expecting = lazyregexp.New(`expecting '([a-z0-9-]+)'`)
 
-// moveTo updates the bucket's route if the response to a failed request shows that the bucket is in another region, or that the bucket name must be in
-// the host name. It reports whether the current route differs from tried, even if a concurrent request made the change first.
+// moveTo updates the bucket's route after a failed request. The response may show that the bucket is in another region, or that the bucket name must be
+// part of the host name. The parameter tried is the route that the request used. moveTo reports whether the current route differs from it, even if a
+// concurrent request made the change first.
 func (b *bucket) moveTo(err error, tried route) bool {
 	region := ""
 	if re := awsclient.Response(err); re != nil {

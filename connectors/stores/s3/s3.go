@@ -69,7 +69,7 @@ func New(cfg Config, m *sys.Machine) *Store {
 	return s
 }
 
-// bucket is one bucket, with its region and the request rate that it allows.
+// bucket holds the state for one S3 bucket: its region and its request limit.
 type bucket struct {
 	name    string
 	s       *Store

@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Swap returns a writer for an object that is stored only if the current version is still old; see connectors.Swapper. If the server does not support
-// conditional writes or ETags, Swap behaves like Create.
+// Swap returns a writer for a conditional write: the object is stored only if its current version still matches the parameter old. See
+// connectors.Swapper. If the server does not support conditional writes or ETags, Swap behaves like Create.
 func (s *Store) Swap(ctx context.Context, path string, old *connectors.Object) (io.WriteCloser, error) {
 	var only condition
 	switch {
@@ -26,7 +26,7 @@ func (s *Store) Swap(ctx context.Context, path string, old *connectors.Object) (
 	return s.create(ctx, path, only)
 }
 
-// condition has the headers of a conditional write. The zero value makes the write unconditional.
+// condition holds the headers of a conditional write. The zero value makes the write unconditional.
 type condition struct{ ifMatch, ifNoneMatch *string }
 
 // commit makes one attempt to send the final request of an upload, which makes the object visible. The callback send sends that request with the given

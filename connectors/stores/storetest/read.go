@@ -50,7 +50,7 @@ func ranges(f *fixture) {
 	}
 }
 
-// pinned checks that the old and the new version are never mixed when a listed object is replaced.
+// pinned checks that a read never mixes the old and new versions of an object that is replaced after it was listed.
 func pinned(f *fixture) {
 	const size = 300_000
 	before, after := string(pattern(size)), string(pattern(2 * size)[size:])

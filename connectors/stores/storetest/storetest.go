@@ -136,7 +136,7 @@ func (f *fixture) wantNames(what string, got []connectors.Object, want ...string
 	}
 }
 
-// one returns the object root+name.
+// one returns the listing entry for the single object at root+name.
 func (f *fixture) one(name string) connectors.Object {
 	f.Helper()
 	objects := f.list(name)

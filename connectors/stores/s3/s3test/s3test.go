@@ -119,8 +119,8 @@ func (f *Server) Uploads() (begun, left int) {
 	return len(f.meta), len(f.uploads)
 }
 
-// Before installs a hook that is called before each request is handled. The hook returns true if it has sent the response itself, and may be nil.
-// Requests that their clients have abandoned may still be running when Before is called.
+// Before installs a hook that is called before each request is handled. The hook may be nil. It returns true if it has sent the response itself.
+// Requests abandoned by their clients may still be running when Before is called.
 func (f *Server) Before(before func(w http.ResponseWriter, r *http.Request) bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -172,7 +172,7 @@ func (f *Server) Answer(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// storedHeaders returns the headers of a request that are stored with the object that it creates.
+// storedHeaders returns the request headers that are stored with a new object.
 func storedHeaders(h http.Header) http.Header {
 	out := h.Clone()
 	maps.DeleteFunc(out, func(name string, _ []string) bool {
