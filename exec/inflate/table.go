@@ -72,7 +72,7 @@ func distEntry(symbol int) uint32 {
 // withCode returns the table entry e adjusted for a Huffman code that is n bits long.
 func withCode(e uint32, n int) uint32 { return e + uint32(n)<<extraShift + uint32(n) }
 
-// symbolEntries are the entries of all symbols, computed once for each Reader.
+// symbolEntries holds the decoding table entry for every symbol. The entries are computed once for each Reader.
 type symbolEntries struct {
 	lit  [maxLit + 2]uint32
 	dist [maxDist + 2]uint32

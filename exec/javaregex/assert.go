@@ -18,8 +18,8 @@ func isBoundWord(r rune) bool {
 	return boundWords().has(r)
 }
 
-// holds reports whether assertion n is true between the characters before and after. For $ without the m flag, it returns true at the end of any line,
-// so the caller must check that the line is the last one.
+// holds reports whether assertion n is true at a position in the text. The parameters before and after are the characters on either side of that
+// position. For $ without the m flag, holds returns true at the end of any line, so the caller must check that the line is the last one.
 func (n *node) holds(before, after rune) bool {
 	endsLine := func(r rune) bool { return r == '\n' || !n.unix && terminators.has(r) }
 	insideCRLF := !n.unix && before == '\r' && after == '\n'

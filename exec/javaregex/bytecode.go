@@ -11,8 +11,8 @@ const (
 // byteSet records for each byte whether it is in a set.
 type byteSet [256]bool
 
-// bytesOf converts a character set to a byte set. out contains the ASCII members of s. If s has any non-ASCII member, high is true and out also contains
-// all bytes of 0x80 and above. The result all reports whether s contains every non-ASCII character.
+// bytesOf converts a character set to a byte set. The result out contains the ASCII members of s. If s has any non-ASCII member, high is true and out
+// also contains all bytes of 0x80 and above. The result all reports whether s contains every non-ASCII character.
 func bytesOf(s set) (out *byteSet, high, all bool) {
 	out = &byteSet{}
 	for i := 0; i < len(s); i += 2 {
@@ -83,9 +83,9 @@ type compiler struct {
 	ok   bool
 }
 
-// compile compiles the pattern to a program for a Matcher. The program matches whole strings if full is set, and substrings otherwise. It captures the
-// groups for which want returns true. compile returns nil if the pattern uses a construct that a Matcher does not support, such as \G, \X, or the
-// repetition of a subpattern that can match the empty string.
+// compile compiles the pattern to a program for a Matcher. The program matches whole strings if full is set, and substrings otherwise. The function want
+// selects the groups to capture. compile returns nil if the pattern uses a construct that a Matcher does not support, such as \G, \X, or the repetition
+// of a subpattern that can match the empty string.
 func (re *Regexp) compile(full bool, want func(group int) bool) *program {
 	if re.looping {
 		return nil

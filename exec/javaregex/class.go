@@ -224,7 +224,7 @@ func (p *parser) escapeSet() (s set, ok bool, err error) {
 	return s, true, nil
 }
 
-// propertyClass reads p{name}, P{name} or pL.
+// propertyClass parses a property class after its backslash, such as \p{name}, \P{name} or \pL.
 func (p *parser) propertyClass() (set, error) {
 	start := p.i - 1
 	negative := p.look(0) == 'P'

@@ -73,7 +73,8 @@ func (d *dfa) state(key []byte) int32 {
 	return state
 }
 
-// search reports whether a match begins at or after from. If so, no match begins before earliest.
+// search reports whether text has a match that begins at or after the offset from. If it does, the result earliest is a lower bound on the start of the
+// match.
 func (d *dfa) search(text []byte, from int) (earliest int, found bool) {
 	state := d.contextOf(runeBefore(text, from)) * d.stride
 	earliest = from

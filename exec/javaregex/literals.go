@@ -134,7 +134,7 @@ func oneBitApart(a, b textsearch.Literal) bool {
 	return a.Ignore == b.Ignore && a.Text[:last] == b.Text[:last] && bits.OnesCount8(a.Text[last]^b.Text[last]) == 1
 }
 
-// required returns a set of literals of which every string that matches n must contain at least one, at or after the start of the match. If there are
+// required returns a set of literals such that every string matching n contains at least one of them, at or after the start of the match. If there are
 // several such sets, it returns the most selective.
 func (f literalFinder) required(n *node) []textsearch.Literal {
 	best := f.beginnings(n).literals

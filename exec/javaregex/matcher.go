@@ -267,7 +267,7 @@ func (m *Matcher) runOfRunes(pc, p int) (int, bool) {
 	return m.choose(pc, lo, hi)
 }
 
-// runes consumes characters that are in the set of the repetition instruction in, starting at p. limit is the maximum number of characters, or -1 for no
+// runes consumes the characters that the given repetition instruction accepts, starting at p. limit is the maximum number of characters, or -1 for no
 // limit. It returns the end position and the number of characters consumed.
 func (m *Matcher) runes(in *instruction, p, limit int) (end, count int) {
 	b, set := m.b[:m.to], in.set
@@ -288,7 +288,7 @@ func (m *Matcher) runes(in *instruction, p, limit int) (end, count int) {
 	return p, count
 }
 
-// end returns the furthest position at which the repetition in can end if it starts at p.
+// end returns the furthest position at which the given repetition can end if it starts at p.
 func (m *Matcher) end(in *instruction, p, to int) int {
 	if in.max >= 0 {
 		to = min(to, p+in.max)

@@ -27,7 +27,7 @@ type linearEngine struct {
 	need subjects
 }
 
-// linearEngine compiles the pattern for Go's regexp package, with the string before prepended and the string after appended. It returns nil if that
+// linearEngine compiles the pattern for Go's regexp package. The two arguments are added to the pattern as a prefix and a suffix. It returns nil if that
 // package cannot run the pattern.
 func (re *Regexp) linearEngine(before, after string) *linearEngine {
 	e := emit(re.root, re.groups, true)
@@ -41,7 +41,8 @@ func (re *Regexp) linearEngine(before, after string) *linearEngine {
 	return &linearEngine{compiled, e.need}
 }
 
-// backtracking compiles the pattern for regexp2, with the string before prepended and the string after appended. It returns nil if compilation fails.
+// backtracking compiles the pattern for regexp2. The two arguments are added to the pattern as a prefix and a suffix. It returns nil if compilation
+// fails.
 func (re *Regexp) backtracking(before, after string) *regexp2.Regexp {
 	text := before + string(emit(re.root, re.groups, false).out) + after
 	slow, err := regexp2.Compile(text, regexp2.OptionMaxBacktrackingStackSize(matchStack))
@@ -196,7 +197,7 @@ func (re *Regexp) eachBacktracking(s string, f func(m []int) bool) error {
 	})
 }
 
-// offsets appends the byte range of each group of m. For a group that matched several times it is the last match.
+// offsets appends the start and end offsets of each group of m to dst. If a group matched several times, its last match is used.
 func (re *Regexp) offsets(dst []int, m *regexp2.Match) []int {
 	for i, g := range m.Groups() {
 		if i > re.groups {

@@ -241,7 +241,7 @@ func (s *Searcher) next(text string, at int) Verdict {
 	}
 }
 
-// candidate returns the first position at or after the index at where a match may begin, or -1.
+// candidate returns the first position in b where a match may begin, or -1 if there is none. The search starts at the given offset.
 func (s *Searcher) candidate(b []byte, at int) int {
 	switch first := s.part.first; {
 	case s.anchored:

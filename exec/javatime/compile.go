@@ -69,7 +69,7 @@ func (c *compiler) close() {
 	c.last = -1
 }
 
-// add appends an item that ends the current run of adjacent numbers.
+// add appends an item to the compiled pattern. Unlike num, it ends the current run of adjacent numeric items.
 func (c *compiler) add(it item) {
 	c.items = append(c.items, it)
 	c.last = -1

@@ -164,7 +164,7 @@ const (
 	narrow
 )
 
-// signs says which signs a number can have.
+// signs specifies whether a number can be written with a minus or plus sign.
 type signs uint8
 
 const (

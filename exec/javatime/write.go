@@ -76,8 +76,8 @@ func appendFraction(dst []byte, nano int32, digits int) []byte {
 	return dst
 }
 
-// appendOffset appends a UTC offset. form is the name of the offset format in Java, such as +HH:MM:ss. Its upper-case parts are always written, and mm
-// and ss only if they are not zero.
+// appendOffset appends a UTC offset. form is the name of the offset format in Java, such as +HH:MM:ss. The upper-case parts of the format are always
+// written; mm and ss are written only if they are not zero. The parameter zero is the text to write for an offset of zero.
 func appendOffset(dst []byte, seconds int, form, zero string) []byte {
 	if seconds == 0 {
 		return append(dst, zero...)

@@ -41,8 +41,8 @@ func LastDirective(lines []byte) []byte {
 	}
 }
 
-// Places looks up each element of names in the list known, ignoring case and punctuation. It returns the index of each name, and the list with any
-// missing names appended. The indexes refer to the extended list.
+// Places looks up names in a list of known names, ignoring case and punctuation. Names that are not found are appended to the list. It returns the index
+// of each name in the extended list, and the extended list itself.
 func Places(known, names []string) (places []int, all []string) {
 	all = slices.Clip(known)
 	plain := make([]string, len(known))

@@ -52,7 +52,7 @@ func next(b []byte, at int, grouped bool) field {
 	return f
 }
 
-// closing returns the position of the quote, bracket or brace that closes the one at position at, or -1.
+// closing returns the position of the closing quote, bracket or brace that matches b[at], or -1 if there is none.
 func closing(b []byte, at int) int {
 	switch b[at] {
 	case '"':
@@ -67,7 +67,7 @@ func closing(b []byte, at int) int {
 	return -1
 }
 
-// endOfQuotes returns the position of the quote that closes the one at position at, or len(b).
+// endOfQuotes returns the position of the closing quote that matches b[at], or len(b) if there is none.
 func endOfQuotes(b []byte, at int) (end int, escaped bool) {
 	for end = at + 1; end < len(b) && b[end] != b[at]; end++ {
 		if b[end] == '\\' && end+1 < len(b) {

@@ -99,7 +99,7 @@ func (s *Splitter) Split(line []byte, from, to int) {
 	}
 }
 
-// pair assigns the value of f to the column of its key. It returns false if f has to count as a field without a key.
+// pair assigns the value of f to the column for its key. It returns false if f must be treated as a field without a key.
 func (s *Splitter) pair(line []byte, f field) bool {
 	key := line[f.start:f.keyEnd]
 	i, ok := s.byName[string(key)]

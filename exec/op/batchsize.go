@@ -128,8 +128,9 @@ func (p *BatchSize) Adapt(in, out, bytes int64) {
 	}
 }
 
-// Each splits rec into slices of a suitable size. For each slice it calls f, followed by the function then. f returns the size of its results in bytes.
-// If f fails, it must not have retained anything, because it may be called again with fewer rows.
+// Each splits rec into slices of a suitable size and calls f for each slice. f returns the size of its results in bytes. After each successful call of
+// f, Each calls the callback passed as its last argument. If f fails, it must not have retained anything, because it may be called again with fewer
+// rows.
 func (p *BatchSize) Each(rec arrow.Record, f func(arrow.Record) (int64, error), then func() error) error {
 	for at, n := int64(0), rec.NumRows(); at < n; {
 		to := min(at+p.Rows, n)

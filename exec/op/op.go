@@ -31,7 +31,7 @@ type Operator interface {
 	Close() error
 }
 
-// EOF is the error of Next at the end of the rows.
+// EOF is the error that Next returns when there are no more rows.
 var EOF = io.EOF
 
 // Inputs opens the outputs of earlier stages.

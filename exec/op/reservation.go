@@ -56,7 +56,7 @@ const (
 const minLimit = 64 << 20
 
 // LimitError checks the memory of an operator that cannot spill any further. It returns an error if the operator holds more than the query's budget. If
-// the query as a whole is far over its budget, the limit is half the budget. The parameter what names the operator in the error message.
+// the query as a whole is far over its budget, the limit is half the budget. The argument names the operator in the error message.
 func (h *Reservation) LimitError(what string) error {
 	if h.budget == nil || h.budget.Limit() == 0 || h.withinBudget {
 		return nil

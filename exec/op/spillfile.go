@@ -38,7 +38,7 @@ func NewSpillFile(env *Env, schema *arrow.Schema) (*SpillFile, error) {
 	return r, nil
 }
 
-// counting counts the bytes written.
+// counting is a writer that counts the bytes written through it.
 type counting struct {
 	io.Writer
 	n *int64

@@ -63,7 +63,7 @@ func (p *SpilledParts) Add(input int, keys []expr.Expr, rec arrow.Record) error 
 	return err
 }
 
-// Rows returns the number of rows of an input, in all parts.
+// Rows returns the total number of rows of the given input across all partitions.
 func (p *SpilledParts) Rows(input int) int64 { return p.rows[input] }
 
 // Share transfers ownership of an input's files to the query, so that all its tasks can pass them to Borrow. They are removed when the query ends.

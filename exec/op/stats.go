@@ -46,7 +46,7 @@ func (c *Counters) Reading(p Progress) {
 	c.open = p
 }
 
-// RangeDone records that a range of this length is finished.
+// RangeDone records that a file range of the given length has been read completely.
 func (c *Counters) RangeDone(length int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

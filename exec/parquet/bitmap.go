@@ -57,7 +57,7 @@ func (m *bitmap) addRun(w uint64, n int) {
 	}
 }
 
-// addFrom appends n bits of b, starting at the bit index given by from.
+// addFrom appends n bits of b, starting at the given bit index.
 func (m *bitmap) addFrom(b []byte, from, n int) {
 	for ; n > 0; from, n = from+wordBits, n-wordBits {
 		m.add(bitsAt(b, from), min(n, wordBits))
@@ -92,8 +92,8 @@ func (m *bitmap) readLevels(b []byte, n int) error {
 	return nil
 }
 
-// spread inserts gaps for NULLs into v, in place. On entry, the non-NULL values are packed at the start of v, and the parameter there is their count.
-// spread moves them to the positions whose bits are set in the bitmap valid, and sets the other positions to zero. The parameter from is the index of
+// spread inserts gaps for NULLs into v, in place. On entry, the non-NULL values are packed at the start of v, and the second argument is their count.
+// spread moves them to the positions whose bits are set in the validity bitmap, and sets the other positions to zero. The last argument is the index of
 // the bit that corresponds to v[0].
 func spread[T any](v []T, there int, valid []byte, from int) {
 	const fewNulls = 8 // of a word: the values between them are moved together

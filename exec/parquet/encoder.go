@@ -110,8 +110,8 @@ func (e *encoder) addFixed(raw []byte, width int) {
 	e.values += int64(n)
 }
 
-// addTexts adds the strings at the given positions of an Arrow string array, whose offsets and bytes are given by ends and data. Positions of -1 are
-// skipped.
+// addTexts adds the strings at the given positions of an Arrow string array. The parameters ends and data are the array's offsets and bytes. Positions
+// of -1 are skipped.
 func (e *encoder) addTexts(ends []int32, data []byte, positions []int32) {
 	if !e.indexed {
 		e.plain = slices.Grow(e.plain, int(ends[len(ends)-1]-ends[0])+4*len(positions))
@@ -262,7 +262,7 @@ func appendHybrid[T int16 | uint32](b []byte, v []T, width int) []byte {
 	return b
 }
 
-// appendPacked appends bit-packed numbers of width bits, padded to a multiple of eight.
+// appendPacked bit-packs the numbers in v, using width bits for each, and appends them to b. It pads the count of numbers to a multiple of eight.
 func appendPacked[T byte | int16 | uint32](b []byte, v []T, width int) []byte {
 	end := len(b) + (len(v)+7)/8*width
 	word, used := uint64(0), 0

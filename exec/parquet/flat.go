@@ -76,7 +76,7 @@ type scratch struct {
 	valid     bitmap // of the array under way
 }
 
-// among returns, for each element of the second list of rows, its index in the first list. The second list must be a subset of the first.
+// among returns the index in its first argument of each row in its second argument. The second list must be a subset of the first.
 func (s *scratch) among(all, some []int32) []int32 {
 	s.positions = vec.Sized(s.positions, int(all[len(all)-1])+1+len(some))
 	out, position := s.positions[:len(some)], s.positions[len(some):]

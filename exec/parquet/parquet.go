@@ -101,8 +101,7 @@ func (f *File) Columns() []arrow.Field {
 	return out
 }
 
-// Untyped returns the number of leaf columns within column i that have no type in this file and contain only NULL. The Columns method reports them as
-// strings.
+// Untyped returns the number of untyped leaf columns within column i. Such leaves contain only NULL, and the Columns method reports them as strings.
 func (f *File) Untyped(i int) int { return f.fields[i].untyped() }
 
 // Named returns a copy of f whose leading columns are renamed to names. The remaining columns are dropped.

@@ -152,7 +152,8 @@ func (f *File) mismatch(c Column, n *node) error {
 		WithHint("declare it as %s, or keep files of different types in different tables", n.typeName())
 }
 
-// CheckTexts returns an error if the file has strings where the table has another type. Such a column can be read, but all its values may be NULL.
+// CheckTexts returns an error if a column holds strings in the file but has a non-string type in the table. Such a column can be read, but the
+// conversion may turn all its values into NULL.
 func (r *Reader) CheckTexts() error {
 	for c, l := range r.leaves {
 		if k := l.change; k != nil && datatype.IsText(k.from) {
@@ -222,7 +223,7 @@ func (r *Reader) Next() int {
 	return int(r.to - r.from)
 }
 
-// Left returns the number of rows of the row group after the batch.
+// Left returns the number of rows that remain in the row group after the current batch.
 func (r *Reader) Left() int64 { return r.groupRows - r.to }
 
 // Values returns the values of column i in the given rows. The caller releases the array.

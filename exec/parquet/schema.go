@@ -123,7 +123,7 @@ func isItem(entry schema.Node, name string) bool {
 	return !ok || g.NumFields() != 1 || g.Field(0).RepetitionType() == parquet.Repetitions.Repeated || g.Name() == "array" || g.Name() == name+"_tuple"
 }
 
-// first returns the first leaf column below n. The levels of that leaf show where n has values.
+// first returns the first leaf column below n. The definition and repetition levels of that leaf show which entries of n have values.
 func (n *node) first() *node {
 	for n.kind != leafNode {
 		n = n.kids[0]

@@ -224,7 +224,7 @@ func (c *outColumn) int64s(a arrow.Array, e entries) ([]int64, error) {
 		WithHint("set the table property '%s'='nanos' to keep all digits, or 'int96' if Hive 3 or Spark must read the files", property.ParquetTimestamp.Key)
 }
 
-// valueAt returns the index of v in a.
+// valueAt returns the index of the first occurrence of v in the Arrow array a, or 0 if there is none.
 func valueAt(a *array.Decimal128, v decimal128.Num) int {
 	for i, w := range a.Values() {
 		if v == w {

@@ -21,7 +21,7 @@ type Bounds struct {
 	Min, Max arrow.Array
 }
 
-// Bounds returns the statistics of row group g about column c, in the type of c.
+// Bounds returns the statistics for column c in row group g. The minimum and maximum have the type of c.
 func (f *File) Bounds(g int, c Column) Bounds {
 	group := f.meta.RowGroups[g]
 	out := Bounds{Rows: group.NumRows, Nulls: -1}

@@ -36,7 +36,7 @@ type values interface {
 	finish(t arrow.DataType, valid []byte, n int) arrow.ArrayData
 }
 
-// misfit is the error for a value that is out of range for its own type in the file.
+// misfit is the error for a stored value that is out of range for the type that the file declares.
 type misfit struct{ value string }
 
 func (m *misfit) Error() string { return m.value }
@@ -94,8 +94,8 @@ func (f *fixed[T]) some(b []byte, n int, at []int32) (rest []byte, err error) {
 	return b[n*w:], err
 }
 
-// eachText consumes n length-prefixed values of b and returns the remaining bytes. For each value whose index is listed in the slice at, it calls f with
-// the part of b that starts at that value.
+// eachText consumes n length-prefixed values of b and returns the remaining bytes. The slice at selects some of these values by index. For each selected
+// value, eachText calls f with the part of b that starts at that value.
 func eachText(b []byte, n int, at []int32, f func(stored []byte) error) (rest []byte, err error) {
 	next := 0
 	for _, i := range at {

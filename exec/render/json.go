@@ -52,7 +52,7 @@ func (j *jsonArray) Close() error {
 	return err
 }
 
-// jsonObjects returns a writer that writes one JSON object per row, each preceded by the string start. Numbers, booleans and nested values are written
+// jsonObjects returns a writer that writes one JSON object per row, each preceded by the given prefix. Numbers, booleans and nested values are written
 // as native JSON values. All other values, including NaN and infinities, are written as JSON strings.
 func jsonObjects(w *bufio.Writer, schema *arrow.Schema, c Cells, start string) *rowWriter {
 	classes := textscan.NewClasses(func(b byte) bool { return !plainInJSON(b) })

@@ -20,9 +20,9 @@ type layout struct {
 	widths, shown []int
 }
 
-// layOut fits a table with the given rows to a terminal whose width is given by cells. The message column matters most to readers, so it may take up to
-// half of the width while other strings are truncated, and it is never hidden. Numbers and timestamps are not truncated, because a partial value is
-// meaningless.
+// layOut fits a table with the given rows to the terminal. cells is the width of the terminal. The message column matters most to readers, so it may
+// take up to half of the width while other strings are truncated, and it is never hidden. Numbers and timestamps are not truncated, because a partial
+// value is meaningless.
 func layOut(schema *arrow.Schema, rows [][]string, cells int) layout {
 	var l layout
 	var floors []int
@@ -69,8 +69,8 @@ func (l *layout) width() int {
 	return n
 }
 
-// shrink narrows the widest columns until the table fits the terminal width given by cells. floors holds the minimum width of each column. It returns
-// false if the table still does not fit.
+// shrink narrows the widest columns until the table fits the terminal. cells is the width of the terminal, and floors holds the minimum width of each
+// column. It returns false if the table still does not fit.
 func (l *layout) shrink(floors []int, cells int) bool {
 	for _, j := range l.shown {
 		l.widths[j] = min(l.widths[j], cells)

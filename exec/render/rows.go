@@ -57,8 +57,9 @@ func (r *rowWriter) Write(rec arrow.Record) error {
 
 func (r *rowWriter) Close() error { return nil }
 
-// textCells returns the function that formats the cells of the Arrow array a. A string that contains a byte of the first class in classes needs
-// escaping, and is appended by calling special. Other strings are enclosed in quote, which may be empty. The cells must be requested in row order.
+// textCells returns the function that formats the cells of the Arrow array a. The first class in classes holds the bytes that need escaping. Strings
+// with such a byte are appended by the function special. Other strings are enclosed in the given quote, which may be empty. The cells must be requested
+// in row order.
 func (c Cells) textCells(a arrow.Array, classes *textscan.Classes, quote string, special func(dst, text []byte) []byte) cellFunc {
 	write := func(dst, text []byte, plain bool) []byte {
 		switch {

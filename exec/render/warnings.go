@@ -46,7 +46,8 @@ var path = lazyregexp.New(`(^|[\s"(])/|://`)
 // variable matches the parts that differ between warnings of the same kind: paths, quoted strings from the data, and numbers.
 var variable = lazyregexp.New(`"(?:[^"\\]|\\.)*"|\S*/\S*|\d+`)
 
-// notices returns the warnings of a statement, one line for each kind. Warnings about wrong rows come first.
+// notices returns the warnings of a statement, one line for each kind. Warnings that may indicate wrong results come first, followed by counts of bad
+// data and then by minor warnings.
 func notices(stats *winnowpb.Stats) []notice {
 	var out []notice
 	at := map[string]int{}

@@ -142,7 +142,7 @@ func (d *delimitedChunk) expect(fields int) {
 	d.picks = textscan.NewDelimiterMask(fields, func(i int) bool { return list[i] })
 }
 
-// takesRest reports whether a column's field goes to the end of the record, delimiters included.
+// takesRest reports whether the field for column col extends to the end of the record, including any delimiters.
 func (d *delimitedChunk) takesRest(col int) bool { return d.rest && col == len(d.place)-1 }
 
 // filter selects the records that meet all conditions and returns their number. Any values that it had to decode to evaluate the conditions are left in

@@ -111,7 +111,7 @@ func (d *delimitedChunk) decimals(c *colbuf.Column, b []byte) {
 	}
 }
 
-// decimalLimit returns the smallest unscaled value that is too large for a decimal with prec digits, at most 10^18.
+// decimalLimit returns the smallest unscaled value that is too large for a decimal with prec digits. The result is capped at 10^18.
 func decimalLimit(prec int) int64 {
 	limit := int64(1)
 	for range min(prec, 18) {

@@ -78,8 +78,8 @@ func checkCSV(s *spec) error {
 // 'typed'='true', and for tables created in Athena's dialect. A field that does not parse is then NULL.
 func csvTyped(p props) bool { return property.Typed.Get(p) == "true" || csvEpoch(p) || csvSpark(p) }
 
-// csvEpoch reports whether a date can be written as days since 1970, and a timestamp as milliseconds since 1970: in tables made in
-// Athena's dialect, or with Athena's property 'use.null.for.invalid.data'.
+// csvEpoch reports whether a date can be written as days since 1970, and a timestamp as milliseconds since 1970. This is the case for tables created in
+// Athena's dialect or with Athena's property 'use.null.for.invalid.data'.
 func csvEpoch(p props) bool {
 	return property.Typed.Get(p) == "athena" || property.NullForInvalid.Get(p)
 }

@@ -19,7 +19,7 @@ type cutter struct {
 	hasCR   bool // a record of the current chunk may end with a CR
 }
 
-// newCutter returns a cutter for framings whose records end with one byte, or with CR, LF or CRLF.
+// newCutter returns a cutter for the given framing. ok is false unless the records end with a single fixed byte, or with CR, LF or CRLF.
 func newCutter(framing textfile.Framing) (c cutter, ok bool) {
 	c = cutter{framing: framing, end: '\n', crEnds: true}
 	switch f := framing.(type) {

@@ -137,8 +137,9 @@ func (t *Table) asLines(text io.Reader) io.Reader {
 	return textfile.ObjectLines(text)
 }
 
-// JoinFile prepares the table to read a range that does not start at the beginning of its file. start must read the file from its first byte; about
-// HeadBytes bytes are consumed. undivided reports whether the content shows that the file can be read only from its beginning, regardless of its name.
+// JoinFile prepares the table to read a range that does not start at the beginning of its file. The reader start must be positioned at the first byte of
+// the file; about HeadBytes bytes are consumed from it. undivided is true if those bytes show that the file cannot be split into ranges, regardless of
+// its name.
 func (t *Table) JoinFile(path string, start io.Reader) (undivided bool, err error) {
 	head := make([]byte, min(t.HeadBytes(), textfile.HeadBytes))
 	n, err := io.ReadFull(start, head)
@@ -183,7 +184,8 @@ func (t *Table) NewReader() *textfile.Reader {
 	return r
 }
 
-// ignored describes the records that hold no data, according to winnow-specific properties.
+// ignored returns the rules for skipping records that hold no data, such as comments and blank lines. The rules come from winnow-specific table
+// properties.
 func (t *Table) ignored() textfile.Ignored {
 	p := t.spec.props
 	return textfile.Ignored{Comment: []byte(p[property.CommentPrefix.Key]), Blank: t.skipsBlank, Separator: t.sep}
@@ -212,7 +214,7 @@ func Splittable(format string, properties map[string]string, path string) bool {
 	return err1 == nil && err2 == nil && header <= 1 && footer == 0
 }
 
-// lineFraming returns the framing of text formats by the table's properties.
+// lineFraming returns the record framing that the table's properties specify for a line-based format.
 func lineFraming(p props) (textfile.Framing, error) {
 	if pattern, ok := p.first(property.RecordStart.Key); ok {
 		f, err := textfile.NewEntries(pattern)

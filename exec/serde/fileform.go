@@ -202,7 +202,8 @@ func (t *Table) setForm(form *fileForm) {
 	t.Forms++
 }
 
-// TakeFormOf copies to t the layout of the file that the table other opened last. The two tables have the same columns, but with different types.
+// TakeFormOf copies another table's current file layout to t. That is the layout of the file most recently opened through that table. The two tables
+// have the same columns, but with different types.
 func (t *Table) TakeFormOf(other *Table) {
 	if other.form != nil {
 		t.setForm(other.form)
@@ -219,7 +220,7 @@ func (t *Table) MayReadBetter(records []byte, unclosed, stray bool) bool {
 // HasForms reports whether the table knows how many fields each record of a file should have.
 func (t *Table) HasForms() bool { return t.form != nil }
 
-// MatchesByName reports whether the header of the file that was opened last names a column of the table.
+// MatchesByName reports whether the header of the most recently opened file contains the name of at least one table column.
 func (t *Table) MatchesByName() bool { return t.byName }
 
 // IsStated reports whether the user specified the type of the given column explicitly, in a table whose schema is otherwise inferred.

@@ -99,7 +99,8 @@ func cloudTrailEvents(_ props, path string, text io.Reader) io.Reader {
 	return textfile.ArrayLines(path, "Records", text)
 }
 
-// Lookup returns the format with a SerDe class or short name; "" is delimited. The error has code UNSUPPORTED and lists all formats.
+// Lookup returns the format with the given SerDe class name or short name. The empty name selects the delimited format. For an unknown name, the error
+// has code UNSUPPORTED and lists all formats.
 func Lookup(name string) (*Format, error) {
 	if name == "" {
 		name = "delimited"

@@ -57,8 +57,8 @@ func (t *Table) newFormDecoder(need Need) (Decoder, error) {
 	return d, nil
 }
 
-// noNull is the NULL marker of a table that has none. No field can equal it, because line breaks within quotes become newlines, and few fields have its
-// length.
+// noNull is a placeholder NULL marker for tables that do not define one. No field can equal it, because it contains CRs and line breaks within quotes
+// are converted to newlines. Its length is unusual, so most comparisons with it fail quickly.
 const noNull = "\r no field of a record has this text, which begins with a CR \r"
 
 // inFileOrder returns a table spec whose columns are the file's fields in file order, followed by the needed columns that the file lacks. It also

@@ -75,7 +75,7 @@ func BlankLines(path string) string {
 	return fmt.Sprintf("blank lines of %s are read as rows: set the table property 'skip.blank.lines'='true' to skip them", path)
 }
 
-// EndsBlank reports whether the last line of b is a row without any text. b holds whole lines.
+// EndsBlank reports whether the last line of b is blank but is still read as a row. b must consist of whole lines.
 func (t *Table) EndsBlank(b []byte) bool {
 	n := len(b)
 	if n < 2 || len(t.spec.Columns) < 2 || b[n-1] != '\n' {
@@ -250,7 +250,8 @@ func (l *headCheck) otherSeparator(head []byte) (byte, bool) {
 	return 0, false
 }
 
-// each reports whether sep splits every line into as many fields as there are columns. Titles above the data may have no separator.
+// each reports whether sep splits every sampled line into as many fields as there are columns. Title lines above the data are allowed to contain no
+// separator.
 func (l *headCheck) each(sep byte) bool {
 	some := false
 	for _, line := range l.lines {
@@ -420,7 +421,7 @@ func (l *headCheck) headerLines(n int) int {
 	return lines
 }
 
-// blanksAbove returns the number of blank lines before line n, counted from 1.
+// blanksAbove returns the number of blank lines before line n. Lines are numbered from 1.
 func (l *headCheck) blanksAbove(n int) int {
 	if n == 0 {
 		return 0

@@ -395,8 +395,8 @@ func (d *json) object(s *jsonShape, cols []*colbuf.Column, row int) bool {
 	}
 }
 
-// respelled reports whether field i already received a value from a different spelling of key in the object that starts at offset open. That earlier
-// value is about to be overwritten.
+// respelled reports whether field i already received a value from a different spelling of key in the current object. That earlier value is about to be
+// overwritten. The parameter open is the offset at which the object starts.
 func (d *json) respelled(s *jsonShape, open int, key []byte, i int) (other bool) {
 	e := &d.earlier
 	e.b, e.i, e.depth, e.counts = d.b, open, 0, d.counts

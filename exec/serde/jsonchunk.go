@@ -118,7 +118,7 @@ func (o *jsonObject) find(b []byte, name int) (*jsonField, bool) {
 	return nil, true
 }
 
-// equalFold reports whether b, converted to lower case, equals the string lower. Both must be ASCII and have the same length.
+// equalFold reports whether b, converted to lower case, equals the second argument. Both must be ASCII and have the same length.
 func equalFold(b []byte, lower string) bool {
 	for i, c := range b {
 		if c >= 'A' && c <= 'Z' {

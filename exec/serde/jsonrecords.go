@@ -51,7 +51,8 @@ type metKey struct {
 	index int // jsonField.index of the key before it; -1: not wanted
 }
 
-// otherName and noName mark names that are not in jsonRecords.names.
+// otherName and noName are special values for keys that have no index in jsonRecords.names. otherName means that the key must be compared byte by byte,
+// and noName means that the scan does not read the key.
 const (
 	otherName = -1
 	noName    = -2
@@ -237,8 +238,8 @@ func (s *jsonRecords) keys(o *textscan.Outline[metKey], from int) bool {
 	return true
 }
 
-// keysToFind returns the number of keys that must match a field of o in the object that starts at the given token of outline. It returns 0 if o
-// tolerates unknown keys.
+// keysToFind returns the number of keys in the object that starts at the given token of outline. Each of these keys must match a field of o. It returns
+// 0 if o tolerates unknown keys.
 func (o *jsonObject) keysToFind(outline *textscan.Outline[metKey], token int) int32 {
 	if !o.closed {
 		return 0

@@ -426,8 +426,8 @@ func (s *jsonScanner) leaf(c byte, copied bool) bool {
 	return form != noNumber
 }
 
-// eachEntry reads an object and calls the function value for each key. That function must consume the entry's value. eachEntry returns false if the
-// record is malformed.
+// eachEntry reads an object and calls the callback for each key. The callback must consume the entry's value. eachEntry returns false if the record is
+// malformed.
 func (s *jsonScanner) eachEntry(value func(key []byte) bool) bool {
 	if !s.enter() {
 		return false
@@ -503,10 +503,10 @@ func (w *JSONWalker) Offset() int { return w.s.i }
 // Skip reads any value.
 func (w *JSONWalker) Skip() bool { return w.s.skip() }
 
-// Members reads an object. The callback value must read the value of each key. The key is valid until that value is read.
+// Members reads an object and calls the callback for each key. The callback must consume the member's value. The key is valid until that value is read.
 func (w *JSONWalker) Members(value func(key []byte) bool) bool { return w.s.eachEntry(value) }
 
-// Items reads an array. It calls the function value once per item, and that function must consume the item.
+// Items reads an array and calls the callback once per item. The callback must consume the item.
 func (w *JSONWalker) Items(value func() bool) bool { return w.s.eachItem(value) }
 
 // Text reads a string. The result is valid until the next string is read.

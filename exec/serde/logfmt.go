@@ -23,7 +23,7 @@ func newLogfmt(s *spec, need Need) (Decoder, error) {
 	return &logfmt{textRow: r, keyed: newKeyedColumns(s, need, r, logfields.Joined, 0)}, nil
 }
 
-// Decode implements Decoder. A record without any pair is a row of NULLs, unless the table has a column for its text.
+// Decode implements Decoder. A record without any key=value pair becomes a row of NULLs, unless the table has a column for fields without a key.
 func (d *logfmt) Decode(rec []byte, out *colbuf.Columns) error {
 	d.begin(out)
 	d.keyed.set(rec, 0, len(rec), out)

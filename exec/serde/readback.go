@@ -15,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// WrittenPrefix is the prefix of warnings and errors about rows that do not read back as they were written. These messages reveal nothing but the
-// written rows.
+// WrittenPrefix is the prefix of warnings and errors about rows that do not read back as they were written. These messages contain no data other than
+// the written rows, so they can be shown even when a statement's other messages are hidden from the user.
 const WrittenPrefix = "write: "
 
 // readBack verifies written rows: it encodes them, decodes the text as a query would, and compares the values. Each text format and property can lose

@@ -15,7 +15,7 @@ func (s *spec) charset() (textfile.Charset, error) {
 	return c, nil
 }
 
-// NewConverter returns a converter that turns the table's records into UTF-8, or nil if they are UTF-8 when they are read.
+// NewConverter returns a converter from the table's charset to UTF-8. It returns nil if the records are already UTF-8 by the time they are read.
 func (t *Table) NewConverter() *textfile.Converter {
 	switch c := t.files.Charset; {
 	case t.files.Guess:
@@ -26,7 +26,7 @@ func (t *Table) NewConverter() *textfile.Converter {
 	return nil
 }
 
-// recoded returns a decoder that converts records to UTF-8 for d, if the table needs that.
+// recoded wraps d in a decoder that first converts each record to UTF-8. It returns d itself if the table needs no conversion.
 func (t *Table) recoded(d Decoder) Decoder {
 	c := t.NewConverter()
 	if c == nil {
@@ -38,7 +38,7 @@ func (t *Table) recoded(d Decoder) Decoder {
 	return recoder{c, d}
 }
 
-// recoder converts each record to UTF-8 before next decodes it, as Hive 4 does: delimiters are found in the converted text.
+// recoder converts each record to UTF-8 and passes it to another decoder. As in Hive 4, delimiters are searched for in the converted text.
 type recoder struct {
 	converter *textfile.Converter
 	next      Decoder

@@ -30,7 +30,7 @@ type regex struct {
 // FurtherFields is appended to a pattern whose records may have additional fields.
 const FurtherFields = `(?:[ \t](.*))?`
 
-// compileRegex compiles the table's regular expression with the pattern more appended to it.
+// compileRegex appends the given suffix to the table's regular expression and compiles the result.
 func compileRegex(s *spec, more string) (*javaregex.Regexp, error) {
 	pattern, ok := s.props.first(property.Regex.Key)
 	if !ok {

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// ofAll are the properties that affect the rows read from files in every text format.
+// ofAll lists the properties that affect the decoded rows in every text format.
 var ofAll = slices.DeleteFunc(property.OfText.Keys(), func(key string) bool { return slices.Contains(neutral, key) })
 
 // neutral lists the properties that do not affect the decoded rows. Some control which errors fail a query; the others are metadata that Hive and Glue

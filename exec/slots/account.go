@@ -68,7 +68,7 @@ func (g *group) sweep(now time.Duration) {
 	}
 }
 
-// charge adds the slot time took to account a and raises the group's floor. window is the maximum amount by which an account can exceed the floor.
+// charge adds the given slot time to account a and raises the group's floor. window is the maximum amount by which an account can exceed the floor.
 func (g *group) charge(a *account, took, window time.Duration) {
 	a.used = max(a.used, g.floor) + took
 	g.floor = max(g.floor+took/time.Duration(2*g.active), a.used-window)

@@ -2,8 +2,8 @@ package slots
 
 import "io"
 
-// Open calls the function open through Without, and returns a reader whose methods also run through Without. It is meant for file stores, which may be
-// slow or hang and should not tie up a slot.
+// Open is meant for file stores, which may be slow or hang and should not tie up a slot. It calls the given function inside Without, and returns a
+// reader whose methods also run inside Without.
 func (s *Slot) Open(open func() (io.ReadCloser, error)) (r io.ReadCloser, err error) {
 	if s.Without(func() { r, err = open() }); err != nil || s == nil {
 		return r, err

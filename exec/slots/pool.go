@@ -184,8 +184,8 @@ func (p *Pool) overtaker() (best *Slot) {
 	return best
 }
 
-// mayOvertake reports whether s may start while all slots are held. There must be enough long-running holders that will yield, both for s and for the
-// tasks that have already started early.
+// mayOvertake reports whether s may start although all slots are held. Each task that starts early, including s, must be matched by a long-running
+// holder that will yield its slot.
 func (p *Pool) mayOvertake(s *Slot) bool {
 	losers := 0
 	for _, h := range p.holders {

@@ -95,7 +95,7 @@ func importArray(a arrow.Array) (arrow.Array, error) {
 	return nil, diag.Errorf(diag.Type, "the Arrow type %s has no counterpart in SQL", a.DataType()).WithHint("send it as a string, or as a number")
 }
 
-// mapValues returns an array of type t with the values of a, converted by the function value.
+// mapValues converts each value of the Arrow array a with the given function and returns the results as an array of type t.
 func mapValues[V any](a arrow.Array, t arrow.DataType, value func(i int) (V, error)) (arrow.Array, error) {
 	b := datatype.NewBuilder(memory.DefaultAllocator, t)
 	defer b.Release()

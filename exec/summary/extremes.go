@@ -83,7 +83,8 @@ func head(v []byte) uint64 {
 	return h
 }
 
-// The flags of an encoded summary. They are followed by the numbers of rows and of values, and by the bounds with their lengths.
+// These constants are the flags at the start of an encoded summary. The flags are followed by the number of rows, the number of values, and the bounds
+// with their lengths.
 const (
 	hasLeast = 1 << iota
 	hasLargest

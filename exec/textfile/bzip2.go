@@ -111,8 +111,8 @@ func (s *bzip2Splitter) behind() io.Reader {
 	return bzip2.NewReader(io.MultiReader(strings.NewReader(emptyBzip2), bytes.NewReader(s.buf), s.src))
 }
 
-// wrongSum is a reader that reports a mismatch between the checksum of a stream and its blocks. If blocks were joined, it ignores the mismatch and reads
-// the rest of the file.
+// wrongSum is a reader that returns an error because the checksum of a stream does not match its blocks. If the splitter had to rejoin blocks that it
+// cut too short, wrongSum ignores the mismatch and reads the rest of the file.
 type wrongSum struct {
 	s    *bzip2Splitter
 	rest io.Reader
@@ -151,8 +151,8 @@ func (s *bzip2Splitter) isEnd(bit int, sum uint32) bool {
 		!s.has(8*behind+8) || s.has(8*behind+24) && string(s.buf[behind:behind+3]) == "BZh"
 }
 
-// likelyBzip2 returns a table of the values that the fourth byte of a block marker or end marker can have, if the marker starts at any bit of the first
-// byte.
+// likelyBzip2 returns a lookup table for finding block markers and end markers quickly. A marker can start at any bit of a byte. The table holds the
+// values that are then possible three bytes later.
 var likelyBzip2 = sync.OnceValue(func() (is [256]bool) {
 	for i := range 8 {
 		is[byte(uint64(bzip2Block)<<16>>i>>32)], is[byte(uint64(bzip2End)<<16>>i>>32)] = true, true

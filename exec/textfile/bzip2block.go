@@ -215,7 +215,7 @@ func (d *bzip2Decoder) readSymbols(r *bitReader, alphabet []byte, size int) bool
 	return false
 }
 
-// segment is a part of the text that unsort reconstructs independently. It runs from one marked rotation to the next.
+// segment is a part of the text that unsort reconstructs independently. It runs from one split point in the Burrows-Wheeler rotations to the next.
 type segment struct {
 	lane, from, to int
 	next           uint32 // the rotation

@@ -54,8 +54,8 @@ var unmarked = map[string]string{
 	".gpg": "encryption", ".pgp": "encryption", ".age": "encryption", ".enc": "encryption",
 }
 
-// unmarkedFormat returns the format that the map unmarked lists for the extension of name. ok is false if the extension is not listed or if head, the
-// start of the file, looks like text.
+// unmarkedFormat looks up the extension of name among the unsupported formats that have no magic bytes. ok is false if the extension is not listed or if
+// head, the start of the file, looks like text.
 func unmarkedFormat(name string, head []byte) (format string, ok bool) {
 	if format, ok = unmarked[strings.ToLower(path.Ext(name))]; !ok || hasUTF16Mark(head) {
 		return "", false

@@ -10,8 +10,8 @@ import (
 // maxElement is the largest XML element that can be a record, in bytes.
 const maxElement = 16 << 20
 
-// ElementLines extracts XML elements from src and returns them one per line. An element begins with the tag start, such as <page, and ends with the tag
-// end, such as </page>. Line breaks inside an element become spaces, and text outside the elements is dropped. path is used in errors.
+// ElementLines extracts XML elements from src and returns them one per line. The parameters start and end are the tags that delimit an element, such as
+// <page and </page>. Line breaks inside an element become spaces, and text outside the elements is dropped. path is used in errors.
 func ElementLines(path, start, end string, src io.Reader) io.Reader {
 	return &elementLines{path: path, start: []byte(start), end: []byte(end), src: src, buf: make([]byte, 64<<10)}
 }

@@ -165,7 +165,8 @@ func (f ExactEnd) Last(b []byte) int {
 // Count implements Framing.
 func (f ExactEnd) Count(b []byte) int { return bytes.Count(b, f.end) }
 
-// Overlap implements Framing. With a delimiter such as "aa", the positions of the delimiters in a run of a's depend on all preceding bytes.
+// Overlap implements Framing. It returns -1 for a delimiter that can overlap itself, such as "aa", because its positions in a run of a's depend on all
+// preceding bytes.
 func (f ExactEnd) Overlap() int {
 	if f.overlapsItself() {
 		return -1
@@ -185,7 +186,7 @@ func (f ExactEnd) End() []byte {
 // Delimiter returns the text that ends records.
 func (f ExactEnd) Delimiter() []byte { return f.end }
 
-// overlapsItself reports whether the delimiter begins with some of its own last bytes, as "aba" does.
+// overlapsItself reports whether a proper prefix of the delimiter is also its suffix, as in "aba".
 func (f ExactEnd) overlapsItself() bool {
 	for n := 1; n < len(f.end); n++ {
 		if bytes.HasSuffix(f.end, f.end[:n]) {

@@ -1,6 +1,6 @@
-// Package textfile reads text files as people store them. It undoes compression and archives, converts
-// UTF-16, rejects files that are not text, and cuts the text into chunks of whole records. It knows no
-// columns and no table: package serde decodes the records.
+// Package textfile reads text files in the forms in which they are commonly stored. It decompresses files, unpacks archives, converts UTF-16, rejects
+// files that are not text, and splits the text into chunks of whole records. It knows nothing about columns or tables; package serde decodes the
+// records.
 //
 // Read Opener first, then Reader and Framing.
 package textfile
@@ -158,7 +158,7 @@ func hasUTF16Mark(head []byte) bool {
 	return bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff"))
 }
 
-// utf16Decoder returns the decoder of UTF-16 without a byte order mark.
+// utf16Decoder returns the decoder to use for UTF-16 text that has no byte order mark.
 func (o *Opener) utf16Decoder(head []byte) *encoding.Decoder {
 	if order, ok := o.guessUTF16(head); ok {
 		return unicode.UTF16(order, unicode.IgnoreBOM).NewDecoder()

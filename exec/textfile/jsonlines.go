@@ -268,14 +268,14 @@ func NeedsObjectLines(head []byte) bool {
 	return false
 }
 
-// NeedsValueLines is NeedsObjectLines for ValueLines, which splits every array into its items.
+// NeedsValueLines is like NeedsObjectLines, but reports whether the text needs ValueLines, which splits every array into its items.
 func NeedsValueLines(head []byte) bool {
 	text := bytes.TrimLeft(head, blanks)
 	return len(text) > 0 && (text[0] == '[' || text[0] == RecordSeparator) || NeedsObjectLines(head)
 }
 
-// continues reports whether JSON syntax allows the byte c after the preceding byte, given by before. object is true inside an object and false inside an
-// array.
+// continues reports whether JSON syntax allows the byte c to follow the byte given as the first argument. object is true inside an object and false
+// inside an array.
 func continues(before, c byte, object bool) bool {
 	switch before {
 	case ',':

@@ -293,7 +293,7 @@ func (r *Reader) one() (Chunk, error) {
 // maxEnd is the maximum length of a record terminator.
 const maxEnd = 1024
 
-// nextFrom is Next for a slice b in which no record ends within the first seen bytes.
+// nextFrom is like Framing.Next, but avoids searching bytes again. seen is the length of a prefix of b that is known to contain no record end.
 func (r *Reader) nextFrom(b []byte, seen int) (rec []byte, advance int) {
 	overlap := r.framing.Overlap()
 	if overlap < 0 || seen < overlap {
@@ -307,7 +307,7 @@ func (r *Reader) nextFrom(b []byte, seen int) (rec []byte, advance int) {
 	return b[:from+len(rec)], from + advance
 }
 
-// long returns a chunk that marks a record over the size limit, and skips n bytes.
+// long returns a chunk that stands in for a record over the size limit. It skips n bytes of input.
 func (r *Reader) long(b []byte, n int) Chunk {
 	c := Chunk{Data: bytes.Clone(b[:min(len(b), 80)]), Offset: r.pos, Single: true, Long: true}
 	r.skip(n)

@@ -56,8 +56,8 @@ func Decimal(b []byte, scale int) (v int64, ok bool) {
 // Decimals parses the fields b[from[i]:to[i]] and appends their values to dst, in units of 10^-scale. dst must have room for all fields, and limit must
 // be positive.
 //
-// It stops at the first field that it cannot handle: one that Decimal rejects, whose absolute value is not below limit, that has more than 16 bytes
-// besides the minus sign or more than 7 decimal places, or that ends within the first 16 bytes of b.
+// It stops at the first field that it cannot handle. A field must be valid for Decimal and have an absolute value below limit. It may have at most 16
+// bytes besides the minus sign and at most 7 decimal places, and it must not end within the first 16 bytes of b.
 func Decimals(dst []decimal128.Num, b []byte, from, to []uint32, scale int, limit int64) []decimal128.Num {
 	out := dst[len(dst) : len(dst)+len(from)]
 	f := newDecimalForm(scale, limit)
@@ -108,8 +108,8 @@ func newDecimalForm(scale int, limit int64) decimalForm {
 	return f
 }
 
-// shortDecimalsPortable parses the fields b[from[i]:to[i]] into out and returns the number of values written. It stops at the first field that does not
-// match f, whose value is not below f.limit, or that ends within the first 16 bytes of b or beyond the end of b.
+// shortDecimalsPortable parses the fields b[from[i]:to[i]] into out and returns the number of values written. It stops at the first field that it cannot
+// handle. A field must match f and have a value below f.limit. It must not end within the first 16 bytes of b or beyond the end of b.
 func shortDecimalsPortable(out []decimal128.Num, b []byte, from, to []uint32, f *decimalForm) int {
 	for i, begin := range from {
 		end := to[i]

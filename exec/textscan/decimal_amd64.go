@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/cpu"
 )
 
-// shortDecimals is shortDecimalsPortable for four numbers at a time. It can stop earlier.
+// shortDecimals is like shortDecimalsPortable, but parses four numbers at a time. It may stop at an earlier field than shortDecimalsPortable would.
 func shortDecimals(out []decimal128.Num, b []byte, from, to []uint32, f *decimalForm) int {
 	n := 0
 	if cpu.X86.HasAVX2 {

@@ -47,7 +47,7 @@ type jsonBlock struct {
 	before uint64 // how many tokens begin before these bytes
 }
 
-// jsonState is the state after the bytes so far. Fields marked "one bit" describe the last byte.
+// jsonState is the state of the JSON scanner after the bytes scanned so far. Fields marked "one bit" describe the last byte.
 type jsonState struct {
 	classes   *[128]uint8
 	planes    *[blocksAtOnce * planesSize]byte // for kernels to use
@@ -66,8 +66,8 @@ type jsonState struct {
 	cr        uint64 // all ones: there was a carriage return
 }
 
-// planesSize is the size of the scratch space in which a kernel stores the classes of 64 input bytes. The space holds eight words, where bit k of word n
-// is bit n of the class of byte k, followed by the kind of token that would begin at each byte.
+// planesSize is the size of the scratch space in which a kernel stores the classes of 64 input bytes. The space begins with eight words, in which bit k
+// of word n is bit n of the class of byte k. The rest holds, for each byte, the kind of token that would begin there.
 const planesSize = 2 * BlockSize
 
 const maxKeyDistances = 6

@@ -18,8 +18,8 @@ func NewJSONNumbers() *JSONNumbers {
 	return &JSONNumbers{classes: NewClasses(in("0123456789"), in("0"), in("+-.eE"))}
 }
 
-// Odd returns a position in each number of b that contains a non-digit or has a leading zero, in ascending order. Only digits of the number precede that
-// position. j must have scanned b. The result is valid until the next call.
+// Odd finds the numbers in b that contain a non-digit or have a leading zero. It returns a position within each of them, in ascending order. The part of
+// the number before that position consists only of digits. j must have scanned b. The result is valid until the next call.
 func (n *JSONNumbers) Odd(j *JSON, b []byte) []uint32 {
 	n.blocks, n.odd = n.classes.Classify(n.blocks, b), n.odd[:0]
 	var carry uint64

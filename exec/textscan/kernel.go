@@ -20,7 +20,8 @@ const (
 	slack = 8  // values past the last one that fields may write
 )
 
-// needles are the bytes that fields searches for: the field separator, the end of a record, and a byte for which only its presence is reported.
+// needles holds the bytes that the fields function searches for: the field separator, the record terminator, and an extra byte. For the extra byte, only
+// its presence is reported, not its positions.
 type needles struct{ sep, end, extra byte }
 
 // packed returns the needles in the form for assembly.

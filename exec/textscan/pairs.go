@@ -2,7 +2,7 @@ package textscan
 
 // This file looks at neighbouring bytes.
 
-// CountPairs returns how often the byte second follows the byte first in b.
+// CountPairs returns the number of times that the two given bytes occur in b next to each other, in the given order.
 func CountPairs(b []byte, first, second byte) int {
 	n, done := countPairsWide(b, first, second)
 	for i := done; i+1 < len(b); i++ {

@@ -41,7 +41,7 @@ func fields(dst []uint32, b []byte, n needles, w bitmaps) ([]uint32, Marks, bool
 // Lines counts the bytes of b that are equal to end, and reports whether b has a carriage return.
 func Lines(b []byte, end byte) (ends int, cr bool) { return chosen.lines(b, end) }
 
-// Count returns the number of bytes of b that are c.
+// Count returns the number of occurrences of c in b.
 func Count(b []byte, c byte) int { return bytes.Count(b, []byte{c}) }
 
 // room grows dst so that it has capacity for n more values, which lets kernels write without checks. When it reallocates, it at least doubles the

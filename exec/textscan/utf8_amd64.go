@@ -21,7 +21,8 @@ const (
 	utf8ThirdOrMore             // two continuations, which is right only within a character of three or four bytes
 )
 
-// utf8Faults holds, for each of the three nibbles, the faults that its values allow.
+// utf8Faults holds a lookup table for each of the three nibbles. It maps the value of the nibble to the set of UTF-8 errors that are possible with that
+// value.
 var utf8Faults = func() (table [3][16]byte) {
 	const all, ascii, continuation = 0xffff, 0x00ff, 0x0f00
 	for _, f := range []struct {

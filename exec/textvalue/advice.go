@@ -62,7 +62,7 @@ func Advise(props map[string]string, path string, columns []Unread) (warnings []
 	return warnings
 }
 
-// In returns the warning about c in the file at path, without advice.
+// In returns the warning about the unparsable values of column c in the file at path. The warning does not include advice on how to fix them.
 func (c Unread) In(path string) string {
 	if c.Count == 1 {
 		return fmt.Sprintf("1 value of %s in %s is not a valid %s: %q", c.Column, path, datatype.Name(c.Type), c.Texts[0])
@@ -204,7 +204,7 @@ var timeConventions = sync.OnceValue(func() []convention {
 	}
 })
 
-// plainDates are unambiguous date notations, and clocks are notations of the time after a date.
+// plainDates lists the unambiguous date patterns, and clocks lists the patterns for a time of day that follows a date.
 var (
 	plainDates = []string{"yyyy-MM-dd", "yyyy/MM/dd", "yyyy.MM.dd", "yyyyMMdd", "dd.MM.yyyy", "dd.MM.yy",
 		"MMM d',' yyyy", "MMM d yyyy", "d MMM yyyy", "d. MMM yyyy", "d-MMM-yyyy", "d-MMM-yy", "d/MMM/yyyy",

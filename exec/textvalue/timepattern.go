@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// TimePattern is one pattern of the property timestamp.formats. It is either a Java date and time pattern, or one of the names in the variable counts,
-// which denote times written as a single number.
+// TimePattern is one pattern of the property timestamp.formats. It is either a Java date and time pattern, or the name of a notation that writes a time
+// as a single number. The variable counts lists those names.
 type TimePattern struct {
 	count string // one of counts; "": parts are used
 	parts []timePart
@@ -136,7 +136,8 @@ func (p TimePattern) parse(b []byte, exact bool) (sec int64, nano int32, ok bool
 	return m.value(len(b) == 0)
 }
 
-// parseCount parses a time since 1970, which may have decimal places. The parameter second is the number of units per second.
+// parseCount parses a time given as a number of units since 1970. The number may have decimal places. The last argument is the number of units per
+// second.
 func parseCount(b []byte, second int64) (sec int64, nano int32, ok bool) {
 	whole, frac := b, []byte(nil)
 	if i := bytes.IndexByte(b, '.'); i >= 0 {

@@ -203,7 +203,7 @@ func negativeYear(b []byte) (int32, bool) {
 	return days - cycleDays, ok
 }
 
-// inUTC reports whether a timestamp ends with a name of UTC.
+// inUTC reports whether the timestamp b ends with a UTC designator, such as Z, GMT or +00:00.
 func inUTC(b []byte) bool {
 	for _, zone := range []string{"Z", "z", "UTC", "GMT", "+00:00", "+0000", "+00"} {
 		if strings.HasSuffix(colbuf.String(b), zone) {

@@ -95,7 +95,8 @@ func (c *Check) Rows(column arrow.Array, from, to int, f *winnowpb.FileRange) (s
 	return strays
 }
 
-// Field returns the nested field of the struct array a that path names. It returns nil if the field does not exist. The result is not retained.
+// Field returns the nested field at the given path in the Arrow struct array a, or nil if there is no such field. It does not increment the reference
+// count of the result.
 func Field(a arrow.Array, path []string) arrow.Array {
 	for _, name := range path {
 		s, ok := a.(*array.Struct)
@@ -112,8 +113,8 @@ func Field(a arrow.Array, path []string) arrow.Array {
 	return a
 }
 
-// Spans reports whether every value between least and largest denotes a time between the times of those two bounds. That does not hold for strings,
-// whose UTC offsets may differ, or for numbers that may be in different units.
+// Spans reports whether checking a minimum and a maximum is enough, because every value between them also denotes a time between theirs. That is not the
+// case for strings, whose UTC offsets may differ, or for numbers that may be in different units.
 func (c *Check) Spans(least, largest arrow.Array) bool {
 	if least == nil || largest == nil || datatype.IsText(least.DataType()) {
 		return false

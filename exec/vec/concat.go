@@ -9,7 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// Concat concatenates arrays, which must be at least one array and all of the same type. The caller releases the result. It panics as Take does.
+// Concat concatenates one or more Arrow arrays of the same type. The caller releases the result. It panics as Take does.
 func Concat(mem memory.Allocator, arrays []arrow.Array) arrow.Array {
 	if len(arrays) == 1 {
 		arrays[0].Retain()
@@ -24,7 +24,7 @@ func Concat(mem memory.Allocator, arrays []arrow.Array) arrow.Array {
 	return array.MakeFromData(d)
 }
 
-// ConcatRecords concatenates recs, which must be at least one record and all of the same schema. The caller releases the result.
+// ConcatRecords concatenates one or more records with the same schema. The caller releases the result.
 func ConcatRecords(mem memory.Allocator, recs []arrow.Record) arrow.Record {
 	if len(recs) == 1 {
 		recs[0].Retain()

@@ -18,8 +18,8 @@ type PoolAllocator struct {
 	off  bool                    // no buffers are cached in free
 }
 
-// Size classes of PoolAllocator. Smaller and larger allocations go to the underlying allocator, and so do freed buffers beyond a limit. There are four
-// classes between a power of two and the next.
+// These constants define the size classes of PoolAllocator, of which there are four from each power of two to the next. Allocations outside this range
+// go to the underlying allocator. Freed buffers are also returned to that allocator once the pool holds heldRecycled bytes.
 const (
 	minRecycled   = 1 << 11
 	maxRecycled   = 1 << 22

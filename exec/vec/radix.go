@@ -90,8 +90,8 @@ func (r *Radix[T]) distribute(list []Keyed[T], ends []int32, least uint64, shift
 	copy(list, scratch)
 }
 
-// sortBuckets sorts the leading buckets of list until the number of elements given by need is in place. Adjacent small buckets are sorted together in
-// one loop.
+// sortBuckets sorts the leading buckets of list. The parameter need is the number of leading elements that must be in their final place. Adjacent small
+// buckets are sorted together in one loop.
 func (r *Radix[T]) sortBuckets(list []Keyed[T], ends []int32, need int) {
 	done, from := 0, 0
 	for _, end := range ends {

@@ -83,7 +83,7 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 	return open(env, schema, spec, in, 0), nil
 }
 
-// newSpec binds an aggregation. schema has the names of its keys and calls.
+// newSpec converts an aggregation from its plan form to an aggSpec. schema supplies the names of the keys and aggregate calls.
 func newSpec(env *op.Env, pb *winnowpb.Aggregate, schema *arrow.Schema) (spec aggSpec, err error) {
 	spec = aggSpec{
 		partialInput:  pb.Phase == winnowpb.Aggregate_FINAL || pb.Phase == winnowpb.Aggregate_MERGE,
@@ -221,7 +221,7 @@ func (a *aggregate) Next(ctx context.Context) (arrow.Record, error) {
 	}
 }
 
-// read adds rows to the table until there are groups to return.
+// read adds input rows to the group table until there are groups ready to emit.
 func (a *aggregate) read(ctx context.Context) error {
 	for a.reader == nil {
 		if a.Env.Slot.Yield(); ctx.Err() != nil {

@@ -99,7 +99,7 @@ func (o *groupReader) nextPartitions() {
 	o.partition, o.cutAt = 0, o.at
 }
 
-// inSequence returns a slice of n consecutive numbers that starts with the value of from. It reuses the memory of its first argument.
+// inSequence returns the n numbers from, from+1, and so on. It reuses the memory of its first argument.
 func inSequence(to []uint32, from, n int) []uint32 {
 	to = vec.Sized(to, n)
 	for i := range to {
@@ -150,7 +150,7 @@ func (o *groupReader) next() (arrow.Record, error) {
 	return nil, nil
 }
 
-// size estimates the memory that is in use until all groups have been returned.
+// size estimates the number of bytes that the reader holds until it has returned all groups.
 func (o *groupReader) size() int64 {
 	n := o.table.size()
 	for _, s := range o.states {

@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// spill writes the table to disk. Partial states are split by the hash of their keys. DISTINCT calls have no partial state: their arguments
-// are split by the hash of keys and arguments.
+// spill writes the group table to disk. Partial states are partitioned by the hash of their keys. DISTINCT calls have no partial state, so their
+// argument values are spilled instead, partitioned by the hash of the keys and arguments.
 func (a *aggregate) spill() error {
 	for i := range a.calls {
 		if err := a.spillDistinct(i); err != nil {

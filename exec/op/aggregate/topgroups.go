@@ -39,7 +39,7 @@ type topGroupsFilter struct {
 	hash      hashtable.Keys
 }
 
-// bucket sums the partial states of all keys that hash to it.
+// bucket holds the sum and the maximum of the partial states of all keys that hash to the bucket.
 type bucket struct{ sum, largest int64 }
 
 const (
@@ -85,7 +85,7 @@ func (c *topGroupsFilter) Next(ctx context.Context) (arrow.Record, error) {
 	return c.Input.Next(ctx)
 }
 
-// gather buffers the input and finds the threshold if the input ends within the memory limits.
+// gather buffers the input. If all of the input fits within the memory limits, it also computes the threshold.
 func (c *topGroupsFilter) gather(ctx context.Context) error {
 	rows := 0
 	for c.memory.Bytes() < maxBufferedBytes && !c.memory.ShouldSpill() {

@@ -31,7 +31,7 @@ func (a *aggregate) PushTopKey(column int, f op.TopKeyFilter, every bool) {
 // unboundedBatch is the number of groups per output batch until the downstream sort has seen enough rows to exclude groups.
 const unboundedBatch = 1024
 
-// batchGroups returns how many groups to test together.
+// batchGroups returns the maximum number of groups to test against the filter at a time.
 func (f *topKeyFilter) batchGroups() int {
 	if f.filter.Bounded() {
 		return math.MaxInt

@@ -75,8 +75,8 @@ func (j *join) build(recs []arrow.Record) (*buildSide, error) {
 	return b, nil
 }
 
-// indexOf returns the index for lookup l, building it if necessary. If an expression of l fails for some row, it falls back to the base index on the
-// join keys. Such a failure must be an error only if the residual condition also needs that value.
+// indexOf returns the index for lookup l, building it if necessary. If an expression of l fails for some row, indexOf falls back to the base index on
+// the join keys. This is because the query should fail only if the residual condition also evaluates that expression for the row.
 func (b *buildSide) indexOf(env *op.Env, id indexID, l *lookup) (*index, error) {
 	env.Slot.Without(b.mu.Lock)
 	defer b.mu.Unlock()

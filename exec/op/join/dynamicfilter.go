@@ -50,7 +50,7 @@ func (j *join) PushFilter(column int, f *op.DynamicFilter) error {
 	return op.PushFilter(j.left, &expr.Column{Index: at}, f)
 }
 
-// collectKeySets collects the values of the keys for which the plan wants a dynamic filter.
+// collectKeySets builds the set of build-side values for each join key that needs a dynamic filter according to the plan.
 func (b *buildSide) collectKeySets(j *join, keys []arrow.Array) {
 	for i, want := range j.filterLeft {
 		if !want || j.base.keys.nullSafe[i] || !j.matchesOnly() {

@@ -1,5 +1,5 @@
-// Package join has the operators with two inputs: joins, INTERSECT and EXCEPT. They keep the right input in memory, with indexes that find the
-// candidates of a left row, and spill it if it does not fit.
+// Package join implements the operators with two inputs: joins, INTERSECT and EXCEPT. They keep the right input in memory, or spill it if it does not
+// fit. Indexes on the right input find the candidate matches for each left row.
 //
 // Read New first.
 package join

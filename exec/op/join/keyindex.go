@@ -111,7 +111,7 @@ func (x *keyIndex) sortByKey(ids []int32, groups int) {
 	}
 }
 
-// renumber replaces each row r by rows[r].
+// renumber replaces each row number r in the index with rows[r].
 func (x *keyIndex) renumber(rows []int32) {
 	for i, r := range x.order {
 		if r >= 0 {

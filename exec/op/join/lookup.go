@@ -95,7 +95,7 @@ func (a analyzer) branches(common lookup, conds []expr.Expr, at int) (out []*loo
 	return out
 }
 
-// parts counts the conditions that l uses.
+// parts returns the number of conditions that l uses to find candidates.
 func (l *lookup) parts() int {
 	n := len(l.keys.left) + len(l.maybe.left) + len(l.leftOnly) + len(l.rightOnly) + len(l.bounds)
 	if l.substring != nil {
@@ -134,8 +134,8 @@ func (a analyzer) narrowed(l lookup, conds []expr.Expr) lookup {
 // mirrored maps each comparison that an index can use to the equivalent comparison with swapped arguments.
 var mirrored = map[string]string{"=": "=", "<=>": "<=>", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
 
-// comparison decomposes c if it compares a value of the left input with a value of the right input. name is the operator, oriented so that c is
-// equivalent to "left name right". The column indexes in the result right are relative to the right input.
+// comparison decomposes c if it compares a value of the left input with a value of the right input. It returns the two operands and the name of the
+// operator, mirrored if necessary so that the left input's operand comes first. Column indexes in the right operand are relative to the right input.
 func (a analyzer) comparison(c expr.Expr) (left, right expr.Expr, name string, ok bool) {
 	call, isCall := c.(*expr.Call)
 	if !isCall || mirrored[call.Name] == "" || len(call.Args) != 2 {
@@ -157,7 +157,7 @@ func comparedAsStored(a, b arrow.DataType) bool {
 	return datatype.Equal(a, b) && a.ID() != arrow.NULL || datatype.IsText(a) && op.StoredAlike(a, b)
 }
 
-// The sides whose columns an expression reads.
+// These flags indicate whether an expression reads columns of the left input, the right input, or both.
 const (
 	leftSide = 1 << iota
 	rightSide

@@ -58,7 +58,8 @@ func (p *probe) close() {
 	}
 }
 
-// maxSpans limits the total number of literals found in the strings of one batch.
+// maxSpans limits the number of candidate ranges that a substring search can produce for one left batch. Each literal found in a string produces one
+// range.
 const maxSpans = 1 << 22
 
 // nextLeft advances to the next left rows. It takes only as many as fit in one output batch if each is joined with one right row.
@@ -199,8 +200,8 @@ func (p *probe) candidates(current pass) (last bool, err error) {
 	return p.search.done(), nil
 }
 
-// begin starts the search for a pass. If an expression of the pass's lookup fails for some row, it falls back to treating all rows with equal join keys
-// as candidates. Such a failure must be an error only if the residual condition also needs that value.
+// begin starts the search for a pass. If an expression of the pass's lookup fails for some row, begin falls back to treating all rows with equal join
+// keys as candidates. This is because the query should fail only if the residual condition also evaluates that expression for the row.
 func (p *probe) begin(current pass) error {
 	j := p.j
 	if current.id.lookup != baseLookup {
@@ -333,7 +334,7 @@ func (p *probe) markUnknown() error {
 	return nil
 }
 
-// leftRows returns the left rows with exactly this state, with NULLs for the right columns. It returns nil if there are none.
+// leftRows returns the left rows whose match state equals state, with NULLs for the right columns. It returns nil if there are none.
 func (p *probe) leftRows(state uint8) arrow.Record {
 	rows, n := vec.Sized(p.pairs.left, len(p.state)), 0
 	for i, s := range p.state {

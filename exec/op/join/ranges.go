@@ -43,8 +43,8 @@ func splitBounds(bounds []bound) (first []bound, second *bound) {
 	return first, second
 }
 
-// newRangeIndex builds a rangeIndex by sorting the rows of each key of x by the values in the array first. The array second may be nil. Neither array
-// may contain NULLs, and x must have a key with several rows.
+// newRangeIndex builds a rangeIndex for x. The parameters first and second hold the first and second value of each row; second may be nil. The rows of
+// each key are sorted by their first value. Neither array may contain NULLs, and x must have a key with several rows.
 func newRangeIndex(x *keyIndex, first, second arrow.Array, secondIsLower bool) *rangeIndex {
 	r := &rangeIndex{first: newScale(first), sorted: make([]int64, len(x.order))}
 	values := r.first.numbers(first, nil)
@@ -86,8 +86,8 @@ func negate(v []int64) {
 	}
 }
 
-// limits converts the values in a, which are the left side of b, to inclusive limits on the scale s. Each limit is the smallest number that a lower
-// bound allows, or the largest that an upper bound allows. The result reuses the memory of the last argument.
+// limits converts the left-side values of the bound b, given in the Arrow array a, to inclusive limits on the scale s. Each limit is the smallest number
+// that a lower bound allows, or the largest that an upper bound allows. The result reuses the memory of the last argument.
 func limits(s scale, b bound, a arrow.Array, to []int64) []int64 {
 	to = s.numbers(a, to)
 	for i, v := range to {
@@ -126,8 +126,9 @@ func (r *rangeIndex) narrow(spans []span, lower bool, limits []int64) {
 	}
 }
 
-// skipShort advances the start of each span to the first position at which r.reach, the running maximum of the second value, is at least the floor for
-// the span's left row. It checks the last few positions first, because at most one position remains if the intervals do not overlap.
+// skipShort drops the leading positions of each span whose second value is too small. floors holds the minimum acceptable value for each left row, which
+// is compared with r.reach, the running maximum of the second value. skipShort checks the last few positions first, because at most one position remains
+// if the intervals do not overlap.
 func (r *rangeIndex) skipShort(spans []span, floors []int64) {
 	const few = 4
 	var b bisection

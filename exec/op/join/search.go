@@ -146,7 +146,7 @@ func (s *search) done() bool { return len(s.spans) == 0 }
 // pairs holds candidate pairs: rows of the left batch and of the build side.
 type pairs struct{ left, right []int32 }
 
-// list appends candidate pairs to out. It stops when out holds the number of pairs given by want, or at the end of a round, which is one pass over all
+// list appends candidate pairs to out. It stops when out reaches the requested number of pairs, or at the end of a round, which is one pass over all
 // spans.
 //
 // If decided is not nil, one match per left row is enough, and a nonzero element of decided marks a row that already has a match. Each round then takes

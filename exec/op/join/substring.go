@@ -18,7 +18,7 @@ type substring struct {
 	like       bool // part is a pattern of LIKE, and its longest literal is the string
 }
 
-// substringOf returns call as a substring condition, or nil if it has another form.
+// substringOf converts call to a substring condition. It returns nil if call does not test for a substring.
 func (a analyzer) substringOf(call *expr.Call) *substring {
 	name := strings.TrimPrefix(call.Name, dialect.Athena.Functions)
 	if inner, ok := positionFound(call); ok {
@@ -62,7 +62,7 @@ func longestLiteral(pattern string) (longest string) {
 	return longest
 }
 
-// gram is the length in bytes of the n-grams that literals are indexed by. Shorter literals are candidates for all strings.
+// gram is the length in bytes of the n-grams by which literals are indexed. A shorter literal cannot be indexed, so it is a candidate for every string.
 const gram = 3
 
 // literalIndex finds which of many literals occur in a string, in one pass over the string. Each literal is indexed by one of its trigrams: the trigram

@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// generate calls a table function for each row: LATERAL VIEW.
+// generate implements LATERAL VIEW by calling a table function for each input row.
 type generate struct {
 	op.BatchMapper
 	fn    funcs.TableBound

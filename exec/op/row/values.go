@@ -78,7 +78,7 @@ func (v *values) Next(ctx context.Context) (arrow.Record, error) {
 	return op.NewRecord(v.schema, cols, len(rows))
 }
 
-// column evaluates value j of each row.
+// column evaluates expression j of each row and returns the results as one Arrow array.
 func (v *values) column(rows [][]expr.Expr, j int, t arrow.DataType, one arrow.Record) (arrow.Array, error) {
 	parts := make([]arrow.Array, 0, len(rows))
 	defer func() { vec.ReleaseAll(parts) }()
@@ -99,7 +99,7 @@ func (v *values) column(rows [][]expr.Expr, j int, t arrow.DataType, one arrow.R
 	return vec.Concat(v.env.Mem, parts), nil
 }
 
-// cell evaluates one value.
+// cell evaluates one expression of the VALUES list.
 func (v *values) cell(e expr.Expr, one arrow.Record) (arrow.Array, error) {
 	if l, ok := e.(*expr.Literal); ok {
 		l.Value.Retain()

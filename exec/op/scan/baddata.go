@@ -20,7 +20,7 @@ type badData struct {
 	onBadFile  string // table property on_bad_file: "salvage" keeps the records before the damage, "skip" none of the file
 }
 
-// newBadData reads the properties of a table.
+// newBadData returns the bad data policy that a table's properties specify.
 func newBadData(strict bool, props map[string]string) badData {
 	return badData{strict, property.Strict.Get(props), property.BadRows.Get(props) == "error", property.OnBadFile.Get(props)}
 }

@@ -71,7 +71,7 @@ func (c *columnCache) share(env *op.Env) error {
 // covers reports whether the columns of f can be cached.
 func (c *columnCache) covers(f *winnowpb.FileRange) bool { return c.store != nil && f.Pack != 0 }
 
-// records returns the index of the cache entry that holds the row counts and warnings (Findings). It follows the entries of the columns.
+// records returns the index of the cache entry that holds the row counts and warnings (Findings). That entry comes after the entries for the columns.
 func (c *columnCache) records() int { return len(c.sums) - 1 }
 
 func (c *columnCache) key(i int) diskcache.Key {
@@ -104,8 +104,8 @@ func (c *columnCache) has(f *winnowpb.FileRange) bool {
 	return true
 }
 
-// member returns the name and version under which the range f is stored in cache entry i. A scan that only counts rows collects less complete findings,
-// so it stores them under a separate version that only such scans accept.
+// member returns the name and version under which the range f is stored in cache entry i. A scan that only counts rows does not detect every kind of bad
+// data. It therefore stores its counts and warnings under a separate version, which other kinds of scans do not accept.
 func (c *columnCache) member(i int, f *winnowpb.FileRange) diskcache.Member {
 	m := Member(f)
 	if c.onlyCounts && !c.entries[i].Has(m) {

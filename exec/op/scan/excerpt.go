@@ -28,8 +28,8 @@ func OpenFormat(scan *winnowpb.Scan) (*serde.Table, error) {
 	return format.Open(spec)
 }
 
-// openExcerpt opens a range whose text is included in the range itself (an excerpt) instead of being read from the store. The excerpt also carries the
-// beginning of the file, which is read first because its header may define the fields. The records in that beginning are dropped.
+// openExcerpt opens an excerpt, which is a file range that carries its own text and so is not read from the store. An excerpt also includes a copy of
+// the beginning of the file. That copy is read first, because its header may define the fields, but its records are dropped.
 func (s *scan) openExcerpt(ctx context.Context, f *openFile) error {
 	e, name := f.rng.Excerpt, textfile.UncompressedName(f.rng.Path) // the text is not compressed any more
 	start, err := s.table.OpenInput(name, bytes.NewReader(e.Start), func(string) {})
@@ -55,9 +55,9 @@ func (s *scan) openExcerpt(ctx context.Context, f *openFile) error {
 	return s.begin(f, f.input, records)
 }
 
-// ofExcerpt removes from c the records that belong to the beginning of the file rather than to the excerpt, and converts the chunk's offset to an offset
-// in the file. It returns false if nothing remains. A record that starts in the beginning of the file and continues into the excerpt is kept whole; its
-// offset is then less than that of the excerpt.
+// ofExcerpt removes from c the records that come from the copy of the file's beginning (see openExcerpt), and converts the chunk's offset to an offset
+// in the file. It returns false if nothing remains. A record that starts in the copy and continues into the excerpt is kept whole, so its offset is less
+// than that of the excerpt.
 func (f *openFile) ofExcerpt(c textfile.Chunk, framing textfile.Framing) (textfile.Chunk, bool) {
 	for c.Offset < f.dropped {
 		rec, n := c.Data, len(c.Data)

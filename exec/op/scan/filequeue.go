@@ -109,7 +109,7 @@ func (q *fileQueue) prefetch(ctx context.Context, set *connectors.Set, cached *c
 	return nil
 }
 
-// close ends the queue.
+// close stops prefetching and discards the remaining ranges.
 func (q *fileQueue) close() {
 	if q.stopPrefetch != nil {
 		q.stopPrefetch()

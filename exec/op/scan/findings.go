@@ -84,7 +84,7 @@ func (s *scan) reportFile(f *openFile) {
 	s.env.Counters.Add(st)
 }
 
-// headerCheck remembers the last header, since most files have the same one.
+// headerCheck caches the result of checking the most recent header line, since most files have the same header.
 type headerCheck struct{ line, result string }
 
 // misplaced describes a column whose position in the header differs from its position in the table, or returns "".

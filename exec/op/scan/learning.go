@@ -38,7 +38,7 @@ const (
 // missedKey is the key in Env.Shared of a flag that is set once the scan has read a file in which no row matched.
 type missedKey struct{ scanID uint32 }
 
-// openCaches prepares the use of the column cache and the building of summaries.
+// openCaches sets up the column cache and the summary builders for the scan.
 func (s *scan) openCaches() error {
 	if s.caching == nil {
 		return nil
@@ -127,7 +127,7 @@ func (s *scan) useDecoder() {
 	s.findChunks()
 }
 
-// beforeChunk saves the state of the batch if the scan is filling the caches.
+// beforeChunk saves the state of the batch so that takeBack can undo the next chunk. It does nothing unless the scan is filling the caches.
 func (s *scan) beforeChunk() {
 	l := &s.learning
 	if !l.on {
@@ -139,9 +139,9 @@ func (s *scan) beforeChunk() {
 	l.saved.Save(s.cols)
 }
 
-// takeBack is called if decoding a chunk has incremented counters that cannot be attributed to a column and a row. A later query of fewer columns or
-// rows would have different counts, so takeBack stops caching the file. If the scan has predicates, takeBack also rolls the batch back to the given row
-// count and counters and returns true. The caller must then decode the chunk again with the predicates.
+// takeBack stops caching the open file. It is called when a chunk produces counts that cannot be attributed to a column and a row, because such counts
+// would be wrong for a later query of fewer columns or rows. If the scan has predicates, takeBack also rolls the batch back to the given row count and
+// counters and returns true. The caller must then decode the chunk again with the predicates.
 func (s *scan) takeBack(rows int, counts colbuf.Counts) bool {
 	s.dropColumns()
 	if !s.learning.on || len(s.columns.need.Where) == 0 || s.file.skip > 0 {

@@ -222,7 +222,7 @@ func (p *parquetScan) nextGroup() error {
 	return io.EOF
 }
 
-// arrays returns the given rows of output columns. The caller releases them.
+// arrays returns one Arrow array for each of the given output columns, restricted to the given rows. The caller releases the arrays.
 func (p *parquetScan) arrays(columns []int, rows []int32) ([]arrow.Array, error) {
 	out := make([]arrow.Array, 0, len(columns))
 	for _, i := range columns {

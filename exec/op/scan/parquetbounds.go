@@ -63,8 +63,7 @@ func mayHold(b parquet.Bounds, c colbuf.Predicate) bool {
 	return false
 }
 
-// within reports whether some value x within the bounds b can satisfy a comparison with values[i]. The parameter how is the comparison operator, with x
-// on its left.
+// within reports whether the comparison "x OP values[i]" can be true for some x within the bounds b. The second argument is the operator OP.
 func within(b parquet.Bounds, how colbuf.PredicateOp, values arrow.Array, i int) bool {
 	if b.Min != nil && !datatype.Equal(b.Min.DataType(), values.DataType()) || b.Max != nil && !datatype.Equal(b.Max.DataType(), values.DataType()) {
 		return true

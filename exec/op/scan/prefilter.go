@@ -17,8 +17,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// requiredLiterals returns a set of literals of which every record that passes the scan's filters on $raw must contain at least one. It returns nil if
-// there is no such set.
+// requiredLiterals returns a set of literals such that a record can pass the scan's filters on $raw only if it contains at least one of them.
+// It returns nil if there is no such set.
 //
 // Records without any of the literals are not decoded, so their bad values are not counted. The result is therefore nil for a scan that must count all
 // bad values. It is also nil for a scan that filters on data columns other than its time column. Such a scan may have to decode all rows to build
@@ -64,7 +64,7 @@ func (s *scan) testsData() bool {
 	return tests
 }
 
-// literalsOf returns a set of literals of which a string s must contain at least one for the SQL call function(s, text) to be true. It returns nil if
+// literalsOf returns a set of literals such that the SQL call function(s, text) can be true only if s contains at least one of them. It returns nil if
 // there is no such set.
 func literalsOf(function, text string) *textsearch.Set {
 	switch function {

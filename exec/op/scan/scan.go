@@ -314,7 +314,7 @@ func (s *scan) step(ctx context.Context) error {
 	return err
 }
 
-// decodeNext decodes the next chunk. If the file has no more chunks, ended is the reason.
+// decodeNext decodes the next chunk. If no chunk can be read, the first result is the reader's error, which is io.EOF at the end of the file.
 func (s *scan) decodeNext() (ended, err error) {
 	chunk, ended := s.reader.Next()
 	if ended != nil {

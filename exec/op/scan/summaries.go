@@ -17,7 +17,7 @@ type summaries struct {
 	decoded  []int // the decoded columns that they read
 }
 
-// open creates the builders.
+// open creates a builder for each requested summary.
 func (m *summaries) open(s *scan) error {
 	m.wanted = s.caching.Summaries
 	for _, w := range m.wanted {

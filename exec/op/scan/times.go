@@ -31,7 +31,8 @@ func (t *timeCheck) mustSee(column int) bool {
 	return t.column != nil && !t.column.Proposed && int(t.column.Column) == column
 }
 
-// count records in stats that the file of range f was read although declaring a time column would have pruned it. It does nothing for other files.
+// count updates the statistic of files that were read but would have been pruned if a time column had been declared. It does nothing unless f belongs to
+// such a file.
 func (t *timeCheck) count(f *winnowpb.FileRange, stats *winnowpb.Stats) {
 	if t.column != nil && f.Time.GetRuledOut() && f.Offset == 0 && stats.RowsRead > 0 {
 		stats.FilesRuledOut = map[string]int64{timerange.Key(t.column.Table, t.column.Name): 1}

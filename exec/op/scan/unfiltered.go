@@ -31,8 +31,9 @@ func (u *unfiltered) reset(s *scan) {
 	}
 }
 
-// add adds the next n rows to cols and returns the number of rows that it added. It omits the leading rows, whose number is given by skip, and the rows
-// that a predicate rejects. If a column already holds more values than cols has rows, the extra values are the new rows, and add filters them in place.
+// add adds the next n rows to cols and returns the number of rows that it added. It omits rows that a predicate rejects, and skip is the number of
+// leading rows to omit as well. If a column already holds more values than cols has rows, the extra values are the new rows, and add filters them in
+// place.
 func (u *unfiltered) add(cols *colbuf.Columns, n, skip int) int {
 	start, kept := cols.Rows(), n
 	rows := u.rows[:0]
@@ -61,7 +62,7 @@ func (u *unfiltered) add(cols *colbuf.Columns, n, skip int) int {
 	return kept
 }
 
-// matching returns the indexes of the rows from skip to n that meet all predicates.
+// matching returns the indexes of the rows in [skip, n) that meet all predicates.
 func (u *unfiltered) matching(cols *colbuf.Columns, n, skip int) []uint32 {
 	u.rows = slices.Grow(u.rows[:0], n)[:n-skip]
 	rows, start := u.rows, cols.Rows()

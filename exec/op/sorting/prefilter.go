@@ -29,8 +29,8 @@ const (
 	uselessDrop = 5
 )
 
-// NewPrefilter returns an operator whose output includes the top rows of its input, as defined by the sort keys o and by first. The output is in no
-// particular order and may include other rows too.
+// NewPrefilter returns an operator whose output includes the top rows of its input. o holds the sort keys, and the parameter first specifies which rows
+// count as top rows. The output is in no particular order and may include other rows too.
 func NewPrefilter(env *op.Env, in op.Operator, o Keys, first vec.First) op.Operator {
 	return &prefilter{Unary: op.Unary{Env: env, Input: in, OutSchema: in.Schema()}, rows: newSorter(env, in.Schema(), o, first)}
 }

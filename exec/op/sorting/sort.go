@@ -31,8 +31,8 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 	return Open(env, in, o, vec.First{Count: n.GetSort().Limit}), nil
 }
 
-// Open returns an operator that sorts its input by the keys o and returns the top rows, as specified by first. If the operator spills and first is not a
-// plain row count, it may return other rows too.
+// Open returns an operator that sorts its input by the keys o and returns the top rows. The parameter first specifies which rows count as top rows. If
+// it is not a plain row count and the operator spills, other rows may be returned too.
 func Open(env *op.Env, in op.Operator, o Keys, first vec.First) *operator {
 	s := &operator{Unary: op.Unary{Env: env, Input: in, OutSchema: in.Schema()}, rows: newSorter(env, in.Schema(), o, first)}
 	if s.rows.limit() > 0 && len(o.Exprs) > 0 {

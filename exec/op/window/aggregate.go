@@ -339,7 +339,7 @@ func (f *framed) makeTree(levels int) error {
 	}
 }
 
-// level lists the nodes that frames use on one level of the tree.
+// level lists the segment tree nodes of one level that are needed to compute a set of frames.
 type level struct {
 	nodes []int32
 	ids   []uint32

@@ -58,8 +58,8 @@ func (w *window) startChunks(ctx context.Context) error {
 	return nil
 }
 
-// computeChunk computes the next chunk from the first n buffered rows, or from fewer if memory is short. If the rows end the partition, which last
-// indicates, it computes all of them. Otherwise it computes as many as it can without seeing later rows.
+// computeChunk computes the next chunk from the first n buffered rows, or from fewer if memory is short. The parameter last is true if these rows end
+// the partition, in which case all of them are computed. Otherwise computeChunk computes as many as it can without seeing later rows.
 func (w *window) computeChunk(ctx context.Context, n int, last bool) error {
 	part := w.chunk
 	if most := max(part.maxRows, part.minRows); part.maxRows > 0 && n > most {
@@ -137,8 +137,8 @@ func (w *window) chunkEnd(p *block) (int32, error) {
 	return end, nil
 }
 
-// picked returns a function that reports whether the call c may return the value of row i, which with IGNORE NULLS excludes NULL values. The caller must
-// call done to release the function's data.
+// picked returns a function that reports whether the call c may return the value of row i. That function returns false only for a NULL under IGNORE
+// NULLS. The caller must call done to release the function's data.
 func (p *block) picked(c *boundCall) (picks func(i int) bool, done func(), err error) {
 	if !c.ignoreNulls {
 		return func(int) bool { return true }, func() {}, nil
@@ -480,8 +480,8 @@ func (p *block) addAllRows(c *boundCall, state funcs.State) error {
 	return p.addRows(state, args, 0, int32(p.n), skip)
 }
 
-// replay is the input of a window operator that can return rows a second time. It returns the spilled batches, then the batches in its rest field, then
-// the remaining input.
+// replay wraps the input of a window operator so that rows can be read a second time. It returns the spilled batches, then the batches in its rest
+// field, then the remaining input.
 type replay struct {
 	in      op.Operator
 	spilled *op.SpillFile

@@ -21,7 +21,7 @@ type frameNeeds struct {
 	first, last, next int
 }
 
-// partialState reports whether rows outside the chunk are needed as a partial state.
+// partialState reports whether the call needs a partial aggregate state for the rows outside the chunk.
 func (s frameNeeds) partialState() bool { return s.prefix || s.total }
 
 // wholePartition is the frameNeeds value of a call that needs its whole partition at once, and so cannot be computed in chunks.

@@ -59,7 +59,8 @@ type boundCall struct {
 	needs       frameNeeds
 }
 
-// New returns the operator of a Window node. A node without calls keeps the first rows of each partition.
+// New returns the operator of a Window node. If the node has no window function calls, the operator only filters for the top rows of each partition; see
+// sorting.NewPrefilter.
 func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 	schema, err := op.SchemaOf(n.Schema)
 	if err != nil {

@@ -139,7 +139,7 @@ type recordReader struct {
 	err    error
 }
 
-// Retain implements array.RecordReader. The operator frees the reader itself.
+// Retain implements array.RecordReader. It does nothing, because the write operator owns the reader and frees it.
 func (r *recordReader) Retain() {}
 
 // Release implements array.RecordReader.

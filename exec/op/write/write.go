@@ -390,7 +390,8 @@ func (w *write) removeFiles() error {
 	return errors.Join(errs...)
 }
 
-// manifest returns the list of files, one per row: path, rows, bytes, partition, final.
+// manifest returns a batch with one row per file written. The columns are the path written to, the number of rows, the size in bytes, the partition and
+// the final path.
 func (w *write) manifest() arrow.Record {
 	b := array.NewRecordBuilder(w.Env.Mem, w.OutSchema)
 	defer b.Release()
@@ -404,7 +405,7 @@ func (w *write) manifest() arrow.Record {
 	return b.NewRecord()
 }
 
-// outFile is a file that is being written. It counts the bytes as stored.
+// outFile is a file that is being written. It counts the bytes that are written to the store.
 type outFile struct {
 	partition, path, final string
 	out                    io.WriteCloser
