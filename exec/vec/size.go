@@ -72,7 +72,7 @@ func longest(d arrow.ArrayData) int64 {
 	return 16
 }
 
-// mostBetween returns the length of the longest string or list in d, that is, the largest difference between adjacent offsets.
+// mostBetween returns the length of the longest string or list in d. This is the largest difference between adjacent offsets.
 func mostBetween(d arrow.ArrayData) int64 {
 	if from, to := offsetRange(d); from == to {
 		return 0

@@ -20,15 +20,16 @@ const (
 	DenseRank
 )
 
-// First limits a sort to its leading rows, overall or per partition. The zero value means all rows.
+// First limits the result of a sort to its leading rows, either overall or in each partition. The zero value selects all rows.
 type First struct {
 	Count int64   // the rows with a number up to this; 0: all
 	By    Ranking // how rows are numbered
 	Per   int     // this many leading keys form partitions, and each is numbered from 1
 }
 
-// SortRows sorts the rows of several batches and returns references to the rows that the parameter first selects, in order. keys[b] holds the key
-// columns of batch b; there must be at least one. The sort is stable. If yield is not nil, a long sort calls it periodically.
+// SortRows sorts the rows of several batches and returns references to them in sorted order. The parameter first can limit the result to the leading
+// rows. keys[b] holds the key columns of batch b; there must be at least one. The sort is stable. If yield is not nil, a long sort calls it
+// periodically.
 //
 // SortRows converts the first key of each row to an order-preserving 64-bit word and radix-sorts the words. Only rows that tie are given another word,
 // taken from the next bytes of a string or from the next key.
@@ -138,7 +139,7 @@ func (s *rowSorter) eachRun(list []Keyed[Ref], k int, f func(run []Keyed[Ref])) 
 	}
 }
 
-// byValue is byKey for rows whose key k is not NULL.
+// byValue is like byKey, but for rows whose key k is not NULL.
 func (s *rowSorter) byValue(list []Keyed[Ref], k int) {
 	c := s.columns[k]
 	next := func(run []Keyed[Ref]) { s.byKey(run, k+1) }
@@ -299,8 +300,8 @@ func (c *wordColumn) loadHigh(list []Keyed[Ref]) {
 	}
 }
 
-// textWordBytes is the number of string bytes that one 64-bit sort word holds. The word's last byte is the number of bytes that remained in the string,
-// or textWordBytes+1 if the string continues beyond the word.
+// textWordBytes is the number of string bytes that one 64-bit sort word holds. The word's last byte stores how many of these bytes are used, or
+// textWordBytes+1 if the string continues beyond the word.
 const textWordBytes = 7
 
 // textAt returns the string of row r starting at the byte offset depth.

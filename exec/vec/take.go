@@ -1,4 +1,5 @@
-// Package vec moves, compares and encodes values of Arrow arrays with the types of exec/datatype, so that operators need no code for each type.
+// Package vec copies, compares and encodes the values of Arrow arrays, so that operators need no type-specific code. It supports the types of
+// exec/datatype.
 //
 // Read Take first. Grouping, joining and sorting use AppendKeyBytes and AppendSortKeys.
 package vec
@@ -17,8 +18,8 @@ import (
 )
 
 // Take returns the values of a at the indexes idx, in that order. Index -1 gives NULL. The result has the type of a. The caller releases it. If the
-// strings or elements of the result exceed 2^31 bytes, Take panics with a *diag.Error with the code Limit, which the code that runs operators returns as
-// an error.
+// strings or elements of the result exceed 2^31 bytes, Take panics with a *diag.Error whose code is Limit. The code that runs operators recovers the
+// panic and returns it as an error.
 func Take(mem memory.Allocator, a arrow.Array, idx []int32) arrow.Array {
 	d := takeData(mem, a.Data(), idx)
 	defer d.Release()
@@ -242,7 +243,7 @@ func tooLong(t arrow.DataType) *diag.Error {
 	return diag.Errorf(diag.Limit, "the values of a column of type %s in one batch exceed the limit of 2 GiB", datatype.Name(t))
 }
 
-// bytesOf returns buffer k of d, which may be missing if d has no values.
+// bytesOf returns the bytes of buffer k of d. That buffer may be absent if d has no values.
 func bytesOf(d arrow.ArrayData, k int) []byte {
 	if b := d.Buffers()[k]; b != nil {
 		return b.Bytes()

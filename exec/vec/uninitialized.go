@@ -5,8 +5,8 @@ import (
 	"unsafe"
 )
 
-// UninitializedAllocator is an allocator that does not clear its memory, like a PoolAllocator. Clearing costs as much as writing, and the memory is written before it
-// is read. strings.Builder of the standard library allocates in the same way.
+// UninitializedAllocator is an allocator that, like PoolAllocator, does not zero its memory. Zeroing would cost as much as writing, and is unnecessary
+// because the memory is always written before it is read. The standard library's strings.Builder allocates in the same way.
 type UninitializedAllocator struct{}
 
 // Allocate implements memory.Allocator.

@@ -68,7 +68,7 @@ func NewQuery(query string) *Query {
 	return q
 }
 
-// maxLiterals is the number of words of a query that get literals. It bounds the memory for a long query.
+// maxLiterals is the maximum number of query words for which literal substring searchers are built. It bounds the memory used by a long query.
 const maxLiterals = 32
 
 // literalOf returns a searcher for the longest substring of the case-folded word that has the same byte length in every letter case. If asciiText is
@@ -123,8 +123,9 @@ func (t *term) literal(asciiText bool) *textsearch.Set {
 	return t.inAny
 }
 
-// Rarest returns a literal for prefiltering texts: every string in texts that matches the query contains it. It picks the query word whose literal is
-// rarest in a sample from the start of texts, and returns nil if no word has a literal. ascii indicates that texts contains only ASCII characters.
+// Rarest returns a literal substring for prefiltering texts. Every string that matches the query contains this literal. Rarest picks the query word
+// whose literal is rarest in a sample from the start of texts. It returns nil if no word has a literal. ascii indicates that texts contains only ASCII
+// characters.
 func (q *Query) Rarest(texts []byte, ascii bool) *textsearch.Set {
 	const sampleBytes = 16 << 10
 	sample := texts[:min(len(texts), sampleBytes)]
@@ -175,7 +176,7 @@ func (t *term) in(text []byte, ascii bool) bool {
 	}
 }
 
-// wordStart returns the start of the word that has a character at the given position.
+// wordStart returns the start offset of the word that contains the given position.
 func wordStart(text []byte, at int) int {
 	for at > 0 {
 		r, size := utf8.DecodeLastRune(text[:at])

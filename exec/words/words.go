@@ -30,7 +30,8 @@ func next(text []byte, from int) (start, end int) {
 	return start, skip(text, start, true)
 }
 
-// skip returns the end of the run of word characters (if word is true) or non-word characters that starts at position at.
+// skip returns the end of the run of characters that starts at the given position. The run consists of word characters if word is true, and of non-word
+// characters otherwise.
 func skip(text []byte, at int, word bool) int {
 	for at < len(text) {
 		if c := text[at]; c < utf8.RuneSelf {
@@ -56,7 +57,7 @@ func asciiInWord(c byte) bool {
 
 func inWord(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) }
 
-// fold returns the same character for all cases of a letter.
+// fold returns the case-folded form of r, which is the same for the upper-case and lower-case variants of a letter.
 func fold(r rune) rune {
 	if r < utf8.RuneSelf {
 		if 'A' <= r && r <= 'Z' {

@@ -1,6 +1,7 @@
 package ast
 
-// AlterTable is ALTER TABLE t [PARTITION (…)] action, ALTER VIEW v for properties and RENAME, and COMMENT ON.
+// AlterTable represents ALTER TABLE t [PARTITION (…)] action. It also represents COMMENT ON, and the forms of ALTER VIEW that rename a view or change
+// its properties.
 type AlterTable struct {
 	Pos
 	View      bool // ALTER VIEW was written
@@ -138,7 +139,7 @@ type NewPartition struct {
 	Location string // "" for the default
 }
 
-// DropPartitions is DROP [IF EXISTS] PARTITION (…), …. The items may compare with < > <= >= <> LIKE.
+// DropPartitions is DROP [IF EXISTS] PARTITION (…), …. Besides =, a partition spec may use the operators <, >, <=, >=, <> and LIKE.
 type DropPartitions struct {
 	Pos
 	IfExists bool
@@ -171,7 +172,7 @@ type Touch struct {
 	Spec *PartSpec
 }
 
-// Compact is COMPACT 'kind', or CONCATENATE with an empty Kind.
+// Compact represents COMPACT 'kind'. If Kind is empty, it represents CONCATENATE.
 type Compact struct {
 	Pos
 	Kind string

@@ -135,5 +135,5 @@ type PartItem struct {
 	Value Expr // nil for a dynamic partition column
 }
 
-// SourceText is a part of the statement as it was written. Equal does not compare it.
+// SourceText is the original text of a part of a statement. Equal ignores values of this type.
 type SourceText string

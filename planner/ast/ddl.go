@@ -57,7 +57,7 @@ type CreateTable struct {
 	NoData        bool // WITH NO DATA: As gives only the columns
 }
 
-// ColumnDef is one column of a list.
+// ColumnDef is one column definition in a column list.
 type ColumnDef struct {
 	Pos
 	Name        Ident
@@ -147,7 +147,7 @@ type CreateView struct {
 	Text          SourceText // the text of Query as written
 }
 
-// AlterViewAs is ALTER VIEW v AS query. Other changes of a view are AlterTable with View set.
+// AlterViewAs is ALTER VIEW v AS query. Other changes to a view are represented by an AlterTable whose View field is set.
 type AlterViewAs struct {
 	Pos
 	IfExists bool

@@ -55,7 +55,7 @@ const (
 	LitTimestampTZ                // TIMESTAMPLOCALTZ '…': the decoded text, not checked
 )
 
-// Literal is a constant. Numbers have no sign: a minus is a Unary.
+// Literal is a constant. Numeric literals are unsigned; a minus sign is represented by an enclosing Unary node.
 type Literal struct {
 	Pos
 	Kind LitKind
@@ -72,8 +72,8 @@ type Interval struct {
 	To    string // month after year, second after day (and hour, minute); "" if not written
 }
 
-// Name is a column, optionally with its table and database before it and struct fields after it: a.b.c can be db.table.column, table.column.field
-// or column.field.field. The binder decides.
+// Name is a column reference. It may be qualified with a table and a database, and followed by struct fields. For example, a.b.c can mean
+// db.table.column, table.column.field or column.field.field. The binder decides which.
 type Name struct {
 	Pos
 	Parts []Ident // at least one
@@ -104,8 +104,8 @@ type Unary struct {
 	X  Expr
 }
 
-// Binary is l op r for every operator with two operands, except AND, OR and the LIKE family. Long chains are nested on the left: walk down L in a
-// loop, not by recursion.
+// Binary is a binary operation, l op r, other than AND, OR and the LIKE family. Long chains are left-deep, so callers should follow L in a loop instead
+// of recursing.
 type Binary struct {
 	Pos
 	Op   Op
@@ -190,7 +190,7 @@ type Like struct {
 	Not      bool
 }
 
-// IsKind is the condition of IS.
+// IsKind is the test that an IS expression performs, such as IS NULL.
 type IsKind string
 
 // The forms of IS.
@@ -300,8 +300,8 @@ type Field struct {
 	Name Ident
 }
 
-// Window is the part after OVER, and the body of a WINDOW definition. DISTRIBUTE BY and SORT BY in it are the same as PARTITION BY and ORDER BY;
-// CLUSTER BY is both.
+// Window is a window specification, which follows OVER or appears in a WINDOW clause. In a window, DISTRIBUTE BY means PARTITION BY, SORT BY means ORDER
+// BY, and CLUSTER BY means both.
 type Window struct {
 	Pos
 	Base        Ident // OVER w, or (w …)
@@ -328,7 +328,7 @@ type Frame struct {
 	Exclude  Exclusion
 }
 
-// Exclusion is the EXCLUDE of a frame.
+// Exclusion is the EXCLUDE clause of a window frame.
 type Exclusion string
 
 // The kinds of Exclusion. NO OTHERS is ExcludeNothing.

@@ -104,7 +104,7 @@ func (p *printer) object(table *QName, database Ident) {
 	p.ident(database)
 }
 
-// rights writes statements about privileges and delegates all other statements.
+// rights writes s if it is a statement about privileges. It passes any other statement on to another printer method.
 func (p *printer) rights(s Statement) {
 	switch s := s.(type) {
 	case *Grant:

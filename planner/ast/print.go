@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Print returns n as HiveQL on one line, with keywords in lower case and only the necessary parentheses. If it is parsed again, the result is Equal
+// Print returns n as HiveQL on one line, with keywords in lower case and only the necessary parentheses. Parsing the output yields a tree that is Equal
 // to n. The SourceText of views and schedules is not used.
 func Print(n Node) string {
 	p := &printer{}
@@ -79,7 +79,7 @@ func QuoteTable(database, table string) string { return QuoteName(database) + ".
 // HiveName returns name quoted in backticks, the syntax of Hive and Spark, so that it is never read as a keyword.
 func HiveName(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 
-// StandardText returns text as a literal of the SQL standard, which Trino and DuckDB read.
+// StandardText returns text as a standard SQL string literal, the form that Trino and DuckDB accept.
 func StandardText(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
 // UnicodeText is like StandardText, but escapes control characters by code point, in Trino's syntax: U&'\0009'.
@@ -101,7 +101,7 @@ func UnicodeText(text string) string {
 	return "U&" + StandardText(b.String())
 }
 
-// StandardName returns name in the double quotes of the SQL standard.
+// StandardName returns name as a standard SQL identifier in double quotes.
 func StandardName(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 
 type printer struct{ strings.Builder }
@@ -113,7 +113,7 @@ func (p *printer) words(s ...string) {
 	}
 }
 
-// when writes s if ok.
+// when writes s if the condition ok is true.
 func (p *printer) when(ok bool, s string) {
 	if ok {
 		p.WriteString(s)
@@ -145,7 +145,7 @@ func (p *printer) qname(q QName) {
 	}
 }
 
-// sep writes the elements of list separated by commas, using the function one to write each element.
+// sep writes the elements of list, separated by commas. The last argument is the function that writes a single element.
 func sep[T any](p *printer, list []T, one func(T)) {
 	for i, v := range list {
 		p.when(i > 0, ", ")

@@ -73,7 +73,7 @@ func prec(e Expr) int {
 	return precPrimary
 }
 
-// expr writes e. It adds parentheses if the precedence of e is below the minimum given by least.
+// expr writes e. It adds parentheses if the precedence of e is lower than the given minimum precedence.
 func (p *printer) expr(e Expr, least int) {
 	if e == nil {
 		return
@@ -179,7 +179,7 @@ func (p *printer) query(q *Query) {
 	p.WriteByte(')')
 }
 
-// predicate writes predicates that are spelled with keywords, such as BETWEEN, and delegates all other expressions.
+// predicate writes e if it is a predicate that is spelled with keywords, such as BETWEEN. It passes any other expression on to another printer method.
 func (p *printer) predicate(e Expr) {
 	switch e := e.(type) {
 	case *Between:

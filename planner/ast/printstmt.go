@@ -77,7 +77,7 @@ func (p *printer) statement(s Statement) {
 	}
 }
 
-// session writes statements about the session, and delegates all other statements.
+// session writes s if it is a statement about the session. It passes any other statement on to another printer method.
 func (p *printer) session(s Statement) {
 	switch s := s.(type) {
 	case *Set:

@@ -38,7 +38,7 @@ type Select struct {
 	Qualify   Expr
 }
 
-// SelectItem is one expression of the list, a star, or a table function.
+// SelectItem is one item of a select list: an expression, a star, or a table function.
 type SelectItem struct {
 	Pos
 	Expr    Expr
@@ -105,8 +105,8 @@ const (
 	Except    SetKind = "except"
 )
 
-// SetOp is left UNION|INTERSECT|EXCEPT [ALL] right. All operators have the same precedence and are left-associative (Hive's grammar), so a long
-// chain is nested on the left: walk down Left in a loop.
+// SetOp is a set operation: left UNION|INTERSECT|EXCEPT [ALL] right. In Hive's grammar, all set operators have the same precedence and are
+// left-associative. Long chains are therefore left-deep, and callers should follow Left in a loop instead of recursing.
 type SetOp struct {
 	Pos
 	Op          SetKind
@@ -143,7 +143,7 @@ type Transform struct {
 	Reader  string     // RECORDREADER class, or ""
 }
 
-// FilePath is the Name of a Table that is written as a quoted file path.
+// FilePath is the fixed placeholder stored in Table.Name when FROM has a quoted file path instead of a table name. The path itself is in Table.Path.
 const FilePath = "file"
 
 // Values of Table.Name for the functions that read files in a specific format.
@@ -155,13 +155,13 @@ const (
 	ReadXLSX    = "read_xlsx"
 )
 
-// ListsFiles reports whether a Table of this Name returns one row per file instead of the rows in the files.
+// ListsFiles reports whether the file-reading function called name returns one row per file, as opposed to the rows stored in the files.
 func ListsFiles(name string) bool { return name == "files" || name == "read_text" }
 
 // IsStdin reports whether the path of t denotes standard input.
 func (t *Table) IsStdin() bool { return t.Path == "-" || t.Path == "/dev/stdin" }
 
-// StdinAt returns a Table that reads standard input if name is stdin, and nil otherwise. It is meant for names that match no table.
+// StdinAt returns a Table that reads standard input if name is "stdin", and nil otherwise. Callers use it as a fallback when no table has that name.
 func StdinAt(name QName) *Table {
 	if len(name.Parts) != 1 || name.Name() != "stdin" {
 		return nil
@@ -180,7 +180,7 @@ type FileOption struct {
 // OptionKind is the form of the value of a FileOption.
 type OptionKind string
 
-// The kinds of values of options. Numbers, true and false are strings.
+// The kinds of option values. Numbers and booleans are stored as strings.
 const (
 	OptionText OptionKind = ""
 	OptionList OptionKind = "array"
@@ -256,7 +256,7 @@ const (
 	AsofLeftJoin JoinKind = "asof left join"
 )
 
-// Join is left JOIN right. Long chains are left-deep: walk down Left in a loop.
+// Join is a join of two table references. Long chains of joins are left-deep, so callers should follow Left in a loop instead of recursing.
 type Join struct {
 	Pos
 	Kind        JoinKind

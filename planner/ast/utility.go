@@ -81,7 +81,7 @@ type Tail struct {
 // ExplainMode is the kind of plan that EXPLAIN returns.
 type ExplainMode string
 
-// The modes of Explain. Modes of Hive that have no equivalent in winnow are ExplainPlan.
+// The modes of Explain. Hive modes that have no equivalent in winnow are mapped to ExplainPlan.
 const (
 	ExplainPlan       ExplainMode = ""
 	ExplainExtended   ExplainMode = "extended"

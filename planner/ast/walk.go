@@ -38,7 +38,7 @@ func CountParams(st Statement) int {
 	return params
 }
 
-// TableNames returns the names of the tables that st reads or changes. A name can also be that of a CTE.
+// TableNames returns the names of the tables that st reads or changes. The result may include names that refer to CTEs.
 func TableNames(st Statement) []QName {
 	var names []QName
 	target := func(t *InsertTarget) {
@@ -74,8 +74,8 @@ func TableNames(st Statement) []QName {
 	return names
 }
 
-// leftOf returns the left child of n if n is a kind of node that can form a long left-deep chain, such as a + b + c. The function named below does not
-// visit that child.
+// leftOf returns the left child of n if n is a kind of node that can form a long left-deep chain, such as a + b + c. The caller must visit that child
+// itself, because the tree-walking helper below() skips it.
 func leftOf(n Node) (left Node, leans bool) {
 	switch n := n.(type) {
 	case *Binary:

@@ -33,7 +33,7 @@ var reserved = words(`all alter and any array as authorization between bigint bi
 var callable = words(`if array map bigint binary boolean current_date current_timestamp date double float grouping
 	int integer smallint timestamp decimal char varchar user left right floor current any some transform reduce`)
 
-// shy are words that Print quotes although they are not reserved, because a clause, a call or a literal can begin with them.
+// shy is the set of non-reserved words that Print quotes anyway, because they can begin a clause, a call or a literal.
 var shy = words(`anti cluster column distribute escape fetch filter for ignore ilike limit match_recognize natural nulls
 	offset pivot position recursive respect semi sort try_cast unnest within _utf8
 	year quarter month week day hour minute second years quarters months weeks days hours minutes seconds`)

@@ -147,8 +147,8 @@ func (b *binder) field(qualifier, name string, t arrow.DataType) logical.Field {
 	return logical.Field{ID: b.id(), Qualifier: qualifier, Name: name, T: t}
 }
 
-// decorrelation returns the statement's environment for package decorrelate. The scope further holds the columns of the queries that are outside the
-// directly enclosing query.
+// decorrelation returns the statement's environment for package decorrelate. The scope argument holds the columns of the outer queries that are two or
+// more levels above the subquery.
 func (b *binder) decorrelation(further *scope) decorrelate.Env {
 	return decorrelate.Env{NewID: b.id, Session: b.env.Session, Warn: b.warn, Further: further.has}
 }
@@ -160,7 +160,7 @@ func (b *binder) warn(text string) {
 	}
 }
 
-// count adds one table or subquery to the statement's total and checks the limit.
+// count increments the number of tables and subqueries in the statement. It returns an error if that number exceeds the limit.
 func (b *binder) count(at diag.Span) error {
 	limit := settings.MaxPlanNodes.Get(b.env.Session.Settings)
 	if b.parts++; int64(b.parts) > limit {

@@ -120,7 +120,7 @@ func (p *exprContext) placeInOrder(e *ast.Call) *ast.Call {
 	return call("element_at", all, &ast.Cast{Pos: e.Pos, X: at, Type: &ast.Type{Pos: e.Pos, Name: "bigint"}})
 }
 
-// aggregateNamed returns the aggregate that the dialect calls name, or nil.
+// aggregateNamed returns the aggregate function that has the given name in the current dialect, or nil.
 func (b *binder) aggregateNamed(name string) *funcs.Aggregate {
 	if b.d.Functions != "" {
 		if f := funcs.FindAggregate(b.d.Functions + name); f != nil {
@@ -279,8 +279,8 @@ func (p *exprContext) readsOwn(e *ast.Call) bool {
 	return found || names == 0
 }
 
-// grouping binds grouping(a, b). The result has a bit per key, the highest for the first. A bit is 1 if the key is not in the grouping set
-// of the row.
+// grouping binds a call such as grouping(a, b). The result has one bit per argument, and the first argument has the most significant bit. A bit is 1 if
+// that key is not in the row's grouping set.
 func (p *exprContext) grouping(e *ast.Call) (expr.Expr, error) {
 	if p.groups == nil {
 		return nil, diag.At(e.Span(), diag.Syntax, "grouping() is not allowed in %s", p.clause)

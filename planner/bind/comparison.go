@@ -99,10 +99,11 @@ func isBareDate(e ast.Expr) bool {
 // user's own text.
 func (b *binder) ownText() bool { return len(b.views) == 0 && !b.foreignText }
 
-// keyFirst are the functions whose first argument is usually a constant name, which can legitimately match a column name.
+// keyFirst lists the functions whose first argument is usually a constant key or field name. Such a constant can legitimately match a column name.
 var keyFirst = []string{"map", "named_struct", "array", "struct", "json_object"}
 
-// warnQuotedName warns if e is, or is computed from, a string in double quotes that is the name of a column. It reports whether it has warned.
+// warnQuotedName warns if a double-quoted string matches a column name. It checks e and the operands from which e is computed, and reports whether it
+// issued a warning.
 func (p *exprContext) warnQuotedName(e ast.Expr) bool {
 	switch e := e.(type) {
 	case *ast.Literal:
@@ -137,8 +138,8 @@ func (p *exprContext) warnQuotedName(e ast.Expr) bool {
 	return false
 }
 
-// watched returns x, the bound form of the literal e. If e is an operand of a comparison, it attaches a callback to x that warns when the comparison
-// casts x to a type that cannot represent it.
+// watched returns x, the bound form of the literal e. If e is an operand of a comparison, watched attaches a callback to x. The callback warns if the
+// comparison casts x to a type that cannot represent its value.
 func (b *binder) watched(e *ast.Literal, x expr.Expr) expr.Expr {
 	lit, ok := x.(*expr.Literal)
 	if !ok || !b.compared[e] || expr.IsNull(lit) {
@@ -167,7 +168,7 @@ func (b *binder) watched(e *ast.Literal, x expr.Expr) expr.Expr {
 	return lit
 }
 
-// wanted describes, for a warning, what a string must look like to be compared with a value of type t.
+// wanted describes the format that a string must have to be compared with a value of type t. The description is used in a warning.
 func wanted(t arrow.DataType) string {
 	switch {
 	case datatype.IsNumeric(t):

@@ -7,7 +7,8 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// inherit marks the column with ID to as a partition column if the column with ID from, whose values it carries, is one.
+// inherit propagates the partition column mark from one column to another column that carries the same values. The arguments are the IDs of the
+// destination column and the source column.
 func (b *binder) inherit(to, from uint32) {
 	if b.partitionKeys[from] {
 		b.partitionKeys[to] = true

@@ -116,7 +116,7 @@ func (p *exprContext) exprs(list []ast.Expr) ([]expr.Expr, error) {
 	return out, nil
 }
 
-// callOf binds a call of the scalar function that the dialect calls name.
+// callOf binds a call of the scalar function that has the given name in the current dialect.
 func (p *exprContext) callOf(name string, at diag.Span, args ...ast.Expr) (expr.Expr, error) {
 	bound, err := p.exprs(args)
 	if err != nil {
@@ -227,7 +227,7 @@ var plainCalls = []string{
 	"current_user", "current_catalog", "current_schema", "current_path",
 }
 
-// onlyConstants is the clause name for expressions that cannot reference columns.
+// onlyConstants is the text that error messages use in place of a clause name when an expression may not reference columns.
 const onlyConstants = "a constant expression"
 
 // fieldsOf returns an expression that reads a nested struct field of x. names is the path to the field.

@@ -68,7 +68,8 @@ func (b *binder) subqueryTable(t *ast.SubqueryTable, c fromCtx) (relation, error
 	return b.sampled(rel, t.Sample, c)
 }
 
-// unlike renames subquery columns whose name duplicates that of an earlier column. As in Hive, the new name is _col followed by the position.
+// unlike makes the column names of a subquery unique by renaming each column that has the same name as an earlier one. As in Hive, the new name is _col
+// followed by the position.
 func unlike(cols []column) {
 	seen := map[string]bool{}
 	for i := range cols {

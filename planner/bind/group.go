@@ -145,7 +145,7 @@ func (p *exprContext) starColumns(e *ast.Star) ([]expr.Expr, error) {
 	return out, nil
 }
 
-// withinGroup rewrites percentile_cont(p) WITHIN GROUP (ORDER BY x) as percentile_cont(x, p), which Hive has too.
+// withinGroup rewrites percentile_cont(p) WITHIN GROUP (ORDER BY x) as percentile_cont(x, p), a form that Hive also accepts.
 func withinGroup(f *funcs.Aggregate, e *ast.Call, order, args []expr.Expr) ([]expr.Expr, error) {
 	if !isPercentile(f) {
 		return nil, diag.At(e.Span(), diag.Unsupported, "%s does not accept WITHIN GROUP", f.Name)
@@ -159,8 +159,8 @@ func withinGroup(f *funcs.Aggregate, e *ast.Call, order, args []expr.Expr) ([]ex
 	return append(order, args...), nil
 }
 
-// ascending rewrites percentile_cont(p) WITHIN GROUP (ORDER BY x DESC) as 0 - percentile_cont(p) WITHIN GROUP (ORDER BY 0 - x), which is
-// the same. It returns nil for other calls.
+// ascending rewrites percentile_cont(p) WITHIN GROUP (ORDER BY x DESC) as the equivalent expression 0 - percentile_cont(p) WITHIN GROUP (ORDER BY 0 -
+// x). It returns nil for other calls.
 func ascending(e *ast.Call) *ast.Binary {
 	name := e.Name.Name()
 	if name != "percentile_cont" && name != "percentile_disc" || len(e.WithinGroup) != 1 || !e.WithinGroup[0].Desc {

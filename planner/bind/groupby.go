@@ -179,7 +179,7 @@ func (g *grouping) namedSets(by *ast.GroupBy) error {
 	return nil
 }
 
-// groupAll adds the select items without aggregates and window calls to the keys.
+// groupAll implements GROUP BY ALL. It adds a grouping key for each select item that contains neither an aggregate nor a window call.
 func (g *grouping) groupAll() {
 	made := map[uint32]bool{}
 	for _, c := range g.calls {

@@ -5,8 +5,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// hypothetical rewrites a hypothetical-set aggregate such as rank(v, …) WITHIN GROUP (ORDER BY x, …), which is the rank that a row with the values v
-// would have in its group. The rewritten expression counts the rows that sort before that row. It returns nil for other calls.
+// hypothetical rewrites a hypothetical-set aggregate such as rank(v, …) WITHIN GROUP (ORDER BY x, …). This example computes the rank that a row with the
+// values v would have in its group. The rewritten expression counts the rows that sort before the hypothetical row. The result is nil for other calls.
 func (p *exprContext) hypothetical(e *ast.Call) (ast.Expr, error) {
 	name := e.Name.Name()
 	if len(e.WithinGroup) == 0 || e.Over != nil || name != "rank" && name != "dense_rank" && name != "percent_rank" && name != "cume_dist" {

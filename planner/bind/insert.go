@@ -19,7 +19,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// Target is a target of an INSERT and the rows for it.
+// Target holds the destination of an INSERT and the plan that produces the rows to insert.
 type Target struct {
 	Target *ast.InsertTarget // as written, with OVERWRITE, IF NOT EXISTS and the directory
 	Table  *catalog.Table    // nil when a directory is written
@@ -199,8 +199,8 @@ func oneStruct(t *ast.InsertTarget, out *Target) bool {
 	return len(t.Columns) <= 1 && len(columns) == 1 && out.Dynamic == 0 && columns[0].Type.ID() == arrow.STRUCT
 }
 
-// wantColumns reports the types of the target columns to Env.WantParam, for each ? parameter that appears directly in the VALUES list or select list of
-// an INSERT.
+// wantColumns tells Env.WantParam the expected type of each ? parameter in an INSERT, which is the type of its target column. It covers only parameters
+// that appear directly in the VALUES list or select list.
 func (b *binder) wantColumns(t *ast.InsertTarget, table *catalog.Table, q *ast.Query) {
 	if b.env.WantParam == nil {
 		return
@@ -303,8 +303,8 @@ func (b *binder) partitionSpec(t *catalog.Table, spec *ast.PartSpec) (static []c
 	return static, dynamic, nil
 }
 
-// PartitionValue binds the value e of partition column c and checks that it fits the type. It returns the text as written, so that 06 stays
-// 06, except for booleans, which are true or false.
+// PartitionValue binds the value e of partition column c and checks that it fits the type. It returns the text as written, so 06 stays 06. Booleans are
+// an exception: they are normalized to true or false.
 func PartitionValue(env *Env, c catalog.Column, e ast.Expr) (catalog.Value, error) {
 	return newBinder(env).partitionValue(c, e)
 }

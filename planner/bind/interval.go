@@ -96,7 +96,7 @@ func computedInterval(x expr.Expr, e *ast.Interval) (expr.Expr, error) {
 	return out, m.Err
 }
 
-// shift binds x + e or x - e for an interval whose string includes the units. The months are applied first.
+// shift binds x + e or x - e, where e is an interval whose string includes the units, such as '1 month 2 days'. The months are applied first.
 func (b *binder) shift(x expr.Expr, op ast.Op, e *ast.Interval, at diag.Span) (expr.Expr, error) {
 	parts, err := intervalParts(e)
 	for i := 0; i < len(parts) && err == nil; i++ {
@@ -105,8 +105,8 @@ func (b *binder) shift(x expr.Expr, op ast.Op, e *ast.Interval, at diag.Span) (e
 	return x, err
 }
 
-// intervalPart matches the first part of a string such as '2 days 3 hours' or '1 day 02:30:00'. The groups are the sign, the hours, minutes and seconds
-// of a clock, and a number and its unit.
+// intervalPart matches the first part of a string such as '2 days 3 hours' or '1 day 02:30:00'. Group 1 captures the sign. Groups 2 to 4 capture the
+// hours, minutes and seconds of the form hh:mm:ss. Groups 5 and 6 capture a number and its unit.
 var intervalPart = lazyregexp.New(`^([+-]?)\s*(?:(\d+):(\d\d)(?::(\d\d(?:\.\d+)?))?|(\d+(?:\.\d*)?|\.\d+)\s*([a-z]+))[\s,]*`)
 
 // shortUnits maps abbreviations to the full names of units. partsOfSecond maps each sub-second unit to the number of such units in a second.
@@ -160,8 +160,8 @@ func intervalParts(e *ast.Interval) ([]expr.Expr, error) {
 	return parts, nil
 }
 
-// intervalOf parses s as an interval. If the parameter to is empty, s holds one number in the given unit. Otherwise s holds one number for each unit in
-// the range, as in DAY TO SECOND.
+// intervalOf parses s as an interval. For a single unit, the third argument is empty and s holds one number. For a range such as DAY TO SECOND, the
+// third argument is the last unit and s holds one number for each unit in the range.
 func intervalOf(s, unit, to string, at diag.Span) (expr.Expr, bool) {
 	s = strings.TrimSpace(s)
 	negative := strings.HasPrefix(s, "-")
@@ -222,9 +222,9 @@ func intervalLiteral(total *big.Rat, months bool, at diag.Span) (expr.Expr, bool
 	return lit, err == nil
 }
 
-// withUnit resolves a select item such as d + n * 1 month, whose last word is either a time unit or an alias without AS. If e ends in a constant that is
-// added to a date, time or string, or is compared with an interval, withUnit returns e with that constant turned into an interval of the unit, as in
-// Hive. Otherwise it returns e unchanged.
+// withUnit resolves a select item such as d + n * 1 month, whose last word is either a time unit or an alias without AS. As in Hive, the word is a unit
+// if e ends in a constant that is added to a date, time or string, or is compared with an interval. In that case withUnit returns e with the constant
+// converted to an interval. Otherwise it returns e unchanged.
 func (p *exprContext) withUnit(e ast.Expr, unit string) ast.Expr {
 	counts := false
 	// meets records the type of left, which is added to the rest of the item or compared with it. Errors can be ignored here, because they recur when e

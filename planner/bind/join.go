@@ -144,7 +144,8 @@ func hasSubquery(e ast.Expr) bool {
 	return found
 }
 
-// readsColumnOf reports whether e, or a subquery in it, may read a column of cols that is not in others.
+// readsColumnOf reports whether e may read a column of cols, either directly or in a subquery. It ignores names that also match a column in the second
+// list, others.
 func readsColumnOf(e ast.Expr, cols, others []column) bool {
 	mine, theirs := &scope{cols: cols}, &scope{cols: others}
 	found := false

@@ -132,7 +132,8 @@ func (p *exprContext) tableFunction(input logical.Node, call *ast.Call, names []
 	return g, nil
 }
 
-// schemaOf binds the query in args. It returns the number of its columns, and their names and types.
+// schemaOf implements get_sql_schema. It binds the query whose text is given in args, and returns the number of result columns, followed by their names
+// and types.
 func (b *binder) schemaOf(args []expr.Expr, call *ast.Call) ([]expr.Expr, error) {
 	wrong := diag.At(call.Span(), diag.Type, "get_sql_schema takes a constant query").WithHint("write get_sql_schema('select …')")
 	if len(args) != 1 {
@@ -174,8 +175,8 @@ func (b *binder) funcTable(t *ast.FuncTable, c fromCtx) (relation, error) {
 	return b.generate(single(), t.Call, false, alias, t.Columns, c)
 }
 
-// lateralFunction returns the right side of j if it is LATERAL TABLE(f(…)). It rewrites LATERAL TABLE(VALUES (…), …) as a call of
-// inline where that can be joined. It returns nil for other tables.
+// lateralFunction returns the right side of j if it is LATERAL TABLE(f(…)). If the right side is LATERAL TABLE(VALUES (…), …) and the join permits it,
+// lateralFunction returns an equivalent call of the table function inline. Otherwise it returns nil.
 func (b *binder) lateralFunction(j *ast.Join) *ast.FuncTable {
 	switch ref := j.Right.(type) {
 	case *ast.FuncTable:

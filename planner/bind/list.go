@@ -59,7 +59,8 @@ func (s *block) list() error {
 	return nil
 }
 
-// nameOf returns the name of the next item: its alias, the name of its column or last field, or _c followed by its position.
+// nameOf returns the output name of the select item that is about to be added. The name is the item's alias, or else the name of its column or last
+// struct field, or else _c followed by its position.
 func (s *block) nameOf(it *ast.SelectItem) ast.Ident {
 	if it.Alias.Given() {
 		return it.Alias

@@ -18,8 +18,8 @@ type exprBuilder struct{ expr.Builder }
 // build returns a builder of expressions for the given span of the statement.
 func build(at diag.Span) *exprBuilder { return &exprBuilder{expr.Builder{At: at}} }
 
-// unpadded casts x to the longest char type if x is a string literal and y is a char, because Hive ignores trailing spaces when it compares the two.
-// Otherwise it returns x.
+// unpadded casts x to the char type of maximum length if x is a string literal and y is a char value. Hive ignores trailing spaces when it compares the
+// two. In all other cases unpadded returns x.
 func (m *exprBuilder) unpadded(x, y expr.Expr) expr.Expr {
 	_, char := y.Type().(*datatype.Char)
 	if l, ok := x.(*expr.Literal); ok && char && datatype.Equal(l.Type(), datatype.String) && !expr.IsNull(l) {
@@ -74,7 +74,7 @@ func hasUnion(t arrow.DataType) bool {
 	return false
 }
 
-// mustOrder returns an error if e cannot be a sort key. The parameter what is the name of the clause.
+// mustOrder returns an error if e cannot be a sort key. The second argument names the clause for the error message.
 func mustOrder(e expr.Expr, what string) error {
 	if hasUnion(e.Type()) {
 		return diag.At(e.Span(), diag.Type, "%s cannot be applied to %s", what, datatype.Name(e.Type()))

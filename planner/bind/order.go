@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// orderKey is a key of ORDER BY. item is the select item that it names by position, or -1.
+// orderKey is a key of ORDER BY. If the key refers to a select item by position, the item field is the index of that item; otherwise it is -1.
 type orderKey struct {
 	logical.SortKey
 	item int
@@ -69,7 +69,7 @@ func collects(sel *ast.Select) (found bool) {
 	return found
 }
 
-// bindOrder binds the sort keys over the source rows. An alias of the select list hides a column.
+// bindOrder binds the sort keys over the source rows. An alias in the select list takes precedence over a column with the same name.
 func (s *block) bindOrder() ([]orderKey, error) {
 	// Keys that have no effect are bound too, so that a wrong name is an error.
 	for _, e := range s.order.DistributeBy {

@@ -151,7 +151,7 @@ func titled(n logical.Node) logical.Node {
 	return p
 }
 
-// uniqueNames makes the names of result columns unique. It puts the table name before a name that occurs twice, or a number after it.
+// uniqueNames makes the names of result columns unique. A duplicate name gets either its table name as a prefix or a number as a suffix.
 func (b *binder) uniqueNames(n logical.Node) logical.Node {
 	fields := slices.Clone(n.Fields())
 	count := map[string]int{}
@@ -222,7 +222,7 @@ func broadcastHints(hint string) []string {
 	return tables
 }
 
-// broadcast marks the joins of n whose right side is one of tables.
+// broadcast marks a join in n as a broadcast join if its right side is one of the named tables.
 func broadcast(n logical.Node, tables []string) logical.Node {
 	switch n := n.(type) {
 	case *logical.Generate:

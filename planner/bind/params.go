@@ -34,7 +34,8 @@ func (p *exprContext) param(e *ast.Param) (expr.Expr, error) {
 	return unknown, nil
 }
 
-// ParseStored parses the text of a view or a macro. It refuses a ?, which would take its value from the statement that uses the definition.
+// ParseStored parses the stored text of a view or a macro. It rejects ? placeholders, because they would take their values from the statement that uses
+// the view or macro.
 func (e *Env) ParseStored(d dialect.Dialect, text string) (ast.Statement, error) {
 	st, err := e.Parse(d, text)
 	if err == nil && ast.CountParams(st) > 0 {

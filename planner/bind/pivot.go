@@ -133,8 +133,8 @@ func (b *binder) filteredItem(it ast.SelectItem, is ast.Expr) (ast.SelectItem, e
 	return it, nil
 }
 
-// pivotName returns the name of the output column for the value v and the aggregate agg. It consists of the value, followed by the aggregate if the
-// aggregate has an alias or is one of several.
+// pivotName returns the name of the output column for the value v and the aggregate agg. The name begins with the value. The aggregate's name is
+// appended if agg has an alias or the PIVOT has several aggregates.
 func pivotName(v, agg ast.SelectItem, several bool) string {
 	name := v.Alias.Name
 	if name == "" {

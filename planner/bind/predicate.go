@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// between binds x BETWEEN lo AND hi as a value. As in Hive, the result is NULL if the lower bound is NULL, even if the upper bound alone
-// makes it false; if the upper bound is NULL, false stays false.
+// between binds x BETWEEN lo AND hi where its result is used as a value. It follows Hive's rules for NULL bounds. If lo is NULL, the result is NULL even
+// if x > hi. If hi is NULL, the result is still false if x < lo.
 func (p *exprContext) between(e *ast.Between) (expr.Expr, error) {
 	args, err := p.exprs([]ast.Expr{e.X, e.Lo, e.Hi})
 	if err != nil {

@@ -121,7 +121,8 @@ func rowItems(e ast.Expr) (items []ast.Expr, ok bool) {
 	return []ast.Expr{e}, false
 }
 
-// valuesRows returns the rows of v. In Trino's dialect ROW(a, b) is a row of two columns. For oneStruct, see queryCtx.
+// valuesRows returns the rows of v. In Trino's dialect, ROW(a, b) is a row of two columns. oneStruct is set if the rows are inserted into a single
+// struct column, in which case a row is the value of that column.
 func (b *binder) valuesRows(v *ast.Values, oneStruct bool) [][]ast.Expr {
 	if !b.d.TrinoForms {
 		return v.Rows

@@ -86,14 +86,15 @@ func (b *binder) writable(out *Target, p *logical.Project) error {
 	return nil
 }
 
-// withheldColumn is a column that the user may not read. IDs are assigned in binding order, so its id shows when its table was bound.
+// withheldColumn is a column that the user may not read. Because IDs are assigned in binding order, the id field indicates when the column's table was
+// bound.
 type withheldColumn struct {
 	name string
 	id   uint32
 }
 
-// passesWithheld reports whether name resolved to col, a column of an enclosing query, although it may have been meant for a column of the subquery that
-// is hidden from the user.
+// passesWithheld reports whether name may have been meant for a subquery column that is hidden from the user, but resolved instead to col, a column of
+// an enclosing query.
 func (p *exprContext) passesWithheld(name []ast.Ident, col *expr.Column) bool {
 	last := len(name) - 1
 	inner := func(w withheldColumn) bool { return w.name == name[last].Name && w.id > col.ID } // the enclosing query is bound first
@@ -108,7 +109,7 @@ func (p *exprContext) passesWithheld(name []ast.Ident, col *expr.Column) bool {
 	return last == 0
 }
 
-// close records that the plan reads data that the user may only see in part.
+// close marks the plan as reading restricted data, of which the user may see only a part.
 func (b *binder) close() {
 	b.closed++
 	if b.env.Closed != nil {
@@ -168,8 +169,8 @@ func (b *binder) behindLimits(g *privileges.Reading, rel relation, alias string,
 	return relation{node: s.node, cols: cols}, nil
 }
 
-// within switches the binder to the context for SQL text that another user wrote. The text is bound in the given dialect and database, and sees the
-// stored tables and functions that the privileges r allow, or all of them if r is nil. It does not see the session's temporary tables, settings or
+// within switches the binder to the context for SQL text that another user wrote. The text is bound in the given dialect and database. It can use the
+// stored tables and functions that the privilege set r allows, or all of them if r is nil. It cannot use the session's temporary tables, settings or
 // macros. Calling leave restores the previous context.
 func (b *binder) within(env Env, d dialect.Dialect, database string, r *privileges.Set) (leave func()) {
 	old, oldDialect, db, foreign := b.env, b.d, b.db, b.foreignText
@@ -203,8 +204,8 @@ func (b *binder) asOwner(t *catalog.Table) (leave func(), err error) {
 
 var errNoOwner = diag.Errorf(diag.Denied, "the view has no authenticated owner")
 
-// hiddenView returns the error for an invalid view if the user may not see its text. It does not use the text of err, which could reveal hidden
-// data.
+// hiddenView returns the error to report for an invalid view when the user may not see the view's text. The message of err is omitted, because it could
+// reveal hidden data.
 func hiddenView(t *catalog.Table, at diag.Span, err error) *diag.Error {
 	name := t.FullName()
 	switch {

@@ -55,9 +55,9 @@ func isOneRow(n logical.Node) bool {
 	return false
 }
 
-// aggregated joins a correlated aggregate subquery, which has one row per value of its correlation keys. It returns the subquery's values, and in passed
-// an expression that says whether the subquery yields a row; passed is nil if it always does. For an outer row without a match, the values are those of
-// the aggregate over no rows, such as 0 for a count.
+// aggregated joins a correlated aggregate subquery, which has one row per value of its correlation keys. It returns the subquery's values. The second
+// result is a condition that is true if the subquery yields a row, or nil if it always yields one. For an outer row without a match, the values are
+// those of the aggregate over no rows, such as 0 for a count.
 func (p *exprContext) aggregated(sub decorrelate.Subquery, at diag.Span) (values []expr.Expr, passed expr.Expr, err error) {
 	right, m := sub.Node, build(at)
 	var found expr.Expr

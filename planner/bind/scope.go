@@ -53,7 +53,7 @@ func (s *scope) tables() bool {
 	return false
 }
 
-// read returns an expression that reads c. In a join and in a subquery it is shown as table.column.
+// read returns an expression that reads c. In a join or a subquery, the expression is displayed as table.column.
 func (s *scope) read(c column, at diag.Span) *expr.Column {
 	e := c.Column(at)
 	if s.outer != nil || s.tables() {

@@ -154,7 +154,7 @@ func (s *block) aliasOf(name string) expr.Expr {
 	return found
 }
 
-// filterClause binds HAVING or QUALIFY. Both can use aliases of the select list. A column that is a key of GROUP BY hides an alias.
+// filterClause binds HAVING or QUALIFY. Both can use aliases of the select list. A GROUP BY column takes precedence over an alias with the same name.
 func (s *block) filterClause(e ast.Expr, clause string, w *windows) ([]expr.Expr, error) {
 	if e == nil {
 		return nil, nil

@@ -71,8 +71,8 @@ func (s *block) tell(at diag.Span, columns []string) {
 	}
 }
 
-// isRegex reports whether e is a regular expression over column names: a quoted name, if
-// hive.support.quoted.identifiers is none.
+// isRegex reports whether e is a regular expression that selects columns by name. A quoted name is treated as such if the setting
+// hive.support.quoted.identifiers is "none".
 func (s *block) isRegex(e *ast.Name) bool {
 	last := e.Parts[len(e.Parts)-1]
 	return last.Quoted && settings.QuotedIdentifiers.Get(s.env.Session.Settings) == "none"
@@ -178,8 +178,8 @@ func columnsIn(e ast.Expr) *ast.Star {
 	return found
 }
 
-// forColumns expands a select item that contains COLUMNS(…), adding one copy of the item for every matching column. The parameter each is the COLUMNS(…)
-// expression.
+// forColumns expands a select item that contains COLUMNS(…), adding one copy of the item for every matching column. The second argument is the
+// COLUMNS(…) expression.
 func (s *block) forColumns(it *ast.SelectItem, each *ast.Star) error {
 	s.noteStar()
 	cols := s.scope.visible(each.Table)

@@ -356,7 +356,8 @@ func (p *exprContext) threeValued(sub decorrelate.Subquery, cond expr.Expr, at d
 	return out, m.Err
 }
 
-// mark adds a mark join with n. It returns a boolean expression, never NULL, that is true if some row of n satisfies the join conditions in on.
+// mark adds a mark join with n. It returns a boolean expression that is true if some row of n satisfies the given join conditions. The expression is
+// never NULL.
 func (p *exprContext) mark(n logical.Node, on []expr.Expr, at diag.Span) (expr.Expr, error) {
 	mark := p.b.field("", "exists", datatype.Bool)
 	p.attach(subqueryJoin{kind: logical.Mark, right: n, on: on, mark: mark, exists: true, at: at})

@@ -50,7 +50,7 @@ func (b *binder) summarize(s *ast.Summarize, c queryCtx) (logical.Node, error) {
 	return out, nil
 }
 
-// summaryOf returns the HiveQL of the row that summarizes column, which is shown as name.
+// summaryOf returns the HiveQL text that computes the summary row for one column. name is the column name to display in that row.
 func summaryOf(column, name string, t arrow.DataType) string {
 	numeric, scalar := datatype.IsNumeric(t), !datatype.IsNested(t) && t.ID() != arrow.NULL && t.ID() != arrow.BINARY
 	text := "cast(%s(#) as string)"

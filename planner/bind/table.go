@@ -233,7 +233,7 @@ func (b *binder) strict(t *catalog.Table) bool {
 	return property.Strict.Get(t.Properties()) || settings.Strict.Get(b.env.Session.Settings)
 }
 
-// recursive reports whether subfolders are read: by a property of the table, by a setting, or by the rules of Athena.
+// recursive reports whether a scan of t reads subfolders. This is determined by a table property, a session setting, or Athena's rules.
 func (b *binder) recursive(t *catalog.Table) bool {
 	return property.Recursive.Get(t.Props) || b.d.Folders || settings.Recursive.Get(b.env.Session.Settings)
 }

@@ -62,8 +62,8 @@ func (g *unnesting) wholeRows(a expr.Expr) bool {
 	return !ok || g.keeps(s)
 }
 
-// keeps reports whether a struct element of type s remains a single column instead of being expanded into its fields. In Hive's dialect, a single alias
-// for a struct with one field names that field.
+// keeps reports whether an array element of struct type s remains a single column instead of being expanded into its fields. In Hive's dialect, a struct
+// with only one field is expanded, so that its alias names that field.
 func (g *unnesting) keeps(s *arrow.StructType) bool {
 	return g.whole && (s.NumFields() > 1 || g.b.d.TrinoForms)
 }

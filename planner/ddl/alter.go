@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Alter checks the forms of ALTER TABLE that change the definition of the table. The forms that change partitions are in partition.go. ok
-// is false for other forms.
+// Alter validates an ALTER TABLE statement that changes the table's definition, and returns the catalog change. ok is false for other forms of ALTER
+// TABLE. The forms that change partitions are handled in partition.go.
 func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err error) {
 	t, err := e.Table(st.Name)
 	if t == nil && st.IfExists && diag.KindOf(err) == diag.Unknown {
@@ -116,7 +116,7 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 	return catalog.ReplaceTable{Old: t, New: next}, true, nil
 }
 
-// applies returns an error if the action of st does not apply to t's kind of table or view.
+// applies returns an error if the action of st is not valid for the kind of table or view that t is.
 func applies(st *ast.AlterTable, t *catalog.Table) error {
 	forViews := st.View
 	switch st.Action.(type) {

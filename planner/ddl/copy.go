@@ -40,7 +40,7 @@ func optionsByName(file string) copyOptions {
 	return o
 }
 
-// CopyTo returns the destination of COPY for a query with these fields.
+// CopyTo returns the destination of a COPY statement. fields are the output columns of its query.
 func (e *Env) CopyTo(st *ast.Unload, fields []logical.Field) (Copy, error) {
 	c := Copy{Table: e.bare(strings.TrimSuffix(strings.TrimPrefix(st.Path, "file://"), "/"), fields)}
 	o := optionsByName(st.Path)

@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Class names of text tables in Hive.
+// The Hive class names for tables stored as text.
 const (
 	lazySimple  = "org.apache.hadoop.hive.serde2.lazy.LazySimpleSerDe"
 	jsonSerDe   = "org.apache.hadoop.hive.serde2.JsonSerDe"
@@ -70,7 +70,7 @@ func (e *Env) AlterDatabase(st *ast.AlterDatabase) (catalog.Change, error) {
 	return catalog.AlterDatabase{Database: db}, nil
 }
 
-// CreateTable validates CREATE TABLE and returns the new table definition. For CREATE TABLE AS, the parameter as holds the columns of the query;
+// CreateTable validates CREATE TABLE and returns the new table definition. For CREATE TABLE AS, the second argument holds the columns of the query;
 // otherwise it is nil.
 func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Table, error) {
 	t := &catalog.Table{
@@ -307,8 +307,8 @@ func (e *Env) cluster(t *catalog.Table, st *ast.CreateTable) error {
 	return nil
 }
 
-// leaveOutBucketing removes the bucketing and skew settings from t, a new table in a metastore, and warns about each. LIKE may have copied them from
-// another table.
+// leaveOutBucketing removes the bucketing and skew settings from t, a new table in a metastore, and warns about each removal. CREATE TABLE LIKE may have
+// copied these settings from another table.
 func (e *Env) leaveOutBucketing(t *catalog.Table) {
 	if t.Bucketing.Buckets > 0 {
 		e.Warn("the buckets have no effect, and " + t.FullName() + " is created without them: other engines would expect a file for each")

@@ -64,8 +64,8 @@ func declaredType(st *ast.CreateTable, i int, name string) *ast.Type {
 	return nil
 }
 
-// columnType returns the type of a table's column for values of type t. Tables do not support the NULL type, time zones or a declared time precision,
-// even in nested types.
+// columnType returns the column type in which a table stores values of type t. Tables do not support the NULL type, time zones or a declared time
+// precision, even in nested types.
 func columnType(t arrow.DataType) arrow.DataType {
 	switch t := t.(type) {
 	case *datatype.TimestampType, *datatype.TimestampTZType:

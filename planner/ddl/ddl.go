@@ -149,8 +149,8 @@ func distinct(t *catalog.Table, at diag.Span) error {
 	return nil
 }
 
-// props adds a list of properties to a map; for duplicate keys the last value wins. If lower is set, keys are stored in lower case, as for SerDe
-// properties.
+// props adds a list of properties to a map. For duplicate keys, the last value wins. If lower is set, the keys are stored in lower case, as they are for
+// SerDe properties.
 func props(into map[string]string, list []ast.Property, lower bool) map[string]string {
 	if into == nil {
 		into = map[string]string{}

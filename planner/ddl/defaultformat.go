@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// ParquetByDefault reports whether t is a Parquet table because winnow chose that format, the CREATE statement having specified none.
+// ParquetByDefault reports whether winnow chose Parquet as the format of t because the CREATE statement did not specify a format.
 func ParquetByDefault(t *catalog.Table) bool {
 	return property.DefaultedFormat.Get(t.Props) && serde.IsParquet(t.Format.Reader())
 }
@@ -34,8 +34,8 @@ func PlainText(t *catalog.Table) bool {
 	return t.Format.Reader() == lazySimple && !t.Format.Links() && len(t.Format.Props) == 0 && t.Properties()[property.Escape.Key] == ""
 }
 
-// defaultFormat sets the format of a new table whose statement specifies none. The session's default format applies if there is one. Otherwise, a table
-// whose files winnow is expected to write gets a lossless format, and a table that may describe existing files gets Hive's plain text format.
+// defaultFormat sets the format of a new table if the CREATE statement does not specify one. It uses the session's default format if there is one.
+// Otherwise it chooses a lossless format if winnow is expected to write the files, or Hive's plain text format if the table may describe existing files.
 func (e *Env) defaultFormat(t *catalog.Table, st *ast.CreateTable) error {
 	chosen := e.chosenFormat(t)
 	if chosen == "jsonfile" {
@@ -91,7 +91,8 @@ func (e *Env) tryParquet(t *catalog.Table) error {
 	return err
 }
 
-// ambiguousInText reports whether delimited text writes two different values of a type identically, even with escapes: [] and [""], or NULL and [NULL].
+// ambiguousInText reports whether two different values of type t can have the same representation in delimited text, even with escapes. Examples are []
+// and [""], or NULL and [NULL].
 func ambiguousInText(t arrow.DataType) bool {
 	s, isStruct := t.(*arrow.StructType)
 	return t.ID() == arrow.LIST || isStruct && s.NumFields() == 1

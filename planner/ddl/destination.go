@@ -28,8 +28,8 @@ func NewDestination(t *catalog.Table, values []catalog.Value) Destination {
 	return Destination{PartitionSpec: catalog.PartitionSpec{Values: values, Location: t.PartitionLocation(values)}}
 }
 
-// Destinations returns a Destination for each list of partition values in wanted. It is the existing partition with equal values, regardless of its
-// location, or else a new partition in its default folder. Values are compared in the types of their columns.
+// Destinations returns a Destination for each of the given lists of partition values. The Destination is the existing partition with equal values,
+// regardless of its location, or else a new partition in its default folder. Values are compared in the types of their columns.
 func (e *Env) Destinations(ctx context.Context, t *catalog.Table, wanted [][]catalog.Value) ([]Destination, error) {
 	if len(wanted) == 0 {
 		return nil, nil
@@ -64,8 +64,8 @@ func (e *Env) Destinations(ctx context.Context, t *catalog.Table, wanted [][]cat
 	return out, nil
 }
 
-// projected returns the partition values in wanted, respelled as the partition projection p formats them, such as 06 for 6 in a two-digit column. It
-// warns about values that p does not generate.
+// projected returns the given partition values in the format of the partition projection p. For example, 6 becomes 06 in a two-digit column. It warns
+// about values that p does not generate.
 func (e *Env) projected(ctx context.Context, t *catalog.Table, p *projection.Projection, wanted [][]catalog.Value) ([][]catalog.Value, error) {
 	out := make([][]catalog.Value, len(wanted))
 	for i, values := range wanted {
@@ -108,7 +108,7 @@ func (e *Env) projected(ctx context.Context, t *catalog.Table, p *projection.Pro
 	return out, nil
 }
 
-// equal returns, for each list of partition values in wanted, the existing partitions of t that have equal values.
+// equal looks up each of the given lists of partition values, and returns the existing partitions of t that have equal values.
 func (e *Env) equal(ctx context.Context, t *catalog.Table, wanted [][]catalog.Value) ([][]catalog.PartitionSpec, error) {
 	out := make([][]catalog.PartitionSpec, len(wanted))
 	typed := slices.ContainsFunc(t.Partition, func(c catalog.Column) bool { return !datatype.Equal(c.Type, datatype.String) })

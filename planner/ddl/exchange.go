@@ -15,9 +15,9 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Exchanged prepares moving partition p from the source table, from, to the table t. It returns the partition-level definition that p needs in order to
-// yield the same rows in t, or "" if the definition of t suffices. It returns an error if the tables have different columns, or if their properties
-// would make the files be read differently.
+// Exchanged prepares to move partition p from a source table, the second argument, to the table t. To yield the same rows in t, p may need its own
+// partition-level definition. Exchanged returns that definition, or "" if the definition of t suffices. It returns an error if the tables have different
+// columns, or if their properties would make the files be read differently.
 func Exchanged(t, from *catalog.Table, p catalog.PartitionSpec, at diag.Span) (own catalog.Own, err error) {
 	if a, b := signature(t), signature(from); a != b {
 		return "", diag.At(at, diag.Type, "cannot exchange the partition: %s and %s have different columns", t.FullName(), from.FullName()).

@@ -68,7 +68,7 @@ func (e *Env) rights(st ast.Statement) ([]catalog.Change, error) {
 	return nil, diag.At(st.Span(), diag.Internal, "unexpected statement %T", st)
 }
 
-// alterQuota returns the change of the quota of a user or role.
+// alterQuota returns the catalog change that updates the quota of a user or role.
 func (e *Env) alterQuota(st *ast.AlterQuota) ([]catalog.Change, error) {
 	if !e.Bind.Rights.Admin() {
 		return nil, diag.At(st.Span(), diag.Denied, "only administrators can set quotas")
@@ -127,7 +127,7 @@ func noUsers(st ast.Statement) error {
 		WithHint("start the server with --users-file")
 }
 
-// grant returns the change of a GRANT or REVOKE of privileges.
+// grant returns the catalog change for a GRANT or REVOKE of privileges.
 func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 	r := e.Bind.Rights
 	change := catalog.ChangeGrants{Database: strings.ToLower(st.Database.Name)}
@@ -215,7 +215,7 @@ func principal(p ast.Principal) catalog.Principal {
 	return catalog.Principal{Role: p.Role, Name: p.Name.Name}
 }
 
-// knownRoles returns an error for roles that do not exist. Users can be named before they authenticate for the first time.
+// knownRoles returns an error if list names a role that does not exist. Users are not checked, because they can be named before they first authenticate.
 func (e *Env) knownRoles(list []ast.Principal) error {
 	for _, to := range list {
 		if to.Role && !e.isRole(to.Name.Name) {
@@ -231,7 +231,7 @@ func (e *Env) isRole(name string) bool {
 	return name == privileges.Public || name == privileges.Admin || e.snapshot().Roles[name] != nil
 }
 
-// changeRole returns a catalog change that applies the function do to the named role. It returns an error unless the user is an administrator.
+// changeRole returns a catalog change that applies the given function to the named role. It returns an error unless the user is an administrator.
 func (e *Env) changeRole(name ast.Ident, do func(*catalog.Role) (*catalog.Role, error)) ([]catalog.Change, error) {
 	if !e.Bind.Rights.Admin() {
 		return nil, diag.At(name.Span(), diag.Denied, "only administrators can create and change roles")
@@ -244,7 +244,7 @@ func (e *Env) changeRole(name ast.Ident, do func(*catalog.Role) (*catalog.Role, 
 	}}}, nil
 }
 
-// grantRole grants or revokes roles of users and of other roles.
+// grantRole returns the catalog changes that grant roles to users or other roles, or revoke them.
 func (e *Env) grantRole(st *ast.GrantRole) ([]catalog.Change, error) {
 	if err := e.knownRoles(st.To); err != nil {
 		return nil, err

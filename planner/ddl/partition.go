@@ -41,8 +41,8 @@ func (e *Env) AddPartitions(ctx context.Context, t *catalog.Table, a *ast.AddPar
 	return c, nil
 }
 
-// asRepaired returns the partition values of p. If MSCK has already registered the folder of p, the values are spelled as in the folder name. This
-// prevents adding hour=6 at the location hour=06 from reading that folder twice.
+// asRepaired returns the partition values of p. If MSCK has already registered the folder of p, the values are spelled as in the folder name. Otherwise,
+// adding the partition hour=6 at the location hour=06 would register that folder twice, and queries would read it twice.
 func (e *Env) asRepaired(ctx context.Context, t *catalog.Table, p catalog.PartitionSpec) ([]catalog.Value, error) {
 	name, below := strings.CutPrefix(catalog.Canonical(p.Location), catalog.Canonical(t.Location)+"/")
 	spelled := catalog.ParsePartitionName(name)

@@ -12,7 +12,7 @@ import (
 )
 
 // anchorTemplate makes the partition location template of t absolute if it is a local path, as is done for LOCATION. It does so only if the current
-// statement sets the template, which the function set reports.
+// statement sets the template. The callback reports whether the statement sets a given property.
 func (e *Env) anchorTemplate(t *catalog.Table, set func(key string) bool, at diag.Span) (err error) {
 	for key, template := range t.Props {
 		local := template != "" && !strings.HasPrefix(template, "${") && (!strings.Contains(template, "://") || strings.HasPrefix(template, "file:"))

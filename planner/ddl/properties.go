@@ -15,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// promises lists the table properties of Hive, Athena and Glue that request a behaviour which winnow does not implement, each with an alternative. A key
-// that ends with a dot is a prefix. The list only supplies hints: the properties that have an effect are declared in package property.
+// promises lists the table properties of Hive, Athena and Glue that winnow does not implement, each with a suggested alternative. A key that ends with a
+// dot is a prefix. The list is used only for hints; the properties that have an effect are declared in package property.
 var promises = []struct{ key, instead string }{
 	{"transactional", "INSERT OVERWRITE replaces rows, and every INSERT is atomic"},
 	{"transactional_properties", "every INSERT is atomic"},
@@ -44,9 +44,9 @@ func among(list []ast.Property) func(key string) bool {
 	}
 }
 
-// checkProperties validates the properties of t that the current statement sets; the function set reports which those are. It returns an error for an
-// invalid value or an unknown winnow property, and warns about properties that have no effect. Existing values are not checked, so that a table with an
-// invalid value can still be altered.
+// checkProperties validates the properties of t that the current statement sets. The callback reports whether the statement sets a given property. It
+// returns an error for an invalid value or an unknown winnow property, and warns about properties that have no effect. Existing values are not checked,
+// so that a table with an invalid value can still be altered.
 func (e *Env) checkProperties(t *catalog.Table, set func(key string) bool, at diag.Span) error {
 	for i, props := range []map[string]string{t.Format.Props, t.Props} {
 		for _, key := range slices.Sorted(maps.Keys(props)) {
@@ -132,8 +132,8 @@ func reads(t *catalog.Table, d *settings.Declaration, inSerDe bool) bool {
 	return slices.Contains(property.OfFiles, d) || serde.Heeds(t.Format.Reader(), d.Key)
 }
 
-// unheeded explains why a property that t does not use has no effect. It returns "" if the property is purely descriptive and needs no warning. d is the
-// property's declaration, or nil.
+// unheeded returns the hint for the warning about a property that has no effect on t. It returns "" if the property is purely descriptive and needs no
+// warning. d is the property's declaration, or nil.
 func unheeded(t *catalog.Table, d *settings.Declaration, key, value string) string {
 	if value == "" || strings.EqualFold(value, "false") {
 		return ""

@@ -16,7 +16,7 @@ func isInteger(c catalog.Column) bool { return datatype.IsInteger(c.Type) }
 // leftOut is the comment that is appended to a definition with redacted parts.
 const leftOut = "-- " + redact.Mark + " replaces a hidden value: fill in the value before you run this"
 
-// The layouts of Hive's SHOW CREATE TABLE, which has a space after some opening parentheses.
+// The layouts that reproduce the output of Hive's SHOW CREATE TABLE, which has a space after some opening parentheses.
 var (
 	showLayout       = ast.Layout{Open: "(\n", Indent: "  ", Separator: ", \n", Close: ")", Equals: "="}
 	spacedShowLayout = ast.Layout{Open: "( \n", Indent: "  ", Separator: ", \n", Close: ")", Equals: "="}

@@ -28,7 +28,7 @@ func storable(t arrow.DataType) arrow.DataType {
 
 func nestedKey(c catalog.Column) bool { return datatype.IsNested(c.Type) }
 
-// CreateView checks CREATE VIEW. The query must be valid now.
+// CreateView validates CREATE VIEW and returns the catalog change. The query must be valid at the time the view is created.
 func (e *Env) CreateView(st *ast.CreateView) (catalog.Change, error) {
 	n, def, err := e.viewQuery(st.Query, string(st.Text), st.End)
 	if err != nil {
@@ -92,7 +92,7 @@ func (e *Env) viewQuery(q *ast.Query, text string, end int) (logical.Node, catal
 	return n, def, nil
 }
 
-// written returns the name of the dialect to store for a view that is created with these settings. It returns "" for Hive.
+// written returns the dialect name to store with a view that is created under the given settings. It returns "" for the Hive dialect.
 func written(settings map[string]string) string {
 	if d := dialect.Of(settings); d.Name != dialect.Hive.Name {
 		return d.Name

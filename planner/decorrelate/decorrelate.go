@@ -89,7 +89,7 @@ func free(e expr.Expr, fields []logical.Field) *expr.Column {
 	return found
 }
 
-// errStays indicates that a column of the enclosing query cannot be moved up.
+// errStays indicates that a reference to a column of the enclosing query cannot be pulled up out of the subquery.
 var errStays = errors.New("a reference to the enclosing query cannot be removed from the subquery")
 
 // canPull reports whether n itself reads columns of the enclosing query only in conditions.

@@ -192,7 +192,7 @@ func (d *decorrelator) passThrough(n *logical.Aggregate, conds []expr.Expr, fiel
 }
 
 // overNothing returns the value of the aggregate call c for an outer row that matches nothing. If row is nil, c is evaluated over no rows. Otherwise it
-// is evaluated over that single row, which a nested aggregate produces even for empty input.
+// is evaluated over that single row. This case arises because a nested aggregate produces a row even for empty input.
 func (d *decorrelator) overNothing(c logical.AggCall, row map[uint32]expr.Expr) (expr.Expr, error) {
 	f := funcs.FindAggregate(c.Name)
 	bound, err := f.Bind(expr.Args(c.Args))
@@ -235,8 +235,8 @@ func (d *decorrelator) feedRow(state funcs.State, c logical.AggCall, row map[uin
 	return state.Update([]uint32{0}, args)
 }
 
-// pullLimit implements pullUp for a LIMIT. If the input has correlated conditions, the limit is applied separately for each value of their subquery
-// sides.
+// pullLimit implements pullUp for a LIMIT. If the input has correlated conditions, it groups the rows by the subquery-side operands of those conditions
+// and applies the limit to each group.
 func (d *decorrelator) pullLimit(n *logical.Limit) (Subquery, error) {
 	input, order := n.Input, []logical.SortKey(nil)
 	if s, ok := input.(*logical.Sort); ok {

@@ -9,10 +9,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// PerValue decorrelates the subquery n by computing it once for each distinct combination of values of its outer columns, which are the columns that it
-// reads from the enclosing query. These values become an input of n, and every node above that input carries them as extra columns: as keys in
-// aggregates and joins, and as partition keys in windows and limits. The conditions of the returned Subquery compare the extra columns with the columns
-// of the enclosing query.
+// PerValue decorrelates the subquery n by computing it once for each distinct combination of the values that it reads from the enclosing query. These
+// values become an input of n, and every node above that input carries them as extra columns: as keys in aggregates and joins, and as partition keys in
+// windows and limits. The conditions of the returned Subquery compare the extra columns with the columns of the enclosing query.
 func PerValue(env Env, n logical.Node, outer OuterValues) (Subquery, error) {
 	s := Subquery{Node: n, Width: len(n.Fields())}
 	p := &perValue{decorrelator: decorrelator{env: env}, shared: map[uint32]*logical.Shared{}}
@@ -58,7 +57,7 @@ type perValue struct {
 	shared map[uint32]*logical.Shared
 }
 
-// keyed is a plan with extra key columns, which hold the values of the enclosing query's columns for which each row was computed.
+// keyed is a plan with extra key columns. In each row, the keys hold the enclosing query's values for which that row was computed.
 type keyed struct {
 	logical.Node
 	keys []logical.Field // in the order of perValue.columns

@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// block is a SELECT under construction. A node adds its clause to the block of its input if SQL evaluates the clause after the existing clauses;
-// otherwise the input becomes a subquery.
+// block is a SELECT under construction. A plan node adds its clause to the block of its input if SQL evaluates that clause after all clauses already in
+// the block. Otherwise the input becomes a subquery.
 type block struct {
 	from    string // "": one row without columns
 	joined  bool   // from has several tables, or is in a subquery that names columns of others

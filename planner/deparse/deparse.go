@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Target is an engine for which SQL generates a query. The functions Trino, Athena, Spark and Hive create Targets.
+// Target is an external engine for which the function SQL can generate queries. The functions Trino, Athena, Spark and Hive create Targets.
 type Target struct {
 	// Table returns the quoted name of a table in the target engine, or an error that explains why the engine cannot read it. It is called for each use
 	// of a table.
@@ -32,8 +32,9 @@ type Target struct {
 // mostText is the maximum length of a generated statement in bytes. Trino's limit is a million characters.
 const mostText = 1_000_000
 
-// SQL returns n, a query as bind.Query returns it, as one statement for an engine, without a semicolon. Its columns have the names of the result
-// columns. If the engine has no equivalent for a function or clause, an Unsupported error identifies it and its position in the statement.
+// SQL translates n, a plan from bind.Query, into a single statement for the target engine, without a trailing semicolon. The statement's columns have
+// the same names as the plan's result columns. If the engine has no equivalent for a function or clause, SQL returns an Unsupported error that names it
+// and gives its position.
 func SQL(n logical.Node, to *Target) (string, error) {
 	target := *to
 	if target.Session == nil {
@@ -79,7 +80,7 @@ func (p *printer) alias(want string) string {
 	return unique(strings.ToLower(want), p.names)
 }
 
-// columnName returns a name for f as a column of a subquery. It chooses a name that is not yet in taken, and adds it to taken.
+// columnName returns a name for f as a column of a subquery. It chooses a name that is not yet in the given set of used names, and adds it to the set.
 func (p *printer) columnName(f logical.Field, taken map[string]bool) string {
 	name := plain(f.Name)
 	if p.hiveQL {

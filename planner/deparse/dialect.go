@@ -64,7 +64,7 @@ type how struct {
 // functions holds the entries of a function table, keyed by kind and name separated by a space.
 type functions map[string][]entry
 
-// entry is a line of a table of functions: how a function is written for arguments of some types.
+// entry is one line of a function table. It says how to write a call of a function with certain argument types.
 type entry struct {
 	types []string // patterns, see fits; empty: any
 	how
@@ -99,7 +99,7 @@ func readFunctions(text string) functions {
 // others is the name of the fallback line in a function table, which covers all functions of a kind that have no line of their own.
 const others = "all others"
 
-// athenaOthers is like others, but for the functions of Athena's dialect.
+// athenaOthers is the name of the fallback line that covers the functions of Athena's dialect. See also the constant others.
 const athenaOthers = "athena:others"
 
 // find returns the translation of a call of the function with the given kind, name and arguments.

@@ -39,7 +39,7 @@ func (p *printer) aggregate(n *logical.Aggregate) (*block, error) {
 	return p.orTotal(n, b, &out)
 }
 
-// groupInput returns the block for in, the input of the aggregate n. It wraps the block in a subquery where necessary, so that the SQL text of its
+// groupInput returns the block for the input node of the aggregate n. It wraps the block in a subquery where necessary, so that the SQL text of its
 // columns can be inlined in the expressions of n.
 func (p *printer) groupInput(n *logical.Aggregate, in logical.Node) (*block, error) {
 	b, err := p.node(in)
@@ -162,7 +162,8 @@ func (p *printer) groupSets(n *logical.Aggregate, sets *logical.GroupingSets, b 
 	return p.orTotal(n, &in, &out)
 }
 
-// orTotal extends the block groups with the total row of the grouping set () for the case that the input has no rows.
+// orTotal returns the union of the given groups and a fallback row. The fallback row is the total for the empty grouping set (), and appears only if the
+// input has no rows.
 func (p *printer) orTotal(n *logical.Aggregate, in, groups *block) (*block, error) {
 	total := *in
 	total.stage, total.cols, total.having = grouped, map[uint32]value{}, []string{"count(*) = 0"}

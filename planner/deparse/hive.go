@@ -19,8 +19,8 @@ var hiveTable string
 
 var hiveFunctions = sync.OnceValue(func() functions { return readFunctions(hiveTable) })
 
-// Hive returns the target for Hive from version 4 on. Its session must be in UTC and evaluate row by row, which is how package connectors/remote/hive
-// configures it. Hive's own GROUPING SETS are not used: they lose groups whose keys are NULL.
+// Hive returns the target for Hive 4 and later. The Hive session must use UTC and row-by-row evaluation; package connectors/remote/hive configures it
+// that way. Hive's own GROUPING SETS are not used, because they lose groups whose keys are NULL.
 func Hive() *Target {
 	return &Target{dialect: dialect{
 		title:      "Hive",
@@ -40,7 +40,7 @@ func Hive() *Target {
 	}}
 }
 
-// hiveIdentifier quotes all names: Hive reserves words that tables often have, such as date, time and user, and more with each version.
+// hiveIdentifier quotes name unconditionally. Hive reserves common column names such as date, time and user, and each version reserves more words.
 func hiveIdentifier(name string) string { return ast.HiveName(name) }
 
 // hiveAlias returns a name of letters, digits and _ that does not begin with _: Hive ignores an alias such as _c0.
@@ -57,7 +57,7 @@ func hiveAlias(name string) string {
 	return name
 }
 
-// hiveType returns Spark's name for a type, except that intervals have no name in Hive.
+// hiveType returns Hive's name for t, which is the same as Spark's. It returns "" for types that contain an interval, which have no name in Hive.
 func hiveType(t arrow.DataType) string {
 	if name := sparkType(t); !strings.Contains(name, "interval ") {
 		return name

@@ -31,8 +31,8 @@ func isPlain(e expr.Expr) bool {
 	return ok
 }
 
-// hiveTimestamp parses the same strings as winnow's cast. Hive's own cast drops a time that it cannot parse. An offset is honoured if the time follows a
-// T.
+// hiveTimestamp is the template that makes Hive parse the same timestamp strings as winnow's cast. Hive's own cast drops a time of day that it cannot
+// parse. A UTC offset is honoured if a T separates the date and the time.
 const hiveTimestamp = `CASE WHEN $1 RLIKE '` + hiveOffset + `' THEN CAST(CAST(regexp_replace($1, '` + hiveOffset + `', '$$1 $$2 $$3') AS timestamp with local time zone) AS timestamp) ` +
 	`WHEN $1 RLIKE '` + sparkMoment + `' THEN CAST(regexp_replace(regexp_replace($1, '` + sparkMoment + `', '$$1 $$3'), ' [0-9]+:[0-9]+$$', '$$0:00') AS timestamp) END`
 

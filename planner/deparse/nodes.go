@@ -198,8 +198,8 @@ func (p *printer) filter(b *block, n *logical.Filter) (*block, error) {
 // longText is the length in bytes above which an expression that is used more than once is computed in a subquery instead of being repeated.
 const longText = 100
 
-// readable returns a block whose columns can be inlined as SQL text in the expressions es. That is b itself, unless es use a volatile column of b, or
-// use a column with a long text more than once. In those cases it returns a new block that selects from b as a subquery.
+// readable returns a block whose columns can be inlined as SQL text in the expressions es. Usually that is b itself. If the expressions use a volatile
+// column of b, or use a column with a long text more than once, readable returns a new block that selects from b as a subquery.
 func (p *printer) readable(b *block, n logical.Node, es []expr.Expr) (*block, error) {
 	uses := map[uint32]int{}
 	for _, e := range es {

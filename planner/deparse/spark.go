@@ -21,8 +21,8 @@ var sparkTable string
 
 var sparkFunctions = sync.OnceValue(func() functions { return readFunctions(sparkTable) })
 
-// Spark returns the target for Spark from version 3.4 on. Its session must be in UTC, where every wall-clock time is unambiguous, and have ANSI mode
-// off, which is how package connectors/remote/hive configures it.
+// Spark returns the target for Spark 3.4 and later. The Spark session must have ANSI mode off and use UTC, in which every wall-clock time is
+// unambiguous. Package connectors/remote/hive configures it that way.
 func Spark() *Target {
 	return &Target{dialect: dialect{
 		title:      "Spark",

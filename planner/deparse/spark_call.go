@@ -21,7 +21,7 @@ var (
 	sparkTimes = map[string]int{"date_format": 1, "unix_timestamp": 1, "to_unix_timestamp": 1, "months_between": 2, "from_utc_timestamp": 1, "to_utc_timestamp": 1}
 )
 
-// sparkPattern matches time format patterns that Spark formats as Java does, and that do not show the zone.
+// sparkPattern matches the time format patterns that have no zone field and give the same output in Spark as in Java.
 var sparkPattern = regexp.MustCompile(`^(?:yyyy|yy|MMMM|MMM|MM|M|dd|d|HH|H|hh|h|mm|m|ss|s|SSS|a|EEEE|EEE|[^A-Za-z'\[\]{}#]|'[^']*')*$`)
 
 // sparkInts lists, by function, the zero-based positions of arguments that are int in Spark but bigint in winnow.
@@ -130,7 +130,8 @@ func sparkReads(c *expr.Call, n int, t arrow.DataType) how {
 	return h
 }
 
-// sparkDecimal casts a result to winnow's type if Spark's result type is different but holds all the digits.
+// sparkDecimal returns the Spark template for arithmetic on decimals. If Spark's result type differs from winnow's but holds all the digits, the
+// template casts the result to winnow's type.
 func sparkDecimal(c *expr.Call) how {
 	a, ok1 := c.Args[0].Type().(*arrow.Decimal128Type)
 	b, ok2 := c.Args[1].Type().(*arrow.Decimal128Type)

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// These markers delimit columns in the text of an expression, since only the finished SELECT shows whether the names must be qualified with a table.
+// These markers delimit the column references in the text of an expression. They are needed because it is not known until the SELECT is complete whether
+// column names must be qualified with a table.
 const (
 	columnStart = "\x01" // then the name of the table
 	columnName  = "\x02" // then that of the column
@@ -59,7 +60,7 @@ const (
 	atom                       // a name, literal, call, or an expression in parentheses
 )
 
-// bindingOf returns the precedence of an expression, judging by its words outside quotes, parentheses and CASE.
+// bindingOf returns the operator precedence of an SQL expression. It considers only the words outside quotes, parentheses and CASE.
 func bindingOf(text string) binding {
 	least := atom
 	depth, cases, between := 0, 0, false
@@ -120,7 +121,7 @@ func isWord(c byte) bool {
 	return c == '_' || c == '.' || c == '@' || c < 4 || c >= 0x80 || c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
 }
 
-// enclosed returns text in parentheses unless its precedence is at least want.
+// enclosed wraps text in parentheses if its precedence is lower than the required one.
 func enclosed(text string, want binding) string {
 	if bindingOf(text) >= want {
 		return text
@@ -131,7 +132,7 @@ func enclosed(text string, want binding) string {
 // plain returns the name of a column without the table qualifier that plans add to some names.
 func plain(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
 
-// unique returns name, or name with a number after it, so that it is not in taken, and adds the result to taken.
+// unique returns a name that is not in the given set of used names, and adds it to the set. The result is name, with a numeric suffix if necessary.
 func unique(name string, taken map[string]bool) string {
 	found := name
 	for i := 2; taken[found]; i++ {

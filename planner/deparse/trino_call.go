@@ -240,8 +240,8 @@ func trinoCompare(op string, left, right bool) how {
 	return how{text: "$1 " + op + " $2"}
 }
 
-// trinoDecimal rounds the result that Trino computes at its own scale to winnow's scale. If Trino uses the same scale, a result of more than 38 digits
-// is NULL, as in winnow; otherwise Trino raises an error.
+// trinoDecimal returns the Trino template for arithmetic on decimals. If Trino computes the result at a different scale, the template rounds it to
+// winnow's scale. A result of more than 38 digits is NULL, as in winnow, if the scales are equal; otherwise Trino raises an error.
 func trinoDecimal(c *expr.Call) how {
 	a, ok1 := c.Args[0].Type().(*arrow.Decimal128Type)
 	b, ok2 := c.Args[1].Type().(*arrow.Decimal128Type)

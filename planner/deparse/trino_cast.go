@@ -64,7 +64,7 @@ func trinoCast(from, to arrow.DataType) how {
 	return none
 }
 
-// trinoOwnCast returns the template of a cast of Athena's dialect, which follows Trino's rules. word is CAST or TRY_CAST.
+// trinoOwnCast returns the template for a cast that was written in Athena's dialect and therefore follows Trino's rules. word is CAST or TRY_CAST.
 func trinoOwnCast(word string, from, to arrow.DataType) how {
 	name := strings.ReplaceAll(trinoTypeBy(to, func(t arrow.DataType) string {
 		if t.ID() == arrow.NULL {
@@ -213,6 +213,7 @@ func trinoFromText(to arrow.DataType) how {
 	return how{refuse: "the engine parses strings differently"}
 }
 
-// trinoTimestamp parses a timestamp. As in winnow, an offset is honoured if the time follows a T, and a zone is dropped if the time follows a space.
+// trinoTimestamp is the template that makes Trino parse a timestamp string as winnow does. If a T separates the date and the time, a UTC offset is
+// honoured. If a space separates them, the zone is ignored.
 const trinoTimestamp = `CASE WHEN regexp_like($1, 'T.*[+-][0-9:]+[\x00-\x20]*$$') THEN TRY(CAST(at_timezone(from_iso8601_timestamp_nanos(trim($1)), 'UTC') AS timestamp(9))) ` +
 	`ELSE TRY_CAST(regexp_replace($1, '^[\x00-\x20]*([0-9]{1,4}-[0-9]{1,2}-[0-9]{1,2})([ T][\x00-\x20]*([0-9]{1,2}:[0-9]{1,2}(:[0-9]{1,2}(\.[0-9]{1,9})?)?)[0-9]*[\x00-\x20]*([A-Za-z+-][A-Za-z0-9_/:+-]*)?)?[\x00-\x20]*$$', '$$1 $$3') AS timestamp(9)) END`

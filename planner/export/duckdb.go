@@ -93,7 +93,7 @@ func cast(c catalog.Column) string {
 	return fmt.Sprintf("TRY_CAST(%s AS %s) AS %s", name, strings.ToUpper(datatype.Name(c.Type)), name)
 }
 
-// escaped returns a string literal of DuckDB for text, with escapes for control characters.
+// escaped returns text as a DuckDB string literal, with control characters escaped.
 func escaped(text string) string {
 	var b strings.Builder
 	for _, r := range text {

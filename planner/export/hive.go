@@ -77,7 +77,7 @@ func (x *table) hiveTable(class string, props, ofTable []string, place func(stri
 	return b.String()
 }
 
-// hiveKeys maps property names as x.props spells them to the spelling that Hive 2's classes expect, where the two differ. Spark bundles those classes.
+// hiveKeys maps property names in table.props to the names that Hive 2's classes expect, where the two differ. Spark bundles those classes.
 var hiveKeys = map[string]string{
 	"separatorchar": "separatorChar", "quotechar": "quoteChar", "escapechar": "escapeChar", "collection.delim": "colelction.delim",
 	"input.grokcustompatterns": "input.grokCustomPatterns",

@@ -15,8 +15,8 @@ import (
 // nestedDelimiters are the properties with the delimiters within arrays, maps and structs, which a Trino table definition cannot express.
 var nestedDelimiters = []string{"collection.delim", "colelction.delim", "mapkey.delim"}
 
-// TrinoTexts returns the array, map and struct columns of a delimited text table that are declared as strings in its Trino definition, because they use
-// custom delimiters.
+// TrinoTexts returns the array, map and struct columns of t that must be declared as strings in its Trino definition. This applies if t is a delimited
+// text table and the columns use custom delimiters.
 func TrinoTexts(t *catalog.Table) []catalog.Column {
 	if f, err := serde.Lookup(t.Format.SerDe); err != nil || f.Name != "delimited" {
 		return nil

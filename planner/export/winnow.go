@@ -43,8 +43,8 @@ type Script struct {
 	LeftOut  []error // the objects that cannot be recreated
 }
 
-// Dump returns a script that recreates the tables and views listed in the argument only, together with their databases. If that argument is nil, it
-// dumps everything, including functions, roles, grants, quotas and scheduled queries. The script does not depend on the folder of the warehouse.
+// Dump returns a script that recreates the given tables and views, together with their databases. If the list is nil, it dumps everything, including
+// functions, roles, grants, quotas and scheduled queries. The script does not depend on the folder of the warehouse.
 func Dump(w Warehouse, only []*catalog.Table) (Script, error) {
 	d := &dump{Warehouse: w, database: catalog.DefaultDatabase, dialect: dialect.Hive.Name}
 	d.add("SET %s=%s", settings.Dialect.Key, d.dialect)
@@ -141,7 +141,8 @@ func (d *dump) use(database, language string) {
 	}
 }
 
-// inWarehouse reports whether a location is in the warehouse's folder. The new warehouse chooses its own locations for such objects.
+// inWarehouse reports whether location is inside the warehouse's folder. When the script runs, the destination warehouse chooses new locations for
+// objects stored there.
 func (d *dump) inWarehouse(location string) bool {
 	return strings.HasPrefix(catalog.Canonical(location)+"/", catalog.Canonical(d.Folder)+"/")
 }
@@ -156,8 +157,8 @@ func (d *dump) createDatabase(db *catalog.Database) {
 	}
 }
 
-// locate sets the locations of databases. This comes after the tables, because a managed table does not use its default folder if that already contains
-// files.
+// locate adds the statements that set the locations of databases. They come after the tables, because a managed table does not use its default folder if
+// that folder already contains files.
 func (d *dump) locate(databases []*catalog.Database) {
 	for _, db := range databases {
 		if !d.inWarehouse(db.Location) {
@@ -279,7 +280,8 @@ func inOrder[T any](all []T, name func(T) string, needs func(T) []string) (order
 	return ordered
 }
 
-// schedule adds a scheduled query surrounded by statements that apply its settings to the session and then reset them.
+// schedule adds the statement that creates the scheduled query q. It precedes it with statements that apply the settings of q to the session, and
+// follows it with statements that reset them.
 func (d *dump) schedule(q *schedule.Query) {
 	d.use(d.existing(q.Database), settings.Dialect.Get(q.Settings))
 	// A value that SET refuses was stored by an older release, and has no effect.

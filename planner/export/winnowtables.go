@@ -46,8 +46,8 @@ func withProperty(props map[string]string, key, value string) map[string]string 
 	return props
 }
 
-// partitions adds the partitions of t. If newFolder is set, the table gets a different folder, and its partitions that are stored in the warehouse get
-// subfolders of it.
+// partitions adds the partitions of t. newFolder is set if the table gets a different folder. Partitions stored in the warehouse are then placed below
+// that folder.
 func (d *dump) partitions(t *catalog.Table, parts []catalog.PartitionSpec, newFolder bool) error {
 	alter := "ALTER TABLE " + qualified(t.Database, t.Name)
 	var list []string

@@ -1,6 +1,6 @@
-// Package fragment cuts a logical plan into stages and writes them as the plan message that workers run. A stage runs in as many tasks as
-// its input allows: one per group of splits, one per hash partition, or a single one. There is an exchange only where an operator needs
-// rows together that can be in different tasks.
+// Package fragment splits a logical plan into stages and encodes them as the plan message that workers run. A stage runs in as many tasks as its input
+// allows: one per group of splits, one per hash partition, or a single one. An exchange is added only where an operator must process rows together that
+// may be in different tasks.
 //
 // Read Cut first.
 package fragment

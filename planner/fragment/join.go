@@ -105,8 +105,8 @@ func (c *cutter) joinKeys(n *logical.Join, left, right []logical.Field) (*winnow
 	return pb, err
 }
 
-// commonKeys casts the two sides of an equality to a common type. Equal values then have equal keys. So do some unequal values, such as large numbers
-// that round to the same double.
+// commonKeys casts the two sides of an equality to a common type, so that equal values have equal keys. Some unequal values also get equal keys, such as
+// large numbers that round to the same double.
 func commonKeys(l, r expr.Expr) (expr.Expr, expr.Expr, error) {
 	t, err := funcs.CommonCompare(l.Type(), r.Type())
 	if err != nil {
@@ -136,7 +136,7 @@ func equality(cond expr.Expr, left, right []logical.Field) (l, r expr.Expr, null
 	return nil, nil, false, false
 }
 
-// within reports whether e reads at least one column and all are among fields.
+// within reports whether e reads at least one column, and reads only columns in fields.
 func within(e expr.Expr, fields []logical.Field) bool {
 	ids := expr.Columns(e)
 	for _, id := range ids {

@@ -24,7 +24,7 @@ func columnID(e *winnowpb.Expr, fields []logical.Field) (uint32, bool) {
 	return fields[c.Column].ID, true
 }
 
-// byColumns returns the partitioning after an exchange by the hash of keys.
+// byColumns returns the partitioning that results from hash-partitioning the rows on keys. It returns nil if a key is not a plain column.
 func byColumns(keys []*winnowpb.Expr, fields []logical.Field) partitioning {
 	by := make(partitioning, len(keys))
 	for i, k := range keys {
@@ -37,8 +37,8 @@ func byColumns(keys []*winnowpb.Expr, fields []logical.Field) partitioning {
 	return by
 }
 
-// keyIndexes returns, for each column set of the partitioning, the index of a key that is a column of that set. ok is false if some set contains none of
-// the keys; rows with equal keys can then be in different tasks.
+// keyIndexes finds a key in each column set of the partitioning, and returns the indexes of these keys. ok is false if some set contains none of the
+// keys; rows with equal keys can then be in different tasks.
 func (by partitioning) keyIndexes(keys []*winnowpb.Expr, fields []logical.Field) (indexes []int, ok bool) {
 	for _, set := range by {
 		at := slices.IndexFunc(keys, func(k *winnowpb.Expr) bool {
@@ -117,7 +117,7 @@ func (p *stageBuilder) satisfies(keys []*winnowpb.Expr) bool {
 	return p.distribution == single || ok
 }
 
-// hashKeys returns the indexes of the keys by whose hash the rows of p are partitioned. ok is false if p is not hash-partitioned by a subset of keys.
+// hashKeys returns the indexes of the keys on which p is hash-partitioned. ok is false if p is not hash-partitioned on a subset of keys.
 func (p *stageBuilder) hashKeys(keys []*winnowpb.Expr) (indexes []int, ok bool) {
 	if p.distribution != hashed {
 		return nil, false

@@ -210,8 +210,8 @@ func (c *cutter) copartition(left, right *stageBuilder, lkeys, rkeys []*winnowpb
 	return c.repartition(left, lkeys), c.repartition(right, rkeys)
 }
 
-// repartitionLike partitions the rows of p in the same way as another stage, so that matching rows end up in the same task. indexes selects the keys by
-// whose hash the other stage is partitioned.
+// repartitionLike partitions the rows of p in the same way as another stage, so that matching rows end up in the same task. indexes selects the keys on
+// which the other stage is hash-partitioned.
 func (c *cutter) repartitionLike(p *stageBuilder, keys []*winnowpb.Expr, indexes []int) *stageBuilder {
 	by := make([]*winnowpb.Expr, len(indexes))
 	same := p.distribution == hashed && len(p.partitioning) == len(indexes)

@@ -32,7 +32,8 @@ const (
 	letterLevels = `[VDIWEF]`
 )
 
-// between matches the separator between the leading elements of a log line; coloured also matches terminal colour codes.
+// between is the pattern for the separator between the leading elements of a log line. The pattern coloured is similar, but also matches terminal colour
+// codes.
 const (
 	between  = `[ \t|:,]*(?:-+ +)*`
 	colour   = `\x1b\[[\d;]*[mK]`
@@ -74,7 +75,7 @@ const maxElements = 12
 // elementOrder lists the kinds of elementPatterns in the order in which they are tried.
 const elementOrder = string(bracketsKind) + string(parensKind) + string(numberKind) + string(channelKind) + string(loggerKind) + string(wordKind)
 
-// headPatterns returns the patterns that find the first element of a string.
+// headPatterns returns the compiled patterns that match one leading element of a log line, such as a time or a level, at the start of a string.
 var headPatterns = sync.OnceValue(func() map[string]*javaregex.Regexp {
 	var others []string
 	for _, kind := range []byte(elementOrder) {

@@ -91,8 +91,8 @@ type unseenKey struct {
 	key  string // the innermost one, in lower case
 }
 
-// Unseen returns the JSON paths for which the sample has no value, so that they have a default type. It returns them both as paths for
-// property.JSONStrings and as lower-case keys.
+// Unseen returns the JSON paths that were given a default type because the sample has no value for them. It returns them in two forms: as paths for
+// property.JSONStrings, and as lower-case keys.
 func (g *Guess) Unseen() (paths, keys []string) {
 	for _, c := range g.Columns {
 		for _, u := range c.unseen {
@@ -265,7 +265,8 @@ func (t *jsonTyper) object(p *jsonPlace, at unseenKey) (typ, note string) {
 	return "struct<" + strings.Join(parts, ",") + ">", note
 }
 
-// growingParts is the number of times that scans must stop at previously unseen keys of a JSON object for its set of keys to be considered unbounded.
+// growingParts is the threshold for treating the keys of a JSON object as unbounded. It is reached once scans have stopped this many times because the
+// object had a previously unseen key.
 const growingParts = 5
 
 // grows reports whether new keys keep appearing in an object. A table that added them one at a time would have to be inferred repeatedly.
@@ -285,7 +286,7 @@ func (t *jsonTyper) wasEmpty(p *jsonPlace) bool {
 	return p.sampled && !slices.ContainsFunc(p.fields, func(f *jsonField) bool { return !t.misfit[f.part] })
 }
 
-// manyKeys is the number of keys at which objects with values of similar type become maps.
+// manyKeys is the key count from which a JSON object is inferred as a map, provided that its values have similar types.
 const manyKeys = 100
 
 // keysAreData reports whether the keys of the JSON objects at p look like values rather than field names: there are many keys, and each object has only

@@ -97,8 +97,8 @@ func cutRecord(rec []byte) (_ []byte, ok bool) {
 	return rec, w.Peek() == 0 || w.Peek() == '"'
 }
 
-// readJSONFile finds the records in the sampled start of a file. It treats each line as a record, unless that yields more malformed records than
-// splitting the text into JSON values, or the file consists of arrays whose items are the records.
+// readJSONFile finds the records in the sampled start of a file. It normally treats each line as a record. There are two exceptions: splitting the text
+// into JSON values yields fewer malformed records, or the file consists of arrays whose items are the records.
 func readJSONFile(s Sample) jsonFile {
 	f := jsonFile{Sample: s, detected: textfile.NeedsValueLines(s.Text[:min(len(s.Text), textfile.HeadBytes)])}
 	f.jsonLines = readJSONLines(s.Text, s.Whole)
@@ -175,7 +175,8 @@ func mayBeJSON(s Sample) bool {
 	return hasJSONName(s.Path)
 }
 
-// later returns the records in a later part of the file, and notes in f what the part shows about the form of the file.
+// later returns the records in a sample taken from further into the file. It also updates f with anything that the sample reveals about the file's
+// layout.
 func (f *jsonFile) later(part []byte) []jsonRecord {
 	if f.spread {
 		return f.laterValues(part)

@@ -173,7 +173,8 @@ func (p *jsonPlace) find(key []byte) *jsonField {
 	return nil
 }
 
-// newField adds a field for key to p. The index p.byKey also maps a lower-case name to a field with that name, unless the name is itself a key.
+// newField adds a field for key to p. Besides exact keys, the index p.byKey contains the lower-case form of each key. If that form is itself a key, the
+// exact match takes precedence.
 func (p *jsonPlace) newField(key string, part int) *jsonField {
 	f := &jsonField{key: key, name: strings.ToLower(key), index: len(p.fields), part: part}
 	f.first = f

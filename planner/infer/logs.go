@@ -368,9 +368,8 @@ func (l *Log) mayHave(lines []line) bool {
 	return good > 0 && unlike*2 <= good
 }
 
-// guess returns the table for the sample s if s has the log format l. If the format has a message column, that column captures non-matching entries, so
-// it is enough that a majority of entries match. Otherwise non-matching entries become rows of NULLs that every query warns about, so nine in ten must
-// match.
+// guess returns the table for the sample s if s has the log format l. If the format has a message column, a majority of the entries must match, and that
+// column captures the rest. Otherwise nine in ten must match, because the rest become rows of NULLs that every query warns about.
 func (l *Log) guess(s Sample) *Guess {
 	full := l.complete()
 	entries := entriesOf(s.Text, l.start)

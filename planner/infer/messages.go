@@ -56,7 +56,7 @@ func plainLog(s Sample) *Guess {
 	return l.guess(s, false)
 }
 
-// namesColumns matches the header of a table with times or levels.
+// namesColumns matches a header line that names a time or log level column.
 var namesColumns = lazyregexp.New(`(?i)^\D*\b(time|timestamp|date|ts|level|severity)\b\D*$`)
 
 // areSentences reports whether lines look like prose rather than table rows: their word counts vary, few words are numbers, and no delimiter occurs in
@@ -137,8 +137,8 @@ func findLayout(lines []line) *entryLayout {
 	return l
 }
 
-// layoutOf returns the entry layout that most of the line beginnings in heads have, or nil if too few of the lines begin a log entry. words is the
-// pattern that matches log levels.
+// layoutOf returns the most common entry layout among heads, the parsed beginnings of the lines. It returns nil if too few of the lines begin a log
+// entry. words is the pattern that matches log levels.
 func layoutOf(heads []head, words string) *entryLayout {
 	l := &entryLayout{anchor: timeKind, levels: words, between: between}
 	entries, before := anchored(heads, timeKind)
@@ -266,7 +266,7 @@ func commonest(list []string) (best string, n int) {
 	return best, n
 }
 
-// commonStart returns the longest prefix that nine in ten of lists share, where each list is a string of element kinds. The prefix ends before an
+// commonStart returns the longest prefix shared by 90% of the given lists. Each list is a string of element kinds. The prefix ends before an
 // unrecognized word.
 func commonStart(lists []string) string {
 	const longest = 6
@@ -293,7 +293,7 @@ func (l *entryLayout) addStamp(stamp string) {
 	}
 }
 
-// admit extends the layout so that it also matches those lines in heads that begin a log entry of a rare form.
+// admit extends the layout so that it also matches less common forms of log entries. It looks for these forms in heads.
 func (l *entryLayout) admit(heads []head) {
 	for _, h := range heads {
 		before, ok := h.before(l.anchor)

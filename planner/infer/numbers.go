@@ -94,8 +94,8 @@ func narrowestNumbers(name string, parts []part, values []cell, widest textvalue
 	return c, false
 }
 
-// whyText returns a note that explains why values should stay strings although they look like numbers: as numbers they would lose a part of their
-// meaning. It returns "" if there is no such reason.
+// whyText returns a note that explains why values that look like numbers should remain strings, because converting them would lose information. It
+// returns "" if there is no such reason.
 func whyText(name string, values, written []cell, whole bool) string {
 	switch {
 	case whole && all(values, func(s string) bool { return s[0] == '+' }):
@@ -177,7 +177,7 @@ func epoch(values []cell, digits, perSecond int) string {
 	return "unsure: might be times, in seconds since 1970: from_unixtime reads them"
 }
 
-// numberNote returns a note if the values of a string column look like numbers, and "" otherwise. The argument some holds the first values of the
+// numberNote returns a note if the values of a string column look like numbers, and "" otherwise. The second argument holds the first values of the
 // column.
 func numberNote(parts []part, some []cell) string {
 	numbers := 0

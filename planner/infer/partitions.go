@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Partitions sets the partition columns: the keys that the folders of all files have, as in day=2024-05-01/x.gz. Paths are relative to
-// the table's folder.
+// Partitions infers the partition columns from folder names such as day=2024-05-01/x.gz. A key becomes a column if it appears in every path. Paths are
+// relative to the table's folder.
 func (g *Guess) Partitions(paths []string) {
 	var keys []string
 	values := map[string][]cell{}

@@ -16,7 +16,7 @@ var strftimeLetters = map[byte]string{
 	'F': "yyyy-MM-dd", 'D': "M/d/yy", 'T': "H:mm:ss", 'R': "H:mm",
 }
 
-// setPattern converts text, a Java or strftime time pattern, to an entry of the timestamp.formats property, and stores it in *to.
+// setPattern converts text, a Java or strftime time pattern, to an entry of the timestamp.formats property, and stores it through the given pointer.
 func setPattern(to *string, text string) (err error) {
 	if strings.TrimSpace(text) == "" {
 		return wanted("a pattern such as dd.MM.yyyy", text)

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textvalue"
 )
 
-// SheetRow is a row of a worksheet that is not empty.
+// SheetRow is a non-empty row of a worksheet.
 type SheetRow struct {
 	Number int // from 1
 	Cells  []SheetCell
@@ -282,7 +282,7 @@ func (c *sheetColumn) column(name string) Column {
 	return out
 }
 
-// resembleValues reports whether texts would be numbers or times in a delimited file, or might be.
+// resembleValues reports whether type inference for a delimited file would treat texts as numbers or times, or would at least note that possibility.
 func resembleValues(texts []cell) bool {
 	c := typed("", texts)
 	return c.Type != "string" || c.Note != "" && !all(texts, isYesNo)
@@ -312,8 +312,9 @@ func sheetLayout(top []SheetRow, o Options) csvform.Layout {
 	return l
 }
 
-// fullHeader looks for a header row below notes in scattered cells. The header is the first row without an empty cell, provided that it and all rows
-// above it contain only strings and the next row contains a non-string value. fullHeader returns the index of that row, or 0 if there is none.
+// fullHeader looks for a header row in a worksheet that begins with notes in scattered cells. The candidate is the first row without an empty cell. It
+// is a header if it and all rows above it contain only strings, and the next row contains a non-string value. fullHeader returns the index of the
+// header, or 0 if there is none.
 func fullHeader(rows []csvform.Row) int {
 	hasValue := func(r csvform.Row) bool {
 		return slices.ContainsFunc(r.Fields, func(text string) bool { kind, _ := kindOfCell(text); return kind != textCells })

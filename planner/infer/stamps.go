@@ -97,8 +97,8 @@ func timeReader(formats string) *reader {
 	return newReader(datatype.Timestamp, patterns)
 }
 
-// areFew reports whether the non-matching log entries are few enough to be treated as corrupt. odd is their number, and all is the total number of
-// entries.
+// areFew reports whether the non-matching log entries are few enough to be treated as corrupt. The arguments are the number of non-matching entries and
+// the total number of entries.
 func areFew(odd, all int) bool { return odd*10 <= all || odd == 1 && all > 3 }
 
 // despiteDamage changes the type of c, the time column of a log, from string to timestamp if only a few of its values are not timestamps. The scan reads

@@ -30,8 +30,8 @@ func (g *Guess) Format() string {
 	return FormatLog
 }
 
-// State applies the names, types and time patterns that the user has specified to g. It returns an error if the files at location do not have the
-// specified format or columns.
+// State updates g with the column names, types and time patterns that the user has specified. It returns an error if the files at location do not have
+// the specified format or columns.
 func (g *Guess) State(o Options, location string) error {
 	if g.SerDe == "lines" && g.Records == 0 && o.Format != "" { // an empty text has any format
 		g.stateEmpty(o)
@@ -62,7 +62,7 @@ func (g *Guess) canBe(format string) bool {
 	return format == "" || format == is || (format == FormatCSV || format == FormatLog) && is != FormatParquet && is != FormatXLSX
 }
 
-// stateEmpty gives a table with empty files the columns that the options name.
+// stateEmpty takes the columns of g from the names and types in o. It is used when the files are empty.
 func (g *Guess) stateEmpty(o Options) {
 	names := o.Names
 	for _, t := range o.Types {

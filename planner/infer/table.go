@@ -29,12 +29,12 @@ type delimitedFile struct {
 // layoutRows is the number of leading rows that are examined to detect the layout of a file, such as its titles and header.
 const layoutRows = 200
 
-// isTabular reports whether the user or the names of the files say that they are delimited text.
+// isTabular reports whether the options or the file names indicate that the samples are delimited text.
 func isTabular(samples []Sample, o Options) bool {
 	return o.Format == FormatCSV || !slices.ContainsFunc(samples, func(s Sample) bool { return !csvform.HintsOf(s.Path).Tabular })
 }
 
-// manyFields exceeds the number of tab-separated fields that a message log is expected to have.
+// manyFields is a number of tab-separated fields that is larger than a line of a message log is expected to have.
 const manyFields = 8
 
 // showTables reports whether every sample is clearly tabular, even if its rows begin with a time like log lines. That is the case if a delimiter splits

@@ -104,7 +104,7 @@ func (t *delimitedTable) form(f delimitedFile) csvform.Form {
 	return t.detector.Form(f.Path, head, f.Whole && err != nil)
 }
 
-// unite adds the columns of a file that the table lacks.
+// unite adds the columns of the file f to the table, except for those that the table already has.
 func (t *delimitedTable) unite(f delimitedFile) {
 	form := t.form(f)
 	if _, known := t.detector.Match(form.Header); form.Empty && known == 0 && len(t.detector.Columns) > 0 { // such as: No data
@@ -124,9 +124,8 @@ func (t *delimitedTable) unite(f delimitedFile) {
 	}
 }
 
-// extend adds unnamed columns if many rows have more fields than the current field count, which is given by have. It returns the number of fields that
-// now have a column. If only a few rows are longer, they are treated as errors that the scan warns about, unless there is no header to confirm the field
-// count.
+// extend adds unnamed columns if many rows have more fields than the current field count, the first argument. It returns the new field count. If only a
+// few rows are longer, they are treated as errors that the scan warns about. This exception applies only if a header confirms the field count.
 func (t *delimitedTable) extend(have int, rows []csvform.Row) int {
 	width, longer := have, 0
 	for _, r := range rows {

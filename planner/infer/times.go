@@ -158,7 +158,7 @@ func timeType(formats []timeFormat) string {
 	return "date"
 }
 
-// timeNote returns a note if most values of a column are times although the value odd is not, or "" otherwise.
+// timeNote returns a note if most values of a column are times, and "" otherwise. The second argument is a value that is not a time.
 func timeNote(values []cell, odd cell) string {
 	const looked = 8
 	some, times := values[:min(len(values), looked)], 0

@@ -136,7 +136,8 @@ func firstUnread(t arrow.DataType, formats []textvalue.TimePattern, parts []part
 	return nil
 }
 
-// most reports whether fits returns true for at least 95% of values. It is used to choose names and notes; a type requires all values to fit.
+// most reports whether at least 95% of values satisfy the given predicate. It is used only to choose names and notes; choosing a type requires all
+// values to match.
 func most(values []cell, fits func(string) bool) bool {
 	bad := 0
 	for _, v := range values {
@@ -160,7 +161,7 @@ func isYesNo(s string) bool {
 // notedValues is the number of values that textNote examines.
 const notedValues = 200
 
-// textNote returns a note on which other type a string column might have, or "".
+// textNote returns a note that suggests another possible type for a string column, or "" if there is none.
 func textNote(parts []part, values []cell) string {
 	some := values[:min(len(values), notedValues)]
 	switch {

@@ -7,9 +7,9 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 )
 
-// Check returns an error if the structure of a plan is wrong: an expression reads a column that its input does not have, or that has
-// another type; a list of expressions and its fields differ in length; a condition is not boolean; the sides of a set operation have
-// different types. The tests of binder and rules use it.
+// Check returns an error if a plan is malformed. It verifies that each column read by an expression exists in the node's input and has the same type
+// there. It also verifies that expression lists are as long as their field lists, that conditions are boolean, and that the sides of a set operation
+// have the same types. The tests of the binder and the optimizer rules use it.
 func Check(n Node) error {
 	c := checker{seen: map[Node]bool{}}
 	return c.node(n)

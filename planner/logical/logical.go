@@ -195,8 +195,8 @@ type Aggregate struct {
 	Always []expr.Expr
 }
 
-// GroupingSets repeats each row once per set. Keys that are not in the set become NULL. The output has the input fields, with new fields in
-// place of Keys, and then ID, the grouping__id.
+// GroupingSets repeats each row once per grouping set. Keys that are not in the set become NULL. The output has the input fields, with new fields in
+// place of Keys, followed by the field ID, which holds the grouping__id.
 type GroupingSets struct {
 	Input Node
 	Keys  []uint32 // IDs of input columns
@@ -231,8 +231,8 @@ func (k JoinKind) ByLeftRow() bool {
 	return k != Right && k != Full && k != RightSemi && k != RightAnti
 }
 
-// Join joins two inputs. The output has the left fields and then the right ones. Semi, Anti, NullAwareAnti and KeyFilter return only the
-// left fields, Mark the left fields and MarkOut, RightSemi and RightAnti the right fields.
+// Join joins two inputs. By default, the output has the left fields followed by the right fields. Semi, Anti, NullAwareAnti and KeyFilter joins return
+// only the left fields. A Mark join returns the left fields and MarkOut. RightSemi and RightAnti joins return only the right fields.
 type Join struct {
 	Kind        JoinKind
 	Left, Right Node
@@ -288,7 +288,7 @@ type BoundKind int32
 // FrameUnit is ROWS, RANGE or GROUPS. The values are those of winnowpb.Frame_Unit.
 type FrameUnit int32
 
-// Exclusion is the EXCLUDE of a frame. The values are those of winnowpb.Frame_Exclude.
+// Exclusion is the EXCLUDE clause of a window frame. The values are those of winnowpb.Frame_Exclude.
 type Exclusion int32
 
 // Frame units, bounds and exclusions.
@@ -365,7 +365,8 @@ type Transform struct {
 	At                  diag.Span
 }
 
-// EnforceSingleRow checks a scalar subquery. More than one row is an error, and for no row it returns a row of NULLs.
+// EnforceSingleRow ensures that a scalar subquery returns exactly one row. More than one input row is an error, and an empty input yields a row of
+// NULLs.
 type EnforceSingleRow struct {
 	Input Node
 	At    diag.Span

@@ -4,7 +4,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 )
 
-// TableOf returns a table with this name that has only the columns of n.
+// TableOf returns a table definition that has the given name and the output columns of n, and nothing else.
 func TableOf(n Node, name string) *catalog.Table {
 	t := &catalog.Table{Name: name}
 	for _, f := range n.Fields() {

@@ -12,9 +12,9 @@ import (
 )
 
 // computeBounds evaluates single-row join inputs during planning, if their values can prune partitions, as in day > (select max(day) from done). Each
-// such input, which has at most one row, is replaced by its values, so later rules see constants. An input that cannot be computed stays in the plan, so
-// that it fails where it would have without this rule. If Env.Row is nil, only constant inputs are replaced, and scans that depend on other inputs are
-// marked as Narrowed.
+// such input, which has at most one row, is replaced by its values, so later rules see constants. An input whose evaluation fails stays in the plan, so
+// that the error occurs at the same point as without this rule. If Env.Row is nil, only constant inputs are replaced, and scans that depend on other
+// inputs are marked as Narrowed.
 func computeBounds(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	if !slices.ContainsFunc(Partitions(n), func(s *logical.Scan) bool { return s.Pruned == nil && s.Table.IsPartitioned() }) {
 		return n, nil
@@ -39,7 +39,7 @@ type bounder struct {
 	tried set // the inputs that stay in the plan, by their first column
 }
 
-// mostGuessed is the size in bytes of the largest table that is read to see whether it has one row.
+// mostGuessed is the maximum size in bytes of a table that the planner reads speculatively, to find out whether it has only one row.
 const mostGuessed = 64 << 10
 
 // inputs returns the outermost join inputs in n that are candidates for evaluation and have not been tried yet.
@@ -60,8 +60,8 @@ func (b *bounder) inputs(n logical.Node) (out []logical.Node) {
 	return out
 }
 
-// step takes the first of inputs whose values can prune partitions and can be computed, and replaces it in n by these values. It also records the inputs
-// that must stay in the plan.
+// step replaces one join input in n by its computed values. It picks the first candidate in inputs that can be computed and can prune partitions. It
+// also records the inputs that must stay in the plan.
 func (b *bounder) step(ctx context.Context, n logical.Node, inputs []logical.Node) (logical.Node, error) {
 	reached, err := b.reached(ctx, n, inputs)
 	if err != nil {
@@ -200,8 +200,8 @@ func (b *bounder) small(ctx context.Context, in logical.Node) bool {
 	return ok && bytes <= mostGuessed
 }
 
-// compute evaluates the subtree in, which is a part of plan, and returns its rows. It returns nil if the subtree must stay in the plan. Columns that the
-// plan does not use are not computed and become NULL.
+// compute evaluates the given subtree of plan and returns its rows. It returns nil if the subtree must stay in the plan. Columns that the plan does not
+// use are not computed and become NULL.
 func (b *bounder) compute(ctx context.Context, plan, in logical.Node) (*logical.Values, error) {
 	if values := b.constant(in); values != nil {
 		return values, nil
@@ -314,8 +314,9 @@ func sharedRow(n logical.Node) (found *logical.Shared) {
 	return found
 }
 
-// mayRunApart reports whether the subtree part can run separately, before the rest of plan. A shared subtree that both use would then run twice, so it
-// must return the same rows each time. part must not contain a TRANSFORM, because its command would run a second time after a failure.
+// mayRunApart reports whether the given subtree can run separately, before the rest of plan. If it has a shared subtree in common with the rest, that
+// shared subtree would run twice and must return the same rows each time. The subtree must not contain a TRANSFORM, because its command would run a
+// second time after a failure.
 func mayRunApart(plan, part logical.Node) bool {
 	outside := set{}
 	eachNode(plan, func(n logical.Node) bool {

@@ -44,8 +44,8 @@ func colocatePartitions(ctx context.Context, env *Env, n logical.Node) (logical.
 	})
 }
 
-// Limits for partition groups: the minimum number of groups per slot, and the maximum size of a group in bytes, since the work on a whole group is lost
-// if its worker fails.
+// Limits for partition groups: the minimum number of groups per slot, and the maximum size of a group in bytes. The size is limited because the work on
+// a whole group is lost if its worker fails.
 const (
 	groupsPerSlot = 8
 	mostOfGroup   = 2 << 30
@@ -101,8 +101,8 @@ func groupPartitions(s *logical.Scan, columns []uint32) []int {
 	return groups
 }
 
-// wantColocated sets, for each scan, the partition columns by which an operator of n needs rows to be colocated. The lowest operator decides, since its
-// grouping also serves higher operators whose keys include the same columns.
+// wantColocated records in the given map, for each scan below n, the partition columns on which the scan's rows should be colocated. The operator
+// closest to the scan chooses the columns, because its grouping also serves higher operators whose keys include them.
 func wantColocated(n logical.Node, wanted map[uint32][]uint32) {
 	for _, in := range n.Inputs() {
 		wantColocated(in, wanted)

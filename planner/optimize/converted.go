@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// ConvertedColumns calls the function each for the string columns of inferred tables that n uses as numbers, times or booleans. A column is used in this
-// way if n casts it, sums it, or compares it with such values.
+// ConvertedColumns finds the string columns of inferred tables that n uses as numbers, times or booleans, and invokes the callback for them. A column is
+// used in this way if n casts it, sums it, or compares it with such values.
 func ConvertedColumns(n logical.Node, each func(t *catalog.Table, column string)) {
 	(&conversions{origins: map[uint32][]tableColumn{}, each: each}).visit(n)
 }

@@ -72,7 +72,7 @@ func sameArgs(a, b []expr.Expr) bool {
 	return slices.EqualFunc(a, b, func(x, y expr.Expr) bool { return !expr.IsVolatile(x) && expr.Equal(x, y) })
 }
 
-// allPresent returns the condition that no argument is NULL: count(distinct a, b) ignores other tuples.
+// allPresent returns a condition that is true if no argument is NULL. It is needed because count(distinct a, b) ignores tuples that contain a NULL.
 func allPresent(args []expr.Expr) expr.Expr {
 	var all []expr.Expr
 	for _, a := range args {

@@ -17,7 +17,8 @@ var mergers = map[string]string{
 	"count": "sum", "count_if": "sum", "sum": "sum", "min": "min", "max": "max", "bool_and": "bool_and", "bool_or": "bool_or", "any_value": "any_value",
 }
 
-// mergesDistinct reports whether agg has no keys, DISTINCT calls with one list of arguments, and other calls that can all be merged.
+// mergesDistinct reports whether mergeDistinct applies to agg. The aggregate must have no grouping keys, its DISTINCT calls must all have the same
+// arguments, and its other calls must be computable from partial results.
 func mergesDistinct(agg *logical.Aggregate) bool {
 	var distinct, others logical.Aggregate
 	for _, c := range agg.Calls {
@@ -45,7 +46,7 @@ func mergingPays(env *Env, agg *logical.Aggregate) bool {
 	return env.Workers > 1 || env.Slots == 0 || env.Slots > 2*others
 }
 
-// plainAvg reports whether c is avg of a number other than a decimal. It is a sum of doubles divided by a count.
+// plainAvg reports whether c is avg of an integer or floating-point argument. Such an average can be computed as a sum of doubles divided by a count.
 func plainAvg(c logical.AggCall) bool {
 	return c.Name == "avg" && (datatype.IsInteger(c.Args[0].Type()) || datatype.IsFloating(c.Args[0].Type()))
 }

@@ -94,8 +94,8 @@ type keySender struct {
 	placed int     // filters so far
 }
 
-// Thresholds for dynamic filters. A filter is added only if the right side of the join has at most the fraction filteredPart of the possible key values,
-// and only to scans with at least scannedPerKey rows per key.
+// Thresholds for dynamic filters. filteredPart is the largest fraction of the possible key values that the right side of the join may have.
+// scannedPerKey is the minimum number of rows per key that a scan must read.
 const (
 	filteredPart  = 0.6
 	scannedPerKey = 2
@@ -106,8 +106,8 @@ func (f *keySender) worthSending() bool {
 	return right.known && right.rows*memoryWidth(f.column.T) <= float64(f.env.BroadcastBytes) && right.rows <= filteredPart*f.values
 }
 
-// place returns n with the key filter added above each scan or shared subtree that column id comes from, wherever dropping rows there does not change
-// the result. sameStage is set if the join runs in the same tasks as n and passes its keys on directly.
+// place traces column id of n to the scans and shared subtrees that produce it. It adds the key filter above each of them, provided that dropping rows
+// there does not change the result, and returns the new plan. sameStage is set if the join runs in the same tasks as n and passes its keys on directly.
 func (f *keySender) place(n logical.Node, id uint32, sameStage bool) logical.Node {
 	is := func(field logical.Field) bool { return field.ID == id }
 	through := func(out []logical.Field, exprs []expr.Expr, sameStage bool) logical.Node {
@@ -252,8 +252,8 @@ func inSet(t arrow.DataType) bool {
 	return datatype.IsInteger(t) || t.ID() == arrow.DATE32 || datatype.Equal(t, datatype.String)
 }
 
-// readFrom reports whether column id of n comes from a file that is read in the same stage as n, with no node in between whose result depends on the
-// number of rows.
+// readFrom reports whether column id of n comes from a file that is read in the same stage as n. It returns false if the result of any node between the
+// scan and n depends on the number of rows.
 func readFrom(n logical.Node, id uint32) bool {
 	is := func(f logical.Field) bool { return f.ID == id }
 	switch n := n.(type) {

@@ -228,8 +228,9 @@ func (s *estimator) joinSelectivity(n *logical.Join) float64 {
 	return share / min(values, max(most, min(s.largestTable(n.Left), s.largestTable(n.Right))))
 }
 
-// keyValues estimates the number of distinct values of a join key, which is l in the input a and r in the input b. The selectivity of the equality l = r
-// is the inverse of this number. If the key is unique in the smaller table, each row of the other table has at most one match.
+// keyValues estimates the number of distinct values of a join key. The key is the expression l over input a, and the expression r over input b. The
+// selectivity of the equality l = r is the inverse of this number. If the key is unique in the smaller table, each row of the other table has at most
+// one match.
 func (s *estimator) keyValues(a logical.Node, l expr.Expr, b logical.Node, r expr.Expr) float64 {
 	x, y := s.origin(a, l), s.origin(b, r)
 	if y.rows < x.rows {
@@ -242,8 +243,8 @@ func (s *estimator) keyValues(a logical.Node, l expr.Expr, b logical.Node, r exp
 	return values
 }
 
-// sides returns the operands of c if it is an equality between an expression over the fields in left and an expression over the fields in right. l is
-// the operand over left.
+// sides splits the condition c into its operands if it is an equality between the two sides of a join. l reads the left fields, and r reads the right
+// fields.
 func sides(c expr.Expr, left, right []logical.Field) (l, r expr.Expr, ok bool) {
 	call, is := c.(*expr.Call)
 	if !is || call.Name != "=" && call.Name != "<=>" {

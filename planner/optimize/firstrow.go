@@ -16,9 +16,9 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// readFirstRows reduces the scans below an aggregate that depends only on which partition values occur, not on how often. One row is read from each
-// group of partitions with equal values, to prove that the group is not empty. If the aggregate has only min and max, Env.Row probes the partitions
-// starting from the extreme value, and the results replace the aggregate.
+// readFirstRows reduces the scans below an aggregate if the aggregate depends only on which partition values occur, not on how often. Each scan then
+// reads one row from each group of partitions with equal values, to prove that the group is not empty. If the aggregate has only min and max, Env.Row
+// probes the partitions starting from the extreme value, and the results replace the aggregate.
 func readFirstRows(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		agg, ok := n.(*logical.Aggregate)
@@ -128,8 +128,8 @@ func findExtremes(ctx context.Context, env *Env, s *logical.Scan, calls []logica
 }
 
 // byValue groups the partitions of s by the value of the argument of call, which is min or max. It returns them with the most extreme value first, and
-// omits those for which the argument is NULL. ok is false if evaluating the argument gives an error or a warning for some partition, because that should
-// be reported only if the partition has rows.
+// omits those for which the argument is NULL. ok is false if evaluating the argument gives an error or a warning for some partition. Such a problem
+// should be reported only if the partition has rows.
 func byValue(ctx context.Context, env *Env, s *logical.Scan, call logical.AggCall) (parts []logical.Partition, ok bool) {
 	all := s.Pruned.Partitions
 	fields, keys := make([]arrow.Field, len(s.Columns)), make([]arrow.Array, len(s.Columns))

@@ -95,7 +95,8 @@ func isValue(e expr.Expr) bool {
 	return ok && !expr.IsNull(e)
 }
 
-// stackCells replaces a table function that turns columns into rows through inline arrays or maps with a call of stack, which builds no arrays or maps.
+// stackCells optimizes a table function that turns columns into rows by way of arrays or maps constructed in its arguments. It replaces the function
+// with a call of stack, which builds no arrays or maps.
 func stackCells(g *logical.Generate) logical.Node {
 	rows := cellsOf(g)
 	if len(rows) == 0 {

@@ -47,7 +47,8 @@ func mayFilter(k logical.JoinKind) (left, right bool) {
 	return false, false
 }
 
-// addInferred filters n by the conditions in known that use only n's columns and that n does not already satisfy.
+// addInferred adds a filter on n with some of the given known conditions. It includes a condition only if the condition uses just the columns of n, and
+// n does not already satisfy it.
 func addInferred(n logical.Node, known []expr.Expr, same *equivalences) logical.Node {
 	fields, have := n.Fields(), knownPredicates(n)
 	var add []expr.Expr
@@ -95,8 +96,9 @@ func orOver(e expr.Expr, fields []logical.Field) expr.Expr {
 	return weakenOr(e, func(c expr.Expr) (expr.Expr, bool) { return c, len(expr.Columns(c)) > 0 && covers(fields, c) })
 }
 
-// weakenOr derives a weaker condition from the OR expression e. In each branch it keeps only the conjuncts that the function take accepts, in the form
-// that take returns. The result is true whenever e is. weakenOr returns nil if e is not an OR, or if take accepts no conjunct of some branch.
+// weakenOr derives a weaker condition from the OR expression e; the result is true whenever e is. It passes each conjunct of each branch to the
+// callback, which either rejects the conjunct or returns its replacement. weakenOr returns nil if e is not an OR, or if the callback rejects all
+// conjuncts of some branch.
 func weakenOr(e expr.Expr, take func(expr.Expr) (expr.Expr, bool)) expr.Expr {
 	branches := expr.Disjuncts(e)
 	if len(branches) < 2 || expr.IsVolatile(e) {
@@ -151,8 +153,8 @@ func knownPredicates(n logical.Node) []expr.Expr {
 	return nil
 }
 
-// throughProjection returns the known predicates of the input node, restated over the output columns out of a projection that computes exprs. It omits
-// predicates that read a column which the projection does not pass through.
+// throughProjection returns the known predicates of a projection's input, rewritten to refer to the projection's output columns. The projection computes
+// exprs as the columns in out. A predicate is omitted if the projection drops one of its columns.
 func throughProjection(in logical.Node, exprs []expr.Expr, out []logical.Field) []expr.Expr {
 	to := map[uint32]logical.Field{}
 	for i, e := range exprs {

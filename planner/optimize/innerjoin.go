@@ -18,7 +18,8 @@ func makeInner(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) 
 	return shared.put(withoutNulls(n, nil)), nil
 }
 
-// withoutNulls turns outer joins in n into inner joins where possible, given that the nodes above n drop every row in which a column in needed is NULL.
+// withoutNulls turns outer joins in n into inner joins where possible. The given set lists the columns that must not be NULL: the nodes above n drop
+// every row that has a NULL in one of them.
 func withoutNulls(n logical.Node, needed set) logical.Node {
 	switch n := n.(type) {
 	case *logical.Shared:
@@ -53,7 +54,7 @@ func withoutNulls(n logical.Node, needed set) logical.Node {
 	return overInputs(n, func(in logical.Node) logical.Node { return withoutNulls(in, nil) })
 }
 
-// neededBy returns columns that are not NULL if conds are true.
+// neededBy returns columns that cannot be NULL in any row that satisfies conds.
 func neededBy(conds []expr.Expr) (columns []expr.Expr) {
 	for _, c := range expr.Conjuncts(conds...) {
 		call, ok := c.(*expr.Call)

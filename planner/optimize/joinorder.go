@@ -69,8 +69,8 @@ func (o *orderer) run(j *logical.Join) logical.Node {
 	return inOrder(filtered(g.sets[0].node, g.unused()), j.Fields())
 }
 
-// leftJoinLater moves a left join that is an input of a chain of inner joins above that chain, if the chain does not use its right side and leaves fewer
-// rows to join.
+// leftJoinLater looks for a left join among the inputs of a chain of inner joins, and moves it above the chain. It does so only if the chain does not
+// use the left join's right side and reduces the number of rows to be joined.
 func (o *orderer) leftJoinLater(j *logical.Join, inputs []logical.Node, on []expr.Expr) (logical.Node, bool) {
 	for _, in := range inputs {
 		outer, ok := in.(*logical.Join)

@@ -40,7 +40,8 @@ func readEntries(_ context.Context, env *Env, n logical.Node) (logical.Node, err
 	})
 }
 
-// entryColumns replaces the maps of the scan by the entries that are read, and records the new columns in made.
+// entryColumns replaces the map columns of scan by one column for each map entry that the plan reads. It records the new columns in the last argument,
+// by map column ID and key.
 func (u uses) entryColumns(env *Env, scan *logical.Scan, made map[uint32]map[string]logical.Field) *logical.Scan {
 	if scan.Table.Handler != "" {
 		return scan
@@ -64,7 +65,7 @@ func (u uses) entryColumns(env *Env, scan *logical.Scan, made map[uint32]map[str
 	return &c
 }
 
-// entryIDs replaces the maps in ids by the columns of their entries.
+// entryIDs returns ids with the ID of each replaced map column expanded to the IDs of its entry columns.
 func entryIDs(u uses, ids []uint32, made map[uint32]map[string]logical.Field) []uint32 {
 	var out []uint32
 	for _, id := range ids {

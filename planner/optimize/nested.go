@@ -78,8 +78,8 @@ func takesElement(call *expr.Call) bool {
 	return false
 }
 
-// readJSONOnce replaces CAST(json_parse(s) AS t) by a function that does not print and parse the text between the two. If only the keys of a map
-// of JSON values are used, it leaves out the values.
+// readJSONOnce replaces CAST(json_parse(s) AS t) by a single function, which avoids printing and reparsing the JSON text between the two steps. If only
+// the keys of a map of JSON values are used, the values are left out.
 func readJSONOnce(e expr.Expr) expr.Expr {
 	call, ok := e.(*expr.Call)
 	if !ok || len(call.Args) == 0 {

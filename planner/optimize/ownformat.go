@@ -36,8 +36,8 @@ func byDefinition(env *Env, s *logical.Scan) (logical.Node, error) {
 	return u, nil
 }
 
-// defined returns a plan that reads the partitions of s with their own table definition, given by own, and converts the rows to the columns of the
-// table. All partitions of s must have that definition.
+// defined returns a plan that reads the partitions of s with the given partition-level definition, and converts the rows to the columns of the table.
+// All partitions of s must have that definition.
 func defined(env *Env, s *logical.Scan, own catalog.Own) (logical.Node, error) {
 	t, err := catalog.PartitionSpec{Values: s.Pruned.Partitions[0].Values, Own: own}.Defined(s.Table)
 	if err != nil {

@@ -173,7 +173,8 @@ func isExtract(call *expr.Call) bool {
 	return fixed && known && !expr.IsVolatile(call)
 }
 
-// shareMatch returns e as a field of regexp_groups, if it is one of extracts and other calls in extracts use different groups of the same match.
+// shareMatch lets calls of regexp_extract share one regular expression match. It rewrites e as a field of a regexp_groups call if e is in extracts and
+// other calls in that list use different groups of the same match. Otherwise it returns e.
 func shareMatch(e expr.Expr, extracts []*expr.Call) expr.Expr {
 	call, ok := e.(*expr.Call)
 	if !ok || !isExtract(call) {

@@ -13,9 +13,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// preaggregate pushes a partial aggregation below a join: it groups one side by its join keys before the join. It applies if the aggregate above the
-// join takes its arguments from that side, and uses strings of the other side as grouping keys or in CASE conditions that choose the arguments. The
-// strings are then read once per group instead of once per row. The rule requires statistics that show that the join keys repeat.
+// preaggregate pushes a partial aggregation below a join: it groups one side by its join keys before the join. The aggregate above the join must take
+// its arguments from that side. It must also use strings from the other side, either as grouping keys or in CASE conditions that choose the arguments.
+// The strings are then read once per group instead of once per row. The rule requires statistics that show that the join keys repeat.
 func preaggregate(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	s := newEstimator(ctx, env)
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
@@ -37,7 +37,7 @@ func preaggregate(ctx context.Context, env *Env, n logical.Node) (logical.Node, 
 	})
 }
 
-// withoutSets returns an aggregate over grouping sets as a plain aggregate over all their keys.
+// withoutSets converts an aggregate over grouping sets to a plain aggregate that groups by the keys of all the sets.
 func withoutSets(a logical.Aggregate) logical.Aggregate {
 	g, ok := a.Input.(*logical.GroupingSets)
 	if !ok || !allOf(a.Keys, func(k expr.Expr) bool { return covers(append(slices.Clone(g.Out), g.ID), k) }) {
@@ -76,7 +76,7 @@ func withoutProjections(a logical.Aggregate) *logical.Aggregate {
 	}
 }
 
-// fewValues is the maximum number of distinct values of a grouping key, other than a join key, when one side of a join is aggregated before the join.
+// fewValues limits pre-aggregation below a join. It is the maximum number of distinct values of a grouping key that is not a join key.
 const fewValues = 1000
 
 // worthGrouping reports whether an input of j can be grouped first, and whether that saves work.
@@ -173,8 +173,8 @@ func plainArithmetic(e expr.Expr) bool {
 		allOf(call.Args, plainArithmetic)
 }
 
-// groupSide returns the aggregate a, rewritten so that a second aggregate groups one input of the join below it. side is the index of that input. plain
-// is the same aggregate as a, rewritten to read the join directly.
+// groupSide rewrites the given aggregate so that a second aggregate groups one input of the join below it. side is the index of that input. plain is an
+// equivalent form of the aggregate that reads the join directly.
 func groupSide(env *Env, a, plain *logical.Aggregate, side int) (logical.Node, error) {
 	join := *plain.Input.(*logical.Join)
 	inputs := join.Inputs()

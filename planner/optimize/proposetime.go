@@ -16,9 +16,9 @@ import (
 
 // This file is the part of prunePartitions that estimates how much a table without a time column would gain from declaring one. It removes no partition.
 
-// proposeTime returns a column that the table could declare as its time column, because the scan filters it like a time. It returns nil if there is
-// none. ruledOut marks the partitions in keys that would be pruned if the table declared that column, and is nil if there are none. The choice of column
-// depends only on the form of the conditions, so that a query over a sliding time window has the same plan from day to day.
+// proposeTime suggests a time column for the table: a column that the scan's conditions treat as a time. It returns nil if there is none. ruledOut marks
+// the partitions in keys that would be pruned if the table declared that column, and is nil if there are none. The choice of column depends only on the
+// form of the conditions, so that a query over a sliding time window has the same plan from day to day.
 func (k *keyFilter) proposeTime(ctx context.Context, keys arrow.Record) (time *timecolumn.Column, ruledOut []bool, err error) {
 	if k.rows == nil || k.rows.time != nil {
 		return nil, nil, nil

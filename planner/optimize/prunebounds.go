@@ -69,7 +69,7 @@ func (r *rowFilter) withTime(e expr.Expr) expr.Expr {
 	})
 }
 
-// readsTime reports whether e reads the column that contains the table's time, followed by the struct fields in path.
+// readsTime reports whether e reads the table's time column. If the time is nested in a struct column, path lists the field names that lead to it.
 func (r *rowFilter) readsTime(e expr.Expr, path []string) bool {
 	switch e := e.(type) {
 	case *expr.Column:

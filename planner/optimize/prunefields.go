@@ -190,7 +190,7 @@ func entry(e expr.Expr) (col *expr.Column, key string, ok bool) {
 	return col, text.Value(0), true
 }
 
-// fieldName returns the field if call reads a field of a struct.
+// fieldName returns the name of the struct field that call reads. It returns false if call is not a struct field access.
 func fieldName(call *expr.Call) (string, bool) {
 	if call.Name != "getfield" || len(call.Args) != 2 {
 		return "", false

@@ -100,7 +100,7 @@ type keyFilter struct {
 	rows  *rowFilter // the other conditions; nil: they remove no partitions
 }
 
-// takes reports whether e uses only partition columns, and at least one.
+// takes reports whether e reads at least one partition column and no other columns.
 func (k *keyFilter) takes(e expr.Expr) bool {
 	ids := expr.Columns(e)
 	for _, id := range ids {
@@ -266,8 +266,8 @@ func (k *keyFilter) asked(ctx context.Context, t *catalog.Table) (*catalog.Table
 	return &out, nil
 }
 
-// constants returns the constants with which call, a comparison or IN, compares the partition column called name. It returns nil if call compares
-// anything else.
+// constants returns the constant operands of call if it is a comparison or IN between the named partition column and constants. Otherwise it returns
+// nil.
 func (k *keyFilter) constants(ctx context.Context, call *expr.Call, name string) ([]string, error) {
 	at := slices.IndexFunc(call.Args, func(a expr.Expr) bool {
 		col, ok := a.(*expr.Column)
@@ -296,8 +296,9 @@ func (k *keyFilter) constants(ctx context.Context, call *expr.Call, name string)
 	return out, nil
 }
 
-// Missing looks for a partition value that s selects with = or IN but that no partition has. It returns the value in the form day=2011-12-07, or "" if
-// nothing is missing. With other conditions, at least one partition must exist; if none does, it returns "of " followed by the table's name.
+// Missing checks whether the partitions that s selects exist. If s selects a value with = or IN and no partition has that value, Missing returns it in
+// the form day=2011-12-07. Otherwise, if s matches no partition at all, it returns "of " followed by the table's name. It returns "" if nothing is
+// missing.
 func Missing(ctx context.Context, env *Env, s *logical.Scan) (string, error) {
 	if s.Pruned == nil || !s.Table.IsPartitioned() {
 		return "", nil
@@ -340,8 +341,8 @@ func (k *keyFilter) context(ctx context.Context) *funcs.Ctx {
 	return &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: k.env.Session, Warn: func(string) {}}
 }
 
-// place returns e with the Index of each column reference set to the column's position among the partition columns. The boolean is false if known
-// returns false for one of these positions.
+// place returns e with the Index of each column reference set to the column's position among the partition columns. The second result is false if the
+// callback rejects one of these positions.
 func (k *keyFilter) place(e expr.Expr, known func(i int) bool) (expr.Expr, bool) {
 	ok := true
 	placed := expr.Rewrite(e, func(e expr.Expr) expr.Expr {

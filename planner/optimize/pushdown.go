@@ -92,8 +92,8 @@ func (p *pusher) aggregate(n logical.Aggregate, conds []expr.Expr) logical.Node 
 	})
 }
 
-// split pushes some of conds into the only input of n and keeps the rest in a filter above n. The function move decides whether a condition can be
-// pushed, and rewrites it for the input. For an OR that cannot be pushed, split may push a weaker condition derived from its branches.
+// split pushes some of conds into the only input of n and keeps the rest in a filter above n. The callback decides whether a condition can be pushed,
+// and rewrites it for the input. For an OR that cannot be pushed, split may push a weaker condition derived from its branches.
 func (p *pusher) split(n logical.Node, conds []expr.Expr, move func(expr.Expr) (expr.Expr, bool)) logical.Node {
 	in := n.Inputs()
 	if len(in) == 0 {

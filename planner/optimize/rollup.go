@@ -30,7 +30,8 @@ func mergeGroupingSets(_ context.Context, _ *Env, n logical.Node) (logical.Node,
 	})
 }
 
-// readsSetsAsKeys reports whether agg uses each column whose value differs between the grouping sets as exactly one grouping key, and nowhere else.
+// readsSetsAsKeys checks the columns whose values differ between the grouping sets. It reports whether agg uses each of them as exactly one grouping
+// key, and nowhere else.
 func readsSetsAsKeys(agg *logical.Aggregate, sets *logical.GroupingSets) bool {
 	left := append(slices.Clone(sets.Out), sets.ID)
 	var others []expr.Expr

@@ -115,7 +115,7 @@ func (s *estimator) selectivityOf(n logical.Node, e expr.Expr) float64 {
 	return otherSelectivity
 }
 
-// oneValue estimates the share of the rows of n that have any one given value of e.
+// oneValue estimates the fraction of the rows of n in which e equals a particular value.
 func (s *estimator) oneValue(n logical.Node, e expr.Expr) float64 {
 	if o := s.origin(n, e); o.measured {
 		return 1 / o.values

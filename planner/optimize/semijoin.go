@@ -39,8 +39,8 @@ func (s *estimator) worthSinking(n logical.Node, j *logical.Join) bool {
 	return slices.ContainsFunc(n.Inputs(), func(in logical.Node) bool { return s.worthSinking(in, j) })
 }
 
-// sink returns n with the semi-join j moved onto an input of a join within n. The argument on is the condition of j, expressed over the fields of n. The
-// boolean is false if n has no join that j can move below.
+// sink returns n with the semi-join j moved onto an input of a join within n. The last argument is the condition of j, expressed over the fields of n.
+// The boolean is false if n has no join that j can move below.
 func sink(j *logical.Join, n logical.Node, on []expr.Expr) (logical.Node, bool) {
 	onto := func(side logical.Node) logical.Node {
 		if sunk, ok := sink(j, side, on); ok {

@@ -114,13 +114,14 @@ func (p *parser) createTable(start int, t *ast.CreateTable) ast.Statement {
 	return t
 }
 
-// selfDescribed reports whether the columns of t can come from elsewhere: from a handler, a SerDe with its own schema, or files with a header.
+// selfDescribed reports whether t may omit its column list. The columns can then come from a storage handler, a SerDe with its own schema, or files with
+// a header.
 func selfDescribed(t *ast.CreateTable) bool {
 	return t.Stored != nil || t.Format != nil || t.Location != "" || t.Props != nil || t.PartitionedBy != nil
 }
 
-// comment reads the string of a COMMENT. DDL uses Hive's string syntax in every dialect, but in Athena's dialect tools escape a quote in a comment by
-// doubling it.
+// comment parses the string literal of a COMMENT clause. DDL uses Hive's string syntax in every dialect. In Athena's dialect, however, client tools
+// escape a quote in a comment by doubling it.
 func (p *parser) comment() string {
 	if !p.d.PlainTexts || p.peek().kind != kString {
 		return p.str("a comment in quotes")
@@ -166,7 +167,7 @@ func (p *parser) tableColumns(t *ast.CreateTable) {
 	p.expect(")")
 }
 
-// atConstraint reports whether a constraint of the table is next rather than a column.
+// atConstraint reports whether the next tokens begin a table constraint rather than a column definition.
 func (p *parser) atConstraint() bool {
 	switch n := p.ahead(1); {
 	case p.at("constraint"):
@@ -283,7 +284,7 @@ func (p *parser) tableClause(t *ast.CreateTable) bool {
 	return true
 }
 
-// columnOrName reads a column of a table or of PARTITIONED BY, whose type may be left out if a query gives it.
+// columnOrName parses a column definition in a table's column list or in PARTITIONED BY. The type may be omitted if a query supplies it.
 func (p *parser) columnOrName() ast.ColumnDef {
 	if n := p.ahead(1); n.is(",") || n.is(")") {
 		c := ast.ColumnDef{Name: p.columnName()}

@@ -48,8 +48,8 @@ func (p *parser) joins() ast.TableRef {
 	}
 }
 
-// lateCondition parses the second ON in a nested join such as "a JOIN b JOIN c ON … ON …". That condition belongs to the last join that has none, and
-// everything after that join becomes its right side. The result is nil if there is no such ON.
+// lateCondition parses the second ON in a nested join such as "a JOIN b JOIN c ON … ON …". That condition belongs to the last join without a condition,
+// and everything after that join becomes the join's right side. The result is nil if there is no such ON.
 func (p *parser) lateCondition(t ast.TableRef) ast.TableRef {
 	if !p.at("on") {
 		return nil
@@ -143,7 +143,8 @@ func (p *parser) join(start int, left ast.TableRef, kind ast.JoinKind, comma boo
 	return whole
 }
 
-// keepsAll reports whether a join with UNNEST keeps every element: it has no condition, or ON TRUE, which is consumed.
+// keepsAll reports whether a join with UNNEST keeps every element, which is the case if it has no condition or the condition ON TRUE. In the second
+// case, keepsAll consumes ON TRUE.
 func (p *parser) keepsAll(kind ast.JoinKind, comma bool) bool {
 	switch {
 	case kind != ast.CrossJoin && kind != ast.InnerJoin && kind != ast.LeftJoin:
@@ -214,8 +215,8 @@ func (p *parser) columnList() []ast.Ident {
 	return out
 }
 
-// lateralColumn reports whether the name after the comma is another column, and not a table. Hive always reads it as a column. Here it is a table
-// if the next token cannot follow a column.
+// lateralColumn reports whether the name after a comma in a LATERAL VIEW is another column alias rather than a table. Hive always reads it as a column.
+// winnow reads it as a table if the token after the name cannot follow a column.
 func (p *parser) lateralColumn() bool {
 	n := p.ahead(2)
 	return !n.is(".") && !n.is("(") && !(p.ahead(1).is("lateral") && (n.is("view") || n.is("table")))
@@ -464,7 +465,7 @@ func (p *parser) percent(t token) float64 {
 	return f
 }
 
-// byteLength returns the bytes of a size such as 10m, or -1.
+// byteLength parses a size such as 10m and returns it in bytes. It returns -1 if s is invalid.
 func byteLength(s string) int64 {
 	shift := map[byte]int{'b': 0, 'k': 10, 'm': 20, 'g': 30}
 	n, ok := shift[s[len(s)-1]]

@@ -16,7 +16,7 @@ var bothReserve = set(`alter and as between by case cast constraint create cross
 	drop else end except exists extract false for from full group grouping having in inner insert intersect into is join left like not null on
 	or order outer right rollup select table then true union using values when where with`)
 
-// soft reports whether the reserved word t is accepted as a column name in positions where it cannot mean anything else.
+// soft reports whether t is a soft reserved word: one that is accepted as a column name wherever it cannot mean anything else.
 func (p *parser) soft(t token) bool {
 	return t.kind == kWord && (softReserved[t.text] || p.d.TrinoWords && (!bothReserve[t.text] || t.text == "cube" || t.text == "table"))
 }
@@ -62,14 +62,15 @@ func (p *parser) acceptAll() bool {
 	return p.accept("all")
 }
 
-// clauseWords are words that Trino does not reserve, and that can begin a clause in a position where an alias is also possible.
+// clauseWords are the words that Trino does not reserve and that are ambiguous after a table or expression: they can either be an alias or begin a
+// clause.
 var clauseWords = set(`anti asof fetch lateral limit map match_recognize minus offset pivot qualify reduce tablesample window`)
 
 // afterAlias are the reserved words that can follow an alias.
 var afterAlias = set(`cross except from full group having inner intersect join natural on order union using where with`)
 
-// endsAlias reports whether the token n positions ahead shows that the preceding word is an alias: the token can follow an alias, and cannot continue a
-// clause that begins with that word.
+// endsAlias reports whether the token n positions ahead shows that the preceding word is an alias. That is the case if the token can follow an alias,
+// but cannot continue a clause that begins with the word.
 func (p *parser) endsAlias(n int) bool {
 	t, next := p.ahead(n), p.ahead(n+1)
 	if t.kind != kWord {
@@ -90,8 +91,8 @@ func (p *parser) endsAlias(n int) bool {
 	return afterAlias[t.text]
 }
 
-// notAlias are words that are valid names in Hive, but not as an alias without AS, because a clause can begin with them. The words in beforeBy are
-// excluded only before BY.
+// notAlias holds the words that are valid names in Hive but need AS to be used as an alias, because they can begin a clause. The words in beforeBy need
+// AS only if they are followed by BY.
 var (
 	notAlias = set(`qualify window fetch natural minus except intersect anti limit offset tablesample for pivot match_recognize`)
 	beforeBy = set(`cluster distribute sort`)
@@ -121,7 +122,7 @@ func set(words string) map[string]bool {
 	return m
 }
 
-// Keywords returns the words of the grammar in lower case and sorted, for completion.
+// Keywords returns the keywords of the grammar, sorted and in lower case, for use in auto-completion.
 func Keywords() []string {
 	all := append(ast.ReservedWords(), slices.Collect(maps.Keys(unreserved))...)
 	slices.Sort(all)

@@ -17,7 +17,7 @@ func isWord(c byte) bool {
 	return isDigit(c) || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || c == '_'
 }
 
-// isNameEnd reports whether a name, an index or a call may end in c, so that a dot after it selects a field.
+// isNameEnd reports whether c can be the last byte of a name, an index expression or a call. A dot after such a byte selects a field.
 func isNameEnd(c byte) bool { return isWord(c) || c == '`' || c == ']' || c == ')' }
 
 func isHex(s string) bool {

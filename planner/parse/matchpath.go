@@ -12,7 +12,7 @@ import (
 // list in a statement with many lists.
 const maxBlanks = 1 << 16
 
-// tpath is the name of the MATCHPATH result column that holds the rows that the pattern matched.
+// tpath is the name of a result column of MATCHPATH. The column holds the rows matched by the pattern.
 const tpath = "tpath"
 
 // matchPath parses matchpath(ON t PARTITION BY … ORDER BY … ARG1('A.B*'), ARG2('A'), ARG3(condition), …, ARGN('select list')), a partitioned table

@@ -15,7 +15,7 @@ func isName(t token) bool {
 // isDoubleQuoted reports whether t is a string in double quotes, which could be a name, as in other dialects and most tools.
 func isDoubleQuoted(t token) bool { return t.double && t.text != "" }
 
-// ident parses a name. The parameter what describes the name in error messages.
+// ident parses a name. The argument describes the expected name for error messages.
 func (p *parser) ident(what string) ast.Ident {
 	if !isName(p.peek()) && !isDoubleQuoted(p.peek()) {
 		p.unexpected(what)
@@ -56,7 +56,7 @@ func (p *parser) anyWord() ast.Ident {
 	return id
 }
 
-// afterDot parses the name after a dot, where every word is a name, and so is text in double quotes.
+// afterDot parses the name that follows a dot. In this position, any word or double-quoted text is accepted as a name.
 func (p *parser) afterDot() ast.Ident {
 	if t := p.peek(); t.kind != kWord && t.kind != kQuoted && !isDoubleQuoted(t) {
 		p.unexpected("a name")
@@ -79,7 +79,7 @@ func (p *parser) qname(what string) ast.QName {
 	return q
 }
 
-// athenaCatalog is what Athena calls the catalog with its tables.
+// athenaCatalog is the name of the catalog that holds the tables in Athena.
 const athenaCatalog = "awsdatacatalog"
 
 // isAttached reports whether catalog is the name of the attached external catalog, if there is one.
@@ -107,7 +107,8 @@ func (p *parser) withoutCatalog(parts []ast.Ident) []ast.Ident {
 	return parts
 }
 
-// attached returns the qualified name of a database in the attached catalog. Metadata databases belong to no catalog.
+// attached qualifies the database name db with the name of the attached catalog. Metadata databases such as information_schema belong to no catalog and
+// are returned unchanged.
 func (p *parser) attached(db ast.Ident) ast.Ident {
 	if name := db.Name; !strings.HasPrefix(name, p.d.Catalog+".") && !strings.HasPrefix(name, "system.") && name != "information_schema" && name != "sys" {
 		db.Name = p.d.Catalog + "." + name
@@ -145,8 +146,8 @@ func (p *parser) noCatalog(name string, at diag.Span) {
 // changedName reads the name of a table or view that a statement creates, changes or drops.
 func (p *parser) changedName() ast.QName { return p.inKnownCatalog(p.tableName()) }
 
-// inKnownCatalog returns q, and reports an error if q still has a catalog part. Such a catalog is unknown, because withoutCatalog has removed the names
-// of those that exist.
+// inKnownCatalog returns q, and reports an error if q still has a catalog part. Such a catalog must be unknown, because withoutCatalog has already
+// removed the catalog part for every known catalog.
 func (p *parser) inKnownCatalog(q ast.QName) ast.QName {
 	if len(q.Parts) > 2 {
 		p.noCatalog(q.Parts[0].Name, q.Parts[0].Span())
@@ -154,8 +155,8 @@ func (p *parser) inKnownCatalog(q ast.QName) ast.QName {
 	return q
 }
 
-// tableName reads the name of a table or view. Hive's clients also send `db.table` in one pair of backticks, and Athena's "t$partitions" in double
-// quotes.
+// tableName parses the name of a table or view. It also accepts `db.table` in a single pair of backticks, which Hive clients send, and "t$partitions" in
+// double quotes, which Athena clients send.
 func (p *parser) tableName() ast.QName {
 	var q ast.QName
 	if t := p.peek(); isDoubleQuoted(t) {

@@ -221,7 +221,7 @@ func (p *parser) unexpected(want string) {
 	}
 }
 
-// elsewhere is the prefix of the hint for another dialect's syntax that Hive spells differently.
+// elsewhere is the prefix of hints that show how to write another dialect's syntax in Hive.
 const elsewhere = "in Hive write "
 
 // found describes a token for an error message.
@@ -263,7 +263,7 @@ func list[T any](p *parser, one func() T) []T {
 	return out
 }
 
-// parens parses a comma-separated list in parentheses. The argument one is the function that parses an element.
+// parens parses a comma-separated list in parentheses. The last argument is the function that parses a single element.
 func parens[T any](p *parser, one func() T) []T {
 	p.expect("(")
 	out := list(p, one)

@@ -310,7 +310,7 @@ func (p *parser) groupBy() *ast.GroupBy {
 	return g
 }
 
-// distinctSets returns sets without those that have the same keys as an earlier one.
+// distinctSets removes duplicate grouping sets. A set is a duplicate if it has the same keys as an earlier one.
 func distinctSets(sets [][]ast.Expr) [][]ast.Expr {
 	seen := map[string]bool{}
 	return slices.DeleteFunc(sets, func(set []ast.Expr) bool {
@@ -483,8 +483,8 @@ func (p *parser) orderItem() ast.OrderItem {
 	return o
 }
 
-// orderKey parses an expression. A single string in double quotes is a name here: sorting by a constant has no effect, and tools quote aliases like
-// that.
+// orderKey parses a sort key expression. A lone double-quoted string is treated as a name, because sorting by a constant has no effect and client tools
+// quote aliases this way.
 func (p *parser) orderKey() ast.Expr {
 	start := p.i
 	e := p.expr()

@@ -98,10 +98,10 @@ func setKey(s string, i int) (key string, next int) {
 	return strings.TrimSpace(s[start:end]), skipComments(s, end)
 }
 
-// isDashed reports whether s begins with a -- that continues a SET key, as in some bucket names, and does not start a comment.
+// isDashed reports whether s begins with a -- that is part of a SET key rather than the start of a comment. Some bucket names contain --.
 func isDashed(s string) bool { return strings.HasPrefix(s, "--") && wordEnd(s, 2) > 2 }
 
-// isNamespace reports whether a word before a colon says what kind of key follows.
+// isNamespace reports whether word is a namespace, such as hivevar, that can precede a colon in the key of a SET statement.
 func isNamespace(word string) bool {
 	switch lower(word) {
 	case "hivevar", "hiveconf", "system", "env", "metaconf":
@@ -110,8 +110,8 @@ func isNamespace(word string) bool {
 	return false
 }
 
-// refuseNextStatement detects a missing semicolon after SET or RESET. text is the end of that statement. If a line of text other than the first begins
-// like a new statement, refuseNextStatement records an error and returns true.
+// refuseNextStatement detects a missing semicolon after SET or RESET. text is the remaining text of that statement. If a line of text other than the
+// first begins like a new statement, refuseNextStatement records an error and returns true.
 func (p *parser) refuseNextStatement(pos ast.Pos, text string) bool {
 	for i := 0; i < len(text); {
 		i = passText(p.d, text, i)

@@ -64,8 +64,8 @@ func (w *words) next() string {
 	return lower(word)
 }
 
-// definesByQuery reports whether CREATE is followed by a view, or by a table in one of Trino's forms: CREATE TABLE t [(…)] [COMMENT '…'],
-// and then AS or WITH (.
+// definesByQuery reports whether the words after CREATE define a view, or a table in one of Trino's forms. These forms begin with CREATE TABLE t [(…)]
+// [COMMENT '…'] and continue with either AS or WITH (…).
 func (w *words) definesByQuery() bool {
 	word := w.next()
 	for word == "or" || word == "replace" || word == "external" || word == "temporary" {

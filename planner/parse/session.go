@@ -10,7 +10,7 @@ import (
 )
 
 // setInWords reports whether s, which begins with SET or RESET, is a standard SQL or Trino statement such as SET TIME ZONE, which is parsed as tokens.
-// Other such statements are Hive's and are read as raw text. Their keys can be the same words, as in SET path=/logs.
+// Other such statements are Hive's and are read as raw text. A Hive key can be the same word as a keyword of the standard forms, as in SET path=/logs.
 func setInWords(s string) bool {
 	w := words{s: s}
 	verb, what, next := w.next(), w.next(), w.next()
@@ -164,7 +164,7 @@ func (p *parser) zoneInterval() string {
 	return fmt.Sprintf("%s%02d:%02d", sign, h+m/60, m%60)
 }
 
-// autocommit reads what follows SET AUTOCOMMIT. Turning it on commits, as in JDBC.
+// autocommit parses the part after SET AUTOCOMMIT. As in JDBC, turning autocommit on commits the current transaction.
 func (p *parser) autocommit(start int) ast.Statement {
 	p.accept("=")
 	switch lower(p.propertyValue()) {

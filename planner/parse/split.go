@@ -6,7 +6,8 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 )
 
-// blanks are the whitespace bytes that the lexer skips. Other Unicode whitespace is left in place, so that the lexer can reject it by name.
+// blanks are the whitespace bytes that the lexer skips. Other Unicode whitespace is left in place, so that the lexer can name the character in its
+// error.
 const blanks = " \t\r\n"
 
 // Split splits sql into statements at each semicolon outside quotes and comments. d is the session's dialect. The statements exclude the semicolon and
@@ -176,8 +177,8 @@ func passText(d dialect.Dialect, s string, i int) int {
 }
 
 // isRemark reports whether a comment begins at s[i] in a raw-text statement such as SET. A comment must follow whitespace. A line that begins with -- is
-// always a comment, and so is /* … */ with a space after the /*. Any other -- or /* begins a comment only if every semicolon in that comment is in the
-// middle of a sentence. That is the case if a word follows the semicolon on the same line and does not begin a statement.
+// always a comment, and so is /* … */ with a space after the /*. Any other -- or /* begins a comment only if the comment would not hide the end of the
+// statement. Each semicolon in it must be followed, on the same line, by a word that does not begin a statement.
 func isRemark(s string, i int) bool {
 	line, block := strings.HasPrefix(s[i:], "--"), strings.HasPrefix(s[i:], "/*")
 	if !line && !block || i == 0 || skipBlanks(s, i-1) == i-1 || block && commentEnd(s, i) < 0 {
@@ -230,8 +231,7 @@ func pass(d dialect.Dialect, s string, i int) int {
 	return end
 }
 
-// isRaw reports whether s begins with a word after which Hive's shell reads the rest of the
-// statement as text.
+// isRaw reports whether s begins with a command word such as SET. After such a word, Hive's shell reads the rest of the statement as raw text.
 func isRaw(s string) bool {
 	if s[0] == '!' {
 		return true

@@ -127,7 +127,7 @@ func (p *parser) jsonByPath(t token) ast.Expr {
 	return p.plainCall(t, "json_by_path", append(args, c.passing...)...)
 }
 
-// pathClause reads one clause of function into c.
+// pathClause parses one clause of the named SQL/JSON function into c.
 func (p *parser) pathClause(function string, c *pathClauses) {
 	at, query := p.peek().span(), function == "json_query"
 	switch {
@@ -169,7 +169,7 @@ func (p *parser) jsonShape() string {
 	return ""
 }
 
-// onProblem reads an ON EMPTY or ON ERROR clause of function.
+// onProblem parses an ON EMPTY or ON ERROR clause of the named SQL/JSON function.
 func (p *parser) onProblem(function string, c *pathClauses) {
 	choices := map[string][]string{
 		"json_exists": {"true", "false", "unknown", "error"},

@@ -161,7 +161,7 @@ func (p *parser) queryStatement() ast.Statement {
 	return p.queryRest(start, with, p.here(), nil)
 }
 
-// queryRest reads a query whose WITH, and perhaps FROM, have been read.
+// queryRest parses the rest of a query after its WITH clause. If the query begins with FROM, that clause has also been parsed and is passed as src.
 func (p *parser) queryRest(start int, with []ast.CTE, bodyStart int, src ast.TableRef) *ast.Query {
 	q := &ast.Query{With: with}
 	var first ast.QueryExpr

@@ -31,7 +31,7 @@ func Substitute(sql string, lookup func(space, name string) (value string, ok bo
 	return sql, nil
 }
 
-// Missing returns an error at the first variable in a statement that has no value.
+// Missing returns an error that points at the first variable reference left unsubstituted in sql. It returns nil if there is none.
 func Missing(sql string) error {
 	left := ""
 	substitute(sql, func(_, name string) (string, bool) {

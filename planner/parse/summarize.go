@@ -2,7 +2,7 @@ package parse
 
 import "github.com/winnowdb/winnow/planner/ast"
 
-// atSummarize reports whether SUMMARIZE begins n tokens ahead, and not a table or column of that name.
+// atSummarize reports whether the token n positions ahead is the keyword SUMMARIZE, as opposed to a table or column with that name.
 func (p *parser) atSummarize(n int) bool {
 	next := p.ahead(n + 1)
 	return p.ahead(n).is("summarize") && (beginsQuery(next) || next.is("(") || next.is("table") || next.kind == kString || isName(next))

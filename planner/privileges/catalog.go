@@ -32,7 +32,7 @@ func (r *Set) Catalog() *catalog.Snapshot {
 	return &out
 }
 
-// visible holds the tables of a database on which r has any privilege.
+// visible is a view of a database's tables that includes only the tables on which the user has some privilege.
 type visible struct {
 	r  *Set
 	of *catalog.Tables

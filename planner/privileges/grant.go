@@ -28,8 +28,9 @@ func (r *Set) Decided(p catalog.Principal, t *catalog.Table) bool {
 	return rule != nil && rule.decides
 }
 
-// Sweep returns the change that removes the grants that are no longer in effect: those to a role that does not exist, and those that were made with a
-// grant option that has been revoked. If they stayed, a new role of that name or a new grant option would bring them back.
+// Sweep returns a catalog change that removes the grants that are no longer in effect. A grant is removed if it was made to a role that no longer
+// exists, or with a grant option that has since been revoked. Otherwise, creating a role with the same name or granting the option again would revive
+// it.
 func (r *Set) Sweep() catalog.Change {
 	return catalog.KeepGrants{Keep: func(s *catalog.Snapshot, db *catalog.Database, grants []catalog.Grant) []catalog.Grant {
 		return r.policy.Of(r.user, s).live(slices.DeleteFunc(slices.Clone(grants), func(g catalog.Grant) bool {
@@ -38,7 +39,8 @@ func (r *Set) Sweep() catalog.Change {
 	}}
 }
 
-// Give returns the grants in old together with those in list. A grant that already exists is replaced, but keeps its grant option.
+// Give adds the grants in list to the existing grants in old and returns the result. A grant that already exists is replaced, but keeps its grant
+// option.
 func Give(old, list []catalog.Grant) []catalog.Grant {
 	out := slices.Clone(old)
 	for _, g := range list {
@@ -53,8 +55,9 @@ func samePrivilege(a, b catalog.Grant) bool {
 	return a.To == b.To && a.Right == b.Right && slices.Equal(a.Columns, b.Columns)
 }
 
-// Revoke returns the grants in old without those in list. If option is set, it removes only their grant options. If own is set, it revokes only grants
-// that the revoking user has made, which is all that a grant option allows. Grants that depend on a revoked grant are revoked too.
+// Revoke returns the grants in old without those in list. If option is set, it removes only their grant options. If own is set, it revokes only the
+// grants that the revoking user has made; holding a grant option does not allow revoking any others. Grants that depend on a revoked grant are revoked
+// too.
 func Revoke(old, list []catalog.Grant, option, own bool) []catalog.Grant {
 	var out []catalog.Grant
 	for _, o := range old {

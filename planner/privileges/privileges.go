@@ -106,8 +106,8 @@ func (r *Set) Admin() bool { return r.admin }
 // Roles returns the names of the user's roles, sorted.
 func (r *Set) Roles() []string { return slices.Sorted(maps.Keys(r.roles)) }
 
-// Quota returns the user's quota. Each limit is taken from the user's own quota if it is set there, otherwise it is the largest limit among the user's
-// roles, and otherwise that of the role public. A limit is nil if none of these sets it.
+// Quota returns the user's quota. Each limit comes from the first of these sources that sets it: the user's own quota, the largest limit among the
+// user's roles, and the quota of the role named public. A limit is nil if none of them sets it.
 func (r *Set) Quota() catalog.Quota {
 	var roles catalog.Quota
 	for name := range r.roles {
@@ -137,7 +137,7 @@ func larger(a, b *int64) *int64 {
 // Whole returns the unfiltered catalog snapshot, including the tables that the user cannot see.
 func (r *Set) Whole() *catalog.Snapshot { return r.whole }
 
-// held describes on which columns a user has one privilege.
+// held describes the columns on which a user holds a particular privilege.
 type held struct {
 	all     bool            // on all columns
 	columns map[string]bool // otherwise, on these
@@ -236,8 +236,8 @@ func (rule *tableRule) access() access {
 	return a
 }
 
-// live returns the grants that are still in effect, which are those whose grantor may still grant them. For grants on a table, db is the table's
-// database; for grants on a database, it is nil.
+// live returns the grants that are still in effect. A grant is in effect as long as its grantor is still allowed to grant it. For grants on a table, db
+// is the table's database; for grants on a database, it is nil.
 func (r *Set) live(grants []catalog.Grant, db *catalog.Database) []catalog.Grant {
 	if !slices.ContainsFunc(grants, func(g catalog.Grant) bool { return g.Passed }) {
 		return grants
@@ -342,7 +342,7 @@ func (rule *tableRule) hides(column string) bool {
 	return rule != nil && slices.ContainsFunc(rule.columns, func(c columnRule) bool { return c.name == column && (c.closed || c.mask != "") })
 }
 
-// Original returns the complete definition of t, which may come from a filtered catalog.
+// Original returns the complete definition of t. t may be a partial definition from a user's filtered catalog.
 func (r *Set) Original(t *catalog.Table) *catalog.Table {
 	if t.Temporary {
 		return t

@@ -45,7 +45,8 @@ func Redefine(r *Set, old, next *catalog.Table, action ast.AlterAction) ([]catal
 	return grants, nil
 }
 
-// Replace checks that the rules for the table old also protect next, which replaces it. sameFiles says whether next reads the current files of old.
+// Replace checks that the access rules for the old table also protect its replacement, next. sameFiles says whether the replacement reads the current
+// files of the old table.
 func Replace(r *Set, old, next *catalog.Table, sameFiles bool) error {
 	if r == nil {
 		return nil
@@ -97,8 +98,8 @@ func (rules *Rules) redefine(old, next *catalog.Table, sameFiles bool) error {
 	return nil
 }
 
-// follow checks that rows may move between two tables. It returns an error unless the rules that restrict the source table, from, would still apply to
-// the rows in the destination table, to.
+// follow checks that rows may move from one table to another. It returns an error unless the rules that restrict the source table would still apply to
+// the rows in the destination table.
 func (rules *Rules) follow(from, to *catalog.Table) error {
 	before, after := rules.of(from), rules.of(to)
 	for _, rule := range before {
@@ -132,7 +133,8 @@ func (rule *tableRule) restricts() bool {
 	return rule.limits() || rule.decides && !rule.access().has[Select].all
 }
 
-// sameValues reports whether column b of next exists and reads the same part of the files as column a of old.
+// sameValues reports whether a column reads the same part of the files before and after a change of definition. a is the column's name in the old
+// definition, and b is its name in the new one. The result is false if b does not exist.
 func sameValues(old *catalog.Table, a string, next *catalog.Table, b string) bool {
 	i, j := position(old, a), position(next, b)
 	switch {

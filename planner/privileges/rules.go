@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Rules are the rules of a file, in the format of Trino's file-based access control. The first rule of a list that matches decides.
+// Rules holds the contents of an access rules file, in the format of Trino's file-based access control. In each list of rules, the first match applies.
 type Rules struct {
 	schemas []schemaRule
 	tables  []*tableRule
@@ -24,7 +24,7 @@ type Rules struct {
 // match holds the regular expressions of a rule. Each must match the whole name, and nil matches every name.
 type match struct{ user, role, catalog, schema, table *regexp.Regexp }
 
-// schemaRule says whether the users that it matches own the databases that it matches.
+// schemaRule specifies whether the matching users own the matching databases.
 type schemaRule struct {
 	match
 	owner bool
@@ -207,7 +207,7 @@ func (m match) forUser(r *Set) bool {
 	return false
 }
 
-// fits reports whether the rule applies to the user of r and the given table, or to the database if table is "". The argument in names the attached
+// fits reports whether the rule applies to the user of r and the given table, or to the database if table is "". The second argument names the attached
 // catalog that contains the database, or is "" for winnow's own catalog.
 func (m match) fits(r *Set, in, database, table string) bool {
 	return m.forUser(r) && m.names(in, database, table)
@@ -249,7 +249,8 @@ func (r *Set) schema(db *catalog.Database) (decides, owner bool) {
 	return false, false
 }
 
-// free reports whether no rule can restrict r: there are no rules, or the first one for r allows all tables.
+// free reports whether the user is unaffected by table rules. That is the case if no rule applies to the user, or if the first rule that applies gives
+// unrestricted access to all tables.
 func (r *Set) free() bool {
 	if r.policy.Rules == nil {
 		return true

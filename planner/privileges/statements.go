@@ -126,7 +126,7 @@ func (c check) repair(st *ast.Msck) error {
 	return c.seesAll(st.Name)
 }
 
-// writes checks the privilege to add rows to a table and, with replace, to remove the existing ones.
+// writes checks the privilege to add rows to a table. If replace is set, it also checks the privilege to remove the existing rows.
 func (c check) writes(name ast.QName, replace bool) error {
 	t, err := c.table(name)
 	if err != nil {
@@ -192,7 +192,7 @@ func (c check) ownsIfThere(name ast.QName, ifExists bool) error {
 	return err
 }
 
-// creates checks the privilege to create a table or view in a database and, with replace, to change an existing one.
+// creates checks the privilege to create a table or view in a database. If replace is set, it also checks the privilege to change an existing one.
 func (c check) creates(name ast.QName, replace bool) error {
 	database := name.Database()
 	if database == "" {

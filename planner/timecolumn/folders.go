@@ -65,7 +65,8 @@ func foldersOf(t *catalog.Table, pattern string) (f folders, err error) {
 	return f, err
 }
 
-// beyond returns how much longer one partition projection interval of the column can be than the smallest time unit in the column's values.
+// beyond returns the extra time that a partition can span because the partition projection p advances in steps. It is the maximum amount by which one
+// step exceeds the smallest time unit in the column's values.
 func (k key) beyond(p *projection.Projection) time.Duration {
 	const d = 24 * time.Hour
 	longest := map[byte]time.Duration{'y': 366 * d, 'M': 31 * d, 'w': 7 * d, 'd': d, 'H': time.Hour, 'm': time.Minute, 's': time.Second}
@@ -89,14 +90,14 @@ func (k key) beyond(p *projection.Projection) time.Duration {
 	return time.Duration(min(float64(n)*float64(longest[unit]), float64(most)))
 }
 
-// partNamed returns the part of a time that a column of this name usually has, or -1.
+// partNamed returns the time component, such as the month, that a column with the given name usually holds. It returns -1 if the name suggests none.
 func partNamed(name string) int {
 	return slices.IndexFunc([][]string{
 		{"year", "yr", "yyyy", "y"}, {"month", "mon", "mo", "mm", "m"}, {"day", "dd", "d"}, {"hour", "hr", "hh", "h"}, {"minute", "min", "mi"},
 	}, func(names []string) bool { return slices.Contains(names, name) })
 }
 
-// isDate reports whether a partition column has a whole date, by its name or type.
+// isDate reports whether the name or type of a partition column indicates that it holds a complete date.
 func isDate(c catalog.Column) bool {
 	last := c.Name[strings.LastIndexByte(c.Name, '_')+1:]
 	return slices.Contains([]string{"dt", "ds", "date", "ymd", "yyyymmdd", "datehour"}, last) || c.Name == "date_hour" ||

@@ -106,9 +106,9 @@ func (c *Column) Typical() string {
 	}
 }
 
-// Bounds computes the minimum and maximum values of the column in a list of partitions. rows holds the time range of each partition's rows. Bounds calls
-// the function each once for every form in which the values may encode a time. A condition rules out a partition only if it does so for all forms. The
-// bounds are valid only during the call.
+// Bounds computes the minimum and maximum values of the column in a list of partitions. rows holds the time range of each partition's rows. Bounds
+// invokes the callback once for every form in which the values may encode a time. A condition rules out a partition only if it does so for all forms.
+// The bounds are valid only during the call.
 func (c *Column) Bounds(rows []Range, each func(*bounds.Column)) {
 	for _, f := range c.forms {
 		least, largest := c.side(f, rows, false), c.side(f, rows, true)

@@ -42,8 +42,8 @@ func (c *Column) RangeProto(values []catalog.Value) *winnowpb.TimeRange {
 	}
 }
 
-// Try returns the time column that t would have if it declared the named column, with the given example unless that is empty. It returns nil if such a
-// declaration would be invalid.
+// Try returns the time column that t would have if it declared the named column as its time column. example is an example value of that column, or "".
+// Try returns nil if such a declaration would be invalid.
 func Try(t *catalog.Table, name, example string) *Column {
 	with := *t
 	with.Props = map[string]string{}

@@ -111,7 +111,7 @@ func named(t *catalog.Table) string {
 	return strings.ToLower(strings.TrimSpace(t.Properties()[property.TimeColumn.Key]))
 }
 
-// SameValues reports whether two definitions of a table have a time column, and take it from the same field of the same files.
+// SameValues reports whether two definitions of a table both have a time column, and both read it from the same field of the same files.
 func SameValues(old, t *catalog.Table) bool {
 	a, b := &Column{Name: named(old)}, &Column{Name: named(t)}
 	if a.Name == "" || b.Name == "" || a.find(old) != nil || b.find(t) != nil {
@@ -144,8 +144,8 @@ func DropExample(t *catalog.Table) {
 	})
 }
 
-// DropOldExample calls DropExample if the change of a table's definition from old to t declares the time column again, or makes it read different
-// values. The function set reports whether the change sets a given property.
+// DropOldExample calls DropExample if a change to a table's definition redeclares the time column or makes it read different values. old and t are the
+// definitions before and after the change. The callback reports whether the change sets a given property.
 func DropOldExample(old, t *catalog.Table, set func(key string) bool) {
 	if named(old) != "" && !set(property.TimeExample.Key) && (set(property.TimeColumn.Key) || !SameValues(old, t)) {
 		DropExample(t)

@@ -66,8 +66,8 @@ func (r *result) layOut(c *Chart, o Options) (placement, error) {
 	return p, nil
 }
 
-// cover sets p.covered for the x positions that have rows, and for all positions between the rows of the current query. The argument earlier is the
-// number of leading rows that come from earlier queries. Gaps between those rows are not marked, because it is possible that no query covered them.
+// cover sets p.covered for the x positions that have rows, and for all positions between the rows of the current query. The argument is the number of
+// leading rows that come from earlier queries. Gaps between those rows are not marked, because it is possible that no query covered them.
 func (p *placement) cover(earlier int) {
 	first, last := len(p.covered), -1
 	for n, i := range p.index {

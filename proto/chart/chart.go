@@ -1,5 +1,5 @@
-// Package chart derives the description of a chart from a query result: which column is the x axis, which are drawn, the series, the panels,
-// the ticks and the title. It draws nothing. The shell, the web UI, emails and workbooks each draw this description, so they show the same.
+// Package chart derives the description of a chart from a query result: the column for the x axis, the columns to plot, the series, the panels, the
+// ticks and the title. It does not draw anything. The shell, the web UI, emails and workbooks all render this description, so they show the same chart.
 //
 // Read Describe and Chart first.
 package chart
@@ -23,7 +23,7 @@ const (
 // Type is the category of a column's SQL type, as far as it matters for a chart.
 type Type int
 
-// The types of columns. All that are not numbers or times are Text.
+// The column types. Any type that is not a number or a time is Text.
 const (
 	Text Type = iota
 	Integer
@@ -170,7 +170,8 @@ func (n Numbers) MarshalJSON() ([]byte, error) {
 	return append(out, ']'), nil
 }
 
-// ErrNothingToDraw is wrapped by the errors of Describe that are due to the result, and not to the options.
+// ErrNothingToDraw is wrapped in the error that Describe returns when the query result cannot be charted. Errors caused by invalid options do not wrap
+// it.
 var ErrNothingToDraw = errors.New("nothing to draw")
 
 // Describe returns the chart of a result. Each row has a cell for each column. The error is a reason that can be shown to the user.

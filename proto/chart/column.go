@@ -8,7 +8,7 @@ import (
 	"unicode"
 )
 
-// Words in the names of columns, and functions in their expressions.
+// Lists of words that indicate the role of a column when they occur in its name, or as function names in its expression.
 const (
 	keyWords    = "status statuscode code id pid uid port version shard partition level severity priority year quarter month week day weekday dow hour minute"
 	scaleWords  = "year quarter month week day hour minute" // keys whose distances mean something
@@ -89,8 +89,8 @@ func callsOf(expression string) (calls []string) {
 	return calls
 }
 
-// measureOf infers from the functions in an SQL expression how its values may be combined. known is false if the functions do not tell. A sum over a
-// window does not count as the sum of its bucket, and a quotient is treated as a rate unless the divisor is a constant.
+// measureOf infers from the functions in an SQL expression how its values may be combined. known is false if the functions give no indication. A sum
+// computed by a window function is not treated as additive. A quotient is treated as a rate unless the divisor is a constant.
 func measureOf(expression string) (m measure, known bool) {
 	calls := callsOf(expression)
 	divisors := strings.Split(strings.ReplaceAll(strings.ToLower(expression), " div ", "/"), "/")[1:]

@@ -107,7 +107,8 @@ func Colour(i int) string {
 	return palette[i]
 }
 
-// UnusedColour returns wanted if it is not in used, and otherwise the first palette colour that is not in used. If all are used, it returns wanted.
+// UnusedColour returns the preferred colour, the first argument, unless it is already in use. In that case it returns the first unused palette colour,
+// or the preferred colour if all are in use.
 func UnusedColour(wanted string, used []string) string {
 	for _, colour := range append([]string{wanted}, palette[:]...) {
 		if !slices.Contains(used, colour) {

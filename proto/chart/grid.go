@@ -14,8 +14,8 @@ type grid struct {
 	regular bool      // the values look like buckets, not like the times of single events
 }
 
-// newGrid returns the grid for values. Its step is the largest number that divides the distances between all values, to a precision of 0.001. seen is
-// the number of adjacent values that are exactly one step apart.
+// newGrid returns the grid for values. Its step is the largest number that divides the distances between all values, to a precision of 0.001. The second
+// result is the number of pairs of adjacent values that are exactly one step apart.
 func newGrid(values []float64) (g grid, seen int) {
 	g.values = slices.DeleteFunc(slices.Clone(values), math.IsNaN)
 	slices.Sort(g.values)

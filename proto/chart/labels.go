@@ -49,7 +49,8 @@ func decimals(v float64, n int) string {
 	return s
 }
 
-// short returns the label of a tick, such as 1.2k, with enough digits to distinguish it from the ticks a step away.
+// short returns the label of a tick, such as 1.2k. The label has enough digits to distinguish it from the neighbouring ticks, given the distance between
+// ticks.
 func short(v, step float64) string {
 	size := math.Abs(v)
 	if v == 0 {
@@ -84,7 +85,8 @@ func roundUp(v float64) float64 {
 	return 10 * power
 }
 
-// clean returns s as one line of at most limit characters, without control characters, which a terminal would obey and XML forbids.
+// clean returns s as one line of at most limit characters. The result has no control characters, because a terminal would interpret them and XML forbids
+// them.
 func clean(s string, limit int) string {
 	var out []rune
 	for _, r := range s {

@@ -7,8 +7,8 @@ import (
 	"unicode"
 )
 
-// outline is the information that a chart extracts from the text of a query. It is only a hint, so it is found without the parser, which connectors may
-// not import.
+// outline is the information that a chart extracts from the text of a query. It is only a hint, and is extracted without the SQL parser because
+// connectors are not allowed to import the parser.
 type outline struct {
 	items     []string // the outermost select list
 	unordered bool     // there is a query, and it has no ORDER BY
@@ -21,7 +21,7 @@ type outline struct {
 	renamed   bool       // there are subtotals, and their NULL keys may have been replaced
 }
 
-// outlineOf returns the outline of a query with all branches of a UNION.
+// outlineOf returns the outline of a query. If the query is a UNION, the outline covers all its branches.
 func outlineOf(query string) outline {
 	o, rest := firstOutline(query)
 	for rest != "" {
@@ -128,11 +128,11 @@ func (o *outline) quotient(i int) bool {
 		strings.IndexAny(strings.TrimLeft(divisor, "("), "0123456789.") != 0 && !hasAny(words, "100 1000 rate ratio pct percent percentage")
 }
 
-// SketchKey is the name of the property through which a spreadsheet's storage handler receives the result of Sketch for an INSERT.
+// SketchKey is the name of the property that passes the result of Sketch to a spreadsheet's storage handler during an INSERT.
 const SketchKey = "insert.sketch"
 
-// Sketch reduces the query of an INSERT to a skeleton without the query's names and values. The skeleton has what a chart of the target table needs as
-// Options.Query. from holds, for each column of the table, its position in the select list, or -1.
+// Sketch reduces the query of an INSERT to a skeleton without the query's names and values. The skeleton retains enough information to serve as
+// Options.Query for a chart of the target table. The second argument holds the position of each table column in the select list, or -1.
 func Sketch(query string, from []int) string {
 	o := outlineOf(query)
 	items := make([]string, len(from))

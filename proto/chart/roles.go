@@ -157,7 +157,7 @@ func (r *result) any(i int, condition func(Cell) bool) bool {
 	return slices.ContainsFunc(r.rows, func(row []Cell) bool { return !row[i].blank() && condition(row[i]) })
 }
 
-// spare reports whether a column of values would be left to draw if the given columns were used for the x axis or as series keys.
+// spare reports whether at least one value column would remain to be plotted if the given columns were used for the x axis or as series keys.
 func (r *result) spare(columns ...int) bool {
 	return r.values != nil || slices.ContainsFunc(r.free((*column).isNumber), func(i int) bool { return !slices.Contains(columns, i) })
 }

@@ -73,7 +73,8 @@ func (r *result) gather(c *Chart, p placement) ([]Series, error) {
 	return drawn, nil
 }
 
-// groups splits the rows by their keys. The size of a group is its peak in the first column that is drawn, so that a short burst is not lost.
+// groups splits the rows into groups by their series keys. A group's size is its largest absolute value in the first plotted column, so that a series
+// with a short burst is not dropped.
 func (r *result) groups(p placement) []group {
 	var groups []group
 	indexes := map[string]int{}

@@ -30,8 +30,8 @@ func (r Ruler) Cut(text string, width float64) string {
 // Place returns the position of the value v on an axis of the given width.
 func (a *Axis) Place(v, width float64) float64 { return (v - a.Min) / (a.Max - a.Min) * width }
 
-// Ticks returns as many ticks at round values as fit on the axis. If their labels are drawn at the positions that Ruler.Left returns, they overlap in
-// neither of the two label lines.
+// Ticks returns as many ticks at round values as fit on the axis. Each label can have two lines. The labels do not overlap if they are drawn at the
+// positions that Ruler.Left returns.
 func (a *Axis) Ticks(r Ruler) []Tick {
 	most := max(1, min(12, r.Width/r.Gap))
 	switch {
@@ -132,8 +132,8 @@ func tickUnits() (units []tickUnit) {
 	return units
 }
 
-// timeTicks returns ticks at the multiples of u on the axis, or nil if there would be more ticks than the limit given by most. Days are counted from the
-// first value, so that the ticks of weekly buckets fall on the buckets.
+// timeTicks returns ticks at the multiples of u on the axis, or nil if their number would exceed the given maximum. Days are counted from the first
+// value, so that the ticks of weekly buckets fall on the buckets.
 func (a *Axis) timeTicks(u tickUnit, most float64) (ticks []Tick) {
 	if (a.Max-a.Min)/u.seconds > most {
 		return nil

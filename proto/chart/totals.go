@@ -9,7 +9,7 @@ import (
 var totalLabels = []string{"total", "totals", "subtotal", "grand total", "overall", "all"}
 
 // withoutTotals returns the rows that are not totals of other rows. A row is a total if it has NULL or one of totalLabels in a key column that also has
-// other values. The argument earlier is the number of leading rows that come from earlier queries, and keptEarlier is how many of those remain.
+// other values. The argument is the number of leading rows that come from earlier queries, and keptEarlier is how many of those remain.
 func (r *result) withoutTotals(earlier int) (rows [][]Cell, keptEarlier int) {
 	isTotal := func(c Cell) bool {
 		return c.Null || slices.Contains(totalLabels, strings.ToLower(strings.Trim(c.Text, " ()")))

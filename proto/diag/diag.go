@@ -67,7 +67,7 @@ type Error struct {
 	Misfit  *Misfit // nil unless an inferred table does not fit a file
 }
 
-// Misfit holds records that do not fit the table that was inferred for a query on a file path. The query can succeed once the table is inferred again
+// Misfit holds records that do not match an inferred table definition, in a query on a file path. The query can succeed once the table is inferred again
 // with these records in the sample.
 type Misfit struct {
 	Location string // of the table, without secrets

@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// WithoutSecrets returns err with a message that has none of the secrets in k. It stays the same error for errors.Is, errors.As and KindOf.
+// WithoutSecrets returns err with the secrets in k removed from its message. errors.Is, errors.As and KindOf treat the result like err.
 func WithoutSecrets(k redact.Known, err error) error {
 	var d *Error
 	if !errors.As(err, &d) {

@@ -1,5 +1,5 @@
-// Package lazyregexp provides regular expressions for package-level variables that are compiled on first use. Otherwise the binary would compile the
-// patterns of all packages at every start, even for one short statement.
+// Package lazyregexp provides regular expressions that are compiled on first use, for use in package-level variables. Without it, the binary would
+// compile the patterns of all packages at every start, even to run one short statement.
 package lazyregexp
 
 import (

@@ -113,8 +113,8 @@ func digitsFor(v float64, significant int) int {
 	return min(maxDigits, max(0, significant-1-int(math.Floor(math.Log10(v)+1e-9))))
 }
 
-// labels lists the words that, at the end of a column name, show that its numbers are not quantities. notIDs lists words that end with "id" but do not
-// denote an ID.
+// labels lists the words that mark a numeric column as an identifier rather than a quantity, if they end the column's name. notIDs lists words that end
+// with "id" but do not denote an ID.
 const (
 	labels = " year yr month week day date dt ts timestamp epoch status statuscode code port zip postcode key no version build asn hash "
 	notIDs = " paid unpaid prepaid valid invalid bid grid "

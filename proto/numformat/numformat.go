@@ -111,7 +111,7 @@ func Replaceable(code string) bool {
 	return code == "" || code == "General" || code == "0" || whole == "#,##0" && strings.Trim(digits, "0") == ""
 }
 
-// tooLong is the magnitude from which a number is not written out in full.
+// tooLong is the magnitude at or above which a number is no longer written out in full.
 const tooLong = 1e40
 
 // Text formats a number that is given in decimal digits, with or without an exponent. It rounds halves away from zero, as spreadsheets do. Other

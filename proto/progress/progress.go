@@ -20,7 +20,7 @@ type Counts struct {
 
 type contextKey struct{}
 
-// NewContext returns ctx with c.
+// NewContext returns a copy of ctx that carries c.
 func NewContext(ctx context.Context, c *Counters) context.Context {
 	return context.WithValue(ctx, contextKey{}, c)
 }
@@ -31,14 +31,14 @@ func FromContext(ctx context.Context) *Counters {
 	return c
 }
 
-// Listed counts n files or folders.
+// Listed adds n to the number of files and folders that have been listed.
 func (c *Counters) Listed(n int) {
 	if c != nil {
 		c.listed.Add(int64(n))
 	}
 }
 
-// PartitionsSent counts n partitions that were sent to a metastore to be added or dropped, and for which it has responded.
+// PartitionsSent adds n to the number of partitions for which a metastore has answered a request to add or drop them.
 func (c *Counters) PartitionsSent(n int) {
 	if c != nil {
 		c.sent.Add(int64(n))

@@ -10,14 +10,16 @@ var All = ListOf(
 	MaxPartitions, MaxPlanNodes, MaxRecursion, RunTime, MaxScanBytes, OnBadFile, PartitionFilter, RulesOff, RunID, SplitBytes, Strict, Attempts,
 )
 
-// The values of Archived: read all objects, and fail if one is archived; skip archived ones; or skip those that have not been restored.
+// The values of the Archived setting. In order, they mean: read all objects and fail if one is archived; skip archived objects; and skip only the
+// archived objects that have not been restored.
 const (
 	ReadAll      = "read_all"
 	SkipArchived = "skip_all_glacier"
 	ReadRestored = "read_restored_glacier_objects"
 )
 
-// The values of Encryption: with a KMS key, with a KMS key in two layers, or with an S3-managed key.
+// The values of the Encryption setting. They select encryption with a KMS key, dual-layer encryption with a KMS key, and encryption with an S3-managed
+// key.
 const (
 	EncryptKMS      = "sse-kms"
 	EncryptKMSTwice = "dsse-kms"

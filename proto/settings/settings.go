@@ -1,6 +1,6 @@
-// Package settings declares the settings of a session: each once, with its type, default and description. A value is checked against its
-// declaration when it is set, and read by type. A key has an effect if it is declared. Package property declares the properties of tables and
-// scheduled queries in the same way.
+// Package settings declares the settings of a session. Each setting is declared once, with its type, default and description. A value is checked against
+// its declaration when it is set, and is parsed into its type when it is read. A key has an effect if it is declared. Package property declares the
+// properties of tables and scheduled queries in the same way.
 //
 // Read Setting first.
 package settings
@@ -28,10 +28,10 @@ type Declaration struct {
 	allows func(text string) bool
 }
 
-// Setting is a declaration whose values are read as T. Values are kept as the text that was given, in a map by key.
+// Setting is a declaration whose values are read as type T. Values are stored as their original text, in a map indexed by key.
 //
-// The compiler generates each method of a generic type again in every package that uses the type, and most packages read settings. So operations
-// that few callers need are functions.
+// Operations that few callers need are functions rather than methods. The compiler generates each method of a generic type again in every package that
+// uses the type, and most packages read settings.
 type Setting[T any] struct {
 	*Declaration
 	parse func(text string) (T, bool)
@@ -42,7 +42,7 @@ type Declared interface{ declaration() *Declaration }
 
 func (d *Declaration) declaration() *Declaration { return d }
 
-// Keys returns Key, and Older if there is one.
+// Keys returns the keys of the setting: d.Key, followed by d.Older if that is set.
 func (d *Declaration) Keys() []string {
 	if d.Older == "" {
 		return []string{d.Key}
@@ -102,7 +102,7 @@ func (d *Declaration) CheckProperty(key, value string) *diag.Error {
 }
 
 // Get returns the value, or the default. The default also replaces an invalid value, which an older release or another program may have stored. Get
-// parses text, so it is called once for a statement, a task or a batch, and never for each row.
+// parses the text on each call, so call it once per statement, task or batch, and never once per row.
 func (s Setting[T]) Get(values map[string]string) T {
 	v, ok := s.Lookup(values)
 	if !ok && s.Default != "" {
@@ -111,7 +111,7 @@ func (s Setting[T]) Get(values map[string]string) T {
 	return v
 }
 
-// Lookup returns the value if there is one that is allowed and not empty. Otherwise it returns the zero value and false.
+// Lookup returns the setting's value if it is present, valid and not empty. Otherwise it returns the zero value and false.
 func (s Setting[T]) Lookup(values map[string]string) (T, bool) {
 	if text, _ := s.Text(values); text != "" {
 		if v, ok := s.parse(text); ok {
@@ -132,7 +132,7 @@ func (s Setting[T]) Read(values map[string]string) (T, error) {
 	return s.Get(values), nil
 }
 
-// WithOlderKey returns s with a second key of the same meaning.
+// WithOlderKey returns a copy of s that also accepts an older key as a synonym.
 func WithOlderKey[T any](s Setting[T], older string) Setting[T] {
 	d := *s.Declaration
 	d.Older, s.Declaration = older, &d
@@ -150,8 +150,9 @@ func named(pattern *Declaration, name string) *Declaration {
 	return &d
 }
 
-// Checked returns s marked as a setting that is validated elsewhere: by the table's format or partition projection, when the table is defined. Such
-// validation needs their parser or the rest of the table definition. wanted describes the allowed values, and wrong is an example of a rejected value.
+// Checked returns a copy of s that is marked as being validated elsewhere. The table's format or partition projection validates it when the table is
+// defined, because the check needs their parser or the rest of the table definition. The second argument describes the allowed values, and the third is
+// an example of a rejected value.
 func Checked[T any](s Setting[T], wanted, wrong string) Setting[T] {
 	d := *s.Declaration
 	d.Wanted, d.Wrong, s.Declaration = wanted, wrong, &d
@@ -217,7 +218,7 @@ func Check(key, value string) *diag.Error {
 	return err
 }
 
-// Spellings returns the keys under which a session stores the value of key: key in lower case, and the other key of the same setting.
+// Spellings returns the keys under which a session stores the value of key. They are key in lower case and, if the setting has two keys, its other key.
 func Spellings(key string) []string {
 	if d := All.Find(key); d != nil {
 		return d.Keys()
@@ -241,7 +242,8 @@ func WithDefaults(values map[string]string) map[string]string {
 	return all
 }
 
-// The settings of S3 have the names of Hadoop's s3a. As there, a bucket can have its own value: fs.s3a.bucket.NAME.requester.pays.enabled.
+// The S3 settings have the same names as in Hadoop's s3a connector. As in Hadoop, a setting can be overridden for one bucket, for example with
+// fs.s3a.bucket.NAME.requester.pays.enabled.
 const (
 	s3Prefix     = "fs.s3a."
 	bucketPrefix = s3Prefix + "bucket."
@@ -254,8 +256,8 @@ func OfBucket[T any](s Setting[T], name string) Setting[T] {
 	return s
 }
 
-// ReadOfBucket is like Read, but returns the value for one bucket of an S3 setting, which may have an older key. own reports whether the value is set
-// specifically for that bucket.
+// ReadOfBucket is like Read, but returns the value that an S3 setting has for the named bucket. It also considers the setting's older key, if any. own
+// reports whether the value is set specifically for that bucket.
 func ReadOfBucket[T any](s Setting[T], name string, values map[string]string) (v T, own bool, err error) {
 	for _, key := range s.Keys() {
 		if text, _ := find(values, bucketKey(name, key)); text != "" {

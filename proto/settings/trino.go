@@ -16,7 +16,7 @@ var (
 	MaxExecutionTime = duration("query_max_execution_time", "equivalent to query_max_run_time; if both are set, the shorter one applies")
 )
 
-// duration declares a setting without a default that is a duration as Trino writes it, such as 2.00m or 1d.
+// duration declares a setting whose value is a duration in Trino's syntax, such as 2.00m or 1d. The setting has no default.
 func duration(key, doc string) Setting[time.Duration] {
 	d := Declaration{Key: key, Doc: doc, Wanted: "a duration such as 90s or 1.5h", Example: "1h", Wrong: "soon"}
 	return New(d, func(text string) (time.Duration, bool) {
@@ -35,10 +35,12 @@ const ZoneProperty = "time_zone_id"
 // scanProperty is Trino's name for MaxScanBytes. Its values have a unit.
 const scanProperty = "query_max_scan_physical_bytes"
 
-// catalogs are the names of winnow's catalog, which prefix the properties of Trino's Hive connector.
+// catalogs lists the names by which clients refer to winnow's catalog. The session properties of Trino's Hive connector have one of these names as a
+// prefix.
 var catalogs = []string{"winnow", "hive", "awsdatacatalog"}
 
-// Session properties that are synonyms of settings with other names, both from Trino itself and from its Hive connector.
+// These maps translate Trino session properties to the equivalent winnow settings, where the names differ. The first covers Trino's own properties, and
+// the second those of its Hive connector.
 var (
 	sameInSystem    = map[string]string{ZoneProperty: TimeZone.Key, "max_recursion_depth": MaxRecursion.Key, scanProperty: MaxScanBytes.Key}
 	sameInConnector = map[string]string{

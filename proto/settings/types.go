@@ -96,7 +96,7 @@ func Names(key, def, example string, allowed []string, doc string) Setting[[]str
 	})
 }
 
-// Pairs declares a setting without a default that is a list of names with values, separated by commas.
+// Pairs declares a setting whose value is a comma-separated list of name-value pairs. The setting has no default.
 func Pairs(key, example, doc string) Setting[map[string]string] {
 	d := Declaration{Key: key, Doc: doc, Wanted: "pairs such as " + example, Example: example, Wrong: "single"}
 	return New(d, func(text string) (map[string]string, bool) {
@@ -152,7 +152,7 @@ func ParseDuration(text string) (time.Duration, bool) {
 	return time.Duration(n) * unit, err == nil && unit > 0 && n <= int64(most/unit)
 }
 
-// Local is the name for the initial time zone of a process's sessions.
+// Local is the time zone name that stands for the zone in which the process starts its sessions.
 const Local = "LOCAL"
 
 // Zone declares a setting that is a time zone. If def is Local, the setting also accepts that name, and its value is then a nil *time.Location.
@@ -170,9 +170,9 @@ func Zone(key, def, doc string) Setting[*time.Location] {
 // codecs are the compression codecs that Hadoop, Hive, Athena or winnow know.
 var codecs = strings.Fields("none uncompressed passthrough gzip gz zstd zst zstandard deflate default zlib snappy lz4 lz4_raw lzo lzop bzip2 bzip bz2 brotli xz lzma")
 
-// Codec declares a setting that names a compression codec, optionally by its Java class. The codec need not be one that winnow can write: scripts name
-// another codec and then write Parquet, and tables with such codecs are only read. Any class outside Hadoop's own package is accepted, because it may be
-// a codec.
+// Codec declares a setting that names a compression codec, optionally by its Java class. The codec need not be one that winnow can write, because a
+// script may set such a codec and then write Parquet, and a table with such a codec may only ever be read. Any class outside Hadoop's own package is
+// accepted, because it may be a codec.
 func Codec(key, def, example, doc string) Setting[string] {
 	d := Declaration{Key: key, Default: def, Doc: doc, Example: example, Wanted: "a codec such as gzip or zstd, or the Java class of one", Wrong: "squeeze"}
 	return New(d, func(text string) (string, bool) {

@@ -1,7 +1,8 @@
 // Package sortby sorts slices that are short or rarely sorted. Its functions give the same order as slices.SortFunc and slices.SortStableFunc.
 //
-// The compiler generates those again, with 10 to 20 kB of machine code, for each type of element and in each package that calls them. Here all types
-// share the code of package sort, which is slower and allocates. Rows, files and partitions are sorted with package slices.
+// The compiler instantiates the functions of package slices for each element type and in each calling package, at a cost of 10 to 20 kB of machine code
+// each time. In this package, all types share the code of package sort, which is slower and allocates. Rows, files and partitions are sorted with
+// package slices.
 //
 // Read Func first.
 package sortby

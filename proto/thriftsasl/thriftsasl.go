@@ -98,7 +98,7 @@ func Negotiate(in io.Reader, out io.Writer, m Mechanism) (refused string, err er
 	}
 }
 
-// plain is the mechanism PLAIN with its one message.
+// plain implements the SASL mechanism PLAIN. Its value is the single message that the client sends.
 type plain string
 
 // Plain returns the SASL mechanism PLAIN, which neither encrypts nor signs the data.

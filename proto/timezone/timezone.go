@@ -1,4 +1,4 @@
-// Package timezone finds time zones by the names that Java gives them, since clients, Hive's files and SQL use those.
+// Package timezone looks up time zones by their Java names, which are the names used by clients, Hive's files and SQL statements.
 //
 // Read Load first.
 package timezone

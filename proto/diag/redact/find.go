@@ -140,7 +140,7 @@ func (f *finder) literal(i int) int {
 	return next
 }
 
-// set scans SET [SESSION] name=value from i on, and returns its end. It finds the value of a secret even if the = is missing.
+// set scans SET [SESSION] name=value, starting at offset i, and returns the end offset. It finds the value of a secret even if the = is missing.
 func (f *finder) set(i int) int {
 	t := f.text
 	name, sign := f.key(i)
@@ -179,7 +179,7 @@ func (f *finder) set(i int) int {
 	return end
 }
 
-// key reads the name of a setting from i on, and returns the offset after it and its comments.
+// key reads the name of a setting, starting at offset i. It returns the name, and the offset after the name and any comments that follow it.
 func (f *finder) key(i int) (name string, next int) {
 	t, from := f.text, f.comments(i)
 	to := from
@@ -189,7 +189,7 @@ func (f *finder) key(i int) (name string, next int) {
 	return t[from:to], f.comments(to)
 }
 
-// comments scans the comments from i on, and returns the position after them.
+// comments scans any comments that start at offset i, and returns the offset after them.
 func (f *finder) comments(i int) int {
 	for {
 		switch i = skip(f.text, i); {
@@ -203,8 +203,8 @@ func (f *finder) comments(i int) int {
 	}
 }
 
-// afterKey returns the offset after the first name in t that denotes a secret, or -1 if there is none. Many columns have names that end with "key", so
-// such names count only among the first words of a statement, where SET has its key.
+// afterKey returns the offset after the first name in t that denotes a secret, or -1 if there is none. Names that end with "key" are common for columns,
+// so they count only among the first words of a statement, where the key of a SET would be.
 func afterKey(t string) int {
 	const firstWords = 4 // SET SESSION hiveconf:key
 	for i, words := 0, 0; i < len(t); i++ {
@@ -242,7 +242,7 @@ func (f *finder) names(bare bool) {
 	}
 }
 
-// operators are the keywords that can come between a column name and a string that the column is compared with.
+// operators is the set of keywords that can appear between a column name and a string in a comparison.
 var operators = words("in like ilike rlike regexp is by not between and using")
 
 // keyed are the SQL functions that take a cryptographic key as an argument.
@@ -407,7 +407,7 @@ func nameByte(c byte) bool {
 
 func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\n' || c == '\r' }
 
-// skip returns the index of the first byte from i on that is not white space.
+// skip returns the index of the first non-whitespace byte of t at or after index i.
 func skip(t string, i int) int {
 	for i < len(t) && isSpace(t[i]) {
 		i++

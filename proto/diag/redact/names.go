@@ -43,7 +43,7 @@ var keyBefore = words("primary sort partition partitions foreign bucket map row 
 // urlKeys are URL parameters that hold keys although their names do not look like those of secrets.
 var urlKeys = words("key code hash hmac access awsaccesskeyid googleaccessid st sk x-goog-credential")
 
-// harmless are the words that may occur in the name of a property whose value is shown. If a name contains any other word, its value is hidden, provided
+// harmless is the set of words that are considered safe in a property name. If a name contains any other word, the property's value is hidden, provided
 // that the value could be a secret.
 var harmless = words("a access after age agg analyzed application app area array as at attach author auto avro background batch bad before bloom boolean " +
 	"bom booleans bucket bucketing buckets business by bytes cache case cast catch category chart charset class classification codec collection column columns " +
@@ -152,7 +152,7 @@ func secretSetting(name, value string) bool {
 	return !trivial(value) && (secretName(name) || keyName(name) || random(value))
 }
 
-// secretProperty reports whether the value of a property is a secret. It is, unless the name is known to be harmless.
+// secretProperty reports whether the value of a property is a secret. A value is treated as a secret unless the property's name is known to be harmless.
 func secretProperty(name, value string) bool {
 	if trivial(value) || ofColumn(name) {
 		return false
@@ -174,8 +174,8 @@ func secretProperty(name, value string) bool {
 	return false
 }
 
-// ofColumn reports whether name is a per-column property that describes how the column's values are written. Such a name ends with the column's name,
-// which says nothing about whether the property's value is a secret.
+// ofColumn reports whether name is a per-column property that describes the format of the column's values. Such a name ends with the column's name, and
+// that suffix does not indicate whether the property's value is a secret.
 func ofColumn(name string) bool {
 	return slices.ContainsFunc([]string{"timestamp.formats.", "winnow.currency.", "mapping."}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }

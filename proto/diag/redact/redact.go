@@ -60,7 +60,7 @@ func Aligned(sql string) string {
 	return b.String() + sql[at:]
 }
 
-// Property returns the value of a property of a table, a database or a scheduled query as it may be shown.
+// Property returns the value of a property with its secrets redacted. The property can belong to a table, a database or a scheduled query.
 func Property(name, value string) string {
 	if off.Load() {
 		return value
@@ -74,8 +74,8 @@ func Property(name, value string) string {
 	return Text(value)
 }
 
-// Setting returns the value of a session's setting or variable as it may be shown. Scripts choose these names freely, so a value is hidden only if it
-// or its name looks like a secret.
+// Setting returns the value of a session setting or variable with its secrets redacted. Scripts choose these names freely, so a value is hidden only if
+// it or its name looks like a secret.
 func Setting(name, value string) string {
 	if off.Load() {
 		return value

@@ -31,7 +31,7 @@ func (f *finder) urls() {
 	}
 }
 
-// url scans one URL, whose :// is at mark.
+// url scans one URL for secrets. mark is the offset of its "://".
 func (f *finder) url(mark, from, end int) {
 	u := f.text[from:end]
 	host := len(u)
@@ -253,7 +253,7 @@ func unquoteUnicode(t string) string {
 	}
 }
 
-// forms returns a secret as it is, URL-encoded and in Base64.
+// forms returns the forms in which a secret may appear: verbatim, URL-encoded and in Base64.
 func forms(secret string) []string {
 	out := []string{secret}
 	if q := url.QueryEscape(secret); q != secret {

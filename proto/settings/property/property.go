@@ -111,8 +111,8 @@ var (
 	RenamedColumns  = settings.Text("winnow.renamed.columns", "", "note", "set by winnow: a comma-separated list of the columns for which RENAME COLUMN has set mapping.NAME")
 )
 
-// The properties that control how files of all formats are read and written. A compression codec is validated only by the INSERT that uses it, because
-// tables of other engines name codecs that winnow can read but not write.
+// The properties that control how files of all formats are read and written. A compression codec is validated only when an INSERT uses it. The reason is
+// that tables created by other engines can name codecs that winnow can read but not write.
 var (
 	Cache     = settings.Bool(settings.Cache.Key, "true", "cache the table's file statistics, columns and query results for later queries")
 	OnBadFile = settings.Enum("on_bad_file", "error", []string{"error", "skip", "salvage"},
