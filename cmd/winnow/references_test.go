@@ -131,7 +131,13 @@ func systemTablesList(t *testing.T) string {
 			meaning[column[1]] = column[2]
 		}
 		query := "describe select * from " + strings.ReplaceAll(row[0], `"`, "`")
-		columns := strings.Split(strings.TrimSpace(output(t, "sql", "-q", "--warehouse", warehouse, "--format", "tsv", "-e", query)), "\n")[1:]
+		file := filepath.Join(t.TempDir(), "columns.tsv")
+		output(t, "sql", "-q", "--warehouse", warehouse, "--format", "tsv", "--output", file, "-e", query)
+		described, err := os.ReadFile(file)
+		columns := strings.Split(strings.TrimSpace(string(described)), "\n")[1:]
+		if err != nil || len(columns) == 0 {
+			t.Fatalf("%s returned no columns: %v", query, err)
+		}
 		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n%s", code(row[0]), row[1], columnsList(t, row[0], columns, meaning))
 	}
 	for _, file := range []string{"live.go", "runtime.go", "schedules.go", "sys.go", "systables.go"} {
