@@ -215,7 +215,7 @@ def main() -> int:
         machines = Machines(os.path.abspath(sys.argv[1]), Path(text))
         try:
             for page in pages:
-                folder = Path(text, "pages", page.stem)
+                folder = Path(text, "pages", page.parent.name, page.stem)
                 folder.mkdir(parents=True)
                 ran, wrong = run_page(machines, page, folder)
                 total, failed = total + ran, failed + wrong

@@ -111,6 +111,9 @@ def outlives(checker: Checker, table: str, away: Callable[[], None]) -> None:
     gone = time.monotonic() - begun
     before = list(asked)
     wait_until(lambda: all(now >= then + 5 for now, then in zip(asked, before, strict=True)), 300)
+    # Reads are served from the cache while the circuit breaker is open, but a write would be refused.
+    if not wait_until(lambda: ask(checker.server, "select count(*) from sys.breakers where state <> 'closed'") == "0", 120):
+        errors.append("the circuit breaker did not close after the outage")
     done.set()
     for t in threads:
         t.join()
