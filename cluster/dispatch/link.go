@@ -115,7 +115,7 @@ func (l *link) post(req *winnowpb.WorkRequest) {
 	}
 }
 
-// working reports whether attempts are under way.
+// working reports whether task attempts are running on the worker.
 func (l *link) working() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

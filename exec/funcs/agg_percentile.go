@@ -176,7 +176,7 @@ func (t *tally) word(bits uint64) uint64 {
 	return bits ^ (uint64(int64(bits)>>63) | signBit)
 }
 
-// value decodes a result of the word method back to the number.
+// value is the inverse of tally.word: it returns the number that a 64-bit word encodes.
 func (t *tally) value(word uint64) float64 {
 	if !t.doubles {
 		return float64(int64(word ^ signBit))

@@ -18,7 +18,7 @@ var (
 	ErrHeader    = errors.New("gzip has an invalid or unsupported header")
 	ErrCorrupt   = errors.New("gzip is damaged")
 	ErrChecksum  = errors.New("gzip has a wrong checksum")
-	ErrLength    = errors.New("gzip has a wrong length")
+	ErrLength    = errors.New("gzip data does not have the size recorded in its trailer")
 )
 
 // These constants are the sizes of the buffers. The output window holds the history that matches can refer to, followed by decompressed data that has

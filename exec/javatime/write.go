@@ -105,7 +105,7 @@ func appendOffset(dst []byte, seconds int, form, zero string) []byte {
 	return appendPadded(dst, int64(s), 2)
 }
 
-// appendGMT appends a UTC offset in the form GMT+8:30, or GMT+08:30 if w is full.
+// appendGMT appends a UTC offset in the form GMT+8:30. If the width w is the constant full, the hour has two digits, as in GMT+08:30.
 func appendGMT(dst []byte, seconds int, w width) []byte {
 	dst = append(dst, "GMT"...)
 	if seconds == 0 {

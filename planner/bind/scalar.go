@@ -100,7 +100,7 @@ func (p *exprContext) correlated(sub decorrelate.Subquery, at diag.Span) (expr.E
 	}
 	pick := funcs.FindAggregate("any_value")
 	if pick == nil {
-		return nil, diag.At(at, diag.Internal, "no aggregate any_value")
+		return nil, diag.At(at, diag.Internal, "the aggregate function any_value is not registered")
 	}
 	bound, err := pick.Bind([]funcs.Arg{{Type: f.T}})
 	if err != nil {
