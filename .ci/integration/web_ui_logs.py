@@ -24,6 +24,11 @@ from web_ui import TEXTS
 
 PLOT = ".histogram .u-over"
 PASSWORD = "only for this test"
+# A script for the browser: requests for long values wait until releaseValues is called.
+DELAY_VALUES = """{
+    const send = fetch, released = new Promise(resolve => { window.releaseValues = resolve; });
+    window.fetch = (url, options) => String(url).includes('/value?') ? released.then(() => send(url, options)) : send(url, options);
+}"""
 
 
 class Pictures:
@@ -133,14 +138,20 @@ def investigate(b: Browser, url: str, facts: outage_logs.Facts, pictures: Pictur
     b.wait("document.querySelector('.foot')?.textContent.includes('21 rows in')")
     print("the lines around it are shown, shared by the address, and the same in the editor")
 
-    # Where the id is only a part of the message, it is selected first.
+    # Where the id is only a part of the message, it is selected first. The selection stays when the rest of the long message arrives.
     b.open(f"{url}#/logs/table=worker&text={facts.request}")
     shown(b, "from `worker`")
     total(b, 1)
-    b.wait(f"!!document.querySelector('{PLOT}')")  # a click that misses a moving button would end the selection
+    b.wait(f"!!document.querySelector('{PLOT}')")
+    b.run(DELAY_VALUES)
     b.click(".grid .cell", facts.request)
-    start = b.texts(".field.on .value")[0].index(facts.request)
+    beginning = b.texts(".field.on .value")[0]
+    assert beginning.endswith("…"), beginning
+    start = beginning.index(facts.request)
     b.run(f"(t => getSelection().setBaseAndExtent(t, {start}, t, {start + len(facts.request)}))(document.querySelector('.field.on .value').firstChild)")
+    b.run("releaseValues()")
+    b.wait("document.querySelector('.field.on .value').textContent.endsWith('TimeoutError: no free connection')")
+    assert b.run("getSelection().toString()") == facts.request, "the selection was lost when the value arrived"
     b.click(".field.on button[aria-label='Search all tables']")
     total(b, 3)
 

@@ -77,9 +77,11 @@ export function Long({ at, cell, load }: { at: string; cell: [string, number]; l
   const [asked, setAsked] = useState(false);
   const wanted = load || asked;
   const { value, trouble } = useAsked(async () => (wanted ? text(at, shown) : undefined), [at, wanted]);
+  const all = visible(value?.text ?? `${cell[0]}…`);
+  const start = visible(cell[0]).length; // The beginning has its own text node, so that a selection in it survives when the rest arrives.
   return (
     <div class="long">
-      <pre class="value" dir="auto">{visible(value?.text ?? `${cell[0]}…`)}</pre>
+      <pre class="value" dir="auto">{all.slice(0, start)}{all.slice(start)}</pre>
       {trouble && <p class="bad small">{trouble}</p>}
       {!wanted && <button type="button" class="plain" onClick={() => setAsked(true)}>Show all {bytes(cell[1])}</button>}
       {value?.more && <p class="soft small">Showing the beginning of {bytes(cell[1])}. <a href={at} download="value.txt">Save the whole value</a></p>}
