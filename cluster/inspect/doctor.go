@@ -161,16 +161,30 @@ func (d *doctor) format(g *infer.Guess) {
 	}
 	is := prop(g.Props, "field.delim") + prop(g.Props, "separatorChar")
 	detected := func(what string) bool { return slices.Contains(property.Detect.Get(d.t.Properties()), what) }
-	if is != "" && is != have && !detected(property.DetectDelimiter) {
+	if is != "" && is != have && len(g.Columns) > 1 && !detected(property.DetectDelimiter) {
 		d.find(d.set("serdeproperties", key, is), "the table's field delimiter is %q, but the files use %q", have, is)
 	}
 	skipped := d.t.Props[property.Header.Key]
 	if n := prop(g.Table, "skip.header.line.count"); n != "" && (skipped == "" || skipped == "0") && !detected(property.DetectHeader) {
-		d.find(d.set("tblproperties", "skip.header.line.count", n), "the files have a header, which is read as data")
+		if g.MayBeData && !d.sharesName(g) { // the output is run as a script, so a wrong guess would hide a row of each file
+			d.find("", "the files start with a line that might be a header: if it is one, set the table property 'skip.header.line.count'='%s'", n)
+		} else {
+			d.find(d.set("tblproperties", "skip.header.line.count", n), "the files have a header, which is read as data")
+		}
 	}
 	if g.Recoded && d.t.Format.Props[property.Encoding.Key] == "" && !detected(property.DetectEncoding) {
 		d.find(d.set("serdeproperties", "serialization.encoding", "windows-1252"), "the text is not UTF-8")
 	}
+}
+
+// sharesName reports whether a column of the table has the same name and position in g.
+func (d *doctor) sharesName(g *infer.Guess) bool {
+	for i := range min(len(g.Columns), len(d.t.Columns)) {
+		if strings.EqualFold(g.Columns[i].Name, d.t.Columns[i].Name) {
+			return true
+		}
+	}
+	return false
 }
 
 // faults reads the files and reports each kind of error once.
