@@ -41,7 +41,9 @@ func (t Table) Doctor(ctx context.Context) ([]Finding, error) {
 	}
 	d.sizes(files)
 	if guess, err := sample.Infer(ctx, t.Set, t.Location, infer.Options{}); err == nil { // damaged files are reported below
-		d.format(guess.Guess)
+		if err := d.format(ctx, guess.Guess, files); err != nil {
+			return nil, err
+		}
 	}
 	if !serde.IsParquet(t.Format.Reader()) { // its values have types, so none is misread
 		if err := d.faults(ctx); err != nil {
@@ -56,6 +58,9 @@ type doctor struct {
 	t     Table
 	name  string // for statements
 	found []Finding
+
+	headerLines   int64 // the number of lines that the statement of found[headerFinding] skips; 0 if there is no such finding
+	headerFinding int
 }
 
 func (d *doctor) find(mend, format string, args ...any) {
@@ -139,7 +144,7 @@ func (d *doctor) sizes(files []File) {
 }
 
 // format reports where the table's delimiter, header or encoding differs from g, the definition inferred from its files.
-func (d *doctor) format(g *infer.Guess) {
+func (d *doctor) format(ctx context.Context, g *infer.Guess, files []File) error {
 	prop := func(list []infer.Prop, key string) string {
 		for _, p := range list {
 			if strings.EqualFold(p.Key, key) {
@@ -155,7 +160,7 @@ func (d *doctor) format(g *infer.Guess) {
 			have = ","
 		}
 	} else if !strings.HasSuffix(d.t.Format.SerDe, "LazySimpleSerDe") {
-		return
+		return nil
 	} else if have == "" {
 		have = "\x01"
 	}
@@ -164,27 +169,13 @@ func (d *doctor) format(g *infer.Guess) {
 	if is != "" && is != have && len(g.Columns) > 1 && !detected(property.DetectDelimiter) {
 		d.find(d.set("serdeproperties", key, is), "the table's field delimiter is %q, but the files use %q", have, is)
 	}
-	skipped := d.t.Props[property.Header.Key]
-	if n := prop(g.Table, "skip.header.line.count"); n != "" && (skipped == "" || skipped == "0") && !detected(property.DetectHeader) {
-		if g.MayBeData && !d.sharesName(g) { // the output is run as a script, so a wrong guess would hide a row of each file
-			d.find("", "the files start with a line that might be a header: if it is one, set the table property 'skip.header.line.count'='%s'", n)
-		} else {
-			d.find(d.set("tblproperties", "skip.header.line.count", n), "the files have a header, which is read as data")
-		}
+	if err := d.header(ctx, g, files); err != nil {
+		return err
 	}
 	if g.Recoded && d.t.Format.Props[property.Encoding.Key] == "" && !detected(property.DetectEncoding) {
 		d.find(d.set("serdeproperties", "serialization.encoding", "windows-1252"), "the text is not UTF-8")
 	}
-}
-
-// sharesName reports whether a column of the table has the same name and position in g.
-func (d *doctor) sharesName(g *infer.Guess) bool {
-	for i := range min(len(g.Columns), len(d.t.Columns)) {
-		if strings.EqualFold(g.Columns[i].Name, d.t.Columns[i].Name) {
-			return true
-		}
-	}
-	return false
+	return nil
 }
 
 // faults reads the files and reports each kind of error once.
@@ -200,9 +191,11 @@ func (d *doctor) faults(ctx context.Context) error {
 		k := kind{e.Column, e.Reason}
 		mend := "select * from " + ast.QuoteName(d.t.Database) + "." + "`" + d.t.Name + "$errors`"
 		switch {
+		case e.Column != "" && e.Line <= d.headerLines: // the header has its own finding
+			return
 		case e.Column != "" && strings.EqualFold(strings.TrimSpace(e.Text), e.Column):
 			k = kind{"", "a header is repeated among the data"}
-			mend = d.set("tblproperties", "comment.prefix", e.Record)
+			mend = d.skipRepeatedHeader(e.Record)
 		case e.Line == 0 || strings.HasPrefix(e.Reason, "the file cannot"):
 			k.reason = e.Reason
 			mend = d.set("tblproperties", "on_bad_file", "skip")

@@ -2,6 +2,7 @@ package instance_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -15,19 +16,30 @@ import (
 func TestDoctorFormat(t *testing.T) {
 	const commas = " row format delimited fields terminated by ','"
 	for _, c := range []struct {
-		name, definition, file string
-		fixes, rows            int
-		finding                string
+		name        string
+		definition  string // @ marks the place of LOCATION, if that is not the end
+		files       string // separated by |
+		fixes, rows int
+		finding     string
 	}{
 		{"a bad value in the only column", "(d date)", "2026-01-07\nbad\n2026-01-08\n", 0, 3, "might be a header"},
 		{"strings without a header", "(a string, b string)" + commas, "Ann,Oslo\nBernd,Rome\nCy,Lima\n", 0, 3, "might be a header"},
 		{"strings below the column names", "(who string, town string)" + commas, "Who,Town\nBernd,Rome\nCy,Lima\n", 1, 2, "have a header"},
 		{"numbers below other names", "(a int, b int)" + commas, "width,height\n1,2\n3,4\n", 1, 2, "have a header"},
+		{"numbers below the column names", "(id int, price double)" + commas, "id,price\n1,2.5\n2,3.5\n", 1, 2, "have a header"},
+		{"a word above the only column", "(n int)", "timeout\n1\n2\n3\n4\n", 0, 5, "might be a header"},
+		{"a repeated header", "(id int, n int)" + commas, "id,n\n1,2\nid,n\n3,4\n", 1, 2, "repeated"},
+		{"a repeated header that is skipped once", "(id int, n int)" + commas + " @ tblproperties ('skip.header.line.count'='1')", "id,n\n1,2\nid,n\n3,4\n", 1, 2, "repeated"},
+		{"a header in each file", "(id int, n int)" + commas, "id,n\n1,2\n|id,n\n3,4\n", 1, 2, "have a header"},
+		{"a header in one file of numbers", "(id int, n int)" + commas, "id,n\n1,2\n3,4\n|5,6\n7,8\n", 1, 4, "different lines"},
+		{"a header in one file of strings", "(name string, city string)" + commas, "name,city\nann,Oslo\nbo,Rome\n|cy,Bern\n", 0, 4, "different lines"},
 		{"a header and another delimiter", "(a int, b int)", "a;b\n1;2\n3;4\n", 2, 2, "field delimiter"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
-			enginetest.Write(t, dir, txtar.File{Name: "t/a.csv", Data: []byte(c.file)})
+			for i, text := range strings.Split(c.files, "|") {
+				enginetest.Write(t, dir, txtar.File{Name: fmt.Sprintf("t/%d.csv", i), Data: []byte(text)})
+			}
 			engine := enginetest.Open(t, enginetest.Config(dir), instance.Cluster{})
 			conn := engine.Connect()
 			t.Cleanup(func() { engine.Coord.Disconnect(context.Background()) })
@@ -39,21 +51,24 @@ func TestDoctorFormat(t *testing.T) {
 				}
 				return strings.Count(rows, "\n")
 			}
-			run("create external table t " + c.definition + " location '" + dir + "/t'")
-			findings, err := conn.Browser().Doctor(context.Background(), "t")
-			if err != nil {
-				t.Fatal(err)
-			}
-			fixes, found := 0, false
-			for _, f := range findings {
-				found = found || strings.Contains(f.What, c.finding)
-				if strings.HasPrefix(f.Mend, "alter") {
-					run(f.Mend)
-					fixes++
+			before, after, _ := strings.Cut(c.definition, "@")
+			run("create external table t " + before + " location '" + dir + "/t'" + after)
+			fixes, found := 0, ""
+			for range 2 { // the second run must suggest no further change
+				findings, err := conn.Browser().Doctor(context.Background(), "t")
+				if err != nil {
+					t.Fatal(err)
+				}
+				for _, f := range findings {
+					found += f.What + "\n"
+					if strings.HasPrefix(f.Mend, "alter") {
+						run(f.Mend)
+						fixes++
+					}
 				}
 			}
-			if rows := run("select * from t"); !found || fixes != c.fixes || rows != c.rows {
-				t.Errorf("%d rows after the findings %q; want %d rows, %d fixes and %q", rows, findings, c.rows, c.fixes, c.finding)
+			if rows := run("select * from t"); !strings.Contains(found, c.finding) || fixes != c.fixes || rows != c.rows {
+				t.Errorf("%d rows after %d fixes, want %d after %d and the finding %q; findings:\n%s", rows, fixes, c.rows, c.fixes, c.finding, found)
 			}
 		})
 	}

@@ -1,0 +1,109 @@
+package inspect
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// header reports a header that the table reads as data. Users run doctor's output as a script, and a wrong guess would hide a row of each file. The
+// finding therefore has a statement only if the line is clearly a header and all files have it.
+func (d *doctor) header(ctx context.Context, g *infer.Guess, files []File) error {
+	guessed := map[string]string{}
+	for _, p := range g.Table {
+		guessed[p.Key] = p.Value
+	}
+	have := d.t.Properties()
+	n := property.Header.Get(guessed)
+	if n == 0 || property.Header.Get(have) > 0 || slices.Contains(property.Detect.Get(have), property.DetectHeader) {
+		return nil
+	}
+	prefix, guessedPrefix := have[property.CommentPrefix.Key], guessed[property.CommentPrefix.Key]
+	firstWords := map[string]bool{} // only the first word is compared, because later files may have more columns
+	for _, f := range files {
+		line, err := d.t.line(ctx, f, n, guessedPrefix)
+		if err != nil {
+			return err
+		}
+		if prefix != "" && strings.HasPrefix(line, prefix) { // the table skips it already
+			return nil
+		}
+		if words := strings.FieldsFunc(line, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }); len(words) > 0 {
+			firstWords[strings.ToLower(words[0])] = true
+		}
+	}
+	switch {
+	case len(firstWords) > 1:
+		d.find("", "some files might have a header, but the files start with different lines: if all have one, set the table property '%s'='%d'", property.Header.Key, n)
+	case !d.sharesName(g) && (g.MayBeData || len(g.Columns) == 1), prefix != "" && prefix != guessedPrefix:
+		d.find("", "the files start with a line that might be a header: if it is one, set the table property '%s'='%d'", property.Header.Key, n)
+	default:
+		d.headerLines, d.headerFinding = n, len(d.found)
+		d.find(d.set("tblproperties", property.Header.Key, strconv.FormatInt(n, 10)), "the files have a header, which is read as data")
+	}
+	return nil
+}
+
+// sharesName reports whether a column of the table has the same name and position in g.
+func (d *doctor) sharesName(g *infer.Guess) bool {
+	for i := range min(len(g.Columns), len(d.t.Columns)) {
+		if strings.EqualFold(g.Columns[i].Name, d.t.Columns[i].Name) {
+			return true
+		}
+	}
+	return false
+}
+
+// skipRepeatedHeader returns the statement that skips a header wherever it occurs. Lines with the comment prefix do not count as header lines, so the
+// header count must be one less, or it would skip the first row of data. For the same reason, it withdraws the statement that header has suggested.
+func (d *doctor) skipRepeatedHeader(header string) string {
+	if d.headerLines > 0 {
+		d.found[d.headerFinding].Mend = ""
+	}
+	set := ast.Quote(property.CommentPrefix.Key) + " = " + ast.Quote(header)
+	if n := max(d.headerLines, property.Header.Get(d.t.Properties())); n > 0 {
+		set += ", " + ast.Quote(property.Header.Key) + " = " + ast.Quote(strconv.FormatInt(n-1, 10))
+	}
+	return "alter table " + d.name + " set tblproperties (" + set + ")"
+}
+
+// line returns line n of a file, counting from 1 and ignoring lines that begin with comment. It returns "" if the file is shorter or damaged.
+func (t Table) line(ctx context.Context, f File, n int64, comment string) (line string, err error) {
+	if f.Size == 0 {
+		return "", nil
+	}
+	err = t.open(ctx, f.Object, func(_ serde.Spec, table *serde.Table, raw io.Reader) error {
+		in, err := table.OpenInput(f.Path, raw, func(string) {})
+		if err != nil {
+			return nil // faults reports it
+		}
+		defer in.Close()
+		lines := bufio.NewScanner(in)
+		lines.Buffer(nil, int(table.MaxLine))
+		for lines.Scan() {
+			if comment != "" && strings.HasPrefix(lines.Text(), comment) {
+				continue
+			}
+			if n--; n == 0 {
+				line = lines.Text()
+				return nil
+			}
+		}
+		if err = lines.Err(); errors.As(err, new(*textfile.DamagedError)) || errors.Is(err, bufio.ErrTooLong) {
+			return nil // faults reports it
+		}
+		return err
+	})
+	return line, err
+}
