@@ -198,7 +198,9 @@ func (d *doctor) faults(ctx context.Context) error {
 			mend = d.skipRepeatedHeader(e.Record)
 		case e.Line == 0 || strings.HasPrefix(e.Reason, "the file cannot"):
 			k.reason = e.Reason
-			mend = d.set("tblproperties", "on_bad_file", "skip")
+			if how := property.OnBadFile.Get(d.t.Properties()); how != "skip" && how != "salvage" {
+				mend = d.set("tblproperties", "on_bad_file", "skip")
+			}
 		}
 		if groups[k] == nil {
 			groups[k] = &group{first: fmt.Sprintf("%s line %d, byte %d: %q", f.Path, e.Line, e.Offset, e.Text), mend: mend}

@@ -72,13 +72,14 @@ func (d *doctor) skipRepeatedHeader(header string) string {
 		d.found[d.headerFinding].Mend = ""
 	}
 	set := ast.Quote(property.CommentPrefix.Key) + " = " + ast.Quote(header)
-	if n := max(d.headerLines, property.Header.Get(d.t.Properties())); n > 0 {
+	if n := property.Header.Get(d.t.Properties()); n > 0 {
 		set += ", " + ast.Quote(property.Header.Key) + " = " + ast.Quote(strconv.FormatInt(n-1, 10))
 	}
 	return "alter table " + d.name + " set tblproperties (" + set + ")"
 }
 
-// line returns line n of a file, counting from 1 and ignoring lines that begin with comment. It returns "" if the file is shorter or damaged.
+// line returns line n of a file, counting from 1. Like inference, it ignores blank lines and lines that begin with comment. It returns "" if the file
+// is shorter or damaged.
 func (t Table) line(ctx context.Context, f File, n int64, comment string) (line string, err error) {
 	if f.Size == 0 {
 		return "", nil
@@ -92,7 +93,7 @@ func (t Table) line(ctx context.Context, f File, n int64, comment string) (line 
 		lines := bufio.NewScanner(in)
 		lines.Buffer(nil, int(table.MaxLine))
 		for lines.Scan() {
-			if comment != "" && strings.HasPrefix(lines.Text(), comment) {
+			if lines.Text() == "" || comment != "" && strings.HasPrefix(lines.Text(), comment) {
 				continue
 			}
 			if n--; n == 0 {
