@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -39,7 +40,6 @@ func (t Table) Doctor(ctx context.Context) ([]Finding, error) {
 		d.find("", "there is no data file at %s", t.Location)
 		return d.found, nil
 	}
-	d.sizes(files)
 	if guess, err := sample.Infer(ctx, t.Set, t.Location, infer.Options{}); err == nil { // damaged files are reported below
 		if err := d.format(ctx, guess.Guess, files); err != nil {
 			return nil, err
@@ -51,6 +51,7 @@ func (t Table) Doctor(ctx context.Context) ([]Finding, error) {
 		}
 	}
 	err = d.times(ctx, files)
+	d.sizes(files) // last, because its statement copies the table as the other statements have defined it
 	return d.found, err
 }
 
@@ -186,16 +187,19 @@ func (d *doctor) faults(ctx context.Context) error {
 		first string
 		mend  string
 	}
+	repeated := kind{"", "a header is repeated among the data"}
 	groups, order := map[kind]*group{}, []kind{}
-	_, err := d.t.Faults(ctx, func(f File, e Fault, _ int) {
+	var header string // the first that is repeated
+	var records []string
+	all, err := d.t.Faults(ctx, func(f File, e Fault, _ int) {
+		records = append(records, e.Record)
 		k := kind{e.Column, e.Reason}
 		mend := "select * from " + ast.QuoteName(d.t.Database) + "." + "`" + d.t.Name + "$errors`"
 		switch {
 		case e.Column != "" && e.Line <= d.headerLines: // the header has its own finding
 			return
 		case e.Column != "" && strings.EqualFold(strings.TrimSpace(e.Text), e.Column):
-			k = kind{"", "a header is repeated among the data"}
-			mend = d.skipRepeatedHeader(e.Record)
+			k, header = repeated, cmp.Or(header, e.Record)
 		case e.Line == 0 || strings.HasPrefix(e.Reason, "the file cannot"):
 			k.reason = e.Reason
 			if how := property.OnBadFile.Get(d.t.Properties()); how != "skip" && how != "salvage" {
@@ -208,6 +212,9 @@ func (d *doctor) faults(ctx context.Context) error {
 		}
 		groups[k].n++
 	})
+	if g := groups[repeated]; g != nil && all {
+		g.mend = cmp.Or(d.skipRepeatedHeader(header, records), g.mend)
+	}
 	for _, k := range order {
 		of := ""
 		if k.column != "" {

@@ -18,7 +18,7 @@ import (
 )
 
 // header reports a header that the table reads as data. Users run doctor's output as a script, and a wrong guess would hide a row of each file. The
-// finding therefore has a statement only if the line is clearly a header and all files have it.
+// finding therefore has a statement only if the line contains a column name of the table and all files have it.
 func (d *doctor) header(ctx context.Context, g *infer.Guess, files []File) error {
 	guessed := map[string]string{}
 	for _, p := range g.Table {
@@ -46,7 +46,7 @@ func (d *doctor) header(ctx context.Context, g *infer.Guess, files []File) error
 	switch {
 	case len(firstWords) > 1:
 		d.find("", "some files might have a header, but the files start with different lines: if all have one, set the table property '%s'='%d'", property.Header.Key, n)
-	case !d.sharesName(g) && (g.MayBeData || len(g.Columns) == 1), prefix != "" && prefix != guessedPrefix:
+	case !d.sharesName(g), prefix != "" && prefix != guessedPrefix:
 		d.find("", "the files start with a line that might be a header: if it is one, set the table property '%s'='%d'", property.Header.Key, n)
 	default:
 		d.headerLines, d.headerFinding = n, len(d.found)
@@ -65,9 +65,15 @@ func (d *doctor) sharesName(g *infer.Guess) bool {
 	return false
 }
 
-// skipRepeatedHeader returns the statement that skips a header wherever it occurs. Lines with the comment prefix do not count as header lines, so the
-// header count must be one less, or it would skip the first row of data. For the same reason, it withdraws the statement that header has suggested.
-func (d *doctor) skipRepeatedHeader(header string) string {
+// skipRepeatedHeader returns the statement that skips a header wherever it occurs, or "" if it would also skip one of the records with bad values. A
+// record without bad values cannot begin with the header, which has a column name in a column that is not a string.
+//
+// Lines with the comment prefix do not count as header lines, so the header count must be one less, or it would skip the first row of data. For the
+// same reason, it withdraws the statement that header has suggested.
+func (d *doctor) skipRepeatedHeader(header string, badRecords []string) string {
+	if slices.ContainsFunc(badRecords, func(r string) bool { return r != header && strings.HasPrefix(r, header) }) {
+		return ""
+	}
 	if d.headerLines > 0 {
 		d.found[d.headerFinding].Mend = ""
 	}

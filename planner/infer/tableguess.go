@@ -146,8 +146,7 @@ func (t *delimitedTable) addNotes(usual delimitedFile) {
 	if len(rows) == 0 {
 		return
 	}
-	t.MayBeData = !l.Sure && l.Header != nil
-	note(t.MayBeData, "unsure: line %d might be data, not a header: header => false in read_csv reads it as a row", line(l.Titles))
+	note(!l.Sure && l.Header != nil, "unsure: line %d might be data, not a header: header => false in read_csv reads it as a row", line(l.Titles))
 	note(!l.Sure && l.Header == nil, "unsure: line %d might be a header: header => true in read_csv reads it as one", line(l.Titles))
 	note(l.Titles > 0 && t.options.Skip == nil, "the lines above line %d are skipped as titles or comments: skip => 0 in read_csv keeps them", line(l.Titles))
 	note(l.Units, "line %d looks like units and is left out with the header: skip => %d in read_csv keeps it", line(l.Titles+1), line(l.Titles)-1)
