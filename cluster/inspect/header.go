@@ -30,7 +30,8 @@ func (d *doctor) header(ctx context.Context, g *infer.Guess, files []File) error
 		return nil
 	}
 	prefix, guessedPrefix := have[property.CommentPrefix.Key], guessed[property.CommentPrefix.Key]
-	firstWords := map[string]bool{} // only the first word is compared, because later files may have more columns
+	var longest []string // the words of the longest header; later files may have more columns
+	differ := false
 	for _, f := range files {
 		line, err := d.t.line(ctx, f, n, guessedPrefix)
 		if err != nil {
@@ -39,12 +40,14 @@ func (d *doctor) header(ctx context.Context, g *infer.Guess, files []File) error
 		if prefix != "" && strings.HasPrefix(line, prefix) { // the table skips it already
 			return nil
 		}
-		if words := strings.FieldsFunc(line, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }); len(words) > 0 {
-			firstWords[strings.ToLower(words[0])] = true
+		words := strings.FieldsFunc(strings.ToLower(line), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+		if len(words) > len(longest) {
+			words, longest = longest, words
 		}
+		differ = differ || !slices.Equal(words, longest[:len(words)])
 	}
 	switch {
-	case len(firstWords) > 1:
+	case differ:
 		d.find("", "some files might have a header, but the files start with different lines: if all have one, set the table property '%s'='%d'", property.Header.Key, n)
 	case !d.sharesName(g), prefix != "" && prefix != guessedPrefix:
 		d.find("", "the files start with a line that might be a header: if it is one, set the table property '%s'='%d'", property.Header.Key, n)
@@ -65,13 +68,14 @@ func (d *doctor) sharesName(g *infer.Guess) bool {
 	return false
 }
 
-// skipRepeatedHeader returns the statement that skips a header wherever it occurs, or "" if it would also skip one of the records with bad values. A
-// record without bad values cannot begin with the header, which has a column name in a column that is not a string.
+// skipRepeatedHeader returns the statement that skips a header wherever it occurs. It returns "" if the table already has a comment prefix, or if the
+// statement would also skip one of the records with bad values. No other record can begin with the header, which has a column name in a column that is
+// not a string.
 //
 // Lines with the comment prefix do not count as header lines, so the header count must be one less, or it would skip the first row of data. For the
 // same reason, it withdraws the statement that header has suggested.
 func (d *doctor) skipRepeatedHeader(header string, badRecords []string) string {
-	if slices.ContainsFunc(badRecords, func(r string) bool { return r != header && strings.HasPrefix(r, header) }) {
+	if d.t.Properties()[property.CommentPrefix.Key] != "" || slices.ContainsFunc(badRecords, func(r string) bool { return r != header && strings.HasPrefix(r, header) }) {
 		return ""
 	}
 	if d.headerLines > 0 {
