@@ -146,14 +146,6 @@ func (d *doctor) sizes(files []File) {
 
 // format reports where the table's delimiter, header or encoding differs from g, the definition inferred from its files.
 func (d *doctor) format(ctx context.Context, g *infer.Guess, files []File) error {
-	prop := func(list []infer.Prop, key string) string {
-		for _, p := range list {
-			if strings.EqualFold(p.Key, key) {
-				return p.Value
-			}
-		}
-		return ""
-	}
 	key, have := "field.delim", d.t.Format.Props[property.FieldDelimiter.Key]
 	if strings.HasSuffix(d.t.Format.SerDe, "OpenCSVSerde") {
 		key, have = "separatorChar", d.t.Format.Props[property.SeparatorChar.Key]
@@ -165,7 +157,8 @@ func (d *doctor) format(ctx context.Context, g *infer.Guess, files []File) error
 	} else if have == "" {
 		have = "\x01"
 	}
-	is := prop(g.Props, "field.delim") + prop(g.Props, "separatorChar")
+	guessed := guessedProperties(g)
+	is := guessed[property.FieldDelimiter.Key] + guessed[property.SeparatorChar.Key]
 	detected := func(what string) bool { return slices.Contains(property.Detect.Get(d.t.Properties()), what) }
 	if is != "" && is != have && len(g.Columns) > 1 && !detected(property.DetectDelimiter) {
 		d.find(d.set("serdeproperties", key, is), "the table's field delimiter is %q, but the files use %q", have, is)
@@ -179,6 +172,15 @@ func (d *doctor) format(ctx context.Context, g *infer.Guess, files []File) error
 	return nil
 }
 
+// guessedProperties returns the SerDe and table properties of g, with their keys in lower case.
+func guessedProperties(g *infer.Guess) map[string]string {
+	out := map[string]string{}
+	for _, p := range slices.Concat(g.Props, g.Table) {
+		out[strings.ToLower(p.Key)] = p.Value
+	}
+	return out
+}
+
 // faults reads the files and reports each kind of error once.
 func (d *doctor) faults(ctx context.Context) error {
 	type kind struct{ column, reason string }
@@ -190,9 +192,7 @@ func (d *doctor) faults(ctx context.Context) error {
 	repeated := kind{"", "a header is repeated among the data"}
 	groups, order := map[kind]*group{}, []kind{}
 	var header string // the first that is repeated
-	var records []string
 	all, err := d.t.Faults(ctx, func(f File, e Fault, _ int) {
-		records = append(records, e.Record)
 		k := kind{e.Column, e.Reason}
 		mend := "select * from " + ast.QuoteName(d.t.Database) + "." + "`" + d.t.Name + "$errors`"
 		switch {
@@ -213,7 +213,9 @@ func (d *doctor) faults(ctx context.Context) error {
 		groups[k].n++
 	})
 	if g := groups[repeated]; g != nil && all {
-		g.mend = cmp.Or(d.skipRepeatedHeader(header, records), g.mend)
+		var skip string
+		skip, err = d.skipRepeatedHeader(ctx, header)
+		g.mend = cmp.Or(skip, g.mend)
 	}
 	for _, k := range order {
 		of := ""

@@ -20,11 +20,7 @@ import (
 // header reports a header that the table reads as data. Users run doctor's output as a script, and a wrong guess would hide a row of each file. The
 // finding therefore has a statement only if the line contains a column name of the table and all files have it.
 func (d *doctor) header(ctx context.Context, g *infer.Guess, files []File) error {
-	guessed := map[string]string{}
-	for _, p := range g.Table {
-		guessed[p.Key] = p.Value
-	}
-	have := d.t.Properties()
+	guessed, have := guessedProperties(g), d.t.Properties()
 	n := property.Header.Get(guessed)
 	if n == 0 || property.Header.Get(have) > 0 || slices.Contains(property.Detect.Get(have), property.DetectHeader) {
 		return nil
@@ -74,18 +70,26 @@ func (d *doctor) sharesName(g *infer.Guess) bool {
 //
 // Lines with the comment prefix do not count as header lines, so the header count must be one less, or it would skip the first row of data. For the
 // same reason, it withdraws the statement that header has suggested.
-func (d *doctor) skipRepeatedHeader(header string, badRecords []string) string {
-	if d.t.Properties()[property.CommentPrefix.Key] != "" || slices.ContainsFunc(badRecords, func(r string) bool { return r != header && strings.HasPrefix(r, header) }) {
-		return ""
+func (d *doctor) skipRepeatedHeader(ctx context.Context, header string) (string, error) {
+	have := d.t.Properties()
+	if have[property.CommentPrefix.Key] != "" {
+		return "", nil
+	}
+	hidesData := false // found in a second pass, because a table can have too many bad records to keep in memory
+	_, err := d.t.Faults(ctx, func(_ File, e Fault, _ int) {
+		hidesData = hidesData || e.Record != header && strings.HasPrefix(e.Record, header)
+	})
+	if err != nil || hidesData {
+		return "", err
 	}
 	if d.headerLines > 0 {
 		d.found[d.headerFinding].Mend = ""
 	}
 	set := ast.Quote(property.CommentPrefix.Key) + " = " + ast.Quote(header)
-	if n := property.Header.Get(d.t.Properties()); n > 0 {
+	if n := property.Header.Get(have); n > 0 {
 		set += ", " + ast.Quote(property.Header.Key) + " = " + ast.Quote(strconv.FormatInt(n-1, 10))
 	}
-	return "alter table " + d.name + " set tblproperties (" + set + ")"
+	return "alter table " + d.name + " set tblproperties (" + set + ")", nil
 }
 
 // line returns line n of a file, counting from 1. Like inference, it ignores blank lines and lines that begin with comment. It returns "" if the file
