@@ -47,23 +47,29 @@ func checkDetect(f *Format, s *spec) error {
 	if !s.props.detectsFields() {
 		return nil
 	}
-	_, ownEnds := s.props.first(property.RecordStart.Key, property.RecordDelimiter.Key)
-	end, _ := s.props.first(property.LineDelimiter.Key)
-	why := ""
-	switch {
-	case f.Name != "csv" && f.Name != "delimited":
-		why = "the format " + f.Name
-	case slices.ContainsFunc(s.types, datatype.IsNested):
-		why = "arrays, maps or structs"
-	case s.props[property.Escape.Key] != "", property.TakesRest.Get(s.props):
-		why = "ESCAPED BY, or a last column that takes the rest"
-	case ownEnds || end != "" && unescapeDelimiter(end) != "\n":
-		why = "records that are not lines"
-	default:
+	why := whyNoDetection(f, s)
+	if why == "" {
 		return nil
 	}
 	return diag.Errorf(diag.Config, "property %q: the delimiter and the header cannot be detected for a table with %s", property.Detect.Key, why).
 		WithHint("'%s'='%s' works for all text tables", property.Detect.Key, property.DetectEncoding)
+}
+
+// whyNoDetection returns the part of a table definition that rules out detecting the delimiter and the header for each file, or "" if none does.
+func whyNoDetection(f *Format, s *spec) string {
+	_, ownEnds := s.props.first(property.RecordStart.Key, property.RecordDelimiter.Key)
+	end, _ := s.props.first(property.LineDelimiter.Key)
+	switch {
+	case f.Name != "csv" && f.Name != "delimited":
+		return "the format " + f.Name
+	case slices.ContainsFunc(s.types, datatype.IsNested):
+		return "arrays, maps or structs"
+	case s.props[property.Escape.Key] != "", property.TakesRest.Get(s.props):
+		return "ESCAPED BY, or a last column that takes the rest"
+	case ownEnds || end != "" && unescapeDelimiter(end) != "\n":
+		return "records that are not lines"
+	}
+	return ""
 }
 
 // declaredForm returns the file layout that the table definition declares.

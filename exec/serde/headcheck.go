@@ -54,11 +54,11 @@ func (t *Table) checkHead(path string, head []byte, warn func(string)) bool {
 	case n == t.Header:
 		n = 0
 	case n == 1 && names:
-		say("the first line of %s contains the column names: set 'skip.header.line.count'='1' to skip it", path)
+		say("the first line of %s contains the column names: %s", path, t.headerAdvice(n))
 	case n == 1:
-		say("the first line of %s looks like a header: set 'skip.header.line.count'='1' to skip it", path)
+		say("the first line of %s looks like a header: %s", path, t.headerAdvice(n))
 	case n > 1:
-		say("the first %d lines of %s are titles and a header: set 'skip.header.line.count'='%d' to skip them", n, path, n)
+		say("the first %d lines of %s are titles and a header: %s", n, path, t.headerAdvice(n))
 	}
 	switch {
 	case l.quoted && !l.csv:
@@ -68,6 +68,20 @@ func (t *Table) checkHead(path string, head []byte, warn func(string)) bool {
 		say("a space follows each '%s' in %s and becomes part of the value: trim() removes it", shown(l.sep), path)
 	}
 	return n > 0 || l.comments > 0
+}
+
+// headerAdvice tells the user how to skip the n header lines of a file. The table's other files may have no header, in which case a fixed count would
+// hide their first rows.
+func (t *Table) headerAdvice(n int) string {
+	lines := "them"
+	if n == 1 {
+		lines = "it"
+	}
+	advice := fmt.Sprintf("set 'skip.header.line.count'='%d' to skip %s, but only if all files begin this way", n, lines)
+	if whyNoDetection(t.Format, t.spec) == "" {
+		advice += "; otherwise set 'winnow.detect'='header'"
+	}
+	return advice
 }
 
 // BlankLines returns the warning that the blank lines of the file at path are read as rows of NULLs.
