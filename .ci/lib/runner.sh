@@ -134,7 +134,7 @@ run_check() {
   case $status in
     0)
       echo passed >"$work/results/$name"
-      printf -- '-- %s  [%s]\n%s\n' "$name" "$(cat "$work/$name.time")" "$(tail -n 3 "$work/$name.log" | cut -c1-200 | sed 's/^/     /')"
+      printf -- '-- %s  [%s]\n%s\n' "$name" "$(cat "$work/$name.time")" "$(last_lines "$name" 3 200)"
       ;;
     77)
       echo skipped >"$work/results/$name"
@@ -161,7 +161,11 @@ run_stage() {
   wait "${workers[@]}"
 }
 
+# last_lines NAME N WIDTH prints the last N lines of a check's output, indented and cut to WIDTH characters.
+last_lines() { [ ! -e "$work/$1.log" ] || tail -n "$2" "$work/$1.log" | cut -c1-"$3" | sed 's/^/     /'; }
+
 # summarize lists the checks that were left out or failed, and fails if one has. A check without a result has failed.
+# It repeats the end of each failed check's output, because some CI services show only the end of a log.
 summarize() {
   local name passed=0 failed=0 skipped=0
   printf '\n== done  [%d s]\n' $SECONDS
@@ -169,7 +173,7 @@ summarize() {
     case $(cat "$work/results/$name" 2>/dev/null) in
       passed) passed=$((passed + 1)) ;;
       skipped) skipped=$((skipped + 1)) && echo "left out: $name: $(tail -n 1 "$work/$name.log")" ;;
-      *) failed=$((failed + 1)) && echo "failed: $name" ;;
+      *) failed=$((failed + 1)) && echo "failed: $name" && last_lines "$name" 12 400 ;;
     esac
   done
   echo "$passed passed, $failed failed, $skipped skipped"
