@@ -314,6 +314,28 @@ func TestSetOp(t *testing.T) {
 	r.want(op(true, true), false, "1|x", "2|y", "2|y", "3|z", "NULL|NULL")
 }
 
+// TestSetOpSpillFiles checks that a set operation splits a spilled partition again only if the partition is large. The budget is smaller than an empty
+// hash table, so that no partition ever fits.
+func TestSetOpSpillFiles(t *testing.T) {
+	const filesPerSplit = 2 * 16 // two inputs
+	for _, c := range []struct{ rows, splits int }{{1000, 1}, {8000, 1 + 16}} {
+		var want []string
+		for _, budget := range []int64{0, 4000} {
+			r := newRig(t, randomTable(1, c.rows, c.rows), randomTable(2, c.rows, c.rows))
+			r.batch, r.budget = c.rows, budget
+			got, err := r.rows(over("k int, s string, v bigint", &winnowpb.Node{Op: &winnowpb.Node_SetOp{SetOp: &winnowpb.SetOp{Except: true}}}, r.read(0), r.read(1)))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if slices.Sort(got); budget == 0 {
+				want = got
+			} else if len(got) == 0 || !slices.Equal(got, want) || r.spills != c.splits*filesPerSplit {
+				t.Errorf("%d rows: got %d rows and %d spill files, want %d and %d", c.rows, len(got), r.spills, len(want), c.splits*filesPerSplit)
+			}
+		}
+	}
+}
+
 // TestSetOpLaw compares spilled with unspilled operations.
 func TestSetOpLaw(t *testing.T) {
 	for _, except := range []bool{false, true} {

@@ -56,6 +56,7 @@ type rig struct {
 	env    *op.Env
 	fault  func(string) error
 	files  int // spill files that are open
+	spills int // spill files that were created
 	allow  []string
 	// outgrown: values exceed the quota of a batch. That stops kernels, whose memory is left to the garbage collector.
 	outgrown bool
@@ -73,6 +74,7 @@ func (r *rig) open() *op.Env {
 			return nil, err
 		}
 		r.files++
+		r.spills++
 		return &spillFile{f, r}, nil
 	}
 	if r.fault != nil {

@@ -74,10 +74,14 @@ func (s *setOp) insert(rec arrow.Record) ([]int32, error) {
 	return fresh, s.rows.Add(vec.TakeAll(s.env.Mem, rec.Columns(), fresh), len(fresh))
 }
 
+// minSplitBytes is the size of rows below which a spilled partition is not split again. The smallest hash table is about as large, so each of the new
+// partitions would need nearly as much memory, and the splitting would go on until each row has a file of its own.
+const minSplitBytes = 8 << 10
+
 // shouldSpill reports whether the table must be spilled.
 func (s *setOp) shouldSpill() (bool, error) {
 	s.memory.Set(s.index.Size() + s.rows.Bytes + 8*int64(cap(s.counts)))
-	if !s.memory.ShouldSpill() {
+	if !s.memory.ShouldSpill() || s.depth > 0 && s.rows.Bytes < minSplitBytes {
 		return false, nil
 	}
 	if s.depth >= op.MaxSpillDepth {
