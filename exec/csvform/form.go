@@ -134,19 +134,25 @@ func (d *Detector) layout(rows []Row, tabular bool) Layout {
 	if !d.Header {
 		return Layout{Titles: d.Skip, Sure: true}
 	}
-	l := FindLayout(rows, tabular)
 	matches := func(r Row) int {
 		r.Fields = slices.DeleteFunc(slices.Clone(r.Fields), func(f string) bool { return Name(f) == "" })
 		return d.named(r)
 	}
-	if l.Header != nil && matches(Row{Fields: l.Header}) > 0 {
-		l.Sure = true
-		return l
+	headerAt := func(i int) Layout {
+		return Layout{Titles: i, Header: rows[i].Fields, Sure: true, Units: i+1 < len(rows) && isUnits(rows[i+1], rows[i+2:])}
 	}
 	width := UsualWidth(rows)
+	if width == len(d.Columns) && len(rows[0].Fields) == width && matches(rows[0]) == width && firstAfterComments(rows, width) == 0 {
+		return headerAt(0)
+	}
+	l := FindLayout(rows, tabular)
+	if n := matches(Row{Fields: l.Header}); n > 0 {
+		l.Sure = l.Sure || n*2 > len(l.Header)
+		return l
+	}
 	for i, r := range rows[:min(len(rows), l.Titles+mostTitles)] {
 		if n := matches(r); n*2 > r.filled() && n*2 > min(width, len(d.Columns)) && i <= l.Titles+1 {
-			return Layout{Titles: i, Header: r.Fields, Sure: true, Units: i+1 < len(rows) && isUnits(rows[i+1], rows[i+2:])}
+			return headerAt(i)
 		}
 	}
 	if l.Header != nil && !l.Sure && len(l.Header) == len(d.Columns) {

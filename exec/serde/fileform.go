@@ -47,29 +47,23 @@ func checkDetect(f *Format, s *spec) error {
 	if !s.props.detectsFields() {
 		return nil
 	}
-	why := whyNoDetection(f, s)
-	if why == "" {
+	_, ownEnds := s.props.first(property.RecordStart.Key, property.RecordDelimiter.Key)
+	end, _ := s.props.first(property.LineDelimiter.Key)
+	why := ""
+	switch {
+	case f.Name != "csv" && f.Name != "delimited":
+		why = "the format " + f.Name
+	case slices.ContainsFunc(s.types, datatype.IsNested):
+		why = "arrays, maps or structs"
+	case s.props[property.Escape.Key] != "", property.TakesRest.Get(s.props):
+		why = "ESCAPED BY, or a last column that takes the rest"
+	case ownEnds || end != "" && unescapeDelimiter(end) != "\n":
+		why = "records that are not lines"
+	default:
 		return nil
 	}
 	return diag.Errorf(diag.Config, "property %q: the delimiter and the header cannot be detected for a table with %s", property.Detect.Key, why).
 		WithHint("'%s'='%s' works for all text tables", property.Detect.Key, property.DetectEncoding)
-}
-
-// whyNoDetection returns the part of a table definition that rules out detecting the delimiter and the header for each file, or "" if none does.
-func whyNoDetection(f *Format, s *spec) string {
-	_, ownEnds := s.props.first(property.RecordStart.Key, property.RecordDelimiter.Key)
-	end, _ := s.props.first(property.LineDelimiter.Key)
-	switch {
-	case f.Name != "csv" && f.Name != "delimited":
-		return "the format " + f.Name
-	case slices.ContainsFunc(s.types, datatype.IsNested):
-		return "arrays, maps or structs"
-	case s.props[property.Escape.Key] != "", property.TakesRest.Get(s.props):
-		return "ESCAPED BY, or a last column that takes the rest"
-	case ownEnds || end != "" && unescapeDelimiter(end) != "\n":
-		return "records that are not lines"
-	}
-	return ""
 }
 
 // declaredForm returns the file layout that the table definition declares.
@@ -169,7 +163,9 @@ func (t *Table) match(path string, found csvform.Form) (columns []int, notes fil
 	case !t.detector.Header:
 		return t.declared.columns, notes
 	case found.Names == nil:
-		if found.Titles > 0 && found.Titles != usual {
+		if found.Titles == 1 && usual != 1 {
+			notes.warning = fmt.Sprintf("the first line of %s is skipped as a title", path)
+		} else if found.Titles > 0 && found.Titles != usual {
 			notes.warning = fmt.Sprintf("the first %d lines of %s are skipped as titles", found.Titles, path)
 		} else if found.Titles != usual && found.Width > 0 {
 			notes.warning = fmt.Sprintf("%s has no header, so its fields are read in the order of the columns: %s", path, someNames(names))
@@ -185,6 +181,8 @@ func (t *Table) match(path string, found csvform.Form) (columns []int, notes fil
 		return columns, notes
 	case found.Skip() > 1 && found.Skip() != usual:
 		notes.warning = fmt.Sprintf("the first %d lines of %s are skipped as titles and a header", found.Skip(), path)
+	case !found.Sure:
+		notes.warning = fmt.Sprintf("the first line of %s is skipped as a header, but might be data: %s", path, someNames(found.Header))
 	}
 	t.byName = true
 	return columns, notes

@@ -144,7 +144,7 @@ func (r *readBack) refuse(rec arrow.Record) error {
 		case t.ignored().Has(line):
 			return diag.Errorf(diag.BadValue, WrittenPrefix+"the row whose column %s is %s would not be read, because the table skips such lines",
 				t.spec.Columns[0].Name, shownValue(rec.Column(0), int(i))).
-				WithHint("write it to a table without the properties '%s' and '%s'", property.CommentPrefix.Key, property.SkipBlank.Key)
+				WithHint("write it to a table without the properties '%s', '%s' and '%s'", property.CommentPrefix.Key, property.SkipBlank.Key, property.Detect.Key)
 		case len(line) > t.MaxLine:
 			return diag.Errorf(diag.BadValue, WrittenPrefix+"a row has %d bytes, and the table reads at most %d", len(line), t.MaxLine).
 				WithHint("raise the table property '%s', or write to a table that is STORED AS PARQUET", property.MaxLine.Key)
