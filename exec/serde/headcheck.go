@@ -54,11 +54,11 @@ func (t *Table) checkHead(path string, head []byte, warn func(string)) bool {
 	case n == t.Header:
 		n = 0
 	case n == 1 && names:
-		say("the first line of %s contains the column names: %s", path, t.headerAdvice(n))
+		say("the first line of %s contains the column names: %s", path, headerAdvice(n))
 	case n == 1:
-		say("the first line of %s looks like a header: %s", path, t.headerAdvice(n))
+		say("the first line of %s looks like a header: %s", path, headerAdvice(n))
 	case n > 1:
-		say("the first %d lines of %s are titles and a header: %s", n, path, t.headerAdvice(n))
+		say("the first %d lines of %s are titles and a header: %s", n, path, headerAdvice(n))
 	}
 	switch {
 	case l.quoted && !l.csv:
@@ -72,16 +72,12 @@ func (t *Table) checkHead(path string, head []byte, warn func(string)) bool {
 
 // headerAdvice tells the user how to skip the n header lines of a file. The table's other files may have no header, in which case a fixed count would
 // hide their first rows.
-func (t *Table) headerAdvice(n int) string {
+func headerAdvice(n int) string {
 	lines := "them"
 	if n == 1 {
 		lines = "it"
 	}
-	advice := fmt.Sprintf("set 'skip.header.line.count'='%d' to skip %s, but only if all files begin this way", n, lines)
-	if whyNoDetection(t.Format, t.spec) == "" {
-		advice += "; otherwise set 'winnow.detect'='header'"
-	}
-	return advice
+	return fmt.Sprintf("if all files begin this way, set 'skip.header.line.count'='%d' to skip %s; otherwise run winnow doctor", n, lines)
 }
 
 // BlankLines returns the warning that the blank lines of the file at path are read as rows of NULLs.
@@ -315,7 +311,7 @@ func (l *headCheck) cutField(line []byte) (field, rest []byte, more bool) {
 // readFields classifies each line up to and including the first data line, and detects quotes and spaces around fields. It examines later lines only if
 // they can still change the outcome, because this check runs for every file.
 func (l *headCheck) readFields() {
-	data := false
+	data, null := false, property.NullFormat.Get(l.t.spec.props)
 	for i := range l.lines {
 		if data && l.spaced != l.separators && bytes.IndexByte(l.lines[i].text, '"') < 0 {
 			continue
@@ -336,7 +332,7 @@ func (l *headCheck) readFields() {
 			if n < l.columns && len(field) > 0 {
 				filled++
 			}
-			if n < l.columns && l.t.isTyped(n) {
+			if n < l.columns && l.t.isTyped(n) && string(field) != null {
 				switch word, value := wordOrValue(field); {
 				case word:
 					words++
