@@ -142,8 +142,14 @@ func (d *Detector) layout(rows []Row, tabular bool) Layout {
 		return Layout{Titles: i, Header: rows[i].Fields, Sure: true, Units: i+1 < len(rows) && isUnits(rows[i+1], rows[i+2:])}
 	}
 	width := UsualWidth(rows)
-	if width == len(d.Columns) && len(rows[0].Fields) == width && matches(rows[0]) == width && firstAfterComments(rows, width) == 0 {
-		return headerAt(0)
+	namesAll := func(i int) bool {
+		return i < len(rows) && width == len(d.Columns) && len(rows[i].Fields) == width && matches(rows[i]) == width
+	}
+	if i := firstAfterComments(rows, width); namesAll(i) {
+		for i+1 < d.Skip && namesAll(i+1) { // INSERT repeats the header for each line that the table skips
+			i++
+		}
+		return headerAt(i)
 	}
 	l := FindLayout(rows, tabular)
 	if n := matches(Row{Fields: l.Header}); n > 0 {

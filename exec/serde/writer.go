@@ -28,8 +28,7 @@ type Writer struct {
 // goroutine.
 //
 // If the table skips header lines, the file begins with lines of column names. If it skips footer lines, the file ends with filler lines. Hive writes
-// neither, and therefore skips some of its own rows when it reads them back. If the table detects headers, the file begins with one line of column names,
-// so that its first row is not mistaken for a header.
+// neither, and therefore skips some of its own rows when it reads them back.
 func (t *Table) NewWriter(w io.Writer, compression string) (out *Writer, err error) {
 	if t.readBack == nil {
 		if t.readBack, err = newReadBack(t); err != nil {
@@ -52,16 +51,15 @@ func (t *Table) NewWriter(w io.Writer, compression string) (out *Writer, err err
 	if charset.IsUTF16() { // readers look for the mark after they have converted such a file
 		out.push(textfile.MarkAsText(out.w))
 	}
-	lines := t.Header
-	if t.spec.props.detects(property.DetectHeader) {
-		lines = 1
-	}
-	if lines == 0 {
+	if t.Header == 0 {
+		if t.detector != nil && t.detector.Header {
+			out.push(&headerGuard{w: out.w, table: t})
+		}
 		return out, nil
 	}
 	header, err := t.header()
 	if err == nil {
-		_, err = out.w.Write(bytes.Repeat(header, lines))
+		_, err = out.w.Write(bytes.Repeat(header, t.Header))
 	}
 	return out, err
 }
