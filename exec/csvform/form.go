@@ -142,11 +142,8 @@ func (d *Detector) layout(rows []Row, tabular bool) Layout {
 		return Layout{Titles: i, Header: rows[i].Fields, Sure: true, Units: i+1 < len(rows) && isUnits(rows[i+1], rows[i+2:])}
 	}
 	width := UsualWidth(rows)
-	namesAll := func(i int) bool {
-		return i < len(rows) && width == len(d.Columns) && len(rows[i].Fields) == width && matches(rows[i]) == width
-	}
-	if i := firstAfterComments(rows, width); namesAll(i) {
-		for i+1 < d.Skip && namesAll(i+1) { // INSERT repeats the header for each line that the table skips
+	if i := firstAfterComments(rows, width); width == len(d.Columns) && len(rows[i].Fields) == width && matches(rows[i]) == width {
+		for i+1 < min(d.Skip, len(rows)) && slices.Equal(rows[i+1].Fields, rows[i].Fields) { // INSERT repeats the header for each line that the table skips
 			i++
 		}
 		return headerAt(i)
