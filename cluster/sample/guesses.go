@@ -26,13 +26,16 @@ type Guesses struct {
 	searched map[string]bool // names and strings that were searched for
 	starred  bool            // the statement has a * in the place of columns
 	doubts   []needle        // what would change the meaning of the statement if the files had it
+	unbound  error           // why the statement did not bind before all tables got their plain forms
 }
 
 // guessed is the table inferred for a path and its options.
 type guessed struct {
+	set     *connectors.Set
 	path    string
 	options infer.Options
 	*Table
+	plain    *Table           // the plain form; nil until it is needed
 	bound    *catalog.Table   // as the statement reads it
 	all      []*catalog.Table // of each time that it was bound
 	narrower *infer.Guess     // before the last misfit; nil once the statement is bound again
@@ -50,7 +53,7 @@ func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o
 		if err != nil {
 			return nil, err
 		}
-		at, g.list = len(g.list), append(g.list, &guessed{path: path, options: o, Table: t, final: t.samples == nil})
+		at, g.list = len(g.list), append(g.list, &guessed{set: set, path: path, options: o, Table: t, final: t.samples == nil})
 	}
 	t := g.list[at]
 	guessed, table := !t.final && g.rounds < maxRounds, t.Table
@@ -107,6 +110,7 @@ func (g *Guesses) Check(ctx context.Context, plan logical.Node) error {
 	if len(g.list) > 0 && g.convert(plan) {
 		return errCorrected
 	}
+	g.unbound = nil
 	for _, t := range g.list {
 		if t.narrower = nil; t.bound != nil {
 			t.bound.Named = !g.starred
@@ -136,12 +140,9 @@ func (g *Guesses) convert(plan logical.Node) (changed bool) {
 	return changed
 }
 
-// Correct tries to fix the inferred tables after the statement has failed with the given error. It returns nil if it has changed a table, and the
-// statement should then be restarted. Otherwise it returns the error to show to the user.
-func (g *Guesses) Correct(ctx context.Context, failed error) error {
+// refine implements Correct for failures that a larger sample can prevent.
+func (g *Guesses) refine(ctx context.Context, failed error) error {
 	var d *diag.Error
-	g.rounds++
-	g.doubts = nil
 	switch {
 	case errors.Is(failed, errCorrected):
 		return nil

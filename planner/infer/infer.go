@@ -40,6 +40,7 @@ type Guess struct {
 	Partition []Column
 	Notes     []string // uncertainties about the table as a whole
 	Recoded   bool     // some text is not UTF-8, and is read as Windows-1252
+	Enriched  bool     // Options.Plain would give other columns or rows, for example because an envelope is removed
 	Records   int      // in the sample
 	misfits   []Misfit // records that do not have the table's form
 	detect    []string // the settings that are detected per file, besides the encoding

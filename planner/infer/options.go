@@ -40,6 +40,8 @@ type Options struct {
 	Null      *string
 	Sheet     string // of a workbook
 	Log       string // a name of STORED AS LOG
+	// Plain asks for the records as they are stored, without what Guess.Enriched stands for.
+	Plain bool
 
 	// Guess.State applies the rest.
 	Names           []string // of the first columns
