@@ -43,7 +43,7 @@ func hiveFamilies() []family[Scalar] {
 		{"Log lines and units", slices.Concat(logLines, units)},
 		{"Other languages", userCode},
 		{"Session", sessionInfo},
-		{internal, slices.Concat(subqueryChecks, partOrders, computedIntervals, regexGroups, sortElements, parseJSONAs, jsonMembers)},
+		{internal, slices.Concat(subqueryChecks, partOrders, computedIntervals, regexGroups, sortElements, parseJSONAs, jsonMembers, eventTimes)},
 	}
 }
 

@@ -73,6 +73,7 @@ type Env struct {
 // so on. If two columns have the same name, they are disambiguated with a table name prefix or a numeric suffix.
 func Query(env *Env, q *ast.Query) (logical.Node, error) {
 	b := newBinder(env)
+	b.noteTime(q)
 	n, err := b.query(q, queryCtx{top: true})
 	if err != nil {
 		return nil, err
@@ -122,6 +123,7 @@ type binder struct {
 	paths  int             // number of paths that were read so far
 	macros int             // number of macros that are being expanded
 	closed int             // tables read so far that the user may not read as they are stored
+	timed  bool            // the statement names the event time, so tables get that column
 	// partial are the full names of the tables that were read through a filter or mask.
 	partial []string
 	// foreignText is set while a row filter, a mask or a view of another user is being bound.

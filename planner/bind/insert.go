@@ -33,6 +33,7 @@ type Target struct {
 // Insert binds INSERT … SELECT and INSERT … VALUES.
 func Insert(env *Env, ins *ast.Insert) (*Target, error) {
 	b := newBinder(env)
+	b.noteTime(ins)
 	with, err := b.declare(ins.With, nil)
 	if err != nil {
 		return nil, err
@@ -48,6 +49,7 @@ func Insert(env *Env, ins *ast.Insert) (*Target, error) {
 // MultiInsert binds FROM source INSERT … INSERT …. The plans share the source through a logical.Shared with the same ID.
 func MultiInsert(env *Env, ins *ast.MultiInsert) ([]*Target, error) {
 	b := newBinder(env)
+	b.noteTime(ins)
 	with, err := b.declare(ins.With, nil)
 	if err != nil {
 		return nil, err
@@ -97,6 +99,7 @@ func Delete(env *Env, st *ast.Delete, t *catalog.Table, keys arrow.Record) (logi
 		partitions.Rows = append(partitions.Rows, row)
 	}
 	b := newBinder(env)
+	b.noteTime(st)
 	source := b.virtual(partitions, cmp.Or(st.Alias.Name, t.Name))
 	for i := range source.cols {
 		source.cols[i].db = t.DatabaseThere()

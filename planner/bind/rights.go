@@ -51,9 +51,11 @@ func (b *binder) readable(t *catalog.Table, alias string, at diag.Span) (rel rel
 	if !limited {
 		rel.cols = slices.DeleteFunc(rel.cols, func(c column) bool { return hidden(c.Field) })
 		if scan, ok := rel.node.(*logical.Scan); ok {
-			scan.Columns = slices.DeleteFunc(scan.Columns, func(c logical.ScanColumn) bool { return hidden(c.Field) })
+			b.restrictScan(scan, hidden)
+			named := slices.DeleteFunc(columnsOf(scan, alias), func(c column) bool { return c.Name == "" })
+			return relation{node: scan, cols: named}, true, nil
 		}
-		return rel, isScan, nil
+		return b.withTime(g.Table, rel, alias), false, nil
 	}
 	b.partial = append(b.partial, g.Table.FullName())
 	rel, err = b.behindLimits(g, rel, alias, hidden)
@@ -62,7 +64,7 @@ func (b *binder) readable(t *catalog.Table, alias string, at diag.Span) (rel rel
 		return relation{}, false, diag.At(at, diag.Denied, "the access rules for %s do not match the table's definition, so the users they restrict cannot read it", g.Table.FullName()).
 			WithHint("an administrator can correct the rules file")
 	}
-	return rel, false, nil
+	return b.withTime(g.Table, rel, alias), false, nil
 }
 
 // writable extends an insert target from the columns visible to the user to all columns of the table. The projection p produces the rows to insert.

@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // scope holds the columns that names can refer to: those of the tables in FROM, then those of the enclosing query.
@@ -150,6 +151,10 @@ func ambiguous(name []ast.Ident, found []column) error {
 func (s *scope) missing(name []ast.Ident) error {
 	err := diag.At(spanOf(name), diag.Unknown, "no column %q", text(name))
 	err.Missing = name[len(name)-1].Name
+	if slices.Contains(timeNames, err.Missing) {
+		return err.WithHint("no table here has a known event time: name its column in the table property '%s', "+
+			"or select it in the subquery", property.EventTime.Key)
+	}
 	var tables, near []string
 	for at := s; at != nil; at = at.outer {
 		for _, c := range at.cols {

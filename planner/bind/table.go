@@ -198,6 +198,7 @@ func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
 			}
 		}
 	}
+	b.addTime(n)
 	return relation{node: n, cols: columnsOf(n, alias)}
 }
 
@@ -315,7 +316,7 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 		p.Out = append(p.Out, b.field(alias, c.Name, c.Type))
 		b.inherit(b.last, fields[i].ID)
 	}
-	return relation{node: p, cols: columnsOf(p, alias)}, nil
+	return b.withTime(t, relation{node: p, cols: columnsOf(p, alias)}, alias), nil
 }
 
 // byName returns the fields that have the given names, in the order of names. A name that matches no field is assumed to be another engine's name for an
@@ -351,8 +352,9 @@ func (b *binder) viewQuery(t *catalog.Table) (logical.Node, error) {
 	if !ok {
 		return nil, diag.Errorf(diag.Config, "its definition is not a query")
 	}
-	db, views, d := b.db, b.views, b.d
-	defer func() { b.db, b.views, b.d = db, views, d }()
+	db, views, d, timed := b.db, b.views, b.d, b.timed
+	defer func() { b.db, b.views, b.d, b.timed = db, views, d, timed }()
+	b.noteTime(q)
 	b.d = written
 	b.views = append(slices.Clip(views), t.FullName())
 	b.db = written.Database

@@ -7,6 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
@@ -63,6 +64,7 @@ func renameColumn(t *catalog.Table, a *ast.RenameColumn) error {
 	t.Columns[i].Name = a.New.Name
 	renameInProperties(t, a.Old.Name, a.New.Name)
 	timecolumn.Renamed(t, a.Old.Name, a.New.Name)
+	eventtime.Renamed(t, a.Old.Name, a.New.Name)
 	t.Bucketing.Columns, t.Bucketing.Sorted = slices.Clone(t.Bucketing.Columns), slices.Clone(t.Bucketing.Sorted)
 	if at := slices.Index(t.Bucketing.Columns, a.Old.Name); at >= 0 {
 		t.Bucketing.Columns[at] = a.New.Name
@@ -158,6 +160,7 @@ func changeColumn(t *catalog.Table, a *ast.ChangeColumn) error {
 		return err
 	}
 	timecolumn.Renamed(t, t.Columns[i].Name, c.Name)
+	eventtime.Renamed(t, t.Columns[i].Name, c.Name)
 	renameInProperties(t, t.Columns[i].Name, c.Name)
 	if !a.HasNote {
 		c.Comment = t.Columns[i].Comment

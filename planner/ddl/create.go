@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/projection"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -211,6 +212,9 @@ func (e *Env) check(t *catalog.Table, at diag.Span) error {
 
 // checkTime returns an error if the properties of the time column do not fit the table.
 func checkTime(t *catalog.Table, at diag.Span) error {
+	if err := eventtime.Check(t); err != nil {
+		return diag.Place(err, at)
+	}
 	if _, err := timecolumn.Of(t); err != nil {
 		return diag.Place(err, at)
 	}

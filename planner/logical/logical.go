@@ -81,6 +81,10 @@ const (
 	FileModified  ColumnSource = 5
 	PartitionName ColumnSource = 6
 	Line          ColumnSource = 7
+
+	// The optimizer replaces these with ScanColumn.Value, so they are in no message.
+	EventTime    ColumnSource = 100 // $time
+	EventTimeUTC ColumnSource = 101
 )
 
 // ScanColumn is an output column of a Scan.
@@ -93,6 +97,8 @@ type ScanColumn struct {
 	Path []string
 	// Entry is set if the column is the value of the one key in Path, not the map.
 	Entry bool
+	// Value defines EventTime and EventTimeUTC over the other columns of the scan. It is nil for other sources.
+	Value expr.Expr
 }
 
 // Scan reads a table's files, or the rows of its storage handler.
@@ -120,6 +126,16 @@ type Scan struct {
 	// groups.
 	ColocateBy []uint32
 	At         diag.Span
+}
+
+// TimeInputs returns the IDs of the columns from which n computes the event time.
+func (n *Scan) TimeInputs() (ids []uint32) {
+	for _, c := range n.Columns {
+		if c.Value != nil {
+			ids = append(ids, expr.Columns(c.Value)...)
+		}
+	}
+	return ids
 }
 
 // Pruned is the result of partition pruning.

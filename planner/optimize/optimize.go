@@ -61,6 +61,7 @@ func Rules() []Rule {
 		{Name: "fold", Doc: "compute the constants that pushdown put into conditions", Apply: fold},
 		{Name: "distinct", Doc: "compute count(distinct x) by grouping twice", Apply: splitDistinct},
 		{Name: "prunepartitions", Doc: "read only the partitions that can match (partition pruning)", Apply: prunePartitions, Off: keepPartitions},
+		{Name: "eventtime", Doc: "compute $time from its columns; always runs", Apply: expandEventTime, Off: expandEventTime},
 		{Name: "semijoin", Doc: "apply IN (SELECT …) to a table before the table is joined", Apply: sinkSemiJoins},
 		{Name: "joinorder", Doc: "order joins so that each has a condition and few rows", Apply: orderJoins},
 		{Name: "preaggregate", Doc: "group the rows of a table before they are joined to the strings that they are grouped by", Apply: preaggregate},

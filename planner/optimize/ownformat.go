@@ -5,6 +5,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
@@ -53,6 +54,10 @@ func defined(env *Env, s *logical.Scan, own catalog.Own) (logical.Node, error) {
 		out.ID = env.NewID()
 		ids[c.Field.ID] = out.ID
 		p.Out = append(p.Out, out)
+		if isComputed(c) {
+			p.Exprs = append(p.Exprs, computedIn(t, s, c, p.Exprs))
+			continue
+		}
 		if c.Source == logical.Data && c.Index >= len(t.Columns) { // the column was added to the table later
 			p.Exprs = append(p.Exprs, expr.Null(c.Field.T))
 			continue
@@ -86,4 +91,16 @@ func defined(env *Env, s *logical.Scan, own catalog.Own) (logical.Node, error) {
 		}))
 	}
 	return f, nil
+}
+
+// computedIn returns the value of the computed column c of s in partitions with the definition t. values holds the
+// columns before c.
+func computedIn(t *catalog.Table, s *logical.Scan, c logical.ScanColumn, values []expr.Expr) expr.Expr {
+	values = slices.Clone(values)
+	for i, v := range values {
+		if s.Columns[i].Source == logical.Line && serde.IsParquet(t.Format.Reader()) {
+			values[i] = expr.Null(v.Type())
+		}
+	}
+	return substitute(c.Value, s.Fields()[:len(values)], values)
 }

@@ -187,6 +187,11 @@ func pruneScan(n *logical.Scan, want set) logical.Node {
 	if n.Sample != nil {
 		need = need.add(n.Sample.On...)
 	}
+	for _, col := range n.Columns {
+		if isComputed(col) && need[col.Field.ID] {
+			need = need.add(col.Value)
+		}
+	}
 	c := *n
 	c.Columns = slices.DeleteFunc(slices.Clone(n.Columns), func(col logical.ScanColumn) bool { return !need[col.Field.ID] })
 	return &c

@@ -132,7 +132,7 @@ func (p *pusher) scan(n *logical.Scan, conds []expr.Expr) logical.Node {
 		if expr.IsVolatile(e) || n.Sample != nil {
 			stay = append(stay, e)
 		} else {
-			c.Filters = append(c.Filters, e)
+			c.Filters = append(c.Filters, onPartitionColumns(n, e))
 		}
 	}
 	return filtered(&c, stay)

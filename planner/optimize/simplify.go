@@ -13,5 +13,8 @@ func Simplify(ctx context.Context, s *funcs.Session, n logical.Node) (logical.No
 	if err != nil {
 		return nil, err
 	}
+	if n, err = expandEventTime(ctx, nil, n); err != nil {
+		return nil, err
+	}
 	return pruneColumns(ctx, nil, n)
 }

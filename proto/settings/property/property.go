@@ -22,7 +22,7 @@ var (
 	// OfLayout lists the properties that determine which files belong to a table. They cannot be SerDe properties.
 	OfLayout = settings.ListOf(Recursive, Partitions, PartitionFilter,
 		Projection, Template, ProjectionType, ProjectionValues, ProjectionRange, ProjectionFormat, ProjectionInterval, ProjectionUnit, ProjectionDigits,
-		TimeColumn, TimePattern, TimeZone, TimeSlack, TimeExample, DefaultedFormat, DroppedColumns, RenamedColumns)
+		EventTime, TimeColumn, TimePattern, TimeZone, TimeSlack, TimeExample, DefaultedFormat, DroppedColumns, RenamedColumns)
 	// OfFiles lists the properties that apply to files of all formats. They and the following groups may be SerDe properties too.
 	OfFiles = settings.ListOf(Cache, OnBadFile, ReadRestored, Compression, WriteCompression, Export)
 	// OfText lists the properties that apply to all text formats.
@@ -105,6 +105,10 @@ var (
 		"a time zone such as Europe/Berlin or +01:00", "Mars/Olympus")
 	TimeSlack   = settings.Duration("winnow.time.slack", "1h", "how far the time of a row may be outside the period of its partition; pruning by time allows this margin")
 	TimeExample = settings.Text("winnow.time.example", "", "1700000000000", "a sample value of winnow.time.column, which determines the unit of a numeric column or the layout of a string column")
+
+	EventTime = settings.Checked(settings.Text("winnow.time.event", "", "ts; zone=Asia/Tokyo",
+		"the columns from which $time is read, with the options zone, year and regex; none: the table has no event time"),
+		"a column", "nowhere")
 
 	DefaultedFormat = settings.Bool("winnow.default.format", "false", "set by winnow: the table is Parquet because that was the default format, not because its definition said so")
 	DroppedColumns  = settings.Text("winnow.dropped.columns", "", "note", "set by winnow: a comma-separated list of the dropped columns of a managed table whose values are still in its files")

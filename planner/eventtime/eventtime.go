@@ -1,0 +1,118 @@
+// Package eventtime decides which fields of a table hold the time of its events, and builds the expression of the
+// hidden column $time from them. It reads no files.
+//
+// Read Of first, then Time.Expr.
+package eventtime
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// The hidden columns that hold the event time.
+const (
+	Name    = "$time"     // on the clock of the session
+	UTCName = "$time_utc" // it does not repeat when the clocks go back
+)
+
+// Time says how the event time of a table is read.
+type Time struct {
+	Sources []Source // a row has the time of the first that yields one
+	Zone    string   // of times that are written without one; "": they stay as written
+	Year    string   // of times that are written without one; "": the file tells it
+	Regex   string   // its first group is the time; "": the whole value is
+}
+
+// Source lists the fields that together hold a time: one field, a date with a clock and a zone, or seconds and
+// nanoseconds.
+type Source []Field
+
+// Field is a column, or a value in a column of structs and maps.
+type Field struct {
+	Column string
+	Path   []string
+	Type   arrow.DataType
+}
+
+// Name returns the dotted name of f.
+func (f Field) Name() string { return strings.Join(append([]string{f.Column}, f.Path...), ".") }
+
+// Of returns the event time of t. It returns nil if there is none, or if Check fails.
+func Of(t *catalog.Table) *Time {
+	if text := declaration(t); text != "" {
+		e, _ := parse(t, text)
+		return e
+	}
+	if f, ok := find(t, strings.TrimSpace(property.TimeColumn.Get(t.Props))); ok && canHoldTime(f.Type) {
+		return declaredColumn(t, f)
+	}
+	return byDefault(t)
+}
+
+// Fields returns the dotted names of the fields that the time is read from.
+func (e *Time) Fields() (names []string) {
+	for _, f := range slices.Concat(e.Sources...) {
+		names = append(names, f.Name())
+	}
+	return names
+}
+
+// Columns returns the names of the columns that the time is read from.
+func (e *Time) Columns() (names []string) {
+	for _, f := range slices.Concat(e.Sources...) {
+		names = append(names, f.Column)
+	}
+	return names
+}
+
+// find returns the field of t with a dotted name. The names of columns and fields may contain dots themselves.
+func find(t *catalog.Table, name string) (Field, bool) {
+	all := fieldsOf(t)
+	if i := slices.IndexFunc(all, func(f Field) bool { return strings.EqualFold(f.Name(), name) }); i >= 0 {
+		return all[i], true
+	}
+	for _, f := range all {
+		m, isMap := f.Type.(*arrow.MapType)
+		if key, ok := strings.CutPrefix(name, f.Name()+"."); ok && isMap && datatype.IsText(m.KeyType()) {
+			return f.child(key, m.ItemType()), true
+		}
+	}
+	return Field{}, false
+}
+
+func (f Field) child(name string, t arrow.DataType) Field {
+	return Field{f.Column, append(slices.Clip(f.Path), name), t}
+}
+
+// fieldsOf returns the columns of t, followed by the fields of its structs, level by level.
+func fieldsOf(t *catalog.Table) (all []Field) {
+	for _, c := range t.AllColumns() {
+		all = append(all, Field{Column: c.Name, Type: c.Type})
+	}
+	for i := 0; i < len(all); i++ {
+		if s, ok := all[i].Type.(*arrow.StructType); ok && !datatype.HasUnion(s) {
+			for _, f := range s.Fields() {
+				all = append(all, all[i].child(strings.ToLower(f.Name), f.Type))
+			}
+		}
+	}
+	return all
+}
+
+func isInstant(t arrow.DataType) bool {
+	return datatype.IsTimestampTZ(t) || datatype.Equal(t, datatype.TimestampLTZ)
+}
+
+func isTimestamp(t arrow.DataType) bool { return datatype.IsTimestamp(t) || isInstant(t) }
+
+func isDate(t arrow.DataType) bool { return t.ID() == arrow.DATE32 }
+
+func canHoldTime(t arrow.DataType) bool {
+	return isTimestamp(t) || isDate(t) || datatype.IsText(t) || datatype.IsNumeric(t)
+}

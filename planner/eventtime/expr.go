@@ -1,0 +1,131 @@
+package eventtime
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+)
+
+// The hidden columns that a time may depend on.
+const (
+	Record   = "$raw" // shows whether a timestamp had an offset
+	Path     = "$path"
+	Modified = "$file_modified_time"
+)
+
+// Row returns the expression of a column by its name. It may return nil for Record, Path and Modified. Without the
+// first, timestamps are taken as written, and without the others a time needs a year.
+type Row func(column string) expr.Expr
+
+// Expr returns the expression of $time for a session in the given zone.
+func (e *Time) Expr(row Row, session *time.Location) (expr.Expr, error) {
+	return (&builder{Time: e, row: row, utcSession: IsUTC(session)}).all()
+}
+
+// UTCExpr returns the expression of $time_utc for a session in the given zone.
+func (e *Time) UTCExpr(row Row, session *time.Location) (expr.Expr, error) {
+	return (&builder{Time: e, row: row, utcSession: IsUTC(session), inUTC: !IsUTC(session)}).all()
+}
+
+// IsUTC reports whether a zone is UTC by any of its names.
+func IsUTC(zone *time.Location) bool {
+	at := time.Unix(0, 0).In(zone)
+	_, offset := at.Zone()
+	_, change := at.ZoneBounds()
+	return offset == 0 && change.IsZero()
+}
+
+type builder struct {
+	expr.Builder
+	*Time
+	row               Row
+	utcSession, inUTC bool
+}
+
+func (b *builder) all() (expr.Expr, error) {
+	var times []expr.Expr
+	for _, s := range b.Sources {
+		x := b.value(s)
+		if b.Err != nil {
+			return nil, b.Err
+		}
+		times = append(times, b.time(x))
+	}
+	if len(times) == 1 {
+		return times[0], b.Err
+	}
+	first := b.Call("coalesce", times...)
+	return first, b.Err
+}
+
+func (s Source) isSecondsAndNanos() bool {
+	return len(s) == 2 && datatype.IsInteger(s[0].Type) && datatype.IsInteger(s[1].Type)
+}
+
+// value returns the fields of s as one value.
+func (b *builder) value(s Source) expr.Expr {
+	x := b.field(s[0])
+	if len(s) > 1 {
+		var texts []expr.Expr
+		for _, f := range s {
+			texts = append(texts, b.Cast(b.field(f), datatype.String))
+		}
+		if s.isSecondsAndNanos() {
+			return b.Call("concat_ws", expr.String("."), texts[0], b.Call("lpad", texts[1], expr.Int(9), expr.String("0")))
+		}
+		x = b.Call("concat_ws", slices.Insert(texts, 0, expr.Expr(expr.String(" ")))...)
+	}
+	if b.Regex != "" && b.Err == nil && datatype.IsText(x.Type()) {
+		return b.Call("regexp_extract", x, expr.String(b.Regex), expr.Int(1))
+	}
+	return x
+}
+
+func (b *builder) field(f Field) expr.Expr {
+	x := b.row(f.Column)
+	for _, name := range f.Path {
+		if b.Err == nil && x.Type().ID() == arrow.MAP {
+			x = b.Call("element_at", x, expr.String(name))
+		} else {
+			x = b.Call("getfield", x, expr.String(name))
+		}
+	}
+	return x
+}
+
+// time converts the value x to a timestamp.
+func (b *builder) time(x expr.Expr) expr.Expr {
+	var source, modified expr.Expr
+	zone := b.Zone
+	switch t := x.Type(); {
+	case isInstant(t) && !b.inUTC:
+		return b.Cast(b.Cast(x, datatype.TimestampLTZ), datatype.Timestamp)
+	case isInstant(t):
+		x = b.Cast(x, datatype.WithDigits(datatype.TimestampTZ, 9))
+		return b.Cast(b.Call(dialect.Athena.Functions+"at_timezone", x, expr.String("UTC")), datatype.Timestamp)
+	case datatype.IsTimestamp(t) || isDate(t):
+		x = b.Cast(x, datatype.Timestamp)
+		writtenInUTC := zone == "UTC" || zone == "" && b.utcSession
+		if !writtenInUTC && !isDate(t) {
+			source = b.row(Record)
+		}
+		asWritten := zone == "" && source == nil && !b.inUTC
+		if asWritten || writtenInUTC && (b.utcSession || b.inUTC) {
+			return x
+		}
+	case datatype.IsText(t) && b.Year != "":
+		source, modified = expr.String(b.Year+"/"), b.Cast(expr.String("9999-01-01"), datatype.Timestamp)
+	case datatype.IsText(t):
+		source, modified = b.row(Path), b.row(Modified)
+	}
+	source = cmp.Or(source, expr.Expr(expr.Null(datatype.String)))
+	modified = cmp.Or(modified, expr.Expr(expr.Null(datatype.Timestamp)))
+	return b.Call(funcs.EventTime, x, expr.String(zone), expr.Bool(b.inUTC), source, modified)
+}
