@@ -58,7 +58,8 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, warehouse string, yes bool, 
 		empty = "there is no warehouse at " + warehouse
 	}
 	for _, t := range all {
-		if e.Machine.Now().Sub(t.When) < older {
+		age := max(0, e.Machine.Now().Sub(t.When)) // the writer's clock may be ahead of this one
+		if age < older {
 			continue
 		}
 		when := t.When.Format("2006-01-02 15:04:05")

@@ -16,6 +16,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 	"github.com/winnowdb/winnow/exec/datatype"
 )
@@ -25,8 +26,8 @@ func Config(dir string) instance.Config {
 	return instance.Config{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2}
 }
 
-// Open returns an engine for a test. Its clock runs slightly ahead, because query results over files that were only just written would otherwise not be
-// cached. Its cache is in a temporary folder, unless f specifies one.
+// Open returns an engine for a test. It caches results over files that Write has only just written. Its cache is in a
+// temporary folder, unless f specifies one.
 func Open(t testing.TB, f instance.Config, cl instance.Cluster) *instance.Engine {
 	t.Helper()
 	if f.Cache.DefaultDir == "" {
@@ -36,7 +37,7 @@ func Open(t testing.TB, f instance.Config, cl instance.Cluster) *instance.Engine
 	if err != nil {
 		t.Fatal(err)
 	}
-	e.Machine.Now = func() time.Time { return time.Now().Add(100 * time.Millisecond) }
+	e.Set.Stores[""].(*local.Store).Tick = 0
 	return e
 }
 

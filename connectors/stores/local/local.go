@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sys"
@@ -28,10 +29,12 @@ type Store struct {
 	Roots []string
 	// Pipes holds the copies of standard input and of named pipes. If it is nil, reading them is refused.
 	Pipes *Pipes
+	// Tick is the time after which a changed file is settled.
+	Tick time.Duration
 }
 
 // New returns the Store of m's file system. m also provides the names of temporary files and the fault points.
-func New(m *sys.Machine) *Store { return &Store{machine: m} }
+func New(m *sys.Machine) *Store { return &Store{machine: m, Tick: tick} }
 
 // name converts path to an operating system file name, by removing the scheme and using the system's path separators.
 func name(path string) (string, error) {

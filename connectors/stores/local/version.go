@@ -59,5 +59,5 @@ const tick = 20 * time.Millisecond
 func (s *Store) Settled(o connectors.Object, at time.Time) bool {
 	_, changed, _ := strings.Cut(o.ETag, changedMark)
 	n, err := strconv.ParseInt(changed, 16, 64)
-	return err == nil && time.Unix(0, n).Add(tick).Before(at)
+	return err == nil && time.Unix(0, n).Add(s.Tick).Before(at)
 }
