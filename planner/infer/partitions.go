@@ -3,6 +3,7 @@ package infer
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -28,7 +29,7 @@ func (g *Guess) Partitions(paths []string) {
 			if !ok {
 				break
 			}
-			key = strings.ToLower(catalog.UnescapeValue(key).Text)
+			key = unusedKey(strings.ToLower(catalog.UnescapeValue(key).Text), have)
 			have = append(have, key)
 			if v := catalog.UnescapeValue(value); !v.Null {
 				values[key] = append(values[key], cell{v.Text, 0})
@@ -64,4 +65,13 @@ func (g *Guess) Partitions(paths []string) {
 	if len(keys) > 0 {
 		g.setTable(property.Partitions.Key, property.PathPartitions)
 	}
+}
+
+// unusedKey numbers a key that the folders above already have, such as the minute in Azure's y=/m=/d=/h=/m=.
+func unusedKey(key string, above []string) string {
+	name := key
+	for n := 2; slices.Contains(above, name); n++ {
+		name = key + "_" + strconv.Itoa(n)
+	}
+	return name
 }
