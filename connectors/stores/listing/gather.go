@@ -1,6 +1,7 @@
 package listing
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -35,7 +36,19 @@ func (s *Store) Gather(folders []string) {
 		s.trees[f] = t
 		r.trees = append(r.trees, t)
 	}
-	go s.gather(r) // ends when all are listed, or with s.ctx
+	from := 0
+	for i := 1; i <= len(wanted); i++ {
+		if i == len(wanted) || !precedes(wanted[i-1], wanted[i]) {
+			go s.gather(r.cut(from, i)) // ends when all are listed, or with s.ctx
+			from = i
+		}
+	}
+}
+
+// precedes reports whether a is listed before b both in byte order and by a server that goes folder by folder. The
+// two differ for names such as api/ and api-gateway/, and earlier pages need not show which of them a server uses.
+func precedes(a, b string) bool {
+	return a < b && strings.ReplaceAll(a, "/", "\x00") < strings.ReplaceAll(b, "/", "\x00")
 }
 
 // common returns the deepest folder that contains both a and b.
@@ -57,6 +70,10 @@ type run struct {
 func (r run) cut(from, to int) run { return run{r.folders[from:to], r.trees[from:to], r.parent} }
 
 func (s *Store) gather(r run) {
+	if len(r.folders) == 1 {
+		s.listRun(r)
+		return
+	}
 	page, err := s.first(s.ctx, r.parent, r.folders[0])
 	done := 0
 	if err == nil {
@@ -80,7 +97,7 @@ func (s *Store) gather(r run) {
 func (r run) fill(page connectors.Page, before []connectors.Object) int {
 	all := append(before, page.Objects...)
 	for i, f := range r.folders {
-		if !page.Last && (len(all) == 0 || all[len(all)-1].Path < f || strings.HasPrefix(all[len(all)-1].Path, f)) {
+		if !page.Last && (len(all) == 0 || !precedes(f, all[len(all)-1].Path) || strings.HasPrefix(all[len(all)-1].Path, f)) {
 			return i
 		}
 		r.trees[i].objects = slices.Clip(below(all, f))
@@ -93,12 +110,30 @@ func (r run) fill(page connectors.Page, before []connectors.Object) int {
 func (s *Store) listRun(r run) {
 	for len(r.folders) > 0 {
 		left, err := s.listRunStart(r)
+		if errors.Is(err, errors.ErrUnsupported) {
+			s.listEach(left)
+			return
+		}
 		if err != nil {
 			left.fail(err)
 			return
 		}
 		r = left
 	}
+}
+
+// listEach lists each folder of r by itself, which is right in whatever order the server lists.
+func (s *Store) listEach(r run) {
+	var g errgroup.Group
+	g.SetLimit(listings)
+	for i, t := range r.trees {
+		g.Go(func() error {
+			t.objects, t.err = sorted(s.Pager.List(s.ctx, r.folders[i]))
+			close(t.ready)
+			return nil
+		})
+	}
+	g.Wait() // the errors are in the trees
 }
 
 // listRunStart lists the folders of r in one continuous listing, and stops at the first page that contains none of their objects. It returns the folders
@@ -119,6 +154,8 @@ func (s *Store) listRunStart(r run) (run, error) {
 		}
 		if k := len(page.Objects); k > 0 && page.Objects[k-1].Path < r.folders[0] {
 			break
+		} else if k > 0 && !strings.HasPrefix(page.Objects[k-1].Path, r.folders[0]) {
+			return r, errors.ErrUnsupported // the folder has been passed in byte order, but may still follow
 		}
 		rest = below(append(rest, page.Objects...), r.folders[0])
 		r.trees[0].grow(rest)

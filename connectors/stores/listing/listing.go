@@ -6,6 +6,7 @@ package listing
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"maps"
 	"slices"
@@ -61,10 +62,10 @@ func (t *tree) grow(early []connectors.Object) {
 	}
 }
 
-// yieldEarly yields the objects that grow publishes, until the listing is complete or ctx ends. n is the number of objects yielded. goesOn is false if
+// yieldEarly yields the objects that grow publishes, until the listing is complete or ctx ends. It returns the objects yielded. goesOn is false if
 // yield returned false.
-func (t *tree) yieldEarly(ctx context.Context, yield func(connectors.Object, error) bool) (n int, goesOn bool) {
-	for {
+func (t *tree) yieldEarly(ctx context.Context, yield func(connectors.Object, error) bool) (_ []connectors.Object, goesOn bool) {
+	for n := 0; ; {
 		t.mu.Lock()
 		if t.grown == nil {
 			t.grown = make(chan struct{})
@@ -73,15 +74,15 @@ func (t *tree) yieldEarly(ctx context.Context, yield func(connectors.Object, err
 		t.mu.Unlock()
 		for ; n < len(early); n++ {
 			if !yield(early[n], nil) {
-				return n, false
+				return nil, false
 			}
 		}
 		select {
 		case <-grown:
 		case <-t.ready:
-			return n, true
+			return early, true
 		case <-ctx.Done():
-			return n, true
+			return early, true
 		}
 	}
 }
@@ -143,7 +144,7 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 		return s.list(ctx, prefix)
 	}
 	return func(yield func(connectors.Object, error) bool) {
-		yielded, goesOn := 0, true
+		yielded, goesOn := []connectors.Object(nil), true
 		if of == folder {
 			if yielded, goesOn = t.yieldEarly(ctx, yield); !goesOn {
 				return
@@ -159,7 +160,13 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 				return
 			}
 		}
-		for _, o := range objects[yielded:] {
+		for _, o := range objects {
+			for len(yielded) > 0 && yielded[0].Path < o.Path {
+				yielded = yielded[1:]
+			}
+			if len(yielded) > 0 && yielded[0].Path == o.Path { // not always the first ones, if the server does not sort
+				continue
+			}
 			if !yield(o, nil) {
 				return
 			}
@@ -199,13 +206,8 @@ func (s *Store) level(ctx context.Context, dir string) ([]connectors.Object, err
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	listLevel := func() {
-		var a result
-		for o, err := range s.Pager.ListDir(ctx, dir) {
-			if a.err = err; err == nil {
-				a.objects = append(a.objects, o)
-			}
-		}
-		folders <- a
+		objects, err := sorted(s.Pager.ListDir(ctx, dir))
+		folders <- result{objects, err}
 	}
 	if !fits || !sampled {
 		go listLevel() // ends with the listing, or with ctx
@@ -218,7 +220,7 @@ func (s *Store) level(ctx context.Context, dir string) ([]connectors.Object, err
 			close(t.ready)
 			s.trees[dir] = t
 			return entries(page.Objects, dir), nil
-		} else if err == nil && !sampled {
+		} else if answered := err == nil || errors.Is(err, errors.ErrUnsupported); answered && !sampled {
 			s.mu.Lock()
 			s.sample, s.of = page, dir
 			s.mu.Unlock()
@@ -229,6 +231,18 @@ func (s *Store) level(ctx context.Context, dir string) ([]connectors.Object, err
 	}
 	a := <-folders
 	return a.objects, a.err
+}
+
+// sorted returns the objects of a listing, sorted by path.
+func sorted(listed iter.Seq2[connectors.Object, error]) (objects []connectors.Object, _ error) {
+	for o, err := range listed {
+		if err != nil {
+			return nil, err
+		}
+		objects = append(objects, o)
+	}
+	slices.SortFunc(objects, func(a, b connectors.Object) int { return strings.Compare(a.Path, b.Path) })
+	return objects, nil
 }
 
 // first returns the first page of objects below folder whose paths sort after the given path.

@@ -2,8 +2,6 @@ package s3
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"iter"
 	"net/http"
 	"net/url"
@@ -97,47 +95,18 @@ func (b *bucket) head(ctx context.Context, base, key string) (connectors.Object,
 // under a folder.
 func (b *bucket) named(ctx context.Context, base, key string) (connectors.Object, error) {
 	pages := pager{b: b, listing: listing{base: base, prefix: key}}
-	page, _, err := pages.next(ctx)
+	page, more, err := pages.next(ctx)
+	found := func() bool { return len(page) > 0 && page[0].Path == base+key }
+	for err == nil && more && !found() && !b.ordered() {
+		page, more, err = pages.next(ctx)
+	}
 	if err = b.explain(err, base+key); diag.KindOf(err) == diag.Denied {
 		return connectors.Object{}, nil
 	}
-	if err == nil && len(page) > 0 && page[0].Path == base+key {
+	if err == nil && found() {
 		return page[0], nil
 	}
 	return connectors.Object{}, err
-}
-
-// ListPages yields the objects below folder in pages; see connectors.Pager.
-func (s *Store) ListPages(ctx context.Context, folder, after string) iter.Seq2[connectors.Page, error] {
-	return func(yield func(connectors.Page, error) bool) {
-		b, key, base, err := s.locate(folder)
-		if err != nil {
-			yield(connectors.Page{}, err)
-			return
-		}
-		if b.unordered() {
-			if after != "" {
-				yield(connectors.Page{}, fmt.Errorf("%s: start-after: %w", folder, errors.ErrUnsupported))
-				return
-			}
-			all, err := b.sorted(ctx, listing{base: base, prefix: key})
-			yield(connectors.Page{Objects: all, Last: true}, err)
-			return
-		}
-		pages := pager{b: b, listing: listing{base: base, prefix: key, after: strings.TrimPrefix(after, base)}}
-		for {
-			page, more, err := pages.next(ctx)
-			switch {
-			case err != nil:
-				err = b.explain(err, folder)
-			case after != "" && len(page) > 0 && page[0].Path <= after:
-				err = fmt.Errorf("%s: start-after: %w", folder, errors.ErrUnsupported)
-			}
-			if !yield(connectors.Page{Objects: page, Last: !more}, err) || err != nil || !more {
-				return
-			}
-		}
-	}
 }
 
 // ListDir yields the direct children of a folder; see connectors.DirLister.
@@ -168,71 +137,6 @@ type listing struct {
 	markers   bool   // also the empty markers "folder/"
 }
 
-// unordered reports whether the bucket is a directory bucket, which lists its objects in any order.
-func (b *bucket) unordered() bool { return strings.HasSuffix(b.name, "--x-s3") }
-
-// sorted returns all objects of a listing, sorted bytewise by path.
-func (b *bucket) sorted(ctx context.Context, l listing) (all []connectors.Object, err error) {
-	for o, err := range b.pages(ctx, l) {
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, o)
-	}
-	slices.SortFunc(all, func(a, b connectors.Object) int { return strings.Compare(a.Path, b.Path) })
-	return all, nil
-}
-
-// objects yields the objects of a listing, sorted bytewise by path.
-func (b *bucket) objects(ctx context.Context, l listing) iter.Seq2[connectors.Object, error] {
-	if !b.unordered() {
-		return b.pages(ctx, l)
-	}
-	return func(yield func(connectors.Object, error) bool) {
-		all, err := b.sorted(ctx, l)
-		if err != nil {
-			yield(connectors.Object{}, err)
-			return
-		}
-		for _, o := range all {
-			if !yield(o, nil) {
-				return
-			}
-		}
-	}
-}
-
-// pages yields the objects of a listing, page by page as the responses arrive.
-func (b *bucket) pages(ctx context.Context, l listing) iter.Seq2[connectors.Object, error] {
-	return func(yield func(connectors.Object, error) bool) {
-		pages := pager{b: b, listing: l}
-		last := ""
-		for {
-			page, more, err := pages.next(ctx)
-			if err != nil {
-				yield(connectors.Object{}, b.explain(err, l.base+l.prefix))
-				return
-			}
-			for _, o := range page {
-				if err := ctx.Err(); err != nil {
-					yield(connectors.Object{}, err)
-					return
-				}
-				if o.Path == last {
-					continue // some stores repeat a key at the edge of a page
-				}
-				last = o.Path
-				if !yield(o, nil) {
-					return
-				}
-			}
-			if !more {
-				return
-			}
-		}
-	}
-}
-
 // pager requests the pages of a listing in sequence. It detects the end by IsTruncated and never by the size of a page, because a page in the middle of
 // a listing can be empty.
 type pager struct {
@@ -241,6 +145,10 @@ type pager struct {
 	token   *string
 	archive string          // value of settings.Archived; "": the session has none
 	seen    map[string]bool // tokens that were used
+
+	last       string          // the path that the server listed last
+	folders    map[string]bool // that were listed
+	disordered bool            // the server has departed from byte order
 }
 
 // next returns the entries of the next page, sorted bytewise by path, and reports whether more pages follow.
@@ -278,6 +186,7 @@ func (p *pager) next(ctx context.Context) ([]connectors.Object, bool, error) {
 		return p.next(ctx)
 	}
 	page, err := p.entries(out)
+	page = p.inOrder(page)
 	progress.FromContext(ctx).Listed(len(page))
 	if err != nil || !aws.ToBool(out.IsTruncated) {
 		return page, false, err
@@ -294,7 +203,7 @@ func (p *pager) next(ctx context.Context) ([]connectors.Object, bool, error) {
 	return page, true, nil
 }
 
-// entries merges the objects and the folders (common prefixes) of a response page into one list. Both inputs are already sorted.
+// entries merges the objects and the folders (common prefixes) of a response page into one list. It is sorted if both are.
 func (p *pager) entries(out *s3.ListObjectsV2Output) ([]connectors.Object, error) {
 	text := func(s *string) (string, error) { return aws.ToString(s), nil }
 	if out.EncodingType == types.EncodingTypeUrl {

@@ -78,7 +78,9 @@ type bucket struct {
 	retry   *awsclient.Retrier
 	service *breaker.Service
 
-	archives atomic.Bool // a listing has shown archived objects
+	archives   atomic.Bool // a listing has shown archived objects
+	sorts      atomic.Bool // a listing has shown many keys in byte order
+	disordered atomic.Bool // a listing has shown keys in another order
 
 	mu sync.Mutex
 	route

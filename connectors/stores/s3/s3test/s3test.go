@@ -24,7 +24,8 @@ import (
 // Server is an in-memory S3 server for tests.
 type Server struct {
 	URL      string
-	PageSize int // keys in a page of a listing
+	PageSize int                     // keys in a page of a listing
+	Order    func(key string) string // listings are sorted by its results
 
 	http    *httptest.Server
 	mu      sync.Mutex
@@ -50,7 +51,7 @@ type object struct {
 func New() *Server {
 	f := &Server{
 		PageSize: 1000, objects: map[string]object{}, uploads: map[string]map[int][]byte{}, meta: map[string]http.Header{},
-		clock: time.Date(2011, 12, 6, 0, 0, 0, 0, time.UTC),
+		clock: time.Date(2011, 12, 6, 0, 0, 0, 0, time.UTC), Order: func(key string) string { return key },
 	}
 	f.http = httptest.NewServer(f)
 	f.URL = f.http.URL
@@ -289,14 +290,14 @@ func (f *Server) list(w http.ResponseWriter, q url.Values, restores bool) {
 	prefix, dirs := q.Get("prefix"), map[string]bool{}
 	for key, o := range f.objects {
 		rest, ok := strings.CutPrefix(key, prefix)
-		if !ok {
+		if !ok || q.Has("start-after") && f.Order(key) <= f.Order(q.Get("start-after")) {
 			continue
 		}
 		if i := strings.Index(rest, "/"); i >= 0 && q.Get("delimiter") == "/" {
 			dir := prefix + rest[:i+1]
 			if !dirs[dir] {
 				dirs[dir] = true
-				all = append(all, entry{dir, "<CommonPrefixes><Prefix>" + url.QueryEscape(dir) + "</Prefix></CommonPrefixes>"})
+				all = append(all, entry{f.Order(dir), "<CommonPrefixes><Prefix>" + url.QueryEscape(dir) + "</Prefix></CommonPrefixes>"})
 			}
 			continue
 		}
@@ -304,7 +305,7 @@ func (f *Server) list(w http.ResponseWriter, q url.Values, restores bool) {
 		if restores && o.restored {
 			more += "<RestoreStatus><RestoreExpiryDate>2111-12-06T00:00:00Z</RestoreExpiryDate></RestoreStatus>"
 		}
-		all = append(all, entry{key, fmt.Sprintf("<Contents><Key>%s</Key><Size>%d</Size><ETag>%s</ETag><LastModified>%s</LastModified>%s</Contents>",
+		all = append(all, entry{f.Order(key), fmt.Sprintf("<Contents><Key>%s</Key><Size>%d</Size><ETag>%s</ETag><LastModified>%s</LastModified>%s</Contents>",
 			url.QueryEscape(key), len(o.data), o.etag, o.time.Format(time.RFC3339), more)})
 	}
 	slices.SortFunc(all, func(a, b entry) int { return cmp.Compare(a.name, b.name) })
