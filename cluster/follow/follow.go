@@ -175,7 +175,7 @@ func (t *Table) Poll(ctx context.Context, emit Emit) error {
 	var changed []*file
 	for _, f := range slices.Concat(t.heldFiles(), t.files) {
 		if k := t.versions[f.version()]; k != nil {
-			if f.rotated && !k.rotated && k.stream != nil && len(k.stream.rest) > 0 {
+			if f.rotated && !k.rotated && k.stream != nil && k.stream.waits() {
 				k.waiting, k.since = true, t.now()
 			}
 			if t.see(k, f); !k.waiting {
@@ -224,7 +224,7 @@ func (t *Table) forget(emit Emit) error {
 	now := t.now()
 	t.release()
 	for _, s := range t.hot {
-		if len(s.rest) == 0 || now.Sub(s.seen) <= rotatedQuiet {
+		if !s.waits() || now.Sub(s.seen) <= rotatedQuiet {
 			continue
 		}
 		start := s.rest[:min(len(s.rest), headBytes)]
@@ -232,12 +232,14 @@ func (t *Table) forget(emit Emit) error {
 			s.rest = nil // a first record, which was completed in a copy
 		} else if err := s.pass(s.rest, emit); err != nil {
 			return err
+		} else if err := s.passParts(emit); err != nil {
+			return err
 		}
 	}
 	slices.SortStableFunc(t.hot, func(a, b *stream) int { return b.read.Compare(a.read) })
 	kept := t.hot[:0]
 	for _, s := range t.hot {
-		if now.Sub(s.seen) > remembered || len(kept) >= mostHot && len(s.rest) == 0 && (now.Sub(s.read) > holdQuiet || len(kept) >= 16*mostHot) {
+		if now.Sub(s.seen) > remembered || len(kept) >= mostHot && !s.waits() && (now.Sub(s.read) > holdQuiet || len(kept) >= 16*mostHot) {
 			s.cool()
 		} else {
 			kept = append(kept, s)

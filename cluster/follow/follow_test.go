@@ -43,6 +43,9 @@ func newWorld(t *testing.T, location string, properties map[string]string) *worl
 	t.Cleanup(w.table.Close)
 	w.src = &winnowpb.ScanSource{Table: "t", Partitions: []*winnowpb.PartitionDir{{Location: filepath.Join(w.dir, location)}}}
 	w.spec = &winnowpb.Scan{Format: "lines", Properties: properties, DataColumns: []*winnowpb.Field{{Name: "line", Type: "string"}}}
+	if properties["envelope.format"] != "" {
+		w.spec.Format, w.spec.DataColumns[0].Name = "envelope", "message"
+	}
 	return w
 }
 
@@ -108,6 +111,11 @@ func TestScripts(t *testing.T) {
 		"UTF-16":                  {steps: []string{"add a \xff\xfe1\x00\n\x00", "skip", "add a 2\x00\n\x00", "move a a.1", "want 2"}},
 		"a compressed file grows": {steps: []string{"gzip a.gz 1\n", "skip", "gzip a.gz 2\n", "want 2", "gzip a.gz 3\n", "want 3"}},
 		"renamed when complete":   {steps: []string{"skip", "add a.tmp x\n", "want x", "add a.tmp y\n", "move a.tmp b", "want y"}},
+		"parts of a line": {map[string]string{"envelope.format": "cri"}, []string{
+			"add a 1 stdout P a\n", "skip", "add a 2 stdout P b\n3 stderr F x\n", "want 3 stderr F x",
+			"add a 4 stdout F c\n5 stdout P d\n", "want 1 stdout P a|2 stdout P b|4 stdout F c",
+			"move a a.1", "want", "wait 6s", "want 5 stdout P d",
+		}},
 		"entries": {entries, []string{
 			"add a 0\n", "skip", "add a 1\n a\n", "want", "add a  b\n2\n", "want 1\n a\n b", "wait 1s", "want 2", "add a 3\n", "move a a.1", "want 3",
 		}},

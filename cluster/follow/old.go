@@ -79,7 +79,7 @@ func (t *Table) old(ctx context.Context, f *file, emit Emit, enough func() bool)
 	s := &stream{form: text.form, file: f, head: text.head}
 	directiveFrom := text.length() + 1
 	for end, size := text.length(), int64(64<<10); end > 0; size = min(4*size, pieceBytes) {
-		records, err := text.before(end, size)
+		records, err := text.eventsBefore(end, size)
 		if end -= int64(len(records)); err == nil && end < directiveFrom {
 			s.directive, directiveFrom, err = text.directiveBefore(end)
 		}

@@ -148,7 +148,7 @@ func (t *Table) advance(s *stream, text *text, quiet time.Duration, emit Emit) (
 		t.latest[f.identity()] = &known{file: f, stream: s, seen: t.now()} // the next round continues it
 		return m, err
 	}
-	t.note(f, s).waiting = len(s.rest) > 0 && (f.rotated || !grew || entries && quiet < entryQuiet) // else only a change completes the record
+	t.note(f, s).waiting = s.waits() && (f.rotated || !grew || entries && quiet < entryQuiet) // else only a change completes the record
 	return m, nil
 }
 

@@ -32,6 +32,7 @@ type stream struct {
 	midway    bool
 	cold      bool   // head and mark are not known, so only the identity of its file finds it
 	rest      []byte // the incomplete record at offset
+	parts     []byte // the lines before offset that wait for the last part of their event
 	file      *file  // in which it was last read
 	live      bool   // it has been in a file that is not rotated
 	grew      bool   // more than one version of its file has been seen
@@ -94,6 +95,12 @@ func (s *stream) advance(t *text, final func(rest []byte) bool, emit Emit) (matc
 		if failed := s.pass(buf[:n], emit); failed != nil {
 			return same, failed
 		}
+		ended := errors.Is(err, io.EOF) && len(s.parts) > 0 && final(s.parts)
+		if ended || len(s.parts) > t.format.MaxLine {
+			if failed := s.passParts(emit); failed != nil {
+				return same, failed
+			}
+		}
 		if buf = bytes.Clone(buf[n:]); errors.Is(err, io.EOF) {
 			s.rest = buf
 			return same, nil
@@ -131,6 +138,9 @@ func (s *stream) pass(records []byte, emit Emit) error {
 	if len(records) == 0 {
 		return nil
 	}
+	if s.envelope.HasParts() {
+		return s.passWhole(records, emit)
+	}
 	r := s.excerpt(s.offset, records)
 	s.skip(records)
 	return emit(r)
@@ -164,7 +174,9 @@ func (s *stream) keepOpen(b []byte) {
 // excerpt returns a FileRange that starts at offset off and embeds the given records as its Excerpt.
 func (s *stream) excerpt(off int64, records []byte) *winnowpb.FileRange {
 	start := s.head[:min(off, int64(len(s.head)))]
-	if int64(len(start)) < off {
+	if s.envelope.HasParts() { // a part in it would be joined to the records
+		start = nil
+	} else if int64(len(start)) < off {
 		start = slices.Concat(start[:s.framing.Last(start)], s.directive, s.open)
 	}
 	r := s.file.whole()
@@ -200,7 +212,7 @@ func (s *stream) warm(t *text, size int64) error {
 	if t.framing.Overlap() < 0 && (from == 0 || t.framing.Last(before) > 0) {
 		s.keepOpen(before)
 	}
-	return nil
+	return s.findParts(t)
 }
 
 // warmByReading implements warm for a file that can only be read sequentially from its start, such as a compressed file.

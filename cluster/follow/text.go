@@ -8,6 +8,7 @@ import (
 	"sort"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/envelope"
 	"github.com/winnowdb/winnow/exec/logfields"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
@@ -17,9 +18,10 @@ import (
 type form struct {
 	cut        serde.Cut
 	framing    textfile.Framing
-	directives bool  // see serde.Table.HasDirectives
-	plain      bool  // the text is the bytes of the file from begin on, so it can be read at any offset
-	begin      int64 // bytes of NULs before the text, which a writer leaves that does not notice a truncation
+	envelope   *envelope.Format // nil: there is none
+	directives bool             // see serde.Table.HasDirectives
+	plain      bool             // the text is the bytes of the file from begin on, so it can be read at any offset
+	begin      int64            // bytes of NULs before the text, which a writer leaves that does not notice a truncation
 }
 
 // text reads the text of one version of a file.
@@ -69,6 +71,7 @@ func (t *text) decoded() (io.Reader, error) {
 	}
 	t.open = append(t.open, in.Close)
 	t.cut, t.framing, t.directives, t.plain = cut, t.format.Framing, t.format.HasDirectives(), in.Verbatim
+	t.envelope = t.format.Envelope
 	return in, nil
 }
 

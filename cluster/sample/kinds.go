@@ -302,7 +302,9 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	case err != nil:
 		return look{}
 	}
-	g := infer.Infer([]infer.Sample{start}, s.options)
+	stored := s.options
+	stored.Plain = true // files in the same envelope are one kind, whatever their payloads
+	g := infer.Infer([]infer.Sample{start}, stored)
 	return lookOf(g, g.Kind())
 }
 

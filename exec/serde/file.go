@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/envelope"
 	"github.com/winnowdb/winnow/exec/logfields"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textvalue"
@@ -39,6 +40,12 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn func(string)) (*Input
 		in.Head, in.Unknown, in.Undivided = nil, notes.unknown, in.Undivided || notes.undivided
 	case t.Format.unwrap != nil:
 		in.Reader, in.Verbatim = t.Format.unwrap(t.spec.props, path, in.Reader), false
+	case t.Envelope.Rewrites():
+		if t.events == nil {
+			t.events = t.Envelope.NewReader(t.MaxLine)
+		}
+		t.events.Reset(path, in.Reader, warn)
+		in.Reader, in.Verbatim = t.events, false
 	case t.Format.reorders(t.spec.props):
 		if t.reorderer == nil {
 			t.reorderer = logfields.NewReorderer(t.fieldOrder())
@@ -75,6 +82,8 @@ func (t *Table) OpenText(path string, raw io.Reader) (*textfile.Input, Cut, erro
 	switch {
 	case t.Format.unwrap != nil || t.Footer > 0 || t.files.Charset.IsUTF16():
 		cut = Uncut
+	case t.Envelope == envelope.CloudWatch: // no line breaks separate its batches
+		cut = Uncut
 	case t.detector != nil:
 		text.Reader, _ = t.readForm(path, text.Reader)
 	case !t.needsLines(lines):
@@ -109,6 +118,9 @@ func (t *Table) DecompressOn(cores textfile.Cores) { t.files.Cores = cores }
 
 // needsLines reports whether a file that begins with head contains JSON records that are not laid out one per line.
 func (t *Table) needsLines(head []byte) bool {
+	if t.Envelope.HasBatches() {
+		return textfile.NeedsValueLines(head)
+	}
 	if !t.Format.JSON {
 		return false
 	}
@@ -203,7 +215,7 @@ func Splittable(format string, properties map[string]string, path string) bool {
 	}
 	s := &spec{props: newProps(properties)}
 	framing, err := s.framing(f)
-	if err != nil || framing.Overlap() < 0 || f.reorders(s.props) {
+	if err != nil || framing.Overlap() < 0 || f.reorders(s.props) || f.envelopeOf(s.props).Rewrites() {
 		return false
 	}
 	if c, err := s.charset(); err != nil || c.IsUTF16() {

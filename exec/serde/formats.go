@@ -82,6 +82,13 @@ func Formats() []*Format {
 			check: checkLogfmt, decoder: newLogfmt, where: true, ByName: true,
 		},
 		{
+			Name: EnvelopeName,
+			keys: []string{property.Envelope.Key, property.Payload.Key, property.Mapping.Key, property.JSONRest.Key,
+				property.JSONStrings.Key, property.Regex.Key, property.RegexAnyCase.Key, property.RegexGroups.Key,
+				property.RegexFurther.Key},
+			check: checkEnvelope, decoder: newEnveloped, framing: envelopeFraming, where: true, fields: true, ByName: true,
+		},
+		{
 			Name:  "lines",
 			check: checkLines, decoder: newLines, encoder: newLinesEncoder,
 		},

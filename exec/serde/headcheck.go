@@ -120,7 +120,7 @@ func (t *Table) Unclosed() string {
 func (t *Table) Lines() bool {
 	switch t.Framing.(type) {
 	case textfile.AnyLine, textfile.Newline, textfile.QuotedLines, csvform.Lines:
-		return t.Format.unwrap == nil
+		return t.Format.unwrap == nil && !t.Envelope.Rewrites()
 	}
 	return false
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/envelope"
 	"github.com/winnowdb/winnow/exec/logfields"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textvalue"
@@ -180,12 +181,13 @@ func (f *Format) ColumnTypes(in Spec) []arrow.DataType {
 
 // Table reads and writes the files of one table.
 type Table struct {
-	Format  *Format
-	Types   []arrow.DataType // of the Spec's columns; see Format.ColumnTypes
-	Framing textfile.Framing
-	Header  int // records to skip at the start of each file
-	Footer  int // records to skip at its end
-	MaxLine int // bytes of the longest record; a longer record is a row of NULLs
+	Format   *Format
+	Envelope *envelope.Format // nil: the records have none
+	Types    []arrow.DataType // of the Spec's columns; see Format.ColumnTypes
+	Framing  textfile.Framing
+	Header   int // records to skip at the start of each file
+	Footer   int // records to skip at its end
+	MaxLine  int // bytes of the longest record; a longer record is a row of NULLs
 	// Forms counts the changes of Framing and of the order of fields, which opening a file can cause. Readers and decoders from before a change do
 	// not fit the file.
 	Forms      int
@@ -201,6 +203,7 @@ type Table struct {
 	byName         bool              // see MatchesByName
 
 	reorderer *logfields.Reorderer // nil until a file needs it
+	events    *envelope.Reader     // nil until a file needs it
 	readBack  *readBack            // shared by the writers of files; nil before the first
 }
 
@@ -210,7 +213,7 @@ func (f *Format) Open(in Spec) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Table{Format: f, Types: s.types, spec: s}
+	t := &Table{Format: f, Envelope: f.envelopeOf(s.props), Types: s.types, spec: s}
 	t.sep = t.separator()
 	if t.Framing, err = s.framing(f); err != nil {
 		return nil, err
@@ -218,6 +221,7 @@ func (f *Format) Open(in Spec) (*Table, error) {
 	t.files.Charset, _ = s.charset()
 	t.Header = int(property.Header.Get(s.props))
 	t.files.Header = t.Header
+	t.files.AnyName = t.Envelope == envelope.CloudWatch
 	t.Footer = int(property.Footer.Get(s.props))
 	t.MaxLine = max(1, int(property.MaxLine.Get(s.props)))
 	t.files.Guess = s.props.detects(property.DetectEncoding) && s.props[property.Encoding.Key] == ""
@@ -240,7 +244,7 @@ func (f *Format) Open(in Spec) (*Table, error) {
 // Pushes reports whether the predicate p can be pushed down to the table's decoders.
 func (t *Table) Pushes(p colbuf.Predicate) bool {
 	typ := t.Types[p.Column]
-	if !t.Format.where || datatype.IsNested(typ) {
+	if !t.Format.where || datatype.IsNested(typ) || t.inPayload(p.Column) {
 		return false
 	}
 	if p.Op == colbuf.IsNull || p.Op == colbuf.IsNotNull {

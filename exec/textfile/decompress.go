@@ -29,7 +29,7 @@ type codec struct {
 // codecs lists the compression formats that are recognised, by magic bytes or otherwise by file name. An entry whose open function is nil is not
 // supported; it is listed so that the error can name the format.
 var codecs = []codec{
-	{"gzip", []string{".gz", ".gzip", ".tgz"}, "\x1f\x8b", openGzip},
+	{"gzip", []string{".gz", ".gzip", ".tgz"}, gzipMagic, openGzip},
 	{"bzip2", []string{".bz2", ".tbz2"}, "BZh", openBzip2},
 	{"zstd", []string{".zst", ".zstd"}, "\x28\xb5\x2f\xfd", openZstd},
 	{"deflate", []string{".deflate"}, "", openDeflate},
@@ -173,20 +173,40 @@ type decompressor interface {
 
 // gunzip reads gzip. It warns of bytes after the last member and ignores them.
 type gunzip struct {
-	z    *inflate.Reader
-	o    *Opener
-	path string
-	warn func(string)
+	z     *inflate.Reader
+	outer decompressor // what z reads; nil: the file
+	o     *Opener
+	path  string
+	warn  func(string)
 }
 
 func openGzip(o *Opener, path string, raw io.Reader, warn func(string)) (decompressor, error) {
-	z := o.gunzip
-	if o.gunzip = nil; z == nil {
-		z = inflate.NewReader(raw)
+	return newGunzip(o, path, raw, warn), nil
+}
+
+func newGunzip(o *Opener, path string, raw io.Reader, warn func(string)) *gunzip {
+	g := &gunzip{o: o, path: path, warn: warn}
+	if last := len(o.gunzip) - 1; last < 0 {
+		g.z = inflate.NewReader(raw)
 	} else {
-		z.Reset(raw)
+		g.z, o.gunzip = o.gunzip[last], o.gunzip[:last]
+		g.z.Reset(raw)
 	}
-	return &gunzip{z: z, o: o, path: path, warn: warn}, nil
+	return g
+}
+
+const (
+	gzipMagic = "\x1f\x8b"
+	// maxInnerGzip is the number of layers of gzip that are removed from decompressed data. CloudWatch Logs compresses
+	// its messages, Firehose may compress them again, and an upload with Content-Encoding once more.
+	maxInnerGzip = 2
+)
+
+// openInnerGzip reads the gzip data that another decompressor returns.
+func openInnerGzip(o *Opener, path string, outer decompressor, warn func(string)) decompressor {
+	g := newGunzip(o, path, outer, warn)
+	g.outer = outer
+	return g
 }
 
 // Read implements io.Reader.
@@ -228,7 +248,10 @@ func (g *gunzip) Peek(n int) []byte { return g.z.Peek(n) }
 // Close implements decompressor. The buffers are reused for the next file.
 func (g *gunzip) Close() {
 	if g.z != nil {
-		g.o.gunzip, g.z = g.z, nil
+		g.o.gunzip, g.z = append(g.o.gunzip, g.z), nil
+	}
+	if g.outer != nil {
+		g.outer.Close()
 	}
 }
 

@@ -29,11 +29,12 @@ const byteOrderMark = "\xef\xbb\xbf"
 // Opener opens the files of one table. It reuses its buffers, so it is used by one goroutine, which closes each Input before it opens the next.
 type Opener struct {
 	Charset Charset
-	Guess   bool            // UTF-16 is known without a byte order mark too
-	Header  int             // lines to drop at the start of each file in an archive
-	Cores   Cores           // decompress too while they are idle; nil: none does
-	gunzip  *inflate.Reader // of a closed file, for the next one
-	head    []byte          // the start of the file opened last
+	Guess   bool              // UTF-16 is known without a byte order mark too
+	AnyName bool              // compressed files usually have no extension, so that is not worth a warning
+	Header  int               // lines to drop at the start of each file in an archive
+	Cores   Cores             // decompress too while they are idle; nil: none does
+	gunzip  []*inflate.Reader // of a closed file, for the next one
+	head    []byte            // the start of the file opened last
 }
 
 // Input is the text of a file. UTF-16 is converted to UTF-8; text of other charsets stays as it is.
@@ -95,12 +96,17 @@ func (o *Opener) decompress(in *Input, path string, head []byte, warn func(strin
 		if err != nil {
 			return nil, err
 		}
-		if hasName && named.name != c.name || !hasName && !strings.HasPrefix(path, "/dev/") { // a pipe has no name to go by
+		needsName := !o.AnyName && !strings.HasPrefix(path, "/dev/") // a pipe has no name to go by
+		if hasName && named.name != c.name || !hasName && needsName {
 			warn(fmt.Sprintf("%s is %s-compressed, whatever its name", path, c.name))
 		}
 		head = d.Peek(HeadBytes)
 		if e, ok := d.(*external); ok && e.blocks != nil {
 			in.ByBlock = e.blocks.rest == nil
+		}
+		for n := 0; n < maxInnerGzip && bytes.HasPrefix(head, []byte(gzipMagic)); n++ {
+			d = openInnerGzip(o, path, d, warn)
+			head = d.Peek(HeadBytes)
 		}
 		if isTar(head) {
 			files := newExternal("tar", path, d)

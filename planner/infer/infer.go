@@ -44,6 +44,7 @@ type Guess struct {
 	Records   int      // in the sample
 	misfits   []Misfit // records that do not have the table's form
 	detect    []string // the settings that are detected per file, besides the encoding
+	nested    bool     // the last columns are read from JSON in an envelope
 	delimited bool     // the records are fields between delimiters
 }
 
@@ -95,12 +96,26 @@ func Infer(samples []Sample, o Options) *Guess {
 		g.Notes = []string{"the files contain no text to sample"}
 		return g
 	}
-	alike, note := commonKind(samples, o)
-	g := judge(alike, o)
+	g, note := judgeAll(samples, o)
 	if g.Recoded = recoded; note != "" {
 		g.Notes = append(g.Notes, note)
 	}
 	return g
+}
+
+// judgeAll returns the table for most of the samples, and a note about the others.
+func judgeAll(samples []Sample, o Options) (g *Guess, note string) {
+	if g = unwrapped(samples, o); g != nil {
+		return g, ""
+	}
+	alike, note := commonKind(samples, o)
+	if len(alike) < len(samples) {
+		g = unwrapped(alike, o)
+	}
+	if g == nil {
+		g = judge(alike, o)
+	}
+	return g, note
 }
 
 // Some of the values that Guess.Kind returns.
@@ -115,7 +130,7 @@ func (g *Guess) Kind() string {
 	switch {
 	case g.delimited:
 		return DelimitedKind
-	case g.SerDe == jsonSerDe:
+	case g.SerDe == jsonSerDe || g.nested:
 		return JSONKind
 	case g.Log != "":
 		return g.Log

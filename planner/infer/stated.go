@@ -124,6 +124,9 @@ func (g *Guess) byKey() bool {
 	if l, err := FindLog(g.Log); err == nil && l.open {
 		return true
 	}
+	if slices.Contains(g.Props, Prop{property.Payload.Key, "logfmt"}) {
+		return true
+	}
 	return g.Format() == FormatJSON || g.Log == "logfmt" || slices.ContainsFunc(g.Props, func(p Prop) bool { return p.Key == property.RegexFurther.Key })
 }
 

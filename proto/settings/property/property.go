@@ -31,7 +31,8 @@ var (
 	// OfSerDes lists the properties that apply only to the text formats that declare them.
 	OfSerDes = settings.ListOf(FieldDelimiter, ItemDelimiter, MapKeyDelimiter, Escape, TakesRest, ExtendNesting, ExtendNestingMore, ExtendedBooleans,
 		SeparatorChar, QuoteChar, EscapeChar, Multiline, Padded, Typed, NullForInvalid, Regex, RegexAnyCase, RegexGroups, RegexFurther, LogFields,
-		Mapping, AnyCase, DotsInKeys, JSONRecords, JSONRest, JSONStrings, Grok, GrokPatterns, XPath, XMLStart, XMLEnd)
+		Mapping, AnyCase, DotsInKeys, JSONRecords, JSONRest, JSONStrings, Grok, GrokPatterns, XPath, XMLStart, XMLEnd,
+		Envelope, Payload)
 	// OfParquet lists the properties that apply to Parquet files.
 	OfParquet = settings.ListOf(ParquetCompression, ParquetTimestamp, ParquetByPosition)
 	// OfSheets lists the properties that apply to the tables of the handlers that OfHandler names.
@@ -190,6 +191,12 @@ var (
 		"JSON: turn off detection and treat each line (lines), or each top-level value and each element of a top-level array (values), as a record")
 	JSONStrings = settings.Names("json.only.strings", "", "n", nil, "JSON: the string columns and fields, such as a,b.c, that accept only JSON strings; numbers, booleans, objects and arrays count as bad values")
 	JSONRest    = settings.Text("json.rest.column", "", "s", "JSON: the column that collects keys without a column of their own, and records that are not objects")
+
+	Envelope = settings.Enum("envelope.format", "",
+		[]string{"cri", "docker", "cloudwatch", "otlp", "azure", "timed", "aws_tail", "compose", "timed_compose"},
+		"the SerDe envelope: how a container runtime or a log service has wrapped the events")
+	Payload = settings.Enum("envelope.payload", "", []string{"json", "logfmt", "regex"},
+		"the SerDe envelope: the format from which the columns after the payload's column are read")
 
 	Grok         = settings.Checked(settings.Text("input.format", "", "%{WORD:s}.*", "Grok: the pattern that parses each record"), "a Grok pattern", "%{NOTHING:s}")
 	GrokPatterns = settings.Text("input.grokcustompatterns", "", "MINE .", "Grok: additional named patterns, one per line")

@@ -1,0 +1,74 @@
+package envelope
+
+import "bytes"
+
+// shortestPart is the least number of bytes at which a runtime cuts a line.
+const shortestPart = 8 << 10
+
+// OfJSON returns the envelope of a file that begins with text, or nil if the file is ordinary JSON or not JSON. A key
+// such as log or records is not enough: the other keys of the envelope must be there too.
+func OfJSON(text []byte) *Format {
+	if isDocker(text) {
+		return Docker
+	}
+	values := items(text)
+	if values.rest == nil {
+		values.rest = text
+	}
+	const tried = 8 // the first batches may be empty
+	for n := 0; n < tried && values.next(); n++ {
+		if f := ofBatch(values.value); f != nil {
+			return f
+		}
+	}
+	return nil
+}
+
+func ofBatch(batch []byte) *Format {
+	has := func(object []byte, names ...string) bool { return member(object, names...) != nil }
+	first := func(list []byte) []byte {
+		c := items(list)
+		c.next()
+		return c.value
+	}
+	record := first(azureRecords(batch))
+	isOperation := has(record, "operationname") && has(record, "category")
+	switch {
+	case has(record, "time", "timestamp", "timegenerated") && (isOperation || has(record, "resourceid")):
+		return Azure
+	case has(batch, "loggroup") && has(batch, "messagetype", "logstream") && isArray(member(batch, "logevents")):
+		return CloudWatch
+	case has(first(member(batch, "resourcelogs")), "scopelogs", "instrumentationlibrarylogs"):
+		return OTLP
+	}
+	return nil
+}
+
+// isDocker reports whether most of the first lines are those of the json-file driver. Log shippers write the same keys,
+// but they add others or remove the newlines, and their lines must not be joined.
+func isDocker(text []byte) bool {
+	const tried = 64
+	lines, good, ends := 0, 0, false
+	for line := range bytes.Lines(text) {
+		if p, ok := dockerPart(line); ok && hasDockerKeys(line) {
+			good++
+			size := p.to - p.from
+			ends = ends || p.last || lines == 0 && size >= shortestPart && len(line) == len(text)
+		}
+		if lines++; lines >= tried && (ends || good == 0) {
+			break
+		}
+	}
+	return ends && 2*good >= lines
+}
+
+func hasDockerKeys(line []byte) bool {
+	for m := members(line); m.next(); {
+		switch string(m.key) {
+		case "log", "stream", "time", "attrs":
+		default:
+			return false
+		}
+	}
+	return member(line, "time") != nil
+}

@@ -1,0 +1,147 @@
+package infer
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// This file infers the columns that are decoded from the payload of an envelope.
+
+// payloadLines returns payloads as the text of a file, in which a JSON object takes one line.
+func payloadLines(payloads []cell) (text []byte) {
+	for _, p := range payloads {
+		if isObject(p.text) {
+			p.text = strings.ReplaceAll(strings.TrimSpace(p.text), "\n", " ")
+		}
+		if strings.TrimSpace(p.text) != "" {
+			text = append(append(text, strings.TrimRight(p.text, "\r\n")...), '\n')
+		}
+	}
+	return text
+}
+
+func isObject(text string) bool { return serde.MayBeObject([]byte(text)) }
+
+// areObjects reports whether enough payloads are JSON for that to be their format. The share is low because platforms
+// add text: Lambda writes three lines for each call.
+func areObjects(objects, payloads int) bool { return objects > 0 && 5*objects >= payloads }
+
+// objectLines returns the lines of text that are JSON objects and are not indented.
+func objectLines(text []byte) (out []byte) {
+	for _, r := range readJSONLines(text, true).good {
+		if r.text[0] == '{' {
+			out = append(out, r.text...)
+		}
+	}
+	return out
+}
+
+// objectTable returns the columns for samples that consist of results of objectLines, or nil if they are empty.
+func objectTable(samples []Sample) *Guess {
+	files := make([]jsonFile, len(samples))
+	for i, s := range samples {
+		files[i] = jsonFile{Sample: s, jsonLines: readJSONLines(s.Text, true)}
+	}
+	t := &jsonTyper{g: &Guess{What: "JSON", SerDe: "json"}}
+	top := t.survey(files)
+	if len(top.fields) == 0 || t.g.Log != "" {
+		return nil
+	}
+	t.columns(top)
+	return t.g
+}
+
+// addPayload adds the columns that are decoded from the column with the given name, if its values have a format.
+func (g *Guess) addPayload(name string, samples []Sample) {
+	at := slices.IndexFunc(g.Columns, func(c Column) bool { return c.Name == name })
+	if at < 0 {
+		return
+	}
+	p := payloadTable(samples, name)
+	if p == nil {
+		return
+	}
+	g.Columns = append(slices.Delete(g.Columns, at, at+1), Column{Name: name, Type: "string", Sure: 100})
+	g.What += " with " + p.What
+	g.Notes = append(g.Notes, p.Notes...)
+	g.nested = p.SerDe == "json"
+	g.set(property.Payload.Key, p.SerDe)
+	for _, prop := range p.Props { // the last value of a key counts
+		g.Props = append(slices.DeleteFunc(g.Props, func(old Prop) bool { return old.Key == prop.Key }), prop)
+	}
+	for _, c := range p.Columns {
+		if key := c.Name; g.find(key) != nil {
+			for n := 2; g.find(c.Name) != nil || p.find(c.Name) != nil; n++ {
+				c.Name = fmt.Sprintf("%s_%d", key, n)
+			}
+			c.Header = key
+		}
+		g.Columns = append(g.Columns, c)
+	}
+}
+
+// payloadTable returns the table for samples of payloads, or nil. Its SerDe is a value of property.Payload.
+func payloadTable(samples []Sample, column string) *Guess {
+	objects, all := 0, 0 // later parts do not count, so that adding to a sample does not change the format
+	inJSON := mapParts(samples, func(part []byte, isStart bool) []byte {
+		found := objectLines(part)
+		if isStart {
+			objects += bytes.Count(found, []byte("\n"))
+			all += len(unindented(linesOf(part)))
+		}
+		return found
+	})
+	if all > 0 && !areObjects(objects, all) {
+		if g := textPayload(joined(samples)); g != nil {
+			return g
+		}
+	}
+	g := objectTable(inJSON)
+	if g != nil && objects < all {
+		g.Notes = append(g.Notes, "text that is not JSON is only in the column "+column)
+	}
+	return g
+}
+
+// textPayload is payloadTable for formats of lines.
+func textPayload(s Sample) *Guess {
+	for _, reader := range []func(Sample) *Guess{flowRecords, knownLog, pairs, plainLog, messageLog} {
+		g := reader(s)
+		if g == nil {
+			continue
+		}
+		if l, err := FindLog(g.Log); err == nil {
+			g.SerDe, g.Props = l.SerDe, slices.Concat(l.Props, g.Props)
+		}
+		if g.SerDe == regexSerDe {
+			g.SerDe = "regex"
+		}
+		if g.SerDe == "regex" || g.SerDe == "logfmt" {
+			return g
+		}
+	}
+	return nil
+}
+
+// flowRecords returns the table for VPC flow records in the default format, which CloudWatch delivers without a header.
+func flowRecords(s Sample) *Guess {
+	pattern := `(2) (\d{12}|unknown) (eni-\S+)` + strings.Repeat(` (?:-|(\S+))`, 11)
+	if !bytes.HasPrefix(s.Text, []byte("2 ")) {
+		return nil
+	}
+	lines := someOf(linesOf(s.Text))
+	if _, others := groupsOf(compile(pattern), lines); 2*len(others) >= len(lines) {
+		return nil
+	}
+	l, _ := FindLog("vpcflow") // a name of this package
+	g := &Guess{What: l.What, SerDe: regexSerDe, Props: []Prop{{property.Regex.Key, pattern}}}
+	for _, c := range l.Columns {
+		g.Columns = append(g.Columns, Column{Name: c.Name, Type: c.Type, Sure: 100})
+	}
+	return g
+}
