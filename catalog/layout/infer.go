@@ -1,0 +1,206 @@
+package layout
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+)
+
+// shape is what one name of a path looks like.
+type shape struct {
+	before string // the text before the date, or the whole name if it has none
+	date   string // the template from the date on; "": there is none
+}
+
+// Infer returns the layout that dates most of the relative paths, or nil if it would date less than a quarter of them.
+// Whether the dates are those of the rows is for the caller to check.
+//
+// If rename is not nil, the folder levels above the date become columns if they vary or hold accounts or regions.
+// rename receives the usual name of each and returns the name to use.
+func Infer(paths []string, rename func(column string) string) *Layout {
+	all := make([][]shape, len(paths))
+	for i, p := range paths {
+		all[i] = shapesOf(p)
+	}
+	fitting := largestGroup(all, func(s []shape) string {
+		if at := slices.IndexFunc(s, shape.dated); at >= 0 {
+			return fmt.Sprint(at, s[at].date)
+		}
+		return ""
+	})
+	if len(fitting) == 0 || 4*len(fitting) < len(paths) {
+		return nil
+	}
+	// Each file or folder that is beside the levels of the columns needs a partition of its own.
+	const mostStrays = 20
+	if len(paths)-len(fitting) > mostStrays {
+		rename = nil
+	}
+	var levels []string
+	for depth := range slices.IndexFunc(fitting[0], shape.dated) {
+		levels = append(levels, upperLevel(namesAt(fitting, depth), rename))
+	}
+	l, err := Parse(strings.Join(withDates(levels, fitting), "/"))
+	if err != nil { // a name is not valid UTF-8
+		return nil
+	}
+	return l
+}
+
+func (s shape) dated() bool { return s.date != "" }
+
+// withDates appends the levels that nearly all paths share, down to the last one with a date.
+func withDates(levels []string, paths [][]shape) []string {
+	end := len(levels)
+	for depth := end; ; depth++ {
+		alike := largestGroup(paths, func(s []shape) string {
+			if depth >= len(s) {
+				return ""
+			}
+			return cmp.Or(s[depth].date, "*")
+		})
+		if 5*len(alike) < 4*len(paths) {
+			return levels[:end]
+		}
+		paths = alike
+		if s := paths[0][depth]; s.dated() {
+			levels = append(levels, commonText(namesAt(paths, depth))+s.date)
+			end = len(levels)
+		} else {
+			levels = append(levels, "*")
+		}
+	}
+}
+
+// largestGroup returns the paths with the most frequent key other than "".
+func largestGroup(paths [][]shape, key func([]shape) string) (largest [][]shape) {
+	groups := map[string][][]shape{}
+	for _, p := range paths {
+		if k := key(p); k != "" {
+			groups[k] = append(groups[k], p)
+		}
+	}
+	for _, k := range slices.Sorted(maps.Keys(groups)) {
+		if len(groups[k]) > len(largest) {
+			largest = groups[k]
+		}
+	}
+	return largest
+}
+
+// namesAt returns the distinct texts before the date at one depth.
+func namesAt(paths [][]shape, depth int) (names []string) {
+	for _, p := range paths {
+		names = append(names, p[depth].before)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// commonText returns a template for names. Digits are taken for an ID, which may differ in later files.
+func commonText(names []string) string {
+	if len(names) > 1 || strings.ContainsAny(names[0], "{}*$0123456789") {
+		return "*"
+	}
+	return names[0]
+}
+
+var (
+	account      = lazyregexp.New(`^\d{12}$`)
+	organization = lazyregexp.New(`^o-[a-z0-9]{6,32}$`)
+	region       = lazyregexp.New(`^[a-z]{2}(-[a-z]+)?-(north|south|east|west|central)+-\d$`)
+	keyed        = lazyregexp.New(`^[A-Za-z][\w-]*=`)
+)
+
+// IsRegion reports whether name is that of an AWS region.
+func IsRegion(name string) bool { return region().MatchString(name) }
+
+// upperLevel returns the template of a folder level above the date.
+func upperLevel(names []string, rename func(string) string) string {
+	all := func(is func(string) bool) bool {
+		return !slices.ContainsFunc(names, func(name string) bool { return !is(name) })
+	}
+	key := keyed().FindString(names[0])
+	switch {
+	case rename == nil:
+	case all(account().MatchString):
+		return "{" + rename("account") + "}"
+	case all(organization().MatchString):
+		return "{" + rename("organization") + "}"
+	case slices.ContainsFunc(names, IsRegion): // beside "global" or "cloudfront"
+		return "{" + rename("region") + "}"
+	case key != "" && key != names[0] && all(func(name string) bool { return strings.HasPrefix(name, key) }):
+		return key + "{" + rename(strings.ReplaceAll(strings.ToLower(key[:len(key)-1]), "-", "_")) + "}"
+	case len(names) > 1:
+		return "{" + rename("folder") + "}"
+	}
+	return commonText(names)
+}
+
+// shapesOf returns the shapes of the names in a path. Only a name that makes the date more precise counts as dated.
+func shapesOf(path string) []shape {
+	names := strings.Split(path, "/")
+	shapes, d := make([]shape, len(names)), noDate
+	for i, name := range names {
+		shapes[i].before = name
+		if d.depth() == parts {
+			continue
+		}
+		s, next := wholeDate(name)
+		if followsDate := d == noDate || shapes[i-1].dated(); !s.dated() && followsDate {
+			s, next = nextPart(name, d, i == len(names)-1)
+		}
+		if s.dated() && next.valid() && next.refines(d) && next != d {
+			shapes[i], d = s, next
+		}
+	}
+	return shapes
+}
+
+// wholeDate finds a date that begins with the year, such as the one in app-2024-03-20.log.
+func wholeDate(name string) (shape, date) {
+	stamp := FindStamp(name)
+	if stamp.Ends == nil {
+		return shape{}, noDate
+	}
+	from := stamp.Ends[year] - len(partNames[year])
+	template := stamp.replace(name, func(part int) string { return "{" + partNames[part] + "}" })[from:]
+	if stamp.Ends[len(stamp.Ends)-1] < len(name) {
+		template += "*"
+	}
+	return shape{name[:from], template}, stamp.date
+}
+
+var (
+	// A key must begin like the name of its part, so that shard=03 is not taken for an hour.
+	folderPart = lazyregexp.New(`^((?i:(?:\w+_)?([ymdh])(?:ear|onth|ay|our|on|[ymdhro]*)=))?(\d{1,4})()$`)
+	filePart   = lazyregexp.New(`^()()(\d\d)([-_.:]|$)`)
+)
+
+// nextPart reads a name such as 03, month=03 or 10.log as the part of the date that follows those of d.
+func nextPart(name string, d date, isFile bool) (shape, date) {
+	pattern, part := folderPart(), d.depth()
+	if isFile {
+		pattern = filePart()
+	}
+	groups := pattern.FindStringSubmatch(name)
+	if groups == nil {
+		return shape{}, d
+	}
+	key, letter, digits, separator := groups[1], groups[2], groups[3], groups[4]
+	d[part], _ = strconv.Atoi(digits) // the group has only digits
+	otherKey := key != "" && !strings.EqualFold(letter, partNames[part][:1])
+	if otherKey || len(digits) > len(partNames[part]) || d[year] > 2099 {
+		return shape{}, d
+	}
+	template := "{" + partNames[part] + "}"
+	if separator != "" {
+		template += separator + "*"
+	}
+	return shape{key, template}, d
+}
