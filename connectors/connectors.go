@@ -111,6 +111,8 @@ type Holder interface {
 	// FileID returns a number that is the same for all names and versions of a listed file; 0 if it has none. Another file may get it once the
 	// file is deleted and closed.
 	FileID(o Object) uint64
+	// SameFile reports whether two listed files with the same FileID are one, and not files on different devices.
+	SameFile(a, b Object) bool
 	// Hold opens a listed file in its present version. The error is ErrChanged if its path names another file by now.
 	Hold(ctx context.Context, o Object) (Held, error)
 }

@@ -27,7 +27,15 @@ func Glob(location string) (folder string, match func(path string) bool) {
 	if first < 0 {
 		return location, nil
 	}
-	return folderBefore(location, first), regexp.MustCompile("^" + globRegexp(location, false) + "(?:/.*)?$").MatchString
+	return folderBefore(location, first), globMatcher(location)
+}
+
+func globMatcher(pattern string) func(path string) bool {
+	below := "(?:/.*)?$"
+	if strings.HasSuffix(pattern, "/") { // it matches only folders
+		below = ""
+	}
+	return regexp.MustCompile("(?s)^" + globRegexp(pattern, false) + below).MatchString
 }
 
 // HadoopGlob is like Glob, but for Hadoop's glob syntax, which LOAD DATA accepts. That syntax adds [a-c], [^a], nested braces, and \ to escape the next

@@ -3,10 +3,8 @@ package discover
 import (
 	"context"
 	"path"
+	"slices"
 	"strings"
-
-	"github.com/apache/arrow/go/v15/arrow"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/projection"
@@ -17,8 +15,8 @@ import (
 // mostProjected is the maximum number of projected partitions that may remain after pruning, before folders are listed.
 const mostProjected = 2_000_000
 
-// projected returns the partitions described by the projection p. It omits partitions that are rejected by prune or have no folder.
-func (s Source) projected(ctx context.Context, t *catalog.Table, p *projection.Projection, prune catalog.Pruner) ([]catalog.PartitionSpec, error) {
+// projected returns the Tree of the partitions that the projection p describes and prune keeps.
+func (s Source) projected(ctx context.Context, t *catalog.Table, p *projection.Projection, prune catalog.Pruner) (*Tree, error) {
 	now := s.Now()
 	values := make([][]string, len(t.Partition))
 	for i := range t.Partition {
@@ -53,87 +51,42 @@ func (s Source) projected(ctx context.Context, t *catalog.Table, p *projection.P
 			return nil, err
 		}
 	}
-	parts, err := s.there(ctx, parts)
-	return catalog.NewRegistry(parts).Parts(), err
+	return &Tree{Roots: byNextName(parts, 0), t: t, set: s.Set}, nil
 }
 
-// folder is a node in the folder tree that is built from partition locations.
-type folder struct {
-	path  string
-	below map[string]*folder // by name
-	parts []catalog.PartitionSpec
-}
-
-// there returns the partitions whose folders exist. If several partitions share a parent folder, it lists that folder once. A partition without siblings
-// is returned unchecked, because the scan finds out whether it exists.
-func (s Source) there(ctx context.Context, parts []catalog.PartitionSpec) ([]catalog.PartitionSpec, error) {
-	root := &folder{below: map[string]*folder{}}
+// byNextName groups partitions by the name that begins at offset from of their locations.
+func byNextName(parts []catalog.PartitionSpec, from int) (nodes []Node) {
+	index := map[string]int{}
 	for _, p := range parts {
-		at := root
-		for name := range strings.SplitSeq(strings.TrimSuffix(p.Location, "/"), "/") {
-			next := at.below[name]
-			if next == nil {
-				next = &folder{path: at.path + "/" + name, below: map[string]*folder{}}
-				if at == root { // the scheme of a URL, or the root
-					next.path = name
-				}
-				at.below[name] = next
-			}
-			at = next
+		n := strings.IndexByte(strings.TrimSuffix(p.Location[from:], "/"), '/')
+		if n < 0 {
+			nodes = append(nodes, Node{PartitionSpec: p, Partition: true})
+			continue
 		}
-		at.parts = append(at.parts, p)
+		folder := p.Location[:from+n]
+		if _, ok := index[folder]; !ok {
+			index[folder] = len(nodes)
+			nodes = append(nodes, Node{PartitionSpec: catalog.PartitionSpec{Location: folder}})
+		}
+		above := &nodes[index[folder]]
+		above.Projected = append(above.Projected, p)
 	}
-	level := []*folder{root}
-	var out []catalog.PartitionSpec
-	for len(level) > 0 {
-		g, gctx := errgroup.WithContext(ctx)
-		g.SetLimit(listings)
-		for _, f := range level {
-			if len(f.below) > 1 {
-				g.Go(func() error { return s.keepThere(gctx, f) })
-			}
-		}
-		if err := g.Wait(); err != nil {
-			return nil, err
-		}
-		var next []*folder
-		for _, f := range level {
-			out = append(out, f.parts...)
-			for _, b := range f.below {
-				next = append(next, b)
-			}
-		}
-		level = next
-	}
-	return out, nil
+	return nodes
 }
 
-// keepThere lists the folder f in storage, and removes from the tree the subfolders of f that do not exist.
-func (s Source) keepThere(ctx context.Context, f *folder) error {
-	store, err := s.Set.Store(f.path)
-	lister, ok := store.(connectors.DirLister)
-	if err != nil || !ok { // for example s3:/, if a template contains the bucket
-		return nil
+// projectedIn returns the children of n that exist. An only child is not checked, because its own listing shows that.
+func (tr *Tree) projectedIn(ctx context.Context, n Node) ([]Node, error) {
+	children := byNextName(n.Projected, len(n.Location)+1)
+	store, _ := tr.set.Store(n.Location) // the scan reports an unknown scheme
+	_, canList := store.(connectors.DirLister)
+	aboveBuckets := strings.HasSuffix(n.Location, ":/")
+	if len(children) == 1 || !canList || aboveBuckets {
+		return children, nil
 	}
+	entries, err := tr.list(ctx, n.Location)
 	have := map[string]bool{}
-	for o, err := range lister.ListDir(ctx, f.path+"/") {
-		if err != nil {
-			return err
-		}
-		have[path.Base(strings.TrimSuffix(o.Path, "/"))] = true
+	for _, o := range entries {
+		have[path.Base(o.Path)] = true
 	}
-	for name := range f.below {
-		if !have[name] {
-			delete(f.below, name)
-		}
-	}
-	return nil
-}
-
-// record converts parts and err to the return values of Partitions. The total number of partitions is -1, which means unknown.
-func record(t *catalog.Table, parts []catalog.PartitionSpec, err error) (arrow.Record, int, error) {
-	if err != nil {
-		return nil, 0, err
-	}
-	return catalog.PartitionRecord(t, parts), -1, nil
+	return slices.DeleteFunc(children, func(c Node) bool { return !have[path.Base(c.Location)] }), err
 }

@@ -40,6 +40,11 @@ func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
 		s.Warn(text)
 	}
 	wanted := found.Partitions
+	if _, files := discover.FilePattern(t); files != "" { // a registered partition has only its own location
+		for i := range wanted {
+			wanted[i].Location += "/**/" + files
+		}
+	}
 	if st.Partition != nil {
 		if wanted, err = s.env.Among(ctx, t, wanted, specs...); err != nil {
 			return Outcome{}, err

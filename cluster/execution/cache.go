@@ -85,7 +85,7 @@ func (s *Statement) list(ctx context.Context, plan resultcache.Digest, p *winnow
 			l := some[src.ScanId]
 			if l == nil {
 				var err error
-				if l, err = splits.Collect(ctx, s.stores, src, scans[src.ScanId], s.Splits()); err != nil {
+				if l, err = splits.Collect(ctx, s.stores, src, scans[src.ScanId], s.files.Config()); err != nil {
 					return nil
 				}
 			}

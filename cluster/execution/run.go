@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
@@ -125,7 +126,7 @@ func (s *Statement) newQuery(p *planner.Planned, set *connectors.Set, listed map
 func (s *Statement) queryConfig(p *planner.Planned, set *connectors.Set, listed map[uint32]*splits.Listing) dispatch.Config {
 	return dispatch.Config{
 		QueryID: s.Tracked.NextPlanID(), MemoryBytes: s.executor.MemoryBytes, Memory: s.executor.Memory, AllowTransform: s.executor.AllowTransform,
-		BatchRows: s.executor.BatchRows, Splits: s.Splits(), Listed: listed,
+		BatchRows: s.executor.BatchRows, Splits: s.Splits().For(optimize.Partitions(p.Logical)...), Listed: listed,
 		Set: set, Machine: s.executor.Machine, Members: s.executor.Members, Runner: s.executor.Runner, Remote: s.executor.Remote,
 		NoWorkers: s.executor.NoWorkers, MaxAttempts: uint32(min(settings.Attempts.Get(s.Session.Settings), math.MaxUint32)),
 		MaxScanBytes: settings.MaxScanBytes.Get(s.Session.Settings), ScannedBefore: p.Read.GetBytesDecoded(),

@@ -144,7 +144,7 @@ func (t *tail) list(ctx context.Context) error {
 			if t.tables[key] == nil {
 				t.tables[key] = follow.New(t.s.executor.Set, t.s.executor.Machine.Now, t.metrics.warn)
 			}
-			if err := t.tables[key].List(ctx, src, nodes[src.ScanId], t.s.Splits()); err != nil {
+			if err := t.tables[key].List(ctx, src, nodes[src.ScanId], t.s.files.Config()); err != nil {
 				return err
 			}
 			t.scans = append(t.scans, &tailScan{t.tables[key], src.ScanId})

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -54,7 +55,8 @@ func (t Table) filesAtEnds(ctx context.Context, n int) (files []File, more bool,
 	if t.Handler != "" || t.Kind == catalog.View {
 		return nil, false, diag.Errorf(diag.Unsupported, "%s is not stored as text files", t.FullName())
 	}
-	src := &winnowpb.ScanSource{Table: t.FullName(), Recursive: property.Recursive.Get(t.Props), Links: t.Format.Links()}
+	src := &winnowpb.ScanSource{}
+	cfg := t.Splits.For(&logical.Scan{Table: t.Table, Recursive: property.Recursive.Get(t.Props)})
 	specs := []catalog.PartitionSpec{{}}
 	if t.IsPartitioned() {
 		var prune catalog.Pruner
@@ -82,7 +84,7 @@ func (t Table) filesAtEnds(ctx context.Context, n int) (files []File, more bool,
 	} else {
 		src.Partitions = []*winnowpb.PartitionDir{{Location: t.Location}}
 	}
-	found, err := splits.Find(ctx, t.Set, src, t.Splits)
+	found, err := splits.Find(ctx, t.Set, src, cfg)
 	if err != nil {
 		return nil, false, err
 	}

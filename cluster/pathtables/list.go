@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
@@ -40,36 +41,37 @@ func listFiles(ctx context.Context, set *connectors.Set, location string, text b
 		v.Out = append(v.Out, logical.Field{Name: "name", T: datatype.String}, logical.Field{Name: "size", T: datatype.BigInt},
 			logical.Field{Name: "modified", T: datatype.Timestamp})
 	}
-	folder, matches := connectors.Glob(location)
 	read := int64(0)
-	for o, err := range store.List(ctx, folder) {
+	err = filesource.Each(ctx, set, filesource.Selection{Location: location, All: true}, func(o connectors.Object) error {
 		switch {
-		case err != nil:
-			return nil, fmt.Errorf("list %s: %w", location, err)
-		case strings.HasSuffix(o.Path, "/"), matches != nil && !matches(o.Path):
-			continue
+		case strings.HasSuffix(o.Path, "/"):
+			return nil
 		case len(v.Rows) == maxFiles:
-			return nil, diag.Errorf(diag.Limit, "%s contains too many files to list (more than %d)", location, maxFiles).WithHint("specify a subfolder")
+			return diag.Errorf(diag.Limit, "%s contains too many files to list (more than %d)", location, maxFiles).WithHint("specify a subfolder")
 		}
 		row := []expr.Expr{expr.String(o.Path)}
 		if text {
 			if read += o.Size; read > maxText {
-				return nil, diag.Errorf(diag.Limit, "read_text: the files at %s exceed the limit of %d bytes", location, maxText).
+				return diag.Errorf(diag.Limit, "read_text: the files at %s exceed the limit of %d bytes", location, maxText).
 					WithHint("select from the path itself to read them as rows")
 			}
 			content, err := readText(ctx, store, o)
 			if err != nil {
-				return nil, err
+				return err
 			}
 			row = append(row, expr.String(content))
 		} else {
 			at, err := Timestamp(o.ModTime)
 			if err != nil {
-				return nil, err
+				return err
 			}
 			row = append(row, expr.String(path.Base(o.Path)), expr.BigInt(o.Size), at)
 		}
 		v.Rows = append(v.Rows, row)
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
 	if len(v.Rows) == 0 {
 		return nil, diag.Errorf(diag.NotFound, "there is no file at %s", location)

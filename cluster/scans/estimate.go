@@ -85,7 +85,7 @@ func (l *Lister) skipped(
 	if err != nil || !scan.Decides() {
 		return skipping.Skipped{}, err
 	}
-	cut := l.config()
+	cut := l.Config()
 	cut.Begun = now // nothing is stored, so the time need not precede the listing
 	packed, err := f.Pack(src, n.GetScan(), cut)
 	if err != nil {

@@ -12,6 +12,8 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -21,6 +23,7 @@ type Lister struct {
 	config  func() splits.Config
 	found   map[uint32]*splits.Found // by the ID of the scan
 	sizes   map[uint32]*scanSize     // by the ID of the scan; nil: it cannot be listed
+	planned []*logical.Scan          // the scans of the finished plan
 	footers map[string]*parquet.File // by path; nil: the file has none
 }
 
@@ -35,9 +38,15 @@ func (l *Lister) Reset() {
 	clear(l.sizes)
 }
 
-// find lists the files of src.
+// Planned tells l the plan that the following calls are about.
+func (l *Lister) Planned(p *planner.Planned) { l.planned = optimize.Partitions(p.Logical) }
+
+// Config returns the configuration for listing the scans of the plan.
+func (l *Lister) Config() splits.Config { return l.config().For(l.planned...) }
+
+// find lists the files of src, a scan of the plan.
 func (l *Lister) find(ctx context.Context, src *winnowpb.ScanSource) (*splits.Found, error) {
-	return splits.Find(ctx, l.stores, src, l.config())
+	return splits.Find(ctx, l.stores, src, l.Config())
 }
 
 // ListAll lists the files of those scans of p that were not already listed during planning.
@@ -64,7 +73,7 @@ func (l *Lister) Splits(p *winnowpb.Plan) (map[uint32]*splits.Listing, error) {
 			if f == nil {
 				continue
 			}
-			packed, err := f.Pack(src, scans[src.ScanId], l.config())
+			packed, err := f.Pack(src, scans[src.ScanId], l.Config())
 			if err != nil {
 				return nil, err
 			}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
@@ -32,7 +33,7 @@ func (l *Lister) sizeOf(ctx context.Context, scan *logical.Scan) *scanSize {
 		return size
 	}
 	l.sizes[scan.ID] = nil
-	src := &winnowpb.ScanSource{Table: scan.Table.FullName()}
+	src := &winnowpb.ScanSource{ScanId: scan.ID}
 	parts := 1
 	if scan.Pruned != nil {
 		parts = len(scan.Pruned.Partitions)
@@ -41,9 +42,11 @@ func (l *Lister) sizeOf(ctx context.Context, scan *logical.Scan) *scanSize {
 		}
 	} else {
 		src.Partitions = []*winnowpb.PartitionDir{{Location: scan.Table.Location}}
-		src.Recursive = true
+		whole := *scan
+		whole.Recursive = true
+		scan = &whole
 	}
-	f, err := l.find(ctx, src)
+	f, err := splits.Find(ctx, l.stores, src, l.config().For(scan))
 	if err != nil {
 		return nil
 	}
@@ -122,11 +125,11 @@ func (l *Lister) PartitionSizes(ctx context.Context, scan *logical.Scan) ([]int6
 	if len(scan.Pruned.Partitions) > maxSized {
 		return nil, false
 	}
-	src := &winnowpb.ScanSource{Table: scan.Table.FullName(), Recursive: scan.Recursive}
+	src := &winnowpb.ScanSource{ScanId: scan.ID}
 	for _, p := range scan.Pruned.Partitions {
 		src.Partitions = append(src.Partitions, &winnowpb.PartitionDir{Location: p.Location, Name: p.Name})
 	}
-	f, err := l.find(ctx, src)
+	f, err := splits.Find(ctx, l.stores, src, l.config().For(scan))
 	if err != nil {
 		return nil, false // the run reports the error if it needs the listing
 	}

@@ -7,14 +7,17 @@
 package splits
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -30,6 +33,28 @@ type Config struct {
 	Visible *visibility.Filter
 	// Begun is a time before the listing. Only files that were settled by then belong to a pack; none does if it is zero.
 	Begun time.Time
+	// Requests holds the tables and filters of scans, by their IDs. Other scans read all of a table of the catalog.
+	Requests map[uint32]filesource.Request
+}
+
+// Source returns the source of the files of src.
+func (c Config) Source(set *connectors.Set, src *winnowpb.ScanSource, warn func(string)) *filesource.Source {
+	visible := cmp.Or(c.Visible, &visibility.Filter{})
+	r, ok := c.Requests[src.ScanId]
+	if !ok {
+		r = filesource.Request{Table: visible.Table(src.Table), Recursive: src.Recursive, Links: src.Links}
+	}
+	r.Following = c.Following
+	return filesource.New(set, visible, r, warn)
+}
+
+// For returns c with the requests of the given scans.
+func (c Config) For(scans ...*logical.Scan) Config {
+	c.Requests = map[uint32]filesource.Request{}
+	for _, scan := range scans {
+		c.Requests[scan.ID] = filesource.RequestOf(scan)
+	}
+	return c
 }
 
 // DefaultConfig is the configuration of a coordinator that is given no other configuration.
@@ -54,8 +79,9 @@ func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cf
 		sent += StoredBytes(s)
 		return emit(s)
 	}}
+	selective := cfg.Source(set, src, warn).Selective()
 	err := listed(func(found part) error {
-		if dir := found.dir; found.first && len(found.objects) == 0 && dir.Name != "" {
+		if dir := found.dir; found.first && len(found.objects) == 0 && dir.Name != "" && !selective {
 			warn(fmt.Sprintf("partition %s of %s has no files at %s", dir.Name, src.Table, dir.Location))
 		}
 		return p.add(found)
@@ -92,6 +118,15 @@ func Missing(ctx context.Context, set *connectors.Set, table, location string) e
 	}
 	if checker, ok := store.(connectors.FolderChecker); ok && checker.HasFolder(folder) {
 		return nil
+	}
+	if folder != location { // a match saves listing what the pattern leaves out
+		found := func(connectors.Object) error { return filesource.ErrStop }
+		err := filesource.Each(ctx, set, filesource.Selection{Location: location, All: true}, found)
+		if errors.Is(err, filesource.ErrStop) {
+			return nil
+		} else if err != nil {
+			return err
+		}
 	}
 	for _, err := range store.List(ctx, folder) {
 		return err

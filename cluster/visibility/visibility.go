@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"path"
 	"strings"
 	"sync"
@@ -48,7 +49,11 @@ func (f *Filter) Table(name string) *catalog.Table {
 
 // List returns the visible files at and below location. t is the table that reads them, or nil if there is none.
 func (f *Filter) List(ctx context.Context, set *connectors.Set, t *catalog.Table, location string, warn func(string)) (all []connectors.Object, err error) {
-	err = f.Stream(ctx, set, t, location, warn, func(files []connectors.Object) error {
+	store, err := set.Store(location)
+	if err != nil {
+		return nil, err
+	}
+	err = f.Among(ctx, set, t, location, nil, store.List(ctx, location), warn, func(files []connectors.Object) error {
 		all = append(all, files...)
 		return nil
 	})
@@ -58,23 +63,24 @@ func (f *Filter) List(ctx context.Context, set *connectors.Set, t *catalog.Table
 	return all, nil
 }
 
-// partFiles is how many files Stream gathers before it passes them on.
+// partFiles is how many files Among gathers before it passes them on.
 const partFiles = 512
 
-// Stream is like List, but passes the files to the callback in batches while the listing continues. It stops if the callback returns an error. The
-// callback may retain the slices.
+// Among is like List, but filters a listing of the caller, which may cover only a part of location. markers are those
+// that the caller has found outside that part. Among passes the files to the callback in batches while the listing
+// continues, and stops if the callback returns an error. The callback may retain the slices.
 //
 // The markers that hide a file are in its folder or above it, and their names begin with a dot. A sorted listing therefore returns them before the file,
 // unless a name in the file's path sorts just as early. Such a file is held back until the listing has passed the markers.
-func (f *Filter) Stream(
-	ctx context.Context, set *connectors.Set, t *catalog.Table, location string, warn func(string), each func([]connectors.Object) error,
+func (f *Filter) Among(
+	ctx context.Context, set *connectors.Set, t *catalog.Table, location string, markers []connectors.Object,
+	listed iter.Seq2[connectors.Object, error], warn func(string), each func([]connectors.Object) error,
 ) error {
-	store, err := set.Store(location)
-	if err != nil {
-		return err
-	}
 	l := &listing{Filter: f, set: set, table: t, folder: strings.TrimSuffix(location, "/"), warn: warn}
-	for o, err := range store.List(ctx, location) {
+	for _, o := range markers {
+		l.add(o)
+	}
+	for o, err := range listed {
 		if err != nil {
 			return listError(location, err)
 		}
@@ -147,7 +153,7 @@ func (f *Filter) files() *catalog.Files {
 	return f.Snapshot.Files
 }
 
-// listing holds the state of one call of Stream.
+// listing holds the state of one call of Among.
 type listing struct {
 	*Filter
 	set    *connectors.Set

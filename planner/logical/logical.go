@@ -144,7 +144,8 @@ type Pruned struct {
 	Total      int         // number of partitions without pruning; -1: not known
 	Conditions []expr.Expr // the conditions of the pruning, over Columns
 	Columns    []ScanColumn
-	Time       string // the time column of the table, if conditions on it took part
+	Time       string     // the time column of the table, if conditions on it took part
+	Filter     FileFilter // what remains to be decided while the files are listed
 	// Proposed is a column by which the scan filters, and which the table could declare as its time column, or nil if there is none.
 	Proposed *timecolumn.Column
 }

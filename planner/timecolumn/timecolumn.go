@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/javatime"
 	"github.com/winnowdb/winnow/exec/serde"
@@ -30,8 +31,12 @@ type Column struct {
 	Type    arrow.DataType // of the time
 	Zone    *time.Location // of the folders
 	Slack   time.Duration
-	Example string // of its values; "": there is none
+	Example string         // of its values; "": there is none
+	Layout  *layout.Layout // of the dates in the paths; nil: only partition values have dates
+	// Notice is set if the table does not declare the column. It is for a user whose result relies on the inference.
+	Notice string
 
+	top     string // the folder of the table, with its slash
 	folders folders
 	forms   []form
 }
@@ -165,14 +170,20 @@ func (c *Column) Folder(values []catalog.Value) Range {
 	if !ok {
 		return Range{}
 	}
+	return c.between(from, to)
+}
+
+// between returns the range between two wall-clock times in the zone of the folders.
+func (c *Column) between(from, to time.Time) Range {
 	first, _ := instants(from, c.Zone)
 	_, last := instants(to.Add(-time.Second), c.Zone)
 	return Range{From: first, To: last.Add(time.Second)}
 }
 
 // Rows returns the time range that the rows of a partition may have: the range returned by Folder, extended by c.Slack at both ends.
-func (c *Column) Rows(values []catalog.Value) Range {
-	r := c.Folder(values)
+func (c *Column) Rows(values []catalog.Value) Range { return c.widened(c.Folder(values)) }
+
+func (c *Column) widened(r Range) Range {
 	if !r.Known() {
 		return r
 	}

@@ -3,6 +3,7 @@ package local
 import (
 	"context"
 	"fmt"
+	"os"
 	"strconv"
 	"strings"
 
@@ -46,4 +47,25 @@ type held struct {
 func (h held) Object() (connectors.Object, error) {
 	v, err := h.version()
 	return object(h.path, v), fault(err)
+}
+
+// SameFile implements connectors.Holder.
+func (s *Store) SameFile(a, b connectors.Object) bool {
+	if a.ETag == b.ETag {
+		return true
+	}
+	// The file may have grown between the two looks at it.
+	var infos []os.FileInfo
+	for _, o := range []connectors.Object{a, b} {
+		file, err := name(o.Path)
+		if err != nil {
+			return false
+		}
+		info, err := os.Stat(file)
+		if err != nil { // reading it gives the error
+			return false
+		}
+		infos = append(infos, info)
+	}
+	return os.SameFile(infos[0], infos[1])
 }

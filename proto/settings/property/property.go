@@ -22,6 +22,7 @@ var (
 	// OfLayout lists the properties that determine which files belong to a table. They cannot be SerDe properties.
 	OfLayout = settings.ListOf(Recursive, Partitions, PartitionFilter,
 		Projection, Template, ProjectionType, ProjectionValues, ProjectionRange, ProjectionFormat, ProjectionInterval, ProjectionUnit, ProjectionDigits,
+		Exclude, Layout,
 		EventTime, TimeColumn, TimePattern, TimeZone, TimeSlack, TimeExample, DefaultedFormat, DroppedColumns, RenamedColumns)
 	// OfFiles lists the properties that apply to files of all formats. They and the following groups may be SerDe properties too.
 	OfFiles = settings.ListOf(Cache, OnBadFile, ReadRestored, Compression, WriteCompression, Export)
@@ -88,6 +89,11 @@ var (
 	Recursive  = settings.Bool("recursive", "false", "also read the subfolders of the table's location")
 	Partitions = settings.Enum("winnow.partitions", "", []string{PathPartitions, ListPartitions},
 		"how partitions are found: by listing the folders (path), or from the partitions registered in the catalog (list)")
+	Exclude = settings.Text("winnow.exclude", "", "**/*.tmp",
+		"patterns of files and folders below the location that are not read, separated by commas")
+	Layout = settings.Checked(settings.Text("winnow.layout", "", "{yyyy}/{MM}/{dd}",
+		"where the paths below the location have their date, and the values of partition columns"),
+		"a template such as {region}/{yyyy}/{MM}/{dd}", "{dd}")
 	PartitionFilter = settings.Bool(settings.PartitionFilter.Key, "false", "reject queries that read the table without a filter on its partition columns")
 
 	Projection         = settings.Bool("projection.enabled", "false", "turn on partition projection, as in Athena: partitions are computed from the projection.* properties")

@@ -1,4 +1,4 @@
-package splits
+package filesource
 
 import (
 	"context"

@@ -1,0 +1,248 @@
+package discover
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/layout"
+	"github.com/winnowdb/winnow/catalog/projection"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// Tree is the folders that lead to the partitions of a table. Its user decides in which order to list them, and when
+// to stop.
+type Tree struct {
+	Roots []Node
+
+	t        *catalog.Table
+	set      *connectors.Set
+	prune    catalog.Pruner // nil: all nodes are wanted
+	selector *connectors.Selector
+	layout   *layout.Layout // nil: the folders are named key=value
+	sparing  bool           // few folders will be listed, so a store should not list ahead
+
+	mu       sync.Mutex
+	warnings []string
+	skipped  string // a folder of the current level that is not a partition, preferably one named key=value
+}
+
+// Node is a partition, or a folder above partitions with the values that are known so far.
+type Node struct {
+	catalog.PartitionSpec
+	Partition bool
+	Folder    bool                    // a listing has shown that it is a folder
+	Projected []catalog.PartitionSpec // the partitions below it, if a projection gives them
+	depth     int                     // below the folder of the table
+}
+
+// ByFolders reports whether the partitions of t are found by listing its location.
+func ByFolders(t *catalog.Table) bool {
+	return t.PathPartitioned() && !property.Projection.Get(t.Props)
+}
+
+// Selector returns the Selector for the location of t and its exclusions.
+func Selector(t *catalog.Table) *connectors.Selector {
+	location := t.Location
+	if above, name := FilePattern(t); name != "" && !t.ByPath && strings.Count(above, "/") < len(t.Partition) {
+		location = strings.TrimSuffix(location, name) + "**/" + name // logs/*.gz means those files in each partition
+	}
+	return connectors.NewSelector(location, connectors.SplitPatterns(property.Exclude.Get(t.Props))...)
+}
+
+// FilePattern splits the pattern in the location of t at its last slash, unless it ends in a partition folder.
+func FilePattern(t *catalog.Table) (above, name string) {
+	folder, _ := connectors.Glob(t.Location)
+	if above, name = path.Split(t.Location[len(folder):]); strings.Contains(name, "=") {
+		return "", ""
+	}
+	return above, name
+}
+
+// Tree returns the Tree of the partitions of t that prune keeps. A table without partition columns has one partition.
+func (s Source) Tree(ctx context.Context, t *catalog.Table, prune catalog.Pruner) (tree *Tree, err error) {
+	switch {
+	case ByFolders(t):
+		tree, err = folderTree(s.Set, t, prune)
+	case t.PathPartitioned():
+		var p *projection.Projection
+		if p, err = projection.Of(t); err == nil {
+			tree, err = s.projected(ctx, t, p, prune)
+		}
+	case t.IsPartitioned():
+		tree, err = s.registered(ctx, t, prune)
+	default:
+		tree = &Tree{Roots: []Node{{PartitionSpec: catalog.PartitionSpec{Location: t.Location}, Partition: true}}}
+	}
+	if err == nil {
+		tree.sparing = true
+	}
+	return tree, err
+}
+
+func (s Source) registered(ctx context.Context, t *catalog.Table, prune catalog.Pruner) (*Tree, error) {
+	rec, _, err := s.Warehouse.Partitions(ctx, t, prune)
+	if err != nil {
+		return nil, err
+	}
+	defer rec.Release()
+	tree := &Tree{t: t, prune: prune}
+	for _, p := range catalog.Specs(t, rec) {
+		tree.Roots = append(tree.Roots, Node{PartitionSpec: p, Partition: true})
+	}
+	return tree, nil
+}
+
+func folderTree(set *connectors.Set, t *catalog.Table, prune catalog.Pruner) (*Tree, error) {
+	tree := &Tree{t: t, set: set, prune: prune, selector: Selector(t)}
+	top := catalog.PartitionSpec{Location: tree.selector.Folder}
+	tree.Roots = []Node{{PartitionSpec: top, Partition: !t.IsPartitioned()}}
+	l, err := layout.Of(t)
+	if l.Columns() != nil {
+		tree.layout = l
+	}
+	return tree, err
+}
+
+// Prune returns the nodes that the Pruner of the tree keeps.
+func (tr *Tree) Prune(ctx context.Context, nodes []Node) (kept []Node, err error) {
+	if tr.prune == nil {
+		return nodes, nil
+	}
+	for len(nodes) > 0 {
+		known := len(nodes[0].Values)
+		var alike []catalog.PartitionSpec
+		for len(alike) < len(nodes) && len(nodes[len(alike)].Values) == known {
+			alike = append(alike, nodes[len(alike)].PartitionSpec)
+		}
+		keep := slices.Repeat([]bool{true}, len(alike))
+		if known > 0 {
+			keys := catalog.PartitionKeys(tr.t, alike, known)
+			keep, err = tr.prune(ctx, keys)
+			keys.Release()
+		}
+		if err != nil {
+			return nil, err
+		}
+		for i := range alike {
+			if keep[i] {
+				kept = append(kept, nodes[i])
+			}
+		}
+		nodes = nodes[len(alike):]
+	}
+	return kept, nil
+}
+
+// Children returns the nodes in a folder above partitions, without pruning. Its calls may overlap.
+func (tr *Tree) Children(ctx context.Context, n Node) (children []Node, err error) {
+	if n.Projected != nil {
+		return tr.projectedIn(ctx, n)
+	}
+	entries, err := tr.list(ctx, n.Location)
+	for _, o := range entries {
+		location, isFolder := strings.CutSuffix(o.Path, "/")
+		name := location[min(len(n.Location)+1, len(location)):]
+		if name == "" || connectors.Hidden(name) || !tr.selects(o, isFolder) {
+			continue
+		}
+		values, ok := tr.valuesOf(n, name, isFolder)
+		if !ok {
+			continue
+		}
+		spec := catalog.PartitionSpec{Values: slices.Concat(n.Values, values), Location: location}
+		complete := len(spec.Values) == len(tr.t.Partition)
+		children = append(children, Node{PartitionSpec: spec, Partition: complete, Folder: isFolder, depth: n.depth + 1})
+	}
+	return children, err
+}
+
+func (tr *Tree) selects(o connectors.Object, isFolder bool) bool {
+	if isFolder {
+		return tr.selector.MayHold(o.Path)
+	}
+	return o.Size > 0 && tr.selector.Match(o.Path)
+}
+
+// valuesOf returns the values that an entry of the folder n adds. ok is false if it does not belong to the table.
+func (tr *Tree) valuesOf(n Node, name string, isFolder bool) (values []catalog.Value, ok bool) {
+	if tr.layout != nil {
+		if values, ok = tr.layout.Values(n.depth, name); ok && isFolder {
+			return values, true
+		}
+		// A layout does not select files, so what is beside it is a partition with unknown values.
+		return slices.Repeat([]catalog.Value{{Null: true}}, len(tr.t.Partition)-len(n.Values)), true
+	}
+	if !isFolder {
+		return nil, false
+	}
+	key, value, ok := strings.Cut(name, "=")
+	if !ok || !isKeyOf(tr.t.Partition[:n.depth+1], strings.ToLower(catalog.UnescapeValue(key).Text)) {
+		tr.skip(n, name)
+		return nil, false
+	}
+	return []catalog.Value{catalog.UnescapeValue(value)}, true
+}
+
+// isKeyOf reports whether key names the last of the columns. A key that repeats, like Azure's m for month and minute,
+// has the columns m and m_2.
+func isKeyOf(columns []catalog.Column, key string) bool {
+	name := columns[len(columns)-1].Name
+	number, numbered := strings.CutPrefix(name, key+"_")
+	if _, err := strconv.Atoi(number); numbered && err == nil {
+		return slices.ContainsFunc(columns, func(c catalog.Column) bool { return c.Name == key })
+	}
+	return strings.EqualFold(name, key)
+}
+
+// maxWarnings is the maximum number of warnings about folders.
+const maxWarnings = 100
+
+// skip records that the folder called name in n is not a partition.
+func (tr *Tree) skip(n Node, name string) {
+	tr.mu.Lock()
+	defer tr.mu.Unlock()
+	if keyed := strings.Contains(name, "="); keyed == strings.Contains(tr.skipped, "=") {
+		tr.skipped = max(tr.skipped, name) // the same choice in any order of listing
+	} else if keyed {
+		tr.skipped = name
+	}
+	if len(tr.warnings) < maxWarnings {
+		const text = "%s/%s/ is skipped: the name of a partition folder must have the form %s=…"
+		tr.warnings = append(tr.warnings, fmt.Sprintf(text, n.Location, name, tr.t.Partition[n.depth].Name))
+	}
+}
+
+// list returns the entries of a folder, sorted by path.
+func (tr *Tree) list(ctx context.Context, folder string) (entries []connectors.Object, err error) {
+	store, err := tr.set.Store(folder)
+	if err != nil {
+		return nil, err
+	}
+	lister, ok := store.(connectors.DirLister)
+	if !ok {
+		return nil, diag.Errorf(diag.Unsupported,
+			"cannot discover partitions: the store of %s cannot list one folder at a time", tr.t.Location)
+	}
+	if byName, ok := store.(connectors.NameLister); ok && tr.sparing {
+		for page, failed := range byName.ListNames(ctx, folder+"/", "") {
+			entries, err = append(entries, page.Objects...), failed
+		}
+	} else {
+		for o, failed := range lister.ListDir(ctx, folder+"/") {
+			entries, err = append(entries, o), failed
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list %s: %w", folder, err)
+	}
+	slices.SortFunc(entries, func(a, b connectors.Object) int { return strings.Compare(a.Path, b.Path) })
+	return slices.CompactFunc(entries, func(a, b connectors.Object) bool { return a.Path == b.Path }), nil
+}

@@ -1,0 +1,109 @@
+// Package filesource finds the files of a table. A table and a filter go in, and files come out as they are needed,
+// with their partitions and the times that their rows can have. It reads no rows.
+//
+// Listing costs requests, so the package chooses between two ways for each folder. If a pattern or a date can rule out
+// some of what is below, it lists one level and descends into the rest. Otherwise it lists everything below at once,
+// which takes one request for a thousand files. Either way each file passes the same tests (see sieve), so that the
+// choice never changes which files come out.
+//
+// Read Source first, then Source.List and Source.ByTime.
+package filesource
+
+import (
+	"context"
+	"errors"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/discover"
+	"github.com/winnowdb/winnow/cluster/visibility"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// listings is the number of folders that are listed concurrently.
+const listings = 16
+
+// Request says which files are wanted.
+type Request struct {
+	Table     *catalog.Table // nil: only the locations are known
+	Recursive bool           // files in subfolders count
+	Links     bool           // the files are manifests, which name the data files
+	Filter    logical.FileFilter
+	// Following is set for TAIL, which holds empty files open and tracks all names of a file.
+	Following bool
+}
+
+// RequestOf returns the request for the files of a scan.
+func RequestOf(scan *logical.Scan) Request {
+	r := Request{Table: scan.Table, Recursive: scan.Recursive, Links: scan.Table.Format.Links()}
+	if scan.Pruned != nil {
+		r.Filter = scan.Pruned.Filter
+	}
+	return r
+}
+
+// Source lists the files of one Request. Its methods may be called from several goroutines.
+type Source struct {
+	Request
+	set      *connectors.Set
+	visible  *visibility.Filter // nil: hidden and uncommitted files count too
+	warn     func(string)
+	selector *connectors.Selector // of the table; nil without one
+	times    *timeFilter          // nil: no dates are compared
+}
+
+// New returns the Source for r. It calls warn, from several goroutines, about files that it leaves out.
+func New(set *connectors.Set, visible *visibility.Filter, r Request, warn func(string)) *Source {
+	s := &Source{Request: r, set: set, visible: visible, warn: warn, times: newTimeFilter(r.Filter, warn)}
+	if r.Table != nil {
+		s.selector = discover.Selector(r.Table)
+	}
+	return s
+}
+
+// Selective reports whether a partition can have files of which none is wanted.
+func (s *Source) Selective() bool {
+	return s.times != nil || (s.selector != nil && s.selector.Filters())
+}
+
+// Selector returns the Selector for the files of the partition at location.
+func (s *Source) Selector(location string) *connectors.Selector {
+	if s.Table != nil && (location == s.Table.Location || discover.ByFolders(s.Table)) {
+		return s.selector
+	}
+	return connectors.NewSelector(location)
+}
+
+// Selection names files without a table.
+type Selection struct {
+	Location string
+	Exclude  []string // as in connectors.NewSelector
+	// All includes the files that are not data: hidden and empty ones, and further names of a file.
+	All bool
+}
+
+// ErrStop is for a callback that wants no more files.
+var ErrStop = errors.New("no more files are wanted")
+
+// Each passes the files at and below a location to the callback, and returns the first error.
+func Each(ctx context.Context, set *connectors.Set, sel Selection, each func(connectors.Object) error) error {
+	visible := &visibility.Filter{}
+	if sel.All {
+		visible = nil
+	}
+	// The warnings are about rows that are not read, and a query that reads the files gets them itself.
+	s := New(set, visible, Request{Recursive: true}, func(string) {})
+	selector := connectors.NewSelector(sel.Location, sel.Exclude...)
+	w, err := s.walk(selector, selector.Folder)
+	if err != nil {
+		return err
+	}
+	return w.all(ctx, func(files []connectors.Object) error {
+		for _, o := range files {
+			if err := each(o); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

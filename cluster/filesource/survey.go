@@ -1,0 +1,168 @@
+package filesource
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/winnowdb/winnow/catalog/layout"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/settings"
+)
+
+// The limits of a survey.
+const (
+	wholeTree    = 2000 // files of a tree that is listed completely
+	surveyDepth  = 24   // levels
+	surveyWidth  = 48   // branches that are listed at each level
+	likeDates    = 3    // of these, branches that differ only in their dates: the first, the middle and the last
+	likeOthers   = 16   // or in other numbers, such as accounts, which may hold different things
+	branchListed = 10_000
+	branchFiles  = 200 // files that are kept of one listing
+)
+
+// Survey returns files that show what a tree holds, sorted by path. These are all its data files if complete is true.
+// Otherwise they come from both ends and the middle of each differently named part of the tree, at a cost that does
+// not grow with the age of an archive.
+func Survey(ctx context.Context, set *connectors.Set, sel Selection) (files []connectors.Object, complete bool, err error) {
+	err = Each(ctx, set, sel, func(o connectors.Object) error {
+		if !isData(o) {
+			return nil
+		}
+		if len(files) == wholeTree {
+			return ErrStop
+		}
+		files = append(files, o)
+		return nil
+	})
+	complete = err == nil
+	if errors.Is(err, ErrStop) {
+		files, err = surveyLevels(ctx, set, sel, thin(files))
+	}
+	return sortedOnce(files, func(o connectors.Object) string { return o.Path }), complete, err
+}
+
+func isData(o connectors.Object) bool {
+	return o.Size > 0 && !o.Archive.LeftOut(settings.ReadAll) && !strings.HasSuffix(o.Path, "/")
+}
+
+// surveyLevels appends files from some branches of each level.
+func surveyLevels(
+	ctx context.Context, set *connectors.Set, sel Selection, files []connectors.Object,
+) ([]connectors.Object, error) {
+	store, err := set.Store(sel.Location)
+	if err != nil {
+		return nil, err
+	}
+	n := names{store: store, selector: connectors.NewSelector(sel.Location, sel.Exclude...), most: branchListed}
+	unwanted := func(o connectors.Object) bool {
+		return !isData(o) || connectors.Hidden(path.Base(o.Path)) || !n.selector.Match(o.Path)
+	}
+	branches := []branch{{prefix: n.selector.Folder + "/"}}
+	for depth := 0; depth < surveyDepth && len(branches) > 0; depth++ {
+		levels := make([]level, len(branches))
+		g, ctx := errgroup.WithContext(ctx)
+		g.SetLimit(listings)
+		for i, b := range branches {
+			g.Go(func() (err error) {
+				levels[i], _, err = n.list(ctx, b)
+				levels[i].files = thin(slices.DeleteFunc(levels[i].files, unwanted))
+				return err
+			})
+		}
+		if err := g.Wait(); err != nil {
+			return nil, err
+		}
+		var below []branch
+		for _, l := range levels {
+			files = append(files, l.files...)
+			below = append(below, l.branches...)
+		}
+		branches = someBranches(slices.DeleteFunc(below, func(b branch) bool {
+			return connectors.Hidden(path.Base(b.prefix)) || !n.selector.MayHold(b.folder())
+		}))
+	}
+	return files, nil
+}
+
+var datePart = lazyregexp.New(`^(\w+=)?\d{1,4}$`)
+
+// someBranches chooses the branches of a level that a survey lists.
+func someBranches(all []branch) (chosen []branch) {
+	groups := Spread(byShape(all, func(b branch) string { return b.prefix }), surveyWidth)
+	for _, group := range groups {
+		last := group[len(group)-1]
+		name := path.Base(last.prefix)
+		switch n := surveyWidth / len(groups); {
+		case last.example != "": // listing these takes many pages, and finding them has shown files of the others
+			chosen = append(chosen, last)
+		case datePart().MatchString(name) || layout.FindStamp(name).Ends != nil:
+			chosen = append(chosen, Spread(group, min(n, likeDates))...)
+		default:
+			chosen = append(chosen, Spread(group, min(n, likeOthers))...)
+		}
+	}
+	return chosen
+}
+
+// thin returns some files of each shape, and the one that was changed last.
+func thin(files []connectors.Object) (kept []connectors.Object) {
+	if len(files) <= branchFiles {
+		return files
+	}
+	for _, group := range Spread(byShape(files, func(o connectors.Object) string { return o.Path }), branchFiles) {
+		kept = append(kept, Spread(group, 1+branchFiles*len(group)/len(files))...)
+	}
+	return append(kept, slices.MaxFunc(files, func(a, b connectors.Object) int {
+		return cmp.Or(a.ModTime.Compare(b.ModTime), cmp.Compare(a.Path, b.Path))
+	}))
+}
+
+// byShape groups items whose paths differ only in regions and in words with digits.
+func byShape[T any](items []T, pathOf func(T) string) (groups [][]T) {
+	index := map[string]int{}
+	for _, item := range items {
+		shape := shapeOf(pathOf(item))
+		if _, ok := index[shape]; !ok {
+			index[shape] = len(groups)
+			groups = append(groups, nil)
+		}
+		groups[index[shape]] = append(groups[index[shape]], item)
+	}
+	return groups
+}
+
+func shapeOf(path string) string {
+	var shape strings.Builder
+	for name := range strings.SplitSeq(path, "/") {
+		shape.WriteByte('/')
+		if layout.IsRegion(name) {
+			continue
+		}
+		for word := range strings.FieldsFuncSeq(name, func(r rune) bool { return strings.ContainsRune("-_.=", r) }) {
+			if !strings.ContainsAny(word, "0123456789") {
+				shape.WriteString(word)
+			}
+		}
+	}
+	return shape.String()
+}
+
+// Spread returns at most n evenly spaced items. They include the last one and, if n is at least 2, the first.
+func Spread[T any](items []T, n int) []T {
+	if len(items) <= n {
+		return items
+	}
+	out := make([]T, n)
+	for i := range n - 1 {
+		out[i] = items[i*(len(items)-1)/(n-1)]
+	}
+	out[n-1] = items[len(items)-1]
+	return out
+}

@@ -1,0 +1,39 @@
+package s3
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/connectors"
+)
+
+// ListNames implements connectors.NameLister.
+func (s *Store) ListNames(ctx context.Context, prefix, after string) iter.Seq2[connectors.NamePage, error] {
+	return func(yield func(connectors.NamePage, error) bool) {
+		b, key, base, err := s.locate(prefix)
+		if err != nil {
+			yield(connectors.NamePage{}, err)
+			return
+		}
+		if strings.HasSuffix(b.name, "--x-s3") { // a directory bucket accepts only folders as prefixes
+			key = key[:strings.LastIndexByte(key, '/')+1]
+		}
+		pages := pager{b: b, listing: listing{base: base, prefix: key, after: strings.TrimPrefix(after, base), delimiter: "/"}}
+		ignoresStart := false
+		for {
+			page, more, err := pages.next(ctx)
+			if err != nil {
+				yield(connectors.NamePage{}, b.explain(err, prefix))
+				return
+			}
+			page = slices.DeleteFunc(page, func(o connectors.Object) bool { return !strings.HasPrefix(o.Path, prefix) })
+			ignoresStart = ignoresStart || (len(page) > 0 && page[0].Path <= after)
+			seekable := more && len(page) > 0 && b.ordered() && !ignoresStart
+			if !yield(connectors.NamePage{Objects: page, Seekable: seekable}, nil) || !more {
+				return
+			}
+		}
+	}
+}
