@@ -49,6 +49,16 @@ func (p *Planned) Scans() []*logical.Scan {
 	return append(scans, optimize.Partitions(p.Logical)...)
 }
 
+// PrunesByTime reports whether a condition on the time of rows takes part in choosing the files of a scan.
+func (p *Planned) PrunesByTime() bool {
+	for _, s := range p.Scans() {
+		if s.Pruned != nil && s.Pruned.Time != "" {
+			return true
+		}
+	}
+	return false
+}
+
 // Plan optimizes n and cuts it into stages.
 func Plan(ctx context.Context, n logical.Node, session *funcs.Session, cfg Config) (*Planned, error) {
 	last := maxID(n)

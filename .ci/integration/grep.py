@@ -150,7 +150,7 @@ def privileges(folder: Path, request: str) -> None:
 
 
 def zones(folder: Path) -> None:
-    """The hour that repeats is in the order of instants, and grep warns where it cannot see how times are written."""
+    """The hour that repeats is in the order of instants, also in a view."""
     times = [f"2026-11-01T{clock}:00Z" for clock in ("05:10", "05:50", "06:10", "06:50")]
     (folder / "autumn").mkdir()
     (folder / "autumn/a").write_text("\n".join(times) + "\n")
@@ -158,7 +158,7 @@ def zones(folder: Path) -> None:
     run(folder, WINNOW, "sql", *flags, "-e", f"create external table t (ts timestamp) location '{folder}/autumn'; create view v as select * from t")
     table, view = (run(folder, WINNOW, "grep", *flags, "--since", "2026-11-01", "2026", name) for name in ("t", "v"))
     check("the repeated hour", table.stdout.split(), times)
-    check("the warning about offsets", ["It is not known" in done.stderr for done in (table, view)], [False, True])
+    check("the repeated hour in a view", [line[11:16] for line in view.stdout.splitlines()], [t[11:16] for t in times])
 
 
 def main() -> int:

@@ -111,6 +111,7 @@ func (r *Result) Summary() Summary {
 	s.Engine, s.EngineID = r.out.Remote.Identity()
 	if s.Cached = r.out.Cached; r.out.Plan != nil {
 		s.Scans, s.PartitionsKept, s.PartitionsTotal = r.out.Plan.Count()
+		s.PrunedByTime = r.out.Plan.PrunesByTime()
 	}
 	return s
 }

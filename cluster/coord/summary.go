@@ -14,7 +14,8 @@ type Summary struct {
 	Rows             int64
 	Elapsed          time.Duration
 	PartitionsKept   int
-	PartitionsTotal  int // -1: not known
+	PartitionsTotal  int  // -1: not known
+	PrunedByTime     bool `json:",omitempty"` // a condition on the time of rows took part in choosing the files
 	Scans            int
 	Stats            *winnowpb.Stats
 	Changed          int64  // rows written

@@ -11,7 +11,6 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
-	"github.com/winnowdb/winnow/proto/timezone"
 )
 
 // TestTimes finds the record of 10:30 in Berlin, and not that of an hour before, however a table keeps its times.
@@ -47,11 +46,11 @@ func TestTimes(t *testing.T) {
 			}
 			session := client.Embedded{Conn: enginetest.Connect(t, dir)}
 			run := func(sql string) [][]string {
-				_, rows, err := query(t.Context(), session, sql)
+				res, err := run(t.Context(), session, sql)
 				if err != nil {
 					t.Fatalf("%s: %v", sql, err)
 				}
-				return rows
+				return res.rows
 			}
 			run("set time zone 'Europe/Berlin'")
 			run("create external table t (" + c.column + ") partitioned by (dt string) row format delimited fields terminated by ',' location '" + dir + "/t'" + c.more)
@@ -74,25 +73,6 @@ func TestTimes(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-// TestWiden: the bound that prunes is wider by no more than the offset of the zone.
-func TestWiden(t *testing.T) {
-	for _, c := range []struct {
-		zone, day    string
-		since, until time.Duration
-	}{
-		{"America/New_York", "2026-12-27", 0, 5}, {"America/New_York", "2026-11-01", 0, 5}, {"Europe/Berlin", "2026-07-01", -2, 0}, {"Europe/London", "2026-01-01", 0, 0},
-	} {
-		zone, err := timezone.Load(c.zone)
-		at, badDay := time.Parse(time.DateOnly, c.day)
-		if err != nil || badDay != nil {
-			t.Fatal(err, badDay)
-		}
-		if since, until := widen(">=", at, zone).Sub(at), widen("<", at, zone).Sub(at); since != c.since*time.Hour || until != c.until*time.Hour {
-			t.Errorf("%+v: %v, %v", c, since, until)
-		}
 	}
 }
 

@@ -62,7 +62,7 @@ func (s Search) Counts(tables []*Table) (string, error) {
 func (s Search) Timeless(tables []*Table) (string, error) {
 	s.Since, s.Until = time.Time{}, time.Time{}
 	return s.union(tables, func(t *Table, condition string) string {
-		return fmt.Sprintf("select %s as `source`, count(*) as `records` from %s where %s is null and %s", t.Quote(t.Name), t.From, t.scanned, condition)
+		return fmt.Sprintf("select %s as `source`, count(*) as `records` from %s where %s is null and %s", t.Quote(t.Name), t.From, t.Time, condition)
 	})
 }
 

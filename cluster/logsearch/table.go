@@ -16,6 +16,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/render"
@@ -33,10 +34,8 @@ type Table struct {
 	Time string
 	// Instant is the time in UTC, which orders the records of several tables. Unlike Time it does not repeat when the clocks go back.
 	Instant string
-	// Order sorts the records of this table in the same order as Instant, and may be a simpler expression.
-	Order string
-	// TimeColumn is the name of the column of type timestamp that Time comes from, if there is one and the table declares none.
-	TimeColumn string
+	// TimeWarnings says what is assumed about Time. Queries that use it give the same warnings.
+	TimeWarnings []string
 	// Text is the text of a record: as it is in its file if Records is true, or else the values that the user may see, with tabs between them.
 	Text string
 	// Records is true if the user may read the columns $raw, $path and $offset. Views, Parquet tables and tables with masks have none.
@@ -44,37 +43,26 @@ type Table struct {
 	View    bool
 
 	dialect dialect.Dialect
-	scanned string                                  // Time before its zone is considered
-	assumed string                                  // the zone that its times are assumed to be in, if nothing shows whether they have offsets
-	details map[string]string                       // see readDetails
-	coarse  func(op string, bound time.Time) string // a condition that prunes partitions where one on Time does not; nil: none is needed
+	details map[string]string // see readDetails
 }
 
 // Open returns the description of the named table. If database is "", the table is looked up in the current database.
+// It reads no files.
 func Open(ctx context.Context, c client.Client, database, name string) (*Table, error) {
-	t, err := Describe(ctx, c, database, name)
-	if err != nil {
-		return nil, err
-	}
-	return t, t.FindTime(ctx, c)
-}
-
-// Describe is like Open, but does not call FindTime and so reads no files.
-func Describe(ctx context.Context, c client.Client, database, name string) (*Table, error) {
 	t := &Table{Name: name, From: ast.HiveName(name), dialect: c.State().Dialect}
 	if database != "" {
 		t.Name, t.From = database+"."+name, ast.HiveName(database)+"."+t.From
 	}
-	schema, _, err := query(ctx, c, "select * from "+t.From+" where false")
+	res, err := run(ctx, c, "select * from "+t.From+" where false")
 	if err != nil {
 		return nil, err
 	}
-	t.Columns = schema.Fields()
+	t.Columns = res.schema.Fields()
 	if t.details, err = t.readDetails(ctx, c); err != nil {
 		return nil, err
 	}
 	if t.View = t.details["Table Type:"] == "VIRTUAL_VIEW"; !t.View && !t.isParquet() {
-		_, _, err := query(ctx, c, "select `$raw`, `$path`, `$offset`, `$partition`, `$file_modified_time` from "+t.From+" where false")
+		_, err := run(ctx, c, "select `$raw`, `$path`, `$offset`, `$partition`, `$file_modified_time` from "+t.From+" where false")
 		if t.Records = err == nil; err != nil && !refused(err) {
 			return nil, err
 		}
@@ -82,24 +70,20 @@ func Describe(ctx context.Context, c client.Client, database, name string) (*Tab
 	if t.Text = "`$raw`"; !t.Records {
 		t.Text = t.values()
 	}
-	return t, nil
+	return t, t.findTime(ctx, c)
 }
 
 func (t *Table) isParquet() bool {
 	return strings.Contains(strings.ToLower(t.details["SerDe Library:"]), "parquet")
 }
 
-// DeclaresTime reports whether the table declares a time column, which lets a time range prune its partitions.
-func (t *Table) DeclaresTime() bool {
-	_, typ := t.field(t.details[property.TimeColumn.Key])
-	return typ != nil
-}
-
 // MayHideText reports whether t may be skipping lines that a search should see. That is the case if t skips header or comment lines and has no timestamp
 // or date column. Without such a column, nothing confirms that the skipped lines differ from ordinary records.
 func (t *Table) MayHideText() bool {
 	skips := t.details[property.Header.Key] != "" || t.details[property.CommentPrefix.Key] != ""
-	return skips && t.Records && !slices.ContainsFunc(t.Columns, func(f arrow.Field) bool { return isTimestamp(f.Type) || f.Type.ID() == arrow.DATE32 })
+	return skips && t.Records && !slices.ContainsFunc(t.Columns, func(f arrow.Field) bool {
+		return datatype.IsTimestamp(f.Type) || datatype.IsZoned(f.Type) || f.Type.ID() == arrow.DATE32
+	})
 }
 
 // refused reports whether err means that the statement is not supported for this table or not allowed for this user.
@@ -110,12 +94,12 @@ func refused(err error) bool {
 
 // readDetails runs DESCRIBE FORMATTED and returns a map of the table's properties and of the details listed after the columns, keyed by name.
 func (t *Table) readDetails(ctx context.Context, c client.Client) (map[string]string, error) {
-	_, rows, err := query(ctx, c, "describe formatted "+t.From)
+	res, err := run(ctx, c, "describe formatted "+t.From)
 	if err != nil && !refused(err) {
 		return nil, err
 	}
 	details := map[string]string{}
-	for _, row := range rows {
+	for _, row := range res.rows {
 		if key := strings.TrimSpace(row[0]); strings.HasSuffix(key, ":") {
 			details[key] = row[1]
 		} else if key == "" {
@@ -174,27 +158,34 @@ func (t *Table) Quote(text string) string {
 
 // Tables returns the names of the tables and views of the current database.
 func Tables(ctx context.Context, c client.Client) (names []string, err error) {
-	_, rows, err := query(ctx, c, "show tables")
-	for _, row := range rows {
+	res, err := run(ctx, c, "show tables")
+	for _, row := range res.rows {
 		names = append(names, row[0])
 	}
 	return names, err
 }
 
-// query returns the rows of a statement as strings. NULL is "".
-func query(ctx context.Context, c client.Client, sql string) (_ *arrow.Schema, all [][]string, err error) {
+// result is the outcome of a statement.
+type result struct {
+	coord.Summary
+	schema *arrow.Schema
+	rows   [][]string // NULL is ""
+}
+
+func run(ctx context.Context, c client.Client, sql string) (_ result, err error) {
 	rows, err := c.Query(ctx, sql)
 	if err != nil {
-		return nil, nil, err
+		return result{}, err
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
+	var all [][]string
 	for {
 		rec, err := rows.Next(ctx)
 		if errors.Is(err, io.EOF) {
-			return rows.Schema(), all, nil
+			return result{rows.Summary(), rows.Schema(), all}, nil
 		}
 		if err != nil {
-			return nil, nil, err
+			return result{}, err
 		}
 		for i := range int(rec.NumRows()) {
 			row := make([]string, rec.NumCols())

@@ -3,239 +3,62 @@ package logsearch
 import (
 	"context"
 	"fmt"
-	"math"
-	"slices"
-	"strconv"
-	"strings"
 	"time"
 
-	"github.com/apache/arrow/go/v15/arrow"
-
 	"github.com/winnowdb/winnow/cluster/client"
-	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/timezone"
 )
 
-// timeNames lists the conventional names of a log's time column, in order of preference.
-var timeNames = []string{
-	"@timestamp", "timestamp", "ts", "time", "datetime", "event_time", "eventtime", "log_time", "time_local", "requestdatetime", "asctime", "date",
-}
-
-// FindTime chooses the table's time column and sets t.Time. In order of preference, it uses the declared time column, a timestamp column with a
-// conventional name, the first timestamp column, a string or numeric column with a conventional name whose first values are times, or the first date
-// column.
-func (t *Table) FindTime(ctx context.Context, c client.Client) error {
-	r, err := t.chooseTime(ctx, c)
-	if err != nil || r.time == "" {
+// findTime sets t.Time and t.Instant if the table has an event time that the user may read.
+func (t *Table) findTime(ctx context.Context, c client.Client) error {
+	column := ast.QuoteName(eventtime.Name)
+	res, err := run(ctx, c, "select "+column+" from "+t.From+" where false")
+	if refused(err) {
+		return nil
+	} else if err != nil {
 		return err
 	}
-	return t.setTime(ctx, c, r)
+	t.Time, t.Instant, t.TimeWarnings = column, column, res.Stats.GetWarnings()
+	zone, err := timezone.Load(c.State().Zone)
+	if err == nil && !eventtime.IsUTC(zone) {
+		t.Instant = ast.QuoteName(eventtime.UTCName)
+	}
+	return err
 }
 
-// reading holds the SQL expressions for one way of deriving a record's time from a column.
-type reading struct {
-	time    string // a timestamp
-	instant string // the same in UTC, if time is known to show the session's clock
-	written string // the text that time is read from, if the column has it
-	date    bool   // it has no time of day, and so no zone
+// PrunesByTime reports whether a time range spares a search of t the files outside it.
+func (t *Table) PrunesByTime(ctx context.Context, c client.Client) (bool, error) {
+	if t.Time == "" {
+		return false, nil
+	}
+	res, err := run(ctx, c, "select 1 from "+t.From+" where "+t.compare("<", time.Unix(0, 0).UTC())+" limit 0")
+	if refused(err) {
+		return false, nil
+	}
+	return res.PrunedByTime, err
 }
 
-// sample evaluates the given SQL expressions on the first rows of t. It returns nil if the table cannot be read without a WHERE condition, or if it is
-// damaged. The search itself reports the damage.
-func (t *Table) sample(ctx context.Context, c client.Client, values ...string) ([][]string, error) {
-	_, rows, err := query(ctx, c, "select "+strings.Join(values, ", ")+" from "+t.From+" limit 50")
-	if refused(err) || diag.KindOf(err) == diag.BadFile {
-		return nil, nil
-	}
-	return append([][]string{}, rows...), err
-}
-
-func (t *Table) chooseTime(ctx context.Context, c client.Client) (reading, error) {
-	if x, typ := t.field(t.details[property.TimeColumn.Key]); typ != nil {
-		t.coarse = t.coarseCondition(x, typ, t.details[property.TimeExample.Key])
-		return t.readings(x, typ)[0], nil
-	}
-	rank := func(f arrow.Field) int { return int(uint8(slices.Index(timeNames, strings.ToLower(f.Name)))) }
-	columns := slices.Clone(t.Columns)
-	slices.SortStableFunc(columns, func(a, b arrow.Field) int { return rank(a) - rank(b) })
-	if named := t.namedTimestamps(columns); len(named) > 1 {
-		return reading{time: "coalesce(" + strings.Join(named, ", ") + ")"}, nil
-	}
-	var guesses []reading
-	var date reading
-	for _, f := range columns {
-		x := ast.QuoteName(f.Name)
-		switch {
-		case isTimestamp(f.Type):
-			if datatype.IsTimestamp(f.Type) {
-				t.TimeColumn = f.Name
-			}
-			return t.readings(x, f.Type)[0], nil
-		case f.Type.ID() == arrow.DATE32 && !date.date:
-			date = t.readings(x, f.Type)[0]
-		case slices.Contains(timeNames, strings.ToLower(f.Name)) && (datatype.IsText(f.Type) || datatype.IsNumeric(f.Type)):
-			guesses = append(guesses, t.readings(x, f.Type)...)
-		}
-	}
-	day, dayType := t.field("date")
-	if clock, clockType := t.field("time"); dayType != nil && clockType != nil && !datatype.IsNested(dayType) && !datatype.IsNested(clockType) {
-		guesses = slices.Insert(guesses, 0, reading{time: fmt.Sprintf("try_cast(%s || ' ' || %s as timestamp)", t.asText(day), t.asText(clock)), written: t.asText(clock)})
-	}
-	return t.guess(ctx, c, guesses, date)
-}
-
-// namedTimestamps returns the timestamp columns of an inferred table that have one of the names in timeNames. There can be several, because the files
-// may come from programs that name their time field differently.
-func (t *Table) namedTimestamps(columns []arrow.Field) (named []string) {
-	for _, f := range columns {
-		if property.Exact.Get(t.details) && datatype.IsTimestamp(f.Type) && slices.Contains(timeNames, strings.ToLower(f.Name)) {
-			named = append(named, ast.QuoteName(f.Name))
-		}
-	}
-	return named
-}
-
-func isTimestamp(t arrow.DataType) bool {
-	return datatype.IsTimestamp(t) || datatype.IsTimestampTZ(t) || datatype.Equal(t, datatype.TimestampLTZ)
-}
-
-// guess returns the first of the guesses that yields a plausible time for most of the table's first rows. If none does, it returns the fallback given as
-// the last argument.
-func (t *Table) guess(ctx context.Context, c client.Client, guesses []reading, otherwise reading) (reading, error) {
-	if len(guesses) == 0 {
-		return otherwise, nil
-	}
-	tests := make([]string, len(guesses))
-	for i, x := range guesses {
-		tests[i] = "year(" + x.time + ") between 1990 and 2200"
-	}
-	rows, err := t.sample(ctx, c, tests...)
-	if err != nil {
-		return reading{}, err
-	}
-	for i, x := range guesses {
-		likely := 0
-		for _, row := range rows {
-			if row[i] == "true" {
-				likely++
-			}
-		}
-		if 2*likely > len(rows) {
-			return x, nil
-		}
-	}
-	return otherwise, nil
-}
-
-// field returns the SQL expression and the type of a column, or of a nested field such as event.time. The type is nil if no column or field of that name
-// is visible to the user.
-func (t *Table) field(name string) (string, arrow.DataType) {
-	find := func(fields []arrow.Field, name string) int {
-		return slices.IndexFunc(fields, func(f arrow.Field) bool { return strings.EqualFold(f.Name, name) })
-	}
-	path := []string{name}
-	if find(t.Columns, name) < 0 {
-		path = strings.Split(name, ".")
-	}
-	var typ arrow.DataType = arrow.StructOf(t.Columns...)
-	for i, name := range path {
-		parent, ok := typ.(*arrow.StructType)
-		if !ok || find(parent.Fields(), name) < 0 {
-			return "", nil
-		}
-		typ, path[i] = parent.Field(find(parent.Fields(), name)).Type, ast.QuoteName(name)
-	}
-	return strings.Join(path, "."), typ
-}
-
-// readings returns the possible ways to convert the SQL expression x to a timestamp, the most common one first.
-func (t *Table) readings(x string, typ arrow.DataType) []reading {
-	switch {
-	case datatype.IsTimestamp(typ):
-		return []reading{{time: x}}
-	case datatype.IsNumeric(typ): // seconds, milliseconds, microseconds or nanoseconds
-		return []reading{fromMillis(strings.ReplaceAll(
-			"try_cast(case when X < 1e11 then X * 1e3 when X < 1e14 then X * 1e0 when X < 1e17 then X / 1e3 else X / 1e6 end as bigint)", "X", x))}
-	case isTimestamp(typ):
-		return []reading{{time: "cast(" + x + " as timestamp)", instant: "cast(" + x + " at time zone 'UTC' as timestamp)"}}
-	case !datatype.IsText(typ):
-		return []reading{{time: "cast(" + x + " as timestamp)", date: true}}
-	}
-	iso := "cast(" + x + " as timestamp)"
-	if t.dialect.OwnZones { // its cast knows no T
-		iso = fmt.Sprintf(`case when regexp_like(%s, 'T.*(Z|[+-]\d\d:?\d\d)$') then cast(try(from_iso8601_timestamp(%[1]s)) at time zone 'UTC' as timestamp) `+
-			"else try_cast(replace(%[1]s, 'T', ' ') as timestamp) end", x)
-	}
-	apache := fromMillis(fmt.Sprintf("1000 * unix_timestamp(replace(replace(%s, '[', ''), ']', ''), 'dd/MMM/yyyy:HH:mm:ss Z')", x))
-	if !t.Records {
-		return []reading{{time: iso, written: x}, apache}
-	}
-	return []reading{{time: iso, written: x}, apache, {time: "coalesce(" + syslogTime(x) + ", " + iso + ")", written: x}}
-}
-
-// fromMillis returns the reading that interprets the SQL expression x as milliseconds since 1970.
-func fromMillis(x string) reading {
-	return reading{time: "from_unixtime_ms(" + x + ")", instant: "date_add('millisecond', " + x + ", timestamp '1970-01-01 00:00:00')"}
-}
-
-// syslogTime returns the SQL expression that parses a syslog time such as "May  1 10:00:08". Such a time has no year, so the expression uses the latest
-// year in which that month is not after the file's modification time.
-func syslogTime(x string) string {
-	const changed = "`$file_modified_time` + interval '1' day" // in any zone
-	month := "(strpos('JanFebMarAprMayJunJulAugSepOctNovDec', substr(" + x + ", 1, 3)) + 2) / 3"
-	year := fmt.Sprintf("year(%s) - if(%s > month(%[1]s), 1, 0)", changed, month)
-	return fmt.Sprintf("from_unixtime_ms(1000 * unix_timestamp(cast(%s as varchar(4)) || ' ' || replace(%s, '  ', ' '), 'yyyy MMM d HH:mm:ss'))", year, x)
-}
-
-// coarseCondition returns the value of Table.coarse for a declared time column: a function that builds a widened time condition on the raw column, so
-// that partitions can be pruned.
-func (t *Table) coarseCondition(x string, typ arrow.DataType, example string) func(string, time.Time) string {
-	wide := func(op string, bound time.Time) time.Time {
-		const margin = 48 * time.Hour // covers every time zone, and the rounding to a date
-		if op == "<" {
-			return bound.Add(margin)
-		}
-		return bound.Add(-margin)
-	}
-	if datatype.IsText(typ) {
-		return func(op string, bound time.Time) string {
-			return fmt.Sprintf("%s %s '%s'", x, op, wide(op, bound).Format(time.DateOnly))
-		}
-	}
-	v, err := strconv.ParseFloat(example, 64)
-	if !datatype.IsNumeric(typ) || err != nil || v < 1e8 {
-		return nil
-	}
-	zeros := strings.Repeat("000", int(math.Log10(v/1e8))/3)
-	return func(op string, bound time.Time) string {
-		return fmt.Sprintf("%s %s %d%s", x, op, wide(op, bound).Unix(), zeros)
-	}
-}
-
-// Range returns the conditions for the records at or after since and before until. Both are wall-clock times whose zones are ignored; a zero time sets
-// no bound.
+// Range returns the conditions for the records at or after since and before until. Both are wall-clock times whose
+// zones are ignored; a zero time sets no bound.
 func (t *Table) Range(since, until time.Time) (conditions []string, err error) {
-	for _, bound := range []struct {
-		at time.Time
-		op string
-	}{{since, ">="}, {until, "<"}} {
-		if bound.at.IsZero() {
-			continue
-		}
-		if t.Time == "" {
-			return nil, diag.Errorf(diag.Unknown, "cannot apply a time range: %s has no column with the time of its records", t.Name).
-				WithHint("use a condition on its columns instead of a time range")
-		}
-		if t.coarse != nil {
-			conditions = slices.Insert(conditions, 0, t.coarse(bound.op, bound.at))
-		}
-		conditions = append(conditions, compare(t.Time, bound.op, bound.at))
+	if !since.IsZero() {
+		conditions = append(conditions, t.compare(">=", since))
+	}
+	if !until.IsZero() {
+		conditions = append(conditions, t.compare("<", until))
+	}
+	if conditions != nil && t.Time == "" {
+		return nil, diag.Errorf(diag.Unknown,
+			"cannot apply a time range: %s has no column with the time of its records", t.Name).
+			WithHint("use a condition on its columns, or name one in the table property '%s'", property.EventTime.Key)
 	}
 	return conditions, nil
 }
 
-func compare(x, op string, bound time.Time) string {
-	return fmt.Sprintf("%s %s timestamp '%s'", x, op, bound.Format("2006-01-02 15:04:05.999999999"))
+func (t *Table) compare(op string, bound time.Time) string {
+	return fmt.Sprintf("%s %s timestamp '%s'", t.Time, op, bound.Format("2006-01-02 15:04:05.999999999"))
 }

@@ -132,11 +132,13 @@ type binder struct {
 	warned        map[string]bool       // the warnings so far
 	withheld      []withheldColumn      // of the tables of the queries that are being bound
 	partitionKeys map[uint32]bool       // the IDs of partition columns
+	textTimes     map[uint32]bool       // the IDs of the columns for which isTextTime holds
 }
 
 func newBinder(env *Env) *binder {
 	return &binder{env: env, d: dialect.Of(env.Session.Settings), db: strings.ToLower(env.Session.Database),
-		compared: map[*ast.Literal]bool{}, warned: map[string]bool{}, partitionKeys: map[uint32]bool{}}
+		compared: map[*ast.Literal]bool{}, warned: map[string]bool{}, partitionKeys: map[uint32]bool{},
+		textTimes: map[uint32]bool{}}
 }
 
 // id returns a new ID for a column, a scan or a shared subtree.

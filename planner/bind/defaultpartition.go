@@ -13,6 +13,9 @@ func (b *binder) inherit(to, from uint32) {
 	if b.partitionKeys[from] {
 		b.partitionKeys[to] = true
 	}
+	if b.textTimes[from] {
+		b.textTimes[to] = true
+	}
 }
 
 // nullExtended clears the partition column mark from the columns that the outer join j fills with NULL in unmatched rows, because such a NULL does not

@@ -286,6 +286,9 @@ func (p *exprContext) binary(e *ast.Binary) (expr.Expr, error) {
 // operator binds x op y.
 func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, error) {
 	m := build(at)
+	if slices.Contains([]ast.Op{ast.OpEq, ast.OpNe, ast.OpLt, ast.OpLe, ast.OpGt, ast.OpGe}, op) {
+		x, y = b.comparedWith(m, x, y), b.comparedWith(m, y, x)
+	}
 	var e expr.Expr
 	switch op {
 	case ast.OpConcat:

@@ -20,6 +20,7 @@ func (p *exprContext) between(e *ast.Between) (expr.Expr, error) {
 		return nil, err
 	}
 	m := build(e.Span())
+	args[0] = p.b.comparedWith(m, args[0], args[1])
 	in := m.within(args)
 	if _, constant := args[1].(*expr.Literal); !constant || expr.IsNull(args[1]) {
 		in = m.When(m.Call("isnull", args[1]), expr.Null(datatype.Bool), in)
@@ -38,6 +39,7 @@ func (p *exprContext) inRange(e *ast.Between) (expr.Expr, error) {
 		return nil, err
 	}
 	m := build(e.Span())
+	args[0] = p.b.comparedWith(m, args[0], args[1])
 	in := m.within(args)
 	return in, m.Err
 }

@@ -186,6 +186,9 @@ func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
 	for i, c := range t.Columns {
 		own[c.Name] = true
 		add(c.Name, c.Type, logical.Data, i)
+		if isTextTime(t, c) {
+			b.textTimes[b.last] = true
+		}
 	}
 	for i, c := range t.Partition {
 		own[c.Name] = true

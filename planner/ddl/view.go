@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -47,6 +48,9 @@ func (e *Env) CreateView(st *ast.CreateView) (catalog.Change, error) {
 	}
 	if t.Columns, err = viewColumns(st.Columns, n.Fields(), st.Name.Span()); err != nil {
 		return nil, err
+	}
+	if err := eventtime.Check(t); err != nil {
+		return nil, diag.Place(err, st.Name.Span())
 	}
 	if err := distinct(t, st.Name.Span()); err != nil {
 		return nil, err

@@ -42,6 +42,20 @@ func IsUTC(zone *time.Location) bool {
 	return offset == 0 && change.IsZero()
 }
 
+// Stored returns the timestamp that x converts, if x is a result of Expr whose value is either that
+// timestamp or its conversion from UTC to the session's zone. Otherwise it returns nil.
+func Stored(x expr.Expr) expr.Expr {
+	call, ok := x.(*expr.Call)
+	if !ok || call.Name != funcs.EventTime || !datatype.IsTimestamp(call.Args[0].Type()) {
+		return nil
+	}
+	ownZone := !expr.Contains([]expr.Expr{expr.String(""), expr.String("UTC")}, call.Args[1])
+	if ownZone || !expr.IsFalse(call.Args[2]) {
+		return nil
+	}
+	return call.Args[0]
+}
+
 type builder struct {
 	expr.Builder
 	*Time

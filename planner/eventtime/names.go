@@ -21,6 +21,8 @@ var usualNames = strings.Fields(`@timestamp timestamp ts time datetime eventtime
 	recordtimetimestamp requesttimeepoch logtimestamp logdate eventdate date`)
 
 var (
+	// stampWord finds the names of fields that are not durations.
+	stampWord = lazyregexp.New(`(timestamp|datetime|ed_?at|_ts|start_?time)$`)
 	// timeWord finds the names of other fields that may hold a time.
 	timeWord = lazyregexp.New(`time|stamp|date|epoch|created|published|occurred|millis|msec|` +
 		`(^|[_.])(t|ts|dt|at|rt|when|start|now)$|edat$`)
@@ -41,13 +43,14 @@ func (f Field) key() string {
 
 // The ranks of sources whose name is not among usualNames, from best to worst.
 const (
-	ofFormat      = 100 + iota // a name that is the event time only in a certain format
-	typed                      // a timestamp column, or a date and a clock with matching names
-	nestedUsual                // a field of a struct with a usual name
-	besideDate                 // a date, and a string that may be its clock
-	nestedTyped                // a timestamp in a struct
-	namedLikeTime              // a string or number with a name such as created_at
-	leading                    // one of the first columns
+	ofFormat       = 100 + iota // a name that is the event time only in a certain format
+	typed                       // a timestamp column, or a date and a clock with matching names
+	nestedUsual                 // a field of a struct with a usual name
+	besideDate                  // a date, and a string that may be its clock
+	nestedTyped                 // a timestamp in a struct
+	namedLikeStamp              // a string or number with a name such as created_at
+	namedLikeTime               // one with a name such as request_time
+	leading                     // one of the first columns
 	dateOnly
 	mentioned // a time such as an expiry
 	unlikely
@@ -88,6 +91,7 @@ func candidates(t *catalog.Table) (all []candidate) {
 func rank(t *catalog.Table, f Field, position int) int {
 	usual, nested := slices.Index(usualNames, f.key()), len(f.Path) > 0
 	isPartition := !nested && position >= len(t.Columns)
+	mayLackClock := strings.HasSuffix(f.Column, "date") && !isTimestamp(f.Type) && !datatype.IsFloating(f.Type)
 	switch {
 	case !canHoldTime(f.Type):
 		return unlikely
@@ -100,7 +104,11 @@ func rank(t *catalog.Table, f Field, position int) int {
 		return dateOnly
 	case isPartition:
 		return unlikely
-	case usual >= 0 && (isTimestamp(f.Type) || !strings.HasSuffix(f.Name(), "date") || nested):
+	case f.Column == "rt" && t.Has("device_vendor"): // CEF, whose header has the time of a relay
+		return 0
+	case f.Name() == "t" && property.Exact.Get(t.Props):
+		return ofFormat
+	case usual >= 0 && !mayLackClock:
 		return usual
 	case f.Column == "start" && (t.Has("srcaddr") || t.Has("interface_id")), // VPC flow logs
 		f.Column == "starttime" && t.Has("interfaceid"):
@@ -108,9 +116,11 @@ func rank(t *catalog.Table, f Field, position int) int {
 	case isTimestamp(f.Type) && !nested:
 		return typed
 	case usual >= 0, nested && slices.Contains(usualNames, Field{Column: f.Path[len(f.Path)-1]}.key()):
-		return nestedUsual // a string called date may lack the clock, so it too comes after timestamps
+		return nestedUsual
 	case isTimestamp(f.Type):
 		return nestedTyped
+	case stampWord().MatchString(f.Name()):
+		return namedLikeStamp
 	case timeWord().MatchString(f.Name()):
 		return namedLikeTime
 	case position < 3 && !nested && !strings.HasSuffix(f.Column, "id"):
@@ -141,7 +151,7 @@ func composed(fields []Field, i int) (all []candidate) {
 		s, named := Source{f, fields[at]}, fields[at]
 		if strings.HasPrefix(ends[1], "nano") && s.isSecondsAndNanos() {
 			named = f
-		} else if isDay := isDate(f.Type) || datatype.IsText(f.Type); !isDay || !isClock(s[1]) {
+		} else if isDay := canHoldTime(f.Type) && !isTimestamp(f.Type); !isDay || !isClock(s[1]) {
 			continue
 		}
 		if usual := slices.Index(usualNames, named.key()); usual >= 0 {
@@ -171,7 +181,7 @@ func withZone(t *catalog.Table, s Source) Source {
 	switch {
 	case s[len(s)-1].Name() != "time":
 		return s
-	case t.Has("pid") && len(t.Columns) > 1 && t.Columns[1].Name == "zone" && property.Regex.Get(t.Format.Props) != "":
+	case len(t.Columns) > 2 && t.Columns[1].Name == "zone" && t.Has("pid") && t.Has("session"):
 		name = "zone"
 	case t.Has("logid"):
 		name = "tz"
@@ -221,7 +231,7 @@ func byDefault(t *catalog.Table) *Time {
 	inferred, certain := property.Exact.Get(t.Props), false
 	for _, c := range candidates(t) {
 		switch {
-		case c.needsSample() && (c.rank != dateOnly || sources != nil), c.rank == mentioned && sources != nil:
+		case c.needsSample() && c.rank != namedLikeStamp && c.rank != dateOnly:
 			continue
 		case certain && !(inferred && c.isUsual() && c.isCertain()): // files of several programs differ in the name
 			continue

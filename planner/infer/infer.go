@@ -63,6 +63,7 @@ type Column struct {
 	Note       string   // why it may have another type; "" if nothing suggests that
 	Misfits    []Misfit
 	values     []cell      // of the sample, without words for missing ones
+	place      *jsonPlace  // takes the place of values for JSON
 	damaged    bool        // some values are not of the type, and no other type is wanted for them
 	unseen     []unseenKey // the places in it for which the sample of JSON has no value
 	mostly     *Column     // for a string column: the column inferred from most of its values; see Convert

@@ -180,7 +180,7 @@ func (t *jsonTyper) columns(top *jsonPlace) {
 
 // column returns the column for a JSON path. Quoted values are treated as strings, unless they are times.
 func (t *jsonTyper) column(name, key string, p *jsonPlace) Column {
-	c := Column{Name: name, Sure: 100}
+	c := Column{Name: name, Sure: 100, place: p}
 	if values := present(p.times); p.kinds == jsonText && !p.words && len(values) > 0 {
 		first := values[:min(len(values), notedValues)]
 		_, every := timeColumn(name, first)

@@ -46,6 +46,9 @@ type jsonPlace struct {
 	fields  []*jsonField
 	byKey   map[string]*jsonField // nil while there are few fields
 	more    *jsonPlace            // the values of the keys beyond the limit
+
+	scalars  int      // the strings and numbers
+	examples []string // the first of them
 }
 
 // jsonField is a key of a JSON object in one exact spelling, with a summary of its values.
@@ -97,6 +100,7 @@ func (s *jsonSurvey) value(p *jsonPlace, depth int) bool {
 	case first == '"':
 		p.kinds |= jsonText
 		text, ok := s.w.Text()
+		p.note(text)
 		if ok && !p.words {
 			if !mayBeTime(text) {
 				p.odd++
@@ -109,6 +113,7 @@ func (s *jsonSurvey) value(p *jsonPlace, depth int) bool {
 	case first != '{' && first != '[':
 		p.kinds |= jsonNumber
 		text, standard, ok := s.w.Number()
+		p.note(text)
 		p.numbers.add(text, standard)
 		return ok
 	case depth == maxJSONDepth:
@@ -218,6 +223,10 @@ func (p *jsonPlace) merge(o *jsonPlace) {
 	p.kinds, p.words, p.odd, p.times = p.kinds|o.kinds, p.words || o.words, p.odd+o.odd, append(p.times, o.times...)
 	p.objects, p.members, p.sampled = p.objects+o.objects, p.members+o.members, p.sampled || o.sampled
 	p.numbers.merge(o.numbers)
+	p.scalars += o.scalars
+	if p.examples == nil {
+		p.examples = slices.Clip(o.examples)
+	}
 	if o.item != nil {
 		if p.item == nil {
 			p.item = &jsonPlace{}

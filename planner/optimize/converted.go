@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
@@ -34,7 +35,7 @@ func (c *conversions) originsOf(e expr.Expr) (found []tableColumn) {
 	case *expr.Column:
 		return c.origins[e.ID]
 	case *expr.Call:
-		if !slices.Contains([]string{"coalesce", "nvl", "if", "nullif"}, e.Name) {
+		if !slices.Contains([]string{"coalesce", "nvl", "if", "nullif", funcs.SortableTime}, e.Name) {
 			return nil
 		}
 	}

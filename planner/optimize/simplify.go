@@ -13,7 +13,7 @@ func Simplify(ctx context.Context, s *funcs.Session, n logical.Node) (logical.No
 	if err != nil {
 		return nil, err
 	}
-	if n, err = expandEventTime(ctx, nil, n); err != nil {
+	if n, err = expandEventTime(ctx, &Env{Session: s}, n); err != nil {
 		return nil, err
 	}
 	return pruneColumns(ctx, nil, n)

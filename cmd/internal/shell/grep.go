@@ -112,22 +112,16 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 		return false, s.fail(err)
 	}
 	ranged := g.since != "" || g.until != ""
-	src := &logTables{shell: s, timed: ranged || !g.count && !g.silent, needsFormat: ranged || g.search.Where != ""}
+	src := &logTables{shell: s, needsFormat: ranged || g.search.Where != ""}
 	defer func() { err = cmp.Or(err, s.failIf(src.close(ctx))) }()
-	if err = src.add(ctx, g.Sources(args)); err == nil && ranged {
-		err = src.pruneByTime(ctx)
-	}
-	if err != nil {
+	if err = src.add(ctx, g.Sources(args)); err != nil {
 		return false, s.fail(err)
 	}
 	src.keep(ctx, g.search)
 	for _, t := range src.tables {
-		if t.Time == "" && src.timed && !ranged && len(src.tables) > 1 {
+		if t.Time == "" && !g.count && !g.silent && !ranged && len(src.tables) > 1 {
 			s.warning(t.Name + " has no column with the time of its records, so they come last")
 		}
-	}
-	if warning := logsearch.ZoneWarning(src.tables); warning != "" && (ranged || len(src.tables) > 1) {
-		s.warning(warning)
 	}
 	r := &grepRun{Grep: g, shell: s, tables: src.tables, out: s.newRecordWriter(g.labels, len(src.tables))}
 	if s.person != nil && isTerminal(s.opts.Out) {
@@ -140,8 +134,8 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 	if diag.KindOf(err) == diag.BadFile && len(src.temporary) > 0 && r.records == 0 && s.failIf(src.salvage(ctx)) == nil {
 		_ = r.run(ctx) // like grep, it prints what it can read, and fails with the first error
 	}
-	if tables := src.unpruned(); err == nil && ranged && len(tables) > 0 && !g.showSQL {
-		err = r.warnOfTimeless(ctx, tables)
+	if err == nil && r.ran && ranged {
+		err = r.warnOfTimeless(ctx)
 	}
 	if errors.Is(err, syscall.EPIPE) {
 		err = nil
@@ -161,6 +155,8 @@ type grepRun struct {
 	records int64 // selected so far
 	long    int64 // records that were too long to be searched
 	lines   int   // records that were written or counted as left out
+	ran     bool  // a query has run to its end
+	pruned  bool  // its time range has taken part in pruning
 }
 
 func (r *grepRun) run(ctx context.Context) error {
@@ -211,9 +207,29 @@ func (r *grepRun) counts(ctx context.Context) error {
 	return r.shell.out.Flush()
 }
 
+// unpruned returns the tables of which the search has read the files outside its time range too.
+func (r *grepRun) unpruned(ctx context.Context) (tables []*logsearch.Table, err error) {
+	for _, t := range r.tables {
+		pruned := r.pruned
+		if pruned && len(r.tables) > 1 {
+			if pruned, err = t.PrunesByTime(ctx, r.shell.opts.Client); err != nil {
+				return nil, err
+			}
+		}
+		if !pruned {
+			tables = append(tables, t)
+		}
+	}
+	return tables, nil
+}
+
 // warnOfTimeless warns about matches that the time range excluded because their timestamps cannot be parsed.
-func (r *grepRun) warnOfTimeless(ctx context.Context, tables []*logsearch.Table) error {
+func (r *grepRun) warnOfTimeless(ctx context.Context) error {
 	s := r.shell
+	tables, err := r.unpruned(ctx)
+	if len(tables) == 0 {
+		return s.failIf(err)
+	}
 	sql, err := r.search.Timeless(tables)
 	if err != nil {
 		return s.fail(err)
@@ -285,6 +301,7 @@ func (r *grepRun) query(ctx context.Context, sql string, unwritten error, each f
 		return nil
 	}
 	return s.eachRow(ctx, sql, each, func(sum coord.Summary) error {
+		r.ran, r.pruned = true, r.pruned || sum.PrunedByTime
 		r.long = max(r.long, sum.Stats.GetLongLines())
 		if r.isCut(r.lines) {
 			fmt.Fprint(s.out, render.TruncationNote(r.lines, r.most))

@@ -25,10 +25,8 @@ type logTables struct {
 	shell       *Shell
 	tables      []*logsearch.Table
 	temporary   []*logsearch.Table // the tables that were created for a path
-	pruned      []*logsearch.Table // the temporary tables whose folders can be pruned by time
 	made        []string           // names of the temporary tables
 	follows     bool               // the tables are followed
-	timed       bool               // the time of records is needed
 	needsFormat bool               // columns are needed, so plain lines of text are not enough
 	lines       bool               // a path is read as lines of text, without inferring its formats
 }
@@ -65,10 +63,7 @@ func (src *logTables) add(ctx context.Context, args []string) error {
 }
 
 func (src *logTables) open(ctx context.Context, database, name string) error {
-	t, err := logsearch.Describe(ctx, src.shell.opts.Client, database, name)
-	if err == nil && src.timed {
-		err = t.FindTime(ctx, src.shell.opts.Client)
-	}
+	t, err := logsearch.Open(ctx, src.shell.opts.Client, database, name)
 	if err == nil && !slices.ContainsFunc(src.tables, func(known *logsearch.Table) bool { return known.From == t.From }) {
 		src.tables = append(src.tables, t)
 	}
@@ -199,7 +194,7 @@ func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, 
 		}
 	} else if src.needsFormat {
 		return true, nil
-	} else if t, err := logsearch.Describe(ctx, src.shell.opts.Client, "", kind.Name); err != nil || !t.MayHideText() {
+	} else if t, err := logsearch.Open(ctx, src.shell.opts.Client, "", kind.Name); err != nil || !t.MayHideText() {
 		return true, err
 	}
 	_, err = src.shell.do(ctx, "drop table "+ast.QuoteName(kind.Name))
@@ -231,32 +226,6 @@ func (src *logTables) keep(ctx context.Context, search logsearch.Search) {
 			tell()
 		}
 	}
-}
-
-// pruneByTime enables partition pruning by time for the temporary tables by declaring their time columns. A table qualifies only if its folder names are
-// dates and those dates match its first records. The dates may be off by one day, which covers every time zone.
-func (src *logTables) pruneByTime(ctx context.Context) error {
-	for _, t := range src.temporary {
-		if t.TimeColumn == "" {
-			continue
-		}
-		warnings, err := src.shell.do(ctx, fmt.Sprintf("alter table %s set tblproperties ('%s'=%s, '%s'='1d')",
-			t.From, property.TimeColumn.Key, ast.Quote(t.TimeColumn), property.TimeSlack.Key))
-		if err == nil && len(warnings) == 0 {
-			src.pruned = append(src.pruned, t)
-		} else if err == nil {
-			_, err = src.shell.do(ctx, fmt.Sprintf("alter table %s unset tblproperties ('%s', '%s')", t.From, property.TimeColumn.Key, property.TimeSlack.Key))
-		}
-		if err != nil && diag.KindOf(err) != diag.Config { // it has no such folders
-			return err
-		}
-	}
-	return nil
-}
-
-// unpruned returns the tables whose folders cannot be pruned by a time range.
-func (src *logTables) unpruned() []*logsearch.Table {
-	return slices.DeleteFunc(slices.Clone(src.tables), func(t *logsearch.Table) bool { return t.DeclaresTime() || slices.Contains(src.pruned, t) })
 }
 
 // salvage configures the temporary tables to read as much as possible from damaged files.

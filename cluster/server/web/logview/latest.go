@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -25,7 +26,15 @@ func (p Planner) Latest(ctx context.Context, name string) (Search, error) {
 	if err != nil || size != nil && !size.More && size.Bytes <= p.Small {
 		return s, err
 	}
-	if !t.IsPartitioned() {
+	var prunes bool
+	err = p.Conn.Quietly(func() (err error) {
+		prunes, err = src.logs[0].PrunesByTime(ctx, client.Embedded{Conn: p.Conn})
+		return err
+	})
+	if err != nil {
+		return s, err
+	}
+	if !t.IsPartitioned() && !prunes {
 		s.Filters, err = p.newestFile(ctx, src)
 		return s, err
 	}
@@ -34,10 +43,11 @@ func (p Planner) Latest(ctx context.Context, name string) (Search, error) {
 			return s, err
 		}
 	}
-	if s.Filters, err = p.lastPartition(ctx, src); err != nil || !src.logs[0].DeclaresTime() {
-		return s, err // a time range would not spare the other partitions
+	if prunes {
+		return p.lastHours(ctx, src, s)
 	}
-	return p.lastHours(ctx, src, s)
+	s.Filters, err = p.lastPartition(ctx, src)
+	return s, err
 }
 
 // hasFewRecords reports whether a table is small. It is used when the user is not allowed to see the table's size. It counts the records that the user
@@ -110,10 +120,10 @@ func (p Planner) aggregate(ctx context.Context, src *source, aggregate string, f
 	return row[0], nil
 }
 
-// lastHours replaces the filters of s with a time range that ends at the last matching record. The range is one day long, or one hour if a day is too
+// lastHours returns s with a time range that ends at the last record. The range is one day long, or one hour if a day is too
 // much to read.
 func (p Planner) lastHours(ctx context.Context, src *source, s Search) (Search, error) {
-	text, err := p.aggregate(ctx, src, "max("+src.time+")", s.Filters)
+	text, err := p.aggregate(ctx, src, "max("+src.time+")", nil)
 	if err != nil || text == nil {
 		return s, err
 	}

@@ -229,9 +229,9 @@ func TestLatest(t *testing.T) {
 	}
 	f.first("grant select on table declared to user clerk")
 	clerk := f.as("clerk")
-	for small, filters := range map[int64]int{1 << 20: 0, 512: 1} {
+	for small, to := range map[int64]string{1 << 20: "", 512: "2020-02-03 10:01:00"} {
 		clerk.Small = small
-		if s, err := clerk.Latest(t.Context(), "declared"); err != nil || len(s.Filters) != filters {
+		if s, err := clerk.Latest(t.Context(), "declared"); err != nil || s.To != to {
 			t.Errorf("with a row filter, up to %d bytes: %+v, %v", small, s, err)
 		}
 	}

@@ -56,8 +56,11 @@ func (p Planner) Plan(ctx context.Context, s Search, allowed int64) (*Plan, erro
 	} else if !from.IsZero() || !to.IsZero() {
 		src.dropUntimed()
 	}
-	if warning := logsearch.ZoneWarning(src.logs); warning != "" {
-		src.notes = append(src.notes, warning)
+	for _, t := range src.logs {
+		src.notes = append(src.notes, t.TimeWarnings...)
+	}
+	if src.table != nil && keepsOffset(p.Conn.Session.Zone(), from, to) {
+		src.order[0] = src.time // the same order, for which few files are read
 	}
 	if s.isFirstView() {
 		src.notes = append(src.notes, "The table may be large, so only its latest part is searched, and no kind of message is marked as new. "+

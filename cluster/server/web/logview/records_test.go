@@ -57,6 +57,7 @@ func TestNotes(t *testing.T) {
 	}
 	f.first("create external table t " + columns + csv + "'" + f.dir + "/t'")
 	f.first("create view v as select * from t")
+	f.first("create view w as select max(ts) as ts, message from t group by message")
 	f.first("grant select on table t to user clerk")
 	clerk := f.as("clerk")
 	for _, c := range []struct {
@@ -65,12 +66,13 @@ func TestNotes(t *testing.T) {
 		records, notes    string
 	}{
 		{f, "UTC", "plain", "1h", "1", "no time range applies"},
-		{f, "UTC", "*", "all", "2", "Views are not searched: v."},
+		{f, "UTC", "*", "all", "2", "Views are not searched: v, w."},
 		{f, "UTC", "*", "1h", "1", "only in All time: plain."},
 		{f, "Etc/UTC", "v", "1h", "1", ""},
 		{f, "Asia/Tokyo", "t", "all", "1", ""},
-		{f, "Asia/Tokyo", "v", "all", "1", "whether the files of v write"},
-		{clerk, "Asia/Tokyo", "t", "all", "1", "assumed to be in Asia/Tokyo"},
+		{f, "Asia/Tokyo", "v", "all", "1", ""},
+		{clerk, "Asia/Tokyo", "t", "all", "1", ""},
+		{f, "Asia/Tokyo", "w", "all", "1", "assumed to be in Asia/Tokyo"},
 	} {
 		c.as.first("set time zone '" + c.zone + "'")
 		plan := c.as.plan(Search{Table: c.table, Range: c.span, Text: "r77"})

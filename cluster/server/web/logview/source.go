@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -64,17 +65,24 @@ func tableSource(t *catalog.Table, log *logsearch.Table) *source {
 		return s
 	}
 	time := newField(s.unusedName("time"), log.Time, datatype.Timestamp)
-	if i := slices.IndexFunc(s.fields, func(f Field) bool { return f.sql == log.Time }); i >= 0 {
+	if i := s.sameAsTime(); i >= 0 {
 		time = s.fields[i]
 		s.fields = slices.Delete(s.fields, i, i+1)
 	}
 	s.fields = slices.Insert(s.fields, 0, time)
-	order := log.Order
-	if order == log.Time {
-		order = ast.QuoteName(time.Name)
-	}
-	s.order = slices.Insert(s.order, 0, order)
+	s.order = slices.Insert(s.order, 0, log.Instant)
 	return s
+}
+
+// sameAsTime returns the index of the field whose values are the event time of the table, or -1.
+func (s *source) sameAsTime() int {
+	e, inUTC := eventtime.Of(s.table), s.logs[0].Time == s.logs[0].Instant
+	if e == nil || len(e.Fields()) > 1 || !inUTC || cmp.Or(e.Zone, "UTC") != "UTC" {
+		return -1
+	}
+	return slices.IndexFunc(s.fields, func(f Field) bool {
+		return f.Name == e.Fields()[0] && datatype.IsTimestamp(f.typ)
+	})
 }
 
 func placeOf(text string) []string {

@@ -88,3 +88,9 @@ func bucketsOf(from, to time.Time) (b Buckets, n int64, unit string) {
 }
 
 func timestamp(t time.Time) string { return fmt.Sprintf("timestamp '%s'", t.Format(time.DateTime)) }
+
+// keepsOffset reports whether the clocks of zone do not change in or near a range with both bounds.
+func keepsOffset(zone *time.Location, from, to time.Time) bool {
+	_, change := from.AddDate(0, 0, -1).In(zone).ZoneBounds()
+	return !from.IsZero() && !to.IsZero() && (change.IsZero() || change.After(to.AddDate(0, 0, 1)))
+}

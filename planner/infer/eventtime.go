@@ -1,0 +1,74 @@
+package infer
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/csvform"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/planner/eventtime"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// Limits on the values of a field by which its use as the event time is judged.
+const maxExamples, maxExampleBytes = 24, 1 << 10
+
+// declareEventTime sets the property for the event time if the names and types of the columns do not lead to the
+// time that the sampled values show.
+func (g *Guess) declareEventTime() {
+	t := &catalog.Table{Props: map[string]string{}}
+	for _, p := range g.Table {
+		t.Props[p.Key] = p.Value
+	}
+	if g.SerDe == parquetSerDe || g.Handler != "" || g.Records == 0 || eventtime.Declared(t) {
+		return
+	}
+	columns := map[string]*Column{}
+	for i, c := range g.Columns {
+		typ, err := datatype.Parse(c.Type)
+		if err != nil {
+			continue // CREATE TABLE reports it
+		}
+		t.Columns, columns[c.Name] = append(t.Columns, catalog.Column{Name: c.Name, Type: typ}), &g.Columns[i]
+	}
+	values := func(f eventtime.Field) ([]string, int) { return columns[f.Column].examples(f.Path) }
+	if text := (eventtime.Sample{Records: g.Records, Values: values}).Declaration(t); text != "" {
+		g.setTable(property.EventTime.Key, text)
+	}
+}
+
+// examples returns some sampled values of c or of a field in it, and how many the sample has.
+func (c *Column) examples(path []string) (texts []string, count int) {
+	p := c.place
+	if p == nil {
+		n := min(len(c.values), maxExamples)
+		for i := range n {
+			if text := c.values[i*len(c.values)/n].text; text != "" && text != "-" {
+				texts = append(texts, text)
+			}
+		}
+		return texts, len(c.values) * len(texts) / max(n, 1)
+	}
+	for _, name := range path {
+		i := slices.IndexFunc(p.fields, func(f *jsonField) bool {
+			return f.name == name || csvform.Name(f.name) == strings.Trim(name, "_")
+		})
+		if i < 0 {
+			return nil, 0
+		}
+		p = &p.fields[i].jsonPlace
+	}
+	return p.examples, p.scalars
+}
+
+// note counts a string or a number, and keeps the first few.
+func (p *jsonPlace) note(text []byte) {
+	if len(text) == 0 {
+		return
+	}
+	p.scalars++
+	if len(p.examples) < maxExamples {
+		p.examples = append(p.examples, string(text[:min(len(text), maxExampleBytes)]))
+	}
+}
