@@ -107,6 +107,7 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 		if err != nil {
 			err = s.VisibleError(tracked.Redact(err))
 		} else if s.Hidden() {
+			res.summary.PrunedByTime = res.out.Plan != nil && res.out.Plan.PrunesByTime() // it reveals no rows
 			res.out.HideStatistics()
 		}
 	}()

@@ -45,7 +45,7 @@ func TestEventTimes(t *testing.T) {
 		created := outcome(t, c, "set winnow.dialect=hive", create)
 		clock, zoned := strings.CutSuffix(clock, "Z")
 		for zone, hour := range map[string]string{"UTC": "10", "Asia/Tokyo": "19"} {
-			at, want := "2024-05-01 "+clock, "[[5]] []"
+			at, want := "2024-05-01 "+clock, "[[5]]"
 			if zoned {
 				at = "2024-05-01 " + hour + clock[2:]
 			} else if clock == "none" {
@@ -65,16 +65,16 @@ func TestEventTimes(t *testing.T) {
 
 func TestTimeInSQL(t *testing.T) {
 	dir := t.TempDir()
-	enginetest.Write(t, dir,
-		txtar.File{Name: "t/dt=2024-05-01/a", Data: []byte("2024-05-01T10:00:00Z,1\n")},
-		txtar.File{Name: "t/dt=2024-06-01/a", Data: []byte("2024-06-01T10:00:00Z,2\n")},
-		txtar.File{Name: "s/syslog", Data: []byte("May  1 10:00:00 web sshd[7]: a\nNov  1 10:00:00 web sshd[7]: b\n")})
+	enginetest.Write(t, dir, txtar.File{Name: "t/dt=2024-05-01/a", Data: []byte("2024-05-01T10:00:00Z,1\n")})
+	enginetest.Write(t, dir, txtar.File{Name: "t/dt=2024-06-01/a", Data: []byte("2024-06-01T10:00:00Z,2\n")})
+	enginetest.Write(t, dir, txtar.File{Name: "s/syslog",
+		Data: []byte("May  1 10:00:00 web sshd[7]: a\nNov  1 10:00:00 web sshd[7]: b\n")})
 	c := client.Embedded{Conn: enginetest.Connect(t, dir)}
 	const first, files = "[[2024-05-01 19:00:00]] []", " row format delimited fields terminated by ',' location '$DIR/t'"
 	for _, step := range [][2]string{
 		{"set time zone 'Asia/Tokyo'; create external table t (ts timestamp, n int) partitioned by (dt date)" + files +
 			"; select min(`$time`) from t", first},
-		{"explain select n from t where `$time` >= '2024-06-01 09:00:00'", "ts >= timestamp '2024-06-01 00:00:00'"},
+		{"explain select n from t where `$time` >= '2024-06-01 09:00:00'", "ts >= TIMESTAMP '2024-06-01 00:00:00'"},
 		{"create view v as select ts as seen, n from t where n > 0; select min(`$time`) from v", first},
 		{"create view u as select * from v union all select ts, 3 from t; select min(`$time`) from u", first},
 		{"create view own as select `$time` as x from v; select min(`$time`) from own", first},
@@ -103,8 +103,8 @@ func TestTimeInSQL(t *testing.T) {
 // TestPrunesByTime: grep counts the records without a time unless this says that it would cost more than the search.
 func TestPrunesByTime(t *testing.T) {
 	dir := t.TempDir()
-	enginetest.Write(t, dir, txtar.File{Name: "t/dt=2024-05-01/a", Data: []byte("2024-05-01 10:00:00\n")},
-		txtar.File{Name: "plain/a", Data: []byte("2024-05-01 10:00:00\n")})
+	enginetest.Write(t, dir, txtar.File{Name: "t/dt=2024-05-01/a", Data: []byte("2024-05-01 10:00:00\n")})
+	enginetest.Write(t, dir, txtar.File{Name: "plain/a", Data: []byte("2024-05-01 10:00:00\n")})
 	c := client.Embedded{Conn: enginetest.Connect(t, dir)}
 	created := outcome(t, c, "create external table plain (ts timestamp) location '"+dir+"/plain'",
 		"create external table t (ts timestamp) partitioned by (dt string) location '"+dir+"/t' "+

@@ -44,9 +44,10 @@ func (f Field) key() string {
 // The ranks of sources whose name is not among usualNames, from best to worst.
 const (
 	ofFormat       = 100 + iota // a name that is the event time only in a certain format
-	typed                       // a timestamp column, or a date and a clock with matching names
-	nestedUsual                 // a field of a struct with a usual name
+	typed                       // a timestamp column
+	dateAndClock                // two fields whose names or types belong together
 	besideDate                  // a date, and a string that may be its clock
+	nestedUsual                 // a field of a struct with a usual name
 	nestedTyped                 // a timestamp in a struct
 	namedLikeStamp              // a string or number with a name such as created_at
 	namedLikeTime               // one with a name such as request_time
@@ -55,6 +56,8 @@ const (
 	mentioned // a time such as an expiry
 	unlikely
 )
+
+const leadingColumns = 3
 
 // candidate is a source that may hold the event time.
 type candidate struct {
@@ -70,7 +73,9 @@ func (c candidate) isCertain() bool {
 }
 
 // needsSample reports whether only its values can speak for c.
-func (c candidate) needsSample() bool { return !c.isCertain() && c.rank > nestedUsual }
+func (c candidate) needsSample() bool {
+	return c.rank == besideDate || !c.isCertain() && c.rank > nestedUsual
+}
 
 // candidates returns the possible sources of the event time of t, the best first.
 func candidates(t *catalog.Table) (all []candidate) {
@@ -123,7 +128,7 @@ func rank(t *catalog.Table, f Field, position int) int {
 		return namedLikeStamp
 	case timeWord().MatchString(f.Name()):
 		return namedLikeTime
-	case position < 3 && !nested && !strings.HasSuffix(f.Column, "id"):
+	case position < leadingColumns && !nested && !strings.HasSuffix(f.Column, "id"):
 		return leading
 	}
 	return unlikely
@@ -157,16 +162,17 @@ func composed(fields []Field, i int) (all []candidate) {
 		if usual := slices.Index(usualNames, named.key()); usual >= 0 {
 			return []candidate{{s, usual}}
 		}
-		return []candidate{{s, nestedUsual}}
+		return []candidate{{s, dateAndClock}}
 	}
-	if !isDate(f.Type) || otherTime().MatchString(f.Name()) {
+	mayBeDate := isDate(f.Type) || datatype.IsText(f.Type) && (i < leadingColumns || strings.Contains(f.Name(), "dat"))
+	if !mayBeDate || otherTime().MatchString(f.Name()) {
 		return nil
 	}
 	for j, g := range fields {
 		switch {
-		case !isClock(g):
-		case g.Name() == "time" || g.Name() == "clock" || j == i+1 && datatype.IsTimeOfDay(g.Type):
-			all = append(all, candidate{Source{f, g}, nestedUsual})
+		case !isClock(g) || j == i:
+		case isDate(f.Type) && (g.Name() == "time" || g.Name() == "clock" || datatype.IsTimeOfDay(g.Type)):
+			all = append(all, candidate{Source{f, g}, dateAndClock})
 		case j == i+1 || j == i-1 || timeWord().MatchString(g.Name()):
 			all = append(all, candidate{Source{f, g}, besideDate})
 		}

@@ -59,14 +59,17 @@ func (s Sample) times(c candidate) (count int, ok bool) {
 	}
 	if len(c.Source) > 1 && !c.isSecondsAndNanos() {
 		day := "2000-01-01" // a column of dates may have any notation
-		if !isDate(c.Source[0].Type) && len(texts) > 0 {
+		if !isDate(c.Source[0].Type) {
+			if len(texts) == 0 {
+				return 0, false
+			}
 			day = texts[0]
 		}
 		var clocks []string
 		clocks, count = s.Values(c.Source[1])
 		texts = nil
 		for _, clock := range clocks {
-			if c.needsSample() && !strings.Contains(clock, ":") {
+			if c.needsSample() && !beginsWithClock().MatchString(clock) {
 				return 0, false
 			}
 			texts = append(texts, day+" "+clock)
@@ -87,6 +90,8 @@ func (s Sample) times(c candidate) (count int, ok bool) {
 	return count * good / len(texts), 4*good > len(texts)
 }
 
+var beginsWithClock = lazyregexp.New(`^\d\d?:\d\d`)
+
 // reads reports whether text is a time. Any number may look like one, so the name of c must support it.
 func (c candidate) reads(text string) bool {
 	number, err := strconv.ParseFloat(text, 64)
@@ -105,10 +110,12 @@ func (c candidate) reads(text string) bool {
 	return year >= 1990
 }
 
-// embeddedTimes finds the times of auditd, CEF and LEEF in text that has not been split into fields.
+// embeddedTimes finds times in text that has not been split into fields: those of auditd, CEF and LEEF, and one at
+// the start.
 var embeddedTimes = []func() *regexp.Regexp{
 	lazyregexp.New(`audit\((\d+\.\d+):`),
 	lazyregexp.New(`\b(?:rt|devTime)=(\d{10,13}|\w{3} \d\d (?:\d{4} )?[\d:.]{8,}(?: [A-Z]{3,4}\b(?:[+-][\d:]+)?)?)`),
+	lazyregexp.New(`^\[?(\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d| UTC| GMT)?)`),
 }
 
 // embedded returns the time that most values of a string column contain, or nil.
