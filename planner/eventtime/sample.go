@@ -127,7 +127,7 @@ func (s Sample) embedded(t *catalog.Table) *Time {
 		f := Field{Column: c.Name, Type: c.Type}
 		texts, _ := s.Values(f)
 		for _, re := range embeddedTimes {
-			if others := slices.DeleteFunc(slices.Clone(texts), re().MatchString); 2*len(others) < len(texts) {
+			if others := slices.DeleteFunc(slices.Clone(texts), re().MatchString); 10*len(others) < len(texts) {
 				return &Time{Sources: []Source{{f}}, Regex: re().String()}
 			}
 		}
