@@ -2,12 +2,14 @@ package commands
 
 import (
 	"context"
+	"slices"
 
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // likeFile returns a copy of a CREATE TABLE … LIKE FILE 'path' statement with the columns and the format inferred from the files. The table is external,
@@ -18,7 +20,14 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 	if err != nil {
 		return nil, err
 	}
-	found, err := sample.Infer(ctx, s.Set, location, infer.Options{Escaped: escaped})
+	o := infer.Options{Escaped: escaped}
+	excludes := func(p ast.Property) bool { return p.Key == property.Exclude.Key }
+	stated := slices.Clone(st.Props)
+	if i := slices.IndexFunc(stated, excludes); i >= 0 && st.Location == "" {
+		o.Exclude = connectors.SplitPatterns(stated[i].Value)
+		stated = slices.Delete(stated, i, i+1) // the inferred property includes it
+	}
+	found, err := sample.Infer(ctx, s.Set, location, o)
 	if err != nil {
 		return nil, diag.Place(err, st.LikeFile.Span())
 	}
@@ -30,11 +39,12 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 		return nil, err
 	}
 	out.Pos, out.Name, out.IfNotExists, out.Comment = st.Pos, st.Name, st.IfNotExists, st.Comment
-	out.Props = append(out.Props, st.Props...)
 	out.Temporary = st.Temporary
 	if st.Location != "" {
 		out.Location = st.Location
+		out.Props = slices.DeleteFunc(out.Props, excludes) // they describe the sampled folder
 	}
+	out.Props = append(out.Props, stated...)
 	if st.Format != nil {
 		out.Format = st.Format
 	}

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/textfile"
@@ -21,7 +22,7 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// This file classifies files into kinds, each of which can be one table. Files with similar names form a group. A few files of each group are inspected,
+// This file classifies files into kinds, each of which can be one table. Paths of one shape form a group. A few files of each group are inspected,
 // and groups that look alike form a kind.
 
 const (
@@ -36,6 +37,9 @@ const (
 	workbookFile = "workbook"
 	parquetFiles = "Parquet"
 )
+
+// digests is the class of the checksum files that CloudTrail writes beside its events.
+const digests = "CloudTrail's digests"
 
 // look describes the format of a file, as judged from its first bytes.
 type look struct {
@@ -68,6 +72,36 @@ func (k *kind) size() (n int64) {
 	return n
 }
 
+// tree is the files at a location, and their kinds once a sorter has seen them.
+type tree struct {
+	filesource.Selection
+	folder   string            // above the first wildcard, with a slash
+	matches  func(string) bool // nil: the location has no wildcards
+	files    []connectors.Object
+	complete bool // files are all that there are
+
+	shapes map[string]string // by path
+	kinds  []*kind           // the largest first
+	strays *kind             // the files that are not data
+}
+
+func survey(ctx context.Context, set *connectors.Set, sel filesource.Selection) (t *tree, err error) {
+	folder, matches := connectors.Glob(sel.Location)
+	t = &tree{Selection: sel, folder: strings.TrimSuffix(folder, "/") + "/", matches: matches}
+	t.files, t.complete, err = filesource.Survey(ctx, set, sel)
+	return t, err
+}
+
+// uniform reports whether all files belong to one table.
+func (t *tree) uniform() bool { return len(t.kinds) == 1 && len(t.strays.files) == 0 }
+
+// first returns the kind that a query on the location reads. The size of a workbook says little about its data, and
+// the digests of a quiet account are larger than its events.
+func (t *tree) first() *kind {
+	i := slices.IndexFunc(t.kinds, func(k *kind) bool { return k.class != workbookFile && k.class != digests })
+	return t.kinds[max(i, 0)]
+}
+
 // sorter classifies the files of one folder into kinds.
 type sorter struct {
 	store    connectors.Store
@@ -77,32 +111,44 @@ type sorter struct {
 	families bool // files whose columns have mostly different names are different kinds
 }
 
-// kinds groups files by format. It returns the groups, largest first, and separately the files that are not data. If no file is data, all files form one
-// group.
-func (s *sorter) kinds(ctx context.Context, files []connectors.Object) (kinds []*kind, others []connectors.Object, err error) {
-	data := slices.DeleteFunc(slices.Clone(files), namedAsNoData)
-	groups := groupsOf(data, namePattern)
+// sort groups the files of t by format. If no file is data, all files form one kind.
+func (s *sorter) sort(ctx context.Context, t *tree) error {
+	data := slices.DeleteFunc(slices.Clone(t.files), namedAsNoData)
+	t.shapes = shapesOf(t.folder, data, s.most)
+	for _, f := range t.files {
+		if _, isData := t.shapes[f.Path]; !isData {
+			t.shapes[f.Path] = namePattern(t.relative(f))
+		}
+	}
+	groups := groupsOf(data, func(p string) string { return t.shapes[p] })
 	if len(groups) > s.most {
 		groups = groupsOf(data, extension)
 	}
+	if !t.complete || len(data) > mostDivided {
+		s.few = 2
+	}
 	looks := map[string]look{}
 	if len(data) > 1 {
-		if err := s.lookAtGroups(ctx, groups, looks); err != nil {
-			return nil, nil, err
+		if err := s.lookAtGroups(ctx, groups, t.complete, looks); err != nil {
+			return err
 		}
 	}
 	var found []*kind
 	for _, g := range groups {
 		found = append(found, s.divide(g, looks)...)
 	}
-	kinds = s.merge(found)
-	if len(kinds) == 0 {
-		return []*kind{{files: files}}, nil, nil
+	if t.kinds = s.merge(found); len(t.kinds) == 0 {
+		t.kinds = []*kind{{files: t.files}}
 	}
-	kept := pathsOf(kinds)
-	return kinds, slices.DeleteFunc(slices.Clone(files), func(o connectors.Object) bool {
-		return kept[o.Path] || len(kinds) == 1 && namedAsWorkbook(kinds[0].files[0]) && strings.HasPrefix(path.Base(o.Path), "~$") // a lock file that records who has the workbook open
-	}), nil
+	kept, oneWorkbook := pathsOf(t.kinds), len(t.kinds) == 1 && len(t.files) > 0 && namedAsWorkbook(t.kinds[0].files[0])
+	t.strays = &kind{look: look{class: noData}}
+	for _, f := range t.files {
+		isLock := oneWorkbook && strings.HasPrefix(path.Base(f.Path), "~$") // it records who has the workbook open
+		if !kept[f.Path] && !isLock {
+			t.strays.files = append(t.strays.files, f)
+		}
+	}
+	return nil
 }
 
 func pathsOf(kinds []*kind) map[string]bool {
@@ -131,9 +177,15 @@ func groupsOf(files []connectors.Object, key func(path string) string) (groups [
 var noDataName = lazyregexp.New(`(?i)^(readme|license|licence|copying|changelog|makefile)(\.(txt|rst))?$|^~\$|^(thumbs\.db|desktop\.ini)$|` +
 	`\.(md|png|jpe?g|gif|svg|ico|webp|bmp|tiff?|pdf|docx?|pptx?|html?|css|js|py|ipynb|sh|sql|mp[34])$`)
 
+// probeName matches the files with which services test that they may write to a bucket.
+var probeName = lazyregexp.New(`^(ELB\w+LogTestFile|ConfigWritabilityCheckFile|aws-logs-write-test|` +
+	`aws-programmatic-access-test-object|ownership-challenge-\w+\.txt)$`)
+
+func namedAsProbe(o connectors.Object) bool { return probeName().MatchString(path.Base(o.Path)) }
+
 func namedAsNoData(o connectors.Object) bool {
 	name := path.Base(o.Path)
-	return !textfile.HasCompressedName(name) && noDataName().MatchString(name)
+	return !textfile.HasCompressedName(name) && (noDataName().MatchString(name) || namedAsProbe(o))
 }
 
 // divide turns a group of files into a single kind, or into several kinds if all files have been inspected and their formats differ. Rotated copies of a
@@ -239,8 +291,10 @@ func (s *sorter) merge(found []*kind) (kinds []*kind) {
 }
 
 // lookAtGroups detects file formats and stores them in looks. It inspects every file of a small group, but only the first and last file of a larger one.
-// If those two differ, it inspects the files between them too.
-func (s *sorter) lookAtGroups(ctx context.Context, groups [][]connectors.Object, looks map[string]look) error {
+// If those two differ, it inspects the files between them too, provided that the groups are complete.
+func (s *sorter) lookAtGroups(
+	ctx context.Context, groups [][]connectors.Object, complete bool, looks map[string]look,
+) error {
 	var files []connectors.Object
 	for _, g := range groups {
 		if len(g) > s.few {
@@ -248,7 +302,7 @@ func (s *sorter) lookAtGroups(ctx context.Context, groups [][]connectors.Object,
 		}
 		files = append(files, g...)
 	}
-	if err := s.lookAtAll(ctx, files, looks); err != nil {
+	if err := s.lookAtAll(ctx, files, looks); err != nil || !complete {
 		return err
 	}
 	files = nil
@@ -316,52 +370,52 @@ func lookOf(g *infer.Guess, class string) look {
 	if i := slices.IndexFunc(g.Table, func(p infer.Prop) bool { return p.Key == property.RecordStart.Key }); i >= 0 {
 		l.start = g.Table[i].Value
 	}
+	if slices.Contains(l.columns, "digeststarttime") {
+		l.class, l.what = digests, digests
+	}
 	return l
 }
 
 // OtherKinds is the text that introduces the list of excluded files in the warning about an inferred table.
 const OtherKinds = "files of other kinds are left out: "
 
-// largestKind groups the files at location by format, and selects the group with the most data. It returns the group's files and a location that matches
-// only them. The returned notes list the files that are left out.
-func largestKind(ctx context.Context, store connectors.Store, location string, files []connectors.Object, o infer.Options) (
-	at string, chosen []connectors.Object, notes []string, err error) {
-	kinds, others, err := (&sorter{store: store, options: o, most: 32, few: 6}).kinds(ctx, files)
-	if err != nil {
-		return "", nil, nil, err
-	}
-	if i := slices.IndexFunc(kinds, func(k *kind) bool { return k.class != workbookFile }); i > 0 { // the size of a workbook says little about its data
-		kinds = slices.Concat(kinds[i:i+1], kinds[:i], kinds[i+1:])
-	}
-	first := kinds[0]
+// firstKind returns what a single table over t reads, and the listed files of it. The notes say what is left out.
+func (t *tree) firstKind() (sel filesource.Selection, files []connectors.Object, notes []string) {
+	first := t.first()
 	if first.mixed != "" {
 		notes = append(notes, "unsure: "+first.mixed)
 	}
-	if len(kinds) == 1 && len(others) == 0 {
-		return location, files, notes, nil
+	if t.uniform() {
+		return t.Selection, t.files, notes
 	}
-	if first.class == workbookFile && len(kinds) > 1 {
-		return location, files, nil, nil // no table has several, and none of them comes first
+	if first.class == workbookFile && len(t.kinds) > 1 {
+		return t.Selection, t.files, nil // no table has several, and none of them comes first
 	}
-	places, err := newLocator(ctx, store, location, files)
-	if err != nil {
-		return "", nil, nil, err
-	}
-	if at = places.of(first.files); at == "" {
-		return location, files, []string{"unsure: there are several kinds of files, and no file name pattern separates them"}, nil
+	sel, ok := t.selection(first)
+	if !ok {
+		return t.Selection, t.files, []string{"unsure: there are " + inseparable}
 	}
 	var left []string
-	for _, k := range kinds[1:min(len(kinds), 1+maxNamed)] {
-		left = append(left, fmt.Sprintf("'%s' (%s)", cmp.Or(places.of(k.files), k.files[0].Path), k.what))
+	for _, k := range t.kinds {
+		if k != first && len(left) < maxNamed {
+			pattern := cmp.Or(oneOf(t.patterns(k)), t.relative(k.files[0]))
+			left = append(left, fmt.Sprintf("'%s%s' (%s)", t.folder, pattern, k.what))
+		}
 	}
-	if more := len(kinds) - 1 - maxNamed; more > 0 {
+	if more := len(t.kinds) - 1 - maxNamed; more > 0 {
 		left = append(left, fmt.Sprintf("%d more kinds, for which winnow PATH creates tables", more))
 	}
-	if len(others) > 0 {
-		left = append(left, someNames(others)+" (no data)")
+	if len(t.strays.files) > 0 {
+		left = append(left, someNames(t.strays.files)+" (no data)")
 	}
-	return at, first.files, append(notes, fmt.Sprintf("only '%s' is read, and "+OtherKinds+"%s", at, strings.Join(left, ", "))), nil
+	note := OtherKinds + strings.Join(left, ", ")
+	if sel.Location != t.Location {
+		note = fmt.Sprintf("only '%s' is read, and %s", sel.Location, note)
+	}
+	return sel, first.files, append(notes, note)
 }
+
+const inseparable = "several kinds of files, and no file name pattern separates them"
 
 // maxNamed is the maximum number of files or kinds that a message names.
 const maxNamed = 5

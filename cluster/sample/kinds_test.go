@@ -18,6 +18,9 @@ func TestKindsOfFiles(t *testing.T) {
 	const (
 		access  = `192.0.2.1 - - [01/May/2024:10:00:01 +0000] "GET /a HTTP/1.1" 200 5 "-" "curl/8"` + "\n"
 		app     = "2024-05-01 10:00:00,100 INFO started\n"
+		syslog  = "May  1 10:00:00 host sshd[1]: started\n"
+		event   = `{"eventVersion":"1.09","eventTime":"2024-03-01T00:00:00Z","eventSource":"s3","eventName":"Get"}`
+		account = "AWSLogs/111122223333/"
 		orders  = "id,item,price\n1,tea,2\n"
 		rates   = "currency;rate\nEUR;1\n"
 		program = "\x7fELF\x02\x01\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\xff\xfe\x00"
@@ -38,23 +41,48 @@ func TestKindsOfFiles(t *testing.T) {
 	}{
 		{name: "one kind", files: files{"access.log": access, "access.log.1": "x\n", "other.log": access}, tables: "logs=", read: ""},
 		{name: "several kinds", files: files{"access.log": access, "access.log.1": access, "app.log": app, "a.json": `{"a":1}`},
-			tables: "access=/access.log* app=/app.log a=/a.json", read: "/access.log*", note: "'/app.log' (a log of messages), '/a.json' (JSON)"},
+			tables: "access= without app.log*, a.json app=/app.log* a=/a.json", read: " without app.log*, a.json",
+			note: "'/app.log*' (a log of messages), '/a.json' (JSON)"},
 		{name: "no data", files: files{"a.csv": orders, "b.csv": orders, "README": "Read me\n", "core": program},
-			tables: "logs=/*.csv skipped, because they are not data files: README, core", read: "/*.csv", note: "README, core (no data)"},
-		{name: "a workbook", files: files{"a.csv": orders, "b.xlsx": strings.Repeat(zipMagic, 100)}, tables: "b=/b.xlsx a=/a.csv", read: "/a.csv", note: "'/b.xlsx' (a workbook)"},
+			tables: "logs= without README, core skipped, because they are not data files: README, core",
+			read:   " without README, core", note: "README, core (no data)"},
+		{name: "a workbook", files: files{"a.csv": orders, "b.xlsx": strings.Repeat(zipMagic, 100)},
+			tables: "b=/b.xlsx a= without b.xlsx", read: " without b.xlsx", note: "'/b.xlsx' (a workbook)"},
 		{name: "families", files: files{"orders-2024-01.csv": orders, "orders-2024-02.csv": "item,id,price,tax\ntea,1,2,3\n", "rates.csv": rates},
-			tables: "orders=/orders-*.csv* rates=/rates.csv", read: ""},
+			tables: "orders= without rates.csv rates=/rates.csv", read: ""},
 		{name: "partitions", files: files{"day=1/access.log": access, "day=2/access.log": access, "day=1/app.log": app},
-			tables: "access=/**/access.log* app=/**/app.log*", read: "/**/access.log*", note: "'/**/app.log*'"},
+			tables: "access= without day=*/app.log* app=/day=*/app.log*", read: " without day=*/app.log*", note: "'/day=*/app.log*'"},
 		{name: "folders", files: files{"orders/day=1/part-0.csv": orders, "rates/day=1/part-0.csv": rates}, tables: "orders=/orders rates=/rates", read: ""},
+		{name: "partitions in a folder", files: files{"v1/day=1/access.log": access, "v1/day=1/app.log": app},
+			tables: "access=/v1 without day=*/app.log* app=/v1/day=*/app.log*", read: "/v1 without day=*/app.log*"},
 		{name: "like names", files: files{"1.log": access, "2.log": app, "3.log": access},
-			tables: "logs=/{1.log,3.log} t2=/2.log", read: "/{1.log,3.log}", note: "'/2.log'"},
+			tables: "logs= without 2.log t2=/2.log", read: " without 2.log", note: "'/2.log'"},
+		{name: "syslog", files: files{"auth.log": syslog + syslog, "kern.log": syslog, "syslog": syslog, "app.log": app},
+			tables: "syslog= without app.log* app=/app.log*", read: " without app.log*"},
+		{name: "dated folders", files: files{"web/2024/03/01/1.log": access, "web/2024/03/02/1.log": access, "jobs/2024/03/01/1.log": app},
+			tables: "web= without jobs jobs=/jobs", read: " without jobs"},
+		{name: "one month", files: files{"web/2024/03/01/1.log": access}, paths: []string{"/web/2024/03"},
+			tables: "web=/web/2024/03", read: "/web/2024/03"},
+		{name: "large digests", files: files{
+			account + "CloudTrail/eu-west-1/2024/03/01/a.json":        `{"Records":[` + event + `]}`,
+			account + "CloudTrail-Digest/eu-west-1/2024/03/01/a.json": `{"digestStartTime":"` + strings.Repeat("x", 999) + `"}`},
+			tables: "cloudtrail_digest=/AWSLogs/*/CloudTrail-Digest cloudtrail= without AWSLogs/*/CloudTrail-Digest",
+			read:   " without AWSLogs/*/CloudTrail-Digest"},
+		{name: "large events", files: files{
+			account + "CloudTrail/eu-west-1/2024/03/01/a.json": `{"Records":[` + event + `]}`,
+			account + "CloudTrail/eu-west-1/2024/03/01/b.json": `{"Records":[` + strings.Repeat(event+",", 999) + event + `]}`},
+			tables: "logs="},
+		{name: "a test file", files: files{
+			account + "ELBAccessLogTestFile": app, account + "elasticloadbalancing/eu-west-1/2024/03/01/a.log": access},
+			tables: "elasticloadbalancing= without AWSLogs/*/ELBAccessLogTestFile " +
+				"skipped, because they are not data files: ELBAccessLogTestFile",
+			read: " without AWSLogs/*/ELBAccessLogTestFile"},
 		{name: "too many like names", files: mixed, read: "", note: "no file name pattern separates them",
 			tables: "logs= /000.log (the access log of a web server) and /999.log (a log of messages) differ in format, and no file name pattern separates them"},
 		{name: "single files", files: files{"access.log": access, "access.log.1": access, "access.log.2": access, "app.log": app},
 			paths: []string{"/access.log", "/access.log.1", "/app.log"}, tables: "access=/{access.log,access.log.1} app=/app.log", read: "/access.log"},
 		{name: "a pattern", files: files{"a1.log": access, "a2.log": access, "a2.log.1": access, "app.log": app},
-			paths: []string{"/*.log"}, tables: "a=/{a1.log,a2.log} app=/app.log", read: "/{a1.log,a2.log}", note: "'/app.log'"},
+			paths: []string{"/*.log"}, tables: "a=/*.log without app.log app=/app.log", read: "/*.log without app.log", note: "'/app.log'"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "logs")
@@ -80,7 +108,7 @@ func TestKindsOfFiles(t *testing.T) {
 			}
 			var made []string
 			for _, n := range tables {
-				made = append(made, n.Name+"="+n.Location)
+				made = append(made, n.Name+"="+n.Files())
 			}
 			if got := strings.ReplaceAll(strings.Join(append(made, notes...), " "), dir, ""); got != c.tables {
 				t.Errorf("tables: got  %s\nwant %s", got, c.tables)
@@ -90,8 +118,9 @@ func TestKindsOfFiles(t *testing.T) {
 				t.Fatal(err)
 			}
 			told := strings.ReplaceAll(strings.Join(found.Notes, "; "), dir, "")
-			if found.Location != dir+c.read || !strings.Contains(told, c.note) {
-				t.Errorf("a query reads %s and tells %q, want %s and %q", found.Location, told, dir+c.read, c.note)
+			read := Named{Location: found.Location, Exclude: strings.Join(found.Exclude, ",")}.Files()
+			if read != dir+c.read || !strings.Contains(told, c.note) {
+				t.Errorf("a query reads %s and tells %q, want %s and %q", read, told, dir+c.read, c.note)
 			}
 		})
 	}

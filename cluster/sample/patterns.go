@@ -1,187 +1,244 @@
 package sample
 
 import (
-	"context"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/textfile"
-	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// This file finds common patterns in file names.
+// This file selects the files of a kind. The first kind is everything at the location except the others, so that a
+// file which was not listed, or arrives later, is in some table. The others are selected by the shapes of their paths.
 
-// rotation matches the suffix that logrotate and similar tools append to a name: access.log.1, syslog.2, access.log-20240501.
-var rotation = lazyregexp.New(`(\.\d{1,3}|(\.[A-Za-z]+)[-._]\d[\d_.-]*)$`)
+// mostPatterns is the number of patterns above which a kind counts as inseparable.
+const mostPatterns = 512
 
-// unrotated returns a path without the suffixes of compression and rotation.
-func unrotated(p string) string {
-	p = textfile.UncompressedName(p)
-	if last := p[len(p)-1]; last < '0' || last > '9' {
-		return p
+// selection returns what selects the files of k. ok is false if no patterns separate them from the others.
+func (t *tree) selection(k *kind) (sel filesource.Selection, ok bool) {
+	if k.class == workbookFile {
+		return filesource.Selection{Location: k.files[0].Path}, true
 	}
-	dir, name := path.Split(p)
-	return dir + rotation().ReplaceAllString(name, "$2")
+	if k == t.first() {
+		return t.withoutOthers(k)
+	}
+	patterns := t.patterns(k)
+	if slices.ContainsFunc(patterns, t.exceeds) {
+		return t.withoutOthers(k)
+	}
+	return filesource.Selection{Location: t.folder + oneOf(patterns), Exclude: t.Exclude}, patterns != nil
 }
 
-// extension returns the extension that indicates the format of a file, in lower case, or "".
-func extension(p string) string {
-	if ext := path.Ext(unrotated(p)); !strings.ContainsAny(ext, digits) {
-		return strings.ToLower(ext)
+// exceeds reports whether pattern may match a file that the location does not name.
+func (t *tree) exceeds(pattern string) bool {
+	if t.matches == nil {
+		return false
+	}
+	starForOne := strings.Contains(t.Location, "?") && strings.Contains(pattern, "*")
+	return starForOne || !t.matches(t.folder+pattern)
+}
+
+// withoutOthers selects k by excluding all other files.
+func (t *tree) withoutOthers(k *kind) (sel filesource.Selection, ok bool) {
+	sel = filesource.Selection{Location: t.Location, Exclude: slices.Clone(t.Exclude)}
+	root := t.partitionRoot(k)
+	if t.matches != nil || t.Exclude != nil {
+		root = ""
+	} else if root != "" {
+		sel.Location = t.folder + strings.TrimSuffix(root, "/")
+	}
+	for _, other := range append(slices.Clip(t.kinds), t.strays) {
+		below := &kind{look: other.look, files: slices.DeleteFunc(slices.Clone(other.files), func(o connectors.Object) bool {
+			return !strings.HasPrefix(o.Path, t.folder+root)
+		})}
+		if other == k || len(below.files) == 0 {
+			continue
+		}
+		patterns := t.patterns(below)
+		if patterns == nil {
+			return sel, false
+		}
+		for _, p := range patterns {
+			if names := strings.Split(p, "/"); names[0] != "**" {
+				p = strings.Join(names[strings.Count(root, "/"):], "/")
+			}
+			sel.Exclude = append(sel.Exclude, p)
+		}
+	}
+	return sel, true
+}
+
+// partitionRoot returns the relative path of the folder that has the key=value folders of k, or "". Only a table at
+// that folder has them as columns.
+func (t *tree) partitionRoot(k *kind) string {
+	root := ""
+	for _, name := range t.sharedFolders(k) {
+		if strings.Contains(name, "=") {
+			return root
+		}
+		if strings.ContainsAny(name, "*?") {
+			break
+		}
+		root += name + "/"
 	}
 	return ""
 }
 
-const digits = "0123456789"
-
-// namePattern returns the path p with each number, identifier and partition value replaced by "*".
-func namePattern(p string) string {
-	parts := strings.Split(unrotated(p), "/")
-	for i, part := range parts {
-		if key, _, ok := strings.Cut(part, "="); ok && i < len(parts)-1 {
-			parts[i] = key + "=*"
-		} else {
-			parts[i] = masked(part)
+// sharedFolders returns a pattern for each level of folders that all files of k have: the name, if it is the same for
+// all and is not expected to vary.
+func (t *tree) sharedFolders(k *kind) (shared []string) {
+	for i, f := range k.files {
+		names := strings.Split(t.relative(f), "/")
+		if i == 0 {
+			shared = names
+		}
+		shared = shared[:min(len(shared), len(names)-1)]
+		for level, known := range shared {
+			key, _, keyed := strings.Cut(names[level], "=")
+			if keyed && strings.HasPrefix(known, key+"=") {
+				shared[level] = key + "=*"
+			} else if known != names[level] || i == 0 && varies(known) {
+				shared[level] = "*"
+			}
 		}
 	}
-	return strings.Join(parts, "/")
+	return shared
 }
 
-// masked returns name with each run of numbers and identifiers, including the separators between them, replaced by one "*".
-func masked(name string) string {
-	var out []byte
-	star := func() {
-		if trimmed := strings.TrimRight(string(out), "-_.:"); strings.HasSuffix(trimmed, "*") {
-			out = out[:len(trimmed)]
-		} else {
-			out = append(out, '*')
+func (t *tree) relative(o connectors.Object) string {
+	return plain(strings.TrimPrefix(o.Path, t.folder))
+}
+
+// patterns returns relative patterns that match the files of k and no other listed file, or nil if there are none.
+func (t *tree) patterns(k *kind) (patterns []string) {
+	own, foreignShapes := pathsOf([]*kind{k}), map[string]bool{}
+	var foreign []string
+	for _, f := range t.files {
+		if !own[f.Path] {
+			foreign, foreignShapes[t.shapes[f.Path]] = append(foreign, f.Path), true
 		}
 	}
-	for name != "" {
-		n := strings.IndexFunc(name, func(r rune) bool { return !('0' <= r && r <= '9' || 'a' <= r|0x20 && r|0x20 <= 'z') })
-		if n < 0 {
-			n = len(name)
+	tried := map[string]bool{}
+	separates := func(pattern string) bool {
+		if _, known := tried[pattern]; !known {
+			tried[pattern] = !slices.ContainsFunc(foreign, connectors.NewSelector(t.folder, pattern).Excludes)
 		}
-		word := name[:max(n, 1)]
-		name = name[len(word):]
-		switch first, last := strings.IndexAny(word, digits), strings.LastIndexAny(word, digits); {
-		case len(word) >= 4 && strings.Trim(word, digits+"abcdef") == "", first >= 0 && strings.Trim(word[first:last], digits) != "":
-			star()
-		case first >= 0:
-			out = append(out, word[:first]...)
-			star()
-			out = append(out, word[last+1:]...)
+		return tried[pattern]
+	}
+	shared, rootDepth := t.sharedFolders(k), strings.Count(t.partitionRoot(k), "/")
+	for _, f := range k.files {
+		var candidates []string
+		switch {
+		case k.class == workbookFile:
+		case k.class == noData && noDataName().MatchString(path.Ext(f.Path)):
+			candidates = []string{"**/*" + path.Ext(f.Path)}
+		case k.class == noData:
+			candidates = t.byName(f, shared)
 		default:
-			out = append(out, word...)
+			candidates = t.byFolder(f, shared, rootDepth)
+			if !foreignShapes[t.shapes[f.Path]] {
+				candidates = append(candidates, t.byName(f, shared)...)
+			}
+		}
+		// Like-named files in partitions are one table, even if some of them look different.
+		inPartition := strings.Contains(path.Dir(t.relative(f)), "=")
+		if !inPartition || !foreignShapes[t.shapes[f.Path]] {
+			candidates = append(candidates, t.relative(f))
+		}
+		i := slices.IndexFunc(candidates, separates)
+		if i < 0 || len(patterns) > mostPatterns {
+			return nil
+		}
+		if !slices.Contains(patterns, candidates[i]) {
+			patterns = append(patterns, candidates[i])
 		}
 	}
-	return string(out)
+	all := slices.Clone(patterns)
+	return slices.DeleteFunc(patterns, func(p string) bool { return slices.Contains(all, p+"*") })
 }
 
-// locator builds locations (paths or glob patterns) that match a given subset of the files in a folder.
-type locator struct {
-	folder string              // ends with a slash
-	files  []connectors.Object // all that are in it; nil: they are not known, so only exact names are safe
-}
-
-// newLocator returns the locator for files, which are at location.
-func newLocator(ctx context.Context, store connectors.Store, location string, files []connectors.Object) (*locator, error) {
-	folder, pattern := connectors.Glob(location)
-	l := &locator{folder: strings.TrimSuffix(folder, "/") + "/", files: files}
-	if pattern == nil {
-		return l, nil
-	}
-	files, all, err := listFiles(ctx, store, folder, searchedFiles) // what the pattern leaves out must stay out
-	if l.files = files; !all {
-		l.files = nil
-	}
-	return l, err
-}
-
-// of returns the most general location that matches the given files and no others, or "" if there is none.
-func (l *locator) of(files []connectors.Object) string {
-	partitioned := slices.ContainsFunc(files, func(o connectors.Object) bool { return strings.Contains(path.Dir(o.Path[len(l.folder):]), "=") })
-	if len(files) == 1 && !partitioned {
-		return files[0].Path
-	}
-	folder := l.commonFolder(files)
-	candidates := []string{strings.TrimSuffix(folder, "/")}
-	above := folder
-	if slices.ContainsFunc(files, func(o connectors.Object) bool { return strings.Contains(o.Path[len(folder):], "/") }) {
-		above += "**/"
-	}
-	for _, pattern := range []func(name string) string{
-		func(name string) string { return "*" + extension(name) + suffixStar(name) },
-		func(name string) string { return strings.TrimSuffix(masked(plain(unrotated(name))), "*") + "*" },
-		plain,
-	} {
-		candidates = append(candidates, above+oneOf(files, func(p string) string { return pattern(path.Base(p)) }))
-	}
-	exact := folder + oneOf(files, func(p string) string { return plain(p[len(folder):]) })
-	if l.files == nil {
-		return exact
-	}
-	if !partitioned { // the partitions of a table are found by the last part of its location alone
-		candidates = append(candidates, folder+oneOf(files, func(p string) string { return namePattern(plain(p[len(folder):])) + "*" }), exact)
-	}
-	wanted := pathsOf([]*kind{{files: files}})
-	for _, c := range candidates {
-		_, matches := connectors.Glob(c)
-		if matches == nil {
-			matches = func(p string) bool { return strings.HasPrefix(p, c+"/") }
+// byFolder returns patterns for the folders above f that have a telling name and at least the given depth.
+func (t *tree) byFolder(f connectors.Object, shared []string, depth int) (patterns []string) {
+	names, shape := strings.Split(t.relative(f), "/"), strings.Split(t.shapes[f.Path], "/")
+	above := ""
+	for level, name := range names[:len(names)-1] {
+		general := shape[level]
+		if level < len(shared) && shared[level] == name {
+			general = name
 		}
-		if !slices.ContainsFunc(l.files, func(o connectors.Object) bool { return matches(o.Path) != wanted[o.Path] }) {
-			return c
+		if level+1 >= depth && !varies(name) && general != "*" && !strings.Contains(name, "=") {
+			patterns = append(patterns, above+general, above+name)
+		}
+		above += general + "/"
+	}
+	return patterns
+}
+
+// byName returns patterns for the files that are named like f, the most general first.
+func (t *tree) byName(f connectors.Object, shared []string) (patterns []string) {
+	folders, shape := path.Split(t.shapes[f.Path])
+	name := path.Base(t.relative(f))
+	ext, suffix := path.Ext(shape), ""
+	if !strings.EqualFold(ext, extension(name)) {
+		ext = ""
+	}
+	if mayRotate := ext == ".log" && t.matches == nil; mayRotate || unrotated(name) != name {
+		suffix = "*"
+	}
+	names := withOpenEnds(shape, ext)
+	// A star for a leading account or year would also match names that have a word before it.
+	stem := strings.TrimSuffix(unrotated(name), ext)
+	if n := len(stem) - len(strings.TrimLeft(stem, digits)); n > 0 && n+1 < len(stem) {
+		names = append(names, withOpenEnds(strings.Repeat("?", n)+stem[n:n+1]+masked(stem[n+1:])+ext, ext)...)
+	}
+	anywhere := strings.Split(folders, "/")
+	copy(anywhere, shared)
+	for _, above := range []string{strings.Join(anywhere, "/"), folders} {
+		for _, name := range names {
+			if name != "*" {
+				patterns = append(patterns, above+strings.TrimSuffix(name, suffix)+suffix)
+			}
 		}
 	}
-	return ""
+	return patterns
 }
 
-// suffixStar returns "*" if name has a compression or rotation suffix after its extension, and "" otherwise.
-func suffixStar(name string) string {
-	if extension(name) != "" && unrotated(name) != name {
-		return "*"
-	}
-	return ""
-}
-
-// commonFolder returns the deepest folder that contains all files and is not a partition, with a trailing slash.
-func (l *locator) commonFolder(files []connectors.Object) string {
-	folder := l.folder
-	for {
-		next, _, deeper := strings.Cut(files[0].Path[len(folder):], "/")
-		inside := folder + next + "/"
-		if !deeper || strings.Contains(next, "=") || slices.ContainsFunc(files, func(o connectors.Object) bool { return !strings.HasPrefix(o.Path, inside) }) {
-			return folder
+// withOpenEnds returns the shape of a file name, and before it those that end after each of its words. The first
+// words of a generated name tell its kind, and later ones its source, such as a load balancer.
+func withOpenEnds(shape, ext string) (patterns []string) {
+	stem := strings.TrimSuffix(shape, ext)
+	for i := 1; i < len(stem) && strings.Contains(stem, "*"); i++ {
+		if isLetter(rune(stem[i-1])) && strings.Contains("-_.", stem[i:i+1]) {
+			patterns = append(patterns, stem[:i+1]+"*"+ext)
 		}
-		folder = inside
 	}
+	return append(patterns, shape)
 }
 
-// plain replaces each character of name that is special in glob patterns or SQL statements with "?".
+// plain replaces each character of name that is special in a list of glob patterns or in SQL statements with "?".
 func plain(name string) string {
+	outerBlanks := strings.TrimSpace(name) != name
 	return strings.Map(func(r rune) rune {
-		if strings.ContainsRune("*{},$", r) {
+		if strings.ContainsRune("*{},$", r) || outerBlanks && r <= ' ' {
 			return '?'
 		}
 		return r
 	}, name)
 }
 
-// oneOf returns a single pattern that is the union of the patterns of all files.
-func oneOf(files []connectors.Object, pattern func(path string) string) string {
-	list := make([]string, len(files))
-	for i, f := range files {
-		list[i] = pattern(f.Path)
+// oneOf returns the union of patterns, with their common folders before the braces.
+func oneOf(patterns []string) string {
+	if len(patterns) < 2 {
+		return strings.Join(patterns, "")
 	}
-	slices.Sort(list)
-	list = slices.Compact(list)
-	all := slices.Clone(list)
-	list = slices.DeleteFunc(list, func(p string) bool { _, wider := slices.BinarySearch(all, p+"*"); return wider })
-	if len(list) == 1 {
-		return list[0]
+	list := slices.Sorted(slices.Values(patterns))
+	common, _ := path.Split(list[0])
+	for !strings.HasPrefix(list[len(list)-1], common) {
+		common, _ = path.Split(strings.TrimSuffix(common, "/"))
 	}
-	return "{" + strings.Join(list, ",") + "}"
+	for i := range list {
+		list[i] = list[i][len(common):]
+	}
+	return common + "{" + strings.Join(list, ",") + "}"
 }

@@ -6,11 +6,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/dialect"
@@ -19,15 +19,13 @@ import (
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/lazyregexp"
-	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 const (
-	maxListed = 2000 // files
-	maxOpened = 5    // files
-	maxNotes  = 4    // in a summary
-	headBytes = 128  // leading bytes of a file, which identify its format
+	maxOpened = 5   // files
+	maxNotes  = 4   // in a summary
+	headBytes = 128 // leading bytes of a file, which identify its format
 )
 
 // effort specifies how much of a file is sampled. It has separate values for a table's only file, for each of several files, and for the newest of
@@ -44,10 +42,11 @@ var (
 // Table is a table whose definition was inferred from its files.
 type Table struct {
 	*infer.Guess
-	Location string
-	Name     string // a name for the table, after the folder or file
-	Files    []File // those that were sampled
+	filesource.Selection
+	Name  string // a name for the table, after the folder or file
+	Files []File // those that were sampled
 
+	set       *connectors.Set
 	store     connectors.Store
 	options   infer.Options
 	samples   []infer.Sample // nil: the files are not text
@@ -76,18 +75,17 @@ func inferAs(ctx context.Context, set *connectors.Set, location string, o infer.
 	if err != nil {
 		return nil, err
 	}
-	files, all, err := listFiles(ctx, store, location, maxListed)
+	found, err := survey(ctx, set, filesource.Selection{Location: location, Exclude: o.Exclude})
 	if err != nil {
 		return nil, err
 	}
-	if len(files) == 0 && location != connectors.Stdin { // a filter before winnow may have found nothing
+	if len(found.files) == 0 && location != connectors.Stdin { // a filter before winnow may have found nothing
 		return nil, diag.Errorf(diag.NotFound, "there is no file with data at %s", location)
 	}
-	name := TableName(location)
-	location, files, leftOut, err := largestKind(ctx, store, location, files, o)
-	if err != nil {
+	if err := (&sorter{store: store, options: o, most: 32, few: 6}).sort(ctx, found); err != nil {
 		return nil, err
 	}
+	sel, files, leftOut := found.firstKind()
 	head, err := headOf(ctx, store, files)
 	if err != nil {
 		return nil, err
@@ -101,16 +99,8 @@ func inferAs(ctx context.Context, set *connectors.Set, location string, o infer.
 		}
 		return t, err
 	}
-	t := &Table{Location: location, Name: name, store: store, options: o, notes: leftOut}
-	if !all {
-		last, err := lastFiles(ctx, store, location)
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, last...)
-		t.notes = append(t.notes, fmt.Sprintf("there are more than %d files: only the first and the last of them were sampled", maxListed))
-	}
-	folder, _ := connectors.Glob(location)
+	t := &Table{Selection: sel, Name: TableName(location), set: set, store: store, options: o, notes: leftOut}
+	folder, _ := connectors.Glob(t.Location)
 	base := strings.TrimSuffix(folder, "/") + "/"
 	for _, f := range files {
 		if rest, ok := strings.CutPrefix(f.Path, base); ok {
@@ -232,6 +222,9 @@ func (t *Table) guess(ctx context.Context, files []connectors.Object, head []byt
 
 func (t *Table) setGuess(g *infer.Guess) error {
 	t.Guess, g.Notes = g, slices.Concat(t.notes, g.Notes)
+	if len(t.Exclude) > 0 {
+		g.Table = append(g.Table, infer.Prop{Key: property.Exclude.Key, Value: strings.Join(t.Exclude, ",")})
+	}
 	g.Partitions(t.below)
 	err := g.State(t.options, t.Location)
 	for _, name := range t.converted {
@@ -245,7 +238,7 @@ func (t *Table) add(ctx context.Context, found []evidence) (changed bool, err er
 	for _, e := range found {
 		at := slices.IndexFunc(t.samples, func(s infer.Sample) bool { return s.Path == e.path })
 		if at < 0 {
-			files, _, err := listFiles(ctx, t.store, e.path, 1)
+			files, _, err := filesource.Survey(ctx, t.set, filesource.Selection{Location: e.path})
 			if err != nil || len(files) == 0 {
 				return false, cmp.Or[error](err, diag.Errorf(diag.Changed, "%s has changed since it was listed", e.path).WithHint("run the statement again"))
 			}
@@ -272,59 +265,6 @@ func (t *Table) add(ctx context.Context, found []evidence) (changed bool, err er
 	return t.watchingUnseen().DDL("t", t.Location, false) != before, err
 }
 
-// lastFiles returns the files of the last folder below location, which contains the newest files if folders are named by time.
-func lastFiles(ctx context.Context, store connectors.Store, location string) ([]connectors.Object, error) {
-	lister, ok := store.(connectors.DirLister)
-	folder, matches := connectors.Glob(location)
-	for ok {
-		var files thinned
-		below := ""
-		for o, err := range lister.ListDir(ctx, strings.TrimSuffix(folder, "/")+"/") {
-			switch {
-			case err != nil:
-				return nil, fmt.Errorf("list %s: %w", folder, err)
-			case connectors.Hidden(path.Base(o.Path)):
-			case strings.HasSuffix(o.Path, "/"):
-				below = max(below, o.Path)
-			case isData(o) && (matches == nil || matches(o.Path)):
-				files.add(o)
-			}
-		}
-		if folder = below; below == "" {
-			return files.all(), nil
-		}
-	}
-	return nil, nil
-}
-
-func isData(o connectors.Object) bool {
-	return o.Size > 0 && !o.Archive.LeftOut(settings.ReadAll) && !strings.HasSuffix(o.Path, "/")
-}
-
-// listFiles returns the first files at location that are neither empty nor hidden, up to the given maximum. The boolean result reports whether the list
-// is complete.
-func listFiles(ctx context.Context, store connectors.Store, location string, most int) (files []connectors.Object, all bool, err error) {
-	folder, matches := connectors.Glob(location)
-	base := len(strings.TrimSuffix(folder, "/"))
-	for o, err := range store.List(ctx, folder) {
-		if err != nil {
-			return nil, false, fmt.Errorf("list %s: %w", location, err)
-		}
-		hidden := false
-		for _, part := range strings.Split(o.Path[min(base, len(o.Path)):], "/") {
-			hidden = hidden || connectors.Hidden(part)
-		}
-		if hidden || matches != nil && !matches(o.Path) || !isData(o) {
-			continue
-		}
-		if len(files) == most {
-			return files, false, nil
-		}
-		files = append(files, o)
-	}
-	return files, true, nil
-}
-
 // spread selects the files to sample: the first, the last, some evenly spaced between them, and the newest.
 func spread(files []connectors.Object) []connectors.Object {
 	n := min(maxOpened, len(files))
@@ -346,17 +286,4 @@ func newestOf(files []connectors.Object) connectors.Object {
 	return slices.MaxFunc(files, func(a, b connectors.Object) int {
 		return cmp.Or(a.ModTime.Compare(b.ModTime), cmp.Compare(a.Path, b.Path))
 	})
-}
-
-var notInName = lazyregexp.New(`[^a-z0-9]+`)
-
-// TableName returns a table name for a path: logs for s3://archive/logs/ and logs/**/*.gz, access for /var/log/access.log.1.gz.
-func TableName(location string) string {
-	location, _ = connectors.Glob(location)
-	name, _, _ := strings.Cut(path.Base(strings.TrimSuffix(location, "/")), ".")
-	name = strings.Trim(notInName().ReplaceAllString(strings.ToLower(name), "_"), "_")
-	if name == "" || name[0] <= '9' {
-		name = "t" + name
-	}
-	return name
 }

@@ -13,12 +13,14 @@ import (
 	"unicode"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textsearch"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
 )
 
 // Limits on the bytes of text that a search of the files reads. nearSearch applies to names that are probably misspelt, and to string values.
@@ -117,7 +119,7 @@ func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limi
 	if s.table, err = openTable(bound); err != nil {
 		return nil, false, err
 	}
-	files, all, err := listFiles(ctx, t.store, t.Location, searchedFiles)
+	files, all, err := t.searchable(ctx)
 	if err != nil {
 		return nil, false, err
 	}
@@ -135,6 +137,23 @@ func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limi
 		}
 	}
 	return s.found, all && s.left > 0, nil
+}
+
+// searchable returns the files of t, up to searchedFiles, and reports whether these are all.
+func (t *Table) searchable(ctx context.Context) (files []connectors.Object, all bool, err error) {
+	err = filesource.Each(ctx, t.set, t.Selection, func(o connectors.Object) error {
+		if len(files) == searchedFiles {
+			return filesource.ErrStop
+		}
+		if o.Size > 0 && !o.Archive.LeftOut(settings.ReadAll) {
+			files = append(files, o)
+		}
+		return nil
+	})
+	if errors.Is(err, filesource.ErrStop) {
+		return files, false, nil
+	}
+	return files, true, err
 }
 
 func openTable(t *catalog.Table) (*serde.Table, error) {

@@ -1,23 +1,50 @@
 package sample
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // Named is a table to be created from the files at a location.
-type Named struct{ Name, Location string }
+type Named struct {
+	Name, Location string
+	Exclude        string // the value of property.Exclude
+}
 
 // Statement returns the statement that makes n a temporary table.
 func (n Named) Statement() string {
-	return "create temporary table " + ast.QuoteName(n.Name) + " like file " + ast.Quote(n.Location)
+	return "create temporary table " + ast.QuoteName(n.Name) + " like file " + ast.Quote(n.Location) + n.Properties()
+}
+
+// Properties returns the TBLPROPERTIES clause of n, if it needs one, with further entries such as 'key'='value'.
+func (n Named) Properties(entries ...string) string {
+	if n.Exclude != "" {
+		entries = append(entries, ast.Quote(property.Exclude.Key)+"="+ast.Quote(n.Exclude))
+	}
+	if len(entries) == 0 {
+		return ""
+	}
+	return " tblproperties (" + strings.Join(entries, ", ") + ")"
+}
+
+// Files describes the files of n.
+func (n Named) Files() string {
+	patterns := connectors.SplitPatterns(n.Exclude)
+	if len(patterns) == 0 {
+		return n.Location
+	}
+	if len(patterns) > maxNamed {
+		patterns = append(patterns[:maxNamed], "…")
+	}
+	return n.Location + " without " + strings.Join(patterns, ", ")
 }
 
 // Tables returns one table for each group of same-format files at each path. Paths of individual files in the same folder count as one path. The notes
@@ -40,7 +67,7 @@ func Tables(ctx context.Context, set *connectors.Set, paths []string) (tables []
 // Unsorted is like Tables, but returns one table per path without grouping the files by format. It is for files that this process cannot inspect.
 func Unsorted(paths []string) (tables []Named) {
 	for _, p := range paths {
-		tables = append(tables, Named{TableName(p), p})
+		tables = append(tables, Named{Name: TableName(p), Location: p})
 	}
 	return distinct(tables)
 }
@@ -57,34 +84,36 @@ func distinct(tables []Named) []Named {
 
 // place is a set of files that Tables examines together: a folder, a glob pattern, or individually named files from one folder.
 type place struct {
-	given    string // the first path as it was written
-	location string // the same, absolute
-	folder   string // of single files; else ""
-	store    connectors.Store
-	files    []connectors.Object
+	*tree
+	given  string // the first path as it was written
+	single bool   // the files were named one by one
+	store  connectors.Store
 }
 
 func placesOf(ctx context.Context, set *connectors.Set, paths []string) (places []*place, err error) {
 	for _, given := range paths {
+		location, err := connectors.Absolute(given)
+		if err != nil {
+			return nil, err
+		}
 		p := &place{given: given}
-		if p.location, err = connectors.Absolute(given); err != nil {
+		if p.store, err = set.Store(location); err != nil {
 			return nil, err
 		}
-		if p.store, err = set.Store(p.location); err != nil {
+		if p.tree, err = survey(ctx, set, filesource.Selection{Location: location}); err != nil {
 			return nil, err
 		}
-		if p.files, _, err = listFiles(ctx, p.store, p.location, searchedFiles); err != nil {
-			return nil, err
-		}
-		if len(p.files) == 1 && p.files[0].Path == p.location && !connectors.Hidden(path.Base(p.location)) { // a pattern would leave a hidden one out
-			p.folder, _ = path.Split(p.location)
+		isNamed := func(o connectors.Object) bool { return o.Path == location }
+		hidden := connectors.Hidden(path.Base(location)) // a pattern would leave it out
+		if p.single = len(p.files) == 1 && isNamed(p.files[0]) && !hidden; p.single {
+			p.folder, _ = path.Split(location)
 		}
 		i := slices.IndexFunc(places, func(known *place) bool {
-			return known.location == p.location || p.folder != "" && known.folder == p.folder
+			return known.Location == location || p.single && known.single && known.folder == p.folder
 		})
 		if i < 0 {
 			places = append(places, p)
-		} else if p.folder != "" && !slices.ContainsFunc(places[i].files, func(o connectors.Object) bool { return o.Path == p.location }) {
+		} else if p.single && !slices.ContainsFunc(places[i].files, isNamed) {
 			places[i].files = append(places[i].files, p.files...)
 		}
 	}
@@ -92,71 +121,47 @@ func placesOf(ctx context.Context, set *connectors.Set, paths []string) (places 
 }
 
 func (p *place) tables(ctx context.Context) (tables []Named, notes []string, err error) {
-	whole := []Named{{TableName(p.given), p.given}}
+	whole := Unsorted([]string{p.given})
 	if len(p.files) < 2 { // without any, making the table says so
 		return whole, nil, nil
 	}
-	kinds, others, err := (&sorter{store: p.store, most: 256, few: 32, families: true}).kinds(ctx, p.files)
-	if err != nil {
+	if err := (&sorter{store: p.store, most: 256, few: 32, families: true}).sort(ctx, p.tree); err != nil {
 		return nil, nil, err
 	}
-	for _, k := range kinds {
+	for _, k := range p.kinds {
 		if k.mixed != "" {
 			notes = append(notes, k.mixed)
 		}
 	}
-	l := &locator{folder: p.folder}
-	if p.folder == "" {
-		if len(kinds) == 1 && len(others) == 0 {
-			return whole, notes, nil
-		}
-		if l, err = newLocator(ctx, p.store, p.location, p.files); err != nil {
-			return nil, nil, err
-		}
+	if p.uniform() && !p.single {
+		return whole, notes, nil
 	}
-	for _, k := range kinds {
-		t := Named{k.name(l), l.of(k.files)}
-		if t.Location == "" {
-			return whole, append(notes, fmt.Sprintf("%s contains several kinds of files, and no file name pattern separates them", p.given)), nil
+	for _, k := range p.kinds {
+		sel, ok := p.selection(k)
+		if !ok {
+			return whole, append(notes, p.given+" contains "+inseparable), nil
 		}
-		if len(kinds) == 1 && p.folder == "" {
-			t.Name = whole[0].Name
-		}
-		tables = append(tables, t)
+		tables = append(tables, Named{p.name(k), sel.Location, strings.Join(sel.Exclude, ",")})
 	}
-	if len(others) > 0 {
-		notes = append(notes, "skipped, because they are not data files: "+someNames(others))
+	if len(tables) == 1 && !p.single && !slices.ContainsFunc(p.strays.files, namedAsProbe) {
+		tables[0].Name = whole[0].Name
+	}
+	if len(p.strays.files) > 0 {
+		notes = append(notes, "skipped, because they are not data files: "+someNames(p.strays.files))
 	}
 	return tables, notes, nil
 }
 
-// name returns a name for the table of k: the name of its folder if it has its own folder, or else the common prefix of its file names.
-func (k *kind) name(l *locator) string {
-	folder := l.commonFolder(k.files)
-	if folder != l.folder && l.of(k.files)+"/" == folder {
-		return TableName(folder)
+func (p *place) selection(k *kind) (filesource.Selection, bool) {
+	switch {
+	case !p.single:
+		return p.tree.selection(k)
+	case len(k.files) == 1:
+		return filesource.Selection{Location: k.files[0].Path}, true
 	}
-	var common []string
-	for i, f := range k.files {
-		words := strings.Split(TableName(strings.ReplaceAll(plain(path.Base(f.Path)), "?", "_")), "_")
-		if i == 0 {
-			common = words
-		}
-		n := 0
-		for n < min(len(common), len(words)) && common[n] == words[n] {
-			n++
-		}
-		common = common[:n]
+	var names []string
+	for _, f := range k.files {
+		names = append(names, p.relative(f))
 	}
-	if len(k.files) > 1 { // the year of sales-2024-05 is no part of the name
-		for len(common) > 1 && strings.Trim(common[len(common)-1], digits) == "" {
-			common = common[:len(common)-1]
-		}
-	}
-	if len(common) > 0 {
-		return strings.Join(common, "_")
-	}
-	largest := slices.MaxFunc(k.files, func(a, b connectors.Object) int { return int(a.Size - b.Size) })
-	stem, _, _ := strings.Cut(masked(path.Base(largest.Path)), "*")
-	return TableName(cmp.Or(stem, folder))
+	return filesource.Selection{Location: p.folder + oneOf(names)}, true
 }

@@ -109,7 +109,9 @@ func workbookTable(ctx context.Context, set *connectors.Set, store connectors.St
 	if err != nil {
 		return nil, err
 	}
-	return &Table{Guess: g, Location: file.Path, Name: TableName(file.Path)}, g.State(o, file.Path)
+	t := &Table{Guess: g, Name: TableName(file.Path)}
+	t.Location = file.Path
+	return t, g.State(o, file.Path)
 }
 
 // guessWorkbook infers a table from one worksheet. It uses the sheet named in the options, or else the first visible sheet that has data.

@@ -104,8 +104,8 @@ func makeTables(ctx context.Context, set *connectors.Set, paths []string, tell i
 	for _, t := range tables {
 		if err := run(t); err == nil {
 			made++
-			fmt.Fprintf(tell, "table %s: %s\n", t.Name, redact.Text(t.Location))
-		} else if failed = err; slices.Contains(paths, t.Location) || ctx.Err() != nil {
+			fmt.Fprintf(tell, "table %s: %s\n", t.Name, redact.Text(t.Files()))
+		} else if failed = err; slices.Contains(paths, t.Location) && t.Exclude == "" || ctx.Err() != nil {
 			return err
 		}
 	}

@@ -40,6 +40,8 @@ type Options struct {
 	Null      *string
 	Sheet     string // of a workbook
 	Log       string // a name of STORED AS LOG
+
+	Exclude []string // patterns of files that are left out, as in property.Exclude
 	// Plain asks for the records as they are stored, without what Guess.Enriched stands for.
 	Plain bool
 

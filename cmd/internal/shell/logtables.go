@@ -168,8 +168,10 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 			return err
 		}
 	}
-	_, err := src.shell.do(ctx, fmt.Sprintf("create temporary external table %s (line string) row format serde 'lines' location %s tblproperties ('%s'='true', '%s'='10')",
-		ast.QuoteName(kind.Name), ast.Quote(kind.Location), property.Recursive.Key, property.LineDelimiter.Key)) // only a newline ends a line
+	const create = "create temporary external table %s (line string) row format serde 'lines' location %s%s"
+	onlyNewline := ast.Quote(property.LineDelimiter.Key) + "='10'"
+	properties := kind.Properties(ast.Quote(property.Recursive.Key)+"='true'", onlyNewline)
+	_, err := src.shell.do(ctx, fmt.Sprintf(create, ast.QuoteName(kind.Name), ast.Quote(kind.Location), properties))
 	return err
 }
 
