@@ -28,7 +28,9 @@ type Config struct {
 	BroadcastBytes int64
 	RulesOff       []string
 	Row            func(ctx context.Context, n logical.Node) ([]expr.Expr, bool, error) // optimize.Env.Row
-	EachRule       func(optimize.Step)                                                  // for EXPLAIN RULES; may be nil
+	Files          optimize.Files
+	Warn           func(string)        // optimize.Env.Warn
+	EachRule       func(optimize.Step) // for EXPLAIN RULES; may be nil
 }
 
 // Planned holds a plan in its last two forms: the optimized logical plan and the stages that workers run.
@@ -64,7 +66,7 @@ func Plan(ctx context.Context, n logical.Node, session *funcs.Session, cfg Confi
 	last := maxID(n)
 	env := &optimize.Env{
 		Source: cfg.Source, Session: session, Size: cfg.Size, Sizes: cfg.Sizes, Slots: cfg.Slots, BroadcastBytes: cfg.BroadcastBytes, Workers: cfg.Workers,
-		Statistics: cfg.Statistics, Row: cfg.Row,
+		Statistics: cfg.Statistics, Row: cfg.Row, Files: cfg.Files, Warn: cfg.Warn,
 		NewID: func() uint32 { last++; return last },
 	}
 	n, err := optimize.Run(ctx, env, n, cfg.RulesOff, cfg.EachRule)

@@ -50,11 +50,18 @@ func ByFolders(t *catalog.Table) bool {
 
 // Selector returns the Selector for the location of t and its exclusions.
 func Selector(t *catalog.Table) *connectors.Selector {
-	location := t.Location
-	if above, name := FilePattern(t); name != "" && !t.ByPath && strings.Count(above, "/") < len(t.Partition) {
-		location = strings.TrimSuffix(location, name) + "**/" + name // logs/*.gz means those files in each partition
+	return connectors.NewSelector(Pattern(t), connectors.SplitPatterns(property.Exclude.Get(t.Props))...)
+}
+
+// Pattern returns the location of t as a pattern for whole paths. In a declared table with partitions, logs/*.gz is
+// short for those files in each partition.
+func Pattern(t *catalog.Table) string {
+	above, name := FilePattern(t)
+	inferred := t.ByPath || property.Layout.Get(t.Props) != ""
+	if name == "" || inferred || strings.Count(above, "/") >= len(t.Partition) {
+		return t.Location
 	}
-	return connectors.NewSelector(location, connectors.SplitPatterns(property.Exclude.Get(t.Props))...)
+	return strings.TrimSuffix(t.Location, name) + "**/" + name
 }
 
 // FilePattern splits the pattern in the location of t at its last slash, unless it ends in a partition folder.

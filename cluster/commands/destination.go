@@ -7,10 +7,12 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/catalog/projection"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // placedByProjection is the message that explains why a table with projected partitions is read-only.
@@ -33,6 +35,9 @@ func readOnly(t *catalog.Table) (why, instead string, err error) {
 	}
 	if folder, pattern := connectors.Glob(t.Location); pattern != nil && t.Kind == catalog.External && t.Handler == "" {
 		return "its location is a glob pattern", "create a table with the location '" + folder + "', and insert into it", nil
+	}
+	if l, _ := layout.Of(t); l.Columns() != nil || property.Exclude.Get(t.Props) != "" { // DDL has checked the layout
+		return "its properties choose among the files of other programs", "insert into a table with a folder of its own", nil
 	}
 	p, err := projection.Of(t)
 	if p != nil && !p.Writable() {

@@ -26,13 +26,13 @@ import (
 // prevents correct partition pruning on the column.
 func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, action ast.AlterAction) error {
 	column, err := timecolumn.Of(t)
-	if err != nil || column == nil || old != nil && !sets(action, property.TimePrefix) && timecolumn.SameValues(old, t) {
+	if err != nil || column == nil || old != nil && !sets(action, property.TimePrefix) && !sets(action, property.Layout.Key) && timecolumn.SameValues(old, t) {
 		return err
 	}
 	sample, why := &inspect.TimeSample{}, "no files show the format, or they disagree with their folders"
 	if !s.mayRead(old, t) {
 		why = "you may not read all of its files"
-	} else if old != nil || t.PathPartitioned() && t.Kind == catalog.External {
+	} else if old != nil || (t.PathPartitioned() || column.Layout != nil) && t.Kind == catalog.External {
 		cut := splits.DefaultConfig
 		cut.Visible = &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
 		source := discover.Source{Warehouse: committed{s.Source, old}, Set: s.Set, Now: func() time.Time { return s.Session.Now }}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/offload"
 	"github.com/winnowdb/winnow/cluster/resultcache"
@@ -27,6 +28,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -54,6 +56,7 @@ type Cluster struct {
 type Executor struct {
 	Cluster
 	results   *resultcache.Cache
+	extents   inspect.ExtentCache
 	trash     *trash.Trash
 	metastore CachedCatalog // nil: none
 }
@@ -116,6 +119,9 @@ type Statement struct {
 	stores   *connectors.Set   // caches the listings that were made for the last plan
 	files    *scans.Lister     // of the last plan
 
+	times    map[string]*timecolumn.Column // those that were inferred, by tableKey
+	archives map[string]archive            // the tables of a TAIL, by archiveKey
+
 	remoteOnly error                // why only another engine can read one of its tables; nil: winnow reads all
 	remote     *offload.RemoteQuery // the remote query whose rows the plan reads, or nil
 
@@ -131,7 +137,7 @@ type Statement struct {
 
 // NewStatement returns a Statement that plans and runs the queries of the request r.
 func (e *Executor) NewStatement(r Request) *Statement {
-	return &Statement{Request: r, Stats: &winnowpb.Stats{}, executor: e}
+	return &Statement{Request: r, Stats: &winnowpb.Stats{}, executor: e, times: map[string]*timecolumn.Column{}}
 }
 
 // BindEnv returns a binder environment with the snapshot and the privileges of the statement. The binder reports warnings and other findings to s

@@ -116,7 +116,7 @@ func (f *firstParts) row(ctx context.Context, n logical.Node) (row []expr.Expr, 
 		row, ok, err = part.onlyRow(ctx, r)
 	}
 	if err != nil {
-		if kind := diag.KindOf(err); ctx.Err() != nil || errors.Is(err, catalog.ErrStale) ||
+		if kind := diag.KindOf(err); ctx.Err() != nil || errors.Is(err, catalog.ErrStale) || isMisfit(err) ||
 			kind == diag.Cancelled || kind == diag.Timeout || kind == diag.Limit || kind == diag.Denied {
 			return nil, false, err
 		}

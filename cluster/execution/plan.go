@@ -48,10 +48,13 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 	s.files = scans.New(s.stores, s.Splits)
 	slots := s.slots()
 	cfg := planner.Config{
-		Source: discover.Source{Warehouse: cmp.Or[catalog.Warehouse](s.pinned, s.Source), Set: s.stores, Now: s.executor.Machine.Now, Warn: s.warnOnce},
-		Size:   s.files.Size, Sizes: s.files.PartitionSizes, Slots: slots, Partitions: partitions(slots),
+		Source: s.partitionSource(), Files: lazyFiles{s: s},
+		Size: s.files.Size, Sizes: s.files.PartitionSizes, Slots: slots, Partitions: partitions(slots),
 		Workers: len(s.executor.Members.Workers()), BroadcastBytes: s.executor.BroadcastBytes, Statistics: s.files.Statistics,
 		RulesOff: settings.RulesOff.Get(s.Session.Settings), EachRule: each,
+	}
+	if !s.hidden {
+		cfg.Warn = s.warnOnce
 	}
 	if parts != nil {
 		cfg.Row = parts.row
@@ -72,6 +75,12 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 	s.files.Planned(p)
 	p.Plan.Session = worker.SessionProto(s.Session)
 	return p, nil
+}
+
+// partitionSource returns the catalog in which the latest plan finds partitions.
+func (s *Statement) partitionSource() discover.Source {
+	warehouse := cmp.Or[catalog.Warehouse](s.pinned, s.Source)
+	return discover.Source{Warehouse: warehouse, Set: s.stores, Now: s.executor.Machine.Now, Warn: s.warnOnce}
 }
 
 // warnOnce adds a warning unless the statement already has it. A table can be scanned, and a query planned, more than once.

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -48,7 +49,9 @@ func (r *runningRows) run(ctx context.Context) {
 	// Files were replaced after they were listed: list them again, once, if no row has been sent. A statement that writes is not repeated.
 	if diag.KindOf(err) == diag.Changed && !r.begun && !r.s.continues {
 		r.query.Store(r.s.newQuery(r.plan, listing.Once(ctx, r.s.executor.Set), nil))
-		err = r.query.Load().Run(ctx, emit)
+		if err = refreshChosen(ctx, r.s.executor.Set, optimize.Partitions(r.plan.Logical)); err == nil {
+			err = r.query.Load().Run(ctx, emit)
+		}
 	}
 	if r.s.remote != nil { // The bytes that another engine has read count towards the quota. Exceeding it refuses only the next query.
 		r.s.Tracked.CountRead(r.s.remote.Count(r.query.Load().Progress()).Stats.BytesRead)

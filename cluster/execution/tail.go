@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -42,7 +43,7 @@ type tail struct {
 	Tail
 	planned *planner.Planned
 	scans   []*tailScan // of planned
-	tables  map[string]*follow.Table
+	tables  map[string]*tailScan
 	metrics tailMetrics
 	hidden  bool // its statistics were hidden from the user at the start
 }
@@ -50,7 +51,11 @@ type tail struct {
 // tailScan pairs the ID of a scan in the plan with the follow.Table that tracks the scan's files.
 type tailScan struct {
 	*follow.Table
-	id uint32
+	id   uint32
+	plan *logical.Scan
+	spec *winnowpb.Scan
+	// horizon is the time up to which the files of a large archive are no longer listed. It is zero for other tables.
+	horizon time.Time
 }
 
 // Tail starts a TAIL statement. Before it returns, it records the current end of each file, so data written afterwards counts as new.
@@ -66,7 +71,10 @@ func (s *Statement) Tail(ctx context.Context, spec Tail) (*Output, error) {
 		return nil, err
 	}
 	r := &runningRows{s: s, schema: Schema(n), rows: make(chan arrow.Record, buffered), ended: make(chan error, 1)}
-	t := &tail{runningRows: r, Tail: spec, tables: map[string]*follow.Table{}}
+	t := &tail{runningRows: r, Tail: spec, tables: map[string]*tailScan{}}
+	if err := t.findArchives(ctx, n); err != nil {
+		return nil, err
+	}
 	if t.planned, err = s.PlanAndAdmit(ctx, n); err == nil {
 		err = t.begin(ctx)
 	}
@@ -136,21 +144,38 @@ func (t *tail) begin(ctx context.Context) (err error) {
 // list lists the files of each scan of the plan, which starts a new polling round.
 func (t *tail) list(ctx context.Context) error {
 	t.scans = nil
+	plans := optimize.Partitions(t.planned.Logical)
 	nodes, nth := dispatch.ScanNodes(t.planned.Plan), map[string]int{}
 	for _, stage := range t.planned.Plan.Stages {
 		for _, src := range stage.Scans {
 			nth[src.Table]++
 			key := fmt.Sprint(nth[src.Table], " ", src.Table)
 			if t.tables[key] == nil {
-				t.tables[key] = follow.New(t.s.executor.Set, t.s.executor.Machine.Now, t.metrics.warn)
+				t.tables[key] = &tailScan{Table: follow.New(t.s.executor.Set, t.s.executor.Machine.Now, t.metrics.warn)}
 			}
-			if err := t.tables[key].List(ctx, src, nodes[src.ScanId], t.s.files.Config()); err != nil {
+			scan := t.tables[key]
+			scan.id, scan.spec = src.ScanId, nodes[src.ScanId]
+			scan.plan = plans[slices.IndexFunc(plans, func(s *logical.Scan) bool { return s.ID == scan.id })]
+			if err := t.listScan(ctx, scan, src); err != nil {
 				return err
 			}
-			t.scans = append(t.scans, &tailScan{t.tables[key], src.ScanId})
+			t.scans = append(t.scans, scan)
 		}
 	}
 	return nil
+}
+
+func (t *tail) listScan(ctx context.Context, scan *tailScan, src *winnowpb.ScanSource) error {
+	a := t.s.archives[archiveKey(scan.plan.Table)]
+	scan.Order = a.order
+	if !a.large {
+		return scan.List(ctx, src, scan.spec, t.s.files.Config())
+	}
+	files, err := t.recentFiles(ctx, scan)
+	if err != nil {
+		return err
+	}
+	return t.listFiles(ctx, scan.Table, scan, files)
 }
 
 func (t *tail) close() {
@@ -270,7 +295,11 @@ func (t *tail) last(ctx context.Context, scan *tailScan) error {
 	}
 	kept := lastRows{most: t.Rows}
 	defer kept.release()
-	err := scan.Old(ctx, func(r *winnowpb.FileRange) error { return t.scan(ctx, scan, []*winnowpb.FileRange{r}, kept.add) }, kept.endPart)
+	emit := func(r *winnowpb.FileRange) error { return t.scan(ctx, scan, []*winnowpb.FileRange{r}, kept.add) }
+	done, err := scan.Old(ctx, emit, kept.endPart)
+	if !done && err == nil && !scan.horizon.IsZero() {
+		err = t.older(ctx, scan, emit, kept.endPart)
+	}
 	for _, rec := range kept.batches {
 		if err == nil {
 			err = t.send(ctx, rec)

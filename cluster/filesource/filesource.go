@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // listings is the number of folders that are listed concurrently.
@@ -80,6 +81,11 @@ type Selection struct {
 	Exclude  []string // as in connectors.NewSelector
 	// All includes the files that are not data: hidden and empty ones, and further names of a file.
 	All bool
+}
+
+// SelectionOf returns the files below the location of t, whether or not they are in its partitions.
+func SelectionOf(t *catalog.Table) Selection {
+	return Selection{Location: discover.Pattern(t), Exclude: connectors.SplitPatterns(property.Exclude.Get(t.Props))}
 }
 
 // ErrStop is for a callback that wants no more files.

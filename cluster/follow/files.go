@@ -4,14 +4,18 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"path"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -26,6 +30,7 @@ type file struct {
 	family  string // the path that it had before it was rotated, judged by its name
 	rotated bool   // it is a compressed file, or has the rotated name of a file that exists or existed; nothing replaces its content
 	number  int    // number of rotations, according to its name
+	dated   int64  // the time at which the period in its path ends; see Table.date
 	outside bool   // it is not in the table: it was rotated out of it, moved or deleted
 }
 
@@ -97,7 +102,10 @@ func Origin(name string) string {
 
 // list returns the files of src. It also returns rotated files in the same folders, even if their new names no longer match the locations of src.
 func (t *Table) list(ctx context.Context, src *winnowpb.ScanSource, cfg splits.Config) ([]*file, error) {
-	found, err := splits.Find(ctx, t.set, src, cfg)
+	ctx, cancel := context.WithCancel(ctx) // ends the listings
+	defer cancel()
+	source := cfg.Source(t.set, src, t.warn)
+	found, err := splits.Find(ctx, listing.Once(ctx, t.set), src, cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +123,7 @@ func (t *Table) list(ctx context.Context, src *winnowpb.ScanSource, cfg splits.C
 			t.names[o.Path] = t.now()
 			files = append(files, &file{Object: o, store: store, dir: dir})
 		}
-		beside, err := t.rotatedOut(ctx, store, dir, files[first:])
+		beside, err := t.rotatedOut(ctx, store, dir, source.Selector(dir.Location), files[first:])
 		if err != nil {
 			return nil, err
 		}
@@ -124,7 +132,31 @@ func (t *Table) list(ctx context.Context, src *winnowpb.ScanSource, cfg splits.C
 	for _, f := range files {
 		t.describe(f)
 	}
+	t.date(files)
 	return files, nil
+}
+
+// date sets file.dated. A file without a date in its path is the newest if no dated file was written after it, as
+// with a log beside its rotated copies. Otherwise it is the oldest.
+func (t *Table) date(files []*file) {
+	if t.Order == nil {
+		return
+	}
+	var written time.Time
+	for _, f := range files {
+		values := catalog.ParsePartitionName(f.dir.Name)
+		if rows := t.Order.RowsAt(values, f.Path, len(f.Path)); rows.Known() {
+			f.dated = rows.To.Unix()
+			if f.ModTime.After(written) {
+				written = f.ModTime
+			}
+		}
+	}
+	for _, f := range files {
+		if f.dated == 0 && f.ModTime.After(written) {
+			f.dated = math.MaxInt64
+		}
+	}
 }
 
 // describe sets the fields of f that follow from its name and its store.
@@ -149,13 +181,17 @@ func (t *Table) describe(f *file) {
 
 // rotatedOut returns the files that rotation has renamed so that they no longer match the location of dir. This applies if the location is a single file
 // or a glob pattern. Such files contain the records that were written between the last listing and the rotation.
-func (t *Table) rotatedOut(ctx context.Context, store connectors.Store, dir *winnowpb.PartitionDir, listed []*file) (beside []*file, err error) {
+func (t *Table) rotatedOut(
+	ctx context.Context, store connectors.Store, dir *winnowpb.PartitionDir, selector *connectors.Selector, listed []*file,
+) (beside []*file, err error) {
 	lister, ok := store.(connectors.DirLister)
 	top, inside := connectors.Glob(dir.Location)
 	if _, moves := store.(connectors.Mover); !ok || !moves {
 		return nil, nil
 	}
-	if inside == nil {
+	if selector.HasPattern() {
+		top, inside = strings.TrimSuffix(top, "/")+"/", selector.Match
+	} else {
 		if dir.Name != "" || strings.HasSuffix(top, "/") || len(listed) > 0 && listed[0].Path != top {
 			return nil, nil // a folder
 		}
@@ -182,14 +218,14 @@ func (t *Table) rotatedOut(ctx context.Context, store connectors.Store, dir *win
 	return beside, nil
 }
 
-// byAge compares files so that they sort from the oldest records to the newest. It compares the numbers in their partition values first, then their
+// byAge compares files so that they sort from the oldest records to the newest. It compares their dates or partition values first, then their
 // rotation numbers, and then their modification times.
 func byAge(a, b *file) int {
 	folder := 0
-	if a.dir != b.dir {
+	if a.dir != b.dir && a.dated == 0 { // within one period, such numbers are accounts
 		folder = cmp.Or(cmp.Compare(a.dir.GetTime().GetLast(), b.dir.GetTime().GetLast()), slices.Compare(numbers(a.dir), numbers(b.dir)))
 	}
-	return cmp.Or(folder, b.number-a.number, a.ModTime.Compare(b.ModTime), cmp.Compare(a.Path, b.Path))
+	return cmp.Or(cmp.Compare(a.dated, b.dated), folder, b.number-a.number, a.ModTime.Compare(b.ModTime), cmp.Compare(a.Path, b.Path))
 }
 
 // numbers returns the numbers that appear in the partition values of dir, in order. It ignores values that do not start with a digit.

@@ -22,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -34,6 +35,9 @@ var ErrUnread = errors.New("the file was not read")
 
 // Table follows the files of one scan. It is not safe for concurrent use, and must be closed.
 type Table struct {
+	// Order gives the dates in the paths, which order files better than modification times. It may be nil.
+	Order *timecolumn.Column
+
 	set    *connectors.Set
 	now    func() time.Time
 	warn   func(string)
@@ -48,6 +52,9 @@ type Table struct {
 	holds    map[uint64]*hold
 	names    map[string]time.Time // when each path was last listed
 	families map[string]family    // by path
+
+	oldFiles int // that Old has searched
+	oldBytes int64
 }
 
 // known is the state of a file version that has already been processed.

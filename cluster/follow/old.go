@@ -20,7 +20,8 @@ const (
 
 // Old emits the records that Skip has marked as old, or all records if Skip was not called. It emits them in parts, from the newest part to the oldest;
 // within a part the records are in file order. After each part it calls enough(), and stops if the result is true.
-func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) error {
+// done is false if the search should go on in older files than those listed.
+func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) (done bool, _ error) {
 	seen := map[identity]bool{} // a link is a second name of a file
 	files := slices.DeleteFunc(slices.Clone(t.files), func(f *file) bool {
 		again := seen[f.identity()]
@@ -28,29 +29,47 @@ func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) error {
 		return again || f.outside || f.Size == 0
 	})
 	slices.SortStableFunc(files, func(a, b *file) int { return byAge(b, a) })
-	read, done := int64(0), false
-	for i, f := range files {
+	for _, f := range files {
+		if t.oldFiles == mostOldFiles {
+			t.warnGivenUp()
+			return true, nil
+		}
+		t.oldFiles++
 		var failed error
 		err := t.old(ctx, f, func(r *winnowpb.FileRange) error {
-			read, failed = read+r.Length, emit(r)
+			t.oldBytes += r.Length
+			failed = emit(r)
 			return failed
 		}, func() bool {
 			done = enough()
-			return done || read >= mostOldBytes
+			return done || t.oldBytes >= mostOldBytes
 		})
 		if errors.Is(err, connectors.ErrChanged) {
 			t.warn(fmt.Sprintf("%s was rotated while its last records were read, so earlier ones are not shown", f.Path))
-			return nil
+			return true, nil
 		}
 		if err := t.excuse(ctx, f, err, failed); err != nil || done || enough() {
-			return err
+			return true, err
 		}
-		if t.release(); read >= mostOldBytes || i+1 == mostOldFiles && len(files) > mostOldFiles {
-			t.warn(fmt.Sprintf("the search for the last records stopped after %d files and %d MB; winnow grep searches all files", i+1, read>>20))
-			break
+		t.release()
+		if t.oldBytes >= mostOldBytes {
+			t.warnGivenUp()
+			return true, nil
 		}
 	}
-	return nil
+	return false, nil
+}
+
+func (t *Table) warnGivenUp() {
+	t.warn(fmt.Sprintf("the search for the last records stopped after %d files and %d MB; winnow grep searches all files",
+		t.oldFiles, t.oldBytes>>20))
+}
+
+// Behind returns a Table in which Old continues the search of t, in files that t does not follow.
+func (t *Table) Behind() *Table {
+	behind := New(t.set, t.now, t.warn)
+	behind.oldFiles, behind.oldBytes = t.oldFiles, t.oldBytes
+	return behind
 }
 
 // old implements Old for a single file.

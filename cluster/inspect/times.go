@@ -1,10 +1,12 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -24,7 +26,9 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -48,10 +52,10 @@ func (d *doctor) times(ctx context.Context, files []File) error {
 		}
 		time, err := timecolumn.Of(t)
 		if err == nil && time != nil {
-			column, rng := time.Proto(d.name), fileRange(f.Object, time.RangeProto(f.spec.Values))
+			column, rng := time.Proto(d.name), fileRange(f.Object, time.RangeProto(f.spec.Values, f.Path))
 			check := timerange.New(column)
-			err = readColumns(ctx, d.t.Set, t, []int{time.Index}, rng, 0, func(rec arrow.Record) {
-				op.MergeStats(found, &winnowpb.Stats{Strays: check.Rows(rec.Column(0), 0, int(rec.NumRows()), rng)})
+			err = readTimes(ctx, d.t.Set, t, time, f.Object, 0, func(times arrow.Array) {
+				op.MergeStats(found, &winnowpb.Stats{Strays: check.Rows(times, 0, times.Len(), rng)})
 			})
 		}
 		if kind := diag.KindOf(err); err != nil && kind != diag.BadFile && kind != diag.Unsupported && kind != diag.BadValue && kind != diag.Config {
@@ -78,18 +82,13 @@ const sampledRows = 5000
 
 // candidate is a column that may be the time column of a table.
 type candidate struct {
-	time     *timecolumn.Column
-	agreeing int // files
-	refuted  bool
+	time    *timecolumn.Column
+	refuted bool
 }
 
-// ProposeTime declares a time column in the properties of an inferred table. A column qualifies if, in the first rows of each sampled file, its values
-// are close to the time of the file's folder. A wrong declaration can make queries miss rows, so ProposeTime should be used only for a definition that a
-// person reviews before use.
+// ProposeTime declares in the properties of an inferred table how the dates in its paths prune, if a sample agrees
+// with them. Queries no longer warn about a declaration, so it is for a definition that a person reviews.
 func ProposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) error {
-	if len(found.Partition) == 0 {
-		return nil
-	}
 	if err := proposeTime(ctx, set, found); err != nil { // the rest of the definition is still of use
 		found.Notes = append(found.Notes, "no time column is proposed: "+err.Error())
 	}
@@ -97,67 +96,36 @@ func ProposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) 
 }
 
 func proposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) error {
+	if found.Handler != "" {
+		return nil
+	}
 	t, err := inferredTable(found)
+	if err != nil || eventtime.Of(t) == nil {
+		return err
+	}
+	dates, err := SurveyDates(ctx, set, t, true)
+	if dates == nil {
+		return err
+	}
+	props, err := dates.Check(ctx, set, nil)
 	if err != nil {
 		return err
 	}
-	var candidates []*candidate
-	var columns []int
-	for i, c := range t.Columns {
-		if more := candidatesIn(t, c.Name, c.Type); len(more) > 0 {
-			candidates, columns = append(candidates, more...), append(columns, i)
-		}
+	if !slices.Equal(eventtime.Of(t).Fields(), eventtime.Of(With(t, props)).Fields()) {
+		props[property.TimeColumn.Key] = eventtime.Name // naming one field would take the time from the others
+		delete(props, property.TimeExample.Key)
 	}
-	if len(candidates) == 0 {
-		return nil
-	}
-	for _, f := range found.Files {
-		rng := fileRange(f.Object, candidates[0].time.RangeProto(f.Values))
-		if rng.Time == nil {
-			continue
+	for _, key := range slices.Sorted(maps.Keys(props)) {
+		if t.Props[key] == "" {
+			found.Table = append(found.Table, infer.Prop{Key: key, Value: props[key]})
 		}
-		seen := map[*candidate]bool{}
-		err := readColumns(ctx, set, t, columns, rng, sampledRows, func(rec arrow.Record) {
-			for _, c := range candidates {
-				seen[c] = c.test(t, rec.Column(slices.Index(columns, c.time.Index)), rng) || seen[c]
-			}
-		})
-		if err != nil {
-			return err
-		}
-		for c, has := range seen {
-			if has {
-				c.agreeing++
-			}
-		}
-	}
-	candidates = slices.DeleteFunc(candidates, func(c *candidate) bool { return c.refuted || c.agreeing == 0 })
-	if len(candidates) == 0 {
-		return nil
-	}
-	// A date is less precise than a timestamp.
-	best := candidates[max(0, slices.IndexFunc(candidates, func(c *candidate) bool { return c.time.Type.ID() != arrow.DATE32 }))]
-	found.Table = append(found.Table, infer.Prop{Key: property.TimeColumn.Key, Value: best.time.Name})
-	if best.time.Example != "" {
-		found.Table = append(found.Table, infer.Prop{Key: property.TimeExample.Key, Value: best.time.Typical()})
 	}
 	found.Notes = append(found.Notes,
-		fmt.Sprintf("%s agrees with the folders in the sample, so setting %s lets filters on it prune partitions", ast.HiveName(best.time.Name), property.TimeColumn.Key),
-		"such filters may miss rows that are more than an hour off; winnow doctor finds these rows")
+		fmt.Sprintf("%s agrees with the folders in the sample, so setting %s lets filters on it prune partitions",
+			ast.HiveName(props[property.TimeColumn.Key]), property.TimeColumn.Key),
+		fmt.Sprintf("such filters may miss rows that are more than %s off; winnow doctor finds these rows",
+			cmp.Or(props[property.TimeSlack.Key], "an hour")))
 	return nil
-}
-
-// candidatesIn returns the time column candidates within the column of t that has this name and type. They are the column itself or, for a struct, its
-// nested fields.
-func candidatesIn(t *catalog.Table, name string, typ arrow.DataType) (out []*candidate) {
-	if s, ok := typ.(*arrow.StructType); ok {
-		for _, f := range s.Fields() {
-			out = append(out, candidatesIn(t, name+"."+f.Name, f.Type)...)
-		}
-	} else if time := timecolumn.Try(t, name, ""); time != nil {
-		out = append(out, &candidate{time: time})
-	}
-	return out
 }
 
 // test checks the candidate's values in column against the time range of the file f, and marks c as refuted if they do not match. It reports whether
@@ -200,6 +168,25 @@ func fileRange(o connectors.Object, time *winnowpb.TimeRange) *winnowpb.FileRang
 	return &winnowpb.FileRange{Path: o.Path, Size: o.Size, Etag: o.ETag, ModTimeUnixNanos: o.ModTime.UnixNano(), Length: o.Size, Time: time}
 }
 
+// readTimes is like readColumns for the column that holds time, which may be $time.
+func readTimes(
+	ctx context.Context, set *connectors.Set, t *catalog.Table, time *timecolumn.Column, o connectors.Object, limit int64,
+	each func(arrow.Array),
+) error {
+	if time.Index >= 0 {
+		first := func(rec arrow.Record) { each(rec.Column(0)) }
+		return readColumns(ctx, set, t, []int{time.Index}, fileRange(o, nil), limit, first)
+	}
+	r, err := newExtentReader(set, t, nil)
+	if err != nil {
+		return err
+	}
+	return r.times(ctx, o, limit, func(times, _ arrow.Array) { each(times) })
+}
+
+// rawRecord stands for $raw among the columns of readColumns.
+const rawRecord = -1
+
 // readColumns reads the given data columns from a text or Parquet file of t and passes every batch to the callback. It stops after limit rows, unless
 // limit is 0. It uses no cache.
 func readColumns(ctx context.Context, set *connectors.Set, t *catalog.Table, columns []int, f *winnowpb.FileRange, limit int64, each func(arrow.Record)) error {
@@ -209,6 +196,11 @@ func readColumns(ctx context.Context, set *connectors.Set, t *catalog.Table, col
 		spec.DataColumns = append(spec.DataColumns, &winnowpb.Field{Name: c.Name, Type: datatype.Name(c.Type)})
 	}
 	for _, i := range columns {
+		if i == rawRecord {
+			spec.Columns = append(spec.Columns, &winnowpb.ScanColumn{Source: winnowpb.ScanColumn_Source(logical.Line)})
+			node.Schema = append(node.Schema, &winnowpb.Field{Name: eventtime.Record, Type: "string"})
+			continue
+		}
 		spec.Columns, node.Schema = append(spec.Columns, &winnowpb.ScanColumn{Index: uint32(i)}), append(node.Schema, spec.DataColumns[i])
 	}
 	rows, err := scan.New(&op.Env{

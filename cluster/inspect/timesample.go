@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -8,11 +9,13 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/timerange"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -46,9 +49,25 @@ func (t Table) endFiles(ctx context.Context) ([]File, error) {
 	return nil, fmt.Errorf("the first and the last %d partitions have no files; winnow doctor checks all partitions", farthest)
 }
 
+// datedEnds is like endFiles for a table with a layout.
+func (t Table) datedEnds(ctx context.Context) (files []File, err error) {
+	dates, err := SurveyDates(ctx, t.Set, t.Table, true)
+	if dates == nil {
+		return nil, cmp.Or(err, fmt.Errorf("no file has a path like %s", property.Layout.Get(t.Props)))
+	}
+	for _, f := range filesource.Spread(dates.files, 2) {
+		files = append(files, File{Object: f.Object})
+	}
+	return files, nil
+}
+
 // SampleEnds samples the oldest and newest partitions of t.
 func (t Table) SampleEnds(ctx context.Context, column *timecolumn.Column) (*TimeSample, error) {
-	files, err := t.endFiles(ctx)
+	ends := t.endFiles
+	if column.Layout != nil {
+		ends = t.datedEnds
+	}
+	files, err := ends(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +130,7 @@ func (t Table) timeSampler(column *timecolumn.Column) *timeSampler {
 
 // add adds the first rows of f to the sample. The last argument is the file name to use in messages.
 func (s *timeSampler) add(ctx context.Context, f File, shown string) error {
-	rng := fileRange(f.Object, s.column.RangeProto(f.spec.Values))
+	rng := fileRange(f.Object, s.column.RangeProto(f.spec.Values, shown))
 	if rng.Time == nil {
 		return nil
 	}
@@ -124,10 +143,10 @@ func (s *timeSampler) add(ctx context.Context, f File, shown string) error {
 	if own == nil || !datatype.Equal(own.Type, s.column.Type) { // the partition has other columns
 		return nil
 	}
-	return readColumns(ctx, s.t.Set, defined, []int{own.Index}, rng, sampledRows, func(rec arrow.Record) {
-		strays := s.check.Rows(rec.Column(0), 0, int(rec.NumRows()), &winnowpb.FileRange{Path: shown, Time: rng.Time})
+	return readTimes(ctx, s.t.Set, defined, own, f.Object, sampledRows, func(times arrow.Array) {
+		strays := s.check.Rows(times, 0, times.Len(), &winnowpb.FileRange{Path: shown, Time: rng.Time})
 		op.MergeStats(&s.found, &winnowpb.Stats{Strays: strays})
-		s.form.test(s.t.Table, rec.Column(0), rng)
+		s.form.test(s.t.Table, times, rng)
 	})
 }
 

@@ -19,6 +19,10 @@ func (x *Engine) otherFiles(t *catalog.Table, parts []catalog.PartitionSpec, rep
 		return diag.Errorf(diag.Unsupported, "cannot offload the query: the location of %s is a glob, and %s needs a folder", t.FullName(), x.Name()).
 			WithHint("set winnow.engine=local")
 	}
+	if property.Exclude.Get(t.Props) != "" {
+		return diag.Errorf(diag.Unsupported, "cannot offload the query: %s excludes files that %s would read", t.FullName(), x.Name()).
+			WithHint("set winnow.engine=local")
+	}
 	folders := map[string]bool{catalog.Canonical(t.Location): true}
 	for _, p := range parts {
 		if p.Location == t.PartitionLocation(p.Values) && p.Own == "" {

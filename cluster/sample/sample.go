@@ -226,6 +226,9 @@ func (t *Table) setGuess(g *infer.Guess) error {
 		g.Table = append(g.Table, infer.Prop{Key: property.Exclude.Key, Value: strings.Join(t.Exclude, ",")})
 	}
 	g.Partitions(t.below)
+	if !t.options.Plain {
+		g.Levels(t.below)
+	}
 	err := g.State(t.options, t.Location)
 	for _, name := range t.converted {
 		g.Convert(name)

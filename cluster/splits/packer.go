@@ -195,6 +195,9 @@ func (p *packer) put(dir *winnowpb.PartitionDir, o connectors.Object, offset, le
 		Path: o.Path, Size: o.Size, Etag: o.ETag, ModTimeUnixNanos: o.ModTime.UnixNano(),
 		Offset: offset, Length: length, Values: dir.Values, Partition: dir.Name, Time: dir.Time,
 	}
+	if time := p.cfg.Requests[p.src.ScanId].Filter.Time; time != nil && time.Layout != nil && p.scan.GetTime() != nil {
+		f.Time = time.RangeProto(nil, o.Path)
+	}
 	if !p.cfg.Begun.IsZero() && settled(p.set, o, p.cfg.Begun) {
 		if f.Pack = p.anchor | 1; length >= packBytes {
 			f.Pack = anchorAt(f, 0)

@@ -254,7 +254,7 @@ func (c *Check) stray(file string, m measure) *winnowpb.Stray {
 	}
 	if !col.Proposed {
 		s.What = fmt.Sprintf("a row of %s has the time %s, too far from that of its folder, so conditions on %s may miss it", file, s.Value, col.Name)
-		s.Mend = fmt.Sprintf("alter table %s set tblproperties ('winnow.time.slack' = '%s')", col.Table, slackText(s.SlackSeconds))
+		s.Mend = c.mend(fmt.Sprintf("set tblproperties ('winnow.time.slack' = '%s')", slackText(s.SlackSeconds)))
 	}
 	return s
 }
@@ -266,9 +266,17 @@ func (c *Check) unfitStray(file string) *winnowpb.Stray {
 	if !col.Proposed {
 		s.What = fmt.Sprintf("a row of %s has the value %q, which is not a time in the table's time format within ten years of its folder, so conditions on %s may miss it",
 			file, s.Value, col.Name)
-		s.Mend = fmt.Sprintf("alter table %s unset tblproperties ('winnow.time.column')", col.Table)
+		s.Mend = c.mend("unset tblproperties ('winnow.time.column')")
 	}
 	return s
+}
+
+// mend returns the statement that applies a change to the table. An inferred time column has no table to change.
+func (c *Check) mend(change string) string {
+	if c.column.Table == "" {
+		return "set winnow.time.infer=false"
+	}
+	return "alter table " + c.column.Table + " " + change
 }
 
 // slackText formats a slack, rounding the given seconds up to whole minutes, hours or days.

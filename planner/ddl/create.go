@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/catalog/projection"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -213,6 +214,9 @@ func (e *Env) check(t *catalog.Table, at diag.Span) error {
 // checkTime returns an error if the properties of the time column do not fit the table.
 func checkTime(t *catalog.Table, at diag.Span) error {
 	if err := eventtime.Check(t); err != nil {
+		return diag.Place(err, at)
+	}
+	if _, err := layout.Of(t); err != nil {
 		return diag.Place(err, at)
 	}
 	if _, err := timecolumn.Of(t); err != nil {

@@ -41,10 +41,13 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 	if time != nil {
 		s.Time = time.Proto(ast.QuoteTable(n.Table.Database, n.Table.Name))
 		s.Time.Proposed = time == n.Pruned.Proposed
+		if time.Notice != "" { // no property of the table would help against stray rows
+			s.Time.Table = ""
+		}
 	}
 	node := c.node(fields)
 	node.Op = &winnowpb.Node_Scan{Scan: s}
-	p := &stageBuilder{root: node, fields: fields, distribution: splits, scans: []*winnowpb.ScanSource{source(n, time)}}
+	p := &stageBuilder{root: node, fields: fields, distribution: splits, scans: []*winnowpb.ScanSource{Source(n)}}
 	for _, id := range n.ColocateBy {
 		p.partitioning = append(p.partitioning, []uint32{id})
 	}
@@ -63,13 +66,18 @@ func checkedTime(n *logical.Scan) *timecolumn.Column {
 	// Pruning has reported the errors of the table. The only remaining cause is a partition whose own definition lacks the column.
 	time, _ := timecolumn.Of(n.Table)
 	time = cmp.Or(time, n.Pruned.Proposed)
+	if inferred := n.Pruned.Filter.Time; time == nil && inferred != nil && inferred.Fits(n.Table) {
+		time = inferred
+	}
 	if time == nil || !slices.ContainsFunc(n.Columns, func(c logical.ScanColumn) bool { return c.Source == logical.Data && c.Index == time.Index }) {
 		return nil
 	}
 	return time
 }
 
-func source(n *logical.Scan, time *timecolumn.Column) *winnowpb.ScanSource {
+// Source returns the partitions of n as a message.
+func Source(n *logical.Scan) *winnowpb.ScanSource {
+	time := checkedTime(n)
 	src := &winnowpb.ScanSource{
 		ScanId: n.ID, Table: n.Table.FullName(), Splittable: true,
 		Recursive: n.Recursive, Links: n.Table.Format.Links(),
@@ -95,7 +103,7 @@ func source(n *logical.Scan, time *timecolumn.Column) *winnowpb.ScanSource {
 			dir.Values = append(dir.Values, value)
 		}
 		if time != nil {
-			if dir.Time = time.RangeProto(part.Values); dir.Time != nil {
+			if dir.Time = time.RangeProto(part.Values, part.Location); dir.Time != nil {
 				dir.Time.RuledOut = part.RuledOut
 			}
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// layout is the layout of the generated CREATE TABLE statement. Its columns are written one by one, because each can have a note.
-var layout = ast.Layout{Open: "(", Separator: ", ", Close: ")", Equals: " = "}
+// ddlLayout is the layout of the generated CREATE TABLE statement. Its columns are written one by one, because each can have a note.
+var ddlLayout = ast.Layout{Open: "(", Separator: ", ", Close: ")", Equals: " = "}
 
 // DDL returns the CREATE TABLE statement for g. If notes is set, SQL comments in it say how certain the type of each column is, and which sampled lines
 // do not fit.
@@ -46,7 +46,7 @@ func (g *Guess) columns(b *strings.Builder, columns []Column, notes bool) {
 	width := 0
 	lines := make([]string, len(columns))
 	for i, c := range columns {
-		lines[i] = "  " + layout.Column(c.Name, c.Type, "")
+		lines[i] = "  " + ddlLayout.Column(c.Name, c.Type, "")
 		if i < len(columns)-1 {
 			lines[i] += ","
 		}
@@ -146,7 +146,7 @@ func (g *Guess) format(props []Prop) string {
 func propList(props []Prop) string {
 	parts := make([]string, len(props))
 	for i, p := range props {
-		parts[i] = layout.Property(p.Key, p.Value)
+		parts[i] = ddlLayout.Property(p.Key, p.Value)
 	}
-	return layout.List(parts)
+	return ddlLayout.List(parts)
 }

@@ -146,6 +146,7 @@ type Pruned struct {
 	Columns    []ScanColumn
 	Time       string     // the time column of the table, if conditions on it took part
 	Filter     FileFilter // what remains to be decided while the files are listed
+	Unlisted   bool       // the partitions are yet to be found with Filter
 	// Proposed is a column by which the scan filters, and which the table could declare as its time column, or nil if there is none.
 	Proposed *timecolumn.Column
 }

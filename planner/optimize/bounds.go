@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // computeBounds evaluates single-row join inputs during planning, if their values can prune partitions, as in day > (select max(day) from done). Each
@@ -16,7 +17,7 @@ import (
 // that the error occurs at the same point as without this rule. If Env.Row is nil, only constant inputs are replaced, and scans that depend on other
 // inputs are marked as Narrowed.
 func computeBounds(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
-	if !slices.ContainsFunc(Partitions(n), func(s *logical.Scan) bool { return s.Pruned == nil && s.Table.IsPartitioned() }) {
+	if !slices.ContainsFunc(Partitions(n), mayBePruned) {
 		return n, nil
 	}
 	for _, guess := range []bool{false, true} {
@@ -29,6 +30,13 @@ func computeBounds(ctx context.Context, env *Env, n logical.Node) (logical.Node,
 		}
 	}
 	return n, nil
+}
+
+// mayBePruned reports whether s has partitions, or is likely to have dates in its paths.
+func mayBePruned(s *logical.Scan) bool {
+	t := s.Table
+	dated := t.ByPath || t.Temporary || property.Layout.Get(t.Props) != "" || slices.ContainsFunc(s.Columns, isComputed)
+	return s.Pruned == nil && (t.IsPartitioned() || (dated && t.Handler == ""))
 }
 
 // bounder finds and evaluates the single-row join inputs whose values can prune partitions.
@@ -169,13 +177,20 @@ func (b *bounder) reached(ctx context.Context, n logical.Node, inputs []logical.
 
 // partitionTests returns the terms of conds that read only the partition columns and the time column of s.
 func (b *bounder) partitionTests(s *logical.Scan, conds []expr.Expr) (tests []expr.Expr) {
-	if s.Pruned != nil || !s.Table.IsPartitioned() {
+	if !mayBePruned(s) {
 		return nil
 	}
 	time, _ := timecolumn.Of(s.Table) // prunePartitions deals with properties that are wrong
+	var times []*timecolumn.Column
+	if time != nil {
+		times = append(times, time)
+	} else if s.Table.ByPath || s.Table.Temporary {
+		times = eventColumns(s)
+	}
 	var deciding []logical.Field
 	for _, c := range s.Columns {
-		if c.Source == logical.PartitionKey || c.Source == logical.Data && time != nil && c.Index == time.Index {
+		isTime := slices.ContainsFunc(times, func(time *timecolumn.Column) bool { return holds(c, time) })
+		if c.Source == logical.PartitionKey || isComputed(c) || isTime {
 			deciding = append(deciding, c.Field)
 		}
 	}

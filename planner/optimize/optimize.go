@@ -6,12 +6,14 @@ package optimize
 
 import (
 	"context"
+	"iter"
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/timecolumn"
 )
 
 // Env holds the data that rules use besides the plan.
@@ -36,6 +38,22 @@ type Env struct {
 	Workers int
 	// NewID returns a column ID that the plan does not use.
 	NewID func() uint32
+	// Files is nil if no files may be listed.
+	Files Files
+	// Warn adds a warning to the result. It is nil if the user sees none; Files then infers no times.
+	Warn func(string)
+}
+
+// Files lists the files of scans as far as a rule reads on. The scans have a logical.FileFilter.
+type Files interface {
+	// Partitions yields the partitions of s in the order of their folders.
+	Partitions(ctx context.Context, s *logical.Scan) iter.Seq2[*catalog.PartitionSpec, error]
+	// ByTime yields the files of s without a date, and then the others from the newest or from the oldest.
+	ByTime(ctx context.Context, s *logical.Scan, newest bool) iter.Seq2[logical.File, error]
+	// InferTime returns a time column that a sample of the files supports, or nil.
+	InferTime(ctx context.Context, s *logical.Scan) (*timecolumn.Column, error)
+	// Deferred reports whether whoever runs the plan finds the partitions of t, so that the plan needs none.
+	Deferred(t *catalog.Table) bool
 }
 
 // Rule rewrites a plan. It is idempotent.
@@ -60,6 +78,7 @@ func Rules() []Rule {
 		{Name: "pushdown", Doc: "push down the filters that infer added", Apply: pushDown},
 		{Name: "fold", Doc: "compute the constants that pushdown put into conditions", Apply: fold},
 		{Name: "distinct", Doc: "compute count(distinct x) by grouping twice", Apply: splitDistinct},
+		{Name: "fewfiles", Doc: "read only the files that decide a LIMIT, or the newest or oldest rows", Apply: chooseFiles},
 		{Name: "prunepartitions", Doc: "read only the partitions that can match (partition pruning)", Apply: prunePartitions, Off: keepPartitions},
 		{Name: "eventtime", Doc: "compute $time from its columns; always runs", Apply: expandEventTime, Off: expandEventTime},
 		{Name: "semijoin", Doc: "apply IN (SELECT …) to a table before the table is joined", Apply: sinkSemiJoins},

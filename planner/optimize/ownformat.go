@@ -27,7 +27,7 @@ func byDefinition(env *Env, s *logical.Scan) (logical.Node, error) {
 	for _, own := range order {
 		c := *s
 		c.ID = env.NewID()
-		c.Pruned = &logical.Pruned{Partitions: groups[own], Total: s.Pruned.Total, Time: s.Pruned.Time}
+		c.Pruned = &logical.Pruned{Partitions: groups[own], Total: s.Pruned.Total, Time: s.Pruned.Time, Filter: s.Pruned.Filter}
 		n, err := defined(env, &c, own)
 		if err != nil {
 			return nil, err

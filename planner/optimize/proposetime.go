@@ -20,7 +20,7 @@ import (
 // the partitions in keys that would be pruned if the table declared that column, and is nil if there are none. The choice of column depends only on the
 // form of the conditions, so that a query over a sliding time window has the same plan from day to day.
 func (k *keyFilter) proposeTime(ctx context.Context, keys arrow.Record) (time *timecolumn.Column, ruledOut []bool, err error) {
-	if k.rows == nil || k.rows.time != nil {
+	if k.rows == nil || k.time != nil {
 		return nil, nil, nil
 	}
 	for _, name := range k.timeLike() {

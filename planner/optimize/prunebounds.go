@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/bounds"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 )
@@ -74,13 +75,24 @@ func (r *rowFilter) readsTime(e expr.Expr, path []string) bool {
 	switch e := e.(type) {
 	case *expr.Column:
 		return len(path) == 0 && slices.ContainsFunc(r.keys.scan.Columns, func(c logical.ScanColumn) bool {
-			return c.Field.ID == e.ID && c.Source == logical.Data && c.Index == r.time.Index
+			return c.Field.ID == e.ID && holds(c, r.time)
 		})
 	case *expr.Call:
 		name, ok := fieldName(e)
 		return ok && len(path) > 0 && strings.EqualFold(name, path[len(path)-1]) && r.readsTime(e.Args[0], path[:len(path)-1])
 	}
 	return false
+}
+
+// holds reports whether c is the column time, or the struct that contains it.
+func holds(c logical.ScanColumn, time *timecolumn.Column) bool {
+	switch c.Source {
+	case logical.EventTime:
+		return time.Name == eventtime.Name
+	case logical.EventTimeUTC:
+		return time.Name == eventtime.UTCName
+	}
+	return c.Source == logical.Data && c.Index == time.Index
 }
 
 // restricts reports whether e can be true only if some condition on the partition columns or on the time column holds. If negated is set, it examines
@@ -118,6 +130,15 @@ func (r *rowFilter) restricts(e expr.Expr, negated bool) bool {
 // narrow sets keep[i] to false for each partition i in which no row can satisfy the conditions. keys is the record that is passed to a catalog.Pruner,
 // and typed holds its partition columns cast to their declared types.
 func (r *rowFilter) narrow(ctx context.Context, keys, typed arrow.Record, keep []bool) error {
+	var rows []timecolumn.Range
+	if r.timeID != 0 {
+		rows = r.times(keys, int(typed.NumCols()))
+	}
+	return r.test(ctx, typed.Columns(), rows, keep)
+}
+
+// test is like narrow for partitions or files with the given leading partition columns and times.
+func (r *rowFilter) test(ctx context.Context, typed []arrow.Array, rows []timecolumn.Range, keep []bool) error {
 	if len(r.conds) == 0 {
 		return nil
 	}
@@ -127,7 +148,7 @@ func (r *rowFilter) narrow(ctx context.Context, keys, typed arrow.Record, keep [
 		return b.Err
 	}
 	values := make([]*bounds.Column, len(r.keys.scan.Table.Partition))
-	for i, a := range typed.Columns() {
+	for i, a := range typed {
 		if a.DataType().ID() != arrow.NULL {
 			values[i] = &bounds.Column{Value: a}
 		}
@@ -149,7 +170,7 @@ func (r *rowFilter) narrow(ctx context.Context, keys, typed arrow.Record, keep [
 	if r.timeID == 0 {
 		test(nil)
 	} else {
-		r.time.Bounds(r.times(keys, int(typed.NumCols())), test)
+		r.time.Bounds(rows, test)
 	}
 	for i := range keep {
 		keep[i] = keep[i] && possible[i]

@@ -1,6 +1,7 @@
 package optimize
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -40,47 +41,63 @@ func listPartitions(ctx context.Context, env *Env, n logical.Node, prune bool) (
 		if !ok || s.Pruned != nil || s.Table.Handler != "" {
 			return n, nil
 		}
-		c := *s
-		if !s.Table.IsPartitioned() {
-			c.Pruned = &logical.Pruned{Partitions: []logical.Partition{{Location: s.Table.Location}}, Total: 1}
-			return &c, nil
-		}
-		time, err := timecolumn.Of(s.Table)
-		if err != nil {
-			return nil, diag.Place(err, s.At)
-		}
-		keys := &keyFilter{env: env, scan: s}
-		rows := &rowFilter{keys: keys, time: time}
-		c.Filters = nil
-		filtered := false
-		for _, f := range s.Filters {
-			takes := keys.takes(f)
-			filtered = takes || rows.add(f) || filtered
-			if prune && takes {
-				keys.conds = append(keys.conds, f)
-			} else {
-				c.Filters = append(c.Filters, f)
-			}
-		}
-		for _, f := range outer[s.ID] {
-			filtered = rows.addOuter(f) || filtered
-		}
-		if prune {
-			keys.rows = rows
-		}
-		if !filtered && !s.Narrowed && wantsFilter(env.Session, s.Table) {
-			return nil, diag.At(s.At, diag.Denied, "%s cannot be read without a filter on its partition columns", s.Table.FullName()).
-				WithHint("add one, such as %s = …, or set %s=false", s.Table.Partition[0].Name, settings.PartitionFilter.Key)
-		}
-		pruned, err := keys.run(ctx)
+		k, err := newKeyFilter(ctx, env, s, outer[s.ID], prune)
 		if err != nil {
 			return nil, err
 		}
-		if c.Pruned = pruned; prune && rows.timeID != 0 {
-			pruned.Time = time.Name
+		c := k.unlisted()
+		if env.Files != nil && env.Files.Deferred(s.Table) {
+			return c, nil
 		}
-		return byDefinition(env, &c)
+		if err := k.list(ctx, c.Pruned); err != nil {
+			return nil, err
+		}
+		return byDefinition(env, c)
 	})
+}
+
+// newKeyFilter returns the filter of the partitions and files of s. outer holds the conditions above s.
+func newKeyFilter(ctx context.Context, env *Env, s *logical.Scan, outer []expr.Expr, prune bool) (*keyFilter, error) {
+	time, err := timecolumn.Of(s.Table)
+	if err != nil && (s.Table.IsPartitioned() || property.Layout.Get(s.Table.Props) != "") {
+		return nil, diag.Place(err, s.At)
+	}
+	k := &keyFilter{env: env, scan: s, outer: outer}
+	for _, f := range s.Filters {
+		if k.takes(f) {
+			k.conds = append(k.conds, f)
+		}
+	}
+	var byValues bool
+	k.rows, byValues = k.rowsOn(nil)
+	byTime := k.useTime(time)
+	filtered := len(k.conds) > 0 || byValues || byTime || s.Narrowed
+	if !filtered && s.Table.IsPartitioned() && wantsFilter(env.Session, s.Table) {
+		return nil, diag.At(s.At, diag.Denied, "%s cannot be read without a filter on its partition columns", s.Table.FullName()).
+			WithHint("add one, such as %s = …, or set %s=false", s.Table.Partition[0].Name, settings.PartitionFilter.Key)
+	}
+	if !prune {
+		return &keyFilter{env: env, scan: s}, nil
+	}
+	if k.table, err = k.injected(ctx); err != nil {
+		return nil, err
+	}
+	if k.table, err = k.asked(ctx, k.table); err != nil {
+		return nil, err
+	}
+	return k, k.inferTime(ctx, nil)
+}
+
+// unlisted returns the scan with its filter, but without partitions.
+func (k *keyFilter) unlisted() *logical.Scan {
+	c := *k.scan
+	c.Filters = slices.DeleteFunc(slices.Clone(c.Filters), func(f expr.Expr) bool { return slices.Contains(k.conds, f) })
+	c.Pruned = &logical.Pruned{Total: -1, Conditions: k.conds, Columns: c.Columns, Unlisted: true}
+	c.Pruned.Filter = logical.FileFilter{Asked: cmp.Or(k.table, c.Table), Partitions: k.keep, Time: k.time}
+	if k.timed != nil {
+		c.Pruned.Time, c.Pruned.Filter.Times = k.timed[0].time.Name, k.keepTimes
+	}
+	return &c
 }
 
 // wantsFilter reports whether t may only be read with a condition on its partitions. A setting of the session takes precedence over the property; Hive's
@@ -97,7 +114,11 @@ type keyFilter struct {
 	env   *Env
 	scan  *logical.Scan
 	conds []expr.Expr
-	rows  *rowFilter // the other conditions; nil: they remove no partitions
+	rows  *rowFilter         // the other conditions; nil: they remove no partitions
+	outer []expr.Expr        // the conditions above the scan
+	table *catalog.Table     // as in logical.FileFilter.Asked
+	time  *timecolumn.Column // declared or inferred; nil: there is none
+	timed []*rowFilter       // the other conditions, once for each column of that time that they use
 }
 
 // takes reports whether e reads at least one partition column and no other columns.
@@ -121,27 +142,27 @@ func (k *keyFilter) key(id uint32) int {
 	return -1
 }
 
-func (k *keyFilter) run(ctx context.Context) (*logical.Pruned, error) {
-	t, err := k.injected(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if t, err = k.asked(ctx, t); err != nil {
-		return nil, err
+// list finds the partitions of out.
+func (k *keyFilter) list(ctx context.Context, out *logical.Pruned) error {
+	t := out.Filter.Asked
+	out.Unlisted = false
+	if !t.IsPartitioned() {
+		out.Partitions, out.Total = []logical.Partition{{Location: t.Location}}, 1
+		return nil
 	}
 	rec, total, err := k.env.Source.Partitions(ctx, t, k.keep)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer rec.Release()
 	keep, err := k.keep(ctx, rec)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	out := &logical.Pruned{Total: total, Conditions: k.conds, Columns: k.scan.Columns}
+	out.Total = total
 	var ruledOut []bool
 	if out.Proposed, ruledOut, err = k.proposeTime(ctx, rec); err != nil {
-		return nil, err
+		return err
 	}
 	loc := rec.Column(len(t.Partition)).(*array.String)
 	var own *array.String // nil: the source has none
@@ -158,7 +179,8 @@ func (k *keyFilter) run(ctx context.Context) (*logical.Pruned, error) {
 			out.Partitions = append(out.Partitions, p)
 		}
 	}
-	return out, nil
+	out.Partitions, err = k.byLocation(ctx, out.Partitions)
+	return err
 }
 
 // keep implements catalog.Pruner for the scan: it reports which partitions in keys to keep. It applies only the conditions whose columns are all in
@@ -196,6 +218,13 @@ func (k *keyFilter) keep(ctx context.Context, keys arrow.Record) ([]bool, error)
 	}
 	if k.rows != nil {
 		err = k.rows.narrow(ctx, keys, typed, keep)
+	}
+	byValues := slices.Clone(keep)
+	for _, r := range k.timed {
+		err = cmp.Or(err, r.narrow(ctx, keys, typed, keep))
+	}
+	if !slices.Equal(keep, byValues) {
+		k.relied()
 	}
 	return keep, err
 }
@@ -360,24 +389,14 @@ func (k *keyFilter) place(e expr.Expr, known func(i int) bool) (expr.Expr, bool)
 
 // partition returns the partition in row i of a record.
 func partition(t *catalog.Table, rec arrow.Record, i int, location string) logical.Partition {
-	p := logical.Partition{Location: location, Values: make([]catalog.Value, len(t.Partition))}
-	name := make([]byte, 0, 128)
-	for j, col := range t.Partition {
-		v := catalog.Value{Null: rec.Column(j).IsNull(i)}
-		if !v.Null {
-			v.Text = strings.Clone(rec.Column(j).(*array.String).Value(i))
-		}
-		p.Values[j] = v
-		if j > 0 {
-			name = append(name, '/')
-		}
-		name = append(append(append(name, col.Name...), '='), v.Text...)
-		if v.Null {
-			name = append(name, "__HIVE_DEFAULT_PARTITION__"...)
+	values := make([]catalog.Value, len(t.Partition))
+	for j := range values {
+		values[j].Null = rec.Column(j).IsNull(i)
+		if !values[j].Null {
+			values[j].Text = strings.Clone(rec.Column(j).(*array.String).Value(i))
 		}
 	}
-	p.Name, p.Location = string(name), strings.Clone(location)
-	return p
+	return logical.PartitionOf(t, catalog.PartitionSpec{Values: values, Location: strings.Clone(location)})
 }
 
 // Partitions returns the scans in n with their pruned partitions.

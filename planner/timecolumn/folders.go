@@ -46,7 +46,7 @@ type key struct {
 func foldersOf(t *catalog.Table, pattern string) (f folders, err error) {
 	if !t.IsPartitioned() {
 		return f, diag.Errorf(diag.Config, "property %q needs partitions, and %s has none", property.TimeColumn.Key, t.FullName()).
-			WithHint("it lets conditions on the column skip folders such as dt=2024-03-17")
+			WithHint("it lets conditions on the column skip folders such as dt=2024-03-17; for other paths, set %q", property.Layout.Key)
 	}
 	projected, err := projection.Of(t)
 	if err != nil {

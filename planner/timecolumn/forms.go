@@ -22,6 +22,7 @@ type form struct {
 	clock     *time.Location // of a value without an offset: the zone whose clock it shows; nil for a value with one
 	between   byte           // for a string: the character between date and time; 0: the value is a date
 	anyOffset bool           // for a string with an offset: the offset may be non-zero
+	takenFor  *time.Location // the value was converted to UTC as if its clock were that of this zone; nil: it was not
 }
 
 // formsOf returns the forms that values of the column may have. example is one of the values, or empty.
@@ -127,7 +128,14 @@ func (c *Column) side(f form, rows []Range, upper bool) arrow.Array {
 			b.AppendNull()
 			continue
 		}
-		t := f.shown(r, upper)
+		t := f.shown(Range{r.From.Add(-c.margin), r.To.Add(c.margin)}, upper)
+		if f.takenFor != nil {
+			first, last := instants(t, f.takenFor)
+			t = first
+			if upper {
+				t = last
+			}
+		}
 		switch b := b.(type) {
 		case *array.StringBuilder:
 			b.Append(f.text(t, upper))

@@ -2,10 +2,39 @@ package timecolumn
 
 import (
 	"strings"
+	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/catalog/layout"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
+
+// ByNames returns a Column that stands for no values, and only gives the dates in the paths of t.
+func ByNames(t *catalog.Table, l *layout.Layout) *Column {
+	c := &Column{Index: -1, Zone: time.UTC, Slack: property.TimeSlack.Get(t.Props)}
+	c.setLayout(t, l)
+	return c
+}
+
+func (c *Column) setLayout(t *catalog.Table, l *layout.Layout) {
+	c.Layout, c.top = l, discover.Selector(t).Folder+"/"
+	if discover.ByFolders(t) && l.Columns() == nil {
+		c.keyed = t
+	}
+}
+
+// byLayout implements Folder for a table with a layout.
+func (c *Column) byLayout(values []catalog.Value) Range {
+	if c.keyed == nil {
+		return Range{}
+	}
+	name := c.keyed.PartitionName(values)
+	if p, _ := c.Layout.Period(name, len(name)); p.Known() {
+		return c.between(p.From, p.To)
+	}
+	return Range{}
+}
 
 // Period returns the period that the first n bytes of an absolute path name in the layout of the table.
 func (c *Column) Period(path string, n int) layout.Period {
@@ -31,13 +60,12 @@ func (c *Column) RowsIn(p layout.Period) Range {
 	return c.widened(c.between(p.From, p.To))
 }
 
-// RowsAt is like Rows, but also considers the date in the first n bytes of a path.
+// RowsAt is like Rows for a file or branch in a partition. With a layout, the first n bytes of its path decide.
 func (c *Column) RowsAt(values []catalog.Value, path string, n int) Range {
-	byValues, byPath := c.Rows(values), c.RowsIn(c.Period(path, n))
-	if byPath.Known() && (!byValues.Known() || byValues.Union(byPath) == byValues) {
-		return byPath
+	if c.Layout == nil {
+		return c.Rows(values)
 	}
-	return byValues
+	return c.RowsIn(c.Period(path, n))
 }
 
 // Union returns the shortest range that includes r and other.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -29,9 +30,9 @@ func (c *Column) Proto(table string) *winnowpb.TimeColumn {
 	return out
 }
 
-// RangeProto returns the result of Rows as a protobuf message for the plan of a scan. It returns nil if the time of the partition is not known.
-func (c *Column) RangeProto(values []catalog.Value) *winnowpb.TimeRange {
-	r := c.Rows(values)
+// RangeProto returns the result of RowsAt for a file or folder as a protobuf message, or nil if it is not known.
+func (c *Column) RangeProto(values []catalog.Value, path string) *winnowpb.TimeRange {
+	r := c.RowsAt(values, path, len(path))
 	if !r.Known() {
 		return nil
 	}
@@ -56,4 +57,10 @@ func Try(t *catalog.Table, name, example string) *Column {
 		return nil
 	}
 	return c
+}
+
+// Fits reports whether c is a data column of t, which may be the definition of a single partition.
+func (c *Column) Fits(t *catalog.Table) bool {
+	own := &Column{Name: c.Name}
+	return own.find(t) == nil && own.Index == c.Index && datatype.Equal(own.Type, c.Type)
 }

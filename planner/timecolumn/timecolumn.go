@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/javatime"
 	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -26,7 +27,7 @@ import (
 // Column is the time column of a table.
 type Column struct {
 	Name    string         // in lower case, with its fields
-	Index   int            // in Table.Columns
+	Index   int            // in Table.Columns; -1 for $time
 	Path    []string       // the fields that lead from a struct to the time; nil: the column is the time
 	Type    arrow.DataType // of the time
 	Zone    *time.Location // of the folders
@@ -36,7 +37,9 @@ type Column struct {
 	// Notice is set if the table does not declare the column. It is for a user whose result relies on the inference.
 	Notice string
 
-	top     string // the folder of the table, with its slash
+	top     string         // the folder of the table, with its slash
+	keyed   *catalog.Table // the table, if the values of its partitions are those in their paths
+	margin  time.Duration  // by which the values may be farther from their folder than Slack
 	folders folders
 	forms   []form
 }
@@ -61,6 +64,17 @@ func Of(t *catalog.Table) (*Column, error) {
 	if c.forms, err = c.formsOf(c.Example); err != nil {
 		return nil, err
 	}
+	dates, err := layout.Of(t)
+	if err != nil {
+		return nil, err
+	}
+	if dates.Depth() > 0 {
+		if pattern := text(property.TimePattern); pattern != "" {
+			return nil, wrong(property.TimePattern.Key, pattern, "empty, though "+property.Layout.Key+" gives the dates")
+		}
+		c.setLayout(t, dates)
+		return c, nil
+	}
 	if c.folders, err = foldersOf(t, text(property.TimePattern)); err != nil {
 		return nil, err
 	}
@@ -75,6 +89,10 @@ func wrong(key, value, want string) *diag.Error {
 func (c *Column) find(t *catalog.Table) error {
 	called := func(name string) func(catalog.Column) bool {
 		return func(col catalog.Column) bool { return col.Name == name }
+	}
+	if c.Name == eventtime.Name && eventtime.Of(t) != nil {
+		c.Index, c.Type = -1, datatype.Timestamp
+		return nil
 	}
 	path := []string{c.Name}
 	if !slices.ContainsFunc(t.Columns, called(c.Name)) {
@@ -123,7 +141,7 @@ func SameValues(old, t *catalog.Table) bool {
 		return false
 	}
 	format, err := serde.Lookup(t.Format.Reader())
-	byName := err != nil || format.NameDecides(t.Properties(), b.Index) || format.Name == serde.ParquetName
+	byName := err != nil || b.Index < 0 || format.NameDecides(t.Properties(), b.Index) || format.Name == serde.ParquetName
 	sameFiles := old.PathPartitioned() == t.PathPartitioned() && maps.Equal(readerProps(old), readerProps(t))
 	if t.PathPartitioned() { // registered partitions keep their folders and their format
 		sameFiles = sameFiles && old.Location == t.Location && old.Format.SerDe == t.Format.SerDe && maps.Equal(old.Format.Props, t.Format.Props)
@@ -166,6 +184,9 @@ func (r Range) Known() bool { return !r.To.IsZero() }
 // Folder returns the time range that a partition's values denote. values may cover only the leading partition columns. Values that are NULL or not a
 // valid part of a time count as missing: year=2011/month=x is all of 2011.
 func (c *Column) Folder(values []catalog.Value) Range {
+	if c.Layout != nil {
+		return c.byLayout(values)
+	}
 	from, to, ok := c.folders.clocks(values)
 	if !ok {
 		return Range{}

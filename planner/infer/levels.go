@@ -1,0 +1,38 @@
+package infer
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/winnowdb/winnow/catalog/layout"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// Levels makes partition columns of the folder levels above a date, such as account and region in
+// 111122223333/eu-west-1/2024/03/20/x.gz. It does nothing if Partitions has found columns.
+func (g *Guess) Levels(paths []string) {
+	if len(g.Partition) > 0 {
+		return
+	}
+	var columns []Column
+	among := func(list []Column, name string) bool {
+		return slices.ContainsFunc(list, func(c Column) bool { return c.Name == name })
+	}
+	l := layout.Infer(paths, func(usual string) string {
+		if among(g.Columns, usual) { // the field of the records keeps its name
+			usual += "_in_path"
+		}
+		name := usual
+		for n := 2; among(columns, name) || among(g.Columns, name); n++ {
+			name = fmt.Sprint(usual, "_", n)
+		}
+		columns = append(columns, Column{Name: name, Type: "string", Sure: 100})
+		return name
+	})
+	if len(columns) == 0 || len(l.Columns()) != len(columns) {
+		return
+	}
+	g.Partition, g.Enriched = columns, true
+	g.setTable(property.Partitions.Key, property.PathPartitions)
+	g.setTable(property.Layout.Key, l.String())
+}
