@@ -6,6 +6,7 @@ package logfields
 
 import (
 	"bytes"
+	"strings"
 	"unicode"
 	"unicode/utf8"
 )
@@ -52,6 +53,36 @@ func next(b []byte, at int, grouped bool) field {
 	return f
 }
 
+// nextSpaced is next for values without quotes that end only before the next key.
+func nextSpaced(b []byte, at int) field {
+	for at < len(b) && b[at] <= ' ' {
+		at++
+	}
+	f := field{start: at, keyEnd: at + keyLength(b[at:]), from: at}
+	if f.keyEnd > at {
+		f.from = f.keyEnd + 1
+	}
+	f.to = f.from
+	for f.end = f.from; f.end < len(b); f.end++ {
+		if b[f.end] > ' ' {
+			f.to = f.end + 1
+		} else if keyLength(b[f.end+1:]) > 0 {
+			break
+		}
+	}
+	f.escaped = bytes.IndexByte(b[f.from:f.to], '\\') >= 0
+	return f
+}
+
+// keyLength returns the length of the key with which b begins, or 0.
+func keyLength(b []byte) int {
+	n := bytes.IndexAny(b, "= \t\\")
+	if n <= 0 || b[n] != '=' || !isKey(b[:n]) {
+		return 0
+	}
+	return n
+}
+
 // closing returns the position of the closing quote, bracket or brace that matches b[at], or -1 if there is none.
 func closing(b []byte, at int) int {
 	switch b[at] {
@@ -79,12 +110,15 @@ func endOfQuotes(b []byte, at int) (end int, escaped bool) {
 }
 
 // appendUnescaped appends a quoted value with its escapes resolved. A backslash that begins no known escape is preserved, as in C:\dir.
-func appendUnescaped(dst, b []byte) []byte {
-	const letters, meanings = `"'\nrt`, "\"'\\\n\r\t"
+func appendUnescaped(dst, b []byte, style Style) []byte {
+	letters, meanings := `"'\nrt`, "\"'\\\n\r\t"
+	if style == Spaced {
+		letters, meanings = `=|\nr`, "=|\\\n\r"
+	}
 	for i := 0; i < len(b); i++ {
 		c := b[i]
 		if c == '\\' && i+1 < len(b) {
-			if n := bytes.IndexByte([]byte(letters), b[i+1]); n >= 0 {
+			if n := strings.IndexByte(letters, b[i+1]); n >= 0 {
 				c = meanings[n]
 				i++
 			}

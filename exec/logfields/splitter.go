@@ -14,6 +14,7 @@ const (
 	Joined   Style = iota // together they are the column Unnamed
 	Numbered              // they are the columns extra1, extra2, …, and those beyond the last are joined
 	Dropped               // another column has all of the text
+	Spaced                // they continue the value before them, as in the Common Event Format
 )
 
 // Unnamed is the name of the column that collects the fields without a key.
@@ -75,7 +76,7 @@ func (s *Splitter) Split(line []byte, from, to int) {
 		s.Spans[i] = -1
 	}
 	line, count := line[:to], 0
-	for f := next(line, from, s.style == Numbered); f.start < to; f = next(line, f.end, s.style == Numbered) {
+	for f := s.next(line, from); f.start < to; f = s.next(line, f.end) {
 		if f.keyEnd > f.start {
 			if s.pair(line, f) {
 				s.Pairs++
@@ -90,13 +91,20 @@ func (s *Splitter) Split(line []byte, from, to int) {
 				continue
 			}
 		}
-		if s.style != Dropped {
+		if s.style != Dropped && s.style != Spaced {
 			s.loose = append(s.loose, f)
 		}
 	}
 	if len(s.loose) > 0 {
 		s.join(line)
 	}
+}
+
+func (s *Splitter) next(line []byte, at int) field {
+	if s.style == Spaced {
+		return nextSpaced(line, at)
+	}
+	return next(line, at, s.style == Numbered)
 }
 
 // pair assigns the value of f to the column for its key. It returns false if f must be treated as a field without a key.
@@ -118,7 +126,7 @@ func (s *Splitter) pair(line []byte, f field) bool {
 		return s.set(i, f.from, f.to)
 	}
 	from := len(s.Text)
-	s.Text = appendUnescaped(s.Text, line[f.from:f.to])
+	s.Text = appendUnescaped(s.Text, line[f.from:f.to], s.style)
 	return s.set(i, from, len(s.Text))
 }
 

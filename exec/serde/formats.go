@@ -40,8 +40,9 @@ func Formats() []*Format {
 		{
 			Name:    "regex",
 			Classes: []string{"org.apache.hadoop.hive.serde2.RegexSerDe", "org.apache.hadoop.hive.contrib.serde2.RegexSerDe"},
-			keys:    []string{property.Regex.Key, property.RegexAnyCase.Key, property.RegexGroups.Key, property.RegexFurther.Key},
-			check:   checkRegex, decoder: newRegex, where: true,
+			keys: []string{property.Regex.Key, property.RegexAnyCase.Key, property.RegexGroups.Key, property.RegexFurther.Key,
+				property.RegexOthers.Key},
+			check: checkRegex, decoder: newRegex, where: true,
 		},
 		{
 			Name: "json",

@@ -79,7 +79,10 @@ func checkRegex(s *spec) error {
 	if err != nil {
 		return err
 	}
-	n, further := re.NumGroups(), property.RegexFurther.Get(s.props) != ""
+	n, further := re.NumGroups(), property.RegexFurther.Get(s.props) != "" || s.props.hasEvents()
+	if _, err := otherPatterns(s); err != nil {
+		return err
+	}
 	if property.RegexGroups.Get(s.props) != "any" && (n < len(s.Columns) && !further || n > len(s.Columns) && !takesRest(re.String())) {
 		return diag.Errorf(diag.Config, "input.regex has %d groups and the table has %d columns; the numbers must match", n, len(s.Columns)).
 			WithHint("write (?:…) for a group that is not a column")
@@ -107,6 +110,8 @@ func newRegex(s *spec, need Need) (Decoder, error) {
 	further, more, style := property.RegexFurther.Get(s.props), "", logfields.Dropped
 	if further == property.FurtherFields {
 		more, style = FurtherFields, logfields.Numbered
+	} else if further == property.FurtherCEF {
+		style = logfields.Spaced
 	}
 	re, err := compileRegex(s, more)
 	if err != nil {
@@ -127,6 +132,9 @@ func newRegex(s *spec, need Need) (Decoder, error) {
 		if k.complete || slices.ContainsFunc(need.Columns, func(c int) bool { return c >= first }) {
 			d.further = k
 		}
+	}
+	if s.props.hasEvents() {
+		return newEvents(s, d, first)
 	}
 	return newRegexChunk(s, d)
 }

@@ -3,6 +3,8 @@ package textfile
 import (
 	"bytes"
 	"regexp"
+
+	"github.com/winnowdb/winnow/exec/logtime"
 )
 
 // startBytes is the number of leading bytes of a line that are examined to decide whether the line starts a record.
@@ -10,35 +12,76 @@ const startBytes = 512
 
 // Entries is the framing of logs whose entries may have several lines, such as a message with a stack trace. A record begins at
 // each line that a pattern matches, and ends before the next such line.
-type Entries struct{ start *regexp.Regexp }
-
-// NewEntries returns the framing of records whose first line begins with a match of pattern.
-func NewEntries(pattern string) (Entries, error) {
-	start, err := regexp.Compile("^(?:" + pattern + ")")
-	return Entries{start}, err
+type Entries struct {
+	// If Events is set, a record also begins at any line with a time of its own, and a CR alone ends a line.
+	Events  bool
+	start   *regexp.Regexp
+	heading []byte // no record begins directly after a line that begins with it
 }
 
-// begins reports whether a record begins with the line at the start of b. known is false if b does not have enough of the line to decide.
-func (f Entries) begins(b []byte, final bool) (yes, known bool) {
-	line := b[:min(len(b), startBytes)]
-	if nl := bytes.IndexByte(line, '\n'); nl >= 0 {
+// NewEntries returns the framing of records whose first line begins with a match of pattern. If pattern begins with
+// (?P<heading>TEXT), a line that begins with TEXT and the next line belong to one record.
+func NewEntries(pattern string) (Entries, error) {
+	start, err := regexp.Compile("^(?:" + pattern + ")")
+	f := Entries{start: start}
+	if rest, ok := bytes.CutPrefix([]byte(pattern), []byte("(?P<heading>")); ok {
+		f.heading, _, _ = bytes.Cut(rest, []byte(")"))
+	}
+	return f, err
+}
+
+// lineEnd returns the index of the last byte of the first line ending in b, or -1.
+func (f Entries) lineEnd(b []byte) int {
+	if !f.Events {
+		return bytes.IndexByte(b, '\n')
+	}
+	// In pieces, since a file with CR has no newline at which a search would stop.
+	for at := 0; at < len(b); at += startBytes {
+		if _, n := (AnyLine{}).Next(b[at:min(len(b), at+startBytes+1)], false); n > 0 {
+			return at + n - 1
+		}
+	}
+	return -1
+}
+
+// lineStart returns the start of the line of b that contains the position at.
+func (f Entries) lineStart(b []byte, at int) int {
+	for ; at > 0 && b[at-1] != '\n'; at-- {
+		if f.Events && b[at-1] == '\r' && at < len(b) && b[at] != '\n' {
+			break
+		}
+	}
+	return at
+}
+
+// begins reports whether a record begins with the line at b[at]. known is false if b does not have enough of the line
+// to decide.
+func (f Entries) begins(b []byte, at int, final bool) (yes, known bool) {
+	line := b[at:min(len(b), at+startBytes)]
+	if nl := f.lineEnd(line); nl >= 0 {
 		line = line[:nl]
 	} else if len(line) < startBytes && !final {
 		return false, false
 	}
-	return f.start.Match(line), true
+	if f.heading != nil {
+		return f.start.Match(line) && (at == 0 || !bytes.HasPrefix(b[f.lineStart(b, at-1):], f.heading)), true
+	}
+	return f.start.Match(line) || f.Events && logtime.BeginsEvent(line), true
 }
 
 // Begins reports whether the pattern matches the first line of rec. It can be false only for the first record of a file.
 func (f Entries) Begins(rec []byte) bool {
-	yes, _ := f.begins(rec, true)
+	yes, _ := f.begins(rec, 0, true)
 	return yes
 }
 
 // Next implements Framing.
 func (f Entries) Next(b []byte, final bool) ([]byte, int) {
 	for at := 0; ; {
-		nl := bytes.IndexByte(b[at:], '\n')
+		nl := f.lineEnd(b[at:])
+		if nl < 0 && final && f.Events && bytes.HasSuffix(b, []byte{'\r'}) {
+			return withoutEnd(b), len(b)
+		}
 		if nl < 0 {
 			return unended(b, final)
 		}
@@ -48,7 +91,7 @@ func (f Entries) Next(b []byte, final bool) ([]byte, int) {
 			}
 			return withoutEnd(b), at
 		}
-		switch yes, known := f.begins(b[at:], final); {
+		switch yes, known := f.begins(b, at, final); {
 		case !known:
 			return nil, 0
 		case yes:
@@ -57,7 +100,7 @@ func (f Entries) Next(b []byte, final bool) ([]byte, int) {
 	}
 }
 
-// withoutEnd returns b without its trailing LF or CRLF. b must end with a newline.
+// withoutEnd returns b without the line ending that it must have.
 func withoutEnd(b []byte) []byte {
 	return bytes.TrimSuffix(b[:len(b)-1], []byte{'\r'})
 }
@@ -65,11 +108,11 @@ func withoutEnd(b []byte) []byte {
 // Last implements Framing.
 func (f Entries) Last(b []byte) int {
 	for end := len(b); ; {
-		at := bytes.LastIndexByte(b[:end], '\n') + 1
+		at := f.lineStart(b, end)
 		if at == 0 {
 			return 0
 		}
-		if yes, known := f.begins(b[at:], false); yes && known {
+		if yes, known := f.begins(b, at, false); yes && known {
 			return at
 		}
 		end = at - 1

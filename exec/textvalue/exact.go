@@ -85,7 +85,7 @@ func (t *Parser) appendExact(c *colbuf.Column, b []byte, formats []TimePattern) 
 		}
 		return ok
 	case colbuf.KindTimestamp, colbuf.KindZoned:
-		return appendExactTime(c, b, formats)
+		return appendExactTime(c, b, formats) || t.appendLogTime(c, b)
 	}
 	if t.Point != 0 && (b[0] != '+' || len(bytes.Trim(b[1:], "0123456789")) > 0) { // a telephone number must keep its plus to be refused
 		plain := t.PlainNumber(b, t.Point)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/logtime"
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
@@ -27,6 +28,7 @@ type Parser struct {
 	Extended   bool          // T, F, 1 and 0 are booleans too
 	Point      byte          // decimal mark of numbers with thousands separators or currency signs; 0: only Java's notation is read
 	Formats    []TimePattern // of dates and times, besides Hive's notation
+	LogTimes   bool          // any other notation that package logtime knows is a time too
 	// If Exact is true, a string is parsed as a number, a time or a boolean only if that preserves its meaning, and a word such as n/a means a missing
 	// value.
 	Exact   bool
@@ -221,7 +223,18 @@ func (t *Parser) appendTimestamp(c *colbuf.Column, b []byte) bool {
 			return true
 		}
 	}
-	return appendISOTime(c, b) || t.Exact && appendExactTime(c, b, nil)
+	return appendISOTime(c, b) || t.Exact && appendExactTime(c, b, nil) || t.appendLogTime(c, b)
+}
+
+func (t *Parser) appendLogTime(c *colbuf.Column, b []byte) bool {
+	if !t.LogTimes {
+		return false
+	}
+	sec, nano, ok := logtime.Instant(b)
+	if ok {
+		c.AppendDecimal(datatype.TimestampOf(sec, nano))
+	}
+	return ok
 }
 
 // appendISOTime adds a timestamp in Hive's or ISO's notation. It returns false if b is in neither notation.

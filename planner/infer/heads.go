@@ -92,7 +92,7 @@ var headPatterns = sync.OnceValue(func() map[string]*javaregex.Regexp {
 })
 
 // headsOf parses the leading elements of each line. words is the pattern that matches log levels.
-func headsOf(lines []line, words string) []head {
+func (s Sample) headsOf(lines []line, words string) []head {
 	p := headPatterns()
 	time, level, other := p["time"].Searcher(), p[words].Searcher(), p["other"].Searcher()
 	heads := make([]head, len(lines))
@@ -106,8 +106,12 @@ func headsOf(lines []line, words string) []head {
 		for rest := text; len(h.kinds) < maxElements; {
 			var value string
 			group, _, n := firstElement(time, rest)
-			if n > 0 && h.stamp == "" && (len(h.kinds) < 2 || stamps[group] != secondsStamp) {
-				h.kinds, h.stamp, h.text = h.kinds+string(timeKind), stamps[group], text[:len(text)-len(rest)+n]
+			stamp := stamps[group]
+			if !s.plain && h.stamp == "" {
+				stamp, n = longerStamp(rest, stamp, n)
+			}
+			if n > 0 && h.stamp == "" && (len(h.kinds) < 2 || stamp != secondsStamp) {
+				h.kinds, h.stamp, h.text = h.kinds+string(timeKind), stamp, text[:len(text)-len(rest)+n]
 			} else if _, value, n = firstElement(level, rest); n > 0 && h.level == "" {
 				h.kinds, h.level, h.text = h.kinds+string(levelKind), value, text[:len(text)-len(rest)+n]
 				h.mark = !strings.HasSuffix(rest[:n], value)

@@ -26,6 +26,7 @@ type Sample struct {
 	More [][]byte
 	// Misfits is the number of trailing parts, counting Text as the first part, that were added because a scan could not read them.
 	Misfits int
+	plain   bool // as in Options
 }
 
 // Guess is the table definition inferred from samples.
@@ -181,6 +182,7 @@ func judge(samples []Sample, o Options) *Guess {
 		}
 	}
 	s := joined(samples)
+	s.plain = o.Plain
 	if o.Format == FormatLog {
 		return statedLog(s, o.Log).finish(o)
 	}
@@ -194,10 +196,10 @@ func judge(samples []Sample, o Options) *Guess {
 		directives, knownLog, pairs, plainLog, delimited, fieldsLog, messageLog,
 	} {
 		if g := reader(s); g != nil && len(g.Columns) > 0 { // objects without keys give none
-			return g.finish(o)
+			return withOtherFormats(g, s).finish(o)
 		}
 	}
-	return lines(s.Text).finish(o)
+	return withOtherFormats(lines(s.Text), s).finish(o)
 }
 
 // joined concatenates the text of all samples into one sample.

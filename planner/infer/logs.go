@@ -32,6 +32,10 @@ type Log struct {
 	start  string                // how an entry begins, if it may have several lines
 	// open is set if lines may end with additional fields, as users often append fields to the standard ones.
 	open bool
+	// usual returns the pattern of a complete entry. Its last group captures the message or the additional fields.
+	usual     func() *javaregex.Regexp
+	plausible func(groups [][]cell) bool // of a format whose pattern matches much else
+	times     string                     // the columns that may hold the time of an event, the best first
 }
 
 // LogColumn is a column of a Log.
@@ -272,10 +276,10 @@ func columnsOf(list string) (out []LogColumn) {
 // FindLog returns the log format called name.
 func FindLog(name string) (*Log, error) {
 	var known []string
-	for i := range logFormats {
-		for _, n := range logFormats[i].Names {
+	for _, l := range slices.Concat(logFormats, addedFormats) {
+		for _, n := range l.Names {
 			if strings.EqualFold(n, name) {
-				l := logFormats[i].complete()
+				l = l.complete()
 				return &l, nil
 			}
 			known = append(known, n)
@@ -321,28 +325,28 @@ func (l *Log) Fields() string {
 	return strings.Join(names, " ")
 }
 
-// usualEntries maps the name of each pattern-based format to the pattern of a complete entry. Its last group captures the message or the additional
-// fields.
-var usualEntries = sync.OnceValue(func() map[string]*javaregex.Regexp {
-	all := map[string]*javaregex.Regexp{}
-	for _, l := range logFormats {
-		switch {
-		case l.head != "":
-			all[l.Names[0]] = compile(l.head + l.pattern + `(.*)`)
-		case l.open:
-			all[l.Names[0]] = compile(l.pattern + serde.FurtherFields)
-		case l.pattern != "":
-			all[l.Names[0]] = compile(l.pattern)
+// compiled returns a copy of formats in which usual is set.
+func compiled(formats []Log) []Log {
+	formats = slices.Clone(formats)
+	for i, l := range formats {
+		pattern := l.pattern
+		if l.head != "" {
+			pattern = l.head + pattern + `(.*)`
+		} else if l.open {
+			pattern += serde.FurtherFields
 		}
+		formats[i].usual = sync.OnceValue(func() *javaregex.Regexp { return compile(pattern) })
 	}
-	return all
-})
+	return formats
+}
+
+func (l *Log) isUnlike(e line) bool { return l.unlike != nil && l.unlike().MatchString(e.text) }
 
 // knownLog returns the table for the predefined log format that matches most entries of s, or nil if there is none.
 func knownLog(s Sample) *Guess {
 	some := someOf(unindented(linesOf(s.Text)))
-	for i := range logFormats {
-		if l := &logFormats[i]; l.pattern != "" && l.mayHave(some) {
+	for _, l := range s.formats() {
+		if l.pattern != "" && l.mayHave(some) {
 			if g := l.guess(s); g != nil {
 				return g
 			}
@@ -353,14 +357,14 @@ func knownLog(s Sample) *Guess {
 
 // mayHave reports whether enough lines of a sample match this format to justify parsing the whole sample with it.
 func (l *Log) mayHave(lines []line) bool {
-	usual := usualEntries()[l.Names[0]].Searcher()
+	usual := l.usual().Searcher()
 	good, unlike := 0, 0
 	for i, line := range lines {
 		if l.start == "" && (i-good)*2 > len(lines) {
 			return false
 		}
 		if l.sign != nil && l.sign().MatchString(line.text) || matches(usual, line.text) {
-			if good++; l.unlike != nil && l.unlike().MatchString(line.text) {
+			if good++; l.isUnlike(line) {
 				unlike++
 			}
 		}
@@ -371,14 +375,27 @@ func (l *Log) mayHave(lines []line) bool {
 // guess returns the table for the sample s if s has the log format l. If the format has a message column, a majority of the entries must match, and that
 // column captures the rest. Otherwise nine in ten must match, because the rest become rows of NULLs that every query warns about.
 func (l *Log) guess(s Sample) *Guess {
-	full := l.complete()
 	entries := entriesOf(s.Text, l.start)
 	for _, p := range l.Table {
 		if p.Key == property.CommentPrefix.Key {
 			entries = slices.DeleteFunc(entries, func(e line) bool { return strings.HasPrefix(e.text, p.Value) })
 		}
 	}
-	groups, others := groupsOf(usualEntries()[l.Names[0]], entries)
+	g := l.table(entries)
+	if g == nil {
+		return nil
+	}
+	if l.start == "" || entries[0].no > 1 {
+		g.skipBlankLines(s.Text)
+	}
+	g.withLogTimes(s)
+	return g
+}
+
+// table implements guess for the entries of a sample.
+func (l *Log) table(entries []line) *Guess {
+	full := l.complete()
+	groups, others := groupsOf(l.usual(), entries)
 	odd := len(others)
 	if l.head != "" && odd > 0 && others[0] == entries[0] { // a banner
 		odd--
@@ -386,7 +403,16 @@ func (l *Log) guess(s Sample) *Guess {
 	if len(others) == len(entries) || odd*2 >= len(entries) || l.head == "" && odd*10 > len(entries) {
 		return nil
 	}
-	g := &Guess{What: l.What, Log: l.Names[0], Table: slices.Clone(full.Table), Records: len(entries)}
+	if l.plausible != nil && !l.plausible(groups) {
+		return nil
+	}
+	g := &Guess{What: l.What, Table: slices.Clone(full.Table), Records: len(entries)}
+	if l.Names != nil {
+		g.Log = l.Names[0]
+		if named, _ := FindLog(g.Log); named.Props[0] != full.Props[0] {
+			g.Props = append(g.Props, full.Props[0])
+		}
+	}
 	if l.head != "" {
 		more, _ := groupsOf(compile(full.Props[0].Value), others)
 		for i := range more {
@@ -402,12 +428,12 @@ func (l *Log) guess(s Sample) *Guess {
 		column.Sure = (len(entries) - len(others)) * 100 / len(entries)
 		g.Columns = append(g.Columns, column)
 	}
-	if l.start == "" || entries[0].no > 1 {
-		g.skipBlankLines(s.Text)
-	}
 	if l.open {
-		g.further(groups[len(l.Columns)])
+		g.further(groups[len(l.Columns)], logfields.Numbered)
+	} else if propOf(l.Props, property.RegexFurther.Key) == property.FurtherCEF {
+		g.further(groups[len(l.Columns)-1], logfields.Spaced)
 	}
+	g.timeFrom(l.times)
 	return g
 }
 
@@ -416,7 +442,7 @@ func (l *Log) guess(s Sample) *Guess {
 func (l *Log) checked(c LogColumn, values []cell) Column {
 	column := Column{Name: c.Name, Type: c.Type, values: values}
 	if c.Type == "string" {
-		if c.Name == "time" {
+		if c.Name == "time" && len(values) > 0 {
 			if found := typed(c.Name, values); found.Type == "timestamp" {
 				return found
 			}
@@ -451,8 +477,8 @@ func (l *Log) checked(c LogColumn, values []cell) Column {
 }
 
 // further adds columns for the extra fields that follow the standard fields of a log format. rests holds the remaining text of each entry.
-func (g *Guess) further(rests []cell) {
-	k := newKeyed(g, logfields.Numbered)
+func (g *Guess) further(rests []cell, style logfields.Style) {
+	k := newKeyed(g, style)
 	for _, rest := range rests {
 		k.add(rest)
 	}

@@ -43,7 +43,7 @@ func plainLog(s Sample) *Guess {
 		return nil
 	}
 	lines := linesOf(s.Text)
-	l := findLayout(lines)
+	l := s.findLayout(lines)
 	if l == nil || !l.plain || namesColumns().MatchString(lines[0].text) {
 		return nil
 	}
@@ -88,19 +88,19 @@ var noDelimiters = lazyregexp.New(`:\d\d,\d{3}|` + colour)
 
 // messageLog infers a table for an application log.
 func messageLog(s Sample) *Guess {
-	if l := findLayout(linesOf(s.Text)); l != nil {
+	if l := s.findLayout(linesOf(s.Text)); l != nil {
 		return l.guess(s, false)
 	}
 	return nil
 }
 
 // findLayout returns the layout of the entries among lines, or nil if they are not a log.
-func findLayout(lines []line) *entryLayout {
+func (s Sample) findLayout(lines []line) *entryLayout {
 	lines = unindented(lines)
 	some := someOf(lines)
 	var l *entryLayout
 	for _, words := range []string{upperLevels, anyLevels, letterLevels} {
-		found := layoutOf(headsOf(some, words), words)
+		found := layoutOf(s.headsOf(some, words), words)
 		if found == nil && words == anyLevels {
 			break
 		}
@@ -130,7 +130,7 @@ func findLayout(lines []line) *entryLayout {
 	if len(unanchored) == len(lines) { // the pattern would make one entry of all lines
 		return nil
 	}
-	l.admit(headsOf(slices.Concat(someOf(unanchored), someOf(levelless)), l.levels))
+	l.admit(s.headsOf(slices.Concat(someOf(unanchored), someOf(levelless)), l.levels))
 	if l.levelled && len(l.toLevel) == 1 && l.levels == upperLevels { // directly after the time, no other word is mistaken for it
 		l.levels = anyLevels
 	}
@@ -359,7 +359,7 @@ func (l *entryLayout) group(kind byte) int {
 func (l *entryLayout) of(kind byte) string {
 	switch kind {
 	case timeKind:
-		return timePattern(strings.Join(slices.DeleteFunc(slices.Clone(stamps), func(s string) bool { return !slices.Contains(l.stamps, s) }), "|"))
+		return timePattern(strings.Join(inOrderOfTrial(l.stamps), "|"))
 	case levelKind:
 		return levelPattern(l.levels)
 	}
@@ -469,6 +469,7 @@ func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 			g.Columns = append(g.Columns, typed(name, groups[i]))
 		}
 	}
+	g.withLogTimes(s)
 	if pairs {
 		k := newKeyed(g, logfields.Dropped)
 		for _, message := range groups[len(elements)] {

@@ -66,7 +66,7 @@ func pairs(s Sample) *Guess {
 	if !arePairs(lines) {
 		return nil
 	}
-	if l := findLayout(lines); l != nil && l.keyless { // a time or a level precedes the pairs
+	if l := s.findLayout(lines); l != nil && l.keyless { // a time or a level precedes the pairs
 		return l.guess(s, true)
 	}
 	g := &Guess{What: "key=value pairs", Log: "logfmt", Records: len(lines)}

@@ -122,7 +122,7 @@ func (g *Guess) find(name string) *Column {
 
 // byKey reports whether each record contains the names of its values, as in JSON. The files can then have columns that the sample lacks.
 func (g *Guess) byKey() bool {
-	if l, err := FindLog(g.Log); err == nil && l.open {
+	if l, err := FindLog(g.Log); err == nil && propOf(l.Props, property.RegexFurther.Key) != "" {
 		return true
 	}
 	if slices.Contains(g.Props, Prop{property.Payload.Key, "logfmt"}) {
@@ -210,11 +210,14 @@ func statedLog(s Sample, name string) *Guess {
 	readers := []func(Sample) *Guess{asJSON, directives, knownLog, pairs, plainLog, fieldsLog, messageLog}
 	l, _ := FindLog(name) // OptionsOf has refused other names
 	if l != nil && l.pattern != "" {
-		readers = []func(Sample) *Guess{l.guess}
+		readers = []func(Sample) *Guess{s.format(l.Names[0]).guess}
 	}
 	for _, reader := range readers {
 		if g := reader(s); g != nil && len(g.Columns) > 0 && (l == nil || l.pattern != "" || g.Log == l.Names[0]) {
-			return g
+			if l != nil && g.start() == "" { // the lines of other formats are bad rows, with a warning
+				return g
+			}
+			return withOtherFormats(g, s)
 		}
 	}
 	if l == nil {

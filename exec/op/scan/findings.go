@@ -129,6 +129,10 @@ const bannerLines = 10
 // such text.
 func (f *openFile) noteStart(framing textfile.Framing, c textfile.Chunk) {
 	entries, ok := framing.(textfile.Entries)
+	if ok && !entries.Events && bytes.IndexByte(c.Data, '\n') < 0 && bytes.Count(c.Data, []byte{'\r'}) > 1 {
+		f.warn(fmt.Sprintf("the lines of %s end with CR alone, so they are one row: set '%s'='%s'",
+			f.rng.Path, property.Detect.Key, property.DetectEvents))
+	}
 	if !ok || entries.Begins(c.Data) {
 		return
 	}

@@ -33,7 +33,7 @@ var (
 	OfSerDes = settings.ListOf(FieldDelimiter, ItemDelimiter, MapKeyDelimiter, Escape, TakesRest, ExtendNesting, ExtendNestingMore, ExtendedBooleans,
 		SeparatorChar, QuoteChar, EscapeChar, Multiline, Padded, Typed, NullForInvalid, Regex, RegexAnyCase, RegexGroups, RegexFurther, LogFields,
 		Mapping, AnyCase, DotsInKeys, JSONRecords, JSONRest, JSONStrings, Grok, GrokPatterns, XPath, XMLStart, XMLEnd,
-		Envelope, Payload)
+		Envelope, Payload, RegexOthers)
 	// OfParquet lists the properties that apply to Parquet files.
 	OfParquet = settings.ListOf(ParquetCompression, ParquetTimestamp, ParquetByPosition)
 	// OfSheets lists the properties that apply to the tables of the handlers that OfHandler names.
@@ -76,6 +76,7 @@ const (
 	DetectDelimiter = "delimiter"
 	DetectHeader    = "header"
 	DetectEncoding  = "encoding"
+	DetectEvents    = "events"
 )
 
 // The values of JSONRecords.
@@ -148,8 +149,9 @@ var (
 	Currency         = settings.Text("winnow.currency.*", "", "$", "with winnow.exact: the currency symbol that numbers in the column * may have")
 	Exact            = settings.Bool("winnow.exact", "false", "parse a field as a number or time only if no information is lost, read n/a as NULL, and follow RFC 4180 for quotes")
 	Stated           = settings.Names("winnow.stated.columns", "", "n", nil, "the columns, separated by commas, that accept every valid value of their type even though winnow.exact is set")
-	Detect           = settings.Names("winnow.detect", "", DetectDelimiter+","+DetectHeader+","+DetectEncoding, []string{DetectDelimiter, DetectHeader, DetectEncoding},
-		"what is detected separately for each file, as a comma-separated list; with header, columns are matched by name")
+	Detect           = settings.Names("winnow.detect", "", DetectDelimiter+","+DetectHeader+","+DetectEncoding, []string{DetectDelimiter, DetectHeader, DetectEncoding, DetectEvents},
+		"what is detected separately for each file, as a comma-separated list; with header, columns are matched by name; "+
+			"with events, each line of a log that has its own time is a row")
 	Header              = settings.Int("skip.header.line.count", 0, 0, maxSkip, "the number of lines to skip at the start of each file")
 	Footer              = settings.Int("skip.footer.line.count", 0, 0, maxSkip, "the number of lines to skip at the end of each file")
 	RecordStart         = settings.Checked(settings.Text("record.start", "", "^a", "for multi-line records: a regular expression that matches the first line of each record"), "a regular expression", "(")
@@ -185,8 +187,11 @@ var (
 	Regex        = settings.Checked(settings.Text("input.regex", "", "(.).*", "RegexSerDe: the regular expression, with one capturing group for each column"), "a regular expression", "(")
 	RegexAnyCase = settings.Bool("input.regex.case.insensitive", "false", "RegexSerDe: match the regular expression case-insensitively")
 	RegexGroups  = settings.Enum("input.regex.groups", "", []string{"any"}, "RegexSerDe: the pattern may have fewer or more groups than the table has columns")
-	RegexFurther = settings.Enum("input.regex.further", "", []string{FurtherFields, FurtherPairs},
+	RegexFurther = settings.Enum("input.regex.further", "", []string{FurtherFields, FurtherPairs, FurtherCEF},
 		"RegexSerDe: fill the columns that have no group from the fields that follow the match, or from key=value pairs in the last group")
+	RegexOthers = settings.Checked(settings.Text("input.regex.others", "", "1 (.).*",
+		"RegexSerDe: patterns for the other formats of a log, one per line, each after the positions of its columns"),
+		"positions and a regular expression", "1 (")
 	LogFields = settings.Text("log.fields", "", "b a", "delimited text: the name of each column in the #Fields lines of the files; those lines then determine the order of the fields")
 
 	Mapping    = settings.Text("mapping.*", "", "other", "JSON: the key from which the column or field * is read; with winnow.detect: the column's name in file headers")
@@ -249,4 +254,5 @@ var Formats = settings.New(settings.Declaration{
 const (
 	FurtherFields = "fields"
 	FurtherPairs  = "pairs"
+	FurtherCEF    = "cef"
 )
