@@ -110,6 +110,12 @@ func (s *Splitter) next(line []byte, at int) field {
 // pair assigns the value of f to the column for its key. It returns false if f must be treated as a field without a key.
 func (s *Splitter) pair(line []byte, f field) bool {
 	key := line[f.start:f.keyEnd]
+	if f.start == 0 && key[0] == '<' { // the priority of syslog, which only Unnamed can keep
+		if f.start = slices.Index(key, '>') + 1; f.start > 0 && f.start < f.keyEnd {
+			s.pair(line, f)
+		}
+		return false
+	}
 	i, ok := s.byName[string(key)]
 	if !ok {
 		s.name = appendName(s.name[:0], key)

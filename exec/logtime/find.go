@@ -23,7 +23,8 @@ func Find(line []byte) (from, to int) {
 			r.clock()
 			return 1, r.at
 		}
-		if i > 0 && (isDigit(line[i-1]) || isLetter(line[i-1]) && !endsColour(line[:i])) {
+		afterLevel := i == 1 && isDigit(c) // glog
+		if i > 0 && (isDigit(line[i-1]) || isLetter(line[i-1]) && !afterLevel && !endsColour(line[:i])) {
 			continue
 		}
 		if n := Prefix(line[i:]); n > 0 {

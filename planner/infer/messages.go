@@ -470,6 +470,7 @@ func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 		}
 	}
 	g.withLogTimes(s)
+	g.withRegion(entries)
 	if pairs {
 		k := newKeyed(g, logfields.Dropped)
 		for _, message := range groups[len(elements)] {

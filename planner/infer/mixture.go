@@ -69,9 +69,9 @@ func withOtherFormats(g *Guess, s Sample) *Guess {
 	if s.plain {
 		return g
 	}
+	g = withEmbeddedTimes(g, s)
 	first := strandOf(g, s)
-	isVague := g.SerDe == "lines" || g.delimited && propOf(g.Table, property.Header.Key) == ""
-	if first == nil && !isVague {
+	if first == nil && !g.isVague() {
 		return g
 	}
 	if g.Log == "mysql_slow" {
@@ -80,7 +80,7 @@ func withOtherFormats(g *Guess, s Sample) *Guess {
 	all := linesOf(s.Text)
 	lines := unindented(all)
 	if some := someOf(lines); first == nil && len(sortLines(nil, some, s).unknown)*4 >= len(some)*3 {
-		return timedLines(g, lines)
+		return g
 	}
 	m := sortLines(first, lines, s)
 	if first != nil && first.log == nil && m.supersedes(first) {
@@ -238,14 +238,16 @@ func (m *mixture) table(s Sample, all []line) *Guess {
 		patterns = append(patterns, g.adopt(t, len(refined) > 0))
 		g.What += " with lines of " + t.What
 	}
+	if own := propOf(g.Props, property.RegexOthers.Key); own != "" {
+		patterns = append(patterns, own)
+		g.Props = slices.DeleteFunc(g.Props, func(p Prop) bool { return p.Key == property.RegexOthers.Key })
+	}
 	if patterns != nil {
 		g.set(property.RegexOthers.Key, strings.Join(patterns, "\n"))
 	}
 	g.Records = len(main.lines) + len(searched)
 	g.addSearched(searched, unknown)
-	if len(searched) > 0 || !main.hasMessage() {
-		g.place(Column{Name: "message", Type: "string", Sure: 100})
-	}
+	g.place(Column{Name: "message", Type: "string", Sure: 100})
 	if len(unknown) > 0 && !main.hasMessage() {
 		g.Notes = append(g.Notes, fmt.Sprintf("unsure: %d sampled lines are in no known format, such as %q: "+
 			"their text is in the column message", len(unknown), shorten(unknown[0].text)))
@@ -365,22 +367,6 @@ func (g *Guess) timeFrom(names string) {
 	if len(have) > 1 && propOf(g.Table, property.EventTime.Key) == "" {
 		g.setTable(property.EventTime.Key, strings.Join(have, ", "))
 	}
-}
-
-// timedLines gives a table of lines in no known format their times, if most have one.
-func timedLines(g *Guess, lines []line) *Guess {
-	if g.SerDe != "lines" {
-		return g
-	}
-	timed, _ := divide(lines, func(l line) bool { return foundTime(l) != "" })
-	if len(timed) == 0 || len(timed)*3 < len(lines) {
-		return g
-	}
-	g.SerDe = regexSerDe
-	g.set(property.Regex.Key, `(.*)`)
-	g.detectEvents()
-	g.addSearched(timed, timed)
-	return g
 }
 
 // slowQueries completes the table of MySQL's slow query log. MariaDB and older servers write a line with the time only

@@ -13,7 +13,7 @@ import (
 // what inference knows beyond that list: more formats, and better versions that it spells out in properties.
 
 const (
-	syslogTime = `\w{3} +\d\d?(?: \d{4})? [\d:]{8}(?:\.\d+)?|\d{4}-\d\d-\d\dT\S+`
+	syslogTime = `\w{3} +\d\d?(?: \d{4})? [\d:]{8}(?:\.\d+)?|\d{4}-\d\d-\d\dT\S*[^\s:]`
 	hostName   = `[\w.:@/%-]*[\w.-]|\(none\)`
 	cefField   = `([^|\\]*(?:\\.[^|\\]*)*)\|`
 	haproxyTo  = `(\S+):(\d+) \[([^\]]+)\] (\S+) ([^/\s]+)/(\S+) `
@@ -111,9 +111,9 @@ func (l *Log) revise() {
 		l.head, l.start = `(`+stamp+`) `, stamp+` \d+ \[`
 	case "syslog":
 		const program = `[\w/(%.@-][^\s:\["={]*|\w[\w ./()-]{0,60}?(?=\[\d+\]| ?: )`
-		l.head = `(?:<\d+>)?(` + syslogTime + `) +(?:(` + hostName + `)(?: +|$))?`
+		l.head = `(?:<\d+>)?(` + syslogTime + `):? +(?:(` + hostName + `)(?: +(?:: )?|$))?`
 		l.pattern = `(` + program + `)(?:\[(\d+)\](?: \([^)]*\))?)? ?: ?`
-		l.start = `(?:<\d+>)?(?:` + syslogTime + `) `
+		l.start = `(?:<\d+>)?(?:` + syslogTime + `):? `
 		l.plausible = isSyslog
 	}
 }

@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -30,7 +31,7 @@ func longerStamp(text, stamp string, end int) (string, int) {
 	return stampShape(rest[:n]), to
 }
 
-var stampPart = lazyregexp.New(`\d+:\d\d:\d\d(?:[.,]\d+)?|\d+|[A-Za-z]+| +|.`)
+var stampPart = lazyregexp.New(`\d\d?:\d\d?:\d\d?(?:[.,:]\d+)?|\d{6,}\.\d+|\d+|[A-Za-z]+| +|.`)
 
 // stampShape returns a pattern for the times that are written like stamp.
 func stampShape(stamp string) string {
@@ -43,9 +44,15 @@ func stampShape(stamp string) string {
 			return regexp.QuoteMeta(part)
 		case strings.Contains(part, ":"):
 			afterClock = true
-			return `\d+:\d\d:\d\d(?:[.,]\d+)?`
+			return `\d+:\d\d?:\d\d?(?:[.,:]\d+)?`
+		case c <= '9' && len(part) <= 2:
+			return `\d\d?`
 		case c <= '9':
-			return `\d+`
+			whole, _, hasFraction := strings.Cut(part, ".")
+			if hasFraction {
+				return fmt.Sprintf(`\d{%d}\.\d+`, len(whole))
+			}
+			return fmt.Sprintf(`\d{%d}`, len(whole))
 		case afterClock && strings.HasSuffix(part, "T"): // the name of a zone changes in summer
 			return part[:1] + `[A-Z]{0,2}T\b`
 		case afterClock && len(part) > 2:

@@ -26,7 +26,7 @@ var stamps = []string{
 	`\d{4}[-/.]\d\d[-/.]\d\d[T ]\d\d:\d\d`,
 	weekday + `(?:\d\d?[/ -]` + month + `[/ -]\d\d(?:\d\d)?|\d{4}[ -]` + month + `[ -]\d\d?)[: ]` + clock + zone,
 	weekday + month + ` +\d\d?(?:,? \d{4})? ` + clock + zone + `(?:(?: [A-Z]{3,4})? (?:19|20)\d\d\b)?`,
-	`\d\d?[-/.]\d\d?[-/.]\d\d(?:\d\d)?(?:,? +|-)` + clock + zone,
+	`\d\d?[-/.]\d\d?[-/.]\d\d(?:\d\d)?(?:,? +|[-:])` + clock + zone,
 	`\d{6}(?:\d\d)?(?:[T.-]| +)(?:\d\d?:\d\d?:\d\d?|\d{6})` + fraction + `Z?`,
 	`\d\d[-/.]\d\d ` + clock,
 	clock,

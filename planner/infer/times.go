@@ -49,6 +49,10 @@ var timeFormats = sync.OnceValue(func() (all []timeFormat) {
 		addDay(day, twin)
 		addDay(twin, day)
 	}
+	for _, clock := range []string{"-HH:mm:ss", "-HH:mm:ss.SSS", ":HH:mm:ss", ":HH:mm:ss Z"} { // Suricata, NetScaler
+		add("d/M/yyyy", "M/d/yyyy", "d/M/yyyy"+clock)
+		add("M/d/yyyy", "d/M/yyyy", "M/d/yyyy"+clock)
+	}
 	for _, text := range []string{"dd/MMM/yyyy:HH:mm:ss Z", "dd/MMM/yyyy:HH:mm:ss.SSS", "dd/MMM/yyyy:HH:mm:ss", "EEE MMM d HH:mm:ss yyyy", "EEE MMM  d HH:mm:ss yyyy",
 		"EEE MMM d HH:mm:ss.SSS yyyy", "EEE MMM d HH:mm:ss Z yyyy", "EEE MMM d HH:mm:ss yyyy Z", "yyyy.MM.dd HH:mm:ss", "yyyy.MM.dd HH:mm", "yyMMdd HH:mm:ss",
 		"yyyyMMdd HH:mm:ss", "yyyyMMdd HH:mm:ss.SSS", "yyyyMMdd'T'HHmmss'Z'", "yyyyMMdd'T'HHmmss"} {

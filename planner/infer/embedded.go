@@ -1,0 +1,146 @@
+package infer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/javatime"
+	"github.com/winnowdb/winnow/exec/logfields"
+	"github.com/winnowdb/winnow/exec/logtime"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// This file is the last resort for a log whose lines have times that its table has missed or cut into pieces.
+
+// isVague reports whether the columns of g follow only from punctuation.
+func (g *Guess) isVague() bool {
+	isFields := g.SerDe == regexSerDe && g.start() == ""
+	return g.SerDe == "lines" || isFields || g.delimited && g.Columns[0].Name == "column1"
+}
+
+// withEmbeddedTimes returns g, or a table for s that has the times which g lacks.
+func withEmbeddedTimes(g *Guess, s Sample) *Guess {
+	if g.Log == "logfmt" {
+		g.timeAmongPairs()
+		return g
+	}
+	if !g.isVague() && (g.SerDe != regexSerDe || g.index("time") < 0) {
+		return g
+	}
+	if slices.ContainsFunc(g.Columns, holdsTimes) {
+		return g
+	}
+	if g.delimited && !strings.HasSuffix(g.What, "blanks") {
+		for _, c := range g.Columns {
+			if shapes, n := shapesIn(c.values[:min(len(c.values), notedValues)]); n*2 > min(g.Records, notedValues) {
+				g.setTable(property.EventTime.Key, c.Name+"; regex=("+shapes+")")
+				return g
+			}
+		}
+	}
+	if l := messageLog(s); l != nil && slices.ContainsFunc(l.Columns, holdsTimes) {
+		return l
+	}
+	if l := timedLines(s); l != nil {
+		return l
+	}
+	return g
+}
+
+func holdsTimes(c Column) bool {
+	some := c.values[:min(len(c.values), notedValues)]
+	return isTime(c.Type) || len(some) > 0 && most(some, func(text string) bool {
+		_, ok := logtime.Parse([]byte(text))
+		return ok && (c.Name == "time" || len(text) >= len("1714557600"))
+	})
+}
+
+// shapesIn returns a pattern for the times within values, and the number of values that have one.
+func shapesIn(values []cell) (pattern string, n int) {
+	var shapes []string
+	for _, v := range values {
+		if stamp := foundTime(line{text: v.text}); stamp != "" {
+			n++
+			if shape := stampShape(stamp); !slices.Contains(shapes, shape) {
+				shapes = append(shapes, shape)
+			}
+		}
+	}
+	return strings.Join(inOrderOfTrial(shapes), "|"), n
+}
+
+// timeAmongPairs gives the lines of other formats in a log of key=value pairs their times.
+func (g *Guess) timeAmongPairs() {
+	at := g.index(logfields.Unnamed)
+	if at < 0 {
+		return
+	}
+	shapes, n := shapesIn(g.Columns[at].values)
+	sources := logfields.Unnamed
+	if own := slices.IndexFunc(g.Columns, holdsTimes); own >= 0 {
+		c := g.Columns[own]
+		if c.Type != "timestamp" || len(c.values) == g.Records {
+			return
+		}
+		sources = c.Name + ", " + sources
+	}
+	if n > 0 {
+		g.setTable(property.EventTime.Key, sources+"; regex=("+shapes+")")
+	}
+}
+
+// timedLines returns a table that cuts each line at its time, or nil if few lines have one.
+func timedLines(s Sample) *Guess {
+	lines := someOf(unindented(linesOf(s.Text)))
+	timed, _ := divide(lines, func(l line) bool { return foundTime(l) != "" })
+	if len(timed) == 0 || len(timed)*4 < len(lines) {
+		return nil
+	}
+	var texts []cell
+	for _, l := range timed {
+		texts = append(texts, cell{l.text, l.no})
+	}
+	shapes, _ := shapesIn(texts)
+	const prefix = `[^\n]{0,160}?`
+	pattern := `(?:(` + prefix + `)[ \[(<]*(` + shapes + `)[\])>]?` + between + `)?(.*)`
+	g := &Guess{What: "a log of messages", SerDe: regexSerDe}
+	g.set(property.Regex.Key, pattern)
+	if timed[0] == lines[0] {
+		g.setTable(property.RecordStart.Key, `(?: ?\S.*?)?(?:`+shapes+`)`)
+	}
+	g.skipBlankLines(s.Text)
+	entries := entriesOf(s.Text, g.start())
+	groups, _ := groupsOf(compile(pattern), entries)
+	for i, name := range []string{"prefix", "time", "message"} {
+		g.Columns = append(g.Columns, Column{Name: name, Type: "string", Sure: 100, values: groups[i]})
+	}
+	if levelled, _ := divide(timed, hasLevel); len(levelled)*2 > len(timed) {
+		at := g.place(Column{Name: "level", Type: "string", Sure: 100})
+		g.set(property.RegexOthers.Key, fmt.Sprintf(`+%d,0 %s\b(%s)\b(.*)`, at+1, prefix, anyLevels))
+	}
+	g.Records = len(entries)
+	g.Notes = append(g.Notes, "unsure: only the time of the entries has a known format")
+	g.withLogTimes(s)
+	g.detectEvents()
+	return g
+}
+
+var regionAfterClock = lazyregexp.New(`^[^\n]{0,30}:\d\d ([A-Z]\w+/[\w/-]+)`)
+
+// withRegion declares the zone of a log whose entries name it after the time, as in 10:00:00 Europe/Berlin.
+func (g *Guess) withRegion(entries []line) {
+	var names []string
+	some := someOf(entries)
+	for _, e := range some {
+		if m := regionAfterClock().FindStringSubmatch(e.text); m != nil {
+			names = append(names, m[1])
+		}
+	}
+	if name, n := commonest(names); n*2 > len(some) && g.index("time") >= 0 {
+		if _, err := javatime.LoadZone(name); err == nil {
+			g.setTable(property.EventTime.Key, "time; zone="+name)
+		}
+	}
+}
