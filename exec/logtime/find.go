@@ -23,6 +23,9 @@ func Find(line []byte) (from, to int) {
 			r.clock()
 			return 1, r.at
 		}
+		if i > 1 && line[i-1] == '/' && isDigit(line[i-2]) { // within a date that has two meanings
+			continue
+		}
 		afterLevel := i == 1 && isDigit(c) // glog
 		if i > 0 && (isDigit(line[i-1]) || isLetter(line[i-1]) && !afterLevel && !endsColour(line[:i])) {
 			continue

@@ -21,7 +21,7 @@ type events struct {
 	*regex
 	own    eventPattern
 	others []eventPattern
-	// The columns that every event may fill; -1 if the table lacks them or the scan needs none.
+	// The columns that every event may fill; -1 if the table lacks them.
 	time, timeText, level, message int
 	timeIsText                     bool
 	lines                          []byte // buffer
@@ -87,6 +87,17 @@ func otherPatterns(s *spec) (all []eventPattern, err error) {
 // hasEvents reports whether a table of RegexSerDe is decoded by events.
 func (p props) hasEvents() bool {
 	return p.detects(property.DetectEvents) || property.RegexOthers.Get(p) != ""
+}
+
+// eventsSuffix marks the format of a task that an older worker must refuse, since it would ignore the properties.
+const eventsSuffix = " with events"
+
+// TaskFormat returns the name by which a task refers to the format of a table. Lookup accepts it.
+func TaskFormat(name string, properties map[string]string) string {
+	if p := newProps(properties); p.hasEvents() || property.RegexFurther.Get(p) == property.FurtherCEF {
+		return name + eventsSuffix
+	}
+	return name
 }
 
 // newEvents returns the decoder around r, whose first groups are columns.

@@ -44,7 +44,7 @@ func (p props) hasForms(format string) bool {
 
 // checkDetect returns an error if a table requests per-file detection of fields but its definition does not allow it.
 func checkDetect(f *Format, s *spec) error {
-	if s.props.detects(property.DetectEvents) && f.Name != "regex" {
+	if s.props.detects(property.DetectEvents) && f.Name != "regex" && f.Name != EnvelopeName {
 		return diag.Errorf(diag.Config, "property %q: only RegexSerDe detects events", property.Detect.Key)
 	}
 	if !s.props.detectsFields() {

@@ -3,6 +3,7 @@ package textfile
 import (
 	"bytes"
 	"regexp"
+	"strings"
 
 	"github.com/winnowdb/winnow/exec/logtime"
 )
@@ -16,7 +17,7 @@ type Entries struct {
 	// If Events is set, a record also begins at any line with a time of its own, and a CR alone ends a line.
 	Events  bool
 	start   *regexp.Regexp
-	heading []byte // no record begins directly after a line that begins with it
+	heading string // no record begins directly after a line that begins with it
 }
 
 // NewEntries returns the framing of records whose first line begins with a match of pattern. If pattern begins with
@@ -24,8 +25,8 @@ type Entries struct {
 func NewEntries(pattern string) (Entries, error) {
 	start, err := regexp.Compile("^(?:" + pattern + ")")
 	f := Entries{start: start}
-	if rest, ok := bytes.CutPrefix([]byte(pattern), []byte("(?P<heading>")); ok {
-		f.heading, _, _ = bytes.Cut(rest, []byte(")"))
+	if rest, ok := strings.CutPrefix(pattern, "(?P<heading>"); ok {
+		f.heading, _, _ = strings.Cut(rest, ")")
 	}
 	return f, err
 }
@@ -63,8 +64,8 @@ func (f Entries) begins(b []byte, at int, final bool) (yes, known bool) {
 	} else if len(line) < startBytes && !final {
 		return false, false
 	}
-	if f.heading != nil {
-		return f.start.Match(line) && (at == 0 || !bytes.HasPrefix(b[f.lineStart(b, at-1):], f.heading)), true
+	if f.heading != "" {
+		return f.start.Match(line) && (at == 0 || !bytes.HasPrefix(b[f.lineStart(b, at-1):], []byte(f.heading))), true
 	}
 	return f.start.Match(line) || f.Events && logtime.BeginsEvent(line), true
 }

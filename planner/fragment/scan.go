@@ -7,6 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
@@ -29,6 +30,7 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 		DataColumns: catalogFields(n.Table.Columns), PartitionColumns: catalogFields(n.Table.Partition),
 		Filters: filters, Limit: n.Limit, Strict: n.Strict, Guessed: n.Table.Guessed, Named: n.Table.Named,
 	}
+	s.Format = serde.TaskFormat(s.Format, s.Properties)
 	if n.Table.ByPath {
 		s.Path = redact.Text(n.Table.Location)
 	}
