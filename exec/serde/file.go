@@ -234,7 +234,7 @@ func lineFraming(p props) (textfile.Framing, error) {
 			return nil, diag.Errorf(diag.Config, "property %q: %w", property.RecordStart.Key, err).
 				WithHint(`it is a regular expression that matches how an entry begins, such as '\\d{4}-\\d\\d-\\d\\d '`)
 		}
-		f.Events = p.detects(property.DetectEvents)
+		f.Events = p.detects(property.DetectEvents) && property.Envelope.Get(p) == "" // an envelope marks its events
 		return f, nil
 	}
 	// Hive's reader looks at the record delimiter only; then a CR is data even before a newline.

@@ -86,7 +86,7 @@ func Formats() []*Format {
 			Name: EnvelopeName,
 			keys: []string{property.Envelope.Key, property.Payload.Key, property.Mapping.Key, property.JSONRest.Key,
 				property.JSONStrings.Key, property.Regex.Key, property.RegexAnyCase.Key, property.RegexGroups.Key,
-				property.RegexFurther.Key},
+				property.RegexFurther.Key, property.RegexOthers.Key},
 			check: checkEnvelope, decoder: newEnveloped, framing: envelopeFraming, where: true, fields: true, ByName: true,
 		},
 		{

@@ -40,6 +40,9 @@ func withEmbeddedTimes(g *Guess, s Sample) *Guess {
 			}
 		}
 	}
+	if g.SerDe != "lines" && !g.cutsTimes(s) {
+		return g
+	}
 	if l := messageLog(s); l != nil && slices.ContainsFunc(l.Columns, holdsTimes) {
 		return l
 	}
@@ -47,6 +50,30 @@ func withEmbeddedTimes(g *Guess, s Sample) *Guess {
 		return l
 	}
 	return g
+}
+
+// cutsTimes reports whether most records of g have a time of which a column holds only a part.
+func (g *Guess) cutsTimes(s Sample) bool {
+	lines := linesOf(s.Text)
+	if g.isVague() {
+		return most(cellsOf(someOf(lines)), func(text string) bool { return foundTime(line{text: text}) != "" })
+	}
+	times, cut := g.Columns[g.index("time")].values, 0
+	times = times[:min(len(times), notedValues)]
+	for _, v := range times {
+		at, ok := slices.BinarySearchFunc(lines, v.line, func(l line, no int) int { return l.no - no })
+		if ok && strings.Contains(foundTime(lines[at]), v.text) {
+			cut++
+		}
+	}
+	return cut*2 > len(times)
+}
+
+func cellsOf(lines []line) (cells []cell) {
+	for _, l := range lines {
+		cells = append(cells, cell{l.text, l.no})
+	}
+	return cells
 }
 
 func holdsTimes(c Column) bool {
@@ -98,11 +125,7 @@ func timedLines(s Sample) *Guess {
 	if len(timed) == 0 || len(timed)*4 < len(lines) {
 		return nil
 	}
-	var texts []cell
-	for _, l := range timed {
-		texts = append(texts, cell{l.text, l.no})
-	}
-	shapes, _ := shapesIn(texts)
+	shapes, _ := shapesIn(cellsOf(timed))
 	const prefix = `[^\n]{0,160}?`
 	pattern := `(?:(` + prefix + `)[ \[(<]*(` + shapes + `)[\])>]?` + between + `)?(.*)`
 	g := &Guess{What: "a log of messages", SerDe: regexSerDe}

@@ -70,6 +70,7 @@ func (g *Guess) addPayload(name string, samples []Sample) {
 	g.What += " with " + p.What
 	g.Notes = append(g.Notes, p.Notes...)
 	g.nested = p.SerDe == "json"
+	g.detect = append(g.detect, p.detect...)
 	g.set(property.Payload.Key, p.SerDe)
 	for _, prop := range p.Props { // the last value of a key counts
 		g.Props = append(slices.DeleteFunc(g.Props, func(old Prop) bool { return old.Key == prop.Key }), prop)
@@ -115,6 +116,7 @@ func textPayload(s Sample) *Guess {
 		if g == nil {
 			continue
 		}
+		g = withOtherFormats(g, s)
 		if l, err := FindLog(g.Log); err == nil {
 			g.SerDe, g.Props = l.SerDe, slices.Concat(l.Props, g.Props)
 		}
