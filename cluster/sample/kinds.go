@@ -47,7 +47,10 @@ type look struct {
 	what    string
 	start   string // record.start of a log of messages
 	columns []string
+	prefix  string // the envelope at the start of its lines, which makes their further format irrelevant
 }
+
+func (l look) sharesPrefix(other look) bool { return l.prefix != "" && l.prefix == other.prefix }
 
 // vague reports whether the file's format is inconclusive. Such a file could be a damaged or nearly empty file of any format.
 func (l look) vague() bool { return l.class == "" || l.class == infer.LinesKind }
@@ -225,7 +228,7 @@ func (s *sorter) kindOf(files []connectors.Object, looks map[string]look) *kind 
 		case l.class == "":
 		case k.class == "", k.class == noData, k.vague() && l.class != noData && !l.vague():
 			k.look, shown = l, f.Path
-		case l.vague() || l.class == noData || k.mixed != "":
+		case l.vague() || l.class == noData || k.mixed != "" || l.sharesPrefix(k.look):
 		case l.class != k.class || l.class == infer.DelimitedKind && !s.alike(k.look, l):
 			k.mixed = fmt.Sprintf("%s (%s) and %s (%s) differ in format, and no file name pattern separates them", shown, k.what, f.Path, l.what)
 		}
@@ -235,6 +238,9 @@ func (s *sorter) kindOf(files []connectors.Object, looks map[string]look) *kind 
 
 // alike reports whether files with the formats a and b can belong to the same table.
 func (s *sorter) alike(a, b look) bool {
+	if a.sharesPrefix(b) {
+		return true
+	}
 	if a.class != b.class || a.start != b.start || a.class == workbookFile {
 		return false
 	}
@@ -359,7 +365,9 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	stored := s.options
 	stored.Plain = true // files in the same envelope are one kind, whatever their payloads
 	g := infer.Infer([]infer.Sample{start}, stored)
-	return lookOf(g, g.Kind())
+	l := lookOf(g, g.Kind())
+	l.prefix = infer.PrefixOf(start)
+	return l
 }
 
 func lookOf(g *infer.Guess, class string) look {

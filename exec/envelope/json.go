@@ -58,10 +58,18 @@ func (c *cursor) is(name string) bool {
 
 // member returns the value of the first member of object with one of the names, or nil.
 func member(object []byte, names ...string) []byte {
-	for m := members(object); m.next(); {
+	rest := fromMember(object, names...)
+	n, _ := valueEnd(rest)
+	return rest[:n]
+}
+
+// fromMember is like member, but includes the text after the value. That saves a pass over a long list.
+func fromMember(object []byte, names ...string) []byte {
+	for m := members(object); m.take(); m.take() {
+		m.key = unquoted(m.value)
 		for _, name := range names {
 			if m.is(name) {
-				return m.value
+				return skipSeparators(m.rest)
 			}
 		}
 	}

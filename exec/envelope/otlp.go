@@ -9,14 +9,14 @@ import (
 // otlp opens a batch of logs in the JSON encoding of OpenTelemetry's protocol. Lists of attributes become objects, and
 // typed values such as {"intValue":"7"} become plain values.
 func (w *events) otlp(batch []byte) bool {
-	list := member(batch, "resourcelogs")
+	list := fromMember(batch, "resourcelogs")
 	for resource := items(list); resource.next(); {
 		w.shared = append(w.shared[:0], `"resource":`...)
 		w.shared = appendAttributes(w.shared, member(member(resource.value, "resource"), "attributes"), 0)
 		ofResource := len(w.shared)
-		for scope := items(member(resource.value, "scopelogs", "instrumentationlibrarylogs")); scope.next(); {
+		for scope := items(fromMember(resource.value, "scopelogs", "instrumentationlibrarylogs")); scope.next(); {
 			w.shared = appendScope(w.shared[:ofResource], member(scope.value, "scope", "instrumentationlibrary"))
-			for record := items(member(scope.value, "logrecords", "logs")); record.next() && record.whole; {
+			for record := items(fromMember(scope.value, "logrecords", "logs")); record.next() && record.whole; {
 				w.logRecord(record.value)
 			}
 		}

@@ -52,7 +52,7 @@ func layersOf(s *spec) (l layers, err error) {
 	}
 	n := len(s.Columns)
 	if name := property.Payload.Get(s.props); name != "" {
-		n = 1 + slices.IndexFunc(s.Columns, func(c Column) bool { return c.Name == l.envelope.Payload })
+		n = 1 + s.payloadColumn(l.envelope)
 		switch {
 		case l.envelope.Payload == "":
 			return l, diag.Errorf(diag.Config, "the envelope %s has no payload to decode", l.envelope.Name)
@@ -74,6 +74,11 @@ func layersOf(s *spec) (l layers, err error) {
 		}
 	}
 	return l, nil
+}
+
+// payloadColumn returns the index of the column with the text of the payload, or -1.
+func (s *spec) payloadColumn(e *envelope.Format) int {
+	return slices.IndexFunc(s.Columns, func(c Column) bool { return writtenKey(s.props, c.Name) == e.Payload })
 }
 
 // slice returns the definition of some adjacent columns. The notations keep their indexes, as colbuf.Column.Number does.
@@ -109,7 +114,7 @@ func checkEnvelope(s *spec) error {
 func (l layers) groups() (groups [][]int, err error) {
 	fields := append(slices.Clip(l.envelope.Fields), l.envelope.Payload)
 	for _, c := range l.outer.Columns {
-		i := slices.Index(fields, c.Name)
+		i := slices.Index(fields, writtenKey(l.outer.props, c.Name))
 		if i < 0 {
 			return nil, diag.Errorf(diag.Config, "the envelope %s has no field %q", l.envelope.Name, c.Name).
 				WithHint("it has %q; columns after the last of them need the property '%s'", fields, property.Payload.Key)
@@ -141,9 +146,7 @@ func (l layers) outerDecoder(need Need) (Decoder, error) {
 
 // inPayload reports whether a column is decoded from the payload of an envelope.
 func (t *Table) inPayload(column int) bool {
-	isPayload := func(c Column) bool { return c.Name == t.Envelope.Payload }
-	return t.Envelope != nil && property.Payload.Get(t.spec.props) != "" &&
-		slices.ContainsFunc(t.spec.Columns[:column], isPayload)
+	return t.Envelope != nil && property.Payload.Get(t.spec.props) != "" && column > t.spec.payloadColumn(t.Envelope)
 }
 
 // layer decodes some of the needed columns.

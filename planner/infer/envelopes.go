@@ -49,10 +49,8 @@ func unwrapped(samples []Sample, o Options) *Guess {
 		return nil
 	}
 	var inJSON []*envelope.Format
-	var starts [][]line
 	for _, s := range samples {
 		inJSON = append(inJSON, envelope.OfJSON(s.Text))
-		starts = append(starts, firstLines(s.Text))
 	}
 	for _, w := range wrappings() {
 		var g *Guess
@@ -60,7 +58,7 @@ func unwrapped(samples []Sample, o Options) *Guess {
 		switch {
 		case o.Plain && !w.HasParts(): // joining parts changes no column
 		case onlyCRI && w.Format != envelope.CRI:
-		case w.Prefix != "" && w.hasPrefixes(starts):
+		case w.Prefix != "" && w.hasPrefixes(samples):
 			g, payloads = w.prefixTable(samples)
 		case w.Prefix == "" && w.isAmong(inJSON, samples):
 			g, payloads = w.jsonTable(samples)
@@ -72,11 +70,29 @@ func unwrapped(samples []Sample, o Options) *Guess {
 		g.Props = slices.Insert(g.Props, 0, Prop{property.Envelope.Key, w.Name})
 		g.setTable(property.SkipBlank.Key, "true")
 		if g.Enriched {
-			g.addPayload(w.Payload, payloads)
+			g.addPayload(w.Format, payloads)
 		}
 		return g.finish(o)
 	}
 	return nil
+}
+
+// PrefixOf returns the name of the envelope whose prefix the lines of s have, or "".
+func PrefixOf(s Sample) string {
+	for _, w := range wrappings() {
+		if w.Prefix != "" && w.hasPrefixes([]Sample{s}) {
+			return w.Name
+		}
+	}
+	return ""
+}
+
+// RewritingEnvelope returns the envelope of a file that begins with text if it has parts or batches, and else nil.
+func RewritingEnvelope(text []byte) *envelope.Format {
+	if PrefixOf(Sample{Text: text}) == envelope.CRI.Name {
+		return envelope.CRI
+	}
+	return envelope.OfJSON(text)
 }
 
 // isAmong reports whether samples of JSON are read with w. found has the envelope of each sample.
@@ -111,19 +127,31 @@ func firstLines(text []byte) []line {
 }
 
 // hasPrefixes reports whether at least half of the first lines of each file have the prefix of w.
-func (w wrapping) hasPrefixes(starts [][]line) bool {
+func (w wrapping) hasPrefixes(samples []Sample) bool {
 	re := compile(w.Prefix + `(.*)`)
-	for _, lines := range starts {
+	var all []line
+	for _, s := range samples {
+		lines := firstLines(s.Text)
+		all = append(all, lines...)
 		if _, others := groupsOf(re, lines); len(lines) == 0 || 2*len(others) > len(lines) {
 			return false
 		}
 	}
-	all := slices.Concat(starts...)
+	if w.Format == envelope.Timed && !slices.ContainsFunc(samples, isNoExport) {
+		return true
+	}
 	groups, _ := groupsOf(re, all)
 	return w.sign(all, groups)
 }
 
+// isNoExport reports whether s lacks the name or the times of a file that CloudWatch Logs has exported.
+func isNoExport(s Sample) bool {
+	return !exportName().MatchString(s.Path) || !exportTime().Match(s.Text)
+}
+
 var (
+	exportName = lazyregexp.New(`/0\d{5}(?:\.gz)?$`)
+	exportTime = lazyregexp.New(`^` + isoStamp + `\.\d{3}Z `)
 	anyTime    = lazyregexp.New(`^` + isoStamp)
 	dockerTime = lazyregexp.New(`\.\d{9}Z$`)
 	tailTime   = lazyregexp.New(`:\d\d(?:\.\d{3}000)?\+00:00$`)
@@ -160,7 +188,8 @@ func areServices(lines []line, groups [][]cell) bool {
 	}
 	hasBar := func(text string) bool { return strings.Contains(text, "|") }
 	hasWords := func(text string) bool { return strings.Contains(strings.TrimSpace(text), " ") || isObject(text) }
-	if allCells(texts, hasBar) || 2*countCells(texts, hasWords) <= len(texts) || countCells(names, levelWord().MatchString) > 0 {
+	areFields := allCells(texts, hasBar) || 2*countCells(texts, hasWords) <= len(texts)
+	if areFields || countCells(names, levelWord().MatchString) > 0 {
 		return false
 	}
 	isFirst := func(name string) bool { return name == names[0].text }

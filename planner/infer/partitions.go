@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -56,7 +57,7 @@ func (g *Guess) Partitions(paths []string) {
 		for i := range g.Columns {
 			if g.Columns[i].Name == k { // a partition column hides it, so it needs a name of its own
 				g.Columns[i].Name = k + "_in_file"
-				if g.delimited || g.SerDe == jsonSerDe {
+				if g.delimited || g.SerDe == jsonSerDe || g.SerDe == serde.EnvelopeName {
 					g.Columns[i].Header = cmp.Or(g.Columns[i].Header, k)
 				}
 			}

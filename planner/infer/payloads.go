@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/exec/envelope"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -56,8 +57,9 @@ func objectTable(samples []Sample) *Guess {
 	return t.g
 }
 
-// addPayload adds the columns that are decoded from the column with the given name, if its values have a format.
-func (g *Guess) addPayload(name string, samples []Sample) {
+// addPayload adds the columns that are decoded from the payloads of e, if they have a format.
+func (g *Guess) addPayload(e *envelope.Format, samples []Sample) {
+	name := e.Payload
 	at := slices.IndexFunc(g.Columns, func(c Column) bool { return c.Name == name })
 	if at < 0 {
 		return
@@ -66,7 +68,12 @@ func (g *Guess) addPayload(name string, samples []Sample) {
 	if p == nil {
 		return
 	}
-	g.Columns = append(slices.Delete(g.Columns, at, at+1), Column{Name: name, Type: "string", Sure: 100})
+	whole := Column{Name: name, Type: "string", Sure: 100}
+	// Such lines can also be read as a log without an envelope, and message must mean the same in both forms.
+	if isLogLine := !e.Rewrites() && p.SerDe != "json"; isLogLine && p.find(name) != nil {
+		whole.Name, whole.Header = "payload", name
+	}
+	g.Columns = append(slices.Delete(g.Columns, at, at+1), whole)
 	g.What += " with " + p.What
 	g.Notes = append(g.Notes, p.Notes...)
 	g.nested = p.SerDe == "json"

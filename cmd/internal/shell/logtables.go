@@ -168,10 +168,17 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 			return err
 		}
 	}
-	const create = "create temporary external table %s (line string) row format serde 'lines' location %s%s"
-	onlyNewline := ast.Quote(property.LineDelimiter.Key) + "='10'"
-	properties := kind.Properties(ast.Quote(property.Recursive.Key)+"='true'", onlyNewline)
-	_, err := src.shell.do(ctx, fmt.Sprintf(create, ast.QuoteName(kind.Name), ast.Quote(kind.Location), properties))
+	const create = "create temporary external table %s %s location %s%s"
+	format := "(line string) row format serde 'lines'"
+	records := ast.Quote(property.LineDelimiter.Key) + "='10'" // only a newline ends a line
+	if stores := src.shell.opts.Stores; src.lines && stores != nil {
+		if e := sample.Envelope(ctx, stores, kind.Location); e != nil {
+			format = "(message string) row format serde 'envelope'"
+			records = ast.Quote(property.Envelope.Key) + "=" + ast.Quote(e.Name)
+		}
+	}
+	properties := kind.Properties(ast.Quote(property.Recursive.Key)+"='true'", records)
+	_, err := src.shell.do(ctx, fmt.Sprintf(create, ast.QuoteName(kind.Name), format, ast.Quote(kind.Location), properties))
 	return err
 }
 
