@@ -116,8 +116,10 @@ func (o Owner) Reader(recursive bool) func(file string) bool {
 	if !o.Live() || o.Kind == OfTable && o.Table.IsPartitioned() && !o.Table.PathPartitioned() { // registered partitions are owners themselves
 		return func(string) bool { return false }
 	}
-	var levels []Column // of the folders between the owner's and the files
-	if o.Kind == OfTable {
+	var levels []Column                                                // of the folders between the owner's and the files
+	if o.Kind == OfTable && property.Layout.Get(o.Table.Props) != "" { // its folders need not be named key=value
+		recursive = true
+	} else if o.Kind == OfTable {
 		levels = o.Table.Partition
 	}
 	matches := func(string) bool { return true }

@@ -151,8 +151,9 @@ func shapesOf(path string) []shape {
 		if d.depth() == parts {
 			continue
 		}
-		s, next := wholeDate(name)
-		if followsDate := d == noDate || shapes[i-1].dated(); !s.dated() && followsDate {
+		s, next := wholeDate(name, i == len(names)-1)
+		mayBePart := d == noDate || shapes[i-1].dated() || strings.Contains(name, "=")
+		if !s.dated() && mayBePart {
 			s, next = nextPart(name, d, i == len(names)-1)
 		}
 		if s.dated() && next.valid() && next.refines(d) && next != d {
@@ -163,14 +164,14 @@ func shapesOf(path string) []shape {
 }
 
 // wholeDate finds a date that begins with the year, such as the one in app-2024-03-20.log.
-func wholeDate(name string) (shape, date) {
+func wholeDate(name string, isFile bool) (shape, date) {
 	stamp := FindStamp(name)
 	if stamp.Ends == nil {
 		return shape{}, noDate
 	}
 	from := stamp.Ends[year] - len(partNames[year])
 	template := stamp.replace(name, func(part int) string { return "{" + partNames[part] + "}" })[from:]
-	if stamp.Ends[len(stamp.Ends)-1] < len(name) {
+	if isFile || stamp.Ends[len(stamp.Ends)-1] < len(name) { // a file may be compressed later
 		template += "*"
 	}
 	return shape{name[:from], template}, stamp.date
