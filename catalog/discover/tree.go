@@ -57,7 +57,8 @@ func Selector(t *catalog.Table) *connectors.Selector {
 // short for those files in each partition.
 func Pattern(t *catalog.Table) string {
 	above, name := FilePattern(t)
-	inferred := t.ByPath || property.Layout.Get(t.Props) != ""
+	// Inference has matched the pattern with whole paths, but people also add an extension to an inferred location.
+	inferred := t.ByPath || (property.Exact.Get(t.Props) && !strings.Contains(name, "."))
 	if name == "" || inferred || strings.Count(above, "/") >= len(t.Partition) {
 		return t.Location
 	}

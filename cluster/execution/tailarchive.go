@@ -72,12 +72,14 @@ func (t *tail) newestFirst(ctx context.Context, scan *tailScan, since time.Time)
 // of the newest file. The horizon follows the files and not the clock, so a delivery that catches up loses nothing.
 func (t *tail) recentFiles(ctx context.Context, scan *tailScan) (files []logical.File, err error) {
 	begins := scan.horizon.IsZero()
-	horizon, tomorrow := scan.horizon, t.s.executor.Machine.Now().Add(24*time.Hour)
+	horizon := scan.horizon
+	// A writer with a wrong clock must not move the horizon past the folders of the others.
+	latest := t.s.executor.Machine.Now().Add(-scan.Order.Slack)
 	for f, err := range t.newestFirst(ctx, scan, scan.horizon) {
 		if err != nil {
 			return nil, err
 		}
-		if f.Rows.Known() && f.Rows.From.Before(tomorrow) {
+		if f.Rows.Known() && f.Rows.From.Before(latest) {
 			if begins && t.Rows >= 0 && !f.Rows.To.After(horizon) {
 				break
 			}

@@ -12,6 +12,7 @@ package filesource
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
@@ -58,6 +59,7 @@ func New(set *connectors.Set, visible *visibility.Filter, r Request, warn func(s
 	s := &Source{Request: r, set: set, visible: visible, warn: warn, times: newTimeFilter(r.Filter, warn)}
 	if r.Table != nil {
 		s.selector = discover.Selector(r.Table)
+		s.Recursive = r.Recursive || strings.Contains(property.Layout.Get(r.Table.Props), "/")
 	}
 	return s
 }

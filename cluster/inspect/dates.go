@@ -62,7 +62,7 @@ func SurveyDates(ctx context.Context, set *connectors.Set, t *catalog.Table, rec
 	if err != nil {
 		return nil, err
 	}
-	descends := recursive || selector.HasPattern() || t.IsPartitioned()
+	descends := recursive || selector.HasPattern() || t.IsPartitioned() || property.Layout.Get(t.Props) != ""
 	d := &Dates{Complete: complete, t: t}
 	var paths []string
 	for _, o := range files {

@@ -128,7 +128,8 @@ var decisive = set(`field.delim serialization.format collection.delim colelction
 	decimal.separator skip.header.line.count skip.footer.line.count record.start comment.prefix skip.blank.lines
 	hive.serialization.extend.nesting.levels hive.serialization.extend.additional.nesting.levels hive.lazysimple.extended_boolean_literal
 	extended_booleans separatorchar quotechar escapechar multiline typed use.null.for.invalid.data input.regex input.regex.case.insensitive
-	input.regex.groups input.regex.others input.format input.grokcustompatterns dots.in.keys case.insensitive ignore.malformed.json`)
+	input.regex.groups input.regex.others input.format input.grokcustompatterns dots.in.keys case.insensitive ignore.malformed.json
+	winnow.exclude`)
 
 func set(words string) map[string]bool {
 	out := map[string]bool{}
