@@ -59,6 +59,8 @@ func bindEventTime(args []Arg) (Bound, error) {
 func eventTime(c *Ctx, args []Vec, n int, from, to *time.Location) arrow.Array {
 	read := stampsOf(c, args[0], args[3], args[4], from)
 	o := newFixed[decimal128.Num](c, datatype.Timestamp, n, args[0])
+	var minute, shift int64 // of the row before: looking up a zone is slow
+	var zoned bool
 	for i := range o.vals {
 		if o.null(i) {
 			continue
@@ -69,16 +71,26 @@ func eventTime(c *Ctx, args []Vec, n int, from, to *time.Location) arrow.Array {
 			continue
 		}
 		sec := s.Sec - int64(s.Offset)
-		if !s.Zoned && from != to {
-			sec, s.Zoned = localToUTC(sec, from), true
+		const since1973 = 1e8 // clocks have changed only on whole minutes
+		if sec/60 != minute || s.Zoned != zoned || sec < since1973 {
+			minute, zoned, shift = sec/60, s.Zoned, onClock(sec, s.Zoned, from, to)-sec
 		}
-		if s.Zoned && to != time.UTC {
-			_, offset := time.Unix(sec, 0).In(to).Zone()
-			sec += int64(offset)
-		}
+		sec += shift
 		o.vals[i] = datatype.TimestampOf(min(max(sec, datatype.MinSecond), datatype.MaxSecond), s.Nano)
 	}
 	return o.finish()
+}
+
+// onClock returns sec on the clock of the zone to. It is given in UTC if inUTC is set, and else in from.
+func onClock(sec int64, inUTC bool, from, to *time.Location) int64 {
+	if !inUTC {
+		if from == to {
+			return sec
+		}
+		sec = localToUTC(sec, from)
+	}
+	_, offset := time.Unix(sec, 0).In(to).Zone()
+	return sec + int64(offset)
 }
 
 // stampsOf returns a function that reads the time in row i of v.

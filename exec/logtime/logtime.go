@@ -47,7 +47,7 @@ func Parse(b []byte) (Stamp, bool) {
 		return Stamp{}, false
 	}
 	var s Stamp
-	if r.skipAny(" ,T_-:@]"); !r.done() || d.year == 0 {
+	if r.skipAny(" ,T_-:@]\""); !r.done() || d.year == 0 {
 		if s, ok = r.clock(); !ok {
 			return Stamp{}, false
 		}

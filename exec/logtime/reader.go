@@ -182,6 +182,11 @@ func (r *reader) afterClock(s *Stamp, d *date) {
 	if r.done() {
 		return
 	}
+	if next := r.peek(1); r.peek(0) == 'Z' && (next == 0 || next == '"') { // most times end like this
+		s.Zoned = true
+		r.at++
+		return
+	}
 	r.skipAny(" ")
 	from := r.at
 	switch string(r.word()) {
