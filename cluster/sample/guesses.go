@@ -36,6 +36,7 @@ type guessed struct {
 	options infer.Options
 	*Table
 	plain    *Table           // the plain form; nil until it is needed
+	enriched *Table           // what the plain form has replaced, or nil
 	bound    *catalog.Table   // as the statement reads it
 	all      []*catalog.Table // of each time that it was bound
 	narrower *infer.Guess     // before the last misfit; nil once the statement is bound again

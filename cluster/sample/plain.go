@@ -30,6 +30,12 @@ func (g *Guesses) Correct(ctx context.Context, failed error) error {
 	if g.unbound != nil { // neither form fits, and the enriched one is what DESCRIBE shows
 		return g.unbound
 	}
+	name := missingName(failed)
+	if slices.ContainsFunc(g.list, func(t *guessed) bool { return t.enriched != nil && t.enriched.hasColumn(name) }) {
+		told, _ := errors.AsType[*diag.Error](failed) // it has the name
+		return told.WithHint("the statement also names a column of the stored records, which lack this one; " +
+			"DESCRIBE lists the columns of the events")
+	}
 	changed, err := g.usePlain(ctx, func(*guessed) bool { return true })
 	if changed || err != nil {
 		g.unbound = failed
@@ -54,6 +60,7 @@ func (g *Guesses) usePlain(ctx context.Context, wanted func(*guessed) bool) (cha
 			}
 		}
 		if wanted(t) {
+			t.enriched = t.Table
 			t.Table, t.narrower, t.final = t.plain, nil, t.plain.samples == nil
 			g.searched, changed = nil, true
 		}

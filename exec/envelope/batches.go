@@ -46,7 +46,7 @@ func appendMember(dst, key, value []byte) []byte {
 	return append(append(appendKey(dst, key), value...), ',')
 }
 
-// appendTime appends a member for a Unix time in the given unit. Another value stays as it is, for the decoder to judge.
+// appendTime appends a member for a Unix time in the given unit. The decoder judges any other value.
 func appendTime(dst []byte, key string, value []byte, unit time.Duration) []byte {
 	var n int64
 	for _, c := range unquoted(value) {

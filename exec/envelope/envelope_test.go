@@ -32,7 +32,8 @@ var rewritten = map[string]struct {
 	"single events": {Azure, `{"records":[]}{"records":[1],"a":2}`, `{"records":[1],"a":2}` + "\n", ""},
 	"snake case": {OTLP, `{}{"resource_logs":[{"scope_logs":[{"log_records":[{"time_unix_nano":5,` +
 		`"severity_number":"SEVERITY_NUMBER_WARN2","body":{"array_value":{"values":[{"int_value":"1"},{}]}}}]}]}]}`,
-		`{"time":"1970-01-01T00:00:00.000000005Z","severitynumber":14,"body":[1,null],"resource":{},"scope":{}}` + "\n", ""},
+		`{"time":"1970-01-01T00:00:00.000000005Z","severitynumber":14,"body":[1,null],` +
+			`"resource":{},"scope":{}}` + "\n", ""},
 }
 
 func TestReader(t *testing.T) {

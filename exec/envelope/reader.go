@@ -90,7 +90,8 @@ func (r *Reader) finish() {
 		r.warn("the last part of a long line is missing in " + r.path + ": its row has the text up to there")
 	}
 	if j.tooLong {
-		r.warn(fmt.Sprintf("the parts of a line in %s exceed '%s', so it is several rows", r.path, property.MaxLine.Key))
+		r.warn(fmt.Sprintf("the parts of a line in %s exceed '%s', so it is several rows",
+			r.path, property.MaxLine.Key))
 	}
 }
 

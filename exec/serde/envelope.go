@@ -81,7 +81,7 @@ func (s *spec) payloadColumn(e *envelope.Format) int {
 	return slices.IndexFunc(s.Columns, func(c Column) bool { return writtenKey(s.props, c.Name) == e.Payload })
 }
 
-// slice returns the definition of some adjacent columns. The notations keep their indexes, as colbuf.Column.Number does.
+// slice returns the definition of some adjacent columns. Notations keep their indexes, like colbuf.Column.Number.
 func (s *spec) slice(from, to int) *spec {
 	part := *s
 	part.Columns, part.types, part.props = slices.Clone(s.Columns[from:to]), s.types[from:to], maps.Clone(s.props)
@@ -117,7 +117,7 @@ func (l layers) groups() (groups [][]int, err error) {
 		i := slices.Index(fields, writtenKey(l.outer.props, c.Name))
 		if i < 0 {
 			return nil, diag.Errorf(diag.Config, "the envelope %s has no field %q", l.envelope.Name, c.Name).
-				WithHint("it has %q; columns after the last of them need the property '%s'", fields, property.Payload.Key)
+				WithHint("it has %q; further columns need the property '%s'", fields, property.Payload.Key)
 		}
 		groups = append(groups, []int{i + 1})
 	}

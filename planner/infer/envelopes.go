@@ -28,8 +28,9 @@ func wrappings() []wrapping {
 	return []wrapping{
 		{Format: envelope.Docker, what: "Docker's log of a container"},
 		{Format: envelope.Azure, what: "events of Azure Monitor"},
-		{Format: envelope.CloudWatch, what: "events of CloudWatch Logs", columns: "timestamp timestamp, owner string, " +
-			"loggroup string, logstream string, id string, extractedfields " + attributes + ", message string"},
+		{Format: envelope.CloudWatch, what: "events of CloudWatch Logs", columns: "timestamp timestamp, " +
+			"owner string, loggroup string, logstream string, id string, " +
+			"extractedfields " + attributes + ", message string"},
 		{Format: envelope.OTLP, what: "events of OpenTelemetry", columns: "time timestamp, observedtime timestamp, " +
 			"severitytext string, severitynumber int, eventname string, traceid string, spanid string, flags bigint, " +
 			"resource " + attributes + ", scope struct<name:string,version:string,attributes:" + attributes + ">, " +

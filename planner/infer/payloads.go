@@ -83,7 +83,8 @@ func (g *Guess) addPayload(e *envelope.Format, samples []Sample) {
 		g.Props = append(slices.DeleteFunc(g.Props, func(old Prop) bool { return old.Key == prop.Key }), prop)
 	}
 	for _, c := range p.Columns {
-		if key := c.Name; g.find(key) != nil {
+		key := c.Name
+		if slices.ContainsFunc(g.Columns, func(old Column) bool { return old.Name == key }) {
 			for n := 2; g.find(c.Name) != nil || p.find(c.Name) != nil; n++ {
 				c.Name = fmt.Sprintf("%s_%d", key, n)
 			}
