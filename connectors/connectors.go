@@ -63,7 +63,7 @@ func (a Archive) LeftOut(usual string) bool {
 type Store interface {
 	// List yields the objects whose path begins with prefix, sorted by the bytes of their paths, including hidden ones. If prefix ends with "/", it
 	// lists the objects below that folder. Otherwise it lists the object with that name, and the objects below the folder with that name. The
-	// sequence is empty if nothing exists there, and an error ends it.
+	// sequence is empty if nothing exists there, and an error ends it. A server that does not sort can upset the order.
 	List(ctx context.Context, prefix string) iter.Seq2[Object, error]
 	// OpenRange returns a reader of n bytes of o from offset off (both in bytes; off+n ≤ o.Size).
 	// It reads exactly the version o names: if the object has changed since it was listed, the
@@ -152,7 +152,7 @@ type Pager interface {
 	Store
 	DirLister
 	// ListPages yields the objects below folder, which ends in "/", whose paths sort after the argument after; "" selects all. The error is
-	// errors.ErrUnsupported if a listing cannot begin in the middle.
+	// errors.ErrUnsupported if a listing cannot begin in the middle, or if the server turns out not to sort it.
 	ListPages(ctx context.Context, folder, after string) iter.Seq2[Page, error]
 }
 

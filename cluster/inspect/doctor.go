@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/sample"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
@@ -40,7 +41,8 @@ func (t Table) Doctor(ctx context.Context) ([]Finding, error) {
 		d.find("", "there is no data file at %s", t.Location)
 		return d.found, nil
 	}
-	if guess, err := sample.Infer(ctx, t.Set, t.Location, infer.Options{}); err == nil { // damaged files are reported below
+	own := infer.Options{Exclude: connectors.SplitPatterns(property.Exclude.Get(t.Props))}
+	if guess, err := sample.Infer(ctx, t.Set, t.Location, own); err == nil { // damaged files are reported below
 		if err := d.format(ctx, guess.Guess, files); err != nil {
 			return nil, err
 		}

@@ -182,7 +182,7 @@ var noDataName = lazyregexp.New(`(?i)^(readme|license|licence|copying|changelog|
 
 // probeName matches the files with which services test that they may write to a bucket.
 var probeName = lazyregexp.New(`^(ELB\w+LogTestFile|ConfigWritabilityCheckFile|aws-logs-write-test|` +
-	`aws-programmatic-access-test-object|ownership-challenge-\w+\.txt)$`)
+	`aws-programmatic-access-test-object|ownership-challenge(-\w+)?\.txt)$`)
 
 func namedAsProbe(o connectors.Object) bool { return probeName().MatchString(path.Base(o.Path)) }
 
@@ -365,6 +365,10 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	stored := s.options
 	stored.Plain = true // files in the same envelope are one kind, whatever their payloads
 	g := infer.Infer([]infer.Sample{start}, stored)
+	onlyContent := len(g.Columns) == 1 && g.Columns[0].Name == "content"
+	if onlyContent && path.Base(o.Path) == "test.txt.gz" { // Cloudflare's test of the bucket
+		return look{class: noData}
+	}
 	l := lookOf(g, g.Kind())
 	l.prefix = infer.PrefixOf(start)
 	return l
@@ -436,5 +440,5 @@ func someNames(files []connectors.Object) string {
 	if len(files) > maxNamed {
 		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), len(files)-maxNamed)
 	}
-	return strings.Join(names, ", ")
+	return strings.Join(slices.Compact(names), ", ")
 }

@@ -52,15 +52,16 @@ func (k *kind) service() string {
 
 // name returns a name for the table of k.
 func (t *tree) name(k *kind) string {
-	service, folder := k.service(), t.ownFolder(k)
-	rivals := slices.ContainsFunc(t.kinds, func(other *kind) bool { return other != k && other.service() == service })
-	switch {
+	service, folder, common := k.service(), t.ownFolder(k), k.commonWords()
+	rivals := slices.ContainsFunc(t.kinds, func(other *kind) bool { // conn_log has a name of its own
+		return other != k && other.service() == service && (common != "" || other.commonWords() == "")
+	})
+	switch nameless := folder == "" && common == ""; {
 	case service != "" && !rivals:
 		return TableName(service)
-	case service != "" && folder == "" && !notInName().MatchString(k.class):
+	case service != "" && nameless && !notInName().MatchString(k.class):
 		return TableName(service + "_" + k.class)
 	}
-	common := k.commonWords()
 	if lone := len(k.files) == 1 && !strings.Contains(t.relative(k.files[0]), "="); lone {
 		return TableName(cmp.Or(common, folder, path.Base(t.relative(k.files[0]))))
 	}

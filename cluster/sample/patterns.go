@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/connectors"
 )
@@ -136,14 +137,16 @@ func (t *tree) patterns(k *kind) (patterns []string) {
 		case k.class == noData:
 			candidates = t.byName(f, shared)
 		default:
-			candidates = t.byFolder(f, shared, rootDepth)
+			general, literal := t.byFolder(f, shared, rootDepth)
 			if !foreignShapes[t.shapes[f.Path]] {
-				candidates = append(candidates, t.byName(f, shared)...)
+				general = append(general, t.byName(f, shared)...)
 			}
+			candidates = append(general, literal...)
 		}
 		// Like-named files in partitions are one table, even if some of them look different.
-		inPartition := strings.Contains(path.Dir(t.relative(f)), "=")
-		if !inPartition || !foreignShapes[t.shapes[f.Path]] {
+		partOfTable := strings.Contains(path.Dir(t.relative(f)), "=") && foreignShapes[t.shapes[f.Path]]
+		standsForMore := !t.complete && len(k.files) > crowd && k.class != noData
+		if !partOfTable && !standsForMore {
 			candidates = append(candidates, t.relative(f))
 		}
 		i := slices.IndexFunc(candidates, separates)
@@ -158,21 +161,22 @@ func (t *tree) patterns(k *kind) (patterns []string) {
 	return slices.DeleteFunc(patterns, func(p string) bool { return slices.Contains(all, p+"*") })
 }
 
-// byFolder returns patterns for the folders above f that have a telling name and at least the given depth.
-func (t *tree) byFolder(f connectors.Object, shared []string, depth int) (patterns []string) {
+// byFolder returns patterns for the folders above f that have a telling name and at least the given depth. The literal
+// ones keep the numbers in that name.
+func (t *tree) byFolder(f connectors.Object, shared []string, depth int) (general, literal []string) {
 	names, shape := strings.Split(t.relative(f), "/"), strings.Split(t.shapes[f.Path], "/")
 	above := ""
 	for level, name := range names[:len(names)-1] {
-		general := shape[level]
 		if level < len(shared) && shared[level] == name {
-			general = name
+			shape[level] = name
 		}
-		if level+1 >= depth && !varies(name) && general != "*" && !strings.Contains(name, "=") {
-			patterns = append(patterns, above+general, above+name)
+		telling := !varies(name) && shape[level] != "*" && !strings.Contains(name, "=")
+		if telling && level+1 >= depth {
+			general, literal = append(general, above+shape[level]), append(literal, above+name)
 		}
-		above += general + "/"
+		above += shape[level] + "/"
 	}
-	return patterns
+	return general, literal
 }
 
 // byName returns patterns for the files that are named like f, the most general first.
@@ -187,10 +191,8 @@ func (t *tree) byName(f connectors.Object, shared []string) (patterns []string) 
 		suffix = "*"
 	}
 	names := withOpenEnds(shape, ext)
-	// A star for a leading account or year would also match names that have a word before it.
-	stem := strings.TrimSuffix(unrotated(name), ext)
-	if n := len(stem) - len(strings.TrimLeft(stem, digits)); n > 0 && n+1 < len(stem) {
-		names = append(names, withOpenEnds(strings.Repeat("?", n)+stem[n:n+1]+masked(stem[n+1:])+ext, ext)...)
+	if stem := strings.TrimSuffix(unrotated(name), ext); masked(stem) != stem {
+		names = append(names, withOpenEnds(fixedWidth(stem)+ext, ext)...)
 	}
 	anywhere := strings.Split(folders, "/")
 	copy(anywhere, shared)
@@ -202,6 +204,19 @@ func (t *tree) byName(f connectors.Object, shared []string) (patterns []string) 
 		}
 	}
 	return patterns
+}
+
+// fixedWidth is like masked, but keeps the width of the first number, and the century of a date. It tells app-2024
+// from app-events-2024, which a star cannot.
+func fixedWidth(name string) string {
+	start, _, _ := strings.Cut(masked(name), "*")
+	rest := name[len(start):]
+	n := len(firstWord(rest))
+	number := strings.Repeat("?", n)
+	if stamp := layout.FindStamp(rest); stamp.Ends != nil && stamp.Ends[0] == len("2024") {
+		number = rest[:2] + number[2:]
+	}
+	return start + number + masked(rest[n:])
 }
 
 // withOpenEnds returns the shape of a file name, and before it those that end after each of its words. The first
