@@ -285,10 +285,10 @@ func (f *Server) delete(w http.ResponseWriter, body []byte) {
 }
 
 func (f *Server) list(w http.ResponseWriter, q url.Values, restores bool) {
-	type entry struct{ name, xml string }
+	type entry struct{ name, key string }
 	var all []entry
 	prefix, dirs := q.Get("prefix"), map[string]bool{}
-	for key, o := range f.objects {
+	for key := range f.objects {
 		rest, ok := strings.CutPrefix(key, prefix)
 		if !ok || q.Has("start-after") && f.Order(key) <= f.Order(q.Get("start-after")) {
 			continue
@@ -297,16 +297,11 @@ func (f *Server) list(w http.ResponseWriter, q url.Values, restores bool) {
 			dir := prefix + rest[:i+1]
 			if !dirs[dir] {
 				dirs[dir] = true
-				all = append(all, entry{f.Order(dir), "<CommonPrefixes><Prefix>" + url.QueryEscape(dir) + "</Prefix></CommonPrefixes>"})
+				all = append(all, entry{f.Order(dir), dir})
 			}
 			continue
 		}
-		more := "<StorageClass>" + cmp.Or(o.class, "STANDARD") + "</StorageClass>"
-		if restores && o.restored {
-			more += "<RestoreStatus><RestoreExpiryDate>2111-12-06T00:00:00Z</RestoreExpiryDate></RestoreStatus>"
-		}
-		all = append(all, entry{f.Order(key), fmt.Sprintf("<Contents><Key>%s</Key><Size>%d</Size><ETag>%s</ETag><LastModified>%s</LastModified>%s</Contents>",
-			url.QueryEscape(key), len(o.data), o.etag, o.time.Format(time.RFC3339), more)})
+		all = append(all, entry{f.Order(key), key})
 	}
 	slices.SortFunc(all, func(a, b entry) int { return cmp.Compare(a.name, b.name) })
 	from, _ := strconv.Atoi(q.Get("continuation-token"))
@@ -317,7 +312,17 @@ func (f *Server) list(w http.ResponseWriter, q url.Values, restores bool) {
 	page := all[min(from, len(all)):min(from+size, len(all))]
 	fmt.Fprint(w, "<ListBucketResult><Name>b</Name><EncodingType>url</EncodingType>")
 	for _, e := range page {
-		fmt.Fprint(w, e.xml)
+		if dirs[e.key] {
+			fmt.Fprintf(w, "<CommonPrefixes><Prefix>%s</Prefix></CommonPrefixes>", url.QueryEscape(e.key))
+			continue
+		}
+		o := f.objects[e.key]
+		more := "<StorageClass>" + cmp.Or(o.class, "STANDARD") + "</StorageClass>"
+		if restores && o.restored {
+			more += "<RestoreStatus><RestoreExpiryDate>2111-12-06T00:00:00Z</RestoreExpiryDate></RestoreStatus>"
+		}
+		fmt.Fprintf(w, "<Contents><Key>%s</Key><Size>%d</Size><ETag>%s</ETag><LastModified>%s</LastModified>%s</Contents>",
+			url.QueryEscape(e.key), len(o.data), o.etag, o.time.Format(time.RFC3339), more)
 	}
 	if from+size < len(all) {
 		fmt.Fprintf(w, "<IsTruncated>true</IsTruncated><NextContinuationToken>%d</NextContinuationToken>", from+size)
