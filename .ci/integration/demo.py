@@ -1,4 +1,4 @@
-"""Runs `winnow demo` and compares the results of its nine queries with DuckDB's.
+"""Runs `winnow demo` and compares the results of its ten queries with DuckDB's.
 
 usage: demo.py WINNOW WORKDIR     (needs the Python package duckdb)
 """
@@ -21,6 +21,8 @@ create view access as select f.time, f.status::int as status, f.size::bigint as 
     '^\\S+ \\S+ \\S+ \\[([^\\]]+)\\] "[^"]*" (\\d{{3}}) (\\d+) "[^"]*" "[^"]*"$', ['time', 'status', 'size']) as f
   from read_csv('{dir}/access/*', delim = chr(1), quote = '', escape = '', header = false, columns = {{'line': 'varchar'}}))
   where f.time <> '';
+create view trail as select unnest(Records, recursive := true) from read_json('{dir}/trail/**/*.json.gz',
+    columns = {{'Records': 'struct(eventTime varchar, eventName varchar)[]'}});
 """
 
 # The queries of the demo in DuckDB's words, in the demo's order.
@@ -38,6 +40,7 @@ QUERIES = [
        group by h order by errors desc, h limit 5""",
     "select status, count(*) from events where ts >= '2011-12-30 23:00:00' group by status order by status",
     *(f"select count(*), min(ts), max(ts) from events where user_id = {user}" for user in (19998, 18765)),
+    "select eventName, count(*) as n from trail where eventTime like '2011-12-06T09:%' group by eventName order by n desc, eventName",
 ]
 
 

@@ -14,9 +14,9 @@ func demoCommand() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "run a demo: a generated log archive, a small cluster and nine queries",
+		Short: "run a demo: a generated log archive, a small cluster and ten queries",
 		Long: "winnow demo writes a deterministic archive of 30 days of web events (about 100 MB; once, then reused),\n" +
-			"starts a coordinator and two workers on loopback, which find each other by gossip, and runs nine queries.",
+			"starts a coordinator and two workers on loopback, which find each other by gossip, and runs ten queries.",
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if dir == "" {

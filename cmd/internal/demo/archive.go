@@ -17,9 +17,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// archiveVersion is the version of the demo files that writeArchive writes. If an existing demo folder holds another version, a new folder is created
-// next to it.
-const archiveVersion = "1"
+// archiveVersion is the version of the demo files. They are written again if the folder has another version.
+const archiveVersion = "2"
 
 // The size of the generated log archive.
 const (
@@ -54,6 +53,11 @@ func writeArchive(ctx context.Context, dir string) (bool, error) {
 				return err
 			}
 			t := start.Add(time.Duration(h) * time.Hour)
+			if h < trailDays*24 {
+				if err := writeTrail(dir, t, demoRand(4<<32+uint64(h))); err != nil {
+					return err
+				}
+			}
 			name := filepath.Join(dir, "events", t.Format("year=2006/month=01/day=02/hour=15"), "000000_0")
 			if t.Day()%3 == 0 {
 				name += ".gz"

@@ -66,6 +66,7 @@ func Run(ctx context.Context, out io.Writer, dir string) error {
 		}
 	}
 	for i, q := range queries {
+		q.sql = strings.ReplaceAll(q.sql, "%s", dir)
 		fmt.Fprintf(out, "\n%d. %s\n%s;\n\n", i+1, q.what, q.sql)
 		if err := runStatement(ctx, conn, q.sql, out); err != nil {
 			return err

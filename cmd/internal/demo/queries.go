@@ -44,4 +44,8 @@ group by status order by status`},
 	{"one user in the whole archive: every file is read", `select count(*) as hits, min(ts) as first_hit, max(ts) as last_hit from events where user_id = 19998`},
 	{"another user: the previous query cached statistics, so only files that may contain this user are read",
 		`select count(*) as hits, min(ts) as first_hit, max(ts) as last_hit from events where user_id = 18765`},
+	{"a bucket as CloudTrail writes it, without a table: the dates in the paths select the files of one hour",
+		"select eventname, count(*) as calls from '%s/trail'\n" +
+			"where `$time` >= '2011-12-06 09:00:00' and `$time` < '2011-12-06 10:00:00'\n" +
+			"group by eventname order by calls desc, eventname"},
 }
