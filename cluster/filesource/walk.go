@@ -160,7 +160,7 @@ func (w *walk) listAhead(ctx context.Context, branches []branch) ([]*level, erro
 
 // narrows reports whether b is better listed by itself than with everything below it.
 func (w *walk) narrows(ctx context.Context, b branch) (bool, error) {
-	if b.example != "" {
+	if b.example != "" || w.followsPaths() {
 		return true, nil
 	}
 	if _, narrows := w.names.selector.Starts(b.prefix); narrows {
@@ -252,6 +252,8 @@ func (w *walk) wanted(ctx context.Context, branches []branch) ([]branch, error) 
 		case b.folder() == w.top+"/":
 			return false
 		case w.visible != nil && connectors.Hidden(path.Base(b.prefix)):
+			return true
+		case w.followsPaths() && !w.leadsToPath(b.folder()):
 			return true
 		case !w.descends():
 			w.left.folders.Add(1)

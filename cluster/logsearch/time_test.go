@@ -119,3 +119,17 @@ func TestPrunesByTime(t *testing.T) {
 		}
 	}
 }
+
+// TestNamedPaths: the query for context records names its files, so other folders of an archive are not listed.
+func TestNamedPaths(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{"a/b/1": "x\n", "a/b/2": "y\n", "a-/1": "z\n", "a/c/noticed.gz": ""} {
+		enginetest.Write(t, dir, txtar.File{Name: "t/" + name, Data: []byte(text)})
+	}
+	got := outcome(t, client.Embedded{Conn: enginetest.Connect(t, dir)},
+		"create external table t (s string) location '"+dir+"/t' tblproperties ('recursive'='true')",
+		"select s from t where `$path` in ('"+dir+"/t/a/b/1', '"+dir+"/t/a-/1') order by s")
+	if got != "[[x] [z]] []" {
+		t.Error(got)
+	}
+}
