@@ -97,11 +97,11 @@ def first_line(folder: Path) -> None:
 
 
 def linked(folder: Path) -> None:
-    """A link to the current log doubles its records for a query, which says so, and not for tail."""
+    """A link to the current log does not double its records."""
     (folder / "linked").mkdir()
     (folder / "linked/app-1.log").write_text("one\n")
     (folder / "linked/app.log").symlink_to("app-1.log")
-    check("the warning of a link", "are the same file" in run(folder, WINNOW, "grep", "one", "./linked").stderr, True)
+    check("grep of a link", run(folder, WINNOW, "grep", "one", "./linked").stdout, "one\n")
     check("tail of a link", run(folder, WINNOW, "tail", "./linked").stdout, "one\n")
 
 
