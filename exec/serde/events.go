@@ -3,7 +3,6 @@ package serde
 import (
 	"bytes"
 	"errors"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -151,7 +150,7 @@ func (d *events) Decode(rec []byte, out *colbuf.Columns) error {
 		d.search(firstLineOf(rec), !other)
 		d.take(&d.own, m)
 	}
-	if d.lacks(d.message) && (!explained || slices.Contains(rec, '\n')) {
+	if d.lacks(d.message) {
 		d.set(d.message, 0, len(rec))
 	}
 	d.end(text, true, out)

@@ -29,6 +29,11 @@ func withEmbeddedTimes(g *Guess, s Sample) *Guess {
 	if !g.isVague() && (g.SerDe != regexSerDe || g.index("time") < 0) {
 		return g
 	}
+	if g.delimited && g.cutsHeads() {
+		if l := messageLog(s); l != nil && l.index("level") >= 0 && slices.ContainsFunc(l.Columns, holdsTimes) {
+			return l
+		}
+	}
 	if slices.ContainsFunc(g.Columns, holdsTimes) {
 		return g
 	}
@@ -50,6 +55,15 @@ func withEmbeddedTimes(g *Guess, s Sample) *Guess {
 		return l
 	}
 	return g
+}
+
+// cutsHeads reports whether the second field of g holds a level among other text, as it does if the comma in a time
+// was taken for a delimiter.
+func (g *Guess) cutsHeads() bool {
+	return len(g.Columns) > 1 && len(g.Columns[1].values) > 0 && most(g.Columns[1].values, func(text string) bool {
+		from, _ := logtime.FindLevel([]byte(text))
+		return from > 0 && text[0] >= '0' && text[0] <= '9'
+	})
 }
 
 // cutsTimes reports whether most records of g have a time of which a column holds only a part.
@@ -120,7 +134,10 @@ func (g *Guess) timeAmongPairs() {
 
 // timedLines returns a table that cuts each line at its time, or nil if few lines have one.
 func timedLines(s Sample) *Guess {
-	lines := someOf(unindented(linesOf(s.Text)))
+	lines, lead := linesOf(s.Text), `.*?`
+	if lines = someOf(lines); len(lines) > 0 && lines[0].text[0] != ' ' { // else the first field is padded
+		lines, lead = unindented(lines), `(?: ?\S.*?)?`
+	}
 	timed, _ := divide(lines, func(l line) bool { return foundTime(l) != "" })
 	if len(timed) == 0 || len(timed)*4 < len(lines) {
 		return nil
@@ -131,7 +148,7 @@ func timedLines(s Sample) *Guess {
 	g := &Guess{What: "a log of messages", SerDe: regexSerDe}
 	g.set(property.Regex.Key, pattern)
 	if timed[0] == lines[0] {
-		g.setTable(property.RecordStart.Key, `(?: ?\S.*?)?(?:`+shapes+`)`)
+		g.setTable(property.RecordStart.Key, lead+`(?:`+shapes+`)`)
 	}
 	g.skipBlankLines(s.Text)
 	entries := entriesOf(s.Text, g.start())

@@ -46,6 +46,7 @@ type Guess struct {
 	misfits   []Misfit // records that do not have the table's form
 	detect    []string // the settings that are detected per file, besides the encoding
 	nested    bool     // the last columns are read from JSON in an envelope
+	log       *Log     // the known format of lines, or nil
 	delimited bool     // the records are fields between delimiters
 }
 

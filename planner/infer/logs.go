@@ -406,7 +406,7 @@ func (l *Log) table(entries []line) *Guess {
 	if l.plausible != nil && !l.plausible(groups) {
 		return nil
 	}
-	g := &Guess{What: l.What, Table: slices.Clone(full.Table), Records: len(entries)}
+	g := &Guess{What: l.What, Table: slices.Clone(full.Table), Records: len(entries), log: l}
 	if l.Names != nil {
 		g.Log = l.Names[0]
 		if named, _ := FindLog(g.Log); named.Props[0] != full.Props[0] {

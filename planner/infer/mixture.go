@@ -25,8 +25,8 @@ type strand struct {
 }
 
 // strandOf returns the strand for a table that is a log, or nil.
-func strandOf(g *Guess, s Sample) *strand {
-	if l := s.format(g.Log); l != nil && l.pattern != "" {
+func strandOf(g *Guess) *strand {
+	if l := g.log; l != nil {
 		re := l.usual()
 		if l.head != "" {
 			re = compile(l.complete().Props[0].Value)
@@ -70,7 +70,7 @@ func withOtherFormats(g *Guess, s Sample) *Guess {
 		return g
 	}
 	g = withEmbeddedTimes(g, s)
-	first := strandOf(g, s)
+	first := strandOf(g)
 	if first == nil && !g.isVague() {
 		return g
 	}
@@ -147,7 +147,8 @@ func sortLines(first *strand, lines []line, s Sample) *mixture {
 		}
 	}
 	for _, l := range slices.Concat(s.formats(), allRefinements()) {
-		if l.pattern == "" || l.sign != nil || len(m.unknown)+len(messages) == 0 {
+		repeated := l.Names != nil && l.pattern == forwarded.pattern // among the refinements
+		if l.pattern == "" || l.sign != nil || repeated || len(m.unknown)+len(messages) == 0 {
 			continue
 		}
 		t := &strand{log: &l, re: l.usual().Searcher()}
@@ -209,7 +210,7 @@ func (m *mixture) addLayout(s Sample) {
 		}
 	}
 	if l := s.findLayout(linesOf(s.Text)); l != nil && l.levelled && l.anchor == timeKind && l.keyless {
-		t := strandOf(l.guess(s, false), s)
+		t := strandOf(l.guess(s, false))
 		t.lines, m.unknown = divide(m.unknown, t.explains)
 		m.strands = append(m.strands, t)
 	}

@@ -51,12 +51,15 @@ var refinements = []Log{
 		pattern: `[^\[]*\[\d+\]: ` + haproxyTo + `(-?\d+)/(-?\d+)/\+?(-?\d+) \+?(\d+) (\S\S) .*`,
 		Props:   []Prop{{property.TimestampFormats.Key, "dd/MMM/yyyy:HH:mm:ss.SSS"}},
 	},
-	{
-		What: "the access log of a web server", Columns: combined("client_ip"),
-		pattern: `[^"]*?[ |]([\d.]{7,15}|[0-9a-f]*:[0-9a-f:]+) (\S+) (\S+) ` + clfTime + ` ` + request +
-			` (\d{3}|-) (\S+)(?: ` + quotedText + ` ` + quotedText + `)?.*`,
-		Props: []Prop{{property.TimestampFormats.Key, clfPattern}},
-	},
+	forwarded,
+}
+
+// forwarded is an access log whose lines follow the header of another log, such as syslog.
+var forwarded = Log{
+	What: "the access log of a web server", Columns: combined("client_ip"),
+	pattern: `[^"]*?[ |]([\d.]{7,15}|[0-9a-f]*:[0-9a-f:]+) (\S+) (\S+) ` + clfTime + ` ` + request +
+		` (\d{3}|-) (\S+)(?: ` + quotedText + ` ` + quotedText + `)?`,
+	Props: []Prop{{property.TimestampFormats.Key, clfPattern}}, open: true,
 }
 
 // currentFormats returns the formats of inferred tables, in the order in which they are tried.
@@ -65,7 +68,10 @@ var currentFormats = sync.OnceValue(func() []Log {
 	for i := range all {
 		all[i].revise()
 	}
-	return compiled(all)
+	alone := forwarded
+	alone.Names = []string{"nginx"}
+	at := slices.IndexFunc(all, func(l Log) bool { return l.Names[0] == "syslog5424" })
+	return compiled(slices.Insert(all, at, alone))
 })
 
 var (
@@ -110,9 +116,9 @@ func (l *Log) revise() {
 		const stamp = `\d{4}-\d\d-\d\d[T ][ \d]\d:\d\d:\d\d\S*`
 		l.head, l.start = `(`+stamp+`) `, stamp+` \d+ \[`
 	case "syslog":
-		const program = `[\w/(%.@-][^\s:\["={]*|\w[\w ./()-]{0,60}?(?=\[\d+\]| ?: )`
+		const program = `[\w/(%.@-][^\s:\["={]*|[\w-][\w ./()-]{0,60}?`
 		l.head = `(?:<\d+>)?(` + syslogTime + `):? +(?:(` + hostName + `)(?: +(?:: )?|$))?`
-		l.pattern = `(` + program + `)(?:\[(\d+)\](?: \([^)]*\))?)? ?: ?`
+		l.pattern = `(` + program + `)(?:\[(\d+)\])? ?: ?`
 		l.start = `(?:<\d+>)?(?:` + syslogTime + `):? `
 		l.plausible = isSyslog
 	}
