@@ -47,6 +47,7 @@ type look struct {
 	what    string
 	start   string // record.start of a log of messages
 	columns []string
+	formats infer.LineFormats
 	prefix  string // the envelope at the start of its lines, which makes their further format irrelevant
 }
 
@@ -228,7 +229,7 @@ func (s *sorter) kindOf(files []connectors.Object, looks map[string]look) *kind 
 		case l.class == "":
 		case k.class == "", k.class == noData, k.vague() && l.class != noData && !l.vague():
 			k.look, shown = l, f.Path
-		case l.vague() || l.class == noData || k.mixed != "" || l.sharesPrefix(k.look):
+		case l.vague() || l.class == noData || k.mixed != "" || l.sharesPrefix(k.look) || l.formats.Overlap(k.formats):
 		case l.class != k.class || l.class == infer.DelimitedKind && !s.alike(k.look, l):
 			k.mixed = fmt.Sprintf("%s (%s) and %s (%s) differ in format, and no file name pattern separates them", shown, k.what, f.Path, l.what)
 		}
@@ -238,7 +239,7 @@ func (s *sorter) kindOf(files []connectors.Object, looks map[string]look) *kind 
 
 // alike reports whether files with the formats a and b can belong to the same table.
 func (s *sorter) alike(a, b look) bool {
-	if a.sharesPrefix(b) {
+	if a.sharesPrefix(b) || a.formats.Overlap(b.formats) {
 		return true
 	}
 	if a.class != b.class || a.start != b.start || a.class == workbookFile {
@@ -375,7 +376,7 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 }
 
 func lookOf(g *infer.Guess, class string) look {
-	l := look{class: class, what: g.What}
+	l := look{class: class, what: g.What, formats: g.LineFormats()}
 	for _, c := range g.Columns {
 		l.columns = append(l.columns, c.Name)
 	}

@@ -1,6 +1,8 @@
 package infer
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,6 +28,9 @@ func withEmbeddedTimes(g *Guess, s Sample) *Guess {
 		g.timeAmongPairs()
 		return g
 	}
+	if g.delimited && g.Records <= 1 && !g.isVague() && beginsEvent(firstLine(s.Text)) { // it was taken for a header
+		return cmp.Or(messageLog(s), g)
+	}
 	if !g.isVague() && (g.SerDe != regexSerDe || g.index("time") < 0) {
 		return g
 	}
@@ -33,6 +38,7 @@ func withEmbeddedTimes(g *Guess, s Sample) *Guess {
 		if l := messageLog(s); l != nil && l.index("level") >= 0 && slices.ContainsFunc(l.Columns, holdsTimes) {
 			return l
 		}
+		return cmp.Or(timedLines(s), g)
 	}
 	if slices.ContainsFunc(g.Columns, holdsTimes) {
 		return g
@@ -81,6 +87,11 @@ func (g *Guess) cutsTimes(s Sample) bool {
 		}
 	}
 	return cut*2 > len(times)
+}
+
+func firstLine(text []byte) line {
+	first, _, _ := bytes.Cut(text, []byte("\n"))
+	return line{string(first), 1}
 }
 
 func cellsOf(lines []line) (cells []cell) {

@@ -39,15 +39,16 @@ type Guess struct {
 	Table     []Prop // TBLPROPERTIES
 	Columns   []Column
 	Partition []Column
-	Notes     []string // uncertainties about the table as a whole
-	Recoded   bool     // some text is not UTF-8, and is read as Windows-1252
-	Enriched  bool     // Options.Plain would give other columns or rows, for example because an envelope is removed
-	Records   int      // in the sample
-	misfits   []Misfit // records that do not have the table's form
-	detect    []string // the settings that are detected per file, besides the encoding
-	nested    bool     // the last columns are read from JSON in an envelope
-	log       *Log     // the known format of lines, or nil
-	delimited bool     // the records are fields between delimiters
+	Notes     []string    // uncertainties about the table as a whole
+	Recoded   bool        // some text is not UTF-8, and is read as Windows-1252
+	Enriched  bool        // Options.Plain would give other columns or rows, for example because an envelope is removed
+	Records   int         // in the sample
+	misfits   []Misfit    // records that do not have the table's form
+	detect    []string    // the settings that are detected per file, besides the encoding
+	nested    bool        // the last columns are read from JSON in an envelope
+	log       *Log        // the known format of lines, or nil
+	formats   LineFormats // of a log in which several mix
+	delimited bool        // the records are fields between delimiters
 }
 
 // Prop is one property.
@@ -152,6 +153,7 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 		return samples, ""
 	}
 	groups, kinds, what := map[string][]Sample{}, []string{}, map[string]string{}
+	formats := map[string]LineFormats{}
 	for _, s := range samples {
 		start := Sample{Path: s.Path, Text: s.Text, Whole: s.Whole}
 		if end := bytes.IndexByte(s.Text[min(len(s.Text), kindBytes):], '\n'); end >= 0 {
@@ -159,6 +161,10 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 		}
 		g := judge([]Sample{start}, o)
 		k := g.Kind()
+		if i := slices.IndexFunc(kinds, func(k string) bool { return formats[k].Overlap(g.LineFormats()) }); i >= 0 {
+			k = kinds[i]
+		}
+		formats[k] = append(formats[k], g.LineFormats()...)
 		if groups[k] == nil {
 			kinds, what[k] = append(kinds, k), g.What
 		}

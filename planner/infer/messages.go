@@ -462,7 +462,7 @@ func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 	for i, name := range csvform.Names(l.names(groups)) {
 		switch {
 		case i == len(elements), elements[i].kind == levelKind, elements[i].kind == loggerKind:
-			g.Columns = append(g.Columns, Column{Name: name, Type: "string", Sure: 100})
+			g.Columns = append(g.Columns, Column{Name: name, Type: "string", Sure: 100, values: groups[i]})
 		case elements[i].kind == timeKind:
 			g.Columns = append(g.Columns, despiteDamage(stampColumn(name, groups[i]), stampColumn))
 		default:

@@ -58,6 +58,27 @@ func (t *strand) explains(l line) bool {
 	return err == nil && m != nil && (!t.hasMessage() || m[len(m)-2] > 0)
 }
 
+// LineFormats identifies the formats that are common in a log.
+type LineFormats []string
+
+// Overlap reports whether two logs share a format. They then belong to one table, whatever the shares of the formats.
+func (a LineFormats) Overlap(b LineFormats) bool {
+	return slices.ContainsFunc(a, func(format string) bool { return slices.Contains(b, format) })
+}
+
+// LineFormats returns the formats of g, or nil if no pattern reads its lines.
+func (g *Guess) LineFormats() LineFormats {
+	switch {
+	case g.formats != nil:
+		return g.formats
+	case g.log != nil:
+		return LineFormats{g.Log}
+	case g.SerDe == regexSerDe && g.start() != "":
+		return LineFormats{g.start()}
+	}
+	return nil
+}
+
 // mixture is the lines of a sample, sorted by format.
 type mixture struct {
 	strands []*strand
@@ -221,7 +242,7 @@ func (m *mixture) table(s Sample, all []line) *Guess {
 	main, start := m.strands[0], m.start(all)
 	g := main.Guess
 	g.detectEvents()
-	g.misfits = nil
+	g.misfits, g.formats = nil, g.LineFormats()
 	g.Table = slices.DeleteFunc(g.Table, func(p Prop) bool {
 		return p.Key == property.RecordStart.Key || p.Key == property.SkipBlank.Key
 	})
@@ -236,6 +257,9 @@ func (m *mixture) table(s Sample, all []line) *Guess {
 	for _, t := range m.strands[1:] {
 		refined, own := divide(t.lines, main.explains)
 		searched = append(searched, own...)
+		if !areFew(len(own), len(all)) {
+			g.formats = append(g.formats, t.LineFormats()...)
+		}
 		patterns = append(patterns, g.adopt(t, len(refined) > 0))
 		g.What += " with lines of " + t.What
 	}

@@ -80,6 +80,18 @@ func isInstant(stamp string) bool {
 	return ok
 }
 
+// hadoopTime is how Hadoop and Spark write times. Only the names of their loggers show that the year is first.
+const hadoopTime = "yy/MM/dd HH:mm:ss"
+
+var hadoopLogger = lazyregexp.New(`(?i)spark|hadoop|yarn|mapred|hdfs|BlockManager|DAGScheduler|NativeCodeLoader`)
+
+func (g *Guess) isOfHadoop() bool {
+	at := g.index("logger")
+	return at >= 0 && slices.ContainsFunc(g.Columns[at].values, func(v cell) bool {
+		return hadoopLogger().MatchString(v.text)
+	})
+}
+
 // withLogTimes makes the column time of a log a timestamp if its values have no common format, but each has a year.
 func (g *Guess) withLogTimes(s Sample) {
 	g.Enriched = !s.plain
@@ -87,7 +99,10 @@ func (g *Guess) withLogTimes(s Sample) {
 	if s.plain || at < 0 {
 		return
 	}
-	if c := g.Columns[at]; (c.Type == "string" || c.damaged) && len(c.values) > 0 && all(c.values, isInstant) {
+	if c := g.Columns[at]; c.Type == "string" && readsTimes(hadoopTime, c.values) && g.isOfHadoop() {
+		g.Columns[at] = Column{Name: c.Name, Type: "timestamp", Sure: 100, values: c.values}
+		g.Columns[at].Formats = []string{hadoopTime}
+	} else if (c.Type == "string" || c.damaged) && len(c.values) > 0 && all(c.values, isInstant) {
 		g.Columns[at] = Column{Name: c.Name, Type: "timestamp", Sure: 100, values: c.values}
 		g.detectEvents()
 	}
