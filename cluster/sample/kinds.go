@@ -372,11 +372,15 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	}
 	l := lookOf(g, g.Kind())
 	l.prefix = infer.PrefixOf(start)
+	if mayMix := l.prefix == "" && l.class != infer.JSONKind && l.class != infer.DelimitedKind; mayMix {
+		stored.Plain = false
+		l.formats = infer.Infer([]infer.Sample{start}, stored).LineFormats()
+	}
 	return l
 }
 
 func lookOf(g *infer.Guess, class string) look {
-	l := look{class: class, what: g.What, formats: g.LineFormats()}
+	l := look{class: class, what: g.What}
 	for _, c := range g.Columns {
 		l.columns = append(l.columns, c.Name)
 	}
