@@ -3,6 +3,7 @@ package serde
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/javaregex"
 	"github.com/winnowdb/winnow/exec/logtime"
+	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -18,8 +20,10 @@ import (
 // fitting pattern of input.regex.others. Its time and its level are searched for if no pattern yields them.
 type events struct {
 	*regex
-	own    eventPattern
-	others []eventPattern
+	own     eventPattern
+	others  []eventPattern
+	entries *textfile.Entries // nil if each line is a record
+	refined bool              // a pattern that refines has a column that is read
 	// The columns that every event may fill; -1 if the table lacks them.
 	time, timeText, level, message int
 	timeIsText                     bool
@@ -118,7 +122,19 @@ func newEvents(s *spec, r *regex, groups int) (_ Decoder, err error) {
 		}
 	}
 	d.texts.LogTimes = true
+	if start := property.RecordStart.Get(s.props); start != "" {
+		entries, err := textfile.NewEntries(start)
+		if err != nil {
+			return nil, err
+		}
+		entries.Events = true
+		d.entries = &entries
+	}
 	d.others, err = otherPatterns(s)
+	isRead := func(column int) bool { return column >= 0 && r.place[column] >= 0 }
+	for _, p := range d.others {
+		d.refined = d.refined || p.refines && slices.ContainsFunc(p.columns, isRead)
+	}
 	return d, err
 }
 
@@ -186,7 +202,7 @@ func (d *events) take(p *eventPattern, m []int) {
 func (d *events) takeOther(rec []byte, explained bool) (found bool, err error) {
 	for i := range d.others {
 		p := &d.others[i]
-		if explained && !p.refines {
+		if explained && (!p.refines || !d.refined) {
 			continue
 		}
 		if m, found, err := p.match(rec); found || err != nil {
@@ -199,6 +215,9 @@ func (d *events) takeOther(rec []byte, explained bool) (found bool, err error) {
 
 // search fills the time from line, and the level too if the format of line is unknown.
 func (d *events) search(line []byte, unknown bool) {
+	if unknown && d.entries != nil && !d.entries.Begins(line) {
+		return // the banner of a file only mentions times
+	}
 	if unknown && d.lacks(d.level) {
 		if from, to := logtime.FindLevel(line); to > 0 {
 			d.set(d.level, from, to)

@@ -7,8 +7,12 @@ import (
 
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/logfields"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
+
+// w3cHeader matches the start of a W3C log. Its directives are no events, even if none names the fields.
+var w3cHeader = lazyregexp.New(`^#(?:Software|Version): `)
 
 // directives infers a table for logs that name their columns in directive lines such as "#Fields: date time c-ip", as the W3C extended format and Zeek
 // do. The table has a column for every field that any of these lines names.

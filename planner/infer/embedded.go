@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -43,6 +44,11 @@ func withEmbeddedTimes(g *Guess, s Sample) *Guess {
 	if slices.ContainsFunc(g.Columns, holdsTimes) {
 		return g
 	}
+	if g.delimited && g.cutsMessages() {
+		if l := messageLog(s); l != nil && slices.ContainsFunc(l.Columns, holdsTimes) {
+			return l
+		}
+	}
 	if g.delimited && !strings.HasSuffix(g.What, "blanks") {
 		for _, c := range g.Columns {
 			if shapes, n := shapesIn(c.values[:min(len(c.values), notedValues)]); n*2 > min(g.Records, notedValues) {
@@ -70,6 +76,12 @@ func (g *Guess) cutsHeads() bool {
 		from, _ := logtime.FindLevel([]byte(text))
 		return from > 0 && text[0] >= '0' && text[0] <= '9'
 	})
+}
+
+// cutsMessages reports whether g only splits log lines in two, at punctuation that they happen to share.
+func (g *Guess) cutsMessages() bool {
+	begins := func(text string) bool { return beginsEvent(line{text: text}) }
+	return len(g.Columns) == 2 && most(g.Columns[0].values, begins)
 }
 
 // cutsTimes reports whether most records of g have a time of which a column holds only a part.
@@ -158,7 +170,9 @@ func timedLines(s Sample) *Guess {
 	pattern := `(?:(` + prefix + `)[ \[(<]*(` + shapes + `)[\])>]?` + between + `)?(.*)`
 	g := &Guess{What: "a log of messages", SerDe: regexSerDe}
 	g.set(property.Regex.Key, pattern)
-	if timed[0] == lines[0] {
+	if label := paragraphLabel(linesOf(s.Text)); label != "" {
+		g.setTable(property.RecordStart.Key, regexp.QuoteMeta(label))
+	} else if timed[0] == lines[0] {
 		g.setTable(property.RecordStart.Key, lead+`(?:`+shapes+`)`)
 	}
 	g.skipBlankLines(s.Text)
@@ -176,6 +190,26 @@ func timedLines(s Sample) *Guess {
 	g.withLogTimes(s)
 	g.detectEvents()
 	return g
+}
+
+// paragraphLabel returns the words before the first time, such as "Start-Date: ", if they begin each paragraph of
+// lines and no other line. Each paragraph is then one event, whatever other times it has.
+func paragraphLabel(lines []line) string {
+	from, _ := logtime.Find([]byte(lines[0].text))
+	label, paragraphs, odd := lines[0].text[:from], 0, 0
+	for i, l := range lines {
+		first := i == 0 || l.no > lines[i-1].no+1
+		if first != strings.HasPrefix(l.text, label) {
+			odd++ // parts of a sample may begin anywhere
+		} else if first {
+			paragraphs++
+		}
+	}
+	regular := paragraphs > 1 && paragraphs*2 <= len(lines) && areFew(odd, paragraphs)
+	if !regular || !strings.HasSuffix(strings.TrimSpace(label), ":") {
+		return ""
+	}
+	return label
 }
 
 var regionAfterClock = lazyregexp.New(`^[^\n]{0,30}:\d\d ([A-Z]\w+/[\w/-]+)`)

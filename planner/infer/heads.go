@@ -32,6 +32,9 @@ const (
 	letterLevels = `[VDIWEF]`
 )
 
+// rareLevels are levels only where a log has its other levels, and in brackets like those.
+const rareLevels = `(?<=\[)(?i:ERRO|EROR|DBUG|DEBU|NOTI|NOTE|FATA|EMER|ALER|STATUS|SUCCESS)(?=\])`
+
 // between is the pattern for the separator between the leading elements of a log line. The pattern coloured is similar, but also matches terminal colour
 // codes.
 const (

@@ -134,8 +134,14 @@ func (s Sample) findLayout(lines []line) *entryLayout {
 	if l.levelled && len(l.toLevel) == 1 && l.levels == upperLevels { // directly after the time, no other word is mistaken for it
 		l.levels = anyLevels
 	}
+	bracketed := slices.ContainsFunc(some, func(e line) bool { return bracketedLevel().MatchString(e.text) })
+	if bracketed && !s.plain && !strings.Contains(l.start(), l.levels) { // record.start cannot look around
+		l.levels += "|" + rareLevels
+	}
 	return l
 }
+
+var bracketedLevel = lazyregexp.New(`\[` + anyLevels + `\]`)
 
 // layoutOf returns the most common entry layout among heads, the parsed beginnings of the lines. It returns nil if too few of the lines begin a log
 // entry. words is the pattern that matches log levels.
@@ -451,6 +457,9 @@ func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 	entries := entriesOf(s.Text, l.start())
 	g := &Guess{What: "a log of messages", SerDe: regexSerDe, Records: len(entries)}
 	g.setTable(property.RecordStart.Key, l.start())
+	if !s.plain && w3cHeader().Match(s.Text) {
+		g.setTable(property.CommentPrefix.Key, "#")
+	}
 	l = l.withOwnStamp(entries)
 	pattern := l.patternWith(l.mark(entries))
 	g.set(property.Regex.Key, pattern)

@@ -90,13 +90,24 @@ func withOtherFormats(g *Guess, s Sample) *Guess {
 	if s.plain {
 		return g
 	}
-	g = withEmbeddedTimes(g, s)
+	g = mixed(withEmbeddedTimes(g, s), s)
+	if g.SerDe == regexSerDe && g.start() != "" && g.index("level") < 0 {
+		g.addSearchedFields(entriesOf(s.Text, g.start()))
+	}
+	return g
+}
+
+// mixed extends or replaces g if s has lines of other formats.
+func mixed(g *Guess, s Sample) *Guess {
 	first := strandOf(g)
 	if first == nil && !g.isVague() {
 		return g
 	}
 	if g.Log == "mysql_slow" {
 		return slowQueries(g, s)
+	}
+	if g.Log == "mysql_general" {
+		return generalQueries(g)
 	}
 	all := linesOf(s.Text)
 	lines := unindented(all)
@@ -405,5 +416,15 @@ func slowQueries(g *Guess, s Sample) *Guess {
 	at := g.place(Column{Name: "timestamp", Type: "timestamp", Sure: 100})
 	g.set(property.RegexOthers.Key, fmt.Sprintf(`+%d,0 .*?\nSET \S*?timestamp=([\d.]+);(.*)`, at+1))
 	g.timeFrom("timestamp time")
+	return g
+}
+
+// generalQueries completes the table of MySQL's general query log.
+func generalQueries(g *Guess) *Guess {
+	g.Enriched = true
+	if times, threads := g.Columns[0].values, g.Columns[1].values; len(times) < len(threads) {
+		g.Notes = append(g.Notes, "unsure: the server wrote the time only once a second; "+
+			"in the other entries it is NULL, so a filter on the time misses them")
+	}
 	return g
 }

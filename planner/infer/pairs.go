@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/logfields"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // maxKeys is the maximum number of distinct keys in a log of key=value pairs.
@@ -70,6 +72,11 @@ func pairs(s Sample) *Guess {
 		return l.guess(s, true)
 	}
 	g := &Guess{What: "key=value pairs", Log: "logfmt", Records: len(lines)}
+	if start := startOfPairs(lines); start != "" && !s.plain {
+		g.setTable(property.RecordStart.Key, start)
+		lines = entriesOf(s.Text, start)
+		g.Records, g.Enriched = len(lines), true
+	}
 	k := newKeyed(g, logfields.Joined)
 	for _, l := range lines {
 		if k.add(cell{l.text, l.no}); len(k.Names) > maxKeys {
@@ -82,4 +89,26 @@ func pairs(s Sample) *Guess {
 		g.Columns[i] = despiteDamage(g.Columns[i], typed)
 	}
 	return g
+}
+
+const firstKey = `[\w.@-]+=`
+
+var beginsWithKey = lazyregexp.New(`^` + firstKey)
+
+// startOfPairs returns the pattern of record.start if some lines do not begin with a key, and all of those continue a
+// quoted value. Otherwise it returns "".
+func startOfPairs(lines []line) (start string) {
+	quotes := 0
+	for _, l := range lines {
+		switch {
+		case beginsWithKey().MatchString(l.text):
+			quotes = 0
+		case quotes%2 == 0 || beginsEvent(l):
+			return ""
+		default:
+			start = firstKey
+		}
+		quotes += strings.Count(l.text, `"`) - strings.Count(l.text, `\"`)
+	}
+	return start
 }

@@ -19,6 +19,12 @@ const (
 	haproxyTo  = `(\S+):(\d+) \[([^\]]+)\] (\S+) ([^/\s]+)/(\S+) `
 )
 
+// mysqlCommand begins an entry of the general query log.
+const mysqlCommand = `(\d{6} [ \d]\d:\d\d:\d\d|` + isoStamp + `\S*)?[ \t]+(\d+) ` +
+	`(Query|Connect(?: Out)?|Quit|Init DB|Prepare|Execute|Fetch|Long Data|(?:Close|Reset) stmt|Field List|Statistics|` +
+	`Ping|Kill|Refresh|Shutdown|Processlist|Debug|Change user|Set option|Reset Connection|Binlog Dump(?: GTID)?)` +
+	`(?:\t|  |\r?\n|\r?$)`
+
 // addedFormats are the formats that the plain form of a table (see Options.Plain) does not use.
 var addedFormats = []Log{
 	{
@@ -39,6 +45,21 @@ var addedFormats = []Log{
 		pattern: `\[` + isoTime + `\] "(\S+) (\S+) ([^" ]+)" (\d+) (\S+) (?:(?:(\S+) )?(\S+) "([^"]*)" )?` +
 			`(\d+) (\d+) (\d+|-) (\d+|-)` + strings.Repeat(` `+quotedText, 5),
 		open: true,
+	},
+	{
+		Names: []string{"xferlog"}, What: "the transfer log of an FTP server",
+		Columns: columnsOf("time timestamp, seconds bigint, client string, bytes bigint, path string, " +
+			"transfer_type string, action string, direction string, access_mode string, user string, " +
+			"service string, authentication int, user_id string, status string"),
+		pattern: `(\w{3} \w{3} +\d+ [\d:]{8} \d{4}) (\d+) (\S+) (\d+) (.+?) ([ab]) (\S+) ([iod]) ([agr]) (\S+) (\S+) ` +
+			`(\d) (\S+)(?: ([ci]))?`,
+		Props: []Prop{{property.TimestampFormats.Key, "EEE MMM dd HH:mm:ss yyyy,EEE MMM  d HH:mm:ss yyyy"}},
+	},
+	{
+		Names: []string{"mysql_general"}, What: "MySQL's general query log",
+		Columns: columnsOf("time timestamp, thread bigint, command string, argument string"),
+		head:    mysqlCommand, pattern: `[ \t]*`, start: mysqlCommand,
+		Props: []Prop{{property.TimestampFormats.Key, "yyMMdd HH:mm:ss,yyMMdd  H:mm:ss"}},
 	},
 }
 
