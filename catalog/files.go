@@ -73,6 +73,9 @@ func OlderError(what string) *diag.Error {
 		WithHint("use the newest catalog, or accept the files as they are with winnow restore --adopt, and then check the partitions with MSCK")
 }
 
+// Object is a listed file. Plans carry it under this name, because the planner has no access to stores.
+type Object = connectors.Object
+
 // File is one version of a file.
 type File struct {
 	Name     string

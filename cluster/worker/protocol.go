@@ -12,7 +12,7 @@ import (
 
 // Protocol is the version of the messages between nodes. Nodes whose versions differ by one can work together, so that a cluster can be upgraded node by
 // node. CONTRIBUTING.md says when to increase it, and what must stay the same.
-const Protocol = 11
+const Protocol = 12
 
 // firstMixing is the lowest protocol version that can work together with an adjacent version.
 const firstMixing = 10

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 )
@@ -20,12 +19,12 @@ type FileFilter struct {
 	Times func(ctx context.Context, rows []timecolumn.Range) ([]bool, error)
 	Paths []string // the only values of $path that can be wanted, sorted; nil: any can
 	// Files holds the only files to read, by the location of their partition, if planning has chosen them.
-	Files map[string][]connectors.Object
+	Files map[string][]catalog.Object
 }
 
 // File is a data file of a table.
 type File struct {
-	connectors.Object
+	catalog.Object
 	Partition *catalog.PartitionSpec
 	Rows      timecolumn.Range // the times that its rows can have
 }
@@ -49,7 +48,7 @@ func PartitionOf(t *catalog.Table, spec catalog.PartitionSpec) Partition {
 func (n *Scan) Over(files []File) *Scan {
 	pruned := *n.Pruned
 	pruned.Partitions, pruned.Unlisted = nil, false
-	pruned.Filter.Files = map[string][]connectors.Object{}
+	pruned.Filter.Files = map[string][]catalog.Object{}
 	seen := map[[2]string]bool{} // two partitions may share a folder
 	byPath := func(a, b File) int { return cmp.Compare(a.Path, b.Path) }
 	for _, f := range slices.SortedStableFunc(slices.Values(files), byPath) {
