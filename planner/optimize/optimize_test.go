@@ -203,6 +203,9 @@ func TestDistinctBesideOthers(t *testing.T) {
 func around(t *testing.T, rules int, sql string) (before, after string) {
 	ctx := context.Background()
 	n, env := plan(t, sql)
+	if optimize.Rules()[rules].Name == "fewfiles" {
+		useEndless(env)
+	}
 	apply := func(r optimize.Rule) {
 		var err error
 		if n, err = r.Apply(ctx, env, n); err != nil {
