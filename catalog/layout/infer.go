@@ -11,21 +11,28 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
+// Unnamed is the column for a level whose meaning is not known.
+const Unnamed = "folder"
+
 // shape is what one name of a path looks like.
 type shape struct {
 	before string // the text before the date, or the whole name if it has none
 	date   string // the template from the date on; "": there is none
 }
 
-// Infer returns the layout that dates most of the relative paths, or nil if it would date less than a quarter of them.
+// Infer returns the layout that dates most of the paths below folder, or nil if it would date less than a quarter.
 // Whether the dates are those of the rows is for the caller to check.
 //
 // If rename is not nil, the folder levels above the date become columns if they vary or hold accounts or regions.
 // rename receives the usual name of each and returns the name to use.
-func Infer(paths []string, rename func(column string) string) *Layout {
+func Infer(folder string, paths []string, rename func(column string) string) *Layout {
 	all := make([][]shape, len(paths))
+	above := dateAtEnd(folder)
 	for i, p := range paths {
-		all[i] = shapesOf(p)
+		all[i], _ = shapesOf(above, p)
+		if above != noDate && !all[i][0].dated() { // the folder may be named after the day of a copy
+			all[i], _ = shapesOf(noDate, p)
+		}
 	}
 	fitting := largestGroup(all, func(s []shape) string {
 		if at := slices.IndexFunc(s, shape.dated); at >= 0 {
@@ -45,7 +52,7 @@ func Infer(paths []string, rename func(column string) string) *Layout {
 	for depth := range slices.IndexFunc(fitting[0], shape.dated) {
 		levels = append(levels, upperLevel(namesAt(fitting, depth), rename))
 	}
-	l, err := Parse(strings.Join(withDates(levels, fitting), "/"))
+	l, err := Parse(folder, strings.Join(withDates(levels, fitting), "/"))
 	if err != nil { // a name is not valid UTF-8
 		return nil
 	}
@@ -137,22 +144,35 @@ func upperLevel(names []string, rename func(string) string) string {
 	case key != "" && key != names[0] && all(func(name string) bool { return strings.HasPrefix(name, key) }):
 		return key + "{" + rename(strings.ReplaceAll(strings.ToLower(key[:len(key)-1]), "-", "_")) + "}"
 	case len(names) > 1:
-		return "{" + rename("folder") + "}"
+		return "{" + rename(Unnamed) + "}"
 	}
 	return commonText(names)
 }
 
-// shapesOf returns the shapes of the names in a path. Only a name that makes the date more precise counts as dated.
-func shapesOf(path string) []shape {
+// dateAtEnd returns the date that the last names of a folder give.
+func dateAtEnd(folder string) date {
+	names := strings.Split(strings.TrimSuffix(folder, "/"), "/")
+	for n := 1; n < min(parts, len(names)+1); n++ {
+		shapes, d := shapesOf(noDate, strings.Join(names[len(names)-n:], "/")+"/")
+		if shapes[n-1].dated() {
+			return d
+		}
+	}
+	return noDate
+}
+
+// shapesOf returns the shapes of the names in a path below the date d, and its own date. Only a name that makes the
+// date more precise counts as dated.
+func shapesOf(d date, path string) ([]shape, date) {
 	names := strings.Split(path, "/")
-	shapes, d := make([]shape, len(names)), noDate
+	shapes := make([]shape, len(names))
 	for i, name := range names {
 		shapes[i].before = name
 		if d.depth() == parts {
 			continue
 		}
 		s, next := wholeDate(name, i == len(names)-1)
-		mayBePart := d == noDate || shapes[i-1].dated() || strings.Contains(name, "=")
+		mayBePart := i == 0 || d == noDate || shapes[i-1].dated() || strings.Contains(name, "=")
 		if !s.dated() && mayBePart {
 			s, next = nextPart(name, d, i == len(names)-1)
 		}
@@ -160,7 +180,7 @@ func shapesOf(path string) []shape {
 			shapes[i], d = s, next
 		}
 	}
-	return shapes
+	return shapes, d
 }
 
 // wholeDate finds a date that begins with the year, such as the one in app-2024-03-20.log.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -25,6 +26,7 @@ import (
 type Layout struct {
 	text   string
 	levels []level
+	above  date // the parts that the folder of the table gives, as logs/2024 does
 }
 
 // level is the template of one folder or file name.
@@ -54,7 +56,8 @@ func Of(t *catalog.Table) (*Layout, error) {
 	if text == "" {
 		return nil, nil
 	}
-	l, err := Parse(text)
+	folder, _ := connectors.Glob(t.Location)
+	l, err := Parse(folder, text)
 	if err == nil {
 		err = l.fits(t)
 	}
@@ -77,9 +80,9 @@ func (l *Layout) fits(t *catalog.Table) error {
 	return nil
 }
 
-// Parse parses a template.
-func Parse(text string) (*Layout, error) {
-	l := &Layout{text: text}
+// Parse parses a template for the paths below folder.
+func Parse(folder, text string) (*Layout, error) {
+	l := &Layout{text: text, above: noDate}
 	var seen [parts]bool
 	for name := range strings.SplitSeq(strings.TrimSuffix(text, "/"), "/") {
 		v, err := parseLevel(name)
@@ -90,6 +93,12 @@ func Parse(text string) (*Layout, error) {
 			seen[part] = true
 		}
 		l.levels = append(l.levels, v)
+	}
+	if first := l.levels[0].parts; first != nil && !slices.Contains(first, year) {
+		l.above = dateAtEnd(folder)
+	}
+	for part := range l.above.depth() {
+		seen[part] = true
 	}
 	for part := month; part < parts; part++ {
 		if seen[part] && !seen[part-1] {
@@ -190,7 +199,7 @@ func (p Period) Known() bool { return !p.To.IsZero() }
 // Period returns the period that the first n bytes of a relative path name. The period of a file lies within that of
 // its folder: a name that contradicts its folder is ignored, and consistent is then false.
 func (l *Layout) Period(path string, n int) (p Period, consistent bool) {
-	d, at := noDate, 0
+	d, at := l.above, 0
 	for _, v := range l.levels {
 		if at >= n {
 			break
@@ -207,11 +216,12 @@ func (l *Layout) Period(path string, n int) (p Period, consistent bool) {
 			}
 		}
 		if !next.valid() || !next.refines(d) {
-			return d.period(), false
+			return p, false
 		}
 		d, at = next, at+len(name)+1
+		p = d.period()
 	}
-	return d.period(), true
+	return p, true
 }
 
 // DatedBelow reports whether l has parts of the date below a relative folder, which is "" or ends with a slash.

@@ -20,7 +20,7 @@ func TestInfer(t *testing.T) {
 		"part-00001 1234/20241399.csv":                             "",
 	} {
 		got := ""
-		if l := Infer(strings.Fields(paths), func(name string) string { return name }); l != nil {
+		if l := Infer("", strings.Fields(paths), func(name string) string { return name }); l != nil {
 			got = l.String()
 		}
 		if got != want {
@@ -30,7 +30,7 @@ func TestInfer(t *testing.T) {
 }
 
 func TestPeriod(t *testing.T) {
-	l, err := Parse("logs/{yyyy}/{MM}/*{dd}.{MM}.{yyyy}*")
+	l, err := Parse("", "logs/{yyyy}/{MM}/*{dd}.{MM}.{yyyy}*")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +54,7 @@ func TestPeriod(t *testing.T) {
 
 func TestParseRefuses(t *testing.T) {
 	for _, text := range []string{"{yyyy}/{dd}", "**/{yyyy}", "{yyyy}-{mm}", "{yyyy", "{a,b}/{yyyy}"} {
-		if _, err := Parse(text); err == nil {
+		if _, err := Parse("", text); err == nil {
 			t.Errorf("%s is accepted", text)
 		}
 	}

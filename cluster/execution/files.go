@@ -73,11 +73,10 @@ func tableKey(t *catalog.Table) string {
 	return fmt.Sprint(t.FullName(), t.Location, t.Format.Reader(), t.Properties(), t.Columns, t.Partition)
 }
 
-// InferTime implements optimize.Files. A user who sees no warnings could not be told of the inference, and the names
-// of a managed table's files say only when they were written.
+// InferTime implements optimize.Files. A user who sees no warnings could not be told of the inference.
 func (l lazyFiles) InferTime(ctx context.Context, scan *logical.Scan) (*timecolumn.Column, error) {
 	s := l.s
-	if s.hidden || scan.Table.Kind != catalog.External || !settings.InferTime.Get(s.Session.Settings) {
+	if s.hidden || !settings.InferTime.Get(s.Session.Settings) {
 		return nil, nil
 	}
 	key := tableKey(scan.Table)
@@ -90,20 +89,12 @@ func (l lazyFiles) InferTime(ctx context.Context, scan *logical.Scan) (*timecolu
 
 func (s *Statement) inferTime(ctx context.Context, scan *logical.Scan) (*timecolumn.Column, error) {
 	t := scan.Table
-	dates, err := inspect.SurveyDates(ctx, s.stores, t, scan.Recursive)
-	if dates == nil || !dates.Worthwhile() {
-		return nil, err
-	}
 	var cache *inspect.ExtentCache
 	if settings.Cache.Get(s.Session.Settings) {
 		cache = &s.executor.extents
 	}
-	props, err := dates.Check(ctx, s.executor.Set, cache)
-	if err != nil {
-		return nil, err
-	}
-	time, err := timecolumn.Of(inspect.With(t, props))
-	if err != nil {
+	time, err := inspect.InferTime(ctx, s.stores, t, scan.Recursive, cache)
+	if time == nil {
 		return nil, err
 	}
 	zone := ""

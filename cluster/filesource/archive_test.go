@@ -187,3 +187,49 @@ func TestMarkersApplyToNarrowListings(t *testing.T) {
 	tr.run("create external table some_files (n int) location 'ROOT/o*'")
 	tr.want("select n from some_files", "3")
 }
+
+func TestLinkedLevelIsReadOnce(t *testing.T) {
+	tr := newTree(t, false)
+	tr.putHours("web/"+plain, 3, 0)
+	tr.putHours("db/"+plain, 3, 0)
+	if err := os.Symlink("web", tr.root+"/latest"); err != nil {
+		t.Fatal(err)
+	}
+	tr.want("select folder, count(*) from 'ROOT' group by 1 order by 1", "db | 3", "web | 3")
+	tr.want("select count(*) from (select distinct * from 'ROOT') once", "3")
+	tr.run("create external table t like file 'ROOT'")
+	tr.run("create table copied like t")
+	tr.run("insert into copied select * from t")
+	tr.want("select count(*) from copied", "6")
+}
+
+func TestPathInsideTheDatePrunes(t *testing.T) {
+	for path, layout := range map[string]string{"2024": plain, "2024/03/*/*/*.json": plain, "year=2024/month=03": hive} {
+		tr := newTree(t, false)
+		tr.putHours(layout, 100, 0)
+		tr.warns(tr.want("select count(*) from 'ROOT/"+path+"'"+oneHour, "1"), notice, true)
+	}
+}
+
+func TestSampleIncludesOddFiles(t *testing.T) {
+	tr := newTree(t, false)
+	tr.putHours("a/"+plain, 200, 0)
+	tr.putHours("z/"+plain, 100, 0)
+	tr.put("lax/2024/03/03/02/a.json", event(start.Add(58*time.Hour)))
+	tr.warns(tr.want("select count(*) from 'ROOT'"+oneHour, "3"), notice, true)
+	tr.put("a/2024/03/01/07/long.json", strings.Repeat(event(start.Add(58*time.Hour)), 5))
+	tr.warns(tr.want("select count(*) from 'ROOT'"+oneHour, "8"), notice, false)
+}
+
+func TestDoctorChecksInferredTimes(t *testing.T) {
+	tr := newTree(t, false)
+	tr.putHours(plain, 100, 0)
+	tr.put("2024/03/04/20/late.json", event(start.Add(58*time.Hour)))
+	tr.run("create external table t like file 'ROOT'")
+	found, err := tr.conn.Browser().Doctor(t.Context(), "t")
+	if err != nil || len(found) == 0 {
+		t.Fatal(found, err)
+	}
+	tr.run(found[0].Mend)
+	tr.want("select count(*) from t"+oneHour, "2")
+}

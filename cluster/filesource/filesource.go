@@ -16,6 +16,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
+	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -52,6 +53,7 @@ type Source struct {
 	warn     func(string)
 	selector *connectors.Selector // of the table; nil without one
 	times    *timeFilter          // nil: no dates are compared
+	shared   *aliases             // nil: each partition has its own
 }
 
 // New returns the Source for r. It calls warn, from several goroutines, about files that it leaves out.
@@ -60,6 +62,9 @@ func New(set *connectors.Set, visible *visibility.Filter, r Request, warn func(s
 	if r.Table != nil {
 		s.selector = discover.Selector(r.Table)
 		s.Recursive = r.Recursive || strings.Contains(property.Layout.Get(r.Table.Props), "/")
+		if l, _ := layout.Of(r.Table); l.Columns() != nil { // discovery reports an error
+			s.shared = &aliases{}
+		}
 	}
 	return s
 }

@@ -16,7 +16,6 @@ type leftOut struct {
 	deeper   int          // files in subfolders that are not read
 	folders  atomic.Int64 // such subfolders that were not even listed
 	archived archived
-	first    map[uint64]connectors.Object // the first name of each file, by its ID
 }
 
 // sieve returns the wanted data files among visible ones. Its calls for one walk must not overlap.
@@ -34,7 +33,7 @@ func (w *walk) sieve(ctx context.Context, files []connectors.Object) ([]connecto
 		files, err = linked(ctx, w.set, files)
 		return slices.DeleteFunc(files, w.left.archived.leavesOut), err
 	}
-	return slices.DeleteFunc(files, w.seenBefore), nil
+	return slices.DeleteFunc(files, w.isAlias), nil
 }
 
 // named reports whether the locations of the partition and its table include o.
@@ -59,23 +58,6 @@ func (w *walk) hasData(o connectors.Object) bool {
 	if textfile.HasCompressedName(o.Path) {
 		w.warn(fmt.Sprintf("%s is empty, though its name says that it is compressed", o.Path))
 	}
-	return false
-}
-
-// seenBefore reports whether o is a second name of a file of the partition, such as a link to the current log.
-func (w *walk) seenBefore(o connectors.Object) bool {
-	store, ok := w.names.store.(connectors.Holder)
-	if !ok || w.Following {
-		return false
-	}
-	id := store.FileID(o)
-	if first, ok := w.left.first[id]; ok {
-		return id != 0 && store.SameFile(first, o)
-	}
-	if w.left.first == nil {
-		w.left.first = map[uint64]connectors.Object{}
-	}
-	w.left.first[id] = o
 	return false
 }
 

@@ -95,7 +95,7 @@ var datePart = lazyregexp.New(`^(\w+=)?\d{1,4}$`)
 
 // someBranches chooses the branches of a level that a survey lists.
 func someBranches(all []branch) (chosen []branch) {
-	groups := Spread(byShape(all, func(b branch) string { return b.prefix }), surveyWidth)
+	groups := Spread(ByShape(all, func(b branch) string { return b.prefix }), surveyWidth)
 	for _, group := range groups {
 		last := group[len(group)-1]
 		name := path.Base(last.prefix)
@@ -116,7 +116,7 @@ func thin(files []connectors.Object) (kept []connectors.Object) {
 	if len(files) <= branchFiles {
 		return files
 	}
-	for _, group := range Spread(byShape(files, func(o connectors.Object) string { return o.Path }), branchFiles) {
+	for _, group := range Spread(ByShape(files, func(o connectors.Object) string { return o.Path }), branchFiles) {
 		kept = append(kept, Spread(group, 1+branchFiles*len(group)/len(files))...)
 	}
 	return append(kept, slices.MaxFunc(files, func(a, b connectors.Object) int {
@@ -124,8 +124,8 @@ func thin(files []connectors.Object) (kept []connectors.Object) {
 	}))
 }
 
-// byShape groups items whose paths differ only in regions and in words with digits.
-func byShape[T any](items []T, pathOf func(T) string) (groups [][]T) {
+// ByShape groups items whose paths differ only in regions and in words with digits.
+func ByShape[T any](items []T, pathOf func(T) string) (groups [][]T) {
 	index := map[string]int{}
 	for _, item := range items {
 		shape := shapeOf(pathOf(item))

@@ -62,10 +62,11 @@ func (s *Source) Expect(ctx context.Context, locations []string) error {
 // walk lists one partition.
 type walk struct {
 	*Source
-	names names
-	top   string // the folder or file of the partition, without a slash at its end
-	found bool   // top is known to be a folder
-	left  leftOut
+	names   names
+	top     string // the folder or file of the partition, without a slash at its end
+	found   bool   // top is known to be a folder
+	aliases aliases
+	left    leftOut
 }
 
 func (s *Source) partition(location string) (*walk, error) {

@@ -71,7 +71,7 @@ func SurveyDates(ctx context.Context, set *connectors.Set, t *catalog.Table, rec
 		}
 	}
 	if d.layout, err = layout.Of(t); d.layout == nil && err == nil {
-		d.layout = layout.Infer(paths, nil)
+		d.layout = layout.Infer(selector.Folder, paths, nil)
 	}
 	if d.layout.Depth() == 0 {
 		return nil, err
@@ -91,10 +91,21 @@ func SurveyDates(ctx context.Context, set *connectors.Set, t *catalog.Table, rec
 }
 
 // Order returns a time column that is good for sorting the files by their names, and for nothing else.
-func (d *Dates) Order() *timecolumn.Column { return timecolumn.ByNames(d.t, d.layout) }
+func (d *Dates) Order() *timecolumn.Column {
+	order := timecolumn.ByNames(d.t, d.layout)
+	// The newest files of a writer in another zone lie behind the others. The slack counts on both sides.
+	var behind time.Duration
+	for _, f := range d.newestOfWriters() {
+		if gap := d.files[len(d.files)-1].period.From.Sub(f.period.To); gap < mostLag {
+			behind = max(behind, gap)
+		}
+	}
+	order.Slack += behind / 2
+	return order
+}
 
-// Worthwhile reports whether skipping files can save more than Check costs.
-func (d *Dates) Worthwhile() bool {
+// worthwhile reports whether skipping files can save more than Check costs.
+func (d *Dates) worthwhile() bool {
 	var bytes int64
 	for _, f := range d.files {
 		bytes += f.Size
@@ -103,9 +114,28 @@ func (d *Dates) Worthwhile() bool {
 	return several && (!d.Complete || len(d.files) >= leastFiles || bytes >= leastBytes)
 }
 
+// InferTime returns the time column by which queries prune a table that declares none, or nil. cache may be nil.
+func InferTime(
+	ctx context.Context, set *connectors.Set, t *catalog.Table, recursive bool, cache *ExtentCache,
+) (*timecolumn.Column, error) {
+	if t.Kind != catalog.External || eventtime.Of(t) == nil { // winnow's own names say only when files were written
+		return nil, nil
+	}
+	dates, err := SurveyDates(ctx, set, t, recursive)
+	if dates == nil || !dates.worthwhile() {
+		return nil, err
+	}
+	props, err := dates.Check(ctx, set, cache)
+	if err != nil {
+		return nil, err
+	}
+	return timecolumn.Of(withProps(t, props))
+}
+
 // Contradiction is the error that says why the dates in the paths of a table must not prune.
 type Contradiction string
 
+// Error implements error.
 func (c Contradiction) Error() string { return string(c) }
 
 // Check compares the event times in some files with their names. It returns the properties with which the table would
@@ -145,7 +175,7 @@ func (d *Dates) Check(ctx context.Context, set *connectors.Set, cache *ExtentCac
 	return props, err
 }
 
-// sample chooses the files to read: at most one in a hundred, beyond the first few.
+// sample chooses the files to read. Their number grows with the table, up to a limit.
 func (d *Dates) sample() []datedFile {
 	n := 13
 	if d.Complete {
@@ -159,12 +189,40 @@ func (d *Dates) sample() []datedFile {
 	if len(day) > 1 {
 		sample = append(sample, day[0], day[len(day)-1])
 	}
-	sample = append(sample, d.files[len(d.files)-1])
+	sample = slices.Concat(sample, filesource.Spread(d.newestOfWriters(), 2*n), d.outliers())
 	if at := slices.IndexFunc(d.files, func(f datedFile) bool { return !f.consistent }); at >= 0 {
 		sample = append(sample, d.files[at])
 	}
 	slices.SortFunc(sample, byPath)
 	return slices.CompactFunc(sample, func(a, b datedFile) bool { return a.Path == b.Path })
+}
+
+// newestOfWriters returns the newest file of each host, site or service. Each may have a clock of its own.
+func (d *Dates) newestOfWriters() (newest []datedFile) {
+	beforeDate := func(f datedFile) string {
+		before, _, _ := strings.Cut(f.Path, f.period.From.Format("2006"))
+		return before
+	}
+	for _, files := range filesource.ByShape(d.files, beforeDate) {
+		newest = append(newest, files[len(files)-1])
+	}
+	return newest
+}
+
+// outliers returns the files that are most likely to go on beyond their dates: one that is far larger than usual, and
+// one that was written far later.
+func (d *Dates) outliers() (odd []datedFile) {
+	for _, measure := range []func(datedFile) int64{
+		func(f datedFile) int64 { return f.Size },
+		func(f datedFile) int64 { return int64(max(time.Hour, f.ModTime.Sub(f.period.To))) },
+	} {
+		sorted := slices.Clone(d.files)
+		slices.SortStableFunc(sorted, func(a, b datedFile) int { return cmp.Compare(measure(a), measure(b)) })
+		if top := sorted[len(sorted)-1]; measure(top)/2 > measure(sorted[len(sorted)/2]) {
+			odd = append(odd, top)
+		}
+	}
+	return odd
 }
 
 // lag compares the rows of a file with its name.
@@ -204,6 +262,9 @@ func (d *Dates) margins(lags []lag) (map[string]string, error) {
 	if slices.ContainsFunc(lags, func(l lag) bool { return !l.whole }) {
 		end = max(end, start) // files that begin late end as late
 	}
+	if max(-start, end) > time.Hour && !advance(lags) {
+		return nil, Contradiction("the times of the sampled rows do not advance with the dates in their paths")
+	}
 	need := twice(max(-start, end))
 	shift := ((start + end) / 2).Round(time.Hour)
 	constant := hourly && end-start <= 2*time.Hour && shift.Abs() >= 2*time.Hour && shift.Abs() <= 14*time.Hour
@@ -223,6 +284,14 @@ func (d *Dates) margins(lags []lag) (map[string]string, error) {
 	return props, nil
 }
 
+// advance reports whether the rows span at least half as much time as their names. In a young table, any fixed time
+// would otherwise pass for a lag.
+func advance(lags []lag) bool {
+	byName := func(a, b lag) int { return a.period.From.Compare(b.period.From) }
+	oldest, newest := slices.MinFunc(lags, byName), slices.MaxFunc(lags, byName)
+	return 2*newest.last.Sub(oldest.first) >= newest.period.From.Sub(oldest.period.From)
+}
+
 // twice returns the slack for the largest lag of a sample.
 func twice(lag time.Duration) time.Duration { return max(time.Hour, lag+min(lag, 6*time.Hour)) }
 
@@ -235,7 +304,7 @@ func (d *Dates) addColumn(props map[string]string, lags []lag) {
 	if len(e.Sources[0]) > 1 || converted {
 		return
 	}
-	t, name := With(d.t, props), e.Sources[0][0].Name()
+	t, name := withProps(d.t, props), e.Sources[0][0].Name()
 	column := timecolumn.Try(t, name, "")
 	if column == nil || slices.ContainsFunc(lags, func(l lag) bool { return l.example == "" }) {
 		return
@@ -258,7 +327,7 @@ func (d *Dates) addColumn(props map[string]string, lags []lag) {
 
 // dropNeedlessLayout removes the layout from props if the values of the partitions say the same.
 func (d *Dates) dropNeedlessLayout(props map[string]string) {
-	without := With(d.t, props)
+	without := withProps(d.t, props)
 	delete(without.Props, property.Layout.Key)
 	column, err := timecolumn.Of(without)
 	if err != nil || !discover.ByFolders(d.t) || d.layout.Columns() != nil || d.Undated > 0 {
@@ -272,8 +341,8 @@ func (d *Dates) dropNeedlessLayout(props map[string]string) {
 	}
 }
 
-// With returns a copy of t with further properties.
-func With(t *catalog.Table, props map[string]string) *catalog.Table {
+// withProps returns a copy of t with further properties.
+func withProps(t *catalog.Table, props map[string]string) *catalog.Table {
 	with := *t
 	with.Props = map[string]string{}
 	maps.Copy(with.Props, t.Props)

@@ -31,6 +31,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -40,8 +41,17 @@ import (
 // times reports rows whose time falls outside the time range of their folder. The finding suggests a slack (a tolerance around that range) large enough
 // to cover all such rows.
 func (d *doctor) times(ctx context.Context, files []File) error {
-	if declared, err := timecolumn.Of(d.t.Table); declared == nil {
+	declared, err := timecolumn.Of(d.t.Table)
+	if err != nil {
 		return err
+	}
+	var inferred *timecolumn.Column
+	if declared == nil {
+		// If inference fails, queries read all files and miss nothing.
+		inferred, _ = InferTime(ctx, d.t.Set, d.t.Table, property.Recursive.Get(d.t.Props), nil)
+		if inferred == nil {
+			return context.Cause(ctx)
+		}
 	}
 	found := &winnowpb.Stats{}
 	var unchecked []string
@@ -51,6 +61,9 @@ func (d *doctor) times(ctx context.Context, files []File) error {
 			return err
 		}
 		time, err := timecolumn.Of(t)
+		if inferred != nil && inferred.Fits(t) {
+			time = inferred
+		}
 		if err == nil && time != nil {
 			column, rng := time.Proto(d.name), fileRange(f.Object, time.RangeProto(f.spec.Values, f.Path))
 			check := timerange.New(column)
@@ -67,6 +80,8 @@ func (d *doctor) times(ctx context.Context, files []File) error {
 	for _, s := range found.Strays {
 		if s.SlackSeconds > 0 {
 			d.find(s.Mend, "%s; no row needs a larger slack", s.What)
+		} else if inferred != nil {
+			d.find("", "%s: set %s=false for queries that need it", s.What, settings.InferTime.Key)
 		} else {
 			d.find(s.Mend, "%s", s.What)
 		}
@@ -100,20 +115,24 @@ func proposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) 
 		return nil
 	}
 	t, err := inferredTable(found)
-	if err != nil || eventtime.Of(t) == nil {
+	if err != nil {
 		return err
 	}
 	dates, err := SurveyDates(ctx, set, t, true)
 	if dates == nil {
 		return err
 	}
-	props, err := dates.Check(ctx, set, nil)
-	if err != nil {
+	var props map[string]string
+	if e := eventtime.Of(t); e == nil {
+		props = agreeingField(ctx, set, *dates)
+	} else if props, err = dates.Check(ctx, set, nil); err != nil {
 		return err
-	}
-	if !slices.Equal(eventtime.Of(t).Fields(), eventtime.Of(With(t, props)).Fields()) {
+	} else if !slices.Equal(e.Fields(), eventtime.Of(withProps(t, props)).Fields()) {
 		props[property.TimeColumn.Key] = eventtime.Name // naming one field would take the time from the others
 		delete(props, property.TimeExample.Key)
+	}
+	if props == nil {
+		return nil
 	}
 	for _, key := range slices.Sorted(maps.Keys(props)) {
 		if t.Props[key] == "" {
@@ -125,6 +144,27 @@ func proposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) 
 			ast.HiveName(props[property.TimeColumn.Key]), property.TimeColumn.Key),
 		fmt.Sprintf("such filters may miss rows that are more than %s off; winnow doctor finds these rows",
 			cmp.Or(props[property.TimeSlack.Key], "an hour")))
+	return nil
+}
+
+// agreeingField is Dates.Check for a table without an event time. It tries the numbers, whose names say nothing.
+func agreeingField(ctx context.Context, set *connectors.Set, dates Dates) map[string]string {
+	const mostTried = 16
+	t, tried := dates.t, 0
+	for fields := slices.Clone(t.Columns); len(fields) > 0 && tried < mostTried; fields = fields[1:] {
+		c := fields[0]
+		if s, ok := c.Type.(*arrow.StructType); ok {
+			for _, f := range s.Fields() {
+				fields = append(fields, catalog.Column{Name: c.Name + "." + f.Name, Type: f.Type})
+			}
+		} else if datatype.IsNumeric(c.Type) {
+			tried++
+			dates.t = withProps(t, map[string]string{property.TimeColumn.Key: c.Name})
+			if props, err := dates.Check(ctx, set, nil); err == nil && props[property.TimeColumn.Key] != eventtime.Name {
+				return props
+			}
+		}
+	}
 	return nil
 }
 

@@ -227,7 +227,8 @@ func (t *Table) setGuess(g *infer.Guess) error {
 	}
 	g.Partitions(t.below)
 	if !t.options.Plain {
-		g.Levels(t.below)
+		folder, _ := connectors.Glob(t.Location)
+		g.Levels(folder, t.below)
 	}
 	err := g.State(t.options, t.Location)
 	for _, name := range t.converted {

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
@@ -193,6 +194,9 @@ func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
 	for i, c := range t.Partition {
 		own[c.Name] = true
 		add(c.Name, c.Type, logical.PartitionKey, i)
+		// A level of unknown meaning must not change what * means for a path, as in SELECT DISTINCT * over replicas.
+		unnamed := strings.HasPrefix(c.Name, layout.Unnamed) && property.Layout.Get(t.Props) != ""
+		n.Columns[len(n.Columns)-1].Field.Hidden = t.ByPath && unnamed
 	}
 	if t.Handler == "" {
 		for _, h := range hiddenColumns {

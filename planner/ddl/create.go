@@ -293,6 +293,11 @@ func (e *Env) like(t *catalog.Table, of ast.QName) error {
 		}
 	}
 	timecolumn.DropExample(t) // it is about the files of src
+	delete(t.Props, property.Exclude.Key)
+	if t.Props[property.Layout.Key] != "" { // so is the layout, and with it the dates that the time column refers to
+		delete(t.Props, property.Layout.Key)
+		delete(t.Props, property.TimeColumn.Key)
+	}
 	delete(t.Props, property.DroppedColumns.Key)
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 
 // Levels makes partition columns of the folder levels above a date, such as account and region in
 // 111122223333/eu-west-1/2024/03/20/x.gz. It does nothing if Partitions has found columns.
-func (g *Guess) Levels(paths []string) {
+func (g *Guess) Levels(folder string, paths []string) {
 	if len(g.Partition) > 0 {
 		return
 	}
@@ -18,7 +18,7 @@ func (g *Guess) Levels(paths []string) {
 	among := func(list []Column, name string) bool {
 		return slices.ContainsFunc(list, func(c Column) bool { return c.Name == name })
 	}
-	l := layout.Infer(paths, func(usual string) string {
+	l := layout.Infer(folder, paths, func(usual string) string {
 		if among(g.Columns, usual) { // the field of the records keeps its name
 			usual += "_in_path"
 		}
