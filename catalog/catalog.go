@@ -81,6 +81,9 @@ type Table struct {
 	Claimed   bool // Owner was authenticated; otherwise the name is unverified
 	Grants    []Grant
 
+	// Enriched is the definition that was inferred for a temporary table, if its files also have a plain form.
+	Enriched *Table `json:"-"`
+
 	Asked   []KeyCondition `json:"-"` // conditions of the query for which Source.Partitions is called; nil in definitions
 	ByPath  bool           `json:"-"` // it was inferred for one query, which names its location
 	Guessed bool           `json:"-"` // with ByPath: the query restarts if the files do not match

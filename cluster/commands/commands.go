@@ -56,6 +56,8 @@ type Statement struct {
 	env   *ddl.Env // set by Run
 	read  []string // folders that its queries read; see NoteRead
 	saved []saved  // rows of a scheduled run that the commit delivers
+
+	enriched *ast.CreateTable // set by likeFile, for catalog.Table.Enriched
 }
 
 // Outcome is the result of a command.

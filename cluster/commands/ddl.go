@@ -76,6 +76,11 @@ func (s *Statement) createTable(ctx context.Context, st *ast.CreateTable) error 
 	if err != nil {
 		return err
 	}
+	if s.enriched != nil {
+		if t.Enriched, err = s.env.CreateTable(s.enriched, nil); err != nil {
+			return err
+		}
+	}
 	if old := s.env.Bind.Snapshot.Table(t.Database, t.Name); old != nil && st.IfNotExists && !sameColumns(old, t) {
 		s.Warn(fmt.Sprintf("%s already exists with different columns, and was left unchanged", t.FullName()))
 	}

@@ -44,6 +44,10 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 		out.Location = st.Location
 		out.Props = slices.DeleteFunc(out.Props, excludes) // they describe the sampled folder
 	}
+	if st.Temporary && found.Enriched {
+		inferred := *out
+		s.enriched = &inferred
+	}
 	out.Props = append(out.Props, stated...)
 	if st.Format != nil {
 		out.Format = st.Format

@@ -30,12 +30,16 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 		}
 		return rows, err
 	}
+	paths := pathtables.Resolver{
+		Set: s.conn.coord.cfg.Set, Source: s.Source, Guesses: &s.Guesses, Env: s.Env, Warn: s.Warn,
+	}
+	env.Form = func(t *catalog.Table) (*catalog.Table, error) { return paths.Form(ctx, t) }
 	env.File = func(t *ast.Table) (*catalog.Table, *logical.Values, error) {
 		if err := user.Place(user.Rights, t.Path); err != nil {
 			return nil, nil, err
 		}
 		s.LocalOnly = "the file " + ast.Quote(t.Path)
-		return pathtables.Resolver{Set: s.conn.coord.cfg.Set, Source: s.Source, Guesses: &s.Guesses, Env: s.Env, Warn: s.Warn}.Resolve(ctx, t)
+		return paths.Resolve(ctx, t)
 	}
 	return env, nil
 }

@@ -30,6 +30,21 @@ func (t *Table) findTime(ctx context.Context, c client.Client) error {
 	return err
 }
 
+// CheckTime clears the time of t if a query with the given condition has none. A condition on the stored records of an
+// inferred table makes the query read those, and a batch of events has no time.
+func (t *Table) CheckTime(ctx context.Context, c client.Client, where string) {
+	if t.Time == "" || where == "" {
+		return
+	}
+	try := func(column string) error { // the search itself reports a wrong condition
+		_, err := run(ctx, c, "select "+column+" from "+t.From+" where false and (\n"+where+"\n)")
+		return err
+	}
+	if diag.KindOf(try(t.Time)) == diag.Unknown && try("1") == nil {
+		t.Time, t.Instant, t.TimeWarnings = "", "", nil
+	}
+}
+
 // PrunesByTime reports whether a time range spares a search of t the files outside it.
 func (t *Table) PrunesByTime(ctx context.Context, c client.Client) (bool, error) {
 	if t.Time == "" {

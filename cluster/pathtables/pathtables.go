@@ -46,16 +46,7 @@ func (r Resolver) Resolve(ctx context.Context, from *ast.Table) (*catalog.Table,
 		return nil, nil, err
 	}
 	t, err := r.Guesses.Table(ctx, r.Set, location, o, func(found *sample.Table) (*catalog.Table, error) {
-		env, err := r.Env(ctx)
-		if err != nil {
-			return nil, err
-		}
-		st, err := found.Create()
-		if err != nil {
-			return nil, err
-		}
-		r.Warn(found.Summary(location))
-		t, err := env.CreateTable(st, nil)
+		t, err := r.define(ctx, found, location)
 		var refused *diag.Error
 		if errors.As(err, &refused) { // its place is in the inferred definition, which the user does not see
 			refused.Span = from.Name.Span()
@@ -63,4 +54,38 @@ func (r Resolver) Resolve(ctx context.Context, from *ast.Table) (*catalog.Table,
 		return t, err
 	})
 	return t, nil, err
+}
+
+// define converts an inferred table to a catalog table, and tells the user how it reads the path or table called name.
+func (r Resolver) define(ctx context.Context, found *sample.Table, name string) (*catalog.Table, error) {
+	env, err := r.Env(ctx)
+	if err != nil {
+		return nil, err
+	}
+	st, err := found.Create()
+	if err != nil {
+		return nil, err
+	}
+	r.Warn(found.Summary(name))
+	return env.CreateTable(st, nil)
+}
+
+// Form returns t, or its plain form if t was inferred and the statement only fits that form.
+func (r Resolver) Form(ctx context.Context, t *catalog.Table) (*catalog.Table, error) {
+	found := r.Guesses.PlainForm(r.Set, t)
+	if found == nil {
+		return t, nil
+	}
+	plain, err := r.define(ctx, found, t.Name)
+	if err != nil {
+		return nil, err
+	}
+	out := t.Clone()
+	out.Columns, out.Partition, out.Format, out.Props = plain.Columns, plain.Partition, plain.Format, plain.Props
+	for key, value := range t.Props {
+		if stated := value != t.Enriched.Props[key]; stated {
+			out.Props[key] = value
+		}
+	}
+	return out, nil
 }

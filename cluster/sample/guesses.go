@@ -27,11 +27,13 @@ type Guesses struct {
 	starred  bool            // the statement has a * in the place of columns
 	doubts   []needle        // what would change the meaning of the statement if the files had it
 	unbound  error           // why the statement did not bind before all tables got their plain forms
+	wrapped  string          // a table of the statement that has an envelope and no plain form
 }
 
 // guessed is the table inferred for a path and its options.
 type guessed struct {
 	set     *connectors.Set
+	name    string // of a temporary table; "" for a query by path
 	path    string
 	options infer.Options
 	*Table
@@ -48,7 +50,9 @@ const maxRounds = 50
 
 // Table returns the inferred table for the files at path. The function define converts the inferred definition to a catalog table.
 func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o infer.Options, define func(*Table) (*catalog.Table, error)) (*catalog.Table, error) {
-	at := slices.IndexFunc(g.list, func(t *guessed) bool { return t.path == path && reflect.DeepEqual(t.options, o) })
+	at := slices.IndexFunc(g.list, func(t *guessed) bool {
+		return t.name == "" && t.path == path && reflect.DeepEqual(t.options, o)
+	})
 	if at < 0 {
 		t, err := inferAs(ctx, set, path, o, quick)
 		if err != nil {

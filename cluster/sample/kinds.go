@@ -48,7 +48,7 @@ type look struct {
 	start   string // record.start of a log of messages
 	columns []string
 	formats infer.LineFormats
-	prefix  string // the envelope at the start of its lines, which makes their further format irrelevant
+	prefix  string // the envelope at the start of its lines, if their further format is irrelevant
 }
 
 func (l look) sharesPrefix(other look) bool { return l.prefix != "" && l.prefix == other.prefix }
@@ -372,6 +372,10 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	}
 	l := lookOf(g, g.Kind())
 	l.prefix = infer.PrefixOf(start)
+	if l.prefix != "" && s.families { // a table decodes one format of payloads, so web servers get their own
+		g = infer.WholeLines(start, stored)
+		return lookOf(g, g.Kind())
+	}
 	if mayMix := l.prefix == "" && l.class != infer.JSONKind && l.class != infer.DelimitedKind; mayMix {
 		stored.Plain = false
 		l.formats = infer.Infer([]infer.Sample{start}, stored).LineFormats()

@@ -20,6 +20,7 @@ func TestKindsOfFiles(t *testing.T) {
 		app     = "2024-05-01 10:00:00,100 INFO started\n"
 		syslog  = "May  1 10:00:00 host sshd[1]: started\n"
 		event   = `{"eventVersion":"1.09","eventTime":"2024-03-01T00:00:00Z","eventSource":"s3","eventName":"Get"}`
+		cri     = "2024-05-01T10:00:00Z stdout F "
 		account = "AWSLogs/111122223333/"
 		orders  = "id,item,price\n1,tea,2\n"
 		rates   = "currency;rate\nEUR;1\n"
@@ -61,6 +62,9 @@ func TestKindsOfFiles(t *testing.T) {
 			tables: "syslog= without app.log* app=/app.log*", read: " without app.log*"},
 		{name: "dated folders", files: files{"web/2024/03/01/1.log": access, "web/2024/03/02/1.log": access, "jobs/2024/03/01/1.log": app},
 			tables: "web= without jobs jobs=/jobs", read: " without jobs"},
+		{name: "pods", files: files{
+			"web/0.log": cri + access + cri + access, "api/0.log": cri + `{"a":1}`, "jobs/0.log": cri + app},
+			tables: "web= without api, jobs logs=/{api,jobs}", read: ""},
 		{name: "one month", files: files{"web/2024/03/01/1.log": access}, paths: []string{"/web/2024/03"},
 			tables: "web=/web/2024/03", read: "/web/2024/03"},
 		{name: "large digests", files: files{

@@ -3,11 +3,17 @@ package sample
 import (
 	"context"
 	"errors"
+	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/envelope"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // This file lets a statement read the plain form of an inferred table (see infer.Options.Plain) if it does not bind
@@ -41,7 +47,70 @@ func (g *Guesses) Correct(ctx context.Context, failed error) error {
 		g.unbound = failed
 		return err
 	}
+	if d, ok := errors.AsType[*diag.Error](failed); ok && name != "" && g.wrapped != "" {
+		return d.WithHint("%s", joinHints(d.Hint, g.wrapped+" has the columns of events; for those of the stored "+
+			"records, query its files by path or through CREATE TEMPORARY TABLE … LIKE FILE"))
+	}
 	return failed
+}
+
+// PlainForm notes that the statement reads a table of the catalog. It returns the plain form of t if Correct has chosen
+// it, and else nil.
+func (g *Guesses) PlainForm(set *connectors.Set, t *catalog.Table) *Table {
+	if !hasPlainForm(t) {
+		if e := envelope.Find(property.Envelope.Get(t.Format.Props)); e != nil && !e.HasParts() {
+			g.wrapped = t.Name
+		}
+		return nil
+	}
+	if at := slices.IndexFunc(g.list, func(known *guessed) bool { return known.name == t.FullName() }); at >= 0 {
+		if g.list[at].enriched == nil {
+			return nil
+		}
+		return g.list[at].plain
+	}
+	guess := &infer.Guess{Enriched: true}
+	for _, c := range t.Columns {
+		guess.Columns = append(guess.Columns, infer.Column{Name: c.Name})
+	}
+	for key, value := range t.Format.Props {
+		guess.Props = append(guess.Props, infer.Prop{Key: key, Value: value})
+	}
+	o := infer.Options{Exclude: connectors.SplitPatterns(t.Props[property.Exclude.Key])}
+	g.list = append(g.list, &guessed{
+		set: set, name: t.FullName(), path: t.Location, options: o, Table: &Table{Guess: guess},
+	})
+	return nil
+}
+
+// hasPlainForm reports whether t has an enriched definition whose columns and format the user has not changed.
+func hasPlainForm(t *catalog.Table) bool {
+	e := t.Enriched
+	return e != nil && reflect.DeepEqual(e.AllColumns(), t.AllColumns()) &&
+		e.Format.SerDe == t.Format.SerDe && maps.Equal(e.Format.Props, t.Format.Props)
+}
+
+// inferPlain infers the plain form of t, with a note that says why it is read.
+func (t *guessed) inferPlain(ctx context.Context) (*Table, error) {
+	o, e := t.options, quick
+	o.Plain = true
+	if t.name != "" {
+		e = thorough
+	}
+	plain, err := inferAs(ctx, t.set, t.path, o, e)
+	if err != nil {
+		return nil, err
+	}
+	note := "the statement does not fit the columns that DESCRIBE shows, so it reads the records as they are stored"
+	isBatched := func(p infer.Prop) bool {
+		return p.Key == property.Envelope.Key && envelope.Find(p.Value).HasBatches()
+	}
+	if slices.ContainsFunc(t.Props, isBatched) {
+		note += ": each row is a batch of events"
+	}
+	plain.notes = slices.Insert(plain.notes, 0, note)
+	plain.Notes = slices.Insert(plain.Notes, 0, note)
+	return plain, nil
 }
 
 // usePlain replaces the wanted enriched tables by their plain forms.
@@ -51,10 +120,8 @@ func (g *Guesses) usePlain(ctx context.Context, wanted func(*guessed) bool) (cha
 			continue
 		}
 		if t.plain == nil {
-			o := t.options
-			o.Plain = true
-			if t.plain, err = inferAs(ctx, t.set, t.path, o, quick); mayBeUnbound(err) {
-				continue // the options name columns of the enriched form
+			if t.plain, err = t.inferPlain(ctx); mayBeUnbound(err) || diag.KindOf(err) == diag.NotFound {
+				continue // the options name columns of the enriched form, or the files are gone
 			} else if err != nil {
 				return false, err
 			}

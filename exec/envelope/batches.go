@@ -69,7 +69,8 @@ func (w *events) cloudWatch(batch []byte) bool {
 			return true
 		case m.is("logevents"):
 			list = m.value
-		case m.whole && (m.is("owner") || m.is("loggroup") || m.is("logstream")):
+		case m.is("id") || m.is("timestamp") || m.is("message"): // each event has its own
+		case m.whole && isScalar(m.value):
 			w.shared = appendMember(w.shared, m.key, m.value)
 		}
 	}

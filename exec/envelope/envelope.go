@@ -11,7 +11,7 @@ type Format struct {
 	Name string // a value of the property envelope.format
 	// Prefix is the regular expression of the text before the payload. It is "" if an event is a JSON object.
 	Prefix  string
-	Fields  []string // the names of the groups of Prefix
+	Fields  []string // the names of the groups of Prefix, or the keys that follow the payload in JSON
 	Payload string   // the name of the field with the payload; "": the event is the payload
 
 	part func(line []byte) (part, bool)          // nil: lines are not cut into parts
@@ -32,7 +32,10 @@ var (
 		Name: "cri", Payload: "message", part: criPart,
 		Prefix: `(\S+) (stdout|stderr) ([PF]\S*) ?`, Fields: []string{"time", "stream", "tag"},
 	}
-	Docker       = &Format{Name: "docker", Payload: "log", part: dockerPart}
+	Docker = &Format{
+		Name: "docker", Payload: "log", part: dockerPart,
+		Fields: []string{"stream", "time", "attrs"},
+	}
 	CloudWatch   = &Format{Name: "cloudwatch", Payload: "message", open: (*events).cloudWatch}
 	OTLP         = &Format{Name: "otlp", Payload: "body", open: (*events).otlp}
 	Azure        = &Format{Name: "azure", open: (*events).azure}

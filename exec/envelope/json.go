@@ -127,6 +127,8 @@ func isString(v []byte) bool { return len(v) >= 2 && v[0] == '"' && v[len(v)-1] 
 
 func isArray(v []byte) bool { return len(v) > 0 && v[0] == '[' }
 
+func isScalar(v []byte) bool { return len(v) > 0 && v[0] != '[' && v[0] != '{' }
+
 func unquoted(v []byte) []byte {
 	if isString(v) {
 		return v[1 : len(v)-1]

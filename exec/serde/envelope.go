@@ -16,7 +16,7 @@ import (
 )
 
 // EnvelopeName is the name of the format for events in an envelope. The first columns of such a table are fields of the
-// envelope. If the table names a format for the payload, the columns after the payload's own are decoded from it.
+// envelope. If the table names a format for the payload, the remaining columns are decoded from it.
 const EnvelopeName = "envelope"
 
 // envelopeOf returns the envelope of a table with the properties p, or nil.
@@ -52,11 +52,12 @@ func layersOf(s *spec) (l layers, err error) {
 	}
 	n := len(s.Columns)
 	if name := property.Payload.Get(s.props); name != "" {
-		n = 1 + s.payloadColumn(l.envelope)
+		at := s.payloadColumn(l.envelope)
+		n = s.outerColumns(l.envelope)
 		switch {
 		case l.envelope.Payload == "":
 			return l, diag.Errorf(diag.Config, "the envelope %s has no payload to decode", l.envelope.Name)
-		case n == 0 || !datatype.Equal(s.types[n-1], datatype.String):
+		case at < 0 || !datatype.Equal(s.types[at], datatype.String):
 			return l, diag.Errorf(diag.Config, "property %q requires the string column %s before the payload's columns",
 				property.Payload.Key, l.envelope.Payload)
 		}
@@ -79,6 +80,21 @@ func layersOf(s *spec) (l layers, err error) {
 // payloadColumn returns the index of the column with the text of the payload, or -1.
 func (s *spec) payloadColumn(e *envelope.Format) int {
 	return slices.IndexFunc(s.Columns, func(c Column) bool { return writtenKey(s.props, c.Name) == e.Payload })
+}
+
+// outerColumns returns the number of columns that are fields of the envelope. They end with the payload's own column,
+// or with the fields that follow it in the files. A key that appears again is a key of the payload.
+func (s *spec) outerColumns(e *envelope.Format) int {
+	var keys []string
+	for i, c := range s.Columns {
+		key := writtenKey(s.props, c.Name)
+		follows := e.Prefix == "" && slices.Contains(e.Fields, key) && !slices.Contains(keys, key)
+		if slices.Contains(keys, e.Payload) && !follows {
+			return i
+		}
+		keys = append(keys, key)
+	}
+	return len(keys)
 }
 
 // slice returns the definition of some adjacent columns. Notations keep their indexes, like colbuf.Column.Number.
@@ -146,7 +162,7 @@ func (l layers) outerDecoder(need Need) (Decoder, error) {
 
 // inPayload reports whether a column is decoded from the payload of an envelope.
 func (t *Table) inPayload(column int) bool {
-	return t.Envelope != nil && property.Payload.Get(t.spec.props) != "" && column > t.spec.payloadColumn(t.Envelope)
+	return t.Envelope != nil && property.Payload.Get(t.spec.props) != "" && column >= t.spec.outerColumns(t.Envelope)
 }
 
 // layer decodes some of the needed columns.
@@ -201,9 +217,10 @@ func newEnveloped(s *spec, need Need) (Decoder, error) {
 	if len(d.inner.places) == 0 {
 		return l.outerDecoder(need)
 	}
-	if d.place = slices.Index(d.outer.need.Columns, n-1); d.place < 0 {
+	payload := s.payloadColumn(l.envelope)
+	if d.place = slices.Index(d.outer.need.Columns, payload); d.place < 0 {
 		d.place, d.scratch = len(d.outer.places), colbuf.NewColumn(datatype.String, memory.DefaultAllocator)
-		d.outer.need.Columns = append(d.outer.need.Columns, n-1)
+		d.outer.need.Columns = append(d.outer.need.Columns, payload)
 	}
 	if d.framing, err = envelopeFraming(s); err != nil {
 		return nil, err

@@ -57,6 +57,8 @@ type Env struct {
 	Foreign func(refused error)
 	// Warn records a warning of the statement. It may be nil.
 	Warn func(text string)
+	// Form returns the definition with which the statement reads a table of the catalog. It may be nil.
+	Form func(*catalog.Table) (*catalog.Table, error)
 	// Outer is called, in a statement that reads paths, with each unqualified name in a subquery that resolves to an enclosing query. It may be nil.
 	Outer func(name string)
 	// Expanded is called when * or a pattern is expanded to columns. It may be nil.

@@ -94,6 +94,11 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 			return relation{}, false, diag.Place(err, t.Name.Span())
 		}
 	}
+	if b.env.Form != nil {
+		if tab, err = b.env.Form(tab); err != nil {
+			return relation{}, false, diag.Place(err, t.Name.Span())
+		}
+	}
 	if b.env.Rights != nil && !tab.Temporary {
 		rel, isScan, err = b.readable(tab, alias, t.Span())
 	} else if tab.Kind == catalog.View {

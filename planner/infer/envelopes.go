@@ -88,6 +88,15 @@ func PrefixOf(s Sample) string {
 	return ""
 }
 
+// WholeLines returns the table for the lines of s with their prefixes.
+func WholeLines(s Sample, o Options) *Guess {
+	samples, _ := clean([]Sample{s}, o.Encoding)
+	if len(samples) == 0 {
+		return lines(nil)
+	}
+	return judge(samples, o)
+}
+
 // RewritingEnvelope returns the envelope of a file that begins with text if it has parts or batches, and else nil.
 func RewritingEnvelope(text []byte) *envelope.Format {
 	if PrefixOf(Sample{Text: text}) == envelope.CRI.Name {
@@ -288,10 +297,25 @@ func (w wrapping) jsonTable(samples []Sample) (*Guess, []Sample) {
 			return nil, nil
 		}
 	}
+	if w.Format == envelope.CloudWatch {
+		g.addBatchFields(objectTable(events))
+	}
 	if g.nested = true; w.Payload == "" {
 		return g, nil
 	}
 	return g, mapParts(events, func(part []byte, _ bool) []byte { return payloadLines(valuesOf(w.Payload, part)) })
+}
+
+// addBatchFields adds the columns of found that g lacks, before the payload. found may be nil.
+func (g *Guess) addBatchFields(found *Guess) {
+	if found == nil {
+		return
+	}
+	for _, c := range found.Columns {
+		if g.find(c.Name) == nil {
+			g.Columns = slices.Insert(g.Columns, len(g.Columns)-1, c)
+		}
+	}
 }
 
 // valuesOf returns the strings and objects that JSON lines have under a key.

@@ -73,7 +73,10 @@ func (g *Guess) addPayload(e *envelope.Format, samples []Sample) {
 	if isLogLine := !e.Rewrites() && p.SerDe != "json"; isLogLine && p.find(name) != nil {
 		whole.Name, whole.Header = "payload", name
 	}
-	g.Columns = append(slices.Delete(g.Columns, at, at+1), whole)
+	g.Columns[at] = whole
+	if e.Prefix == "" {
+		g.endEnvelope(e, at, p)
+	}
 	g.What += " with " + p.What
 	g.Notes = append(g.Notes, p.Notes...)
 	g.nested = p.SerDe == "json"
@@ -91,6 +94,20 @@ func (g *Guess) addPayload(e *envelope.Format, samples []Sample) {
 			c.Header = key
 		}
 		g.Columns = append(g.Columns, c)
+	}
+}
+
+// endEnvelope makes sure that the SerDe can tell the columns of e from those of its payload p. It takes only e.Fields
+// for fields of the envelope after the payload's own column, which has the index at.
+func (g *Guess) endEnvelope(e *envelope.Format, at int, p *Guess) {
+	isOther := func(c Column) bool { return !slices.Contains(e.Fields, c.Name) }
+	if whole := g.Columns[at]; slices.ContainsFunc(g.Columns[at+1:], isOther) {
+		g.Columns = append(slices.Delete(g.Columns, at, at+1), whole)
+	}
+	for _, name := range e.Fields {
+		if g.find(name) == nil && p.find(name) != nil {
+			g.Columns = append(g.Columns, Column{Name: name, Type: "string", Sure: 100})
+		}
 	}
 }
 

@@ -117,6 +117,9 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 	if err = src.add(ctx, g.Sources(args)); err != nil {
 		return false, s.fail(err)
 	}
+	for _, t := range src.tables {
+		t.CheckTime(ctx, s.opts.Client, g.search.Where)
+	}
 	src.keep(ctx, g.search)
 	for _, t := range src.tables {
 		if t.Time == "" && !g.count && !g.silent && !ranged && len(src.tables) > 1 {

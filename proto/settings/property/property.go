@@ -207,7 +207,7 @@ var (
 		[]string{"cri", "docker", "cloudwatch", "otlp", "azure", "timed", "aws_tail", "compose", "timed_compose"},
 		"the SerDe envelope: how a container runtime or a log service has wrapped the events")
 	Payload = settings.Enum("envelope.payload", "", []string{"json", "logfmt", "regex"},
-		"the SerDe envelope: the format from which the columns after the payload's column are read")
+		"the SerDe envelope: the format from which the columns after those of the envelope are read")
 
 	Grok         = settings.Checked(settings.Text("input.format", "", "%{WORD:s}.*", "Grok: the pattern that parses each record"), "a Grok pattern", "%{NOTHING:s}")
 	GrokPatterns = settings.Text("input.grokcustompatterns", "", "MINE .", "Grok: additional named patterns, one per line")
