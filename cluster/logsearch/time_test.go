@@ -1,6 +1,7 @@
 package logsearch
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // outcome returns the rows and warnings of the last statement, or the first error.
@@ -131,5 +133,29 @@ func TestNamedPaths(t *testing.T) {
 		"select s from t where `$path` in ('"+dir+"/t/a/b/1', '"+dir+"/t/a-/1') order by s")
 	if got != "[[x] [z]] []" {
 		t.Error(got)
+	}
+}
+
+func TestConditionOnBatches(t *testing.T) {
+	const batch = `{"messageType":"DATA_MESSAGE","logGroup":"g","logEvents":[{"timestamp":1500,"message":"a"}]}`
+	dir := t.TempDir()
+	enginetest.Write(t, dir, txtar.File{Name: "cw/a", Data: []byte(batch)})
+	c := client.Embedded{Conn: enginetest.Connect(t, dir)}
+	like := " like file '" + dir + "/cw'"
+	got := outcome(t, c, "create temporary table cw"+like, "create table kept"+like)
+	for where, want := range map[string]string{"size(logevents) = 1": batch, "message = 'a'": "1970-01-01 00:00:01.5"} {
+		table, err := Open(t.Context(), c, "", "cw")
+		if err != nil {
+			t.Fatal(err, got)
+		}
+		table.CheckTime(t.Context(), c, where)
+		sql, err := Search{Where: where}.Records([]*Table{table})
+		if got := outcome(t, c, sql); err != nil || !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, %v; want %s", where, got, err, want)
+		}
+	}
+	_, err := run(t.Context(), c, "select logevents from kept")
+	if d, ok := errors.AsType[*diag.Error](err); !ok || !strings.Contains(d.Hint, "by path") {
+		t.Errorf("a permanent table gives no hint: %v", err)
 	}
 }
