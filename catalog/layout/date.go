@@ -74,8 +74,9 @@ func FindStamp(name string) Stamp {
 		for part := 0; part < parts && groups[2*part+2] >= 0; part++ {
 			from, to := groups[2*part+2], groups[2*part+3]
 			next := s.date
-			next[part], _ = strconv.Atoi(name[from:to]) // the group has only digits
-			if !next.valid() || (part == hour && !endsHour(name[to:])) {
+			next[part], _ = strconv.Atoi(name[from:to])                              // the group has only digits
+			inID := part == day && name[groups[3]:groups[4]] != name[groups[5]:from] // such as 2020-1111 in a GUID
+			if !next.valid() || inID || (part == hour && !endsHour(name[to:])) {
 				break
 			}
 			s.date, s.Ends = next, append(s.Ends, to)

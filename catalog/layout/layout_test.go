@@ -17,6 +17,7 @@ func TestInfer(t *testing.T) {
 		"2024/03/20/10:00:00_10:59:59_S0.json":                     "{yyyy}/{MM}/{dd}/{HH}:*",
 		"app.log app.log-20240320 app.log-20240321.gz":             "app.log-{yyyy}{MM}{dd}*",
 		"app-2024-03-20-12ab.gz":                                   "app-{yyyy}-{MM}-{dd}*",
+		"1B2C3D4E-2020-1111-AAAA/y=2024/m=03/a":                    "*/y={yyyy}/m={MM}",
 		"part-00001 1234/20241399.csv":                             "",
 	} {
 		got := ""

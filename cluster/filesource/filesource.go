@@ -16,7 +16,6 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
-	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -62,7 +61,7 @@ func New(set *connectors.Set, visible *visibility.Filter, r Request, warn func(s
 	if r.Table != nil {
 		s.selector = discover.Selector(r.Table)
 		s.Recursive = r.Recursive || strings.Contains(property.Layout.Get(r.Table.Props), "/")
-		if l, _ := layout.Of(r.Table); l.Columns() != nil { // discovery reports an error
+		if sharesAliases(set, r.Table) {
 			s.shared = &aliases{}
 		}
 	}
@@ -71,7 +70,7 @@ func New(set *connectors.Set, visible *visibility.Filter, r Request, warn func(s
 
 // Selective reports whether a partition can have files of which none is wanted.
 func (s *Source) Selective() bool {
-	return s.times != nil || (s.selector != nil && s.selector.Filters())
+	return s.times != nil || s.shared != nil || (s.selector != nil && s.selector.Filters())
 }
 
 // Selector returns the Selector for the files of the partition at location.

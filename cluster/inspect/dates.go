@@ -254,8 +254,8 @@ func (d *Dates) margins(lags []lag) (map[string]string, error) {
 	start, end := lags[0].start, lags[0].end
 	for _, l := range lags {
 		if max(-l.start, l.end) > max(mostLag, slack) {
-			return nil, Contradiction(fmt.Sprintf("the rows of %s, from %s to %s, do not agree with the date in its path",
-				l.Path, l.first.Format(time.DateTime), l.last.Format(time.DateTime)))
+			return nil, Contradiction(fmt.Sprintf("the rows of %s, from %s to about %s, do not agree with the date in its path",
+				l.Path, l.first.Format(time.DateTime), l.period.To.Add(l.end).Format(time.DateTime)))
 		}
 		start, end = min(start, l.start), max(end, l.end)
 	}

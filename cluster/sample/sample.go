@@ -225,8 +225,9 @@ func (t *Table) setGuess(g *infer.Guess) error {
 	if len(t.Exclude) > 0 {
 		g.Table = append(g.Table, infer.Prop{Key: property.Exclude.Key, Value: strings.Join(t.Exclude, ",")})
 	}
-	g.Partitions(t.below)
-	if !t.options.Plain {
+	if t.options.Plain {
+		g.Partitions(t.below)
+	} else {
 		folder, _ := connectors.Glob(t.Location)
 		g.Levels(folder, t.below)
 	}

@@ -52,6 +52,9 @@ func list(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cf
 	if len(src.Partitions) == 1 {
 		return l.partition(ctx, src.Partitions[0], each)
 	}
+	if l.files.Sequential() {
+		cfg.Listings = 1
+	}
 	l.taken = make(chan chan part, max(partitionsAhead, cfg.Listings))
 	g, ctx := errgroup.WithContext(ctx)
 	for range min(max(1, cfg.Listings), len(src.Partitions)) {

@@ -3,14 +3,21 @@ package infer
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Levels makes partition columns of the folder levels above a date, such as account and region in
-// 111122223333/eu-west-1/2024/03/20/x.gz. It does nothing if Partitions has found columns.
+// Levels is like Partitions. If that finds no columns, Levels makes them of the folders above a date, such as account
+// and region in 111122223333/eu-west-1/2024/03/20/x.gz.
 func (g *Guess) Levels(folder string, paths []string) {
+	if len(paths) > 0 && strings.HasPrefix(paths[0], "resourceId=/") { // Azure's value is the folders that follow
+		g.setTable(property.Recursive.Key, "true")
+		g.Enriched = true
+	} else {
+		g.Partitions(paths)
+	}
 	if len(g.Partition) > 0 {
 		return
 	}

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 const (
@@ -127,6 +129,10 @@ type chooser struct {
 
 // firstPartitions returns a scan of the first partitions that have the wanted number of rows.
 func (c *chooser) firstPartitions(ctx context.Context, w want) (*logical.Scan, error) {
+	t := c.scan.Table
+	if property.Layout.Get(t.Props) != "" && !strings.Contains(t.Location, "://") {
+		return nil, nil // two probes could count the same rows through a link
+	}
 	all := newQueue(c.env.Files.Partitions(ctx, c.unlisted()))
 	defer all.stop()
 	if few, err := all.peek(fewFiles + 1); len(few) <= fewFiles || err != nil {
@@ -190,7 +196,10 @@ func (c *chooser) filesAtEnd(ctx context.Context, key expr.Expr, column *timecol
 	if few, err := all.peek(fewFiles + 1); len(few) <= fewFiles || err != nil {
 		return nil, err
 	}
-	files := []logical.File{}
+	files, err := takeUndated(all)
+	if err != nil || slices.ContainsFunc(files, hasOwnFormat) {
+		return nil, err
+	}
 	var worst []expr.Expr // of the rows that each probe has found
 	for size, timed := 2, int64(0); timed < w.rows; size *= 4 {
 		batch, err := all.take(size)
@@ -204,8 +213,7 @@ func (c *chooser) filesAtEnd(ctx context.Context, key expr.Expr, column *timecol
 		if found == nil || (order.NullsFirst && found.timed < found.rows) { // other files will have NULLs too
 			return nil, err
 		}
-		// Rows of a file without a date can be of any age, and would make a poor threshold.
-		if found.timed > 0 && batch[0].Rows.Known() {
+		if found.timed > 0 {
 			timed += found.timed
 			worst = append(worst, found.worst)
 		}
@@ -228,6 +236,19 @@ func (c *chooser) filesAtEnd(ctx context.Context, key expr.Expr, column *timecol
 		files = append(files, next[0])
 	}
 	return files, err
+}
+
+// takeUndated returns the leading files without a date. They must be read in any case, so probing them saves nothing.
+func takeUndated(all *queue[logical.File]) ([]logical.File, error) {
+	for n := 0; ; n++ {
+		next, err := all.peek(n + 1)
+		if err != nil {
+			return nil, err
+		}
+		if len(next) == n || next[n].Rows.Known() {
+			return all.take(n)
+		}
+	}
 }
 
 func hasOwnFormat(f logical.File) bool { return f.Partition.Own != "" }
