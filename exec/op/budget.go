@@ -131,6 +131,12 @@ func (s *Shared) Close() error {
 		errs = append(errs, c.Close())
 	}
 	s.owned = nil
+	// What a pool holds survives the next collection and raises the goal of the one after, so with many short queries
+	// the heap would keep growing.
+	for _, p := range s.pools {
+		for p.Get() != nil {
+		}
+	}
 	return errors.Join(errs...)
 }
 

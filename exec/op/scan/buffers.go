@@ -46,6 +46,9 @@ func (s *scan) acquireBuffers() bool {
 
 // releaseBuffers makes the buffers available to the next task. A decoder with dynamic filters is not reused.
 func (s *scan) releaseBuffers() {
+	if s.env.Shared == nil { // no task follows
+		return
+	}
 	joined := slices.ContainsFunc(s.columns.need.Where, func(p colbuf.Predicate) bool { return p.Op == colbuf.InKeySet })
 	if joined || s.file != nil || s.cols == nil || s.cols.Rows() > 0 {
 		return
