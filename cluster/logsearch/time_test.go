@@ -92,7 +92,7 @@ func TestTimeInSQL(t *testing.T) {
 		{"select count(*) from '$DIR/s' where time >= '2024-05-01 13:00:00'", "cannot be compared with a date"},
 		{"select count(*) from '$DIR/s' where time between date '2024-05-01' and now()", "cannot be compared with a date"},
 		{"select count(*) from '$DIR/s' where time >= 'Nov'", "[[1]]"},
-		{"select max(`$time`) from '$DIR/s'", "from the modification time"},
+		{"select max(`$time`) from '$DIR/s'", "or the modification time"},
 		{"set winnow.rules.off=eventtime,prunepartitions,prunecolumns,pushdown; select `$time` from t where n = 1", first},
 	} {
 		got := outcome(t, c, strings.Split(strings.ReplaceAll(step[0], "$DIR", dir), "; ")...)

@@ -133,8 +133,8 @@ func textStamps(c *Ctx, v, path, modified Vec, zone *time.Location) func(i int) 
 			var doubtful bool
 			if s.Sec, doubtful = file.Date(s.Sec); doubtful && !toldYear {
 				toldYear = true
-				c.Warn("times without a year got it from the modification time of their file, which is wrong for a later " +
-					"copy: put such files in a folder like 2021/, or state the year in the table property winnow.time.event")
+				c.Warn("times without a year got it from the path or the modification time of their file, and it may be " +
+					"wrong: put such files in a folder like 2021/05/, or state the year in the table property winnow.time.event")
 			}
 		}
 		if s.Abbreviation != nil && !s.Zoned && !toldZone {

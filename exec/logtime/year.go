@@ -8,6 +8,7 @@ import (
 // File holds what a file tells about the year of its records.
 type File struct {
 	named    int64 // the middle of the day, month or year in its path; 0: there is none
+	onlyYear bool  // the path has no month, so its year may be some other number
 	modified int64
 }
 
@@ -25,6 +26,7 @@ func FileOf(path []byte, modified int64) File {
 			f.named, best = middle, parts
 		}
 	}
+	f.onlyYear = best == 1
 	return f
 }
 
@@ -74,9 +76,30 @@ func (r *reader) pathPart(packed bool) int {
 }
 
 // Date gives a year to sec, the time of a Stamp without one. It is the year that puts the time nearest to the date in
-// the path, or else the last one in which its month had begun when the file was modified. doubtful is set if that
-// modification is so much later that the file may be a copy.
+// the path, or else the last one in which its month had begun when the file was modified. If the two disagree, the
+// one that is near the time decides. doubtful is set if neither is.
 func (f File) Date(sec int64) (dated int64, doubtful bool) {
+	const near = 32 * day
+	byWrite := File{modified: f.modified}.withYear(sec)
+	isRecent := byWrite > f.modified-near && byWrite < f.modified+day
+	if f.named == 0 {
+		return byWrite, !isRecent
+	}
+	byPath := f.withYear(sec)
+	switch {
+	case byPath == byWrite:
+		return byPath, false
+	case f.onlyYear:
+		return byPath, isRecent
+	case max(byPath-f.named, f.named-byPath) < near:
+		return byPath, false
+	case isRecent:
+		return byWrite, false
+	}
+	return byPath, true
+}
+
+func (f File) withYear(sec int64) int64 {
 	_, month, dayOfMonth := time.Unix(sec, 0).UTC().Date()
 	lastYear, lastMonth, _ := time.Unix(f.modified+day, 0).UTC().Date() // a day covers every zone
 	if month > lastMonth {
@@ -98,7 +121,5 @@ func (f File) Date(sec int64) (dated int64, doubtful bool) {
 	for !d.valid() { // 29 February
 		d.year--
 	}
-	dated = d.midnight() + sec%day
-	isRecent := dated > f.modified-32*day && dated < f.modified+day
-	return dated, f.named == 0 && !isRecent
+	return d.midnight() + sec%day
 }
