@@ -2,6 +2,8 @@ package filesource
 
 import (
 	"cmp"
+	"fmt"
+	"path"
 	"sync"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -12,8 +14,10 @@ import (
 // aliases finds further names of a file, such as a link to the current log. Declared partitions each have their own,
 // because a link such as dt=latest is meant to have rows. The levels of a layout share one.
 type aliases struct {
-	mu    sync.Mutex
-	first map[uint64]connectors.Object // the first name of each file, by its ID
+	mu       sync.Mutex
+	first    map[uint64]connectors.Object // the first name of each file, by its ID
+	resolver catalog.Resolver
+	told     map[bool]bool // the warnings, by whether the file is read once
 }
 
 // isAlias reports whether the file o is read under another name.
@@ -27,13 +31,31 @@ func (w *walk) isAlias(o connectors.Object) bool {
 	defer a.mu.Unlock()
 	id := store.FileID(o)
 	if first, ok := a.first[id]; ok {
-		return id != 0 && store.SameFile(first, o)
+		return id != 0 && store.SameFile(first, o) && a.readsOnce(first.Path, o.Path, w.warn)
 	}
 	if a.first == nil {
-		a.first = map[uint64]connectors.Object{}
+		a.first, a.told = map[uint64]connectors.Object{}, map[bool]bool{}
 	}
 	a.first[id] = o
 	return false
+}
+
+// readsOnce decides about two names of one file. Across folders either choice can surprise, so it comes with a warning.
+// Hard links there are how backup tools store equal copies.
+func (a *aliases) readsOnce(first, second string, warn func(string)) bool {
+	if path.Dir(first) == path.Dir(second) {
+		return true
+	}
+	once, outcome := a.resolver.Folder(first) == a.resolver.Folder(second), "twice"
+	if once {
+		outcome = "only under the first name"
+	}
+	if !a.told[once] {
+		a.told[once] = true
+		warn(fmt.Sprintf("%s and %s are the same file, so its rows are read %s: use a pattern in the location to exclude one",
+			first, second, outcome))
+	}
+	return once
 }
 
 // Sequential reports whether partitions must be listed one after the other, so that a file which is in several of

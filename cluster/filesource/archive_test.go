@@ -195,7 +195,8 @@ func TestLinkedLevelIsReadOnce(t *testing.T) {
 	if err := os.Symlink("web", tr.root+"/latest"); err != nil {
 		t.Fatal(err)
 	}
-	tr.want("select folder, count(*) from 'ROOT' group by 1 order by 1", "db | 3", "latest | 3")
+	warnings := tr.want("select folder, count(*) from 'ROOT' group by 1 order by 1", "db | 3", "latest | 3")
+	tr.warns(warnings, "only under the first name", true)
 	tr.want("select count(*) from 'ROOT' where folder = 'web'", "3")
 	tr.want("select count(*) from (select distinct * from 'ROOT') once", "3")
 	tr.run("create external table t like file 'ROOT'")
@@ -240,4 +241,14 @@ func TestAzureResourceIsNoPartition(t *testing.T) {
 	tr.put("resourceId=/SITES/SHOP/y=2024/m=03/d=01/h=00/m=00/PT1H.json", `{"resourceId":"SHOP"}`)
 	tr.want("select resourceid from 'ROOT'", "SHOP")
 	tr.want("select resourceid_in_file from 'ROOT'", "SHOP")
+}
+
+func TestHardLinksInOtherFoldersAreCopies(t *testing.T) {
+	tr := newTree(t, false)
+	tr.put("monday/a.json", event(start))
+	tr.put("tuesday/b.json", event(start))
+	if err := os.Link(tr.root+"/monday/a.json", tr.root+"/tuesday/a.json"); err != nil {
+		t.Fatal(err)
+	}
+	tr.warns(tr.want("select count(*) from 'ROOT'", "3"), "read twice", true)
 }
