@@ -252,3 +252,14 @@ func TestHardLinksInOtherFoldersAreCopies(t *testing.T) {
 	}
 	tr.warns(tr.want("select count(*) from 'ROOT'", "3"), "read twice", true)
 }
+
+func TestLinkDoesNotHideSubfolders(t *testing.T) {
+	tr := newTree(t, false)
+	tr.put("app/a.json", event(start))
+	if err := os.Symlink("app/a.json", tr.root+"/access.json"); err != nil {
+		t.Fatal(err)
+	}
+	tr.run("create external table t like file 'ROOT'")
+	tr.put("app/b.json", event(start))
+	tr.want("select count(*) from t", "2")
+}

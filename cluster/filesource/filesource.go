@@ -87,6 +87,8 @@ type Selection struct {
 	Exclude  []string // as in connectors.NewSelector
 	// All includes the files that are not data: hidden and empty ones, and further names of a file.
 	All bool
+
+	everyName bool // as Request.Following
 }
 
 // SelectionOf returns the files below the location of t, whether or not they are in its partitions.
@@ -104,7 +106,7 @@ func Each(ctx context.Context, set *connectors.Set, sel Selection, each func(con
 		visible = nil
 	}
 	// The warnings are about rows that are not read, and a query that reads the files gets them itself.
-	s := New(set, visible, Request{Recursive: true}, func(string) {})
+	s := New(set, visible, Request{Recursive: true, Following: sel.everyName}, func(string) {})
 	selector := connectors.NewSelector(sel.Location, sel.Exclude...)
 	w, err := s.walk(selector, selector.Folder)
 	if err != nil {

@@ -31,6 +31,7 @@ const (
 // Otherwise they come from both ends and the middle of each differently named part of the tree, at a cost that does
 // not grow with the age of an archive.
 func Survey(ctx context.Context, set *connectors.Set, sel Selection) (files []connectors.Object, complete bool, err error) {
+	sel.everyName = true // a link must not hide the folder that its file is in
 	err = Each(ctx, set, sel, func(o connectors.Object) error {
 		if !isData(o) {
 			return nil

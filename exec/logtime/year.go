@@ -77,7 +77,7 @@ func (r *reader) pathPart(packed bool) int {
 
 // Date gives a year to sec, the time of a Stamp without one. It is the year that puts the time nearest to the date in
 // the path, or else the last one in which its month had begun when the file was modified. If the two disagree, the
-// one that is near the time decides. doubtful is set if neither is.
+// one that is near the time decides. doubtful is set if the file may be a copy, or the date in its path unrelated.
 func (f File) Date(sec int64) (dated int64, doubtful bool) {
 	const near = 32 * day
 	byWrite := File{modified: f.modified}.withYear(sec)
@@ -94,7 +94,7 @@ func (f File) Date(sec int64) (dated int64, doubtful bool) {
 	case max(byPath-f.named, f.named-byPath) < near:
 		return byPath, false
 	case isRecent:
-		return byWrite, false
+		return byWrite, true
 	}
 	return byPath, true
 }

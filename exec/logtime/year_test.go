@@ -13,8 +13,8 @@ func TestPathAndModificationTimeDisagree(t *testing.T) {
 		year     int
 		doubtful bool
 	}{
-		{"app-20240105.log", 2024, false},
-		{"deploy-2021-03-04/syslog", 2024, false},
+		{"app-20240105.log", 2024, true},
+		{"deploy-2021-03-04/syslog", 2024, true},
 		{"2021/09/01/syslog", 2021, false},
 		{"stores/2019/syslog", 2019, true},
 	} {
