@@ -201,7 +201,9 @@ func (s *stream) warm(t *text, size int64) error {
 		return fmt.Errorf("%s: %w", t.Path, connectors.ErrChanged)
 	}
 	lines := t.framing
-	if lines.Overlap() < 0 {
+	_, entries := lines.(textfile.Entries)
+	multiline := entries || lines.Overlap() < 0
+	if multiline {
 		lines = textfile.Newline{}
 	}
 	if n := lines.Last(before); n > 0 || from == 0 {
@@ -209,7 +211,7 @@ func (s *stream) warm(t *text, size int64) error {
 	}
 	s.form, s.cold, s.midway, s.offset = t.form, false, t.directives, from+int64(len(before))
 	s.head, s.mark = slices.Clip(t.head[:min(s.offset, int64(len(t.head)))]), bytes.Clone(before[max(0, len(before)-markBytes):])
-	if t.framing.Overlap() < 0 && (from == 0 || t.framing.Last(before) > 0) {
+	if multiline && (from == 0 || t.framing.Last(before) > 0) {
 		s.keepOpen(before)
 	}
 	return s.findParts(t)

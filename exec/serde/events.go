@@ -92,12 +92,19 @@ func (p props) hasEvents() bool {
 	return p.detects(property.DetectEvents) || property.RegexOthers.Get(p) != ""
 }
 
-// eventsSuffix marks the format of a task that an older worker must refuse, since it would ignore the properties.
-const eventsSuffix = " with events"
+// These suffixes mark the format of a task that an older worker must refuse.
+const (
+	eventsSuffix  = " with events"  // it would ignore the properties
+	entriesSuffix = " with entries" // it would lose an entry that begins exactly at a split
+)
 
 // TaskFormat returns the name by which a task refers to the format of a table. Lookup accepts it.
 func TaskFormat(name string, properties map[string]string) string {
-	if p := newProps(properties); p.hasEvents() || property.RegexFurther.Get(p) == property.FurtherCEF {
+	p := newProps(properties)
+	if p.has(property.RecordStart.Key) {
+		return name + entriesSuffix
+	}
+	if p.hasEvents() || property.RegexFurther.Get(p) == property.FurtherCEF {
 		return name + eventsSuffix
 	}
 	return name

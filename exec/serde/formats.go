@@ -110,6 +110,7 @@ func cloudTrailEvents(_ props, path string, text io.Reader) io.Reader {
 // Lookup returns the format with the given SerDe class name or short name. The empty name selects the delimited format. For an unknown name, the error
 // has code UNSUPPORTED and lists all formats.
 func Lookup(name string) (*Format, error) {
+	name = strings.TrimSuffix(name, entriesSuffix)
 	if name = strings.TrimSuffix(name, eventsSuffix); name == "" {
 		name = "delimited"
 	}

@@ -2,10 +2,12 @@ package textfile
 
 import (
 	"bytes"
-	"regexp"
 	"strings"
+	"sync"
 
+	"github.com/winnowdb/winnow/exec/linestart"
 	"github.com/winnowdb/winnow/exec/logtime"
+	"github.com/winnowdb/winnow/exec/textscan"
 )
 
 // startBytes is the number of leading bytes of a line that are examined to decide whether the line starts a record.
@@ -16,15 +18,16 @@ const startBytes = 512
 type Entries struct {
 	// If Events is set, a record also begins at any line with a time of its own, and a CR alone ends a line.
 	Events  bool
-	start   *regexp.Regexp
-	heading string // no record begins directly after a line that begins with it
+	start   *linestart.Pattern
+	buffers *sync.Pool // of *[]uint32, for Count
+	heading string     // no record begins directly after a line that begins with it
 }
 
 // NewEntries returns the framing of records whose first line begins with a match of pattern. If pattern begins with
 // (?P<heading>TEXT), a line that begins with TEXT and the next line belong to one record.
 func NewEntries(pattern string) (Entries, error) {
-	start, err := regexp.Compile("^(?:" + pattern + ")")
-	f := Entries{start: start}
+	start, err := linestart.Compile(pattern)
+	f := Entries{start: start, buffers: &sync.Pool{New: func() any { return new([]uint32) }}}
 	if rest, ok := strings.CutPrefix(pattern, "(?P<heading>"); ok {
 		f.heading, _, _ = strings.Cut(rest, ")")
 	}
@@ -59,10 +62,19 @@ func (f Entries) lineStart(b []byte, at int) int {
 // to decide.
 func (f Entries) begins(b []byte, at int, final bool) (yes, known bool) {
 	line := b[at:min(len(b), at+startBytes)]
+	if len(line) < startBytes && !final && f.lineEnd(line) < 0 {
+		return false, false
+	}
+	if f.heading == "" && f.start.Resembles(line) {
+		return true, true
+	}
+	if indented := len(line) > 0 && (line[0] == '\t' || line[0] == ' '); indented && f.start.Excludes(line[0]) {
+		return false, true
+	}
 	if nl := f.lineEnd(line); nl >= 0 {
 		line = line[:nl]
-	} else if len(line) < startBytes && !final {
-		return false, false
+	} else if f.Events {
+		line = bytes.TrimSuffix(line, []byte{'\r'})
 	}
 	if f.heading != "" {
 		return f.start.Match(line) && (at == 0 || !bytes.HasPrefix(b[f.lineStart(b, at-1):], []byte(f.heading))), true
@@ -120,11 +132,45 @@ func (f Entries) Last(b []byte) int {
 	}
 }
 
-// Count implements Framing.
-func (f Entries) Count(b []byte) int { return CountRecords(f, b) }
+// Ends returns the offset after each record of b, which holds whole records only. It overwrites buffer.
+func (f Entries) Ends(buffer []uint32, b []byte) []uint32 {
+	if len(b) == 0 {
+		return buffer[:0]
+	}
+	other := byte('\n')
+	if f.Events {
+		other = '\r'
+	}
+	breaks, _ := textscan.Fields(buffer[:0], b[:len(b)-1], other, '\n', '\n')
+	ends := breaks[:0]
+	for _, last := range breaks {
+		at := int(last) + 1
+		yes := f.heading == "" && f.start.Resembles(b[at:])
+		if !yes && string(b[last:at+1]) != "\r\n" {
+			yes, _ = f.begins(b, at, true)
+		}
+		if yes {
+			ends = append(ends, uint32(at))
+		}
+	}
+	return append(ends, uint32(len(b)))
+}
 
-// Overlap implements Framing. It returns -1 because a line break alone does not end a record.
-func (f Entries) Overlap() int { return -1 }
+// Count implements Framing.
+func (f Entries) Count(b []byte) int {
+	ends := f.buffers.Get().(*[]uint32)
+	defer f.buffers.Put(ends)
+	*ends = f.Ends(*ends, b)
+	return len(*ends)
+}
+
+// Overlap implements Framing. With a heading, the whole line before a split decides whether a record begins there.
+func (f Entries) Overlap() int {
+	if f.heading != "" {
+		return -1
+	}
+	return 1
+}
 
 // End implements Framing.
 func (f Entries) End() []byte { return nil }

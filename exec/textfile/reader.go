@@ -267,10 +267,10 @@ func (r *Reader) one() (Chunk, error) {
 			if !errors.Is(r.srcErr, io.EOF) {
 				return Chunk{}, r.srcErr
 			}
-			if len(avail) > r.maxLine {
-				return r.long(avail, len(avail)), nil
-			}
 			rec, adv := r.framing.Next(avail, true)
+			if len(rec) > r.maxLine {
+				return r.long(avail[:adv], adv), nil
+			}
 			c := r.take(adv)
 			c.Data, c.Single = rec, true
 			return c, nil
@@ -293,9 +293,18 @@ func (r *Reader) one() (Chunk, error) {
 // maxEnd is the maximum length of a record terminator.
 const maxEnd = 1024
 
+// unsettled returns how many of the last bytes must be searched again if f has found no end of a record and more bytes
+// arrive. A negative result stands for all.
+func unsettled(f Framing) int {
+	if _, ok := f.(Entries); ok && f.Overlap() >= 0 {
+		return len("\r\n") + startBytes
+	}
+	return f.Overlap()
+}
+
 // nextFrom is like Framing.Next, but avoids searching bytes again. seen is the length of a prefix of b that is known to contain no record end.
 func (r *Reader) nextFrom(b []byte, seen int) (rec []byte, advance int) {
-	overlap := r.framing.Overlap()
+	overlap := unsettled(r.framing)
 	if overlap < 0 || seen < overlap {
 		return r.framing.Next(b, false)
 	}
@@ -321,7 +330,7 @@ func (r *Reader) dropRecord(framing Framing) error {
 			return err
 		}
 		avail := r.buf[r.start:r.end]
-		if _, adv := framing.Next(avail, false); adv > 0 {
+		if _, adv := framing.Next(avail, r.srcErr == io.EOF); adv > 0 {
 			r.skip(adv)
 			return nil
 		}
@@ -330,7 +339,7 @@ func (r *Reader) dropRecord(framing Framing) error {
 			return r.srcErr
 		}
 		// A terminator may begin in the last bytes.
-		r.skip(max(0, len(avail)-max(1, r.framing.Overlap())))
+		r.skip(max(0, len(avail)-max(1, unsettled(framing))))
 		if r.pos-maxEnd >= r.rng.End {
 			r.skip(r.end - r.start)
 			return io.EOF
