@@ -46,9 +46,10 @@ type Scan struct {
 	filters []filter   // those that may be decided, the cheapest first
 	first   *firstRows // nil: all rows that pass the filters are needed
 
-	mu          sync.Mutex // kernels are not made for several goroutines
-	again       *bool      // Caching.again; nil until a split needs it
-	filterBytes int64      // of the Bloom filters that were read
+	storing     [16]sync.Mutex // by pack: the halves of a split update the same entries
+	mu          sync.Mutex     // kernels are not made for several goroutines
+	again       *bool          // Caching.again; nil until a split needs it
+	filterBytes int64          // of the Bloom filters that were read
 }
 
 // filter is a condition of the scan.

@@ -35,6 +35,8 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 		}
 	}
 	for k, members := range entries {
+		turn := &s.storing[k.pack%uint64(len(s.storing))]
+		turn.Lock()
 		w := s.cache.Update(s.cacheKey(k))
 		for _, sum := range members {
 			w.Begin(scan.Member(asked[place{sum.Path, sum.Offset}]))
@@ -42,6 +44,7 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 			w.End()
 		}
 		w.Commit()
+		turn.Unlock()
 	}
 }
 

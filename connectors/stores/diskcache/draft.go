@@ -87,6 +87,23 @@ func (d *draft) put(p []byte) error {
 	return err
 }
 
+// copyTo appends the bytes of d to another draft.
+func (d *draft) copyTo(to *draft) error {
+	buf := d.c.buffer()
+	defer d.c.buffers.Put(buf)
+	for at := int64(0); at < d.written; at += bufferBytes {
+		b := (*buf)[:min(bufferBytes, d.written-at)]
+		if _, err := d.f.ReadAt(b, at); err != nil {
+			return err
+		}
+		to.write(b)
+	}
+	if d.buf != nil {
+		to.write(*d.buf)
+	}
+	return nil
+}
+
 // cut discards all but the first n bytes.
 func (d *draft) cut(n int64) {
 	if d.buf != nil {
@@ -125,7 +142,7 @@ func (d *draft) reserve(l *ledger, n int64) error {
 
 func (d *draft) create() (err error) {
 	path := filepath.Join(d.c.dir, draftsFolder, d.name+"-"+strconv.FormatUint(rand.Uint64(), 10))
-	const flags = os.O_WRONLY | os.O_CREATE | os.O_EXCL | openFlags
+	const flags = os.O_RDWR | os.O_CREATE | os.O_EXCL | openFlags
 	if d.f, err = os.OpenFile(path, flags, 0o600); errors.Is(err, fs.ErrNotExist) {
 		if err = d.c.createDraftsFolder(); err == nil {
 			d.f, err = os.OpenFile(path, flags, 0o600)

@@ -19,6 +19,7 @@ const (
 // beyond half of the cache, it is silently discarded. A nil *Writer writes nothing.
 type Writer struct {
 	draft   draft
+	joint   *jointEntry // nil: the writer belongs to no Team
 	table   string
 	seed    uint32
 	extents []extent // of the members that have ended
@@ -78,9 +79,14 @@ func (w *Writer) Drop() {
 }
 
 // Commit stores the completed members. It also retains those members of the existing entry that they do not replace. If two writers commit the same
-// entry at the same time, the members of one of them may be lost.
+// entry at the same time, the members of one of them may be lost, unless both belong to one Team.
 func (w *Writer) Commit() {
-	if w.Drop(); !w.Active() || len(w.extents) == 0 {
+	w.Drop()
+	if w != nil && w.joint != nil {
+		w.joint.end(w)
+		return
+	}
+	if !w.Active() || len(w.extents) == 0 {
 		w.Abort()
 		return
 	}
@@ -95,8 +101,12 @@ func (w *Writer) Commit() {
 
 // Abort discards everything that was written. It does nothing after Commit.
 func (w *Writer) Abort() {
-	if w != nil {
-		w.draft.abort()
+	if w == nil {
+		return
+	}
+	w.draft.abort()
+	if w.joint != nil {
+		w.joint.end(w)
 	}
 }
 

@@ -22,7 +22,7 @@ type columnCache struct {
 	store *diskcache.Cache // nil: the scan uses none
 	table string
 	sums  [][sha256.Size]byte // of the entries: the decoded columns, and last the records
-	used  *atomic.Int64       // bytes that the query has read from the cache of this process, or written to it
+	*cacheUse
 	// onlyCounts is true if the scan does not look into records, so that its findings are less complete than those of a scan that decodes them.
 	onlyCounts bool
 
@@ -31,7 +31,13 @@ type columnCache struct {
 	writers []*diskcache.Writer // nil until the entry gets a member
 }
 
-// usedKey is the key of columnCache.used in Env.Shared.
+// cacheUse is what the tasks of a query in this process share about the column cache.
+type cacheUse struct {
+	used atomic.Int64   // bytes that they have read from the cache, or written to it
+	team diskcache.Team // the halves of a split write the same entries
+}
+
+// usedKey is the key of the cacheUse in Env.Shared.
 type usedKey struct{}
 
 // newColumnCache returns the column cache for a scan. If the scan cannot use the cache, the store field of the result is nil.
@@ -61,9 +67,9 @@ func noticesKeys(spec *winnowpb.Scan) bool {
 
 // share makes c count its cache reads and writes together with those of the query's other tasks.
 func (c *columnCache) share(env *op.Env) error {
-	used, err := env.Shared.Do(env.Slot, usedKey{}, func() (any, error) { return new(atomic.Int64), nil })
+	used, err := env.Shared.Do(env.Slot, usedKey{}, func() (any, error) { return new(cacheUse), nil })
 	if err == nil {
-		c.used = used.(*atomic.Int64)
+		c.cacheUse = used.(*cacheUse)
 	}
 	return err
 }
@@ -144,7 +150,7 @@ func (c *columnCache) begin(f *winnowpb.FileRange, into []*diskcache.Writer) []*
 			continue
 		}
 		if c.writers[i] == nil {
-			c.writers[i] = c.store.Update(c.key(i))
+			c.writers[i] = c.team.Update(c.store, c.key(i))
 		}
 		c.writers[i].Begin(m)
 		into = append(into, c.writers[i])
