@@ -199,9 +199,10 @@ func (q *Query) commit(it *taskState, id uint32, out *exchange.Output) error {
 	if !out.Empty() {
 		at.bytes = max(at.bytes, 1) // rows without columns have no size
 		q.store.Publish(id, out)
-		if err := q.x.commit(it.stage.Id, out); err != nil {
-			return err
-		}
+	}
+	toRoot := func(o *exchange.Output) error { return q.x.commit(it.stage.Id, o) }
+	if err := it.order.done(it.index, out, toRoot); err != nil {
+		return err
 	}
 	q.q.commit(it, at)
 	return nil

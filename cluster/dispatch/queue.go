@@ -259,3 +259,17 @@ func (q *queue) idle() bool {
 	defer q.mu.Unlock()
 	return !slices.ContainsFunc(q.stages, func(s *stageState) bool { return s.open > 0 })
 }
+
+// slots returns the number of tasks that can run at the same time.
+func (q *queue) slots() int {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.usable.slots
+}
+
+// hasFreeSlots reports whether a further task could start at once.
+func (q *queue) hasFreeSlots() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.running < q.usable.slots
+}

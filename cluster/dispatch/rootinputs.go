@@ -71,6 +71,9 @@ func (x *rootInputs) update(stage uint32, f func(*rootInput)) {
 // commit passes a published output to the root, if the root reads its stage.
 func (x *rootInputs) commit(stage uint32, o *exchange.Output) (err error) {
 	x.update(stage, func(s *rootInput) {
+		if o.Empty() {
+			return
+		}
 		if s.streamed && x.isSlow {
 			if err = o.Spill(); err != nil {
 				return

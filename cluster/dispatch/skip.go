@@ -2,8 +2,6 @@ package dispatch
 
 import (
 	"context"
-	"iter"
-	"slices"
 
 	"github.com/winnowdb/winnow/cluster/skipping"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -25,22 +23,22 @@ func (q *Query) skipper(ctx context.Context, s *winnowpb.Stage, src *winnowpb.Sc
 	return skipping.New(ctx, cfg, s, src, ScanNode(s, src))
 }
 
-// foreseen returns an iterator over the splits of a listing. It normally yields them as they arrive. If the given skipping.Scan needs to see all splits
-// in advance, foreseen waits for the listing to finish.
-func foreseen(skip *skipping.Scan, listing <-chan *winnowpb.Split) iter.Seq[*winnowpb.Split] {
-	each := func(yield func(*winnowpb.Split) bool) {
-		for split := range listing {
-			if !yield(split) {
-				return
-			}
-		}
-	}
+// foreseen returns the splits of a listing. It first waits for all of them if skip needs to see them in advance.
+func foreseen(skip *skipping.Scan, listing <-chan *winnowpb.Split) <-chan *winnowpb.Split {
 	if !skip.NeedsAll() {
-		return each
+		return listing
 	}
-	all := slices.Collect(each)
+	var all []*winnowpb.Split
+	for split := range listing {
+		all = append(all, split)
+	}
 	skip.Foresee(all)
-	return slices.Values(all)
+	again := make(chan *winnowpb.Split, len(all))
+	for _, split := range all {
+		again <- split
+	}
+	close(again)
+	return again
 }
 
 // toRead applies file skipping to a split. It returns the part that a task must read, or nil if everything is skipped. It updates the progress counters

@@ -9,9 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/fragmentcache"
 	"github.com/winnowdb/winnow/cluster/member"
-	"github.com/winnowdb/winnow/cluster/skipping"
 	"github.com/winnowdb/winnow/cluster/splits"
-	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -22,85 +20,49 @@ func (q *Query) stage(ctx context.Context, s *stageState) error {
 			return err
 		}
 	}
-	var pending pending
 	if s.Tasks == 0 {
-		var err error
-		if pending.outputs, err = q.fragments(s.Stage); err != nil {
+		outputs, err := q.fragments(s.Stage)
+		if err != nil {
 			return err
 		}
-		defer pending.outputs.Close()
-		if err := q.scanTasks(ctx, s, &pending); err != nil {
+		defer outputs.Close()
+		if err := q.scanTasks(ctx, s, outputs); err != nil {
 			return err
 		}
 	}
 	for i := range s.Tasks {
-		if err := pending.add(q, ctx, s, i, nil); err != nil {
-			return err
-		}
+		q.q.add(&taskState{stage: s, index: i, order: &sequence{first: i}})
 	}
 	q.q.seal(s)
 	return s.wait(ctx)
 }
 
 // scanTasks creates tasks from the splits while the listing continues.
-func (q *Query) scanTasks(ctx context.Context, s *stageState, pending *pending) error {
+func (q *Query) scanTasks(ctx context.Context, s *stageState, outputs *fragmentcache.Stage) error {
 	var index uint32
-	least := q.leastTaskBytes(s)
-	scans := scanNodes(s.Root, map[uint32]*winnowpb.Scan{})
 	for _, src := range s.Scans {
 		q.note((*Progress).beginListing)
-		pending.ahead = q.readsAll(s, scans[src.ScanId])
-		var err error
-		if pending.skip, err = q.skipper(ctx, s.Stage, src); err != nil {
+		skip, err := q.skipper(ctx, s.Stage, src)
+		if err != nil {
 			return err
 		}
+		spec := ScanNode(s.Stage, src).GetScan()
+		m := &taskMaker{
+			q: q, stage: s, src: src, skip: skip, outputs: outputs, balance: q.newBalance(s, src),
+			ahead: q.readsAll(s, spec), least: q.leastTaskBytes(s), index: index,
+		}
 		out := make(chan *winnowpb.Split, 64)
-		l := &splits.Listing{}
 		g, gctx := errgroup.WithContext(ctx)
-		g.Go(func() error { return q.list(gctx, src, scans[src.ScanId], l.Warn, out) })
-		g.Go(func() error { // ends with the listing
-			var task []*winnowpb.Split
-			bytes := int64(0)
-			add := func() (err error) { // a task with nothing left to read still uses up its index, which seeds rand()
-				if task != nil {
-					err = pending.add(q, ctx, s, index, task)
-				}
-				index, task, bytes = index+1, nil, 0
-				return err
-			}
-			for split := range foreseen(pending.skip, out) {
-				if err := q.pinned.pin(src.Table, split); err != nil {
-					return err
-				}
-				l.Splits = append(l.Splits, split)
-				bytes += splits.StoredBytes(split)
-				if task == nil {
-					pending.reads = readsOf(split) // the same whichever of its files are skipped
-				}
-				if split, err := q.toRead(pending.skip, split); err != nil {
-					return err
-				} else if split != nil {
-					task = append(task, split)
-				}
-				if bytes < least {
-					continue
-				}
-				if err := add(); err != nil {
-					return err
-				}
-			}
-			if bytes > 0 || task != nil {
-				return add()
-			}
-			return nil
-		})
+		g.Go(func() error { return q.list(gctx, src, spec, m.listing.Warn, out) })
+		g.Go(func() error { return m.run(ctx, out) }) // ends with the listing
 		if err := g.Wait(); err != nil {
 			return err
 		}
 		q.note(func(p *Progress) {
 			p.endListing(q.cfg.Listed[src.ScanId])
-			q.listed[src.ScanId] = l
+			q.listed[src.ScanId] = &m.listing
 		})
+		index = m.index
 	}
 	return nil
 }
@@ -164,34 +126,4 @@ func (q *Query) Listed() map[uint32]*splits.Listing {
 		}
 	}
 	return maps.Clone(q.listed)
-}
-
-// pending holds the data that the next task of a stage receives besides its splits.
-type pending struct {
-	ahead   bool           // what the tasks read is announced before they begin
-	skip    *skipping.Scan // of the scan whose tasks are being made
-	reads   uint64         // of the task that is being made
-	outputs *fragmentcache.Stage
-}
-
-// add queues a task, unless the fragment cache has its output.
-func (p *pending) add(q *Query, ctx context.Context, s *stageState, index uint32, read []*winnowpb.Split) error {
-	it := &taskState{stage: s, index: index, splits: read, reads: p.reads, skip: p.skip}
-	if reused, err := q.reuse(it, p.outputs); reused || err != nil {
-		return err
-	}
-	bytes := splits.StoredBytes(read...)
-	q.note(func(p *Progress) { p.BytesTotal += bytes })
-	if p.ahead {
-		ctx, it.endExpecting = context.WithCancel(ctx)
-		for _, split := range read {
-			eachNode(s.Root, func(n *winnowpb.Node) {
-				if n.GetScan() != nil && n.GetScan().ScanId == split.ScanId {
-					scan.Expect(ctx, q.cfg.Set, q.cfg.Cache, n, split)
-				}
-			})
-		}
-	}
-	q.q.add(it)
-	return nil
 }

@@ -99,6 +99,7 @@ type taskState struct {
 	reads        uint64              // see readsOf
 	endExpecting context.CancelFunc  // withdraws the announcement of its files; nil: there is none
 	index        uint32
+	order        *sequence // of the outputs for the root
 
 	// The rest is guarded by the queue's mutex.
 	attempts, failures uint32

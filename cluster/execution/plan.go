@@ -130,6 +130,7 @@ func (s *Statement) SplitsIn(snap *catalog.Snapshot) splits.Config {
 	cfg := s.executor.Splits
 	if bytes, ok := settings.SplitBytes.Lookup(s.Session.Settings); ok {
 		cfg.TargetBytes = bytes
+		cfg.Balanced = false
 	}
 	cfg.Visible = &visibility.Filter{Snapshot: snap}
 	if s.Tracked != nil {

@@ -90,18 +90,9 @@ func (s *Stage) Task(split *winnowpb.Split) *Task {
 // Get returns the cached output of the task and its counters. The counters are nil on a cache miss. The argument has one element per filter of the scan,
 // which says whether that filter is known to keep all rows. The caller releases the batches.
 func (t *Task) Get(holds []skipping.Coverage) ([]Batch, *winnowpb.Stats) {
-	s, key := t.stage, t.entry(holds)
-	s.reading.Lock()
-	defer s.reading.Unlock()
-	e, known := s.entries[key]
-	if !known {
-		if len(s.entries) == mostOpen {
-			s.closeEntries()
-		}
-		e = s.cache.Entry(key)
-		s.entries[key] = e
-	}
-	blocks := e.Blocks(t.member)
+	t.stage.reading.Lock()
+	defer t.stage.reading.Unlock()
+	blocks := t.stage.open(t.entry(holds)).Blocks(t.member)
 	if blocks == nil {
 		return nil, nil
 	}
@@ -113,6 +104,45 @@ func (t *Task) Get(holds []skipping.Coverage) ([]Batch, *winnowpb.Stats) {
 		return nil, nil
 	}
 	return batches, stats
+}
+
+// open returns the entry with the given key, or nil. The caller holds s.reading.
+func (s *Stage) open(key diskcache.Key) *diskcache.Entry {
+	e, known := s.entries[key]
+	if !known {
+		if len(s.entries) == mostOpen {
+			s.closeEntries()
+		}
+		e = s.cache.Entry(key)
+		s.entries[key] = e
+	}
+	return e
+}
+
+// NoteHalved records that two tasks have read the halves of the split. It does nothing if t is nil.
+func (t *Task) NoteHalved() {
+	if t != nil {
+		key, member := t.halvedMark()
+		t.stage.store(key, member, nil)
+	}
+}
+
+// WasHalved reports whether an earlier query has called NoteHalved for the same split. t may be nil.
+func (t *Task) WasHalved() bool {
+	if t == nil {
+		return false
+	}
+	key, member := t.halvedMark()
+	t.stage.reading.Lock()
+	defer t.stage.reading.Unlock()
+	return t.stage.open(key).Has(member)
+}
+
+// halvedMark returns the place of the empty member that NoteHalved stores. It ignores the bounds of the filters, so
+// that a query over another time range finds it too.
+func (t *Task) halvedMark() (diskcache.Key, diskcache.Member) {
+	unbounded := slices.Repeat([]skipping.Coverage{skipping.AllRows}, len(t.source.filters))
+	return t.entry(unbounded), diskcache.Member{Name: chain(t.member.Name, 1), Version: t.member.Version}
 }
 
 // Wants reports whether an output of that many bytes is worth caching. stats are the counters of the task.
@@ -152,11 +182,15 @@ func (t *Task) Put(holds []skipping.Coverage, batches []Batch, stats *winnowpb.S
 	if err != nil {
 		return // the query does not need it, for example if a warning quotes a string that is not UTF-8
 	}
+	t.stage.store(t.entry(holds), t.member, blocks)
+}
+
+// store adds a member to the entry with the given key, if the stage has room for it.
+func (s *Stage) store(key diskcache.Key, member diskcache.Member, blocks [][]byte) {
 	bytes := int64(0)
 	for _, block := range blocks {
 		bytes += int64(len(block))
 	}
-	s, key := t.stage, t.entry(holds)
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	if s.writers == nil || s.written+bytes > s.cache.Limit()/stagePart {
@@ -171,7 +205,7 @@ func (t *Task) Put(holds []skipping.Coverage, batches []Batch, stats *winnowpb.S
 		w = s.cache.Update(key)
 		s.writers[key] = w
 	}
-	w.Begin(t.member)
+	w.Begin(member)
 	for _, block := range blocks {
 		w.Block(block)
 	}

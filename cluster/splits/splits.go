@@ -27,6 +27,7 @@ import (
 type Config struct {
 	TargetBytes int64 // of a split
 	MaxFiles    int   // in a split
+	Balanced    bool  // splits are halved where slots would otherwise be idle
 	Listings    int   // concurrent LIST calls
 	Following   bool  // the listing is for TAIL, which holds empty files open and reads a file with two names once
 	// Visible decides which files are read. If it is nil, the files that are visible to a catalog without writes are read.
@@ -58,7 +59,7 @@ func (c Config) For(scans ...*logical.Scan) Config {
 }
 
 // DefaultConfig is the configuration of a coordinator that is given no other configuration.
-var DefaultConfig = Config{TargetBytes: settings.SplitBytes.Get(nil), MaxFiles: 512, Listings: 16}
+var DefaultConfig = Config{TargetBytes: settings.SplitBytes.Get(nil), MaxFiles: 512, Listings: 16, Balanced: true}
 
 // List lists src and sends splits to out as they are found, in the order of partitions and paths. It closes out when all are sent or ctx ends. It
 // calls warn for folders that do not exist.
