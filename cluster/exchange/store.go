@@ -5,6 +5,7 @@
 package exchange
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -14,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Store holds the task outputs of one query on one node. It keeps them in memory up to a fraction of the query's memory budget, and writes the rest to a
-// single spill file. File space used by failed attempts is not reclaimed until the query ends. A Store is safe for concurrent use.
+// Store holds the task outputs of one query on one node. It keeps them in memory up to a fraction of the query's memory budget, and writes the rest to
+// spill files, one for each concurrent writer. File space used by failed attempts is not reclaimed until the query ends. A Store is safe for concurrent use.
 type Store struct {
 	machine *sys.Machine
 	budget  *op.Budget
@@ -26,8 +27,15 @@ type Store struct {
 	published map[uint32]*Output
 
 	writing sync.Mutex
-	file    sys.File // nil: nothing was spilled
-	end     int64    // of the file
+	files   []*spillFile
+	spilled atomic.Int64
+}
+
+// spillFile is a spill file of a Store. It is locked while a batch is appended.
+type spillFile struct {
+	sync.Mutex
+	sys.File
+	end int64
 }
 
 // outputPart is a divisor: outputs use at most 1/outputPart of a query's memory, because operators need the rest.
@@ -70,7 +78,7 @@ func (s *Store) output(id uint32) (*Output, error) {
 
 var errGone = diag.Errorf(diag.Lost, "the output of a task is no longer available")
 
-// UseDisk sends all later batches to the spill file.
+// UseDisk sends all later batches to the spill files.
 func (s *Store) UseDisk() { s.onDisk.Store(true) }
 
 // reserve takes n bytes of the budget. It returns false if they are not free.
@@ -91,30 +99,46 @@ func (s *Store) free(n int64) {
 	s.budget.Grow(-n)
 }
 
-// write appends b to the spill file, and returns the file and the offset of b.
+// write appends b to a spill file, and returns the file and the offset of b.
 func (s *Store) write(b []byte) (_ sys.File, off int64, err error) {
-	s.writing.Lock()
-	defer s.writing.Unlock()
-	if err := s.machine.Fault("exchange.write"); err != nil {
-		return nil, 0, op.SpillError(err)
-	}
-	if s.file == nil {
-		file, err := s.machine.Spill()
-		if err != nil {
-			return nil, 0, op.SpillError(err)
-		}
-		s.file = file
-	}
-	off = s.end
-	n, err := s.file.Write(b)
-	s.end += int64(n)
+	f, err := s.lockFile()
 	if err != nil {
 		return nil, 0, op.SpillError(err)
 	}
-	return s.file, off, nil
+	defer f.Unlock()
+	off = f.end
+	n, err := f.Write(b)
+	f.end += int64(n)
+	s.spilled.Add(int64(n))
+	if err != nil {
+		return nil, 0, op.SpillError(err)
+	}
+	return f.File, off, nil
 }
 
-// read returns the bytes of a batch in the spill file.
+// lockFile locks and returns a spill file that nobody is writing. The system serialises the writes to one file.
+func (s *Store) lockFile() (*spillFile, error) {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if err := s.machine.Fault("exchange.write"); err != nil {
+		return nil, err
+	}
+	for _, f := range s.files {
+		if f.TryLock() {
+			return f, nil
+		}
+	}
+	file, err := s.machine.Spill()
+	if err != nil {
+		return nil, err
+	}
+	f := &spillFile{File: file}
+	f.Lock()
+	s.files = append(s.files, f)
+	return f, nil
+}
+
+// read returns the bytes of a batch in the spill files.
 func (s *Store) read(b batch) ([]byte, error) {
 	if err := s.machine.Fault("exchange.read"); err != nil {
 		return nil, op.SpillError(err)
@@ -126,14 +150,10 @@ func (s *Store) read(b batch) ([]byte, error) {
 	return buf, nil
 }
 
-// Spilled returns the number of bytes that were written to the spill file.
-func (s *Store) Spilled() int64 {
-	s.writing.Lock()
-	defer s.writing.Unlock()
-	return s.end
-}
+// Spilled returns the number of bytes that were written to the spill files.
+func (s *Store) Spilled() int64 { return s.spilled.Load() }
 
-// Close releases the published outputs and removes the spill file. No batch may be added afterwards; readers get an error.
+// Close releases the published outputs and removes the spill files. No batch may be added afterwards; readers get an error.
 func (s *Store) Close() error {
 	s.mu.Lock()
 	for _, o := range s.published {
@@ -143,10 +163,10 @@ func (s *Store) Close() error {
 	s.mu.Unlock()
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	if s.file == nil {
-		return nil
+	var errs []error
+	for _, f := range s.files {
+		errs = append(errs, f.Close())
 	}
-	err := s.file.Close()
-	s.file = nil
-	return err
+	s.files = nil
+	return errors.Join(errs...)
 }

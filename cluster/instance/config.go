@@ -3,12 +3,12 @@ package instance
 import (
 	"os"
 	"path/filepath"
-	"runtime"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/timezone"
 )
@@ -18,7 +18,8 @@ import (
 type Config struct {
 	// Warehouse is the folder of the catalog and of managed tables. The first statement that changes the catalog creates it.
 	Warehouse string
-	// Memory is how much a query may use before it spills to disk, such as "512MiB". The default is half of the machine's memory, at most 4 GiB.
+	// Memory is how much a query may use before it spills to disk, such as "512MiB". The default
+	// depends on the available memory and cores; see docs/tuning.md.
 	Memory string
 	// SpillDir is the folder for spilled rows. The default is the system's folder for temporary files.
 	SpillDir string
@@ -51,7 +52,7 @@ type Config struct {
 // TaskSlots returns the number of tasks that run concurrently.
 func (c Config) TaskSlots() int {
 	if c.Slots == 0 {
-		return runtime.NumCPU()
+		return slots.Cores()
 	}
 	return max(1, c.Slots)
 }

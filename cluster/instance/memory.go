@@ -7,12 +7,14 @@ import (
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
 const (
-	// mostQueryBytes is the memory limit of a query if --memory is not set. It is less if the machine has less than twice as much.
-	mostQueryBytes = 4 << 30
+	// Without --memory, a query gets usualQueryBytes, or coreBytes for each core if that is more. Each running task
+	// has its own hash tables and buffers.
+	usualQueryBytes, coreBytes = 4 << 30, 1 << 30
 	// batchBytes is the memory of batches in transit, which operators do not count. It is a large share of a small container.
 	batchBytes = 256 << 20
 	// All queries together may use queriesPercent of the available memory before they spill.
@@ -40,16 +42,22 @@ func QueriesMemory() int64 { return AvailableMemory() / 100 * queriesPercent }
 // QueryBytes returns --memory in bytes; 0 is no limit.
 func (c Config) QueryBytes() (int64, error) {
 	if c.Memory == "" {
-		if n := AvailableMemory(); n > 0 {
-			return min(mostQueryBytes, max(n-batchBytes, n/4)/2), nil
-		}
-		return mostQueryBytes, nil
+		return defaultQueryBytes(AvailableMemory(), slots.Cores()), nil
 	}
 	bytes, err := ParseSize(c.Memory)
 	if err != nil {
 		return 0, diag.Errorf(diag.Config, "--memory: %w", err)
 	}
 	return bytes, nil
+}
+
+// defaultQueryBytes returns the memory limit of a query if --memory is not set. available is 0 if it is unknown.
+func defaultQueryBytes(available int64, cores int) int64 {
+	if available == 0 {
+		return usualQueryBytes
+	}
+	wanted := max(usualQueryBytes, int64(cores)*coreBytes)
+	return min(wanted, max(available-batchBytes, available/4)/2)
 }
 
 // TooMuch returns a warning if --memory is more than the available memory, else "".

@@ -11,8 +11,6 @@ const spareThreads = 2
 // addSpareThreads keeps a server responsive while tasks keep all cores busy. Without spare threads, Go polls the network and switches goroutines only
 // every 10 ms, and a small query would wait that long at each of its steps. The system's scheduler, by contrast, prefers a thread that wakes up.
 // GOMAXPROCS overrides this if it is set.
-//
-// It is called after the engine has been opened, so that the engine's pool of slots is sized by the real cores.
 func addSpareThreads() {
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + spareThreads)

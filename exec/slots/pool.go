@@ -46,9 +46,15 @@ type Pool struct {
 	due      time.Duration // when the timer fires; 0: it is not set
 }
 
+// cores is read at the start, because a server raises GOMAXPROCS later.
+var cores = min(runtime.GOMAXPROCS(0), runtime.NumCPU())
+
+// Cores returns the number of cores that this process can keep busy. Go derives it from the container's CPU quota.
+func Cores() int { return cores }
+
 // NewPool returns a pool of size slots.
 func NewPool(size int) *Pool {
-	return &Pool{size: max(1, size), cores: min(runtime.GOMAXPROCS(0), runtime.NumCPU()), start: time.Now()}
+	return &Pool{size: max(1, size), cores: Cores(), start: time.Now()}
 }
 
 // Load returns the number of slots that are held, and of tasks that wait for one.

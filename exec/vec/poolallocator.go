@@ -3,8 +3,11 @@ package vec
 import (
 	"math/bits"
 	"sync"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"github.com/winnowdb/winnow/exec/slots"
 )
 
 // PoolAllocator is an allocator that reuses large buffers after they have been freed. This pays off because batches have similar sizes, and because
@@ -12,23 +15,31 @@ import (
 // concurrent use.
 type PoolAllocator struct {
 	mem  memory.Allocator
-	mu   sync.Mutex
-	free [sizesRecycled][][]byte // by class of their capacity
-	held int                     // bytes in free
-	off  bool                    // no buffers are cached in free
+	free [sizesRecycled]freeList // by class of their capacity
+	most int64                   // bytes in free
+	held atomic.Int64
+	off  atomic.Bool // no buffers are cached in free
+}
+
+// freeList holds the buffers of one size. Each size has its own lock, so that many cores seldom meet.
+type freeList struct {
+	sync.Mutex
+	buffers [][]byte
 }
 
 // These constants define the size classes of PoolAllocator, of which there are four from each power of two to the next. Allocations outside this range
-// go to the underlying allocator. Freed buffers are also returned to that allocator once the pool holds heldRecycled bytes.
+// go to the underlying allocator. Freed buffers are also returned to that allocator once the pool holds heldPerCore bytes for each core.
 const (
 	minRecycled   = 1 << 11
 	maxRecycled   = 1 << 22
-	heldRecycled  = 1 << 24
+	heldPerCore   = 1 << 23
 	sizesRecycled = 4 * 23
 )
 
 // NewPoolAllocator returns an allocator that reuses memory from mem.
-func NewPoolAllocator(mem memory.Allocator) *PoolAllocator { return &PoolAllocator{mem: mem} }
+func NewPoolAllocator(mem memory.Allocator) *PoolAllocator {
+	return &PoolAllocator{mem: mem, most: heldPerCore * int64(max(2, slots.Cores()))}
+}
 
 // class returns the index and the buffer size of the smallest size class that holds n bytes. ok is false if buffers of n bytes are not pooled.
 func class(n int) (c, size int, ok bool) {
@@ -54,15 +65,16 @@ func (r *PoolAllocator) Allocate(n int) []byte {
 
 // reuse returns a free buffer of class c, or nil.
 func (r *PoolAllocator) reuse(c int) []byte {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	last := len(r.free[c]) - 1
+	free := &r.free[c]
+	free.Lock()
+	defer free.Unlock()
+	last := len(free.buffers) - 1
 	if last < 0 {
 		return nil
 	}
-	b := r.free[c][last]
-	r.free[c][last], r.free[c] = nil, r.free[c][:last]
-	r.held -= cap(b)
+	b := free.buffers[last]
+	free.buffers[last], free.buffers = nil, free.buffers[:last]
+	r.held.Add(-int64(cap(b)))
 	return b
 }
 
@@ -85,25 +97,23 @@ func (r *PoolAllocator) Free(b []byte) {
 		r.mem.Free(b)
 		return
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.held >= heldRecycled || r.off {
+	free := &r.free[c]
+	free.Lock()
+	defer free.Unlock()
+	if r.held.Load() >= r.most || r.off.Load() {
 		r.mem.Free(b)
 		return
 	}
-	r.free[c] = append(r.free[c], b)
-	r.held += size
+	free.buffers = append(free.buffers, b)
+	r.held.Add(int64(size))
 }
 
 // StopReusing frees the buffers that are waiting for reuse. From then on, buffers are freed immediately.
 func (r *PoolAllocator) StopReusing() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for c, free := range r.free {
-		for _, b := range free {
+	r.off.Store(true)
+	for c := range r.free {
+		for b := r.reuse(c); b != nil; b = r.reuse(c) {
 			r.mem.Free(b)
 		}
-		r.free[c] = nil
 	}
-	r.held, r.off = 0, true
 }

@@ -40,7 +40,7 @@ func TestRecycler(t *testing.T) {
 	for _, b := range held {
 		r.Free(b)
 	}
-	if kept := len(held)<<22 - (before - mem.CurrentAlloc()); kept > heldRecycled+1<<22 {
+	if kept := len(held)<<22 - (before - mem.CurrentAlloc()); int64(kept) > r.most+1<<22 {
 		t.Errorf("%d bytes are held", kept)
 	}
 }

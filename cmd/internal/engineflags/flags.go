@@ -7,13 +7,13 @@ package engineflags
 import (
 	"cmp"
 	"os"
-	"runtime"
 	"strconv"
 
 	"github.com/spf13/pflag"
 
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cmd/internal/heap"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -43,7 +43,7 @@ func (f *Flags) Register(fs *pflag.FlagSet) {
 	fs.StringVar(&f.Dialect, "dialect", os.Getenv("WINNOW_DIALECT"), "SQL dialect of sessions: hive or athena (default: hive)")
 	fs.StringSliceVar(&f.AllowTransform, "allow-transform", nil, "commands that SELECT TRANSFORM may run; * allows any command")
 	fs.Lookup("allow-transform").NoOptDefVal = "*"
-	fs.IntVar(&f.Slots, "slots", runtime.NumCPU(), "number of tasks that this process runs concurrently")
+	fs.IntVar(&f.Slots, "slots", slots.Cores(), "number of tasks that this process runs concurrently")
 }
 
 // WithDefaults returns the configuration with the defaults that depend on the environment: the nearest warehouse, and the time zone of TZ.

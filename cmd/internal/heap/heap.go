@@ -9,10 +9,11 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/cmd/internal/start"
+	"github.com/winnowdb/winnow/exec/slots"
 )
 
 // These constants control how often garbage is collected. The cost of a collection depends on the number of live pointers, and most memory of a query
-// (batches, hash tables) contains none. The heap may therefore grow by about 60 MB between collections, or by a quarter if it is large. By default the
+// (batches, hash tables) contains none. The heap may therefore grow by 30 MB per core between collections, or by a quarter if it is large. By default the
 // runtime would collect a small heap many times a second.
 //
 // This threshold is implemented with a ballast: a large allocation that is never touched, so the operating system gives it no memory. The threshold is
@@ -20,7 +21,7 @@ import (
 // memory to the operating system whenever the process is idle, and would have to fetch and clear it again page by page.
 const (
 	ballastBytes = 1 << 30
-	leastPercent = 6  // of what is in use with the ballast
+	corePercent  = 3  // of what is in use with the ballast
 	largePercent = 25 // of what is in use without it
 
 	// A process that ends before this time avoids the collection that the ballast causes.
@@ -48,7 +49,7 @@ func Pace() {
 		var after func(*cycle)       // runs some time after each collection
 		after = func(*cycle) {
 			metrics.Read(live)
-			debug.SetGCPercent(percentOver(live[0].Value.Uint64()))
+			debug.SetGCPercent(percentOver(live[0].Value.Uint64(), slots.Cores()))
 			runtime.SetFinalizer(&cycle{}, after)
 			runtime.KeepAlive(ballast)
 		}
@@ -58,7 +59,7 @@ func Pace() {
 
 // percentOver returns the percentage by which the heap may grow before the next collection. live is the size of the live heap in bytes, including the
 // ballast.
-func percentOver(live uint64) int {
+func percentOver(live uint64, cores int) int {
 	live = max(live, ballastBytes)
-	return max(leastPercent, int(largePercent*(live-ballastBytes)/live))
+	return max(corePercent*max(cores, 2), int(largePercent*(live-ballastBytes)/live))
 }
