@@ -17,7 +17,7 @@ import (
 func TestScanAhead(t *testing.T) {
 	var lines, packed bytes.Buffer
 	for i := range 200000 {
-		fmt.Fprintln(&lines, "line", i)
+		fmt.Fprintln(&lines, "a line that is long enough", i)
 	}
 	z, err := gzip.NewWriterLevel(&packed, gzip.NoCompression)
 	if err != nil {

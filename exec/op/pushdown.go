@@ -45,6 +45,9 @@ type TopKeyFilter interface {
 	Bounded() bool
 	// Candidates returns the indexes of the keys that can still be among the first. Call it only if Bounded is true.
 	Candidates(keys arrow.Array) []int32
+	// Contenders is like Candidates, but the keys also compete with each other, so all of their rows must be certain to
+	// reach the sort. It always includes NULL keys, and may be called at any time.
+	Contenders(keys arrow.Array) []int32
 }
 
 // TopKeyTarget is an operator that accepts a TopKeyFilter. It either omits rows that the sort above it would drop, or passes the filter on to its input.

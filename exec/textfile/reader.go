@@ -35,22 +35,23 @@ type Chunk struct {
 
 // Reader divides a file, or a range of one, into chunks of whole records. Reset reuses its buffer.
 type Reader struct {
-	Ignored Ignored // set before the first Reset
-	framing Framing
-	maxLine int
-	src     io.Reader
-	rng     Range
-	buf     []byte // own, or rng.First until that is used up
-	own     []byte
-	start   int // of the unread bytes in buf
-	end     int
-	pos     int64 // of start in the file
-	srcErr  error // why src has no more bytes; io.EOF is the good end
-	synced  bool  // at the start of a record
-	header  int
-	names   []byte       // the last record of the header
-	held    []heldRecord // the last Footer records, not yet known to be followed by as many
-	rest    Chunk        // the part of a chunk with ignored records that Next has not returned yet
+	Ignored    Ignored // set before the first Reset
+	ChunkBytes int     // if set, chunks have about this size in place of the usual one
+	framing    Framing
+	maxLine    int
+	src        io.Reader
+	rng        Range
+	buf        []byte // own, or rng.First until that is used up
+	own        []byte
+	start      int // of the unread bytes in buf
+	end        int
+	pos        int64 // of start in the file
+	srcErr     error // why src has no more bytes; io.EOF is the good end
+	synced     bool  // at the start of a record
+	header     int
+	names      []byte       // the last record of the header
+	held       []heldRecord // the last Footer records, not yet known to be followed by as many
+	rest       Chunk        // the part of a chunk with ignored records that Next has not returned yet
 }
 
 type heldRecord struct {
@@ -106,7 +107,7 @@ func (r *Reader) next() (Chunk, error) {
 	// More is read only when no whole record is left, so that few bytes must be moved. Beyond the range only the rest of the last record is read.
 	avail, n := r.whole()
 	if n == 0 {
-		if err := r.want(int(max(1, min(chunkSize, r.rng.End-r.pos)))); err != nil {
+		if err := r.want(int(max(1, min(int64(r.chunkBytes()), r.rng.End-r.pos)))); err != nil {
 			return Chunk{}, err
 		}
 		if avail, n = r.whole(); n == 0 {
@@ -131,7 +132,9 @@ func (r *Reader) whole() (avail []byte, n int) {
 }
 
 // window returns the number of bytes to search for whole records. It is small enough that no record within it can exceed r.maxLine.
-func (r *Reader) window() int { return min(chunkSize, r.maxLine+1) }
+func (r *Reader) window() int { return min(r.chunkBytes(), r.maxLine+1) }
+
+func (r *Reader) chunkBytes() int { return max(chunkSize, r.ChunkBytes) }
 
 func (r *Reader) take(n int) Chunk {
 	c := Chunk{Data: r.buf[r.start : r.start+n], Offset: r.pos}

@@ -26,7 +26,7 @@ type openFile struct {
 	raw    *rangeReader
 	input  *serde.Input // nil if the range does not start the file
 	mapped *mappedRange // nil if all bytes come from raw
-	ahead  *readAhead   // decompresses input ahead on an idle core; nil: none
+	ahead  *readAhead   // nil: the task reads alone
 	stop   context.CancelFunc
 	// dropped is the length of the text before the records of an excerpt.
 	dropped int64
@@ -47,9 +47,10 @@ type openFile struct {
 	fractions []bool             // by decoded column: numbers have lost their fractions; nil: none
 	zoned     bool               // timestamps were converted to UTC
 
-	summarize bool  // the summaries get its rows
-	complete  bool  // all its columns were written to the cache
-	skip      int64 // number of next rows that the cache has already provided
+	shortlisted bool  // see shortlist
+	summarize   bool  // the summaries get its rows
+	complete    bool  // all its columns were written to the cache
+	skip        int64 // number of next rows that the cache has already provided
 }
 
 // openNext opens the next file range that has records to read. It returns false if there is none.
@@ -127,7 +128,7 @@ func (s *scan) openStored(ctx context.Context, f *openFile) error {
 	if f.input.Verbatim {
 		return s.beginVerbatim(f, f.input, records)
 	}
-	return s.begin(f, f.text(), records)
+	return s.begin(f, f.input, records)
 }
 
 // checkedAtOnce is the number of bytes of text that are checked for damage between two progress reports.
@@ -153,24 +154,15 @@ func (s *scan) openWhole(f *openFile) (err error) {
 	return err
 }
 
-// minReadAhead is the minimum size at which a compressed file gets a goroutine to decompress it.
-const minReadAhead = 1 << 20
-
-// text returns a reader of the file's text. A large compressed file is decompressed in the background whenever a CPU core is idle.
-func (f *openFile) text() io.Reader {
-	if f.input.Compression == "" || f.input.ByBlock || f.rng.Size < minReadAhead {
-		return f.input
-	}
-	f.ahead = newReadAhead(f.input, f.raw)
-	return f.ahead
-}
-
 func (s *scan) begin(f *openFile, src io.Reader, rng textfile.Range) error {
 	s.file, f.found.Named = f, s.table.MatchesByName()
 	if err := s.followForm(); err != nil {
 		return err
 	}
 	s.reader.Reset(src, rng)
+	if err := s.beginShortlist(); err != nil || f.shortlisted {
+		return err
+	}
 	return s.beginLearning()
 }
 
@@ -261,8 +253,9 @@ func (s *scan) alsoDamaged(ctx context.Context, err error) error {
 // readThrough closes the open file. It first reads a compressed file to its end, because damage can be anywhere in it.
 func (s *scan) readThrough() (err error) {
 	f := s.file
+	f.ahead.stopDecoding()
 	for f.input != nil && f.input.Compression != "" && err == nil {
-		_, err = s.reader.Next()
+		_, err = s.nextChunk()
 	}
 	s.closeFile()
 	if err == io.EOF {

@@ -243,6 +243,7 @@ func (s *scan) endLearning() {
 	}
 	if l := &s.learning; l.on {
 		l.on, l.pending = false, 0
+		s.file.ahead.stopDecoding()
 		s.useDecoder()
 	}
 }

@@ -57,7 +57,8 @@ type scan struct {
 	runs      []fileRun          // the files of its rows
 	constants []arrow.Array      // per output column: repeated text from the previous batch, for reuse
 
-	file      *openFile // nil between files
+	file      *openFile  // nil between files
+	shortlist *shortlist // nil: there is no ORDER BY with LIMIT above
 	undivided undividedCache
 	header    headerCheck
 
@@ -316,7 +317,7 @@ func (s *scan) step(ctx context.Context) error {
 
 // decodeNext decodes the next chunk. If no chunk can be read, the first result is the reader's error, which is io.EOF at the end of the file.
 func (s *scan) decodeNext() (ended, err error) {
-	chunk, ended := s.reader.Next()
+	chunk, ended := s.nextChunk()
 	if ended != nil {
 		return ended, nil
 	}
@@ -386,7 +387,12 @@ func (s *scan) addRun(rows int) {
 
 // decode decodes a chunk.
 func (s *scan) decode(c textfile.Chunk) error {
+	if c.Single && s.file.shortlisted {
+		s.endLearning() // the summaries would lack this record
+	}
 	switch {
+	case s.file.ahead.takeRows(s.cols):
+		return nil
 	case c.Long:
 		if err := s.table.LongRecord(s.file.rng.Path); err != nil {
 			return err
@@ -398,6 +404,8 @@ func (s *scan) decode(c textfile.Chunk) error {
 		return nil
 	case c.Single:
 		return s.decodeRecord(c.Offset, c.Data)
+	case s.file.shortlisted:
+		return s.decodeShortlist(c)
 	case s.chunks != nil:
 		return s.chunks.DecodeChunk(c.Data, s.cols)
 	case s.required != nil:

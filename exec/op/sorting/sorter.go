@@ -177,6 +177,29 @@ func (s *Sorter) Candidates(first arrow.Array) []int32 {
 	return rows
 }
 
+// Contenders implements TopKeyFilter.
+func (s *Sorter) Contenders(first arrow.Array) []int32 {
+	last := s.bound
+	if int64(first.Len()) > s.limit() {
+		refs := vec.SortRows([][]arrow.Array{{first}}, s.keys.Orders[:1], vec.First{Count: s.limit()}, s.env.Slot.Yield)
+		order := s.keys.Orders[0]
+		own := vec.AppendSortKey(nil, first, int(refs[len(refs)-1].Row), order.Desc, order.NullsFirst)
+		if last == nil || bytes.Compare(own, last) < 0 {
+			last = own
+		}
+	}
+	vec.AppendSortKeys([]arrow.Array{first}, s.keys.Orders[:1], first.Len(), &s.buf)
+	var rows []int32
+	for i := range first.Len() {
+		key := s.buf.Key(i)
+		n := min(len(key), len(last))
+		if bytes.Compare(key[:n], last[:n]) <= 0 || first.IsNull(i) {
+			rows = append(rows, int32(i))
+		}
+	}
+	return rows
+}
+
 // truncate drops all rows except refs, which are the first rows in sort order.
 func (s *Sorter) truncate(ctx context.Context, refs []vec.Ref) error {
 	if s.kept = int64(len(refs)); s.kept == s.rows {
