@@ -4,7 +4,7 @@ import "encoding/binary"
 
 // One iteration of decodeTwin needs inMargin bytes of buffered input and outMargin bytes of free output space.
 const (
-	inMargin  = 16
+	inMargin  = 24
 	outMargin = 8 + 258 + 32
 )
 

@@ -4,9 +4,9 @@
 #include "textflag.h"
 
 // Registers: SI next input, R8 last input of a turn, DI next output, R9 last output of a turn, BX start of the
-// history, R10 bits to come, R11 how many (its low 6 bits), R12 and R13 the tables, AX an entry. Of entries see
-// table.go: 0x8000 is flagCopy, 0x4000 flagOdd, 0x2000 flagEnd, 0x1000 flagLink; 1023 is 1<<litBits-1, 511
-// 1<<distBits-1.
+// history, R10 bits to come, R11 how many (its low 6 bits), R12 and R13 the tables, AX an entry, CX the next one.
+// Of entries see table.go: 0x8000 is flagCopy, 0x4000 flagOdd, 0x2000 flagEnd, 0x1000 flagLink;
+// 1023 is 1<<litBits-1, 511 1<<distBits-1.
 
 // REFILL leaves at least 56 bits in R10.
 #define REFILL \
@@ -21,10 +21,10 @@
 	ORL    $56, R11
 
 // LOOKUP reads the entry of the next literals and length.
-#define LOOKUP \
+#define LOOKUP(to) \
 	MOVL   R10, DX           \
 	ANDL   $1023, DX         \
-	MOVL   (R12)(DX*4), AX
+	MOVL   (R12)(DX*4), to
 
 // LITERALS takes the bits of the entry, keeping them in R15, and puts out its literals.
 #define LITERALS \
@@ -38,6 +38,16 @@
 	SHRL   $6, DX        \
 	ANDL   $3, DX        \
 	ADDQ   DX, DI
+
+// STEP takes the entry in CX, and tests whether it is more than literals. That branch is hard to predict, so the next
+// entry is read for both outcomes before it: into CX for literals, into R14 for a distance.
+#define STEP \
+	MOVL  CX, AX           \
+	LITERALS               \
+	LOOKUP(CX)             \
+	ANDL  $511, DX         \
+	MOVL  (R13)(DX*4), R14 \
+	TESTL $0x8000, AX
 
 // func decodeTurns(t *turns) stop
 TEXT ·decodeTurns(SB), NOSPLIT, $0-16
@@ -57,32 +67,38 @@ TEXT ·decodeTurns(SB), NOSPLIT, $0-16
 	MOVQ turns_lit(DX), R12
 	MOVQ turns_dist(DX), R13
 
+	REFILL
+	LOOKUP(CX)
+	JMP  first
+
+	PCALIGN $32
+
 turn:
 	CMPQ SI, R8
 	JA   margin
 	CMPQ DI, R9
 	JA   margin
 	REFILL
-	LOOKUP
-	LITERALS
-	TESTL $0x8000, AX
+
+first:
+	STEP
 	JNZ  match
-	LOOKUP
-	LITERALS
-	TESTL $0x8000, AX
-	JNZ  match
-	LOOKUP
+	STEP
+	JNZ  lateMatch
 
 last:
-	LITERALS
-	TESTL $0x8000, AX
+	STEP
 	JZ   turn
+
+	// A turn that begins with a match needs no second refill: a length, a distance and a lookup take 15+28+10 bits.
+lateMatch:
+	REFILL
 
 match:
 	TESTL $0x4000, AX
 	JNZ  odd
 
-	// CX = the end of the match: DI + 3 + length less 3 + extra bits
+	// R14 = the end of the match: DI + 3 + length less 3 + extra bits
 	MOVL  AX, DX
 	ANDL  $63, DX
 	BZHIQ DX, R15, R15
@@ -91,12 +107,9 @@ match:
 	SHRXQ DX, R15, R15
 	SHRL  $24, AX
 	ADDQ  DI, R15
-	LEAQ  3(R15)(AX*1), CX
-
-	REFILL
-	MOVL R10, DX
-	ANDL $511, DX
-	MOVL (R13)(DX*4), AX
+	ADDQ  AX, R15
+	MOVL  R14, AX
+	LEAQ  3(R15), R14
 	TESTL $0x4000, AX
 	JNZ  oddDistance
 
@@ -108,6 +121,7 @@ distance:
 	SHRXQ DX, R15, R15
 	SHRXQ AX, R10, R10
 	SUBL  AX, R11
+	LOOKUP(CX)
 	SHRL  $16, AX
 	ADDQ  R15, AX
 	MOVQ  DI, R15
@@ -121,7 +135,7 @@ distance:
 	MOVOU 16(R15), X1
 	MOVOU X1, 16(DI)
 	ADDQ  $32, DI
-	CMPQ  DI, CX
+	CMPQ  DI, R14
 	JAE   copied
 
 far:
@@ -131,11 +145,11 @@ far:
 	MOVOU X1, 16(DI)
 	ADDQ  $32, R15
 	ADDQ  $32, DI
-	CMPQ  DI, CX
+	CMPQ  DI, R14
 	JB    far
 
 copied:
-	MOVQ CX, DI
+	MOVQ R14, DI
 	JMP  turn
 
 	// Each copy is right for as many bytes as the distance, which then is twice as long.
@@ -143,7 +157,7 @@ near:
 	MOVOU (R15), X0
 	MOVOU X0, (DI)
 	ADDQ  AX, DI
-	CMPQ  DI, CX
+	CMPQ  DI, R14
 	JAE   copied
 	ADDQ  AX, AX
 	CMPQ  AX, $16
@@ -154,9 +168,9 @@ nearLoop:
 	MOVOU X0, (DI)
 	ADDQ  $16, R15
 	ADDQ  $16, DI
-	CMPQ  DI, CX
+	CMPQ  DI, R14
 	JB    nearLoop
-	MOVQ  CX, DI
+	MOVQ  R14, DI
 	JMP   turn
 
 odd:
@@ -168,7 +182,7 @@ odd:
 	BZHIL DX, R10, DX
 	SHRL  $16, AX
 	ADDL  DX, AX
-	MOVL  (R12)(AX*4), AX
+	MOVL  (R12)(AX*4), CX
 	JMP   last
 
 other:
