@@ -9,6 +9,7 @@ import (
 	"bytes"
 
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/exec/textscan"
 )
 
 // Dialect describes how records are split into fields. A quote is special only at the start of a field. Within quotes, a doubled quote is a literal
@@ -239,11 +240,22 @@ func (f Lines) Last(b []byte) int {
 	if bytes.IndexByte(b, f.Quote) < 0 {
 		return textfile.AnyLine{}.Last(b)
 	}
-	return textfile.LastRecord(f, b)
+	end, _ := textfile.WholeQuoted(f, f.quoting(), b)
+	return end
 }
 
 // Count implements textfile.Framing.
-func (f Lines) Count(b []byte) int { return textfile.CountRecords(f, b) }
+func (f Lines) Count(b []byte) int {
+	end, n := textfile.WholeQuoted(f, f.quoting(), b)
+	return n + textfile.CountRecords(f, b[end:])
+}
+
+func (f Lines) quoting() textscan.Quoting {
+	if f.Quote == 0 {
+		return textscan.Quoting{} // has no scanner
+	}
+	return textscan.Quoting{Sep: f.Sep, Quote: f.Quote, Escape: f.Escape, Doubled: true}
+}
 
 // Overlap implements textfile.Framing. It returns -1, because whether a line break ends a record depends on all quotes before it.
 func (f Lines) Overlap() int { return -1 }

@@ -106,7 +106,7 @@ func csvFraming(s *spec) (textfile.Framing, error) {
 	if c.escape == c.quote {
 		c.escape = 0
 	}
-	return textfile.QuotedLines{Quote: c.quote, Escape: c.escape}, err
+	return textfile.QuotedLines{Sep: c.sep, Quote: c.quote, Escape: c.escape}, err
 }
 
 // csv is a Decoder that follows opencsv 2.3, the library behind Hive's OpenCSVSerde. In that library, the meaning of a quote inside a field depends on

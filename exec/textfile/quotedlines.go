@@ -1,7 +1,10 @@
 package textfile
 
+import "github.com/winnowdb/winnow/exec/textscan"
+
 // QuotedLines ends records at line breaks outside of quotes, as CSV files from spreadsheets require.
 type QuotedLines struct {
+	Sep    byte
 	Quote  byte
 	Escape byte // within quotes the byte after it is data
 }
@@ -34,13 +37,60 @@ func (f QuotedLines) Next(b []byte, final bool) ([]byte, int) {
 }
 
 // Last implements Framing.
-func (f QuotedLines) Last(b []byte) int { return LastRecord(f, b) }
+func (f QuotedLines) Last(b []byte) int {
+	end, _ := WholeQuoted(f, f.quoting(), b)
+	return end
+}
 
 // Count implements Framing.
-func (f QuotedLines) Count(b []byte) int { return CountRecords(f, b) }
+func (f QuotedLines) Count(b []byte) int {
+	end, n := WholeQuoted(f, f.quoting(), b)
+	return n + CountRecords(f, b[end:])
+}
+
+func (f QuotedLines) quoting() textscan.Quoting {
+	return textscan.Quoting{Sep: f.Sep, Quote: f.Quote, Escape: f.Escape, Doubled: true}
+}
 
 // Overlap implements Framing. It returns -1 because whether a line break is data depends on all the quotes before it.
 func (f QuotedLines) Overlap() int { return -1 }
 
 // End implements Framing.
 func (f QuotedLines) End() []byte { return nil }
+
+// WholeQuoted returns the end and the number of the whole records in b, for a framing that ends the regular records of
+// q at line breaks outside quotes.
+func WholeQuoted(f Framing, q textscan.Quoting, b []byte) (end, records int) {
+	const worthScanner = 1 << 10
+	var s *textscan.QuotedScanner
+	if len(b) >= worthScanner {
+		s = textscan.NewQuotedScanner(q, nil)
+	}
+	if s != nil {
+		s.Reset(b)
+	}
+	for ; end < len(b); records++ {
+		_, next, _ := NextQuoted(f, s, b, end, false)
+		if next == end {
+			break
+		}
+		end = next
+	}
+	return end, records
+}
+
+// NextQuoted is f.Next for the record at b[from:], but leaves a regular record to s, a scanner of b or nil. It returns
+// the end of the record, the start of the next one, and the number of fields that s has found.
+func NextQuoted(f Framing, s *textscan.QuotedScanner, b []byte, from int, final bool) (to, next, fields int) {
+	if s != nil {
+		to, fields = s.Record(from, len(b))
+	}
+	switch {
+	case fields == 0 || to+1 >= len(b):
+		rec, n := f.Next(b[from:], final)
+		return from + len(rec), from + n, fields
+	case b[to] == '\r' && b[to+1] == '\n':
+		return to, to + 2, fields
+	}
+	return to, to + 1, fields
+}
