@@ -1,14 +1,14 @@
 package funcs
 
 import (
+	"bytes"
 	"math"
-	"strings"
+	"strconv"
 
-	"github.com/antchfx/xmlquery"
-	"github.com/antchfx/xpath"
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/xmlpath"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -33,33 +33,31 @@ var xpaths = []Scalar{
 // maxXPathNodes is the largest number of nodes that xpath returns.
 const maxXPathNodes = 1_000_000
 
-// xmlRows evaluates one call of an XPath function. It compiles the path once, and caches the last document that it parsed.
+// xmlRows evaluates one call of an XPath function. It caches the last document that it parsed.
 type xmlRows struct {
-	xml  stringView
-	expr *xpath.Expr
-	last string
-	root *xmlquery.Node
+	xml  byteView
+	expr *xmlpath.Path
+	last []byte
+	doc  xmlpath.Document
 	ok   bool
 }
 
-// eval returns the path's value for row i as a float64, string, bool or *xpath.NodeIterator. It returns nil for malformed XML.
-func (x *xmlRows) eval(i int) any {
-	text := x.xml.at(i)
-	if x.root == nil && !x.ok || text != x.last {
-		root, err := xmlquery.ParseWithOptions(strings.NewReader(text), xmlquery.ParserOptions{Decoder: &xmlquery.DecoderOptions{Strict: true}})
-		x.last, x.root, x.ok = text, root, err == nil
+// eval returns the path's value for row i, as Path.Eval does. It returns nil for malformed XML.
+func (x *xmlRows) eval(i, most int) any {
+	if text := x.xml.at(i); !bytes.Equal(text, x.last) {
+		x.last, x.ok = text, x.doc.Parse(text)
 	}
 	if !x.ok {
 		return nil
 	}
-	return x.expr.Evaluate(xmlquery.CreateXPathNavigator(x.root))
+	return x.expr.Eval(&x.doc, most)
 }
 
 // bindXPath binds an XPath function whose values have type t.
 // It is not inlined, because each caller would get a copy of the closure.
 //
 //go:noinline
-func bindXPath(name string, t arrow.DataType, k func(expr *xpath.Expr) Kernel) func([]Arg) (Bound, error) {
+func bindXPath(name string, t arrow.DataType, k func(expr *xmlpath.Path) Kernel) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		casts, err := takes(name, args, []param{anyText, anyText})
 		if err != nil {
@@ -72,7 +70,7 @@ func bindXPath(name string, t arrow.DataType, k func(expr *xpath.Expr) Kernel) f
 			}
 			return Bound{}, diag.Errorf(diag.Type, "%s takes a constant path as argument 2", name)
 		}
-		expr, err := xpath.Compile(text)
+		expr, err := xmlpath.Compile(text)
 		if err != nil {
 			return Bound{}, diag.Errorf(diag.Type, "%s: invalid XPath %q: %w", name, text, err)
 		}
@@ -80,24 +78,24 @@ func bindXPath(name string, t arrow.DataType, k func(expr *xpath.Expr) Kernel) f
 	}
 }
 
-func xpathList(expr *xpath.Expr) Kernel {
+func xpathList(expr *xmlpath.Path) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		x := xmlRows{xml: stringsOf(args[0]), expr: expr}
+		x := xmlRows{xml: bytesOf(args[0]), expr: expr}
 		return textListRows(c, args, n, func(items *textItems, i int) (bool, error) {
-			if x.xml.at(i) == "" {
+			if len(x.xml.at(i)) == 0 {
 				return true, nil
 			}
-			nodes, ok := x.eval(i).(*xpath.NodeIterator)
+			nodes, ok := x.eval(i, maxXPathNodes+1).(*xmlpath.Nodes)
 			if !ok {
 				return false, nil
 			}
-			for count := 0; nodes.MoveNext(); count++ {
-				if count == maxXPathNodes {
-					return false, diag.Errorf(diag.Limit, "xpath found more than %d nodes in one document, which exceeds the limit", maxXPathNodes)
-				}
-				switch nodes.Current().NodeType() { // Hive takes the value of the node itself: an element has none
-				case xpath.TextNode, xpath.AttributeNode, xpath.CommentNode:
-					items.add(nodes.Current().Value())
+			if nodes.Len() > maxXPathNodes {
+				return false, diag.Errorf(diag.Limit,
+					"xpath found more than %d nodes in one document, which exceeds the limit", maxXPathNodes)
+			}
+			for k := range nodes.Len() {
+				if nodes.HasValue(k) { // Hive takes the value of the node itself: an element has none
+					items.add(string(nodes.Text(k)))
 				}
 			}
 			return true, nil
@@ -106,59 +104,53 @@ func xpathList(expr *xpath.Expr) Kernel {
 }
 
 // firstText returns the result of XPath's string() for an XPath value.
-func firstText(v any) string {
+func firstText(v any) []byte {
 	switch v := v.(type) {
 	case string:
-		return v
+		return []byte(v)
 	case bool:
-		if v {
-			return "true"
-		}
-		return "false"
+		return strconv.AppendBool(nil, v)
 	case float64:
-		switch {
-		case v == math.Trunc(v) && math.Abs(v) < 1e15:
-			return itoa(int(v))
-		case math.IsNaN(v):
-			return "NaN"
+		if v == math.Trunc(v) && math.Abs(v) < 1e15 {
+			return strconv.AppendInt(nil, int64(v), 10)
 		}
-		return string(datatype.AppendDouble(nil, v))
-	case *xpath.NodeIterator:
-		if v.MoveNext() {
-			return v.Current().Value()
+		return datatype.AppendDouble(nil, v)
+	case *xmlpath.Nodes:
+		if v.Len() > 0 {
+			return v.Text(0)
 		}
 	}
-	return ""
+	return nil
 }
 
-func xpathString(expr *xpath.Expr) Kernel {
+func xpathString(expr *xmlpath.Path) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		x := xmlRows{xml: stringsOf(args[0]), expr: expr}
+		x := xmlRows{xml: bytesOf(args[0]), expr: expr}
 		return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
-			v := x.eval(i)
+			v := x.eval(i, 1)
 			return append(dst, firstText(v)...), v != nil
 		})
 	}
 }
 
-func xpathBool(expr *xpath.Expr) Kernel {
+func xpathBool(expr *xmlpath.Path) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		x := xmlRows{xml: stringsOf(args[0]), expr: expr}
+		x := xmlRows{xml: bytesOf(args[0]), expr: expr}
 		o := newBools(c, n, args...)
 		for i := range n {
 			if o.null(i) {
 				continue
 			}
 			set := false
-			switch v := x.eval(i).(type) {
+			switch v := x.eval(i, 1).(type) {
 			case bool:
 				set = v
 			case float64:
 				set = v != 0 && !math.IsNaN(v)
 			case string:
 				set = v != ""
-			case *xpath.NodeIterator:
-				set = v.MoveNext()
+			case *xmlpath.Nodes:
+				set = v.Len() > 0
 			default:
 				o.setNull(i)
 			}
@@ -170,16 +162,16 @@ func xpathBool(expr *xpath.Expr) Kernel {
 	}
 }
 
-func xpathFixed[T arrow.FixedWidthType](t arrow.DataType, f func(float64) T) func(expr *xpath.Expr) Kernel {
-	return func(expr *xpath.Expr) Kernel {
+func xpathFixed[T arrow.FixedWidthType](t arrow.DataType, f func(float64) T) func(expr *xmlpath.Path) Kernel {
+	return func(expr *xmlpath.Path) Kernel {
 		return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-			x := xmlRows{xml: stringsOf(args[0]), expr: expr}
+			x := xmlRows{xml: bytesOf(args[0]), expr: expr}
 			o := newFixed[T](c, t, n, args...)
 			for i := range o.vals {
 				if o.null(i) {
 					continue
 				}
-				v := x.eval(i)
+				v := x.eval(i, 1)
 				if v == nil {
 					o.setNull(i)
 					continue
@@ -202,7 +194,7 @@ func xpathNumber(v any) float64 {
 		}
 		return 0
 	}
-	n, ok := datatype.ParseDouble([]byte(strings.TrimSpace(firstText(v))))
+	n, ok := datatype.ParseDouble(bytes.TrimSpace(firstText(v)))
 	if !ok {
 		return math.NaN()
 	}

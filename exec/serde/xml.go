@@ -6,11 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/antchfx/xmlquery"
-	"github.com/antchfx/xpath"
-
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/exec/xmlpath"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -19,7 +17,8 @@ import (
 // child element or attribute with the same name.
 type xml struct {
 	*textRow
-	paths []*xpath.Expr
+	paths [][]*xmlpath.Path
+	doc   xmlpath.Document
 	buf   []byte
 }
 
@@ -47,19 +46,21 @@ func checkXML(s *spec) error {
 	return err
 }
 
-// xmlPaths compiles the XPath of each column.
-func xmlPaths(s *spec) ([]*xpath.Expr, error) {
-	out := make([]*xpath.Expr, len(s.Columns))
+// xmlPaths compiles the XPaths of each column. The first one that finds something gives the value.
+func xmlPaths(s *spec) ([][]*xmlpath.Path, error) {
+	out := make([][]*xmlpath.Path, len(s.Columns))
 	for i, c := range s.Columns {
-		text := property.XPath.For(c.Name).Get(s.props)
-		if text == "" {
-			text = "/*/" + c.Name + " | /*/@" + c.Name
+		texts := []string{property.XPath.For(c.Name).Get(s.props)}
+		if texts[0] == "" {
+			texts = []string{"/*/" + c.Name, "/*/@" + c.Name}
 		}
-		path, err := xpath.Compile(text)
-		if err != nil {
-			return nil, diag.Errorf(diag.Config, "column %q: %q is not a valid XPath: %v", c.Name, text, err)
+		for _, text := range texts {
+			path, err := xmlpath.Compile(text)
+			if err != nil {
+				return nil, diag.Errorf(diag.Config, "column %q: %q is not a valid XPath: %v", c.Name, text, err)
+			}
+			out[i] = append(out[i], path)
 		}
-		out[i] = path
 	}
 	return out, nil
 }
@@ -84,36 +85,42 @@ func elements(p props, path string, text io.Reader) io.Reader {
 // Decode implements Decoder. A record that is not XML is a row of NULLs.
 func (d *xml) Decode(rec []byte, out *colbuf.Columns) error {
 	d.begin(out)
-	root, err := xmlquery.ParseWithOptions(bytes.NewReader(rec), xmlquery.ParserOptions{Decoder: &xmlquery.DecoderOptions{Strict: true}})
-	if err != nil {
+	if !d.doc.Parse(rec) {
 		d.end(nil, false, out)
 		return nil
 	}
 	d.buf = d.buf[:0]
-	for i, path := range d.paths {
-		from := len(d.buf)
-		if text, found := xpathText(path.Evaluate(xmlquery.CreateXPathNavigator(root))); found {
-			d.buf = append(d.buf, strings.TrimSpace(text)...)
-			d.set(i, from, len(d.buf))
+	for i, paths := range d.paths {
+		if d.place[i] < 0 {
+			continue
+		}
+		for _, path := range paths {
+			if from := len(d.buf); d.appendValue(path.Eval(&d.doc, 1)) {
+				d.set(i, from, len(d.buf))
+				break
+			}
 		}
 	}
 	d.end(d.buf, true, out)
 	return nil
 }
 
-// xpathText returns the value of an XPath as a string. For a node set, it returns the text of the first node.
-func xpathText(v any) (text string, found bool) {
+// appendValue appends the value of an XPath to d.buf. That of a node set is the text of its first node, if it has one.
+func (d *xml) appendValue(v any) (found bool) {
 	switch v := v.(type) {
 	case string:
-		return v, true
+		d.buf = append(d.buf, strings.TrimSpace(v)...)
 	case float64:
-		return strconv.FormatFloat(v, 'f', -1, 64), true
+		d.buf = strconv.AppendFloat(d.buf, v, 'f', -1, 64)
 	case bool:
-		return strconv.FormatBool(v), true
-	case *xpath.NodeIterator:
-		if v.MoveNext() {
-			return v.Current().Value(), true
+		d.buf = strconv.AppendBool(d.buf, v)
+	case *xmlpath.Nodes:
+		if v.Len() == 0 {
+			return false
 		}
+		d.buf = append(d.buf, bytes.TrimSpace(v.Text(0))...)
+	default:
+		return false
 	}
-	return "", false
+	return true
 }

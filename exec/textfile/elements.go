@@ -3,7 +3,9 @@ package textfile
 import (
 	"bytes"
 	"io"
+	"slices"
 
+	"github.com/winnowdb/winnow/exec/textscan"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -13,43 +15,48 @@ const maxElement = 16 << 20
 // ElementLines extracts XML elements from src and returns them one per line. The parameters start and end are the tags that delimit an element, such as
 // <page and </page>. Line breaks inside an element become spaces, and text outside the elements is dropped. path is used in errors.
 func ElementLines(path, start, end string, src io.Reader) io.Reader {
-	return &elementLines{path: path, start: []byte(start), end: []byte(end), src: src, buf: make([]byte, 64<<10)}
+	return &elementLines{path: path, start: []byte(start), end: end, endTag: textscan.NewLiteral([]byte(end)), src: src}
 }
 
 type elementLines struct {
-	path       string
-	start, end []byte
-	src        io.Reader
-	buf        []byte
-	in         []byte // read, not yet processed
-	out        []byte // processed, not yet returned by Read
-	err        error  // of src
+	path   string
+	start  []byte
+	end    string
+	endTag textscan.Literal
+	src    io.Reader
+	buf    []byte       // the memory of in
+	in     []byte       // read, not yet processed
+	out    bytes.Buffer // processed, not yet returned by Read
+	err    error        // of src
 }
 
 // Read implements io.Reader.
 func (e *elementLines) Read(b []byte) (int, error) {
-	for len(e.out) == 0 {
-		if e.next() {
-			break
+	for {
+		for e.next() {
 		}
-		if e.err != nil {
-			if len(e.in) > 0 && e.err == io.EOF { // an element without end is a malformed record
-				e.emit(e.in)
-				e.in = nil
-				break
-			}
+		switch {
+		case e.out.Len() > 0:
+			return e.out.Read(b)
+		case e.err == io.EOF && len(e.in) > 0: // an element without end is a malformed record
+			e.emit(e.in)
+			e.in = nil
+		case e.err != nil:
 			return 0, e.err
-		}
-		if len(e.in) > maxElement {
+		case len(e.in) > maxElement:
 			return 0, diag.Errorf(diag.Limit, "%s: an element %s exceeds the limit of %d MiB", e.path, e.start, maxElement>>20)
+		default:
+			e.fill()
 		}
-		var n int
-		n, e.err = e.src.Read(e.buf)
-		e.in = append(e.in, e.buf[:n]...)
 	}
-	n := copy(b, e.out)
-	e.out = e.out[n:]
-	return n, nil
+}
+
+// fill appends more of the source to e.in.
+func (e *elementLines) fill() {
+	const size = 64 << 10
+	e.buf = slices.Grow(append(e.buf[:0], e.in...), size)
+	n, err := e.src.Read(e.buf[len(e.in):][:size])
+	e.in, e.err = e.buf[:len(e.in)+n], err
 }
 
 // next moves the first complete element from e.in to e.out and drops the text before it. It returns false if there is no complete element.
@@ -63,13 +70,19 @@ func (e *elementLines) next() bool {
 		return false
 	}
 	e.in = e.in[from:]
-	to := bytes.Index(e.in, e.end)
-	if tag := bytes.IndexByte(e.in, '>'); tag > 0 && e.in[tag-1] == '/' && (to < 0 || tag < to) {
-		to = tag + 1 // <page/>
-	} else if to >= 0 {
-		to += len(e.end)
+	within := e.in
+	tag := bytes.IndexByte(e.in, '>')
+	empty := tag > 0 && e.in[tag-1] == '/' // <page/>
+	if empty {
+		within = e.in[:min(len(e.in), tag+len(e.end))]
 	}
-	if to < 0 {
+	to := e.endTag.Index(within, 0)
+	switch {
+	case to >= 0:
+		to += len(e.end)
+	case empty:
+		to = tag + 1
+	default:
 		return false
 	}
 	e.emit(e.in[:to])
@@ -93,11 +106,15 @@ func (e *elementLines) begin() int {
 
 // emit writes an element as one line.
 func (e *elementLines) emit(element []byte) {
-	e.out = append(e.out[:0], element...)
-	for i, c := range e.out {
-		if c == '\n' || c == '\r' {
-			e.out[i] = ' '
+	for _, lineBreak := range []byte("\n\r") {
+		for rest := element; ; {
+			i := bytes.IndexByte(rest, lineBreak)
+			if i < 0 {
+				break
+			}
+			rest[i], rest = ' ', rest[i+1:]
 		}
 	}
-	e.out = append(e.out, '\n')
+	e.out.Write(element)
+	e.out.WriteByte('\n')
 }
