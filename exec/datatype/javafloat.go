@@ -169,7 +169,9 @@ func ParseFloat(b []byte) (float32, bool) {
 		return 0, false
 	}
 	f := float32(v)
-	if float64(f) == v || math.IsNaN(v) {
+	// A double has 29 more bits than a float, or still more if the float is subnormal.
+	mayBeHalfway := math.Float64bits(v)&(1<<28-1) == 0
+	if float64(f) == v || math.IsNaN(v) || !mayBeHalfway {
 		return f, true
 	}
 	// A double halfway between two floats may itself have been rounded: read the text again.

@@ -219,7 +219,7 @@ func castToFloat[R floating](from, to arrow.DataType) Kernel {
 		if to.ID() == arrow.FLOAT32 {
 			return textToFixed(to, datatype.ParseFloat)
 		}
-		return textToFixed(to, datatype.ParseDouble)
+		return textToDouble
 	}
 	switch t := from.(type) {
 	case *arrow.Decimal128Type:

@@ -11,7 +11,7 @@ import (
 
 // delimitedChunk decodes many records at once, in three steps. It lists the positions of the delimiters around the needed fields, or of
 // all delimiters if records differ in their number of fields. It then checks the conditions. Last, it decodes the remaining records column
-// by column. Chunks with escapes or lone CRs are decoded record by record.
+// by column. Chunks with lone CRs, or with an escape at the end of a record, are decoded record by record.
 type delimitedChunk struct {
 	*delimited
 	framing textfile.Framing
@@ -28,6 +28,8 @@ type delimitedChunk struct {
 	to      []uint32                // per selected record: end of the current field
 	keep    []uint32                // buffer
 	crlf    bool                    // some records end with CRLF
+	escapes bool                    // the chunk contains the escape character
+	inner   nestedSpans
 }
 
 type lineKind uint8
@@ -82,8 +84,17 @@ func (d *delimitedChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	}
 	rows, marks := d.delimiters(b)
 	ok := false
-	if d.crlf, ok = d.lineEnds(b, marks); !ok || (d.Escaped && marks.Extra) {
+	if d.crlf, ok = d.lineEnds(b, marks); !ok {
 		return d.oneByOne(b, out)
+	}
+	if d.escapes = d.Escaped && marks.Extra; d.escapes {
+		escaped := func(c byte) bool { return textscan.CountPairs(b, d.Escape, c) > 0 }
+		if d.Escape == d.seps[0] || d.Escape == d.end || escaped(d.end) || d.crlf && escaped('\r') {
+			return d.oneByOne(b, out)
+		}
+		if escaped(d.seps[0]) {
+			d.dropEscaped(b)
+		}
 	}
 	d.Counts = &out.Counts
 	d.countFields(rows, out)
@@ -116,6 +127,26 @@ func (d *delimitedChunk) delimiters(b []byte) (rows int, marks textscan.Marks) {
 	d.ragged(b)
 	d.expect(d.stride())
 	return len(d.first) - 1, marks
+}
+
+// dropEscaped stores the positions of all delimiters of b in d.pos, except for the escaped ones.
+func (d *delimitedChunk) dropEscaped(b []byte) {
+	if d.even {
+		d.pos, _ = textscan.Fields(d.pos[:0], b, d.seps[0], d.end, d.end)
+		d.even = false
+	}
+	kept := d.pos[:0]
+	for _, at := range d.pos {
+		run := at
+		for run > 0 && b[run-1] == d.Escape {
+			run--
+		}
+		if (at-run)%2 == 0 {
+			kept = append(kept, at)
+		}
+	}
+	d.pos = kept
+	d.ragged(b)
 }
 
 // expect prepares the decoder for records with the given number of fields, or 0 if that is unknown.
@@ -191,7 +222,7 @@ func (d *delimitedChunk) keepTexts(cond *colbuf.Condition, b []byte, keep []uint
 		if t.Idle {
 			continue
 		}
-		if t.Op == colbuf.Contains {
+		if t.Op == colbuf.Contains && !d.escapes {
 			keep = d.keepContaining(t, b, keep)
 			continue
 		}
@@ -199,6 +230,8 @@ func (d *delimitedChunk) keepTexts(cond *colbuf.Condition, b []byte, keep []uint
 			from, ok := d.from[k], false
 			if from == missing || d.IsNull(b[from:d.to[k]]) {
 				ok = t.Op == colbuf.IsNull
+			} else if d.escapes {
+				ok = t.Op == colbuf.IsNotNull || t.MatchText(d.Unescape(b[from:d.to[k]]))
 			} else {
 				ok = t.Op == colbuf.IsNotNull || t.MatchText(b[from:d.to[k]])
 			}

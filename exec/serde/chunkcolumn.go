@@ -16,6 +16,13 @@ func (d *delimitedChunk) column(c *colbuf.Column, b []byte) {
 		d.entries(c, b)
 		return
 	}
+	if d.splitsAtOnce(c, b) {
+		d.nested(c, b)
+		return
+	}
+	if d.escapes && k == colbuf.KindString {
+		k = colbuf.KindNull
+	}
 	if d.NullNumber && k != colbuf.KindString || k == colbuf.KindDate && d.HasFormats(c) || d.IsExact(c) && !d.fastIsExact(k, b) {
 		k = colbuf.KindNull
 	}
@@ -58,6 +65,22 @@ func (d *delimitedChunk) fastIsExact(k colbuf.Kind, b []byte) bool {
 	return true
 }
 
+// hasLeadingZeros reports whether one of the current fields may be a number like 01.5 or -007.
+func (d *delimitedChunk) hasLeadingZeros(b []byte) bool {
+	for r, from := range d.from {
+		if from == missing {
+			continue
+		}
+		if b[from] == '-' {
+			from++
+		}
+		if from+1 < d.to[r] && b[from] == '0' && b[from+1] != '.' {
+			return true
+		}
+	}
+	return false
+}
+
 // readInts parses the current fields as integers and appends them to *values, which is the value slice of column c.
 func readInts[T int32 | int64](d *delimitedChunk, c *colbuf.Column, values *[]T, b []byte) {
 	*values = colbuf.Grow(c, *values, len(d.from))
@@ -78,8 +101,16 @@ func (d *delimitedChunk) doubles(c *colbuf.Column, b []byte) {
 	if d.IsExact(c) {
 		parse = textvalue.ExactDouble
 	}
-	for r, from := range d.from {
-		if from != missing {
+	short := !d.IsExact(c) || !d.hasLeadingZeros(b)
+	for r := 0; r < len(d.from); r++ {
+		if short {
+			r += textscan.Doubles(c.Float64s[start+r:start+len(d.from)], b, d.from[r:], d.to[r:])
+			c.Float64s = c.Float64s[:start+r]
+		}
+		if r == len(d.from) {
+			break
+		}
+		if from := d.from[r]; from != missing {
 			if v, ok := parse(b[from:d.to[r]]); ok {
 				c.Float64s = append(c.Float64s, v)
 				continue

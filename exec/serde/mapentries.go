@@ -81,7 +81,7 @@ func (d *delimitedChunk) entryValue(item *colbuf.Column, b []byte, sep byte) {
 	d.value(item, b, 3)
 }
 
-// entryKeysPlain reports whether the map keys that c selects can be found by a plain text search. This requires that the table has no escape character
+// entryKeysPlain reports whether the map keys that c selects can be found by a plain text search. This requires that the chunk has no escape character
 // and that no key contains a separator.
 func (d *delimitedChunk) entryKeysPlain(c *colbuf.Column) bool {
 	for _, k := range c.Keys {
@@ -89,7 +89,7 @@ func (d *delimitedChunk) entryKeysPlain(c *colbuf.Column) bool {
 			return false
 		}
 	}
-	return c.Keys != nil && !d.Escaped
+	return c.Keys != nil && !d.escapes
 }
 
 // entries reads a JSON object as a map and appends to c only the entries that the scan reads. It follows the same rules as the mapping method.
