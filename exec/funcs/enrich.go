@@ -145,7 +145,7 @@ func bindGeoIP(args []Arg) (Bound, error) {
 		}
 		var failed error
 		out := oncePerText(c, geoType, args[0], n, func(b *array.StructBuilder, s string) bool {
-			ip, ok := parseIP(s)
+			ip, ok := parseIP([]byte(s))
 			if !ok || db.Metadata.IPVersion == 4 && !ip.Is4() {
 				return false
 			}

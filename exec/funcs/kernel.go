@@ -198,14 +198,18 @@ func (o *textOut) release() {
 	}
 }
 
-// addAll appends several values that are stored consecutively in text. ends holds their end offsets, and the parameter from is the offset that
-// corresponds to text[0].
-func (o *textOut) addAll(text []byte, from int32, ends []int32) {
-	shift := int32(len(o.data)) - from
-	for _, end := range ends[:len(ends)-1] {
+// endAll completes several rows whose values were appended together. ends holds their end offsets in the column that
+// they were copied from.
+func (o *textOut) endAll(ends []int32) {
+	if len(ends) == 0 {
+		return
+	}
+	last := len(ends) - 1
+	shift := int32(len(o.data)) - ends[last]
+	for _, end := range ends[:last] {
 		o.offsets = append(o.offsets, end+shift)
 	}
-	o.data, o.row = append(o.data, text...), o.row+len(ends)-1
+	o.row += last
 	o.end()
 }
 

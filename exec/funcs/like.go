@@ -199,7 +199,7 @@ func (g *likeSegment) ends(s []byte) bool {
 		return bytes.HasSuffix(s, g.text)
 	}
 	pos := len(s)
-	for range utf8.RuneCount(g.text) {
+	for range textsearch.RuneCount(g.text) {
 		if pos == 0 {
 			return false
 		}
@@ -297,9 +297,12 @@ const manyRows = 64
 
 // ilikeKernel computes ILIKE by converting the arguments to the same case and applying LIKE.
 func ilikeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-	folded := make([]Vec, len(args))
+	folded, fold := make([]Vec, len(args)), foldedCase.kernel
+	if patterns := bytesOf(args[1]); bytes.ContainsRune(patterns.all(), utf8.RuneError) {
+		fold = foldInvalid
+	}
 	for k, a := range args {
-		text, err := changeCase(c, a, a.Len(), textsearch.Lower, appendFolded)
+		text, err := fold(c, args[k:k+1], a.Len())
 		if err != nil {
 			return nil, err
 		}

@@ -18,23 +18,23 @@ var networks = []Scalar{
 	strict("ip_prefix", "ip_prefix(ip, bits): the network with the given prefix length that contains the address; ip_prefix('10.1.2.3', 8) is '10.0.0.0/8'", datatype.String, ipPrefix, anyText, whole),
 	strict("is_private_ip", "is_private_ip(ip): whether the address is private, loopback or link-local; is_private_ip('192.168.1.1') is true", datatype.Bool,
 		textToBool(func(v []byte) (is, ok bool) {
-			a, ok := parseIP(string(v))
+			a, ok := parseIP(v)
 			return a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast() || a.IsUnspecified(), ok
 		}), anyText),
 	strict("is_ip", "is_ip(s): whether s is an IP address; is_ip('::1') is true", datatype.Bool, textToBool(func(v []byte) (is, ok bool) {
-		_, is = parseIP(string(v))
+		_, is = parseIP(v)
 		return is, true
 	}), anyText),
 }
 
 // parseIP reads an address; an IPv4 address written as IPv6 counts as IPv4.
-func parseIP(s string) (netip.Addr, bool) {
-	a, err := netip.ParseAddr(s)
-	return a.Unmap(), err == nil
+func parseIP(s []byte) (netip.Addr, bool) {
+	a, ok := datatype.ParseAddress(s)
+	return a.Unmap(), ok
 }
 
 func ipToInt(v []byte) (int64, bool) {
-	a, ok := parseIP(string(v))
+	a, ok := parseIP(v)
 	if !ok || !a.Is4() {
 		return 0, false
 	}
@@ -55,7 +55,7 @@ func intToIP(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 
 // ipInCIDR tests whether an address is in a CIDR network. It caches the last network, which is usually constant.
 func ipInCIDR(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-	ip, cidr := stringsOf(args[0]), stringsOf(args[1])
+	ip, cidr := bytesOf(args[0]), stringsOf(args[1])
 	var network netip.Prefix
 	var good bool
 	last := ""
@@ -79,7 +79,7 @@ func ipInCIDR(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 }
 
 func ipPrefix(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-	ip, bits := stringsOf(args[0]), fixedOf[int64](args[1])
+	ip, bits := bytesOf(args[0]), fixedOf[int64](args[1])
 	return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
 		a, ok := parseIP(ip.at(i))
 		if !ok || bits.at(i) < 0 || bits.at(i) > 128 {

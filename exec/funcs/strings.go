@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/textscan"
 	"github.com/winnowdb/winnow/exec/textsearch"
 )
 
@@ -21,8 +22,8 @@ var stringFuncs = []Scalar{
 	bytesLike("substr substring mid", "substr(s, pos[, len]): the substring of s that starts at pos (counted from the end if negative) and is at most len long; substr('Facebook', -3, 2) is 'oo'", substrKernel, textOrBinary, whole, whole.optional()),
 	strict("substring_index", "substring_index(s, delim, n): the part of s before the nth delim, or after the nth delim from the end if n is negative; substring_index('a.b.c', '.', 2) is 'a.b'",
 		datatype.String, substringIndex, anyText, anyText, whole),
-	strict("upper ucase", "upper(s): s in upper case; upper('get') is 'GET'", datatype.String, caseKernel(true), anyText),
-	strict("lower lcase", "lower(s): s in lower case; lower('GET') is 'get'", datatype.String, caseKernel(false), anyText),
+	strict("upper ucase", "upper(s): s in upper case; upper('get') is 'GET'", datatype.String, upperCase.kernel, anyText),
+	strict("lower lcase", "lower(s): s in lower case; lower('GET') is 'get'", datatype.String, lowerCase.kernel, anyText),
 	strict("initcap", "initcap(s): capitalizes the first letter of each space-separated word and converts the rest to lower case; initcap('foo-bar x') is 'Foo-bar X'", datatype.String,
 		mapText(datatype.String, appendInitcap), anyText),
 	strict("trim", "trim(s[, chars]): removes spaces, or the characters in chars, from both ends of s; trim('  a ') is 'a'", datatype.String, trimKernel(true, true), anyText, anyText.optional()),
@@ -149,15 +150,19 @@ func lengthKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	if args[0].DataType().ID() == arrow.BINARY {
 		return o.finish(), nil
 	}
-	for i, end := 0, s.offsets[n]; i < n; i++ {
-		other := s.offsets[i] + int32(textsearch.ASCIIPrefix(s.data[s.offsets[i]:end]))
-		if other == end {
-			break
+	const rows = 128 // stay in the CPU cache between the passes
+	for first := 0; first < n; first += rows {
+		lengths := o.vals[first:min(first+rows, n)]
+		offsets := s.offsets[first:][:len(lengths)+1]
+		switch text := s.data[offsets[0]:offsets[len(lengths)]]; {
+		case isASCIIBytes(text):
+		case textscan.ValidUTF8(text) && startWithRunes(s.data, offsets):
+			textsearch.RuneCounts(lengths, s.data, offsets)
+		default:
+			for i := range lengths {
+				lengths[i] = int32(textsearch.RuneCount(s.at(first + i)))
+			}
 		}
-		for s.offsets[i+1] <= other {
-			i++
-		}
-		o.vals[i] = other - s.offsets[i] + int32(textsearch.RuneCount(s.data[other:s.offsets[i+1]]))
 	}
 	return o.finish(), nil
 }
@@ -190,11 +195,15 @@ func substrKernel(t arrow.DataType) Kernel {
 			if len(args) > 2 {
 				want = count.at(i)
 			}
-			if bytewise || isASCIIBytes(v) {
-				from, to := slice(int64(len(v)), max(pos.at(i), -1<<62), want)
+			start, length := max(pos.at(i), -1<<62), len(v)
+			// Unless positions count from the end, an upper bound of the length will do.
+			if start < 0 && !bytewise && !isASCIIBytes(v) {
+				length = textsearch.RuneCount(v)
+			}
+			from, to := slice(int64(length), start, want)
+			if bytewise {
 				return append(dst, v[from:to]...), true
 			}
-			from, to := slice(int64(utf8.RuneCount(v)), max(pos.at(i), -1<<62), want)
 			v = v[runeOffset(v, int(from)):]
 			return append(dst, v[:runeOffset(v, int(to-from))]...), true
 		})
@@ -237,6 +246,8 @@ func appendInitcap(dst, v []byte) []byte {
 		v = v[n:]
 		if start {
 			dst = utf8.AppendRune(dst, unicode.ToTitle(r))
+		} else if r >= utf8.RuneSelf && lowerCase.others().Of(r) == "" {
+			dst = utf8.AppendRune(dst, r)
 		} else {
 			dst = utf8.AppendRune(dst, unicode.ToLower(r))
 		}

@@ -1,6 +1,8 @@
 package funcs
 
 import (
+	"slices"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 
@@ -12,76 +14,111 @@ import (
 	"github.com/winnowdb/winnow/exec/textsearch"
 )
 
-// caseKernel converts to upper or lower case by Unicode's full mapping.
-func caseKernel(up bool) Kernel {
-	ascii, simple, caser := textsearch.Lower, unicode.ToLower, cases.Lower
-	if up {
-		ascii, simple, caser = textsearch.Upper, unicode.ToUpper, cases.Upper
-	}
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		full := caser(language.Und)
-		return changeCase(c, args[0], n, ascii, func(dst, v []byte) []byte {
-			start := len(dst)
-			for rest := v; ; {
-				k := textsearch.ASCIIPrefix(rest)
-				if dst = append(dst, rest[:k]...); k == len(rest) {
-					return dst
-				}
-				r, size := utf8.DecodeRune(rest[k:])
-				if !hasSimpleCase(r) {
-					return append(dst[:start], full.Bytes(v)...)
-				}
-				dst, rest = utf8.AppendRune(dst, simple(r)), rest[k+size:]
+// letterCase is a case to which text can be converted.
+type letterCase struct {
+	ascii  func([]byte)
+	others func() *textsearch.CaseMap
+}
+
+// Lower and upper case follow Unicode's full mapping. Characters that differ only in case have the same folded case.
+var (
+	lowerCase = letterCase{textsearch.Lower, sync.OnceValue(func() *textsearch.CaseMap {
+		return textsearch.NewCaseMap(func(r rune) string {
+			switch r {
+			case 'Σ': // has another form at the end of a word
+				return textsearch.ByContext
+			case 'İ':
+				return "i\u0307"
 			}
+			return string(unicode.ToLower(r))
 		})
-	}
-}
-
-// hasSimpleCase reports whether r is in one of the common Unicode ranges where case conversion maps one character to one character, regardless of
-// context. These ranges cover most of Latin-1, Cyrillic, punctuation and symbols, the East Asian scripts, and emoji.
-func hasSimpleCase(r rune) bool {
-	return r < 0x130 && r != 'ß' || 0x400 <= r && r < 0x530 || 0x2000 <= r && r < 0xFB00 || r >= 0x1F000
-}
-
-// appendFolded appends v with each character outside ASCII replaced by its case-folded form.
-func appendFolded(dst, v []byte) []byte {
-	for _, r := range string(v) {
-		least := r
-		if r >= utf8.RuneSelf {
-			for f := unicode.SimpleFold(r); f != r; f = unicode.SimpleFold(f) {
-				least = min(least, f)
+	})}
+	upperCase = letterCase{textsearch.Upper, sync.OnceValue(func() *textsearch.CaseMap {
+		full := cases.Upper(language.Und)
+		return textsearch.NewCaseMap(func(r rune) string { return full.String(string(r)) })
+	})}
+	foldedCase = letterCase{textsearch.Lower, sync.OnceValue(func() *textsearch.CaseMap {
+		return textsearch.NewCaseMap(func(r rune) string {
+			if unicode.SimpleFold(r) == r {
+				return string(r)
 			}
-		}
-		dst = utf8.AppendRune(dst, least)
-	}
-	return dst
-}
+			return string(unicode.ToLower(unicode.ToUpper(r))) // lower case leaves most text as it is
+		})
+	})}
+)
 
-// changeCase returns a copy of the strings in v with their letter case converted. The first callback is called once and converts the ASCII letters of
-// all strings. The second is called for each string that contains non-ASCII characters, and appends the string with those characters converted.
-func changeCase(c *Ctx, v Vec, n int, ascii func([]byte), other func(dst, v []byte) []byte) (arrow.Array, error) {
-	o, in := newText(c, datatype.String, n, v), bytesOf(v)
-	for o.row < n {
-		if v.Const {
-			o.data = other(o.data, in.at(0))
-			o.end()
+// kernel converts the strings of its argument. It copies many rows at a time and converts them in place. A row for
+// which that fails is converted on its own.
+func (to letterCase) kernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+	const mostRows = 256 // are still in the CPU cache after they were copied
+	o, in := newText(c, datatype.String, n, args[0]), bytesOf(args[0])
+	inContext := sync.OnceValue(func() cases.Caser { return cases.Lower(language.Und) })
+	for rows, checked := mostRows, 0; o.row < n; {
+		if o.row >= checked+mostRows {
+			c.Alive()
+			checked = o.row
+		}
+		if !args[0].Const && to.addRows(o, in.data, in.offsets[o.row:min(o.row+rows, n)+1]) {
+			rows = min(2*rows, mostRows)
 			continue
 		}
-		from, ends := in.offsets[o.row], in.offsets[o.row+1:n+1]
-		plain := from + int32(textsearch.ASCIIPrefix(in.data[from:in.offsets[n]]))
-		rows := 0
-		for rows < len(ends) && ends[rows] <= plain {
-			rows++
+		start, value := len(o.data), in.at(o.row)
+		data, ok := append(o.data, value...), true
+		if !isASCIIBytes(value) {
+			data, ok = to.others().Append(data[:start], value)
 		}
-		if rows > 0 {
-			o.addAll(in.data[from:ends[rows-1]], from, ends[:rows])
+		if !ok {
+			data = append(data[:start], inContext().Bytes(value)...)
 		}
-		if rows < len(ends) {
-			c.everyFewRows(o.row)
-			o.data = other(o.data, in.at(o.row))
-			o.end()
+		to.ascii(data[start:])
+		o.data, rows = data, 1
+		o.end()
+	}
+	return o.finish()
+}
+
+// addRows adds the converted values between the offsets to o, up to the first one that cannot be converted in place.
+// It reports whether it has added all.
+func (to letterCase) addRows(o *textOut, data []byte, offsets []int32) bool {
+	start, from, ends := len(o.data), offsets[0], offsets[1:]
+	o.data = append(o.data, data[from:ends[len(ends)-1]]...)
+	text, rows := o.data[start:], len(ends)
+	to.ascii(text)
+	if !isASCIIBytes(text) {
+		converted := 0
+		if startWithRunes(data, offsets) {
+			converted = to.others().InPlace(text)
+		}
+		rows, _ = slices.BinarySearch(ends, from+int32(converted)+1)
+	}
+	o.data = o.data[:start+int(offsets[rows]-from)]
+	o.endAll(ends[:rows])
+	return rows == len(ends)
+}
+
+// startWithRunes reports whether no value between the offsets begins in the middle of a character. The values then have
+// the same characters as their concatenation.
+func startWithRunes(data []byte, offsets []int32) bool {
+	data = data[:offsets[len(offsets)-1]]
+	for _, at := range offsets {
+		if int(at) < len(data) && !utf8.RuneStart(data[at]) {
+			return false
 		}
 	}
-	ascii(o.data)
-	return o.finish()
+	return true
+}
+
+// foldInvalid is foldedCase.kernel, but also replaces each byte of invalid UTF-8 with U+FFFD.
+func foldInvalid(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+	valid, err := mapText(datatype.String, func(dst, v []byte) []byte {
+		for _, r := range string(v) {
+			dst = utf8.AppendRune(dst, r)
+		}
+		return dst
+	})(c, args, n)
+	if err != nil {
+		return nil, err
+	}
+	defer valid.Release()
+	return foldedCase.kernel(c, []Vec{{Array: valid}}, n)
 }

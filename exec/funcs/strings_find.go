@@ -2,7 +2,6 @@ package funcs
 
 import (
 	"bytes"
-	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -129,7 +128,7 @@ func instr(s, sub []byte, pos, nth int64) int {
 		}
 		return 0
 	}
-	length := int64(utf8.RuneCount(s))
+	length := int64(textsearch.RuneCount(s))
 	if pos > length || length+pos < 0 {
 		return 0
 	}
@@ -162,7 +161,7 @@ func instr(s, sub []byte, pos, nth int64) int {
 			}
 		}
 	}
-	return 1 + utf8.RuneCount(s[:at])
+	return 1 + textsearch.RuneCount(s[:at])
 }
 
 // locateKernel computes locate. As in Hive, the result is 0 if the start position is NULL.

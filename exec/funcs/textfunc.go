@@ -194,21 +194,7 @@ func boolRows(c *Ctx, args []Vec, n int, f func(i int) bool) (arrow.Array, error
 }
 
 // runeOffset returns the byte offset of character k in s, or len(s) if s is too short.
-func runeOffset(s []byte, k int) int {
-	if k >= len(s) {
-		return len(s)
-	}
-	for i := range s {
-		if s[i]&0xC0 == 0x80 {
-			continue
-		}
-		if k == 0 {
-			return i
-		}
-		k--
-	}
-	return len(s)
-}
+func runeOffset(s []byte, k int) int { return textsearch.RuneOffset(s, k) }
 
 func isASCIIBytes(s []byte) bool { return textsearch.ASCIIPrefix(s) == len(s) }
 

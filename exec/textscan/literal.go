@@ -61,6 +61,8 @@ func frequency(c byte) int {
 	switch {
 	case c == ' ' || c == '\t' || c == '\n' || c == ',' || c == '.' || c == '/' || c == '-' || c == '"' || c == 1:
 		return 6
+	case c >= 0xc0: // the letters of an alphabet share their first byte
+		return 6
 	case c == '0' || c == '1' || c == '2':
 		return 5
 	case c >= '3' && c <= '9':

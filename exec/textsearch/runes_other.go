@@ -1,0 +1,5 @@
+//go:build purego || !amd64
+
+package textsearch
+
+func markRunes(starts []uint32, b []byte) { markRunesGo(starts, b) }
