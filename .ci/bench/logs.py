@@ -48,7 +48,7 @@ def run(args):
         return timing.compare_builds(names, winnow, measurer(args.against, f"{args.scratch}/other", args), args.rounds, lambda *_: "")
     print(f"{args.size} size, {form} files, median of {args.rounds} interleaved rounds; a cell is wall s / CPU s / peak RSS MB\n")
     timing.print_header("query", "winnow", *PEERS.values(), "best peer's CPU over winnow's")
-    right, failures = True, []
+    right, failures, ratios = True, [], {}
     for name in names:
         ours, theirs, active = [], {engine: [] for engine in PEERS}, list(PEERS)
         for _ in range(args.rounds):
@@ -63,8 +63,11 @@ def run(args):
             active = sorted(cpu, key=cpu.get)[: 1 if args.best is None else args.best]
         wrong = next((r.error for r in ours if r.error), "")
         right &= not wrong
-        ratio = f"WRONG: {wrong}" if wrong else min(cpu.values()) / timing.median(ours) if cpu else "–"
+        if cpu and not wrong:
+            ratios[name] = min(cpu.values()) / timing.median(ours)
+        ratio = f"WRONG: {wrong}" if wrong else ratios.get(name, "–")
         timing.print_row(f"{name} {workload.TITLES[name]}", cell(ours), *map(cell, theirs.values()), ratio)
+    timing.print_summary("CPU time", ratios, len(names))
     if failures:
         print("\nPeers that failed:", *failures, sep="\n", file=sys.stderr)
     return right

@@ -9,8 +9,10 @@ import subprocess
 import tempfile
 import threading
 import time
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any, Self
 from urllib.request import urlopen
 
 import workload
@@ -27,10 +29,16 @@ class Run:
     peak_mb: int
     error: str = ""
     output: str = ""
-    rows: list | None = None
+    rows: list[Any] | None = None
 
 
-def process(command, stdin="", env=None, cache=None, limit=300):
+def process(
+    command: Sequence[str | Path],
+    stdin: str = "",
+    env: Mapping[str, str] | None = None,
+    cache: str | Path | None = None,
+    limit: int = 300,
+) -> Run:
     """Runs a command and measures its whole process.
 
     The cache folder is empty unless one is given. The process is killed after limit seconds of CPU, or after four times as much wall time.
@@ -63,22 +71,23 @@ def process(command, stdin="", env=None, cache=None, limit=300):
 class Shell:
     """A running winnow process with its caches off, in which single queries are measured."""
 
-    def __init__(self, binary, warehouse):
+    def __init__(self, binary: str, warehouse: str) -> None:
         command = [binary, "sql", "--stdio-json", "--quiet", *workload.NO_CACHES, "--warehouse", warehouse]
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
         self.proc = Path(f"/proc/{self.process.pid}")
 
-    def __enter__(self):
+    def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *exception):
-        self.process.__exit__(*exception)
+    def __exit__(self, *exception: object) -> None:
+        self.process.__exit__(None, None, None)
 
-    def cpu(self):
+    def cpu(self) -> float:
         """Returns the CPU time of all threads so far. Go's runtime keeps its threads, so no time is lost."""
         return sum(int(path.read_text().split()[0]) for path in self.proc.glob("task/*/schedstat")) / 1e9
 
-    def query(self, sql):
+    def query(self, sql: str) -> Run:
+        assert self.process.stdout
         cpu, begin = self.cpu(), time.perf_counter()
         print(json.dumps({"sql": sql}), file=self.process.stdin, flush=True)
         line = self.process.stdout.readline()
@@ -90,26 +99,46 @@ class Shell:
         return Run(wall, cpu, peak_kb // 1024, response.get("error", ""), rows=response.get("rows"))
 
 
-def s3_requests(url):
+def s3_requests(url: str) -> Any:
     """Returns the requests that the S3 server has counted since the last call."""
     with urlopen(url + "/-/counts?reset=1") as response:
         return json.load(response)
 
 
-def median(runs, field="cpu"):
-    return statistics.median(getattr(run, field) for run in runs)
+def median(runs: Iterable[Run], field: str = "cpu") -> float:
+    return statistics.median(float(getattr(run, field)) for run in runs)
 
 
-def print_header(*titles):
+def print_header(*titles: str) -> None:
     print_row(*titles)
     print("|---" * len(titles) + "|")
 
 
-def print_row(*cells):
+def print_row(*cells: object) -> None:
     print("| " + " | ".join(f"{cell:.2f}" if isinstance(cell, float) else str(cell) for cell in cells) + " |", flush=True)
 
 
-def compare_builds(names, this, other, rounds, mismatch):
+def print_summary(title: str, ratios: Mapping[str, float], queries: int) -> None:
+    """Prints the geometric mean and the worst of the ratios, which are the best peer's time over winnow's."""
+    if not ratios:
+        return
+    mean = statistics.geometric_mean(ratios.values())
+    worst = min(ratios, key=lambda name: ratios[name])
+    faster = sum(ratio >= 1 for ratio in ratios.values())
+    missing = f", {queries - len(ratios)} without a ratio" if len(ratios) < queries else ""
+    print(
+        f"\n{title}: geometric mean {mean:.2f}, worst {ratios[worst]:.2f} ({worst}), "
+        f"{faster} of {queries} at least as fast as the peer{missing}"
+    )
+
+
+def compare_builds(
+    names: Collection[str],
+    this: Callable[[str], Run],
+    other: Callable[[str], Run],
+    rounds: int,
+    mismatch: Callable[[str, Run, Run], str],
+) -> bool:
     """Prints the CPU time of two builds for each query, and returns whether all results were right.
 
     this and other measure a query by its name. mismatch(name, run of this, run of other) describes a wrong result.
@@ -118,7 +147,8 @@ def compare_builds(names, this, other, rounds, mismatch):
     print_header("query", "this build", "other build", "ratio")
     ratios = {}
     for name in names:
-        ours, theirs = [], []
+        ours: list[Run] = []
+        theirs: list[Run] = []
         for n in range(rounds):
             turns = [(this, ours), (other, theirs)]
             for measure, runs in reversed(turns) if n % 2 else turns:
@@ -128,6 +158,6 @@ def compare_builds(names, this, other, rounds, mismatch):
             ratios[name] = median(ours) / median(theirs)
         print_row(name, f"{median(ours):.3f}", f"{median(theirs):.3f}", f"WRONG: {wrong}" if wrong else f"{ratios[name]:.3f}")
     if ratios:
-        worst = max(ratios, key=ratios.get)
+        worst = max(ratios, key=lambda name: ratios[name])
         print(f"\ngeometric mean of {len(ratios)} queries: {statistics.geometric_mean(ratios.values()):.3f}; worst: {ratios[worst]:.3f} ({worst})")
     return len(ratios) == len(names)

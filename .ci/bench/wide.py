@@ -3,25 +3,17 @@
 Each query runs in a new process of each engine, in turns, with two threads. CPU time is the least of the rounds, without the start of the
 program. The ratio is the best peer's CPU time over winnow's. A query that reaches the time limit counts with the time that it has used.
 
-The format of queries/wide.sql:
-
-  -- query NAME [dialect=athena] [output=csv|jsonl] [tolerance=0.02]
-  winnow's text
-  -- duckdb      DuckDB's text. If it is missing or empty, winnow's text is used. "none" skips DuckDB.
-  -- chdb        chDB runs only if this line is present. If its text is empty, DuckDB's is used.
-  -- polars      The same for Polars.
-  -- check       For queries that write to {OUT}: a DuckDB query over {OUT}, whose rows are compared. It is not measured.
+queryfile.py describes queries/wide.sql. With the option output=csv or output=jsonl, the shell writes to {OUT}/rows.
 """
 
-import csv
 import json
 import os
 import re
 import shutil
-import statistics
 import sys
 from pathlib import Path
 
+import queryfile
 import rowsets
 import timing
 import wide_tables
@@ -60,32 +52,31 @@ class Bench:
         self.startup = min(timing.process([*self.shell, "-e", "select 1"]).cpu for _ in range(3))
 
     def winnow(self, query, sql):
-        output = query["options"].get("output")
-        command = [*self.shell, "--dialect", query["options"].get("dialect", "hive"), "--no-header", "--null", "\\N", "--format", output or "csv", "-f", "-"]
+        output = query.options.get("output")
+        command = [*self.shell, "--dialect", query.options.get("dialect", "hive"), "--no-header", "--null", "\\N", "--format", output or "csv", "-f", "-"]
         if output:
             command += ["-o", f"{self.out}/rows"]
         if self.profiles:
             os.makedirs(self.profiles, exist_ok=True)
-            command += ["--cpuprofile", f"{self.profiles}/{query['name']}.prof"]
+            command += ["--cpuprofile", f"{self.profiles}/{query.name}.prof"]
         measured = timing.process(command, sql, limit=LIMIT)
-        measured.rows = [[None if value == "\\N" else value for value in row or [""]] for row in csv.reader(measured.output.splitlines(True))]
+        measured.rows = rowsets.from_csv(measured.output)
         return measured
 
     def measure(self, engine, query):
         shutil.rmtree(self.out, ignore_errors=True)
         os.makedirs(self.out)
-        sql = query[engine].replace("{OUT}", self.out)
+        sql = query.texts[engine].replace("{OUT}", self.out)
         measured = self.winnow(query, sql) if engine == "winnow" else peer(self.args, engine, self.tables, sql)
-        if "check" in query and not measured.error:
-            written = peer(self.args, "duckdb", self.tables, query["check"].replace("{OUT}", self.out), limit=300)
+        if query.check and not measured.error:
+            written = peer(self.args, "duckdb", self.tables, query.check.replace("{OUT}", self.out), limit=300)
             measured.rows, measured.error = written.rows, written.error
         return measured
 
     def best_runs(self, query):
         """Returns the fastest run of each engine, or its first failure."""
-        engines = ["winnow", *(engine for engine in ("duckdb", "chdb", "polars") if query.get(engine, "none") != "none")]
         best = {}
-        for engine in engines * self.args.rounds:
+        for engine in list(query.texts) * self.args.rounds:
             if engine not in best or not best[engine].error:
                 measured = self.measure(engine, query)
                 if engine not in best or measured.error or measured.cpu < best[engine].cpu:
@@ -93,19 +84,15 @@ class Bench:
         return best
 
 
-def mismatch(query, ours, theirs):
-    return rowsets.mismatch(ours.rows, theirs.rows, float(query["options"].get("tolerance", 1e-6)))
-
-
 def compare_peers(bench, queries):
     """Prints a row for each query, and returns whether winnow ran them all with the same results as a peer."""
     timing.print_header("query", "winnow, CPU s / MB", "peers, CPU s / MB", "ratio", "result")
-    ratios, faster, wrong = {}, 0, 0
+    ratios, wrong = {}, 0
     for name, query in queries.items():
         runs = bench.best_runs(query)
         ours = runs.pop("winnow")
         cpu = max(ours.cpu - bench.startup, 0.005)
-        notes = {engine: r.error or ("" if ours.error else mismatch(query, ours, r)) for engine, r in runs.items()}
+        notes = {engine: r.error or ("" if ours.error else query.mismatch(ours, r)) for engine, r in runs.items()}
         finished = [r for r in runs.values() if not r.error]
         agreeing = [r for engine, r in runs.items() if not ours.error and not notes[engine]]
         # A peer with a different result counts only if none agrees, and one that reached the limit only if none finished.
@@ -113,7 +100,6 @@ def compare_peers(bench, queries):
         if counted and ours.error in ("", timing.TIME_LIMIT):
             ratios[name] = min(r.cpu for r in counted) / cpu
         right = not ours.error and bool(agreeing or not finished)
-        faster += right and ratios.get(name, 0) >= 1
         wrong += not right
         result = f"FAILED: {ours.error}" if ours.error else "equal" if agreeing else "DIFFERENT" if finished else "no peer finished"
         peers = ", ".join(f"{engine} {r.cpu:.2f} / {r.peak_mb}" for engine, r in runs.items())
@@ -121,10 +107,7 @@ def compare_peers(bench, queries):
         for engine, note in notes.items():
             if note:
                 print(f"{name}, {engine}: {note}", file=sys.stderr)
-    if ratios:
-        worst = min(ratios, key=ratios.get)
-        mean = statistics.geometric_mean(ratios.values())
-        print(f"\ngeometric mean {mean:.2f}, worst {ratios[worst]:.2f} ({worst}), {faster} of {len(queries)} at least as fast as the peer")
+    timing.print_summary("CPU time", ratios, len(queries))
     return not wrong
 
 
@@ -138,36 +121,24 @@ def compare(args, tables, queries):
         lambda name: this.measure("winnow", queries[name]),
         lambda name: other.measure("winnow", queries[name]),
         args.rounds,
-        lambda name, ours, theirs: mismatch(queries[name], ours, theirs),
+        lambda name, ours, theirs: queries[name].mismatch(ours, theirs),
     )
 
 
 def read_queries():
     """Returns our own queries, and those adapted from ClickBench if the external data has them."""
-    queries = parse_queries(workload.HERE / "queries/wide.sql")
+    queries = queryfile.read(workload.HERE / "queries/wide.sql")
     root = os.environ.get("WINNOW_EXTERNAL_DATA")
     if root and (adapted := Path(root, "bench/wide/open.sql")).exists():
-        return {name: query for name, query in parse_queries(adapted).items() if name.startswith("click_")} | queries
+        return {name: query for name, query in queryfile.read(adapted).items() if name.startswith("click_")} | queries
     print("left out: the queries adapted from ClickBench, $WINNOW_EXTERNAL_DATA/bench/wide/open.sql", file=sys.stderr)
-    return queries
-
-
-def parse_queries(path):
-    queries = {}
-    for block in re.split(r"(?m)^-- query ", path.read_text())[1:]:
-        head, body = block.split("\n", 1)
-        name, *options = head.split()
-        parts = re.split(r"(?m)^-- (duckdb|chdb|polars|check)\s*$", body)
-        texts = {engine: sql.strip().rstrip(";") for engine, sql in zip(["winnow", *parts[1::2]], parts[::2], strict=True)}
-        texts["duckdb"] = texts.get("duckdb") or texts["winnow"]
-        queries[name] = {"name": name, "options": dict(o.split("=") for o in options), **{e: sql or texts["duckdb"] for e, sql in texts.items()}}
     return queries
 
 
 def run(args):
     all_queries, days = read_queries(), args.days or 3
     queries = {name: all_queries[name] for name in workload.select(all_queries, args.only)}
-    words = set(re.findall(r"\w+", " ".join(query["winnow"] for query in queries.values())))
+    words = set(re.findall(r"\w+", " ".join(query.texts["winnow"] for query in queries.values())))
     for prefix, source in (("weblogs_", "weblogs"), ("hits_", "hits"), ("tweet_", "tweets")):  # A derived table needs its source.
         if any(word.startswith(prefix) for word in words):
             words.add(source)
@@ -190,5 +161,6 @@ def run_tpc(args):
     for name in workload.select(sorted(path.stem for path in Path(args.data).glob("queries/q*.sql")), args.only):
         sql = Path(args.data, f"queries/{name}.sql").read_text().strip().rstrip(";")
         # AT, an alias in one query of TPC-DS, is a keyword in DuckDB 2.
-        queries[name] = {"name": name, "options": {"tolerance": 1e-4}, "winnow": sql, "duckdb": sql.replace("`", '"').replace(") AT,", ") at_,")}
+        texts = {"winnow": sql, "duckdb": sql.replace("`", '"').replace(") AT,", ") at_,")}
+        queries[name] = queryfile.Query(name, {"tolerance": "1e-4"}, texts)
     return compare(args, tables, queries)

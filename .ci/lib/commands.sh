@@ -18,7 +18,7 @@ go_style() {
   local unformatted
   unformatted=$(git grep --untracked -l '' -- '*.go' | xargs gofmt -l)
   [ -z "$unformatted" ] || { echo "gofmt would change: $unformatted"; return 1; }
-  go vet ./...
+  go vet ./... ./.ci/bench/shapegen
   "$(tool staticcheck)" ./...
 }
 
@@ -28,6 +28,7 @@ script_style() {
   "$(tool actionlint)" .github/workflows/*.yml
   ruff check --no-cache .ci
   (cd .ci/integration && mypy --config-file ../mypy.ini --cache-dir "$scratch" . ../lib ../mkdocs)
+  (cd .ci/bench && mypy --config-file ../mypy.ini --cache-dir "$scratch" shape*.py peers/shape*.py)
 }
 
 web_ui_style() { bash cluster/server/web/page/build.sh check; }

@@ -1,4 +1,4 @@
--- The wide suite. wide.py describes the format of this file, and wide_tables.py the tables.
+-- The wide suite. queryfile.py describes the format of this file, and wide_tables.py the tables.
 -- query regex_extract_section
 select regexp_extract(url, '^/([a-z]+)/', 1) as s, count(*) as c from weblogs group by 1 order by c desc, s
 -- query regex_extract_browser
