@@ -30,9 +30,10 @@ type Client interface {
 
 // State is the part of the session's state that the shell shows or needs.
 type State struct {
-	Database string
-	Zone     string
-	Dialect  dialect.Dialect // in which it reads statements
+	Database  string
+	Zone      string
+	Dialect   dialect.Dialect // in which it reads statements
+	EventTime bool            // tables can have the column $time, which version 0.1 lacks
 }
 
 // Rows is the result of a statement. The caller closes it.

@@ -61,7 +61,9 @@ func (e Embedded) State() State { return StateOf(e.Conn) }
 
 // StateOf returns the state of a connection to a coordinator.
 func StateOf(c *coord.Conn) State {
-	return State{Database: c.Session.Database(), Zone: c.Session.Zone().String(), Dialect: c.Session.Dialect()}
+	return State{
+		Database: c.Session.Database(), Zone: c.Session.Zone().String(), Dialect: c.Session.Dialect(), EventTime: true,
+	}
 }
 
 // SetVar sets a variable.

@@ -140,6 +140,31 @@ func TestLateRowsAreNotLostInSilence(t *testing.T) {
 	tr.warns(tr.want("select count(*) from 'ROOT'"+oneHour, "2"), notice, false)
 }
 
+func TestEndsOfDeclaredTimeNameTheSlack(t *testing.T) {
+	tr := newTree(t, false)
+	last := tr.putHours(hive, 100, 0)
+	early, late := start.AddDate(-1, 0, 0), start.AddDate(1, 0, 0)
+	tr.put("year=2024/month=03/day=03/hour=01/early.json", event(early))
+	tr.put("year=2024/month=03/day=03/hour=01/late.json", event(late))
+	tr.run("create external table t (ts timestamp) partitioned by (year string, month string, day string, hour string) " +
+		"stored as jsonfile location 'ROOT' tblproperties ('winnow.time.column'='ts')")
+	const off = "set winnow.rules.off=fewfiles"
+	check := func(oldest, newest time.Time, warns bool) {
+		for sql, want := range map[string]time.Time{
+			"select min(ts) from t":                oldest,
+			"select max(ts) from t":                newest,
+			"select ts from t order by ts limit 1": oldest,
+		} {
+			tr.warns(tr.want(sql, want.Format(time.DateTime)), "(1h) allows is missed: "+off, warns)
+		}
+	}
+	check(start, last, true)
+	tr.warns(tr.want("select count(*) from t where ts >= (select max(ts) from t)", "1"), off, true)
+	tr.warns(tr.want("select count(*) from (select ts from t order by ts limit 200) every", "102"), off, false)
+	tr.run(off)
+	check(early, late, false)
+}
+
 func TestRowsWithoutTimeSortFirst(t *testing.T) {
 	tr := newTree(t, false)
 	last := tr.putHours(plain, 100, 0)

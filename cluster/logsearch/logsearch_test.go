@@ -54,9 +54,13 @@ func TestTimes(t *testing.T) {
 			}
 			run("set time zone 'Europe/Berlin'")
 			run("create external table t (" + c.column + ") partitioned by (dt string) row format delimited fields terminated by ',' location '" + dir + "/t'" + c.more)
-			for _, dialect := range []string{"hive", "athena"} {
+			for round, dialect := range []string{"hive", "athena", "hive", "athena"} {
 				run("set winnow.dialect=" + dialect)
 				table, err := Open(t.Context(), session, "", "t")
+				if oldServer := round >= 2; oldServer && err == nil {
+					table.Time, table.Instant = "", ""
+					err = table.DeriveTime(t.Context(), session, false)
+				}
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -79,11 +79,16 @@ func (p Pattern) condition(t *Table) (string, error) {
 	if p.WholeWords { // without look-around, which only the slow engine has
 		re = "(?:^|" + notInWord + ")(?:" + re + ")(?:$|" + notInWord + ")"
 	}
-	match := "regexp_like(" + t.Text + ", " + t.Quote(p.flags()+re) + ")"
+	in := func(text string) string { return "regexp_like(" + text + ", " + t.Quote(p.flags()+re) + ")" }
+	match, payload := in(t.Text), t.escapedPayload()
+	decodes := payload != "" && p.mayBeEscaped()
+	if decodes {
+		match = "(" + match + " or " + in(payload) + ")"
+	}
 	if p.Invert {
 		return "not " + match, nil
 	}
-	if whole := p.wholeWords(); whole != "" && t.Records { // the function search can use word filters
+	if whole := p.wholeWords(); whole != "" && t.Records && !decodes { // the function search can use word filters
 		match = "search(" + t.Text + ", " + t.Quote(whole) + ") and " + match
 	}
 	return match, nil

@@ -43,6 +43,7 @@ type Table struct {
 
 	dialect dialect.Dialect
 	details map[string]string // see readDetails
+	derived *derived          // nil unless DeriveTime has found the time
 }
 
 // Open returns the description of the named table. If database is "", the table is looked up in the current database.

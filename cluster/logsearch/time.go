@@ -50,7 +50,10 @@ func (t *Table) PrunesByTime(ctx context.Context, c client.Client) (bool, error)
 	if t.Time == "" {
 		return false, nil
 	}
-	res, err := run(ctx, c, "select 1 from "+t.From+" where "+t.compare("<", time.Unix(0, 0).UTC())+" limit 0")
+	if t.derived != nil {
+		return t.derived.prunes, nil
+	}
+	res, err := run(ctx, c, "select 1 from "+t.From+" where "+compare(t.Time, "<", time.Unix(0, 0).UTC())+" limit 0")
 	if refused(err) {
 		return false, nil
 	}
@@ -61,10 +64,10 @@ func (t *Table) PrunesByTime(ctx context.Context, c client.Client) (bool, error)
 // zones are ignored; a zero time sets no bound.
 func (t *Table) Range(since, until time.Time) (conditions []string, err error) {
 	if !since.IsZero() {
-		conditions = append(conditions, t.compare(">=", since))
+		conditions = append(conditions, t.bound(">=", since)...)
 	}
 	if !until.IsZero() {
-		conditions = append(conditions, t.compare("<", until))
+		conditions = append(conditions, t.bound("<", until)...)
 	}
 	if conditions != nil && t.Time == "" {
 		return nil, diag.Errorf(diag.Unknown,
@@ -74,6 +77,14 @@ func (t *Table) Range(since, until time.Time) (conditions []string, err error) {
 	return conditions, nil
 }
 
-func (t *Table) compare(op string, bound time.Time) string {
-	return fmt.Sprintf("%s %s timestamp '%s'", t.Time, op, bound.Format("2006-01-02 15:04:05.999999999"))
+// bound returns the conditions for one end of a range.
+func (t *Table) bound(op string, at time.Time) (conditions []string) {
+	if t.derived != nil && t.derived.coarse != nil {
+		conditions = append(conditions, t.derived.coarse(op, at))
+	}
+	return append(conditions, compare(t.Time, op, at))
+}
+
+func compare(x, op string, bound time.Time) string {
+	return fmt.Sprintf("%s %s timestamp '%s'", x, op, bound.Format("2006-01-02 15:04:05.999999999"))
 }

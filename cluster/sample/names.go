@@ -25,6 +25,12 @@ func TableName(location string) string {
 	if above := dateFolders().ReplaceAllString(location, ""); above != location {
 		location = cmp.Or(serviceOf(location), above)
 	}
+	return baseName(location)
+}
+
+// baseName returns a table name for the last part of a path before any wildcard.
+func baseName(location string) string {
+	location, _ = connectors.Glob(location)
 	name, _, _ := strings.Cut(path.Base(location), ".")
 	name = strings.Trim(notInName().ReplaceAllString(strings.ToLower(name), "_"), "_")
 	if name == "" || name[0] <= '9' {
@@ -88,10 +94,20 @@ func (t *tree) ownFolder(k *kind) string {
 
 // commonWords returns the words with which all file names of k begin, unless they begin with a number.
 func (k *kind) commonWords() string {
-	var common []string
+	common := k.sharedWords(func(name string) []string {
+		stem, _, _ := strings.Cut(strings.ToLower(name), ".")
+		return strings.Fields(notInName().ReplaceAllString(stem, " "))
+	})
+	if len(common) == 0 || common[0][0] <= '9' {
+		return ""
+	}
+	return strings.Join(common, "_")
+}
+
+// sharedWords returns the words with which all file names of k begin.
+func (k *kind) sharedWords(wordsOf func(name string) []string) (common []string) {
 	for i, f := range k.files {
-		stem, _, _ := strings.Cut(strings.ToLower(path.Base(f.Path)), ".")
-		words := strings.Fields(notInName().ReplaceAllString(stem, " "))
+		words := wordsOf(path.Base(f.Path))
 		if i == 0 {
 			common = words
 		}
@@ -106,10 +122,7 @@ func (k *kind) commonWords() string {
 			common = common[:len(common)-1]
 		}
 	}
-	if len(common) == 0 || common[0][0] <= '9' {
-		return ""
-	}
-	return strings.Join(common, "_")
+	return common
 }
 
 // firstWords returns the first words in the name of the largest file of k, or "".

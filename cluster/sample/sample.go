@@ -99,7 +99,7 @@ func inferAs(ctx context.Context, set *connectors.Set, location string, o infer.
 		}
 		return t, err
 	}
-	t := &Table{Selection: sel, Name: TableName(location), set: set, store: store, options: o, notes: leftOut}
+	t := &Table{Selection: sel, Name: baseName(location), set: set, store: store, options: o, notes: leftOut}
 	folder, _ := connectors.Glob(t.Location)
 	base := strings.TrimSuffix(folder, "/") + "/"
 	for _, f := range files {

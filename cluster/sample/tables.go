@@ -17,6 +17,7 @@ import (
 type Named struct {
 	Name, Location string
 	Exclude        string // the value of property.Exclude
+	former         string // see Former; "" for the table of a whole path
 }
 
 // Statement returns the statement that makes n a temporary table.
@@ -141,11 +142,12 @@ func (p *place) tables(ctx context.Context) (tables []Named, notes []string, err
 		if !ok {
 			return whole, append(notes, p.given+" contains "+inseparable), nil
 		}
-		tables = append(tables, Named{p.name(k), sel.Location, strings.Join(sel.Exclude, ",")})
+		tables = append(tables, Named{Name: p.name(k), Location: sel.Location, Exclude: strings.Join(sel.Exclude, ",")})
 	}
 	if len(tables) == 1 && !p.single && !slices.ContainsFunc(p.strays.files, namedAsProbe) {
 		tables[0].Name = whole[0].Name
 	}
+	p.noteFormer(tables)
 	if len(p.strays.files) > 0 {
 		notes = append(notes, "skipped, because they are not data files: "+someNames(p.strays.files))
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
+	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
@@ -90,12 +91,20 @@ func askingFiles(root *cobra.Command, args []string) []string {
 
 // makeTables creates a temporary table for each kind of file found at paths, by calling run for each table. It writes a list of the tables to the given
 // writer. The argument set is nil if the files are on a server. If a table cannot be created, run shows the error. That kind of file is then skipped,
-// unless it is the only kind at its path.
-func makeTables(ctx context.Context, set *connectors.Set, paths []string, tell io.Writer, run func(sample.Named) error) error {
+// unless it is the only kind at its path. sh is the shell that will use the tables, or nil.
+func makeTables(
+	ctx context.Context, set *connectors.Set, sh *shell.Shell, paths []string, tell io.Writer,
+	run func(sample.Named) error,
+) error {
 	tables, notes := sample.Unsorted(paths), []string(nil)
 	if set != nil {
 		var err error
 		if tables, notes, err = sample.Tables(ctx, set, paths); err != nil {
+			return err
+		}
+	}
+	if sh != nil {
+		if err := sh.KeepFormerNames(ctx, tables); err != nil {
 			return err
 		}
 	}

@@ -313,7 +313,8 @@ func (f *sqlFlags) prepare(ctx context.Context, cl client.Client, sh *shell.Shel
 	if f.quiet {
 		tell = io.Discard
 	}
-	if err := makeTables(ctx, f.set, f.files, tell, func(t sample.Named) error { return told(sh.Run(ctx, t.Statement())) }); err != nil {
+	create := func(t sample.Named) error { return told(sh.Run(ctx, t.Statement())) }
+	if err := makeTables(ctx, f.set, sh, f.files, tell, create); err != nil {
 		return err
 	}
 	if f.init == "" {

@@ -60,7 +60,7 @@ func tablesOf(cmd *cobra.Command, e *instance.Engine, paths []string) (statement
 	ctx, conn := cmd.Context(), e.Connect()
 	conn.SetQuiet()
 	defer func() { err = errors.Join(err, conn.Close(ctx)) }()
-	err = makeTables(ctx, e.Set, paths, cmd.ErrOrStderr(), func(t sample.Named) error {
+	err = makeTables(ctx, e.Set, nil, paths, cmd.ErrOrStderr(), func(t sample.Named) error {
 		text, err := definitionOf(ctx, conn, t, cmd.ErrOrStderr())
 		if err != nil {
 			fmt.Fprintln(cmd.ErrOrStderr(), "winnow:", describe(err))

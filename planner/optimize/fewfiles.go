@@ -1,6 +1,7 @@
 package optimize
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -11,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -161,8 +163,7 @@ func (c *chooser) firstPartitions(ctx context.Context, w want) (*logical.Scan, e
 
 // endFiles returns a scan of the files that have the wanted rows, if key is the time.
 func (c *chooser) endFiles(ctx context.Context, key expr.Expr, wants []want) (*logical.Scan, error) {
-	nullsFirst := wants[0].keys[0].NullsFirst
-	if nullsFirst && c.env.Warn == nil {
+	if c.env.Warn == nil { // the user could not be told what the unread files may hold
 		return nil, nil
 	}
 	if err := c.inferTime(ctx, key); c.time == nil || err != nil {
@@ -275,6 +276,11 @@ func (c *chooser) rivals(key expr.Expr, column *timecolumn.Column, newest bool, 
 // stopped says what the files that are not read could have changed.
 func (c *chooser) stopped(column *timecolumn.Column, order logical.SortKey) {
 	c.relied()
+	if declared := c.time.Notice == ""; declared {
+		c.env.Warn(fmt.Sprintf("files of %s were skipped by the dates in their paths, so a row that is earlier or later "+
+			"than %s (%s) allows is missed: set %s=fewfiles to read all files", c.scan.Table.Name, property.TimeSlack.Key,
+			cmp.Or(c.scan.Table.Props[property.TimeSlack.Key], property.TimeSlack.Default), settings.RulesOff.Key))
+	}
 	if order.NullsFirst {
 		c.env.Warn(fmt.Sprintf("rows of %s in which %s is NULL would sort first, but were looked for only in the files "+
 			"that were read: add NULLS LAST, or find them with IS NULL", c.scan.Table.Name, column.Name))

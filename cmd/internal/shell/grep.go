@@ -117,6 +117,11 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 	if err = src.add(ctx, g.Sources(args)); err != nil {
 		return false, s.fail(err)
 	}
+	if timed := ranged || !g.count && !g.silent; timed {
+		if err = src.deriveTimes(ctx, ranged); err != nil {
+			return false, s.fail(err)
+		}
+	}
 	for _, t := range src.tables {
 		t.CheckTime(ctx, s.opts.Client, g.search.Where)
 	}
@@ -214,7 +219,7 @@ func (r *grepRun) counts(ctx context.Context) error {
 func (r *grepRun) unpruned(ctx context.Context) (tables []*logsearch.Table, err error) {
 	for _, t := range r.tables {
 		pruned := r.pruned
-		if pruned && len(r.tables) > 1 {
+		if pruned && len(r.tables) > 1 || !r.shell.opts.Client.State().EventTime {
 			if pruned, err = t.PrunesByTime(ctx, r.shell.opts.Client); err != nil {
 				return nil, err
 			}

@@ -113,8 +113,8 @@ func (src *logTables) addPaths(ctx context.Context, paths []string) error {
 	for _, note := range notes {
 		src.shell.warning(note)
 	}
-	var unknown []error // why kinds have no format
-	for _, kind := range kinds {
+	var unknown []error                         // why kinds have no format
+	for _, kind := range sample.Former(kinds) { // the names label the output, which scripts read
 		for slices.Contains(taken, kind.Name) {
 			kind.Name += "_files"
 		}

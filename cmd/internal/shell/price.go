@@ -55,7 +55,7 @@ func (s *Shell) priceOf(ctx context.Context, sql string) (price, bool) {
 		return price{}, false
 	}
 	var p price
-	if c, ok := s.opts.Client.(pricer); ok {
+	if c, ok := s.direct().(pricer); ok {
 		s.aside.Lock()
 		defer s.aside.Unlock()
 		reads, err := c.Price(ctx, sql)
