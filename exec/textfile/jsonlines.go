@@ -3,27 +3,29 @@ package textfile
 import (
 	"bytes"
 	"io"
+	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/exec/textscan"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // ArrayLines returns the items of a JSON array as JSON lines. src must contain a single object, and key names the member that holds the array. path is
 // used in errors.
 func ArrayLines(path, key string, src io.Reader) io.Reader {
-	return &jsonLines{path: path, src: src, buf: make([]byte, 64<<10), key: key}
+	return &jsonLines{path: path, src: src, key: key}
 }
 
 // ObjectLines returns the objects of a JSON text as JSON lines. In src an object may take several lines, a line may have several
 // objects, and objects may be the items of an array.
 func ObjectLines(src io.Reader) io.Reader {
-	return &jsonLines{src: src, buf: make([]byte, 64<<10)}
+	return &jsonLines{src: src}
 }
 
 // ValueLines is like ObjectLines, but drops nothing. Every item of a top-level array is a record, regardless of its type, and so is every line of text
 // between the values.
 func ValueLines(src io.Reader) io.Reader {
-	return &jsonLines{src: src, buf: make([]byte, 64<<10), all: true}
+	return &jsonLines{src: src, all: true}
 }
 
 // jsonLines is a reader that rewrites JSON text to one record per line. It tracks only strings and brackets, because the decoder that reads the lines
@@ -31,9 +33,7 @@ func ValueLines(src io.Reader) io.Reader {
 type jsonLines struct {
 	path string
 	src  io.Reader
-	in   []byte // read, not yet processed
 	out  []byte // processed, not yet returned by Read
-	buf  []byte // memory of in
 	err  error  // of src
 	key  string // of the array of records; "": the records are the outermost objects, or the items of outermost arrays
 	all  bool   // values that are neither objects nor arrays are records too
@@ -50,16 +50,21 @@ type jsonLines struct {
 	inText   bool   // within a line of other text, which is copied
 }
 
-// Read implements io.Reader.
+// linesStep is how many bytes jsonLines rewrites at a time. They stay in the processor's cache.
+const linesStep = 64 << 10
+
+// Read implements io.Reader. It reads into the end of b and writes to its beginning, so that only an output of more
+// than twice the input needs other memory.
 func (e *jsonLines) Read(b []byte) (int, error) {
-	for len(e.out) == 0 {
+	for len(e.out) == 0 && len(b) > 0 {
 		if e.err != nil {
 			return 0, e.err
 		}
+		room := max(len(b)*2/3, len(b)-linesStep)
 		var n int
-		n, e.err = e.src.Read(e.buf)
-		e.in, e.out = e.buf[:n], e.out[:0]
-		if err := e.cut(); err != nil {
+		n, e.err = e.src.Read(b[room:])
+		e.out = b[:0:room]
+		if err := e.cut(b[room : room+n]); err != nil {
 			e.err = err
 		}
 	}
@@ -68,47 +73,80 @@ func (e *jsonLines) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// cut copies the bytes of e.in that belong to records to e.out.
-func (e *jsonLines) cut() error {
-	for _, c := range e.in {
-		if e.all && (e.depth <= e.outside || e.fresh) && e.between(c) {
-			continue
+// cut copies the bytes of in that belong to records to e.out.
+func (e *jsonLines) cut(in []byte) error {
+	refused := 0 // the end of the block at which copyRecord stopped
+	for i := 0; i < len(in); i++ {
+		switch {
+		case e.depth <= e.outside:
+			refused = 0
+		case i >= refused && !e.fresh && (e.key == "" || len(e.last) == 0):
+			i += e.copyRecord(in[i : len(in)-1])
+			refused = i + textscan.BlockSize
 		}
-		if e.inString {
-			e.inside(c)
-			continue
+		if err := e.step(in[i]); err != nil {
+			return err
 		}
-		fresh := e.fresh
-		e.fresh = false
-		switch c {
-		case '"':
-			e.inString, e.last = true, e.last[:0]
-		case '{', '[':
-			if c == '{' && fresh {
-				e.resume()
-			}
-			e.depth++
-			e.enter(c)
-		case '}', ']':
-			e.depth = max(0, e.depth-1)
-			switch {
-			case e.depth == e.outside:
-				e.out, e.open, e.before = append(e.out, c), true, c
-				if e.key != "" {
-					e.endLine()
-				}
-				continue
-			case e.depth == 0 && e.key != "" && !e.found:
-				return diag.Errorf(diag.BadFile, "%s: the object has no array %q, which the format requires", e.path, e.key).
-					WithHint("set the table property 'on_bad_file'='skip' to skip such files")
-			}
-		case '\n', '\r':
-			c, e.fresh = ' ', true
-		}
-		e.give(c)
-		if c != ' ' && c != '\t' {
+	}
+	return nil
+}
+
+// copyRecord does what step does for many bytes within a record, and returns their number.
+func (e *jsonLines) copyRecord(in []byte) int {
+	at := textscan.Nesting{Depth: e.depth - e.outside, InString: e.inString, Escaped: e.escaped}
+	e.out = slices.Grow(e.out, len(in))
+	n := at.Copy(e.out[len(e.out):cap(e.out)], in)
+	e.out = e.out[:len(e.out)+n]
+	e.depth, e.inString, e.escaped = e.outside+at.Depth, at.InString, at.Escaped
+	e.fresh = n > 0 && (in[n-1] == '\n' || in[n-1] == '\r')
+	for _, c := range slices.Backward(in[:n]) {
+		if c != ' ' && c != '\t' && c != '\r' && c != '\n' {
 			e.before = c
+			break
 		}
+	}
+	return n
+}
+
+// step processes one byte.
+func (e *jsonLines) step(c byte) error {
+	if e.all && (e.depth <= e.outside || e.fresh) && e.between(c) {
+		return nil
+	}
+	if e.inString {
+		e.inside(c)
+		return nil
+	}
+	fresh := e.fresh
+	e.fresh = false
+	switch c {
+	case '"':
+		e.inString, e.last = true, e.last[:0]
+	case '{', '[':
+		if c == '{' && fresh {
+			e.resume()
+		}
+		e.depth++
+		e.enter(c)
+	case '}', ']':
+		e.depth = max(0, e.depth-1)
+		switch {
+		case e.depth == e.outside:
+			e.out, e.open, e.before = append(e.out, c), true, c
+			if e.key != "" {
+				e.endLine()
+			}
+			return nil
+		case e.depth == 0 && e.key != "" && !e.found:
+			return diag.Errorf(diag.BadFile, "%s: the object has no array %q, which the format requires", e.path, e.key).
+				WithHint("set the table property 'on_bad_file'='skip' to skip such files")
+		}
+	case '\n', '\r':
+		c, e.fresh = ' ', true
+	}
+	e.give(c)
+	if c != ' ' && c != '\t' {
+		e.before = c
 	}
 	return nil
 }

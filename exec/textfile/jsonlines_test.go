@@ -4,6 +4,7 @@ import (
 	"bytes"
 	stdjson "encoding/json"
 	"io"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -62,6 +63,32 @@ func TestObjectLines(t *testing.T) {
 	} {
 		if NeedsObjectLines([]byte(lines)) {
 			t.Errorf("%q: not taken for lines", lines)
+		}
+	}
+}
+
+// A source that yields one byte at a time is never copied in blocks.
+func TestJSONLinesByBlocksAndByBytes(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	members := []string{`"a":"x}]\"{\\",`, "\"b\": [\r\n  {\"c\": 1},\n{}],\n", `"é":{"d":[[1],2]},`, "\t", `"e":1},{`}
+	damage := []string{`"`, `\`, "\n", "\n{", "\r", "}", "]", "[", "#", `]}{"Records":[{`}
+	records := func(src io.Reader) io.Reader { return ArrayLines("f", "Records", src) }
+	for range 1000 {
+		text := []string{`{"Records":[{`, "[{", "{"}[r.IntN(3)]
+		for range r.IntN(80) {
+			text += members[r.IntN(len(members))]
+		}
+		for range r.IntN(4) {
+			at := r.IntN(len(text))
+			text = text[:at] + damage[r.IntN(len(damage))] + text[at:]
+		}
+		for _, lines := range []func(io.Reader) io.Reader{records, ObjectLines, ValueLines} {
+			got := bytes.NewBuffer(make([]byte, 0, r.IntN(4000)))
+			_, err := got.ReadFrom(lines(strings.NewReader(text)))
+			want, wantErr := io.ReadAll(iotest.OneByteReader(lines(strings.NewReader(text))))
+			if !bytes.Equal(got.Bytes(), want) || (err == nil) != (wantErr == nil) {
+				t.Fatalf("%q:\n got %q, %v\nwant %q, %v", text, got, err, want, wantErr)
+			}
 		}
 	}
 }

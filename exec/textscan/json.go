@@ -226,12 +226,29 @@ func (j *JSON) Start(token, from int) int {
 
 // After returns the position of the first token after byte p. Such a token must exist.
 func (j *JSON) After(p int) int {
+	p, _ = j.StartsAfter(p).Next()
+	return p
+}
+
+// Starts iterates over the positions of tokens.
+type Starts struct {
+	j     *JSON
+	block uint
+	left  uint64 // the tokens of the block that Next has not returned
+}
+
+// StartsAfter begins with the first token after byte p.
+func (j *JSON) StartsAfter(p int) Starts {
 	i := uint(p) / BlockSize
-	starts := j.blocks[i].tokens & (^uint64(1) << (uint(p) % BlockSize))
-	for ; starts == 0; starts = j.blocks[i].tokens {
-		i++
+	return Starts{j, i, j.blocks[i].tokens & (^uint64(1) << (uint(p) % BlockSize))}
+}
+
+// Next returns the position of the next token, which must exist, and the tokens after it.
+func (s Starts) Next() (int, Starts) {
+	for ; s.left == 0; s.left = s.j.blocks[s.block].tokens {
+		s.block++
 	}
-	return int(i*BlockSize) + bits.TrailingZeros64(starts)
+	return int(s.block*BlockSize) + bits.TrailingZeros64(s.left), Starts{s.j, s.block, s.left & (s.left - 1)}
 }
 
 // Kinds returns the kinds of the tokens in the range [from, to).

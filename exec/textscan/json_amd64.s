@@ -14,11 +14,21 @@ DATA jsonMarks<>+0(SB)/8, $0
 DATA jsonMarks<>+8(SB)/8, $0x00007d2c7b3a0000
 GLOBL jsonMarks<>(SB), RODATA|NOPTR, $16
 
-// The bits of eight kinds, a byte each.
-DATA jsonKinds<>+0(SB)/8, $0x0101010101010101
-DATA jsonKinds<>+8(SB)/8, $0x0202020202020202
-DATA jsonKinds<>+16(SB)/8, $0x0404040404040404
-GLOBL jsonKinds<>(SB), RODATA|NOPTR, $24
+// For each of 32 bits, the byte that it is in; and then the bits of a byte.
+DATA jsonSpread<>+0(SB)/8, $0
+DATA jsonSpread<>+8(SB)/8, $0x0101010101010101
+DATA jsonSpread<>+16(SB)/8, $0x0202020202020202
+DATA jsonSpread<>+24(SB)/8, $0x0303030303030303
+DATA jsonSpread<>+32(SB)/8, $0x8040201008040201
+GLOBL jsonSpread<>(SB), RODATA|NOPTR, $40
+
+// SPREAD turns 32 bits into bytes of 0 or -1. Y5 and Y6 hold the two parts of jsonSpread.
+#define SPREAD(bits, to) \
+	VMOVD        bits, X7   \
+	VPBROADCASTD X7, to     \
+	VPSHUFB      Y5, to, to \
+	VPAND        Y6, to, to \
+	VPCMPEQB     Y6, to, to
 
 #define MASK(first, second, lo, tmp) \
 	VPMOVMSKB first, lo  \
@@ -64,6 +74,7 @@ TEXT ·jsonAVX2(SB), NOSPLIT, $56-72
 	VPCMPEQB X15, X15, X15
 
 block:
+	PREFETCHT0 1024(SI)
 	VMOVDQU (SI), Y0
 	VMOVDQU 32(SI), Y1
 	VPCMPEQB Y0, Y8, Y2
@@ -171,20 +182,24 @@ closed:
 	ADDQ   CX, R11
 	ADDQ   R10, CX
 
+	VMOVDQU      jsonSpread<>(SB), Y5
+	VPBROADCASTQ jsonSpread<>+32(SB), Y6
+
+	// The kinds of 32 tokens at a time, because a shorter loop ends unpredictably.
 kinds:
-	PDEPQ jsonKinds<>+0(SB), BX, AX
-	PDEPQ jsonKinds<>+8(SB), BP, DX
-	ORQ   DX, AX
-	PDEPQ jsonKinds<>+16(SB), R14, DX
-	ORQ   DX, AX
-	MOVQ  AX, (R10)
-	ADDQ  $8, R10
-	SHRQ  $8, BX
-	SHRQ  $8, BP
-	SHRQ  $8, R14
-	CMPQ  R10, CX
-	JCS   kinds
-	MOVQ  CX, R10
+	SPREAD(BX, Y2)
+	SPREAD(BP, Y3)
+	SPREAD(R14, Y4)
+	VPADDB  Y4, Y4, Y4
+	VPADDB  Y3, Y4, Y4
+	VPADDB  Y4, Y4, Y4
+	VPADDB  Y2, Y4, Y4
+	VPABSB  Y4, Y4
+	VMOVDQU Y4, (R10)
+	ADDQ    $32, R10
+	CMPQ    R10, CX
+	JCS     moreKinds
+	MOVQ    CX, R10
 
 	KEYS
 
@@ -195,7 +210,9 @@ marked:
 places:
 	PLACE(0(R9), BX)
 	PLACE(4(R9), BX)
-	ADDQ  $8, R9
+	PLACE(8(R9), BX)
+	PLACE(12(R9), BX)
+	ADDQ  $16, R9
 	TESTQ R15, R15
 	JNE   places
 	MOVQ  CX, R9
@@ -227,6 +244,12 @@ words:
 	MOVQ AX, w+64(FP)
 	VZEROUPPER
 	RET
+
+moreKinds:
+	SHRQ $32, BX
+	SHRQ $32, BP
+	SHRQ $32, R14
+	JMP  kinds
 
 escapes:
 	MASK(Y2, Y3, BX, DX)

@@ -1,9 +1,6 @@
 package textscan
 
-import (
-	"math/bits"
-	"strings"
-)
+import "math/bits"
 
 // JSONNumbers finds the numbers whose syntax must be checked, because the JSON scanner accepts any sequence of digits, signs, points and e as a number.
 type JSONNumbers struct {
@@ -14,8 +11,7 @@ type JSONNumbers struct {
 
 // NewJSONNumbers returns a JSONNumbers, which reuses its buffers.
 func NewJSONNumbers() *JSONNumbers {
-	in := func(set string) func(byte) bool { return func(c byte) bool { return strings.IndexByte(set, c) >= 0 } }
-	return &JSONNumbers{classes: NewClasses(in("0123456789"), in("0"), in("+-.eE"))}
+	return &JSONNumbers{classes: NewClasses(among("0123456789"), among("0"), among("+-.eE"))}
 }
 
 // Odd finds the numbers in b that contain a non-digit or have a leading zero. It returns a position within each of them, in ascending order. The part of

@@ -15,10 +15,11 @@ type Outline[N any] struct {
 	Notes []N     // for the caller; empty in a new outline
 }
 
-// Sizes of Outlines: the number of outlines, a power of two, and the maximum number of tokens in an outline.
+// Limits of Outlines.
 const (
-	maxOutlines      = 64
+	maxOutlines      = 1024 // a power of two
 	maxOutlineTokens = 4096
+	maxCachedTokens  = 128 << 10 // of all outlines
 )
 
 // maxOutlineDepth is the maximum nesting depth of an Outline whose Good field is true.
@@ -26,10 +27,11 @@ const maxOutlineDepth = 1000
 
 // Outlines is a cache of outlines by their hash.
 type Outlines[N any] struct {
-	known [maxOutlines]Outline[N]
-	last  [maxOutlines]*Outline[N] // the latest outline by its number of tokens
-	long  Outline[N]               // the outline of a record with too many tokens for the cache
-	seed  maphash.Seed
+	known  [maxOutlines]*Outline[N]
+	last   [64]*Outline[N] // the latest outline by its number of tokens
+	other  Outline[N]      // the outline of a record for which the cache has no room
+	tokens int             // for which the known outlines have room
+	seed   maphash.Seed
 }
 
 // NewOutlines returns an empty cache.
@@ -38,90 +40,89 @@ func NewOutlines[N any]() *Outlines[N] { return &Outlines[N]{seed: maphash.MakeS
 // Of returns the outline of the tokens in the range [from, to).
 func (s *Outlines[N]) Of(tokens *JSON, from, to int) *Outline[N] {
 	kinds := tokens.Kinds(from, to)
-	if len(kinds) > maxOutlineTokens {
-		s.long = Outline[N]{kinds: kinds}
-		s.long.judge()
-		return &s.long
+	last := &s.last[len(kinds)%len(s.last)]
+	if !(*last).is(kinds) {
+		*last = s.find(kinds)
 	}
-	last := &s.last[len(kinds)%maxOutlines]
-	if o := *last; o != nil && bytes.Equal(o.kinds, kinds) {
-		return o
+	return *last
+}
+
+func (o *Outline[N]) is(kinds []Kind) bool { return o != nil && bytes.Equal(o.kinds, kinds) }
+
+// find returns the outline with the given kinds. It has two places in the cache, so that frequent outlines seldom
+// displace each other.
+func (s *Outlines[N]) find(kinds []Kind) *Outline[N] {
+	hash := maphash.Bytes(s.seed, kinds)
+	first, second := &s.known[hash%maxOutlines], &s.known[hash>>32%maxOutlines]
+	switch {
+	case (*first).is(kinds):
+		return *first
+	case (*second).is(kinds):
+		return *second
+	case *first != nil:
+		first = second
 	}
-	o := &s.known[maphash.Bytes(s.seed, kinds)%maxOutlines]
-	if !bytes.Equal(o.kinds, kinds) {
-		o.kinds = append(o.kinds[:0], kinds...)
-		o.judge()
+	if *first == nil {
+		*first = new(Outline[N])
 	}
-	*last = o
+	o := *first
+	growth := max(0, len(kinds)-cap(o.kinds))
+	if len(kinds) > maxOutlineTokens || s.tokens+growth > maxCachedTokens {
+		o, growth = &s.other, 0
+	}
+	s.tokens += growth
+	if n := len(kinds); cap(o.kinds) < n {
+		o.kinds, o.In, o.Keys = make([]Kind, n), make([]int32, n), make([]int32, n)
+	}
+	o.kinds = append(o.kinds[:0], kinds...)
+	o.judge()
 	return o
 }
 
-// expectation describes which tokens can come next in a record.
-type expectation uint8
-
-const (
-	wantsValue expectation = iota
-	wantsValueOrEnd
-	wantsKey
-	wantsKeyOrEnd
-	wantsColon
-	wantsComma // or the end of the array or object
-)
-
-// judge checks the syntax, and sets Good, In and Keys.
+// judge checks the syntax, and sets Good, In and Keys. Each turn of its loop reads a member or an item, up to the comma
+// after it or to its opening bracket.
 func (o *Outline[N]) judge() {
-	o.In = room(o.In[:0], len(o.kinds))[:len(o.kinds)]
-	o.Keys = room(o.Keys[:0], len(o.kinds))[:len(o.kinds)]
-	clear(o.Keys)
-	o.Good, o.Notes = false, o.Notes[:0]
-	state, open, depth := wantsValue, int32(-1), 0
-	for t, k := range o.kinds {
-		o.In[t] = open
-		switch k {
-		case OpenObject, OpenArray:
-			if state > wantsValueOrEnd || (t == 0) != (depth == 0) || t == 0 && k == OpenArray || depth == maxOutlineDepth {
+	kinds := o.kinds
+	in, keys := o.In[:len(kinds)], o.Keys[:len(kinds)]
+	clear(keys)
+	o.In, o.Keys, o.Good, o.Notes = in, keys, false, o.Notes[:0]
+	if len(kinds) == 0 || kinds[0] != OpenObject {
+		return
+	}
+	open, depth := int32(-1), 0
+	for t := 0; t+1 < len(kinds); {
+		if depth > 0 && kinds[open] == OpenObject {
+			if t+3 >= len(kinds) || kinds[t] != Text || kinds[t+1] != Colon {
 				return
 			}
-			open = int32(t)
-			depth++
-			if state = wantsValueOrEnd; k == OpenObject {
-				state = wantsKeyOrEnd
-			}
-		case CloseObject, CloseArray:
-			if depth == 0 || o.kinds[open] != k+1 {
+			in[t], in[t+1] = open, open
+			keys[open]++
+			t += 2
+		}
+		value := kinds[t]
+		in[t] = open
+		t++
+		if value > Text {
+			if value != OpenObject && value != OpenArray || depth == maxOutlineDepth {
 				return
 			}
-			if state != wantsComma && state != wantsKeyOrEnd && state != wantsValueOrEnd {
+			open, depth = int32(t-1), depth+1
+			if isEmpty := kinds[t]+1 == value; !isEmpty {
+				continue
+			}
+		}
+		for kinds[t] != Comma {
+			if closes := kinds[t]+1 == kinds[open]; !closes {
 				return
 			}
-			open = o.In[open]
-			depth--
-			state = wantsComma
-		case Comma:
-			if state != wantsComma || depth == 0 {
-				return
-			}
-			if state = wantsValue; o.kinds[open] == OpenObject {
-				state = wantsKey
-			}
-		case Colon:
-			if state != wantsColon {
-				return
-			}
-			state = wantsValue
-			o.Keys[open]++
-		default:
-			switch {
-			case depth == 0 || state >= wantsColon:
-				return
-			case state <= wantsValueOrEnd:
-				state = wantsComma
-			case k == Text:
-				state = wantsColon
-			default:
+			in[t] = open
+			open, depth = in[open], depth-1
+			if t++; depth == 0 || t == len(kinds) {
+				o.Good = depth == 0 && t == len(kinds)
 				return
 			}
 		}
+		in[t] = open
+		t++
 	}
-	o.Good = depth == 0 && len(o.kinds) > 0
 }
