@@ -77,6 +77,7 @@ type Column struct {
 	IsUnion     bool // a uniontype: the first child is the tag
 
 	keptItems []uint32    // of a list or map: memory for Compact
+	keySlots  []int32     // of the keys of a map: memory for lastOfKeys
 	history   textHistory // for strings: the encodings that an Encoder has tried without success
 }
 
@@ -359,7 +360,7 @@ func (c *Column) Truncate(n int) {
 		return
 	}
 	if c.valid != nil {
-		c.nulls = n - bitutil.CountSetBits(c.valid, 0, n)
+		c.nulls -= c.N - n - bitutil.CountSetBits(c.valid, n, c.N-n)
 	}
 	c.N = n
 	switch c.Kind {

@@ -1,5 +1,7 @@
 package colbuf
 
+import "github.com/apache/arrow/go/v15/arrow/bitutil"
+
 // Compact removes values from the column, together with their nested items. Values before index start are not affected. Among the rest, only those
 // listed in keep remain. The indexes in keep are ascending and relative to start.
 func (c *Column) Compact(start int, keep []uint32) {
@@ -8,6 +10,7 @@ func (c *Column) Compact(start int, keep []uint32) {
 	}
 	if c.valid != nil {
 		gatherBits(c.valid, start, c.valid, start, keep)
+		c.nulls = c.N - bitutil.CountSetBits(c.valid, 0, c.N)
 	}
 	switch c.Kind {
 	case KindBool:

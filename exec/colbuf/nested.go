@@ -1,6 +1,9 @@
 package colbuf
 
 import (
+	"hash/maphash"
+	"math/bits"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -73,8 +76,22 @@ func FieldsBelow(paths []string, name string) (below []string, wanted bool) {
 	return below, below != nil
 }
 
-// KeepFields restricts a struct column to the fields listed in paths. All other fields are marked as absent and read as NULL.
+// StepOfKey returns the key of a map or of a JSON object as a step of a path, which has no dots.
+func StepOfKey(key string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(key, "%", "%25"), ".", "%2E")
+}
+
+// KeyOfStep is the inverse of StepOfKey.
+func KeyOfStep(step string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(step, "%2E", "."), "%25", "%")
+}
+
+// KeepFields restricts a struct column, or the structs in a list, to the fields listed in paths. All other fields are
+// marked as absent and read as NULL.
 func (c *Column) KeepFields(paths []string) {
+	if c.Kind == KindList {
+		c.Children[0].KeepFields(paths)
+	}
 	t, ok := c.typ.(*arrow.StructType)
 	if !ok {
 		return
@@ -134,36 +151,40 @@ func KeepLast(c *Column, first int) {
 // there was any duplicate.
 func lastOfKeys(keys *Column, first int) (keep []bool, dropped bool) {
 	n := keys.N - first
+	drop := func(i int) {
+		if keep == nil {
+			keep = slices.Repeat([]bool{true}, n)
+		}
+		keep[i-first] = false
+	}
 	if n < ManyKeys {
 		for i := first; i < keys.N; i++ {
 			for j := i + 1; j < keys.N; j++ {
 				if keys.Equal(i, j) {
-					if keep == nil {
-						keep = make([]bool, n)
-						for k := range keep {
-							keep[k] = true
-						}
-					}
-					keep[i-first], dropped = false, true
+					drop(i)
 				}
 			}
 		}
-		return keep, dropped
+		return keep, keep != nil
 	}
-	seen := make(map[string]struct{}, n)
-	keep = make([]bool, n)
-	var key []byte
-	for i := keys.N - 1; i >= first; i-- {
+	size := 2 << bits.Len(uint(n))
+	keys.keySlots = append(keys.keySlots[:0], make([]int32, size)...)
+	slots, key := keys.keySlots, make([]byte, 0, 128) // a slot has 1 + the index of a key
+	for i := first; i < keys.N; i++ {
 		key = keys.AppendKey(key[:0], i)
-		if _, again := seen[string(key)]; again {
-			dropped = true
-			continue
+		at := int(maphash.Bytes(keySeed, key)) & (size - 1)
+		for slots[at] != 0 && !keys.Equal(int(slots[at]-1), i) {
+			at = (at + 1) & (size - 1)
 		}
-		seen[string(key)] = struct{}{}
-		keep[i-first] = true
+		if slots[at] != 0 {
+			drop(int(slots[at] - 1))
+		}
+		slots[at] = int32(i + 1)
 	}
-	return keep, dropped
+	return keep, keep != nil
 }
+
+var keySeed = maphash.MakeSeed()
 
 // appendFrom adds value i of src, a column of the same type.
 func (c *Column) appendFrom(src *Column, i int) {

@@ -3,6 +3,8 @@ package envelope
 import (
 	"bytes"
 	"slices"
+
+	"github.com/winnowdb/winnow/exec/textscan"
 )
 
 // part describes a line of a container's log. Runtimes cut the program's lines into parts of 8 or 16 KB, and the parts
@@ -37,15 +39,31 @@ func criPart(line []byte) (p part, ok bool) {
 	return p, ok && (p.last || line[p.tag] == 'P')
 }
 
+const dockerMiddle = `","stream":"`
+
+var findDockerMiddle = textscan.NewLiteral([]byte(dockerMiddle))
+
+// dockerMiddleIn returns the position of dockerMiddle in a line, or -1. Most lines end with a time of the same length.
+func dockerMiddleIn(line []byte) int {
+	at := len(line) - len(dockerMiddle+`stdout","time":"2006-01-02T15:04:05.999999999Z"}`+"\n")
+	if at >= 0 && string(line[at:][:len(dockerMiddle)]) == dockerMiddle && string(line[len(line)-4:]) == "Z\"}\n" {
+		return at
+	}
+	return findDockerMiddle.Index(line, 0)
+}
+
 // dockerPart parses a line of Docker's json-file driver. Only the text of a last part ends with a newline.
 func dockerPart(line []byte) (p part, ok bool) {
-	const start, middle = `{"log":"`, `","stream":"`
+	const start = `{"log":"`
 	var stream []byte
-	if at := bytes.Index(line, []byte(middle)); at >= len(start) && bytes.HasPrefix(line, []byte(start)) {
+	if at := dockerMiddleIn(line); at >= len(start) && bytes.HasPrefix(line, []byte(start)) {
 		p.from, p.to = len(start), at
-		stream, _, _ = bytes.Cut(line[at+len(middle):], []byte(`"`))
+		stream = line[at+len(dockerMiddle):]
+		if n := len("stdout"); len(stream) > n && stream[n] == '"' {
+			stream = stream[:n]
+		}
 	}
-	if !endsLine(line[p.from:p.to]) { // the shortcut is trusted only for the usual line
+	if p.last = endsLine(line[p.from:p.to]); !p.last { // the shortcut is trusted only for the usual line
 		text := member(line, "log")
 		if !isString(text) {
 			return p, false
@@ -53,9 +71,9 @@ func dockerPart(line []byte) (p part, ok bool) {
 		p.from = cap(line) - cap(text) + 1
 		p.to = p.from + len(text) - 2
 		stream = unquoted(member(line, "stream"))
+		p.last = endsLine(line[p.from:p.to])
 	}
 	p.stream, ok = streamOf(stream)
-	p.last = endsLine(line[p.from:p.to])
 	return p, ok
 }
 
@@ -93,6 +111,17 @@ func (j *joiner) reset() {
 	j.open[0].clear()
 	j.open[1].clear()
 	j.unfinished, j.tooLong = false, false
+}
+
+// unchanged returns the length of the lines at the start of text that add would only copy.
+func (j *joiner) unchanged(text []byte) (n int) {
+	for line := range bytes.Lines(text) {
+		if p, ok := j.part(line); ok && (!p.last || len(j.open[p.stream].text) > 0) {
+			break
+		}
+		n += len(line)
+	}
+	return n
 }
 
 // add appends to dst the event that line completes, if any. line includes its line break.

@@ -23,7 +23,7 @@ type Reader struct {
 	warn   func(string)
 	events events
 	joiner joiner
-	done   int // bytes of events.out that Read has returned
+	ready  []byte // what Read returns next
 	err    error
 }
 
@@ -41,23 +41,23 @@ func (r *Reader) Reset(path string, text io.Reader, warn func(string)) {
 	}
 	r.lines.Reset(text, textfile.Range{End: math.MaxInt64})
 	r.joiner.reset()
-	r.events.out, r.done = r.events.out[:0], 0
+	r.ready = nil
 	r.path, r.warn, r.err = path, warn, nil
 }
 
 // Read implements io.Reader.
 func (r *Reader) Read(b []byte) (int, error) {
-	for r.done == len(r.events.out) {
+	for len(r.ready) == 0 {
 		if r.err != nil {
 			return 0, r.err
 		}
-		r.events.out, r.done = r.events.out[:0], 0
+		r.events.out = r.events.out[:0]
 		if r.err = r.fill(); r.err != nil {
 			r.finish()
 		}
 	}
-	n := copy(b, r.events.out[r.done:])
-	r.done += n
+	n := copy(b, r.ready)
+	r.ready = r.ready[n:]
 	return n, nil
 }
 
@@ -71,21 +71,30 @@ func (r *Reader) fill() error {
 		return diag.Errorf(diag.Limit, "%s has a line or a batch of more than %d bytes", r.path, r.limit).
 			WithHint("raise the property '%s' on a table for these files", property.MaxLine.Key)
 	}
-	w := &r.events
-	for line := range bytes.Lines(chunk.Data) {
+	w, same := &r.events, 0
+	if r.format.HasParts() {
+		same = r.joiner.unchanged(chunk.Data)
+	}
+	if same == len(chunk.Data) {
+		r.ready = chunk.Data
+		return nil
+	}
+	w.out = append(w.out, chunk.Data[:same]...)
+	for line := range bytes.Lines(chunk.Data[same:]) {
 		if r.format.HasParts() {
 			w.out = r.joiner.add(w.out, line)
 		} else {
 			w.add(r.format, line)
 		}
 	}
+	r.ready = w.out
 	return nil
 }
 
 // finish adds the events that lack their last part.
 func (r *Reader) finish() {
 	j := &r.joiner
-	r.events.out = j.flush(r.events.out)
+	r.ready = j.flush(r.events.out)
 	if j.unfinished {
 		r.warn("the last part of a long line is missing in " + r.path + ": its row has the text up to there")
 	}

@@ -197,6 +197,8 @@ type enveloped struct {
 	objects      bool           // only a JSON object fits as a payload
 	place        int            // of the payload in outer.view
 	scratch      *colbuf.Column // holds the payloads if the scan does not need them; else nil
+	chunks       *jsonChunk     // the inner decoder, if it can take the payloads as lines
+	lines        []byte         // the payloads that it has not decoded yet
 }
 
 func newEnveloped(s *spec, need Need) (Decoder, error) {
@@ -221,6 +223,8 @@ func newEnveloped(s *spec, need Need) (Decoder, error) {
 	if d.place = slices.Index(d.outer.need.Columns, payload); d.place < 0 {
 		d.place, d.scratch = len(d.outer.places), colbuf.NewColumn(datatype.String, memory.DefaultAllocator)
 		d.outer.need.Columns = append(d.outer.need.Columns, payload)
+	} else {
+		d.outer.need.Fields[d.place] = nil // the inner decoder needs all members
 	}
 	if d.framing, err = envelopeFraming(s); err != nil {
 		return nil, err
@@ -230,6 +234,9 @@ func newEnveloped(s *spec, need Need) (Decoder, error) {
 	}
 	d.objects = l.payload.JSON
 	d.inner.Decoder, err = l.payload.decoder(l.inner, d.inner.need)
+	if j, ok := d.inner.Decoder.(*jsonChunk); ok && j.cutter.end == '\n' {
+		d.chunks = j
+	}
 	return d, err
 }
 
@@ -281,12 +288,12 @@ func (d *enveloped) payloads(out *colbuf.Columns) error {
 	inner.Counts.Unread = "-" // so that no example is copied
 	texts := outer.Cols[d.place]
 	for row := out.Rows(); row < outer.Rows(); row++ {
-		text := bytes.TrimRight(texts.Data[texts.Offsets[row]:texts.Offsets[row+1]], "\r\n")
-		if len(text) == 0 || d.objects && !MayBeObject(text) {
-			inner.AddNullRow()
-		} else if err := d.inner.Decode(text, inner); err != nil {
+		if err := d.payload(texts.Data[texts.Offsets[row]:texts.Offsets[row+1]]); err != nil {
 			return err
 		}
+	}
+	if err := d.decodeLines(); err != nil {
+		return err
 	}
 	if d.scratch != nil {
 		d.scratch.Truncate(out.Rows())
@@ -298,6 +305,44 @@ func (d *enveloped) payloads(out *colbuf.Columns) error {
 	out.Counts.InValues += inner.Counts.InValues
 	out.AddRows(outer.Rows() - out.Rows())
 	return nil
+}
+
+// payload adds a row to the inner view, or a line to d.lines.
+func (d *enveloped) payload(text []byte) error {
+	for len(text) > 0 && (text[len(text)-1] == '\n' || text[len(text)-1] == '\r') {
+		text = text[:len(text)-1]
+	}
+	if d.objects && !MayBeObject(text) {
+		text = nil
+	}
+	if d.chunks != nil && len(text) < pieceBytes && isOneLine(text) {
+		d.lines = append(append(d.lines, text...), '\n')
+		if len(d.lines) <= pieceBytes {
+			return nil
+		}
+		return d.decodeLines()
+	}
+	if err := d.decodeLines(); err != nil {
+		return err
+	}
+	if len(text) == 0 {
+		d.inner.view.AddNullRow()
+		return nil
+	}
+	return d.inner.Decode(text, &d.inner.view)
+}
+
+func isOneLine(text []byte) bool {
+	return bytes.IndexByte(text, '\n') < 0 && bytes.IndexByte(text, '\r') < 0
+}
+
+func (d *enveloped) decodeLines() error {
+	lines := d.lines
+	if len(lines) == 0 {
+		return nil
+	}
+	d.lines = lines[:0]
+	return d.chunks.DecodeChunk(lines, &d.inner.view)
 }
 
 // MayBeObject reports whether a payload begins and ends like a JSON object.

@@ -28,6 +28,10 @@ type jsonShape struct {
 	dots    bool // a dot in a key matches an underscore in a name
 	closed  bool // all fields are wanted, and other keys are counted as unknown
 	quoted  bool // a value that is not a string is invalid: see property.JSONStrings
+
+	members map[string]*jsonShape // of a map or a string: the wanted members by their folded keys; empty: all
+	keys    []string              // of a map: the wanted keys; empty: all
+	seen    seenKeys
 }
 
 // jsonRest describes the catch-all column, which receives the object members that no other column reads; see property.JSONRest.
@@ -121,7 +125,11 @@ func newRoot(s *spec, need Need) *jsonShape {
 			root.add(root.keyOf(s.props, name), out)
 		}
 		rules := jsonShape{fold: fold, dots: dots, closed: exact && !slices.Contains(stated, name)}
-		root.kids = append(root.kids, newShape(s.props, s.types[c], need.wantedFields(out), rules))
+		paths := need.wantedFields(out)
+		if s.types[c].ID() == arrow.MAP { // these are keys
+			paths = convertKeys(paths, colbuf.StepOfKey)
+		}
+		root.kids = append(root.kids, newShape(s.props, s.types[c], paths, rules))
 		root.kids[out].markQuoted(s.types[c], property.PathName(name), quoted)
 	}
 	names := make([]string, len(s.Columns))
@@ -229,8 +237,13 @@ func newShape(p props, t arrow.DataType, paths []string, rules jsonShape) *jsonS
 	switch t := t.(type) {
 	case *arrow.MapType:
 		s.kids = []*jsonShape{newShape(p, t.KeyType(), nil, rules), newShape(p, t.ItemType(), nil, rules)}
+		if datatype.Equal(t.KeyType(), datatype.String) {
+			s.wantEntries(convertKeys(paths, colbuf.KeyOfStep))
+		}
+	case *arrow.StringType:
+		s.wantMembers(paths)
 	case *arrow.ListType:
-		s.kids = []*jsonShape{newShape(p, t.Elem(), nil, rules)}
+		s.kids = []*jsonShape{newShape(p, t.Elem(), paths, rules)}
 	case *arrow.StructType:
 		s.fields = map[string]int{}
 		var names []string
@@ -359,31 +372,29 @@ func (d *json) object(s *jsonShape, cols []*colbuf.Column, row int) bool {
 	if !d.enter() {
 		return false
 	}
-	for n := 0; ; n++ {
+	for key := &s.seen.start; ; {
 		d.blanks()
 		if d.accept('}') {
 			d.depth--
-			return n == 0
+			return key == &s.seen.start
 		}
 		member := d.i
-		key, ok := d.key()
-		if !ok {
+		if key = d.nextKey(s, key); key == nil {
 			return false
 		}
-		i, known := s.find(key, &d.fold)
-		wanted := known && i >= 0
-		if !known && s.closed || d.exact && wanted && cols[i].N > row && d.respelled(s, open, key, i) {
-			d.counts.UnknownKeys++
-		}
-		if !wanted {
-			if ok = d.skip(); !known && s == d.root && d.rest.place >= 0 {
-				d.rest.members = append(append(d.rest.members, ','), d.b[member:d.i]...)
-			}
-		}
-		for start := d.i; wanted && ok; i, wanted = s.shared[i] {
-			d.i = start
-			cols[i].Truncate(row)
+		var ok bool
+		switch i := key.field; {
+		case !key.known:
+			ok = d.unknownMember(s, member)
+		case i < 0:
+			ok = d.skip()
+		case cols[i].N == row && s.shared == nil:
 			ok = d.value(s.kids[i], cols[i])
+		default:
+			if d.exact && cols[i].N > row && d.respelled(s, open, key.name, i) {
+				d.counts.UnknownKeys++
+			}
+			ok = d.replaceValues(s, i, cols, row)
 		}
 		if !ok {
 			return false
@@ -393,6 +404,30 @@ func (d *json) object(s *jsonShape, cols []*colbuf.Column, row int) bool {
 			return d.accept('}')
 		}
 	}
+}
+
+// unknownMember skips the value of a key that s lacks. The member begins at offset start.
+func (d *json) unknownMember(s *jsonShape, start int) bool {
+	if s.closed {
+		d.counts.UnknownKeys++
+	}
+	ok := d.skip()
+	if s == d.root && d.rest.place >= 0 {
+		d.rest.members = append(append(d.rest.members, ','), d.b[start:d.i]...)
+	}
+	return ok
+}
+
+// replaceValues reads a value into field i and the fields that share its key, in place of earlier values.
+func (d *json) replaceValues(s *jsonShape, i int, cols []*colbuf.Column, row int) bool {
+	for start, more := d.i, true; more; i, more = s.shared[i] {
+		d.i = start
+		cols[i].Truncate(row)
+		if !d.value(s.kids[i], cols[i]) {
+			return false
+		}
+	}
+	return true
 }
 
 // respelled reports whether field i already received a value from a different spelling of key in the current object. That earlier value is about to be
@@ -474,6 +509,9 @@ func (d *json) value(s *jsonShape, c *colbuf.Column) bool {
 	d.blanks()
 	if d.i == len(d.b) {
 		return false
+	}
+	if d.b[d.i] == '"' && c.Kind == colbuf.KindString {
+		return d.appendString(c)
 	}
 	if d.b[d.i] == 'n' {
 		if !d.word("null") {
@@ -564,7 +602,10 @@ func (d *json) mapping(s *jsonShape, c *colbuf.Column) bool {
 	keys, values := c.Children[0], c.Children[1]
 	first := keys.N
 	ok := d.eachEntry(func(key []byte) bool {
-		d.texts.Append(keys, d.keyText(key))
+		if key = d.keyText(key); !s.wantsEntry(key) {
+			return d.skip()
+		}
+		d.texts.Append(keys, key)
 		if keys.IsNull(keys.N - 1) {
 			keys.Truncate(keys.N - 1)
 			return d.skip()

@@ -1,7 +1,6 @@
 package serde
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -9,122 +8,55 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 )
 
-// jsonObject describes a JSON object from which the scan reads fields. The object is either the record itself or a struct nested in it.
+// jsonObject describes a JSON object from which the scan reads fields: the record itself, a struct in it, or a map or
+// string of which only some members are wanted.
 type jsonObject struct {
 	fields []jsonField
-	// lengths are the distances from the opening quote of a wanted key to the colon after it.
-	lengths []int
-	fold    bool // keys match whatever their case
-	folds   bool // and the lower case of a character beyond ASCII is a letter of a name
-	closed  bool // see jsonShape
+	byName []*jsonField // by the index in jsonNames; it may be shorter
+	closed bool         // see jsonShape
 }
 
 // jsonField describes an object member that the scan reads.
 type jsonField struct {
-	name   string // in lower case if the object folds
-	place  int    // index among the columns of the object
+	name   string // in lower case if keys match whatever their case
+	place  int    // index among the columns of a struct
 	index  int    // index among the fields of all objects
-	known  int    // jsonName.known of its name
 	shape  *jsonShape
-	object *jsonObject // of a struct
+	object *jsonObject // nil: the value is read from its start to its end
 }
 
-// newObject returns the jsonObject for shape and numbers its fields starting at *fields. It returns nil if the keys cannot be matched by a simple byte
-// comparison, or if several fields share a key.
-func newObject(shape *jsonShape, fields *int) *jsonObject {
-	o := &jsonObject{fold: shape.fold, closed: shape.closed}
-	distances := map[int]bool{}
-	for _, name := range slices.Sorted(maps.Keys(shape.fields)) {
-		if shape.dots || shape.shared != nil || shape.spelled != nil || strings.ContainsAny(name, `"\`) || !isASCII(name) {
+// newObject returns the jsonObject for shape. It returns nil if the shape names no keys, if they cannot be matched by a
+// simple byte comparison, or if several fields share a key.
+func newObject(shape *jsonShape) *jsonObject {
+	if shape.dots || shape.shared != nil || shape.spelled != nil {
+		return nil
+	}
+	o := &jsonObject{closed: shape.closed}
+	for name, place := range shape.fields {
+		o.fields = append(o.fields, jsonField{name: name, place: place, shape: shape.kids[place]})
+	}
+	for name, member := range shape.members {
+		o.fields = append(o.fields, jsonField{name: name, shape: member})
+	}
+	if len(o.fields) == 0 {
+		return nil
+	}
+	slices.SortFunc(o.fields, func(a, b jsonField) int { return strings.Compare(a.name, b.name) })
+	for i := range o.fields {
+		f := &o.fields[i]
+		if f.name == "" || strings.ContainsAny(f.name, `"\`) || !isASCII(f.name) {
 			return nil
 		}
-		f := jsonField{name: name, place: shape.fields[name], index: *fields}
-		f.shape = shape.kids[f.place]
-		*fields++
-		if f.shape.fields != nil {
-			if f.object = newObject(f.shape, fields); f.object == nil {
-				return nil
-			}
-		}
-		o.fields = append(o.fields, f)
-		// Two non-ASCII characters have an ASCII letter as their lower case: the Kelvin sign and the dotted I.
-		longest := len(name)
-		if shape.fold {
-			longest += 2*strings.Count(name, "k") + strings.Count(name, "i")
-			o.folds = o.folds || longest > len(name)
-		}
-		for n := len(name); n <= longest; n++ {
-			distances[n+2] = true
+		if isEntry := len(shape.keys) > 0; !isEntry {
+			f.object = newObject(f.shape)
 		}
 	}
-	o.lengths = slices.Sorted(maps.Keys(distances))
 	return o
-}
-
-// distances returns the distinct values of jsonObject.lengths in o and in all objects nested in it, in ascending order.
-func (o *jsonObject) distances() []int {
-	all := slices.Clone(o.lengths)
-	for i := range o.fields {
-		if in := o.fields[i].object; in != nil {
-			all = append(all, in.distances()...)
-		}
-	}
-	slices.Sort(all)
-	return slices.Compact(all)
 }
 
 func isASCII(s string) bool {
 	for i := range len(s) {
 		if s[i] >= utf8.RuneSelf {
-			return false
-		}
-	}
-	return true
-}
-
-// find returns the field whose key is at the end of b, or nil if the scan does not read that key. name is the jsonColon.name of the key. The second
-// result is false if the record needs the record-at-a-time decoder. That happens if the key does not end exactly at the end of b, or if it has non-ASCII
-// characters whose lower case might occur in a field name.
-func (o *jsonObject) find(b []byte, name int) (*jsonField, bool) {
-	if name != otherName {
-		for i := range o.fields {
-			if f := &o.fields[i]; f.known == name {
-				return f, true
-			}
-		}
-		return nil, true
-	}
-	end := len(b) - 1
-	if end < 0 || b[end] != '"' {
-		return nil, false
-	}
-	for i := range o.fields {
-		f := &o.fields[i]
-		begin := end - len(f.name)
-		if begin < 1 || b[begin-1] != '"' {
-			continue
-		}
-		if key := b[begin:end]; string(key) == f.name || o.fold && equalFold(key, f.name) {
-			return f, true
-		}
-	}
-	if o.folds {
-		for i := end - 1; i >= 0 && b[i] != '"'; i-- {
-			if b[i] >= utf8.RuneSelf {
-				return nil, false
-			}
-		}
-	}
-	return nil, true
-}
-
-// equalFold reports whether b, converted to lower case, equals the second argument. Both must be ASCII and have the same length.
-func equalFold(b []byte, lower string) bool {
-	for i, c := range b {
-		if c >= 'A' && c <= 'Z' {
-			c |= 0x20
-		}
-		if c != lower[i] {
 			return false
 		}
 	}
@@ -138,6 +70,25 @@ type jsonChunk struct {
 	records     *jsonRecords
 	cutter      cutter
 	conditional []*jsonField // field of each condition
+
+	mayWalk   bool // see walks
+	tokenized int  // the number of pieces since one was walked
+}
+
+// walks reports whether the next piece is decoded record by record. Tokens do not help to read arrays and whole maps,
+// so finding them is wasted if little else can be skipped. A trial now and then shows whether that is so.
+func (d *jsonChunk) walks() bool { return d.mayWalk && d.tokenized >= piecesBetweenTrials }
+
+const piecesBetweenTrials = 64
+
+// hasCollection reports whether the scan reads an array or a whole map in o.
+func (o *jsonObject) hasCollection() bool {
+	return slices.ContainsFunc(o.fields, func(f jsonField) bool {
+		if f.object != nil {
+			return f.object.hasCollection()
+		}
+		return len(f.shape.kids) > 0
+	})
 }
 
 // newJSONChunk wraps d in a ChunkDecoder if the framing and the key names allow it. Otherwise it returns d.
@@ -150,12 +101,12 @@ func newJSONChunk(s *spec, d *json) (Decoder, error) {
 	if !ok || c.end >= ' ' || c.end == '\t' || c.end == '\r' || d.rest.place >= 0 {
 		return d, nil
 	}
-	fields := 0
-	root := newObject(d.root, &fields)
+	root := newObject(d.root)
 	if root == nil {
 		return d, nil
 	}
-	j := &jsonChunk{json: d, cutter: c, records: newJSONRecords(c.end, root, fields)}
+	j := &jsonChunk{json: d, cutter: c, records: newJSONRecords(c.end, root, d.root.fold)}
+	j.mayWalk = len(d.where) == 0 && root.hasCollection()
 	for _, cond := range d.where {
 		at := slices.IndexFunc(root.fields, func(f jsonField) bool { return f.place == cond.Output })
 		j.conditional = append(j.conditional, &root.fields[at])
@@ -169,17 +120,31 @@ func (d *jsonChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	d.texts.Counts, d.counts = &out.Counts, &out.Counts
 	for len(b) > 0 {
 		n := d.cutter.piece(b)
-		d.piece(b[:n], out)
+		if d.walks() {
+			d.walkPiece(b[:n], out)
+		} else {
+			d.piece(b[:n], out)
+		}
 		b = b[n:]
 	}
 	out.CountBadUTF8(row)
 	return nil
 }
 
+func (d *jsonChunk) walkPiece(b []byte, out *colbuf.Columns) {
+	d.skipped = 0
+	d.cutter.begin(b)
+	d.eachRecord(b, 0, len(b), out)
+	if d.skipped > len(b)/4 {
+		d.tokenized = 0
+	}
+}
+
 func (d *jsonChunk) piece(b []byte, out *colbuf.Columns) {
+	d.tokenized++
 	d.records.begin(b)
 	d.cutter.hasCR = d.cutter.crEnds && d.records.tokens.CR()
-	if d.cutter.otherEnds(b) {
+	if d.cutter.otherEnds(b) || d.records.names.mayMiss(b) {
 		d.eachRecord(b, 0, len(b), out)
 		return
 	}
@@ -205,9 +170,7 @@ func (d *jsonChunk) eachRecord(b []byte, from, to int, out *colbuf.Columns) {
 // record-at-a-time decoder.
 func (d *jsonChunk) row(b []byte, out *colbuf.Columns) bool {
 	d.reset(b)
-	if len(d.where) > 0 {
-		d.saved.Save(out)
-	}
+	d.checked = d.records
 	for i := range d.where {
 		cond := &d.where[i]
 		c := out.Cols[cond.Output]
@@ -218,7 +181,6 @@ func (d *jsonChunk) row(b []byte, out *colbuf.Columns) bool {
 			return false
 		}
 		if !cond.Holds(c) {
-			d.saved.Restore(out, d.where[:i+1])
 			out.LeaveOut()
 			return true
 		}
@@ -236,16 +198,13 @@ func (d *jsonChunk) field(f *jsonField, c *colbuf.Column, row int) bool {
 	d.i = int(d.records.at[f.index])
 	switch first := d.b[d.i]; {
 	case first == '"' && c.Kind == colbuf.KindString:
-		if appendQuoted(c, d.b[d.i+1:]) {
-			return true
-		}
-		t, ok := d.str()
-		if ok {
-			c.AppendBytes(t)
-		}
-		return ok
+		return d.appendString(c)
 	case first != '{' || f.object == nil:
 		return d.value(f.shape, c)
+	case c.Kind == colbuf.KindString:
+		return d.someMembers(f, c)
+	case len(f.shape.keys) > 0:
+		return d.someEntries(f, c)
 	}
 	if !d.fields(f.object, c.Children, row) {
 		return false

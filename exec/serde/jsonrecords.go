@@ -1,8 +1,8 @@
 package serde
 
 import (
+	"bytes"
 	"encoding/binary"
-	"slices"
 	"unicode/utf16"
 	"unicode/utf8"
 
@@ -20,43 +20,28 @@ type jsonRecords struct {
 	root     *jsonObject
 	at       []int32 // per field of all objects: start of its value; -1: not found
 	b        []byte
-	end      byte // the last byte of each record
-	event    int  // index of the next event
-	from     int  // number of tokens before the current record
-	names    []jsonName
-	endings  uint64 // bit set of keyEnding of the names
-	folds    bool   // jsonObject.folds of some object
+	end      byte                      // the last byte of each record
+	event    int                       // index of the next event
+	first    int                       // number of tokens before the current record
+	from     int                       // the same for the next record
+	outline  *textscan.Outline[metKey] // of the current record
+	names    jsonNames
 	colons   []jsonColon
 	open     []openObject
-}
-
-// jsonName matches the name of one or more keys that the scan reads. It compares the end of a key as one 64-bit word: a key whose last eight bytes are w
-// can match if (w|fold)&mask == tail.
-type jsonName struct {
-	tail, mask, fold uint64
-	known            int // index in names if the word holds the whole name and the quote before it, else otherName
 }
 
 // jsonColon is the position of a colon whose key may be one that the scan reads.
 type jsonColon struct {
 	at   int
-	name int // jsonName.known of the key; otherName: its bytes must be compared
+	name int // index in jsonNames
 }
 
-// metKey caches the key lookup for one colon of the most recent record with a given textscan.Outline. The colons of a record are cached only if all
-// their keys were identified by a jsonName.
+// metKey caches the key lookup for one colon of the most recent record with a given textscan.Outline.
 type metKey struct {
 	token int // index of its token in the record
 	name  int // jsonColon.name
 	index int // jsonField.index of the key before it; -1: not wanted
 }
-
-// otherName and noName are special values for keys that have no index in jsonRecords.names. otherName means that the key must be compared byte by byte,
-// and noName means that the scan does not read the key.
-const (
-	otherName = -1
-	noName    = -2
-)
 
 // openObject is an object in the current record from which the scan reads fields.
 type openObject struct {
@@ -64,43 +49,25 @@ type openObject struct {
 	object *jsonObject
 }
 
-func newJSONRecords(end byte, root *jsonObject, fields int) *jsonRecords {
-	s := &jsonRecords{tokens: textscan.NewJSON(end, root.distances()), outlines: textscan.NewOutlines[metKey](), root: root, at: make([]int32, fields), end: end}
-	s.addNames(root)
-	if s.folds {
-		s.endings = ^uint64(0)
-	}
+func newJSONRecords(end byte, root *jsonObject, fold bool) *jsonRecords {
+	s := &jsonRecords{outlines: textscan.NewOutlines[metKey](), root: root, end: end, names: jsonNames{fold: fold}}
+	s.addFields(root)
+	s.tokens = textscan.NewJSON(end, s.names.distances())
 	return s
 }
 
-// keyEnding returns a hash below 64 of the last two bytes of tail, independent of the case of letters.
-func keyEnding(tail uint64) uint16 { return (uint16(tail>>48) | 0x2020) * 40503 >> 10 }
-
-// addNames adds the names of the fields of o and of the objects in it.
-func (s *jsonRecords) addNames(o *jsonObject) {
-	s.folds = s.folds || o.folds
+// addFields numbers the fields of o and of the objects in it, and adds their names.
+func (s *jsonRecords) addFields(o *jsonObject) {
 	for i := range o.fields {
 		f := &o.fields[i]
-		var n jsonName
-		quoted := `"` + f.name
-		for _, c := range []byte(quoted[max(0, len(quoted)-8):]) {
-			n.tail, n.mask, n.fold = n.tail>>8|uint64(c)<<56, n.mask>>8|0xff<<56, n.fold>>8
-			if o.fold && c >= 'a' && c <= 'z' {
-				n.fold |= 0x20 << 56
-			}
+		f.index, s.at = len(s.at), append(s.at, -1)
+		name := s.names.add(f.name)
+		for len(o.byName) <= name {
+			o.byName = append(o.byName, nil)
 		}
-		at := slices.IndexFunc(s.names, func(o jsonName) bool { return o.tail == n.tail && o.mask == n.mask && o.fold == n.fold })
-		if at < 0 {
-			at = len(s.names)
-			if n.known = otherName; len(quoted) <= 8 {
-				n.known = at
-			}
-			s.names = append(s.names, n)
-		}
-		f.known = s.names[at].known
-		s.endings |= 1 << keyEnding(n.tail)
+		o.byName[name] = f
 		if f.object != nil {
-			s.addNames(f.object)
+			s.addFields(f.object)
 		}
 	}
 }
@@ -120,19 +87,20 @@ func (s *jsonRecords) next() (end int, ok bool) {
 		return end, false
 	}
 	o := s.outlines.Of(s.tokens, from, to)
+	s.first, s.outline = from, o
 	return end, o.Good && s.keys(o, from)
 }
 
 // events processes the scanner events of the current record and collects the colons whose keys the scan may need.
 func (s *jsonRecords) events() (end int, ok bool) {
-	b, events, endings := s.b, s.tokens.Events, s.endings
+	b, events := s.b, s.tokens.Events
 	colons, next, skip := s.colons[:0], s.event, 0
 	ok = true
 	for ; ; next++ {
 		p := int(events[next])
 		if p > 8 && binary.LittleEndian.Uint16(b[p-1:]) == '"'|':'<<8 { // nearly always
-			if tail := binary.LittleEndian.Uint64(b[p-9:]); endings>>keyEnding(tail)&1 == 1 {
-				if name := s.nameOf(tail); name != noName {
+			if tail := binary.LittleEndian.Uint64(b[p-9:]); s.names.mayHave(tail) {
+				if name := s.names.find(b[:p-1], tail); name != noName {
 					colons = append(colons, jsonColon{p, name})
 				}
 			}
@@ -151,8 +119,10 @@ func (s *jsonRecords) events() (end int, ok bool) {
 				skip = p + n
 			}
 		case c == ':':
-			ok = ok && b[p-1] == '"'
-			colons = append(colons, jsonColon{p, otherName})
+			name, plain := s.keyBefore(p)
+			if ok = ok && plain; name != noName {
+				colons = append(colons, jsonColon{p, name})
+			}
 		case c == '"':
 			ok = ok && b[p+1] != ':' // an escape in a key
 		default:
@@ -161,17 +131,17 @@ func (s *jsonRecords) events() (end int, ok bool) {
 	}
 }
 
-// nameOf returns the jsonColon.name for a key whose last eight bytes are tail, or noName if the scan does not read the key.
-func (s *jsonRecords) nameOf(tail uint64) int {
-	for i := range s.names {
-		if n := &s.names[i]; (tail|n.fold)&n.mask == n.tail {
-			return n.known
-		}
+// keyBefore looks up the key before a colon that follows whitespace or is near the start of the text. plain is false if
+// there is no key, or if it has escapes.
+func (s *jsonRecords) keyBefore(colon int) (name int, plain bool) {
+	b, quoted := bytes.CutSuffix(s.b[:beforeBlanks(s.b, colon)], []byte(`"`))
+	if !quoted {
+		return noName, false
 	}
-	if s.folds && tail&0x8080808080808080 != 0 {
-		return otherName
+	if open := bytes.LastIndexByte(b, '"'); open < 1 || bytes.IndexByte(b[open-1:], '\\') >= 0 {
+		return noName, false
 	}
-	return noName
+	return s.names.find(b, lastWord(b)), true
 }
 
 // escape validates the escape sequence at p, the position after a backslash. Simple escapes raise no event, so the byte at p is either the u of \uXXXX
@@ -199,18 +169,14 @@ func (s *jsonRecords) keys(o *textscan.Outline[metKey], from int) bool {
 		s.at[i] = -1
 	}
 	s.open = append(s.open[:0], openObject{0, s.root})
-	met, again, unknown := o.Notes[:0], true, s.root.keysToFind(o, 0)
+	met, unknown := o.Notes[:0], s.root.keysToFind(o, 0)
 	o.Notes = met
 	for _, colon := range s.colons {
 		token := s.tokens.Tokens(colon.at) - from
-		again = again && colon.name != otherName
 		var f *jsonField
 		object := s.opened(o.In[token])
-		if object != nil {
-			ok := false
-			if f, ok = object.find(s.b[:colon.at], colon.name); !ok {
-				return false
-			}
+		if object != nil && colon.name < len(object.byName) {
+			f = object.byName[colon.name]
 		}
 		if f == nil {
 			met = append(met, metKey{token, colon.name, -1})
@@ -232,9 +198,7 @@ func (s *jsonRecords) keys(o *textscan.Outline[metKey], from int) bool {
 	if unknown > 0 {
 		return false
 	}
-	if o.Notes = met; !again {
-		o.Notes = met[:0] // its memory serves the next record
-	}
+	o.Notes = met
 	return true
 }
 

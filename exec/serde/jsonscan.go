@@ -3,8 +3,6 @@ package serde
 import (
 	"bytes"
 	"encoding/binary"
-	"math/bits"
-	"slices"
 	"unicode/utf16"
 	"unicode/utf8"
 
@@ -30,12 +28,16 @@ type jsonScanner struct {
 	openx   bool   // the rules are those of OpenX's JsonSerDe
 	exact   bool   // values are read only if they keep their meaning
 	lower   bool   // keys are returned in lower case
+	lowered []byte // see keyText
+	skipped int    // the number of bytes that walk has read
+
+	checked *jsonRecords // has checked the syntax of the text and knows its tokens; or nil
 }
 
-func (s *jsonScanner) reset(b []byte) { s.b, s.i, s.depth = b, 0, 0 }
+func (s *jsonScanner) reset(b []byte) { s.b, s.i, s.depth, s.checked = b, 0, 0, nil }
 
 func (s *jsonScanner) blanks() {
-	for s.i < len(s.b) {
+	for s.i < len(s.b) && s.b[s.i] <= ' ' {
 		switch s.b[s.i] {
 		case ' ', '\t', '\n', '\r':
 			s.i++
@@ -84,117 +86,6 @@ func (s *jsonScanner) key() ([]byte, bool) {
 		return nil, false
 	}
 	return k, true
-}
-
-// str reads a JSON string. The result aliases either the input or s.buf.
-func (s *jsonScanner) str() ([]byte, bool) {
-	start := s.i + 1
-	i := start + plainText(s.b[start:])
-	if i == len(s.b) {
-		return nil, false
-	}
-	switch c := s.b[i]; c {
-	case '"':
-		s.i = i + 1
-		return s.b[start:i], true
-	case '\\':
-		return s.escapedString(start)
-	}
-	return nil, false
-}
-
-// plainText returns the number of bytes before the first quote, backslash or control character of b.
-func plainText(b []byte) int {
-	i := 0
-	for ; i+8 <= len(b); i += 8 {
-		if m := notPlain(binary.LittleEndian.Uint64(b[i:])); m != 0 {
-			return i + bits.TrailingZeros64(m)/8
-		}
-	}
-	for i < len(b) && b[i] != '"' && b[i] != '\\' && b[i] >= ' ' {
-		i++
-	}
-	return i
-}
-
-// notPlain finds quotes, backslashes and control characters in the eight bytes of x. The lowest set bit of the result is the highest bit of
-// the first such byte. Bits above it can be wrong.
-func notPlain(x uint64) uint64 {
-	const ones, highs = 0x0101010101010101, 0x8080808080808080
-	quote, backslash := x^ones*'"', x^ones*'\\'
-	return ((quote-ones)&^quote | (backslash-ones)&^backslash | (x-ones*' ')&^x) & highs
-}
-
-// appendQuoted is a fast path that appends a short string to c. b starts after the opening quote. It returns false and appends nothing if the closing
-// quote is not within the first eight bytes or if the string has escapes.
-func appendQuoted(c *colbuf.Column, b []byte) bool {
-	if len(b) < 8 {
-		return false
-	}
-	x := binary.LittleEndian.Uint64(b)
-	m := notPlain(x)
-	size := bits.TrailingZeros64(m) / 8
-	if m == 0 || b[size] != '"' {
-		return false
-	}
-	n := len(c.Data)
-	c.Data = colbuf.Grow(c, c.Data, 8)[:n+8]
-	binary.LittleEndian.PutUint64(c.Data[n:], x)
-	c.Data = c.Data[:n+size]
-	c.EndBytes()
-	return true
-}
-
-func (s *jsonScanner) escapedString(i int) ([]byte, bool) {
-	out := s.buf[:0]
-	defer func() { s.buf = out }()
-	for i < len(s.b) {
-		switch c := s.b[i]; {
-		case c == '"':
-			s.i = i + 1
-			return out, true
-		case c < 0x20:
-			return nil, false
-		case c != '\\':
-			out = append(out, c)
-			i++
-		case i+1 == len(s.b):
-			return nil, false
-		case s.b[i+1] == 'u':
-			r, n := s.unicode(s.b[i:])
-			if n == 0 {
-				return nil, false
-			}
-			out = utf8.AppendRune(out, r)
-			i += n
-		default:
-			x, ok := unescaped(s.b[i+1])
-			if !ok {
-				return nil, false
-			}
-			out = append(out, x)
-			i += 2
-		}
-	}
-	return nil, false
-}
-
-func unescaped(c byte) (byte, bool) {
-	switch c {
-	case '"', '\\', '/':
-		return c, true
-	case 'b':
-		return '\b', true
-	case 'f':
-		return '\f', true
-	case 'n':
-		return '\n', true
-	case 'r':
-		return '\r', true
-	case 't':
-		return '\t', true
-	}
-	return 0, false
 }
 
 // unicode decodes a \uXXXX escape, or two such escapes that form a surrogate pair, and returns the rune and the number of bytes read. An unpaired
@@ -247,11 +138,19 @@ const (
 
 // number reads a number.
 func (s *jsonScanner) number() ([]byte, numberForm) {
-	start := s.i
-	for s.i < len(s.b) && (wordByte(s.b[s.i]) || s.b[s.i] == '-' || s.b[s.i] == '+' || s.b[s.i] == '.') {
-		s.i++
+	b, digits := s.b[s.i:], 0
+	for digits < len(b) && b[digits]-'0' <= 9 {
+		digits++
 	}
-	t := s.b[start:s.i]
+	n := digits
+	for n < len(b) && (wordByte(b[n]) || b[n] == '-' || b[n] == '+' || b[n] == '.') {
+		n++
+	}
+	t := b[:n]
+	s.i += n
+	if n > 0 && n == digits && t[0] != '0' {
+		return t, wholeNumber
+	}
 	return t, formOf(t)
 }
 
@@ -305,15 +204,28 @@ func formOf(t []byte) numberForm {
 }
 
 // skip checks the syntax of a value and skips it.
-func (s *jsonScanner) skip() bool { return s.walk(false) }
+func (s *jsonScanner) skip() bool {
+	if s.checked == nil {
+		return s.walk(false)
+	}
+	s.blanks()
+	s.i = s.checked.afterValue(s.i)
+	return true
+}
 
 // copyValue appends the next value to s.compact. It drops whitespace and formats strings and numbers as Jackson does.
-func (s *jsonScanner) copyValue() bool { return s.walk(true) }
+func (s *jsonScanner) copyValue() bool {
+	if s.checked == nil {
+		return s.walk(true)
+	}
+	s.copyChecked()
+	return true
+}
 
 // walk skips or copies a value without recursion. The kinds of the open brackets are stored as bits.
 func (s *jsonScanner) walk(copied bool) bool {
 	var object [maxJSONDepth/64 + 1]uint64 // bit set: the level is an object
-	base := s.depth
+	base, start := s.depth, s.i
 	for {
 		s.blanks()
 		if s.i == len(s.b) {
@@ -350,6 +262,7 @@ func (s *jsonScanner) walk(copied bool) bool {
 		for {
 			level := s.depth - base
 			if level == 0 {
+				s.skipped += s.i - start
 				return true
 			}
 			inObject := object[level>>6]>>(level&63)&1 == 1
@@ -388,10 +301,37 @@ func (s *jsonScanner) copyKey(copied bool) bool {
 
 // keyText returns a key, in lower case if the table requires it. It is valid until the next key.
 func (s *jsonScanner) keyText(k []byte) []byte {
-	if !s.lower || !slices.ContainsFunc(k, func(c byte) bool { return c >= 'A' && c <= 'Z' || c >= utf8.RuneSelf }) {
+	if !s.lower || !mayHaveUpper(k) {
 		return k
 	}
-	return bytes.ToLower(k)
+	s.lowered = append(s.lowered[:0], k...)
+	for i, c := range k {
+		if c >= utf8.RuneSelf {
+			return bytes.ToLower(k)
+		}
+		if c >= 'A' && c <= 'Z' {
+			s.lowered[i] |= 0x20
+		}
+	}
+	return s.lowered
+}
+
+// mayHaveUpper reports whether b has a capital letter or a byte beyond ASCII.
+func mayHaveUpper(b []byte) bool {
+	const ones, highs = 0x0101010101010101, 0x8080808080808080
+	for ; len(b) >= 8; b = b[8:] {
+		x := binary.LittleEndian.Uint64(b)
+		fromA, afterZ := x+ones*(0x80-'A'), x+ones*(0x7f-'Z')
+		if (x|fromA&^afterZ)&highs != 0 {
+			return true
+		}
+	}
+	for _, c := range b {
+		if c-'A' <= 'Z'-'A' || c >= utf8.RuneSelf {
+			return true
+		}
+	}
+	return false
 }
 
 // leaf skips or copies a string, keyword or number.

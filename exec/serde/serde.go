@@ -47,6 +47,9 @@ type Need struct {
 	// Fields has, for each of Columns, the wanted fields of a struct or the wanted keys of a map. A field is a path of names in lower case, joined by
 	// dots. Formats that can skip other fields return NULL for them, and those that can skip other entries leave them out. If Fields or a column's entry
 	// is nil, everything is wanted.
+	//
+	// A path passes through arrays. It can end with a key of a nested map, or with the keys that lead to a member of
+	// the JSON object in a string, whose other members may then be left out. See colbuf.StepOfKey.
 	Fields [][]string
 	// Entries says, for each of Columns, that a map with string keys is decoded as a struct: one field per key in Fields, NULL if the map has no such
 	// entry.
