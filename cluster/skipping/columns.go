@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/bounds"
+	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
@@ -26,7 +27,9 @@ type column struct {
 	output int
 	fields []uint32 // the positions that lead to the field
 	source *winnowpb.ScanColumn
-	t      arrow.DataType
+	// parts are the paths that the scan reads below c. They change the value of a JSON string.
+	parts []string
+	t     arrow.DataType
 
 	used   bounds.Need // the summaries that are looked up
 	wanted bounds.Need // those of them that tasks build if they are missing
@@ -40,7 +43,7 @@ func outputColumns(n *winnowpb.Node) ([]*column, error) {
 	}
 	var out []*column
 	for i, c := range n.GetScan().Columns {
-		out = append(out, &column{output: i, source: c, t: schema.Field(i).Type})
+		out = append(out, &column{output: i, source: c, parts: c.Path, t: schema.Field(i).Type})
 	}
 	return out, nil
 }
@@ -81,6 +84,9 @@ func (c *column) identify(spec *winnowpb.Scan) {
 	path := c.source.Path
 	if c.source.Source == winnowpb.ScanColumn_DATA && strings.HasPrefix(spec.DataColumns[c.source.Index].Type, "struct<") {
 		path = nil // a field has the same values whichever others are read
+		if c.t.ID() != arrow.STRUCT {
+			path = c.parts
+		}
 	}
 	records := scan.Identity(spec)
 	c.sums = map[bounds.Need][sha256.Size]byte{}
@@ -101,7 +107,9 @@ func (s *Scan) field(parent, k int) int {
 	if i := slices.IndexFunc(s.columns, func(c *column) bool { return c.output == p.output && slices.Equal(c.fields, fields) }); i >= 0 {
 		return i
 	}
-	s.columns = append(s.columns, &column{output: p.output, fields: fields, source: p.source, t: p.t.(*arrow.StructType).Field(k).Type})
+	f := p.t.(*arrow.StructType).Field(k)
+	parts, _ := colbuf.FieldsBelow(p.parts, f.Name)
+	s.columns = append(s.columns, &column{output: p.output, fields: fields, source: p.source, parts: parts, t: f.Type})
 	return len(s.columns) - 1
 }
 

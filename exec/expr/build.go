@@ -38,7 +38,8 @@ func NewCall(name string, args []Expr, at diag.Span) (Expr, error) {
 	if f.Name == "if" {
 		return &Case{Whens: []When{{Cond: cast[0], Then: cast[1]}}, Else: cast[2], T: bound.Type, At: at}, nil
 	}
-	return &Call{Name: f.Name, Args: cast, T: bound.Type, Kernel: bound.Kernel, Volatile: f.Volatile, At: at}, nil
+	return &Call{Name: f.Name, Args: cast, T: bound.Type, Kernel: bound.Kernel, Volatile: f.Volatile, At: at,
+		json: bound.JSON}, nil
 }
 
 // scalarNames returns the names of all scalar functions.

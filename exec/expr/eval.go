@@ -171,6 +171,9 @@ func compute(c *funcs.Ctx, e Expr, in *input) (funcs.Vec, error) {
 		e.Value.Retain()
 		return funcs.Vec{Array: e.Value, Const: true}, nil
 	case *Call:
+		if field, err := in.selectedField(c, e); field != nil || err != nil {
+			return funcs.Vec{Array: field}, err
+		}
 		return computeCall(c, e, in)
 	case *Case:
 		return computeCase(c, e, in)

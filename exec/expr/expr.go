@@ -55,6 +55,15 @@ type Call struct {
 	notes *notes
 }
 
+// JSONKeys returns the keys that lead to the only part of its first argument, a JSON text, that the call reads. It
+// returns nil for other calls.
+func (c *Call) JSONKeys() []string {
+	if c.json == nil {
+		return nil
+	}
+	return c.json.Keys()
+}
+
 // Lambda is a lambda expression, x -> Body. In Body, Column.Index numbers the parameters first and then the arguments that the enclosing call has
 // captured. Body uses no other columns, so code that visits or rewrites expressions can skip it.
 type Lambda struct {

@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
@@ -20,6 +21,34 @@ func (in *input) selected(column int) (source arrow.Array, rows []int32) {
 		rows = vec.Pick(rows, in.rows)
 	}
 	return source, rows
+}
+
+// selectedField computes e if it is a field, at any depth, of a struct column whose selected rows have not been copied.
+// Only that field is copied then. Otherwise the result is nil.
+func (in *input) selectedField(c *funcs.Ctx, e *Call) (arrow.Array, error) {
+	var steps []*Call
+	var base Expr = e
+	for call := e; call != nil && call.Name == "getfield" && call.Args[0].Type().ID() == arrow.STRUCT; {
+		steps, base = append(steps, call), call.Args[0]
+		call, _ = base.(*Call)
+	}
+	col, ok := base.(*Column)
+	if !ok {
+		return nil, nil
+	}
+	const mostUnselected = 64 // for each selected row, since the NULLs of all rows are merged
+	a, rows := in.selected(col.Index)
+	if a == nil || a.Len() > mostUnselected*len(rows) || !arrow.TypeEqual(a.DataType(), col.T) {
+		return nil, nil
+	}
+	for _, step := range slices.Backward(steps) {
+		var err error
+		if a, err = step.Kernel(c, []funcs.Vec{{Array: a}}, a.Len()); err != nil {
+			return nil, err
+		}
+		defer a.Release()
+	}
+	return vec.Take(c.Mem, a, rows), nil
 }
 
 // selectedDictionary derives a dictionary encoding of n.source from its row selection. n.source must be a column whose selection refers to the same

@@ -115,10 +115,22 @@ func (f *memberFinder) forget() {
 	}
 }
 
+// scannedPart returns what the vectorized scanner sees of a text. A logged line often ends with a line break, which the
+// scanner does not accept, or is no JSON at all.
+func scannedPart(doc []byte) []byte {
+	if len(doc) == 0 || doc[0] != '{' && doc[0] != ' ' {
+		return nil
+	}
+	for doc[len(doc)-1] == '\n' || doc[len(doc)-1] == '\r' {
+		doc = doc[:len(doc)-1]
+	}
+	return doc
+}
+
 func (f *memberFinder) scanChunk() {
 	f.chunk, f.at, f.token = f.chunk[:0], 0, 0
 	for row := f.row; row < f.n && len(f.chunk) < jsonChunk && len(f.text(row)) < longJSON; row++ {
-		f.chunk = append(append(f.chunk, f.text(row)...), textEnd)
+		f.chunk = append(append(f.chunk, scannedPart(f.text(row))...), textEnd)
 	}
 	f.tokens.Scan(f.chunk)
 	f.events, f.odd = f.tokens.Events, f.numbers.Odd(f.tokens, f.chunk)
@@ -127,7 +139,7 @@ func (f *memberFinder) scanChunk() {
 // byTokens finds the requested members in the next document of the chunk, using the vectorized scanner's tokens. It returns false if the document is not
 // regular (see next) or uses unusual syntax.
 func (f *memberFinder) byTokens() bool {
-	start, first, end := f.at, f.token, f.at+len(f.doc)
+	start, first, end := f.at, f.token, f.at+len(scannedPart(f.doc))
 	f.at, f.token = end+1, f.tokens.Tokens(end)
 	outline := f.outlines.Of(f.tokens, first, f.token)
 	ok := f.validNumbers(end) && outline.Good

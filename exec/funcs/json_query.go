@@ -21,6 +21,9 @@ type JSONQuery struct {
 	inMember func(s *jsonScratch, dst, doc []byte, v span) ([]byte, bool)
 }
 
+// Keys returns the keys that lead to the only member of a valid document that q depends on.
+func (q *JSONQuery) Keys() []string { return q.keys }
+
 // jsonScratch holds the buffers that queries reuse for all rows.
 type jsonScratch struct {
 	finder jsonFinder

@@ -44,7 +44,7 @@ func (f *File) bindNode(n *node, t arrow.DataType, fields []string, leaves *[]*l
 		if n.kind != listNode {
 			return nil
 		}
-		b.kids = []*bound{f.bindNode(n.kids[0], t.Elem(), nil, leaves)}
+		b.kids = []*bound{f.bindNode(n.kids[0], t.Elem(), fields, leaves)}
 		if b.kids[0] == nil {
 			return nil
 		}

@@ -86,7 +86,7 @@ func Rules() []Rule {
 		{Name: "preaggregate", Doc: "group the rows of a table before they are joined to the strings that they are grouped by", Apply: preaggregate},
 		{Name: "generate", Doc: "read nested json_tuple in one pass, and explode columns without building arrays", Apply: simplifyGenerate},
 		{Name: "prunecolumns", Doc: "read only the columns that are used", Apply: pruneColumns, Off: pruneLineColumns},
-		{Name: "prunefields", Doc: "read only the fields of structs that are used", Apply: pruneFields},
+		{Name: "prunefields", Doc: "read only the used parts of structs, maps and JSON strings", Apply: pruneFields},
 		{Name: "nested", Doc: "build only the parts of arrays, maps and JSON strings that are used", Apply: shortenNested},
 		{Name: "mapentries", Doc: "read m['k'] as a column if the query uses nothing else of the map", Apply: readEntries},
 		{Name: "joinside", Doc: "build the hash table of a join from its smaller side", Apply: chooseSides},

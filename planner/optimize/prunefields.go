@@ -9,12 +9,16 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
+	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// pruneFields records in each scan which fields of struct columns and which entries of maps are used, so that file formats that support it can skip the
-// rest. The type of a column does not change: unused fields are NULL.
+// pruneFields records in each scan which fields of structs, entries of maps and members of JSON strings are used, so
+// that file formats that support it can skip the rest. The type of a column does not change: unused fields are NULL.
 func pruneFields(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	u := usesOf(n)
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
@@ -30,8 +34,12 @@ func pruneFields(_ context.Context, _ *Env, n logical.Node) (logical.Node, error
 				continue
 			}
 			switch col.Field.T.(type) {
-			case *arrow.StructType:
+			case *arrow.StructType, *arrow.ListType:
 				col.Path = u.fields(col.Field.ID)
+			case *arrow.StringType:
+				if paths := u.fields(col.Field.ID); paths != nil && serde.SkipsMembers(scan.Table.Format.Reader()) {
+					col.Path = paths
+				}
 			case *arrow.MapType:
 				col.Path = u.keys(col.Field.ID)
 			}
@@ -100,7 +108,9 @@ func (u uses) node(n logical.Node) {
 	case *logical.Filter:
 		u.exprs(n.Conds...)
 	case *logical.Project:
-		u.exprs(n.Exprs...)
+		for i, e := range n.Exprs {
+			u.parts(e, u.below(n.Out[i]))
+		}
 	case *logical.Aggregate:
 		u.exprs(n.Keys...)
 		for _, c := range n.Calls {
@@ -116,7 +126,7 @@ func (u uses) node(n logical.Node) {
 			u.exprs(append(slices.Clone(c.Args), c.Filter)...)
 		}
 	case *logical.Generate:
-		u.exprs(n.Args...)
+		u.generate(n)
 	case *logical.Limit, *logical.EnforceSingleRow:
 	case *logical.Values, *logical.GroupingSets, *logical.Union, *logical.SetOp, *logical.Transform, *logical.SampleRows, *logical.Shared, *logical.Write:
 		for _, in := range n.Inputs() {
@@ -139,63 +149,133 @@ func (u uses) sample(s *logical.Sample) {
 func (u uses) exprs(es ...expr.Expr) {
 	for _, e := range es {
 		if e != nil {
-			expr.Walk(e, u.visit)
+			u.parts(e, nil)
 		}
 	}
 }
 
-// visit records e as a use if it is a column, a chain of struct field accesses on a column, or a map entry with a constant key.
-func (u uses) visit(e expr.Expr) bool {
+// below returns the used paths of a computed column, or nil for all of it.
+func (u uses) below(f logical.Field) []string {
+	if f.T.ID() == arrow.MAP {
+		return nil
+	}
+	return u.fields(f.ID)
+}
+
+// generate records the uses of the arguments of g. Of an exploded array, the parts are used that are used of its items.
+func (u uses) generate(g *logical.Generate) {
+	if len(g.Args) != 1 || g.Args[0].Type().ID() != arrow.LIST {
+		u.exprs(g.Args...)
+		return
+	}
+	var paths []string
+	switch item, _ := g.Args[0].Type().(*arrow.ListType).Elem().(*arrow.StructType); {
+	case g.Function == "explode" || g.Function == "posexplode":
+		paths = u.below(g.Out[len(g.Out)-1])
+	case g.Function == "inline" && item != nil && !slices.ContainsFunc(item.Fields(), hasNoPath):
+		for i, f := range g.Out {
+			if u[f.ID] != nil {
+				paths = append(paths, under(item.Field(i).Name, u.below(f))...)
+			}
+		}
+	}
+	u.parts(g.Args[0], paths)
+}
+
+func hasNoPath(f arrow.Field) bool { return f.Name == "" || strings.Contains(f.Name, ".") }
+
+// under returns the paths of a struct that lead to the given paths of one of its fields.
+func under(field string, paths []string) (longer []string) {
+	field = strings.ToLower(field)
+	if paths == nil {
+		return []string{field}
+	}
+	for _, path := range paths {
+		longer = append(longer, field+"."+path)
+	}
+	return longer
+}
+
+// parts records that the given paths of the value of e are used, or all of it if paths is nil.
+func (u uses) parts(e expr.Expr, paths []string) {
 	if col, key, ok := entry(e); ok {
 		u.add(col.ID, key)
-		return false
+		return
 	}
-	path := ""
-	for {
-		switch x := e.(type) {
-		case *expr.Column:
-			u.add(x.ID, path)
-			return false
-		case *expr.Call:
-			name, ok := fieldName(x)
-			if !ok {
-				// Only a chain of fields that begins at a column has a path.
-				return true
-			}
-			if path != "" {
-				name += "." + path
-			}
-			e, path = x.Args[0], name
-			continue
+	switch e := e.(type) {
+	case *expr.Column:
+		if paths == nil || e.T.ID() == arrow.MAP { // readEntries can replace a map only where entry finds it
+			paths = []string{""}
 		}
-		return true
+		for _, path := range paths {
+			u.add(e.ID, path)
+		}
+	case *expr.Call:
+		if len(e.Args) > 0 {
+			u.parts(e.Args[0], pathsOfArgument(e, paths))
+			u.exprs(e.Args[1:]...)
+		}
+	default:
+		u.exprs(expr.Children(e)...)
 	}
 }
 
-// entry returns the column and the constant key of m['k'].
+// pathsOfArgument returns the paths of the first argument of call on which the given paths of its result depend.
+func pathsOfArgument(call *expr.Call, paths []string) []string {
+	name, isNamed := constantName(call)
+	t := call.Args[0].Type()
+	switch {
+	case call.Name == "getfield" && isNamed && !hasNoPath(arrow.Field{Name: name}):
+		return under(name, paths)
+	case isLookup(call) && t.ID() == arrow.LIST:
+		return paths
+	case isLookup(call) && t.ID() == arrow.MAP && isNamed:
+		return pathOfKeys(name)
+	case datatype.Equal(t, datatype.String):
+		return pathOfKeys(call.JSONKeys()...)
+	}
+	return nil
+}
+
+// pathOfKeys returns the one path through the given keys of a map or of JSON objects, or nil if there is none.
+func pathOfKeys(keys ...string) []string {
+	if len(keys) == 0 || slices.Contains(keys, "") {
+		return nil
+	}
+	steps := make([]string, len(keys))
+	for i, key := range keys {
+		steps[i] = colbuf.StepOfKey(key)
+	}
+	return []string{strings.Join(steps, ".")}
+}
+
+// isLookup reports whether call returns an item of an array or a value of a map.
+func isLookup(call *expr.Call) bool {
+	name := strings.TrimPrefix(call.Name, dialect.Athena.Functions)
+	return name == "index" || name == "element_at"
+}
+
+// entry returns the column and the constant key of m['k'] or element_at(m, 'k').
 func entry(e expr.Expr) (col *expr.Column, key string, ok bool) {
 	call, ok := e.(*expr.Call)
-	if !ok || call.Name != "index" || len(call.Args) != 2 {
+	if !ok || !isLookup(call) {
 		return nil, "", false
 	}
 	col, isColumn := call.Args[0].(*expr.Column)
-	literal, isLiteral := call.Args[1].(*expr.Literal)
-	if !isColumn || !isLiteral || col.T.ID() != arrow.MAP {
-		return nil, "", false
-	}
-	text, isText := literal.Value.(*array.String)
-	if !isText || text.IsNull(0) {
-		return nil, "", false
-	}
-	return col, text.Value(0), true
+	key, isNamed := constantName(call)
+	return col, key, isColumn && isNamed && col.T.ID() == arrow.MAP
 }
 
-// fieldName returns the name of the struct field that call reads. It returns false if call is not a struct field access.
+// fieldName returns the name of the struct field that call reads. It returns false if call is no such access.
 func fieldName(call *expr.Call) (string, bool) {
-	if call.Name != "getfield" || len(call.Args) != 2 {
-		return "", false
-	}
-	if _, ok := call.Args[0].Type().(*arrow.StructType); !ok {
+	name, isNamed := constantName(call)
+	isField := isNamed && call.Name == "getfield" && call.Args[0].Type().ID() == arrow.STRUCT
+	return strings.ToLower(name), isField && !strings.Contains(name, ".")
+}
+
+// constantName returns the second of the two arguments of call, if that is a constant string.
+func constantName(call *expr.Call) (string, bool) {
+	if len(call.Args) != 2 {
 		return "", false
 	}
 	literal, ok := call.Args[1].(*expr.Literal)
@@ -203,8 +283,8 @@ func fieldName(call *expr.Call) (string, bool) {
 		return "", false
 	}
 	text, ok := literal.Value.(*array.String)
-	if !ok || text.Len() != 1 || text.IsNull(0) || strings.Contains(text.Value(0), ".") {
+	if !ok || text.IsNull(0) {
 		return "", false
 	}
-	return strings.ToLower(text.Value(0)), true
+	return text.Value(0), true
 }
