@@ -2,6 +2,8 @@ package envelope
 
 import (
 	"bytes"
+	"encoding/binary"
+	"math/bits"
 	"slices"
 
 	"github.com/winnowdb/winnow/exec/textscan"
@@ -33,10 +35,34 @@ func criPart(line []byte) (p part, ok bool) {
 	}
 	p.stream, ok = streamOf(line[stream : p.tag-1])
 	p.from, p.to, p.last = len(line), len(line), line[p.tag] == 'F'
-	if n := bytes.IndexByte(line[p.tag:], ' '); n >= 0 {
+	if p.tag+1 < len(line) && line[p.tag+1] == ' ' {
+		p.from = p.tag + 2
+	} else if n := bytes.IndexByte(line[p.tag:], ' '); n >= 0 {
 		p.from = p.tag + n + 1
 	}
 	return p, ok && (p.last || line[p.tag] == 'P')
+}
+
+// CRIGroups holds the start and the end of a line and of each group of CRI's pattern.
+type CRIGroups [10]int
+
+// Find sets g for a line without its line break. It returns false unless the line has the usual form.
+func (g *CRIGroups) Find(line []byte) bool {
+	const ones, highs = 0x0101010101010101, 0x8080808080808080
+	end := 0 // of the time: the first space or control character
+	for ; end+8 <= len(line); end += 8 {
+		x := binary.LittleEndian.Uint64(line[end:])
+		if blank := (x - ones*'!') &^ x & highs; blank != 0 {
+			end += bits.TrailingZeros64(blank) / 8
+			break
+		}
+	}
+	tag, text := end+len(" stdout "), end+len(" stdout F ")
+	if end == 0 || text > len(line) {
+		return false
+	}
+	*g = CRIGroups{0, len(line), 0, end, end + 1, tag - 1, tag, tag + 1, text, len(line)}
+	return string(line[end:text]) == " stdout F " || string(line[end:text]) == " stderr F "
 }
 
 const dockerMiddle = `","stream":"`

@@ -157,7 +157,11 @@ func (l layers) outerDecoder(need Need) (Decoder, error) {
 	if row.columns, err = l.groups(); err != nil {
 		return nil, err
 	}
-	return newRegexChunk(l.outer, &regex{textRow: row, re: re.Searcher()})
+	d := &regex{textRow: row, re: re.Searcher()}
+	if l.envelope == envelope.CRI {
+		return criChunk{d}, nil
+	}
+	return newRegexChunk(l.outer, d)
 }
 
 // inPayload reports whether a column is decoded from the payload of an envelope.

@@ -1,0 +1,28 @@
+package serde
+
+import (
+	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/envelope"
+	"github.com/winnowdb/winnow/exec/textfile"
+)
+
+// criChunk decodes the envelopes of many CRI lines. Only unusual lines need the pattern.
+type criChunk struct{ *regex }
+
+// DecodeChunk implements ChunkDecoder.
+func (d criChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
+	row := out.Rows()
+	d.texts.Counts = &out.Counts
+	var groups envelope.CRIGroups
+	for len(b) > 0 {
+		line, n := textfile.Newline{}.Next(b, true)
+		if groups.Find(line) {
+			d.add(line, groups[:], out)
+		} else if err := d.decode(line, out); err != nil {
+			return err
+		}
+		b = b[n:]
+	}
+	out.CountBadUTF8(row)
+	return nil
+}
