@@ -55,7 +55,6 @@ type instruction struct {
 
 	// These fields describe a run.
 	set      *byteSet
-	class    int // of set, for blocks; -1: none
 	stop     int // the only byte that is not in set, or -1
 	all      bool
 	high     bool // set contains the non-ASCII bytes
@@ -63,7 +62,6 @@ type instruction struct {
 	greed    greed
 	sure     bool     // it ends where the set does: nothing that follows begins with a byte of set
 	next     *byteSet // the bytes that can follow; of a split, those that its first branch can begin with
-	nextAt   int      // class of next; -1: none
 	endsHere bool     // the text may end after the run
 }
 
@@ -182,7 +180,7 @@ func (c *compiler) set(n *node, min, max int, g greed) {
 		c.add(instruction{op: codeText, text: text})
 		return
 	}
-	in := instruction{op: codeRun, node: n, min: min, max: max, greed: g, class: -1, stop: -1, nextAt: -1}
+	in := instruction{op: codeRun, node: n, min: min, max: max, greed: g, stop: -1}
 	var allHigh bool
 	switch in.set, in.high, allHigh = bytesOf(n.set); {
 	case in.high && (!allHigh || min > 1 || max >= 0):

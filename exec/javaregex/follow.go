@@ -2,9 +2,6 @@ package javaregex
 
 import (
 	"slices"
-	"unicode/utf8"
-
-	"github.com/winnowdb/winnow/exec/textscan"
 )
 
 // This file finds the bytes that can come next at each choice of a program, so that a Matcher does not try branches that would fail immediately.
@@ -88,42 +85,4 @@ func (p *program) follow(start int) (next *byteSet, atEnd bool) {
 		next[b] = true
 	}
 	return next, atEnd || anything
-}
-
-// classify chooses the byte sets for which the matcher builds bitmaps of the text. The candidates are the set of each repetition and, for a repetition
-// whose end is ambiguous, the set of bytes that can follow it. Only a limited number of bitmaps (textscan classes) is available.
-func (m *Matcher) classify() {
-	var sets []byteSet
-	class := func(s *byteSet) int {
-		for b := utf8.RuneSelf; b < 256; b++ {
-			if s[b] != s[utf8.RuneSelf] {
-				return -1
-			}
-		}
-		for k := range sets {
-			if sets[k] == *s {
-				return k
-			}
-		}
-		if len(sets) == len(textscan.Block{}) {
-			return -1
-		}
-		sets = append(sets, *s)
-		return len(sets) - 1
-	}
-	for i := range m.code {
-		if in := &m.code[i]; in.op == codeRun && !in.all && in.max != 1 {
-			in.class = class(in.set)
-		}
-	}
-	for i := range m.code {
-		if in := &m.code[i]; in.op == codeRun && !in.sure {
-			in.nextAt = class(in.next)
-		}
-	}
-	has := make([]func(byte) bool, len(sets))
-	for k := range sets {
-		has[k] = func(b byte) bool { return sets[k][b] }
-	}
-	m.classes = textscan.NewClasses(has...)
 }

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"slices"
 	"unicode/utf8"
-
-	"github.com/winnowdb/winnow/exec/textscan"
 )
 
 // Matcher is a backtracking matcher with Java's semantics. In most patterns for logs, a repetition simply ends at the first character outside its set,
@@ -13,8 +11,6 @@ import (
 // Matcher is not safe for concurrent use.
 type Matcher struct {
 	*program
-	classes  *textscan.Classes
-	blocks   []textscan.Block
 	b        []byte
 	from, to int // the text at hand
 	budget   int // remaining budget for the string, in bytes read
@@ -22,19 +18,7 @@ type Matcher struct {
 	retries  []retry
 }
 
-// Matcher returns a matcher for the pattern, or nil if a Matcher cannot run the pattern. If full is set, it matches whole strings, like FullMatch;
-// otherwise it matches prefixes. It captures the groups for which want returns true.
-//
-// The matcher is meant for many strings that are all parts of one byte slice. It finds the ends of repetitions with bitmaps computed over that slice.
-func (re *Regexp) Matcher(full bool, want func(group int) bool) *Matcher {
-	m := re.compile(full, want).matcher()
-	if m != nil {
-		m.classify()
-	}
-	return m
-}
-
-// matcher returns a Matcher for p that does not use bitmaps to find the ends of repetitions. It returns nil if p is nil.
+// matcher returns a Matcher for p, or nil if p is nil.
 func (p *program) matcher() *Matcher {
 	if p == nil {
 		return nil
@@ -69,13 +53,7 @@ const (
 	maxRetries    = 1 << 16 // backtracking points stored at one time
 )
 
-// Reset prepares the matcher to match substrings of b. It keeps a reference to b.
-func (m *Matcher) Reset(b []byte) {
-	m.b = b
-	m.blocks = m.classes.Classify(m.blocks, b)
-}
-
-// Match matches the pattern against b[from:to], where b is the slice passed to Reset. For each capturing group that it finds, it stores the start and
+// Match matches the pattern against m.b[from:to]. For each capturing group that it finds, it stores the start and
 // end offsets in group, as FullMatch does; the offsets of other groups are left unchanged.
 //
 // A Matcher for prefixes returns Unsure instead of NotMatched, because the pattern might still match later in the text.
@@ -296,9 +274,6 @@ func (m *Matcher) end(in *instruction, p, to int) int {
 	if in.all {
 		return to
 	}
-	if in.class >= 0 {
-		return textscan.Run(m.blocks, in.class, p, to)
-	}
 	b, set := m.b[:to], in.set
 	if in.stop >= 0 {
 		if i := bytes.IndexByte(b[p:], byte(in.stop)); i >= 0 {
@@ -347,9 +322,6 @@ func (m *Matcher) lastEnd(in *instruction, lo, hi int) int {
 
 // firstEnd returns the first position in [lo, hi] at which the pattern after the given repetition can begin, or hi+1 if there is none.
 func (m *Matcher) firstEnd(in *instruction, lo, hi int) int {
-	if in.nextAt >= 0 {
-		lo = textscan.Find(m.blocks, in.nextAt, lo, hi)
-	}
 	for lo <= hi && (!m.canEnd(in, lo) || insideRune(m.b[:m.to], lo)) {
 		lo++
 	}

@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// verdict matches s in the middle of other text, so that offsets and blocks do not begin with it.
+// verdict matches s in the middle of other text, so that offsets do not begin with it.
 func verdict(m *Matcher, groups int, s string, shift int) (Verdict, []int) {
 	before := strings.Repeat("x\n", shift)
-	m.Reset([]byte(before + s + "\nnext \"[-] 1"))
+	m.b = []byte(before + s + "\nnext \"[-] 1")
 	g := make([]int, 2*groups+2)
 	v := m.Match(g, len(before), len(before)+len(s))
 	for i := range g {
@@ -24,7 +24,7 @@ func verdict(m *Matcher, groups int, s string, shift int) (Verdict, []int) {
 // agree holds a Matcher to Regexp and reports whether it knew the answer.
 func agree(t *testing.T, re *Regexp, full bool, s string, shift int) (v Verdict, ok bool) {
 	t.Helper()
-	m := re.Matcher(full, everyGroup)
+	m := re.compile(full, everyGroup).matcher()
 	if m == nil {
 		return Unsure, false
 	}
@@ -98,7 +98,7 @@ func TestMatcher(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if re.Matcher(true, everyGroup) != nil {
+		if re.compile(true, everyGroup).matcher() != nil {
 			t.Errorf("%q has a matcher", p)
 		}
 	}
@@ -154,7 +154,7 @@ func agreeAtRandom(t *testing.T, seed1, seed2 uint64, count *[3]int) {
 		return
 	}
 	for _, full := range []bool{true, false} {
-		m := re.Matcher(full, everyGroup)
+		m := re.compile(full, everyGroup).matcher()
 		for i := 0; m != nil && i < 20; i++ {
 			count[agreeWith(t, re, m, randomText(r), r.IntN(70))]++
 		}
@@ -190,11 +190,11 @@ func FuzzMatcher(f *testing.F) {
 
 func TestMatcherAllocates(t *testing.T) {
 	re, _ := Compile(nginxPattern, DotAll)
-	m := re.Matcher(true, everyGroup)
+	m := re.compile(true, everyGroup).matcher()
 	b := []byte(`1.2.3.4 - - [05/Mar/2024:00:00:01 +0000] "GET / HTTP/1.1" 200 16816 "-" "Mozilla/5.0"`)
 	group := make([]int, 20)
 	if n := testing.AllocsPerRun(100, func() {
-		m.Reset(b)
+		m.b = b
 		if m.Match(group, 0, len(b)) != Matched {
 			t.Fatal("no match")
 		}
@@ -203,20 +203,22 @@ func TestMatcherAllocates(t *testing.T) {
 	}
 }
 
-func BenchmarkMatcher(b *testing.B) {
+func BenchmarkExtractor(b *testing.B) {
 	re, _ := Compile(nginxPattern, DotAll)
-	m := re.Matcher(true, func(g int) bool { return g == 1 || g == 6 })
+	x := re.Extractor(true, func(g int) bool { return g == 1 || g == 6 })
 	line := `63.74.111.199 - - [05/Mar/2024:00:00:01 +0000] "GET /news/old-summer-269?utm_source=mail&utm_medium=social&utm_campaign=newsletter HTTP/1.1" 200 16816 "https://shop.example.com/products/3876" "Mozilla/5.0 (compatible; Googlebot/2.1; +http://www.google.com/bot.html)"`
 	text := []byte(strings.Repeat(line+"\n", 64))
-	group := make([]int, 20)
+	spans := make([]Span, 64)
+	for i := range spans {
+		spans[i] = Span{i * (len(line) + 1), i*(len(line)+1) + len(line)}
+	}
 	b.SetBytes(int64(len(text)))
 	b.ReportAllocs()
 	for b.Loop() {
-		m.Reset(text)
-		for i := range 64 {
-			if from := i * (len(line) + 1); m.Match(group, from, from+len(line)) != Matched {
+		x.Each(text, spans, func(_ int, m []int) {
+			if m == nil {
 				b.Fatal("no match")
 			}
-		}
+		})
 	}
 }

@@ -49,54 +49,63 @@ func (a *nfa) add(s nfaState) int32 {
 
 // compile returns a state that matches n and continues at next.
 func (a *nfa) compile(n *node, next int32) int32 {
+	switch {
+	case n.op == opBackref || n.op == opGrapheme:
+		a.exact = false
+		n = &node{op: opRepeat, subs: []*node{setNode(anyRune)}, max: -1}
+	case n.op == opLook || n.assert == searchFrom:
+		a.exact = false
+		return next
+	case n.op == opAtomic || n.greed == possessive:
+		a.exact = false
+	case n.op == opAssert:
+		a.asserts = true
+		a.finalEnd = a.finalEnd || n.assert == finalEnd
+	}
+	return a.compose(n, next, a.compile)
+}
+
+// compose is compile for the operators that all automata treat alike. part compiles their operands.
+func (a *nfa) compose(n *node, next int32, part func(*node, int32) int32) int32 {
 	switch n.op {
-	case opEmpty:
-		return next
-	case opSet:
+	case opSet, opAssert:
 		return a.add(nfaState{node: n, next: next})
-	case opConcat, opCapture, opAtomic:
-		a.exact = a.exact && n.op != opAtomic
-		for _, s := range slices.Backward(n.subs) {
-			next = a.compile(s, next)
-		}
-		return next
 	case opAlternate:
-		first := a.compile(n.subs[0], next)
+		first := part(n.subs[0], next)
 		for _, s := range n.subs[1:] {
-			first = a.add(nfaState{next: first, other: a.compile(s, next)})
+			first = a.add(nfaState{next: first, other: part(s, next)})
 		}
 		return first
 	case opRepeat:
-		a.exact = a.exact && n.greed != possessive
-		return a.repeat(n.subs[0], n.min, n.max, next)
-	case opBackref, opGrapheme:
-		a.exact = false
-		return a.repeat(setNode(anyRune), 0, -1, next)
+		return a.repeat(n, next, part)
 	}
-	if n.op == opLook || n.assert == searchFrom {
-		a.exact = false
-		return next
+	for _, s := range slices.Backward(n.subs) {
+		next = part(s, next)
 	}
-	a.asserts = true
-	a.finalEnd = a.finalEnd || n.assert == finalEnd
-	return a.add(nfaState{node: n, next: next})
+	return next
 }
 
-func (a *nfa) repeat(body *node, least, most int, next int32) int32 {
-	first := next
-	if most < 0 {
-		loop := a.add(nfaState{other: next})
-		round := a.compile(body, loop)
-		a.states[loop].next = round
+func (a *nfa) repeat(n *node, next int32, part func(*node, int32) int32) int32 {
+	optional := func(round int32) nfaState {
+		if n.greed == lazy {
+			return nfaState{next: next, other: round}
+		}
+		return nfaState{next: round, other: next}
+	}
+	first, body, least := next, n.subs[0], n.min
+	if n.max < 0 {
+		loop := a.add(nfaState{})
+		round := part(body, loop)
+		a.states[loop] = optional(round)
 		if first = loop; least > 0 {
 			first, least = round, least-1
 		}
 	}
-	for range most - least {
-		first = a.add(nfaState{next: a.compile(body, first), other: next})
+	for range n.max - least {
+		first = a.add(optional(part(body, first)))
 	}
 	for range least {
-		first = a.compile(body, first)
+		first = part(body, first)
 	}
 	return first
 }

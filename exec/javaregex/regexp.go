@@ -7,6 +7,8 @@
 //   - If the budget does not suffice, Go's regexp finds them in linear time. Parts that it does not support (look-around, back-references,
 //     possessive quantifiers, atomic groups, \G, \X, long repetitions) run on regexp2, with limited time and memory for each match (plain.go).
 //
+// An Extractor, for the records of a table, first tries a DFA that also finds groups (tagdfa.go, tracer.go).
+//
 // Read Regexp first, then Searcher.
 package javaregex
 
@@ -133,6 +135,15 @@ func (re *Regexp) Engine() string {
 
 // NumGroups returns the number of capturing groups, without group 0.
 func (re *Regexp) NumGroups() int { return re.groups }
+
+// EndsWithGroup reports whether the last group is part of every match, and begins after all the others have ended.
+func (re *Regexp) EndsWithGroup() bool {
+	if re.root.op != opConcat || re.root.any(needsBacktracking) {
+		return false
+	}
+	last := re.root.subs[len(re.root.subs)-1]
+	return last.op == opCapture && last.group == re.groups
+}
 
 // GroupIndex returns the number of the group called name, or -1.
 func (re *Regexp) GroupIndex(name string) int {

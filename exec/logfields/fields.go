@@ -6,6 +6,7 @@ package logfields
 
 import (
 	"bytes"
+	"math/bits"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -46,9 +47,7 @@ func next(b []byte, at int, grouped bool) field {
 			return f
 		}
 	}
-	for at < len(b) && b[at] > ' ' {
-		at++
-	}
+	at = endOfWord(b, at)
 	f.to, f.end = at, at
 	return f
 }
@@ -100,7 +99,14 @@ func closing(b []byte, at int) int {
 
 // endOfQuotes returns the position of the closing quote that matches b[at], or len(b) if there is none.
 func endOfQuotes(b []byte, at int) (end int, escaped bool) {
-	for end = at + 1; end < len(b) && b[end] != b[at]; end++ {
+	for end = at + 1; end+8 <= len(b); end += 8 {
+		word := wordAt(b, end)
+		if marks := equal(word, b[at]) | equal(word, '\\'); marks != 0 {
+			end += bits.TrailingZeros64(marks) / 8
+			break
+		}
+	}
+	for ; end < len(b) && b[end] != b[at]; end++ {
 		if b[end] == '\\' && end+1 < len(b) {
 			escaped = true
 			end++

@@ -43,12 +43,19 @@ type Splitter struct {
 	byName map[string]int
 	name   []byte  // buffer
 	loose  []field // buffer: the fields for Unnamed
+	text   []byte  // buffer: Text, once it is more than the line
+
+	wanted  []int // 1 for each column given to Only
+	needed  int   // their number; -1: all of the line is needed
+	missing int   // how many of them have no value yet
+	known   knownKeys
 }
 
 // NewSplitter returns a splitter for the columns with the given names. taken lists the names of the table's other columns. A key NAME that collides with
 // one of those is assigned to the column NAME_2, and a key that collides with a partition column is assigned to NAME_in_file.
 func NewSplitter(style Style, names, taken []string) *Splitter {
 	s := &Splitter{Names: names, style: style, taken: taken, byName: map[string]int{}, Spans: make([]int, 2*len(names))}
+	s.needed = -1
 	for i, name := range names { // later loops win
 		if key, ok := strings.CutSuffix(name, "_in_file"); ok {
 			s.byName[key] = i
@@ -68,15 +75,30 @@ func NewSplitter(style Style, names, taken []string) *Splitter {
 	return s
 }
 
+// Only lets Split stop once the given columns have values. Its other results then describe only a part of the line.
+func (s *Splitter) Only(columns []int) {
+	if i, ok := s.byName[Unnamed]; ok && slices.Contains(columns, i) {
+		return
+	}
+	s.wanted, s.needed = make([]int, len(s.Names)), len(columns)
+	for _, i := range columns {
+		s.wanted[i] = 1
+	}
+}
+
 // Split splits line[from:to] into fields and assigns them to columns. It stores the result in s.Text, s.Spans and the related fields of s.
 func (s *Splitter) Split(line []byte, from, to int) {
-	s.Text, s.loose = append(s.Text[:0], line...), s.loose[:0]
+	s.Text, s.text, s.loose, s.missing = line, s.text[:0], s.loose[:0], s.needed
 	s.Pairs, s.Paired, s.Unknown = 0, 0, false
 	for i := range s.Spans {
 		s.Spans[i] = -1
 	}
 	line, count := line[:to], 0
-	for f := s.next(line, from); f.start < to; f = s.next(line, f.end) {
+	for at := s.knownPairs(line, from); at < to; at = s.knownPairs(line, at) {
+		f := s.next(line, at)
+		if at = f.end; f.start == to {
+			break
+		}
 		if f.keyEnd > f.start {
 			if s.pair(line, f) {
 				s.Pairs++
@@ -123,17 +145,26 @@ func (s *Splitter) pair(line []byte, f field) bool {
 			if len(s.name) == 0 || !isKey(key) {
 				return false
 			}
-			if i = s.column(s.name); i < 0 {
-				return true
-			}
+			i = s.column(s.name)
 		}
+	}
+	s.remember(key, i)
+	if i < 0 {
+		return true
 	}
 	if !f.escaped {
 		return s.set(i, f.from, f.to)
 	}
-	from := len(s.Text)
-	s.Text = appendUnescaped(s.Text, line[f.from:f.to], s.style)
+	from := s.copyLine()
+	s.text = appendUnescaped(s.text, line[f.from:f.to], s.style)
+	s.Text = s.text
 	return s.set(i, from, len(s.Text))
+}
+
+// copyLine makes sure that s.text has the bytes of s.Text, so that values can be appended. It returns their number.
+func (s *Splitter) copyLine() int {
+	s.text = append(s.text, s.Text[len(s.text):]...)
+	return len(s.text)
 }
 
 // join sets the column Unnamed to the fields without a key, separated by spaces. If the line also has a key with that column's name, the value of that
@@ -144,13 +175,14 @@ func (s *Splitter) join(line []byte) {
 	if i < 0 {
 		return
 	}
-	from := len(s.Text)
+	from := s.copyLine()
 	if s.Spans[2*i] >= 0 {
-		s.Text = append(append(s.Text, s.Text[s.Spans[2*i]:s.Spans[2*i+1]]...), ' ')
+		s.text = append(append(s.text, s.Text[s.Spans[2*i]:s.Spans[2*i+1]]...), ' ')
 	}
 	for _, f := range s.loose {
-		s.Text = append(append(s.Text, line[f.start:f.end]...), ' ')
+		s.text = append(append(s.text, line[f.start:f.end]...), ' ')
 	}
+	s.Text = s.text
 	s.Spans[2*i], s.Spans[2*i+1] = from, len(s.Text)-1
 }
 
@@ -188,5 +220,8 @@ func (s *Splitter) set(i, from, to int) bool {
 		return false
 	}
 	s.Spans[2*i], s.Spans[2*i+1] = from, to
+	if i < len(s.wanted) {
+		s.missing -= s.wanted[i]
+	}
 	return true
 }

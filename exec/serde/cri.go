@@ -18,8 +18,8 @@ func (d criChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 		line, n := textfile.Newline{}.Next(b, true)
 		if groups.Find(line) {
 			d.add(line, groups[:], out)
-		} else if err := d.decode(line, out); err != nil {
-			return err
+		} else {
+			d.addMatch(line, d.extractor.Match(line), out)
 		}
 		b = b[n:]
 	}

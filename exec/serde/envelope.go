@@ -157,11 +157,11 @@ func (l layers) outerDecoder(need Need) (Decoder, error) {
 	if row.columns, err = l.groups(); err != nil {
 		return nil, err
 	}
-	d := &regex{textRow: row, re: re.Searcher()}
+	d, err := newGroupDecoder(l.outer, row, re, true)
 	if l.envelope == envelope.CRI {
-		return criChunk{d}, nil
+		return criChunk{d}, err
 	}
-	return newRegexChunk(l.outer, d)
+	return d, err
 }
 
 // inPayload reports whether a column is decoded from the payload of an envelope.

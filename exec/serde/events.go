@@ -2,7 +2,6 @@ package serde
 
 import (
 	"bytes"
-	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,11 +22,15 @@ type events struct {
 	own     eventPattern
 	others  []eventPattern
 	entries *textfile.Entries // nil if each line is a record
-	refined bool              // a pattern that refines has a column that is read
+	// witness is a group that shows, by ending after the start of a record, that not all of the record is its message.
+	// Unlike the message, it is found without reading far. It is 0 if there is none.
+	witness int
+	refined bool // a pattern that refines has a column that is read
 	// The columns that every event may fill; -1 if the table lacks them.
 	time, timeText, level, message int
 	timeIsText                     bool
-	lines                          []byte // buffer
+	lines                          []byte           // buffer
+	heads                          []javaregex.Span // buffer
 }
 
 // TimeText is the name of the column for the times that the column time cannot hold, such as those without a year.
@@ -35,27 +38,35 @@ const TimeText = "log_time"
 
 // eventPattern is one of the formats of a log.
 type eventPattern struct {
-	re        *javaregex.Searcher
-	columns   []int // of each group; -1: none
-	takesRest bool  // the last group is a message, which may have several lines
-	refines   bool  // it is also tried on the records that input.regex explains
+	re        *javaregex.Regexp
+	all       *javaregex.Extractor // of every group; built on first use
+	columns   []int                // of each group; -1: none
+	takesRest bool                 // the last group is a message, which may have several lines
+	refines   bool                 // it is also tried on the records that input.regex explains
 }
 
-func newEventPattern(re *javaregex.Searcher) eventPattern {
+func newEventPattern(re *javaregex.Regexp) eventPattern {
 	return eventPattern{re: re, takesRest: strings.HasSuffix(re.String(), "(.*)")}
 }
 
-// match returns the groups of rec, or nil. explained is false if all of rec is the message.
-func (p *eventPattern) match(rec []byte) (m []int, explained bool, err error) {
-	if !p.takesRest {
-		rec = firstLineOf(rec)
+// subject returns the part of rec that the pattern must match.
+func (p *eventPattern) subject(rec []byte) []byte {
+	if p.takesRest {
+		return rec
 	}
-	m, err = p.re.FullMatch(colbuf.String(rec))
-	if errors.Is(err, javaregex.ErrTooHard) {
-		return nil, false, nil
-	}
-	return m, m != nil && (!p.takesRest || m[len(m)-2] > 0), err
+	return firstLineOf(rec)
 }
+
+// match returns the groups of rec, or nil.
+func (p *eventPattern) match(rec []byte) []int {
+	if p.all == nil {
+		p.all = p.re.Extractor(true, func(int) bool { return true })
+	}
+	return p.all.Match(p.subject(rec))
+}
+
+// explains reports whether m is a match, and not all of its record is the message.
+func (p *eventPattern) explains(m []int) bool { return m != nil && (!p.takesRest || m[len(m)-2] > 0) }
 
 // otherPatterns parses input.regex.others.
 func otherPatterns(s *spec) (all []eventPattern, err error) {
@@ -70,7 +81,7 @@ func otherPatterns(s *spec) (all []eventPattern, err error) {
 		if err != nil {
 			return nil, patternError(property.RegexOthers.Key, err, regexHint)
 		}
-		p := newEventPattern(re.Searcher())
+		p := newEventPattern(re)
 		p.refines = refines
 		for text := range strings.SplitSeq(positions, ",") {
 			n, err := strconv.Atoi(text)
@@ -142,15 +153,56 @@ func newEvents(s *spec, r *regex, groups int) (_ Decoder, err error) {
 	for _, p := range d.others {
 		d.refined = d.refined || p.refines && slices.ContainsFunc(p.columns, isRead)
 	}
+	decisive := r.re.NumGroups()
+	if decisive > 1 && d.own.takesRest && !r.needs(decisive) && r.re.EndsWithGroup() {
+		d.witness, decisive = 1, 1
+	}
+	d.extractor = r.re.Extractor(true, func(group int) bool { return group == decisive || r.needs(group) })
 	return d, err
 }
 
 // Decode implements Decoder.
 func (d *events) Decode(rec []byte, out *colbuf.Columns) error {
+	row := out.Rows()
 	rec = d.withNewlines(rec)
-	m, explained, err := d.own.match(rec)
-	if err != nil {
-		return err
+	d.addEvent(rec, d.extractor.Match(d.own.subject(rec)), out)
+	out.CountBadUTF8(row)
+	return nil
+}
+
+// DecodeChunk implements ChunkDecoder.
+func (d *events) DecodeChunk(b []byte, out *colbuf.Columns) error {
+	row, spans := out.Rows(), d.records.of(b)
+	heads, loneCR := spans, hasLoneCR(b)
+	if !d.own.takesRest {
+		heads = append(d.heads[:0], spans...)
+		for i, s := range spans {
+			heads[i].To = s.From + len(firstLineOf(b[s.From:s.To]))
+		}
+		d.heads = heads
+	}
+	d.extractor.Each(b, heads, func(i int, m []int) {
+		rec := b[spans[i].From:spans[i].To]
+		if loneCR && bytes.IndexByte(rec, '\r') >= 0 {
+			rec = d.withNewlines(rec)
+			m = d.own.match(rec)
+		}
+		d.addEvent(rec, m, out)
+	})
+	out.CountBadUTF8(row)
+	return nil
+}
+
+// addEvent appends the row of rec to out. m is the result of d.extractor.
+func (d *events) addEvent(rec []byte, m []int, out *colbuf.Columns) {
+	witnessed := m != nil && d.witness > 0 && m[2*d.witness+1] > 0
+	if m != nil && d.witness > 0 && !witnessed {
+		m = d.own.match(rec)
+	}
+	explained := witnessed || d.own.explains(m)
+	if explained && !d.refined && d.further == nil && d.settlesMessage(m) {
+		d.addMatch(rec, m, out)
+		return
 	}
 	d.begin(out)
 	text := rec
@@ -161,13 +213,10 @@ func (d *events) Decode(rec []byte, out *colbuf.Columns) error {
 	if explained {
 		d.take(&d.own, m)
 	}
-	other, err := d.takeOther(rec, explained)
-	if err != nil {
-		return err
-	}
+	other := d.takeOther(rec, explained)
 	if m == nil && !other && d.message < 0 {
 		out.AddUnread(rec)
-		return nil
+		return
 	}
 	if !explained {
 		d.search(firstLineOf(rec), !other)
@@ -176,8 +225,12 @@ func (d *events) Decode(rec []byte, out *colbuf.Columns) error {
 	if d.lacks(d.message) {
 		d.set(d.message, 0, len(rec))
 	}
-	d.end(text, true, out)
-	return nil
+	d.add(text, d.group, out)
+}
+
+// settlesMessage reports whether m, a match of the table's own pattern, has the message, or none is read.
+func (d *events) settlesMessage(m []int) bool {
+	return d.message < 0 || d.place[d.message] < 0 || d.message < len(d.own.columns) && m[2*d.message+2] >= 0
 }
 
 // withNewlines returns rec with newlines if its lines end with CR alone.
@@ -206,18 +259,18 @@ func (d *events) take(p *eventPattern, m []int) {
 	}
 }
 
-func (d *events) takeOther(rec []byte, explained bool) (found bool, err error) {
+func (d *events) takeOther(rec []byte, explained bool) (found bool) {
 	for i := range d.others {
 		p := &d.others[i]
 		if explained && (!p.refines || !d.refined) {
 			continue
 		}
-		if m, found, err := p.match(rec); found || err != nil {
+		if m := p.match(rec); p.explains(m) {
 			d.take(p, m)
-			return found, err
+			return true
 		}
 	}
-	return false, nil
+	return false
 }
 
 // search fills the time from line, and the level too if the format of line is unknown.

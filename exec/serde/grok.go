@@ -103,5 +103,5 @@ func newGrok(s *spec, need Need) (Decoder, error) {
 		return nil, err
 	}
 	r.columns = groups
-	return newRegexChunk(s, &regex{textRow: r, re: re.Searcher(), find: true})
+	return newGroupDecoder(s, r, re, false)
 }

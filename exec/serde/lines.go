@@ -12,7 +12,7 @@ import (
 )
 
 // lines decodes the whole record into one string column.
-type lines struct{}
+type lines struct{ records spanner }
 
 func checkLines(s *spec) error {
 	if len(s.Columns) != 1 || !datatype.IsText(s.types[0]) {
@@ -21,10 +21,24 @@ func checkLines(s *spec) error {
 	return nil
 }
 
-func newLines(*spec, Need) (Decoder, error) { return lines{}, nil }
+func newLines(s *spec, _ Need) (Decoder, error) {
+	records, err := newSpanner(s)
+	return &lines{records}, err
+}
+
+// DecodeChunk implements ChunkDecoder.
+func (d *lines) DecodeChunk(b []byte, out *colbuf.Columns) error {
+	row, spans := out.Rows(), d.records.of(b)
+	for _, s := range spans {
+		out.Cols[0].AppendBytes(b[s.From:s.To])
+	}
+	out.AddRows(len(spans))
+	out.CountBadUTF8(row)
+	return nil
+}
 
 // Decode implements Decoder.
-func (lines) Decode(rec []byte, out *colbuf.Columns) error {
+func (*lines) Decode(rec []byte, out *colbuf.Columns) error {
 	out.Cols[0].AppendBytes(rec)
 	out.CountBadUTF8(out.Rows())
 	out.AddRows(1)

@@ -9,7 +9,8 @@ import (
 // punctuation are ignored. Quoted values can contain spaces and escaped quotes.
 type logfmt struct {
 	*textRow
-	keyed *keyedColumns
+	keyed   *keyedColumns
+	records spanner
 }
 
 func checkLogfmt(s *spec) error { return checkPrimitive(s, "logfmt") }
@@ -20,15 +21,36 @@ func newLogfmt(s *spec, need Need) (Decoder, error) {
 		return nil, err
 	}
 	r.texts.Null = ""
-	return &logfmt{textRow: r, keyed: newKeyedColumns(s, need, r, logfields.Joined, 0)}, nil
+	records, err := newSpanner(s)
+	return &logfmt{textRow: r, keyed: newKeyedColumns(s, need, r, logfields.Joined, 0), records: records}, err
 }
 
 // Decode implements Decoder. A record without any key=value pair becomes a row of NULLs, unless the table has a column for fields without a key.
 func (d *logfmt) Decode(rec []byte, out *colbuf.Columns) error {
-	d.begin(out)
-	d.keyed.set(rec, 0, len(rec), out)
-	d.end(d.keyed.Text, d.keyed.Pairs > 0 || !d.keyed.Unknown && len(rec) > 0, out)
+	row := out.Rows()
+	d.decode(rec, out)
+	out.CountBadUTF8(row)
 	return nil
+}
+
+// DecodeChunk implements ChunkDecoder.
+func (d *logfmt) DecodeChunk(b []byte, out *colbuf.Columns) error {
+	row := out.Rows()
+	for _, s := range d.records.of(b) {
+		d.decode(b[s.From:s.To], out)
+	}
+	out.CountBadUTF8(row)
+	return nil
+}
+
+func (d *logfmt) decode(rec []byte, out *colbuf.Columns) {
+	d.texts.Counts = &out.Counts
+	d.keyed.set(rec, 0, len(rec), out)
+	if d.keyed.Pairs > 0 || !d.keyed.Unknown && len(rec) > 0 {
+		d.add(d.keyed.Text, d.group, out)
+	} else {
+		out.AddBadRow()
+	}
 }
 
 // keyedColumns are the trailing columns of a table whose values are looked up by key instead of by position.
@@ -44,10 +66,20 @@ func newKeyedColumns(s *spec, need Need, row *textRow, style logfields.Style, fi
 	for i, c := range s.Columns {
 		names[i] = c.Name
 	}
-	return &keyedColumns{
+	k := &keyedColumns{
 		Splitter: logfields.NewSplitter(style, names[first:], names[:first]),
 		row:      row, first: first, complete: row.texts.Exact && len(need.Columns) == len(names) && !need.Named,
 	}
+	if !k.complete {
+		var wanted []int
+		for _, c := range need.Columns {
+			if c >= first {
+				wanted = append(wanted, c-first)
+			}
+		}
+		k.Only(wanted)
+	}
+	return k
 }
 
 // set splits rec[from:to] into fields and assigns them to the columns of the current row. The resulting offsets refer to k.Text, which starts with the

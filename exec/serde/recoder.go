@@ -3,6 +3,7 @@ package serde
 import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/exec/textscan"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -33,7 +34,7 @@ func (t *Table) recoded(d Decoder) Decoder {
 		return d
 	}
 	if chunks, ok := d.(ChunkDecoder); ok && t.files.Guess {
-		return chunkRecoder{recoder{c, d}, chunks}
+		return chunkRecoder{recoder{c, d}, chunks, t.Framing}
 	}
 	return recoder{c, d}
 }
@@ -60,10 +61,25 @@ func (r recoder) convert(b []byte, out *colbuf.Columns) []byte {
 // chunkRecoder is a recoder that converts whole chunks. It requires a charset in which ASCII bytes are unchanged by the conversion.
 type chunkRecoder struct {
 	recoder
-	chunks ChunkDecoder
+	chunks  ChunkDecoder
+	framing textfile.Framing
 }
 
 // DecodeChunk implements ChunkDecoder.
 func (r chunkRecoder) DecodeChunk(b []byte, out *colbuf.Columns) error {
-	return r.chunks.DecodeChunk(r.convert(b, out), out)
+	entries, ok := r.framing.(textfile.Entries)
+	if !ok {
+		return r.chunks.DecodeChunk(r.convert(b, out), out)
+	}
+	if textscan.ValidUTF8(b) {
+		return r.chunks.DecodeChunk(b, out)
+	}
+	for len(b) > 0 { // in the converted text, other lines might begin entries
+		rec, n := entries.Next(b, true)
+		if err := r.Decode(rec, out); err != nil {
+			return err
+		}
+		b = b[n:]
+	}
+	return nil
 }

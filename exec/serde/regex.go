@@ -21,8 +21,9 @@ const regexHint = "write it as java.util.regex reads it, and each backslash twic
 // regex decodes as Hive's RegexSerDe does: the pattern must match the whole record, and its groups are the columns.
 type regex struct {
 	*textRow
-	re   *javaregex.Searcher
-	find bool // the pattern can match a part of the record
+	re        *javaregex.Regexp
+	extractor *javaregex.Extractor
+	records   spanner
 	// further holds the columns beyond the groups, whose fields are in the last group; nil if the scan needs none of them.
 	further *keyedColumns
 }
@@ -122,7 +123,10 @@ func newRegex(s *spec, need Need) (Decoder, error) {
 		return nil, err
 	}
 	r.texts.Null = ""
-	d := &regex{textRow: r, re: re.Searcher()}
+	d := &regex{textRow: r, re: re}
+	if d.records, err = newSpanner(s); err != nil {
+		return nil, err
+	}
 	first := re.NumGroups()
 	if more != "" {
 		first--
@@ -136,124 +140,59 @@ func newRegex(s *spec, need Need) (Decoder, error) {
 	if s.props.hasEvents() {
 		return newEvents(s, d, first)
 	}
-	return newRegexChunk(s, d)
+	d.extractor = re.Extractor(true, d.needs)
+	return d, nil
+}
+
+// newGroupDecoder returns a decoder that fills row from the groups of re. If full is false, re may match a part of the
+// record.
+func newGroupDecoder(s *spec, row *textRow, re *javaregex.Regexp, full bool) (*regex, error) {
+	records, err := newSpanner(s)
+	d := &regex{textRow: row, re: re, records: records}
+	d.extractor = re.Extractor(full, d.needs)
+	return d, err
+}
+
+// needs reports whether the scan reads a group.
+func (d *regex) needs(group int) bool {
+	for column, groups := range d.columns {
+		if d.place[column] >= 0 && slices.Contains(groups, group) {
+			return true
+		}
+	}
+	isColumn := d.columns == nil && group <= len(d.place)
+	return isColumn && d.place[group-1] >= 0 || d.further != nil && group == d.re.NumGroups()
 }
 
 // Decode implements Decoder. A record that does not match, or on which the pattern takes too long, is a row of NULLs.
 func (d *regex) Decode(rec []byte, out *colbuf.Columns) error {
 	row := out.Rows()
-	err := d.decode(rec, out)
+	d.addMatch(rec, d.extractor.Match(rec), out)
 	out.CountBadUTF8(row)
-	return err
-}
-
-// decode is Decode without counting bad UTF-8.
-func (d *regex) decode(rec []byte, out *colbuf.Columns) error {
-	d.texts.Counts = &out.Counts
-	match := d.re.FullMatch
-	if d.find {
-		match = d.re.Find
-	}
-	m, err := match(colbuf.String(rec))
-	if err != nil || m == nil {
-		out.AddUnread(rec)
-		if errors.Is(err, javaregex.ErrTooHard) {
-			err = nil
-		}
-		return err
-	}
-	d.addMatch(rec, m, out)
 	return nil
-}
-
-// addMatch appends a row to out for one match. m holds the offsets of the capture groups in b.
-func (d *regex) addMatch(b []byte, m []int, out *colbuf.Columns) {
-	k, from, to := d.further, m[len(m)-2], m[len(m)-1]
-	if k == nil || from < 0 && len(k.Names) == 0 {
-		d.add(b, m, out)
-		return
-	}
-	start := m[0]
-	for i, at := range m[:2*k.first+2] {
-		d.group[i] = max(at-start, -1)
-	}
-	k.set(b[start:m[1]], max(from-start, 0), max(to-start, 0), out)
-	d.add(k.Text, d.group, out)
-}
-
-// regexChunk decodes many records at once using a javaregex.Matcher. Records for which the matcher gives no definite result are matched one by one.
-type regexChunk struct {
-	*regex
-	matcher *javaregex.Matcher
-	cutter  cutter
-	groups  []int // buffer
-}
-
-// newRegexChunk wraps d in a ChunkDecoder if the pattern and the framing allow it. Otherwise it returns d.
-func newRegexChunk(s *spec, d *regex) (Decoder, error) {
-	framing, err := lineFraming(s.props)
-	if err != nil {
-		return nil, err
-	}
-	r, ok := newCutter(framing)
-	if !ok {
-		return d, nil
-	}
-	needed := make([]bool, d.re.NumGroups()+1)
-	for col, o := range d.place {
-		switch {
-		case o < 0:
-		case d.columns == nil:
-			if col+1 < len(needed) {
-				needed[col+1] = true
-			}
-		default:
-			for _, g := range d.columns[col] {
-				needed[g] = true
-			}
-		}
-	}
-	if d.further != nil {
-		needed[len(needed)-1] = true
-	}
-	m := d.re.Matcher(!d.find, func(g int) bool { return needed[g] })
-	if m == nil {
-		return d, nil
-	}
-	return &regexChunk{regex: d, matcher: m, cutter: r, groups: make([]int, 2*len(needed))}, nil
 }
 
 // DecodeChunk implements ChunkDecoder.
-func (d *regexChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
-	row := out.Rows()
-	d.cutter.begin(b)
-	for len(b) > 0 {
-		n := d.cutter.piece(b)
-		if err := d.piece(b[:n], out); err != nil {
-			return err
-		}
-		b = b[n:]
-	}
+func (d *regex) DecodeChunk(b []byte, out *colbuf.Columns) error {
+	row, spans := out.Rows(), d.records.of(b)
+	d.extractor.Each(b, spans, func(i int, m []int) { d.addMatch(b[spans[i].From:spans[i].To], m, out) })
 	out.CountBadUTF8(row)
 	return nil
 }
 
-func (d *regexChunk) piece(b []byte, out *colbuf.Columns) error {
-	d.texts.Counts = &out.Counts
-	d.matcher.Reset(b)
-	for from := 0; from < len(b); {
-		to, next := d.cutter.next(b, from)
-		switch d.matcher.Match(d.groups, from, to) {
-		case javaregex.Matched:
-			d.addMatch(b, d.groups, out)
-		case javaregex.NotMatched:
-			out.AddUnread(b[from:to])
-		default:
-			if err := d.decode(b[from:to], out); err != nil {
-				return err
-			}
-		}
-		from = next
+// addMatch appends the row of rec to out. m holds the offsets of its groups, or is nil if it does not match.
+func (d *regex) addMatch(rec []byte, m []int, out *colbuf.Columns) {
+	if m == nil {
+		out.AddUnread(rec)
+		return
 	}
-	return nil
+	d.texts.Counts = &out.Counts
+	k, from, to := d.further, m[len(m)-2], m[len(m)-1]
+	if k == nil || from < 0 && len(k.Names) == 0 {
+		d.add(rec, m, out)
+		return
+	}
+	copy(d.group, m[:2*k.first+2])
+	k.set(rec, max(from, 0), max(to, 0), out)
+	d.add(k.Text, d.group, out)
 }

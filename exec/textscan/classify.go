@@ -96,17 +96,6 @@ func transpose(x uint64) uint64 {
 	return x ^ t ^ t<<28
 }
 
-// Run returns the first position at or after p whose byte is not in class k, or end if that comes first.
-func Run(blocks []Block, k, p, end int) int {
-	for i := p / BlockSize; p < end; i++ {
-		if out := ^blocks[i][k&7] >> (p % BlockSize); out != 0 {
-			return min(p+bits.TrailingZeros64(out), end)
-		}
-		p = (i + 1) * BlockSize
-	}
-	return end
-}
-
 // Find returns the first position at or after p whose byte is in class k, or end if that comes first.
 func Find(blocks []Block, k, p, end int) int {
 	for i := p / BlockSize; p < end; i++ {

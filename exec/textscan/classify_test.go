@@ -57,15 +57,10 @@ func checkClasses(t *testing.T, b []byte) {
 func checkRuns(t *testing.T, blocks []Block, classes int) {
 	for _, end := range []int{len(blocks) * BlockSize, len(blocks) * BlockSize / 2} {
 		for k := range classes {
-			run, found := end, end
+			found := end
 			for p := end - 1; p >= 0; p-- {
 				if blocks[p/BlockSize][k]>>(p%BlockSize)&1 == 1 {
 					found = p
-				} else {
-					run = p
-				}
-				if got := Run(blocks, k, p, end); got != run {
-					t.Fatalf("class %d from %d: run to %d, want %d", k, p, got, run)
 				}
 				if got := Find(blocks, k, p, end); got != found {
 					t.Fatalf("class %d from %d: found %d, want %d", k, p, got, found)
