@@ -26,6 +26,7 @@ var athenaTexts = []Scalar{
 		}
 		return []arrow.DataType{datatype.Array(datatype.String)}, nil
 	}, Bind: bindReplaceByLambda},
+	{Name: JavaPattern, Bind: strictBind(datatype.String, mapText(datatype.String, AppendJavaPattern), anyText)},
 	{Name: "regexp_groups", Bind: bindRegexGroups(false)},
 	{Name: "regexp_like", Bind: func(args []Arg) (Bound, error) { // the empty pattern is in every text
 		if p, ok := constText(args, 1); ok && p == "" && len(args) == 2 {

@@ -80,6 +80,9 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := p.b.translatePattern(name, args); err != nil {
+		return nil, err
+	}
 	if len(lambdas) > 0 {
 		return expr.NewLambdaCall(name, args, lambdas, e.Span())
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -42,6 +43,11 @@ func (p *printer) expr(e expr.Expr, from source) (string, error) {
 	if c.Name == expr.CastName {
 		return p.cast(args[0], c.Args[0].Type(), c.T, c.At)
 	}
+	if p.unicodeCase && funcs.TakesPattern(c.Name) {
+		if text, ok := translatedPattern(c.Args[1]); ok {
+			args[1] = p.literal(expr.String(text).Value, 0)
+		}
+	}
 	h := p.call(c)
 	if h == (how{}) {
 		h = p.functions().find("scalar", c.Name, c.Args)
@@ -50,6 +56,14 @@ func (p *printer) expr(e expr.Expr, from source) (string, error) {
 		return p.cast(args[0], c.Args[0].Type(), c.T, c.At)
 	}
 	return p.write(h, use{name: c.Name, args: args, exprs: c.Args, t: c.T, at: c.At})
+}
+
+// translatedPattern returns the original of a constant that funcs.AppendJavaPattern has changed.
+func translatedPattern(e expr.Expr) (string, bool) {
+	if l, ok := e.(*expr.Literal); ok && !expr.IsNull(l) {
+		return strings.CutPrefix(datatype.Text(l.Value, 0), funcs.UnicodeCase)
+	}
+	return "", false
 }
 
 // args returns the SQL text of the arguments of c, and then of its lambdas.

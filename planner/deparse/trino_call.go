@@ -20,6 +20,8 @@ func trinoCall(c *expr.Call) how {
 	switch c.Name {
 	case "athena:" + funcs.JSONByPath:
 		return trinoJSONByPath(c)
+	case "athena:" + funcs.JavaPattern:
+		return how{text: "$1"}
 	case "athena:json_object", "athena:json_array":
 		return trinoJSONMade(c, strings.TrimPrefix(c.Name, "athena:"))
 	case "negative", "abs", "pmod":

@@ -25,6 +25,7 @@ func TestTrinoJSON(t *testing.T) {
 		`json_query(url, 'lax $.a' WITH CONDITIONAL ARRAY WRAPPER EMPTY ARRAY ON EMPTY)`,
 		`json_exists(url, 'lax $p' PASSING url FORMAT JSON AS "p" UNKNOWN ON ERROR)`,
 		`json_object(KEY 'a' VALUE status ABSENT ON NULL)`,
+		`json_exists(regexp_extract(regexp_extract(url, '(?i)a'), url), 'lax $')`, // patterns stay as written
 	} {
 		st, err := parse.Parse(dialect.Athena, "select "+call+" from logs")
 		if err != nil {
