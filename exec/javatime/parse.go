@@ -1,6 +1,7 @@
 package javatime
 
 import (
+	"math/bits"
 	"time"
 
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -32,6 +33,14 @@ func (p *parsed) set(f field, v int64) bool {
 func (f *Format) parseItems(items []item, text []byte, p *parsed) (rest []byte, ok bool) {
 	for i := 0; i < len(items); i++ {
 		it := &items[i]
+		if it.kind == literal && len(it.text) == 1 && len(text) > 0 && text[0] == it.text[0] {
+			text = text[1:]
+			continue
+		}
+		if it.takesTwoDigits(text) && p.set(it.field, int64(text[0]-'0')*10+int64(text[1]-'0')) {
+			text = text[2:]
+			continue
+		}
 		if it.kind == optional {
 			before := *p
 			if rest, ok := f.parseItems(items[i+1:i+1+it.end], text, p); ok {
@@ -47,6 +56,12 @@ func (f *Format) parseItems(items []item, text []byte, p *parsed) (rest []byte, 
 		}
 	}
 	return text, true
+}
+
+// takesTwoDigits reports whether the item is a number that text writes in the most common way.
+func (it *item) takesTwoDigits(text []byte) bool {
+	fits := it.kind == number && it.least == 2 && it.reserved == 0
+	return fits && len(text) > 2 && text[0]-'0' <= 9 && text[1]-'0' <= 9 && text[2]-'0' > 9
 }
 
 // parse parses the item at the start of text, stores its value in p, and returns the remaining text.
@@ -270,8 +285,8 @@ func (p *parsed) resolve() (local int64, nano int32, ok bool) {
 
 // inLimits reports whether all fields that were read have possible values.
 func (p *parsed) inLimits() bool {
-	for f := range fieldCount {
-		if p.is(f) && (p.vals[f] < limits[f][0] || p.vals[f] > limits[f][1]) {
+	for rest := p.has; rest != 0; rest &= rest - 1 {
+		if f := bits.TrailingZeros32(rest); p.vals[f] < limits[f][0] || p.vals[f] > limits[f][1] {
 			return false
 		}
 	}

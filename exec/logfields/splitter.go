@@ -29,7 +29,7 @@ const (
 // safe for concurrent use.
 type Splitter struct {
 	Names []string // of the columns
-	Grow  bool     // a field without a column adds one to Names
+	Grow  bool     // a field without a column adds one to Names; set before the first Split
 
 	// The result of Split.
 	Text    []byte // the line, then values that are not part of it

@@ -157,12 +157,29 @@ func BeginsEvent(line []byte) bool {
 	if line[0] == '{' {
 		return jsonEvent().Match(line)
 	}
+	if !mayHaveClock(line) { // as in most lines of a stack trace
+		return false
+	}
 	from, to := Find(line)
 	mayBeID := to == unixPrefix(line) && bytes.IndexByte(line[:to], '.') < 0
 	if to == 0 || mayBeID {
 		return eitherOrder().Match(line)
 	}
 	return beforeOwnTime().Match(line[:from]) || eitherOrder().Match(line)
+}
+
+// mayHaveClock reports whether line has what every time has: six digits in a row, or two around a colon or a point.
+func mayHaveClock(line []byte) bool {
+	for i := 2; i < len(line); i++ {
+		if !isDigit(line[i]) || !isDigit(line[i-2]) {
+			continue
+		}
+		r := reader{b: line, at: i - 2}
+		if _, digits := r.number(6); digits == 6 || line[i-1] == ':' || line[i-1] == '.' {
+			return true
+		}
+	}
+	return false
 }
 
 // Instant is Parse for a timestamp column: a time with a zone is converted to UTC. ok is false if b lacks the year, or

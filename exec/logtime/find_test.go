@@ -27,6 +27,9 @@ func TestFind(t *testing.T) {
 		if from, to := Find(b); c.line[from:to] != c.time {
 			t.Errorf("%q has the time %q", c.line, c.line[from:to])
 		}
+		if c.time != "" && !mayHaveClock(b) {
+			t.Errorf("%q seems to have no clock", c.line)
+		}
 		if from, to := FindLevel(b); c.line[from:to] != c.level {
 			t.Errorf("%q has the level %q", c.line, c.line[from:to])
 		}

@@ -58,8 +58,13 @@ func (r *textRow) end(b []byte, ok bool, out *colbuf.Columns) {
 func (r *textRow) add(b []byte, m []int, out *colbuf.Columns) {
 	for i := range r.where {
 		cond := &r.where[i]
-		c := out.Cols[cond.Output]
-		r.field(c, b, m, r.groupOf(cond.Column, m))
+		c, g := out.Cols[cond.Output], r.groupOf(cond.Column, m)
+		hasText := c.Kind == colbuf.KindString && 2*g < len(m) && m[2*g] >= 0
+		if i == 0 && hasText && refutes(&cond.Tests[0], b[m[2*g]:m[2*g+1]]) { // nothing was added yet
+			out.Counts.LeftOut++
+			return
+		}
+		r.field(c, b, m, g)
 		if !cond.Holds(c) {
 			out.LeaveOut()
 			return
@@ -69,6 +74,11 @@ func (r *textRow) add(b []byte, m []int, out *colbuf.Columns) {
 		r.field(out.Cols[r.place[col]], b, m, r.groupOf(col, m))
 	}
 	out.AddRows(1)
+}
+
+// refutes reports whether a comparison with constants rejects text.
+func refutes(t *colbuf.Test, text []byte) bool {
+	return t.Op != colbuf.IsNotNull && t.Op != colbuf.InKeySet && !t.MatchText(text)
 }
 
 // field adds the text of group g, or NULL if the pattern has no such group.

@@ -121,8 +121,12 @@ func (p TimePattern) parse(b []byte, exact bool) (sec int64, nano int32, ok bool
 		return parseExcel(b)
 	}
 	m := timeFields{year: 1970, month: 1, day: 1, exact: exact}
-	for _, part := range p.parts {
-		var ok bool
+	for i := range p.parts {
+		part, ok := &p.parts[i], false
+		if len(part.text) == 1 && part.letter == 0 && len(b) > 0 && b[0] == part.text[0] { // saves a call
+			b = b[1:]
+			continue
+		}
 		if part.letter == 0 {
 			if b, ok = cutPrefix(b, part.text); !ok {
 				return 0, 0, false
@@ -218,7 +222,7 @@ func cutPrefix(b []byte, text string) ([]byte, bool) {
 }
 
 // field parses one field and returns the text after it.
-func (m *timeFields) field(p timePart, b []byte) ([]byte, bool) {
+func (m *timeFields) field(p *timePart, b []byte) ([]byte, bool) {
 	switch p.letter {
 	case 'M':
 		if p.width >= 3 {
@@ -255,7 +259,7 @@ func (m *timeFields) field(p timePart, b []byte) ([]byte, bool) {
 }
 
 // fits reports whether a field has the digits that ParseExact requires.
-func (m *timeFields) fits(p timePart, digits int) bool {
+func (m *timeFields) fits(p *timePart, digits int) bool {
 	switch p.letter {
 	case 'y', 'u':
 		if m.shortYear = p.width == 2; m.shortYear {
@@ -272,7 +276,7 @@ func (m *timeFields) fits(p timePart, digits int) bool {
 	return digits <= 2
 }
 
-func (m *timeFields) set(p timePart, v, digits int) {
+func (m *timeFields) set(p *timePart, v, digits int) {
 	switch p.letter {
 	case 'y', 'u':
 		if m.year = v; p.width == 2 && digits == 2 {
