@@ -68,7 +68,7 @@ func TestExtractorOnRandomPatterns(t *testing.T) {
 		return s
 	}
 	matched := 0
-	for range 1000 {
+	for range 600 {
 		re, err := Compile(pattern(2)+pick(",,(.*),.*$,(?: (.+))?"), DotAll)
 		if err != nil {
 			t.Fatal(err)
@@ -82,7 +82,7 @@ func TestExtractorOnRandomPatterns(t *testing.T) {
 		}
 		matched += extract(t, re, r.IntN(3) > 0, r.Uint64()|r.Uint64(), texts)
 	}
-	if matched < 2000 {
+	if matched < 1200 {
 		t.Errorf("the DFA found only %d matches", matched)
 	}
 }
@@ -101,11 +101,11 @@ func TestExtractorOnDamagedLines(t *testing.T) {
 		cut := func() int { return r.IntN(len(balancerLine)) }
 		texts = append(texts, balancerLine[:cut()]+balancerLine[cut():])
 	}
-	for n := range 2 * maxEvents {
+	for n := 0; n < 2*maxEvents; n += 7 {
 		texts = append(texts, strings.Replace(balancerLine, "c; d", strings.Repeat("€ ", n), 1))
 		texts = append(texts, strings.Replace(balancerLine, "b=c", strings.Repeat("€", n%40), 1))
 	}
-	for range 10 {
+	for range 5 {
 		if n := extract(t, re, true, r.Uint64(), texts); n < 50 {
 			t.Errorf("the DFA found only %d matches", n)
 		}

@@ -48,7 +48,7 @@ type tagState struct {
 }
 
 // stopSet holds the bytes that a state cannot skip, as two tables for vector instructions. A byte is a member if the
-// entry for its low four bits has all bits of the entry for its high four bits. Beyond ASCII, the former counts as zero.
+// entry for its low four bits has all bits of the entry for its high four bits. Beyond ASCII, the former is zero.
 type stopSet struct{ byLow, byHigh [16]uint8 }
 
 func everyStop() (s stopSet) {
@@ -118,7 +118,8 @@ func (d *tagDFA) grow() {
 	d.stops = append(d.stops, slices.Repeat([]stopSet{everyStop()}, len(d.states)-height)...)
 	d.origins = append(d.origins, make([][]origin, len(d.states)/2-len(d.origins))...)
 	d.table = make([]stateID, len(d.states)*int(d.highColumn()+1))
-	d.bytes += 2*(len(d.table)-len(old)) + (len(d.states)-height)*int(unsafe.Sizeof(tagState{})+unsafe.Sizeof(stopSet{}))
+	const perState = int(unsafe.Sizeof(tagState{}) + unsafe.Sizeof(stopSet{}))
+	d.bytes += 2*(len(d.table)-len(old)) + (len(d.states)-height)*perState
 	for column := range d.highColumn() + 1 {
 		copy(d.table[int(column)*len(d.states):], old[int(column)*height:][:height])
 		for s := range firstState {

@@ -37,7 +37,7 @@ func TestKnownKeys(t *testing.T) {
 					s.Split(line, 0, len(line))
 				}
 				if result(warm) != result(cold) || value(partial, column) != value(cold, column) {
-					t.Fatalf("style %d, %q: %q and %q, want %q", style, line, result(warm), result(partial), result(cold))
+					t.Fatalf("%d %q: %q and %q, want %q", style, line, result(warm), result(partial), result(cold))
 				}
 			}
 		}
