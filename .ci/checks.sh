@@ -72,7 +72,7 @@ stage background
 check packages "$bin program:rpm2cpio program:cpio program:man" 'integration packages' 'the release packages install and run'
 check site 'venv:site program:chromium' '"$(venv site)/python" .ci/integration/manual_site.py' "the manual's site builds, and its search finds pages"
 check embedding '' .ci/integration/embedding.sh 'the program of docs/go.md, in a module that gets winnow from a git URL'
-check arm64_kernels program:qemu-aarch64 arm64_kernels "the text scanner's tests on emulated arm64"
+check arm64_kernels program:qemu-aarch64 arm64_kernels "the NEON kernels against the portable code, on emulated arm64"
 check parquet "$bin venv:peers" 'use_venv peers; integration parquet' 'Parquet files to and from DuckDB and Polars'
 
 stage heavy

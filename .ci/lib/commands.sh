@@ -52,8 +52,7 @@ random_tests() {
 }
 
 arm64_kernels() {
-  GOARCH=arm64 go test -c -o "$scratch/textscan" ./exec/textscan
-  (cd exec/textscan && qemu-aarch64 "$scratch/textscan")
+  GOARCH=arm64 go test -exec qemu-aarch64 ./exec/textscan ./exec/textsearch
 }
 
 # upgrade_from COMMIT is skipped in a clone without that commit.

@@ -7,7 +7,7 @@ import "unsafe"
 // kernels returns the kernels for this processor, the fastest first. All processors of this architecture have NEON. bytes.Count and bytes.IndexByte
 // use it already.
 func kernels() []kernel {
-	return []kernel{{"neon", fieldsNEON, linesPortable, pairPortable, jsonPortable}, portable}
+	return []kernel{{"neon", fieldsNEON, linesPortable, pairWide, jsonNEON}, portable}
 }
 
 // masksNEON sets a bit of dst for each byte in blocks blocks of b that is one of the first two needles.
@@ -36,4 +36,20 @@ func fieldsNEON(dst []uint32, b []byte, n needles, w bitmaps, at int) progress {
 		return p
 	}
 	return p.then(dst, b, n, w)
+}
+
+// pairNEON is kernel.pair for the first 64*blocks positions.
+//
+//go:noescape
+func pairNEON(b *byte, blocks, dist int, pair uint64) int
+
+func pairWide(b []byte, dist int, first, second byte) int {
+	blocks := max(0, len(b)-dist) / block
+	if i := pairNEON(unsafe.SliceData(b), blocks, dist, uint64(first)|uint64(second)<<8); i >= 0 {
+		return i
+	}
+	if i := pairPortable(b[blocks*block:], dist, first, second); i >= 0 {
+		return blocks*block + i
+	}
+	return -1
 }

@@ -32,8 +32,8 @@
 	VPXOR    Y0, Y3, Y0      \
 	VPOR     Y0, Y8, Y8
 
-// func utf8AVX2(b *byte, blocks int, faults *[3][16]byte) bool
-TEXT ·utf8AVX2(SB), NOSPLIT, $0-25
+// func utf8Blocks(b *byte, blocks int, faults *[3][16]byte) bool
+TEXT ·utf8Blocks(SB), NOSPLIT, $0-25
 	MOVQ           b+0(FP), SI
 	MOVQ           blocks+8(FP), CX
 	MOVQ           faults+16(FP), DI

@@ -1,8 +1,9 @@
-//go:build !purego
+//go:build (amd64 || arm64) && !purego
 
 package textscan
 
 import (
+	"runtime"
 	"unicode/utf8"
 
 	"golang.org/x/sys/cpu"
@@ -47,15 +48,16 @@ var utf8Faults = func() (table [3][16]byte) {
 	return table
 }()
 
-// utf8AVX2 checks each of 64*blocks bytes starting at b against the three bytes before it.
+// utf8Blocks checks each of 64*blocks bytes starting at b against the three bytes before it.
 //
 //go:noescape
-func utf8AVX2(b *byte, blocks int, faults *[3][16]byte) bool
+func utf8Blocks(b *byte, blocks int, faults *[3][16]byte) bool
 
 // ValidUTF8 is utf8.Valid, but faster for long inputs.
 func ValidUTF8(b []byte) bool {
 	const before = 3
-	if !cpu.X86.HasAVX2 || len(b) < 2*block {
+	supported := runtime.GOARCH == "arm64" || cpu.X86.HasAVX2
+	if !supported || len(b) < 2*block {
 		return utf8.Valid(b)
 	}
 	blocks := (len(b) - before) / block
@@ -66,5 +68,5 @@ func ValidUTF8(b []byte) bool {
 	for least := tail - before; tail > least && !utf8.RuneStart(b[tail]); {
 		tail--
 	}
-	return utf8.Valid(b[:head]) && utf8AVX2(&b[before], blocks, &utf8Faults) && utf8.Valid(b[tail:])
+	return utf8.Valid(b[:head]) && utf8Blocks(&b[before], blocks, &utf8Faults) && utf8.Valid(b[tail:])
 }
