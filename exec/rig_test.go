@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -51,6 +52,7 @@ type rig struct {
 	budget int64
 	plain  bool // Env.Plain
 	task   uint32
+	slots  int // 0: the task has no slot
 	mem    *memory.CheckedAllocator
 	shared *op.Shared
 	env    *op.Env
@@ -89,6 +91,13 @@ func (r *rig) open() *op.Env {
 		Mem: r.mem, Machine: m, Inputs: r, Task: &winnowpb.Task{Index: r.task}, Budget: budget, Counters: op.NewCounters(), Plain: r.plain,
 		Shared: r.shared, BatchRows: r.batch, AllowTransform: r.allow,
 		Funcs: &funcs.Ctx{Context: context.Background(), Mem: quota, Quota: quota, Session: &funcs.Session{Zone: time.UTC}, Warn: func(string) {}},
+	}
+	if r.slots > 0 {
+		slot := slots.NewPool(r.slots).Slot("user", "query")
+		if err := slot.Acquire(context.Background()); err != nil {
+			r.t.Fatal(err)
+		}
+		r.env.Slot, r.env.Funcs.Slot = slot, slot
 	}
 	return r.env
 }

@@ -6,6 +6,7 @@ package planner
 
 import (
 	"context"
+	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
@@ -25,6 +26,7 @@ type Config struct {
 	Slots          int                                                             // number of concurrent tasks
 	Partitions     int                                                             // readers of a hash exchange
 	Workers        int                                                             // number of workers that run the plan
+	Local          bool                                                            // this process is the only worker
 	BroadcastBytes int64
 	RulesOff       []string
 	Row            func(ctx context.Context, n logical.Node) ([]expr.Expr, bool, error) // optimize.Env.Row
@@ -73,7 +75,9 @@ func Plan(ctx context.Context, n logical.Node, session *funcs.Session, cfg Confi
 	if err != nil {
 		return nil, err
 	}
-	plan, err := fragment.Cut(n, fragment.Config{Partitions: max(1, cfg.Partitions)})
+	// With two slots, one task that receives all rows keeps up. Other processes may be too old to send distinct values.
+	mergeDistinct := cfg.Local && cfg.Slots > 2 && !slices.Contains(cfg.RulesOff, "distinct")
+	plan, err := fragment.Cut(n, fragment.Config{Partitions: max(1, cfg.Partitions), MergeDistinct: mergeDistinct})
 	if err != nil {
 		return nil, err
 	}

@@ -40,12 +40,17 @@ func (r InProcess) Run(ctx context.Context, t *winnowpb.Task, l *Local, emit wor
 	if err := proto.Unmarshal(b, task); err != nil {
 		return diag.Errorf(diag.Internal, "decode task: %w", err)
 	}
+	pool := r.Base.Slots
 	if l.Root {
 		r.Base.Slots = nil
 	}
 	env, err := worker.NewEnv(ctx, r.Base, task, l.Inputs, l.Shared, l.Budget, l.Counters)
 	if err != nil {
 		return err
+	}
+	if l.Root {
+		env.Slot = pool.Exempt(task.Session.User, task.QueryId)
+		env.Funcs.Slot = env.Slot
 	}
 	return worker.Run(ctx, env, emit)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,6 +38,11 @@ func NewRemote(address string, peers *worker.Peers) *Remote {
 		return winnowpb.NewWorkerServiceClient(conn), err
 	}
 	return &Remote{Address: address, Report: func(string, string) {}, exchange: peers.Exchange, client: client, healths: map[[2]string]*health{}}
+}
+
+// AllHere reports whether none of the workers is another process.
+func (r *Remote) AllHere(workers []member.Worker) bool {
+	return !slices.ContainsFunc(workers, func(w member.Worker) bool { return !r.isHere(w) })
 }
 
 // isHere reports whether w is this process.

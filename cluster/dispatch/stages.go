@@ -3,12 +3,10 @@ package dispatch
 import (
 	"context"
 	"maps"
-	"slices"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/cluster/fragmentcache"
-	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -86,7 +84,7 @@ func (q *Query) leastTaskBytes(s *stageState) (least int64) {
 // readsAll reports whether this process is certain to read all files of a scan itself. It is false if there are remote workers, if there is a limit, or
 // if there is a join, which can skip files.
 func (q *Query) readsAll(s *stageState, scan *winnowpb.Scan) bool {
-	here := !slices.ContainsFunc(q.cfg.Members.Workers(), func(w member.Worker) bool { return !q.cfg.Remote.isHere(w) })
+	here := q.cfg.Remote.AllHere(q.cfg.Members.Workers())
 	return here && !s.Limited && scan.Limit == 0 && !joins(s.Root)
 }
 

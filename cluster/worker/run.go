@@ -142,7 +142,7 @@ func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inp
 	env.Mem = shared.Allocator(base.Mem)
 	quota := budget.Quota(env.Mem)
 	env.Funcs = &funcs.Ctx{
-		Context: ctx, Mem: quota, Quota: quota, Session: session, Task: int(task.Index), Yield: env.Slot.Yield,
+		Context: ctx, Mem: quota, Quota: quota, Session: session, Task: int(task.Index), Slot: env.Slot,
 		Open: func(ctx context.Context, path string) (r io.ReadCloser, size int64, err error) {
 			r, err = env.Slot.Open(func() (io.ReadCloser, error) {
 				r, size, err = env.Set.Open(ctx, path)

@@ -299,7 +299,7 @@ func randomTextPredicate(r *rand.Rand, c *Column) Predicate {
 		values.Append(string(c.Data[from:to]))
 	}
 	if p.Values = values.NewArray(); p.Op == InKeySet {
-		p.Keys = NewKeySet(p.Values)
+		p.Keys = NewKeySet(nil, p.Values)
 	}
 	return p
 }

@@ -4,12 +4,14 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/zeebo/xxh3"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/slots"
 )
 
 // KeySet is the set of join keys of one side of a join. A scan of the other side uses it to skip rows without a match. It is exact for integers that are
@@ -36,8 +38,8 @@ const (
 func mostExact(n int) uint64 { return uint64(max(1<<17, min(n<<12, 1<<23), n<<6)) }
 
 // NewKeySet returns the set of the non-NULL values of a. It returns nil if there are too many values, or if their type is not an integer, date or string
-// type.
-func NewKeySet(a arrow.Array) *KeySet {
+// type. slot may be nil.
+func NewKeySet(slot *slots.Slot, a arrow.Array) *KeySet {
 	s := &KeySet{Type: a.DataType()}
 	n := a.Len() - a.NullN()
 	if n > mostKeys {
@@ -45,25 +47,20 @@ func NewKeySet(a arrow.Array) *KeySet {
 	}
 	if text, ok := a.(*array.String); ok && datatype.Equal(s.Type, datatype.String) {
 		s.isText = true
-		s.hashed(n)
-		for i := range text.Len() {
-			if text.IsValid(i) {
-				s.add(xxh3.HashString(text.Value(i)))
-			}
-		}
+		s.addHashes(slot, a, func(i int) uint64 { return xxh3.HashString(text.Value(i)) })
 		return s
 	}
 	switch a := a.(type) {
 	case *array.Int8:
-		addNumbers(s, a, a.Int8Values(), n)
+		addNumbers(slot, s, a, a.Int8Values(), n)
 	case *array.Int16:
-		addNumbers(s, a, a.Int16Values(), n)
+		addNumbers(slot, s, a, a.Int16Values(), n)
 	case *array.Int32:
-		addNumbers(s, a, a.Int32Values(), n)
+		addNumbers(slot, s, a, a.Int32Values(), n)
 	case *array.Date32:
-		addNumbers(s, a, a.Date32Values(), n)
+		addNumbers(slot, s, a, a.Date32Values(), n)
 	case *array.Int64:
-		addNumbers(s, a, a.Int64Values(), n)
+		addNumbers(slot, s, a, a.Int64Values(), n)
 	default:
 		return nil
 	}
@@ -71,7 +68,7 @@ func NewKeySet(a arrow.Array) *KeySet {
 }
 
 // addNumbers adds the integers in the Arrow array a to s. v holds the same values as a slice, and n is the number of non-NULL values.
-func addNumbers[T ~int8 | ~int16 | ~int32 | ~int64](s *KeySet, a arrow.Array, v []T, n int) {
+func addNumbers[T ~int8 | ~int16 | ~int32 | ~int64](slot *slots.Slot, s *KeySet, a arrow.Array, v []T, n int) {
 	s.words, s.exact = []uint64{0}, true
 	if n == 0 {
 		return // the range is lo alone, whose bit is not set
@@ -84,30 +81,41 @@ func addNumbers[T ~int8 | ~int16 | ~int32 | ~int64](s *KeySet, a arrow.Array, v 
 		}
 	}
 	s.lo, s.width = lo, uint64(hi)-uint64(lo)
-	if s.exact = s.width < mostExact(n); s.exact {
-		s.words = make([]uint64, (s.width+1)/64+1) // with a bit after the range, which is not set
-	} else {
-		s.hashed(n)
+	if s.exact = s.width < mostExact(n); !s.exact {
+		s.addHashes(slot, a, func(i int) uint64 { return numberHash(uint64(v[i])) })
+		return
 	}
+	s.words = make([]uint64, (s.width+1)/64+1) // with a bit after the range, which is not set
 	for i, x := range v {
-		if nulls && a.IsNull(i) {
-			continue
-		}
-		if k := uint64(x) - uint64(lo); s.exact {
+		if k := uint64(x) - uint64(lo); !nulls || a.IsValid(i) {
 			s.words[k/64] |= 1 << (k % 64)
-		} else {
-			s.add(numberHash(uint64(x)))
 		}
 	}
 }
 
-// hashed allocates a Bloom filter sized for n values.
-func (s *KeySet) hashed(n int) {
-	wordBits := max(leastWordBits, uint(bits.Len(uint(n/valuesPerWord))))
+// addHashes makes s a Bloom filter of the non-NULL values of a.
+func (s *KeySet) addHashes(slot *slots.Slot, a arrow.Array, hash func(i int) uint64) {
+	const pieceRows, stepRows = 1 << 14, 256
+	wordBits := max(leastWordBits, uint(bits.Len(uint((a.Len()-a.NullN())/valuesPerWord))))
 	s.words, s.shift = make([]uint64, 1<<wordBits), 64-wordBits
+	nulls := a.NullN() > 0
+	slot.Ranges(a.Len(), pieceRows, func(i, to int) {
+		hashes := make([]uint64, 0, stepRows)
+		for i < to {
+			for hashes = hashes[:0]; i < to && len(hashes) < stepRows; i++ {
+				if !nulls || a.IsValid(i) {
+					hashes = append(hashes, hash(i))
+				}
+			}
+			for _, h := range hashes { // the cache misses of loads overlap, and those of atomic writes do not
+				atomic.LoadUint64(&s.words[h>>s.shift])
+			}
+			for _, h := range hashes {
+				atomic.OrUint64(&s.words[h>>s.shift], bitsOf(h))
+			}
+		}
+	})
 }
-
-func (s *KeySet) add(h uint64) { s.words[h>>s.shift] |= bitsOf(h) }
 
 // bitsOf returns the mask of the four bits that hash h sets in its Bloom filter word. The mask depends on the low bits of h; the high bits select the
 // word.

@@ -35,7 +35,7 @@ func keySetOf(t testing.TB, typ string, texts ...string) *KeySet {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return NewKeySet(arrayOf(dt, texts...))
+	return NewKeySet(nil, arrayOf(dt, texts...))
 }
 
 // has reports what number or text do, which the loops over a column ask.

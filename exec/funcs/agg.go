@@ -3,6 +3,7 @@ package funcs
 import (
 	"encoding/binary"
 	"math/bits"
+	"strconv"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -144,12 +145,11 @@ func grow[T any](s []T, n int) []T {
 	}
 	if n > cap(s) { // append adds a quarter, and so would copy a large table many times
 		grown := make([]T, n, max(n, 2*cap(s)))
-		copy(grown, s)
-		return grown
+		s = grown[:copy(grown, s)]
 	}
 	from := len(s)
 	s = s[:n]
-	clear(s[from:])
+	clear(s[from:]) // new memory too: a page is mapped twice if it is read before it is written
 	return s
 }
 
@@ -353,4 +353,13 @@ func numberAt(a arrow.Array, i int) (float64, bool) {
 		return a.Value(i).ToFloat64(scale), true
 	}
 	return 0, false
+}
+
+// DistinctType returns the type of the partial state of a DISTINCT call: a list of shards, each a list of arguments.
+func DistinctType(args []arrow.DataType) arrow.DataType {
+	fields := make([]arrow.Field, len(args))
+	for i, t := range args {
+		fields[i] = arrow.Field{Name: "a" + strconv.Itoa(i), Type: t}
+	}
+	return datatype.Array(datatype.Array(datatype.Struct(fields...)))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
@@ -66,8 +67,8 @@ type Ctx struct {
 	Warn func(text string)
 	// Seq counts the batches that a task evaluates. rand(seed) uses Seq and Task to continue its sequence.
 	Task int
-	// Yield lets other tasks run first. It is nil outside a task.
-	Yield func()
+	// Slot lets other tasks run first, and runs the parts of a long step in parallel. It is nil outside a task.
+	Slot *slots.Slot
 	// Open returns a reader of the current version of the file at path, and its size in bytes. Open is nil if files cannot be read.
 	Open func(ctx context.Context, path string) (io.ReadCloser, int64, error)
 }

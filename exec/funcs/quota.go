@@ -12,9 +12,7 @@ import (
 
 // Alive yields to other tasks and aborts the kernel if its query has ended. Loops with slow iterations call it.
 func (c *Ctx) Alive() {
-	if c.Yield != nil {
-		c.Yield()
-	}
+	c.Slot.Yield()
 	if c.Context != nil && c.Err() != nil {
 		panic(vec.Stopped{Cause: context.Cause(c)})
 	}

@@ -50,23 +50,28 @@ func (p pair) length() int {
 	return int(n)
 }
 
-// extend returns b extended by n uninitialized bytes. If it has to allocate, room is the minimum capacity of the new slice.
-func extend(b []byte, n, room int) []byte {
+// extend returns b extended by n uninitialized bytes.
+func extend(b []byte, n int) []byte {
 	if len(b)+n <= cap(b) {
 		return b[:len(b)+n]
 	}
-	size := (max(len(b)+n, 2*cap(b), room) + 63) &^ 63 // the allocator aligns such sizes
+	size := (max(len(b)+n, 2*cap(b)) + 63) &^ 63 // the allocator aligns such sizes
 	grown := vec.UninitializedAllocator{}.Allocate(size)
 	return grown[:copy(grown, b)+n]
 }
 
-// add appends the given rows of the source column to c. count is the number of values in c so far, and room is the expected total.
-func (c *column) add(from *keyColumn, rows []int32, count, room int, long *arena) {
-	width := from.width
+// storedWidth returns the bytes that a column needs for a value of the given width.
+func storedWidth(width int) int {
 	if width == stringWidth {
-		width = pairBytes
+		return pairBytes
 	}
-	c.width, c.data = from.width, extend(c.data, len(rows)*width, room*width)
+	return width
+}
+
+// add appends the given rows of the source column to c. count is the number of values in c so far.
+func (c *column) add(from *keyColumn, rows []int32, count int, long *arena) {
+	width := storedWidth(from.width)
+	c.width, c.data = from.width, extend(c.data, len(rows)*width)
 	if to := c.data[count*width:]; from.width == stringWidth {
 		addStrings(as[pair](to), from, rows, long)
 	} else {
@@ -76,7 +81,7 @@ func (c *column) add(from *keyColumn, rows []int32, count, room int, long *arena
 		return
 	}
 	had := len(c.null)
-	c.null = extend(c.null, count+len(rows)-had, room)
+	c.null = extend(c.null, count+len(rows)-had)
 	clear(c.null[had:])
 	if len(from.null) > 0 {
 		gather(as[int8](c.null[count:]), from.null, rows)

@@ -64,7 +64,7 @@ func (t *Table) reindex(c *keyColumn, rows int) bool {
 		least, most = 0, 0
 	}
 	span := uint64(most - least)
-	if span >= uint64(min(maxDense, max(minDense, densePerKey*max(t.count+rows, t.expected)))) {
+	if span >= uint64(min(maxDense, max(minDense, densePerKey*(t.count+rows)))) {
 		d.retryAt = 2 * (t.count + rows)
 		if len(d.numbers) > 0 {
 			d.numbers = d.numbers[:0]

@@ -21,14 +21,13 @@ import (
 // tag alone, and then compare the keys one column at a time. This lets the CPU work on other rows while one row waits for memory. Several goroutines may
 // call Find after the last Insert.
 type Table struct {
-	slots    []uint64 // empty while dense is used
-	shift    uint     // 32 minus the number of bits of a slot's index
-	dense    denseIndex
-	hashes   bool // dense is never used
-	count    int
-	expected int // keys
-	columns  []column
-	long     arena // the long strings of all columns
+	slots   []uint64 // empty while dense is used
+	shift   uint     // 32 minus the number of bits of a slot's index
+	dense   denseIndex
+	hashes  bool // dense is never used
+	count   int
+	columns []column
+	long    arena // the long strings of all columns
 
 	fresh []int32 // the result of Insert
 }
@@ -43,9 +42,6 @@ const (
 
 // New returns a table without keys.
 func New() *Table { return &Table{} }
-
-// NewSized returns an empty table with room for about n keys.
-func NewSized(n int) *Table { return &Table{expected: n} }
 
 // AlwaysHash disables the dense index of an empty table, so that tests can compare both methods.
 func (t *Table) AlwaysHash(always bool) { t.hashes = always }
@@ -252,7 +248,7 @@ func (t *Table) store(k *Keys, rows []int32) {
 		return
 	}
 	for c := range t.columns {
-		t.columns[c].add(&k.columns[c], rows, t.count, t.expected, &t.long)
+		t.columns[c].add(&k.columns[c], rows, t.count, &t.long)
 	}
 	t.count += len(rows)
 }
@@ -274,16 +270,21 @@ func room(slots int) int {
 	return slots / 2
 }
 
+// slotsFor returns the number of slots for n keys.
+func slotsFor(n int) int {
+	size := minSlots
+	for room(size) < n {
+		size *= 2
+	}
+	return size
+}
+
 // reserve makes room for n keys in the slots.
 func (t *Table) reserve(n int) {
 	if n <= room(len(t.slots)) {
 		return
 	}
-	size := minSlots
-	for room(size) < max(n, t.expected) {
-		size *= 2
-	}
-	old := t.slots
+	size, old := slotsFor(n), t.slots
 	if len(old) == 0 && cap(old) >= size { // memory from before a Reset: there will be about as many keys again
 		t.slots = zeroed(old, cap(old))
 	} else {
@@ -302,7 +303,7 @@ func (t *Table) reserve(n int) {
 // page twice if it is read before it is written.
 func zeroed[T uint32 | uint64](s []T, n int) []T {
 	if cap(s) < n {
-		s = arrow.GetData[T](extend(nil, n*int(unsafe.Sizeof(s[0])), 0))[:n:n]
+		s = arrow.GetData[T](extend(nil, n*int(unsafe.Sizeof(s[0]))))[:n:n]
 	}
 	clear(s[:n])
 	return s[:n]

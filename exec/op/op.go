@@ -1,7 +1,8 @@
 // Package op contains the common parts of all operators: the interface Operator, the environment of a task, the memory budget, spilling and statistics.
 // The operators are in the packages below it; package exec connects them.
 //
-// The operators of a task form a tree. One goroutine pulls arrow.Record batches from its root. Tasks run in parallel, operators do not.
+// The operators of a task form a tree. One goroutine pulls arrow.Record batches from its root. Tasks run in parallel.
+// An operator does so only in a step that other tasks wait for; see slots.Slot.Each.
 //
 // Read Operator first.
 package op

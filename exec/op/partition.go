@@ -32,7 +32,7 @@ func PartitionBy(env *Env, keys []expr.Expr, rec arrow.Record, parts uint64, shi
 	var h hashtable.Keys
 	of, ends, ordered := h.Hash(cols, int(rec.NumRows())), make([]int32, parts+1), true
 	for i, v := range of {
-		of[i] = (v >> shift) % parts
+		of[i] = PartitionOfHash(v>>shift, parts)
 		ends[of[i]+1]++
 		ordered = ordered && (i == 0 || of[i-1] <= of[i])
 	}
@@ -59,4 +59,12 @@ func PartitionBy(env *Env, keys []expr.Expr, rec arrow.Record, parts uint64, shi
 		}
 	}
 	return out, nil
+}
+
+// PartitionOfHash returns hash % parts. It avoids the division where it can, which is slower than the hashing.
+func PartitionOfHash(hash, parts uint64) uint64 {
+	if parts&(parts-1) == 0 {
+		return hash & (parts - 1)
+	}
+	return hash % parts
 }

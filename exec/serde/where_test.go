@@ -201,7 +201,7 @@ func keySet(t *testing.T, typ string, texts ...string) *colbuf.KeySet {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return colbuf.NewKeySet(constants(dt, texts...))
+	return colbuf.NewKeySet(nil, constants(dt, texts...))
 }
 
 // TestAmong reads rows by a set, record by record and by chunks: no row of a value in it is missing, few others come, and a set

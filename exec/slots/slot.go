@@ -13,6 +13,7 @@ import (
 type Slot struct {
 	pool              *Pool
 	userName, queryID string
+	exempt            bool // see Pool.Exempt
 
 	pins    atomic.Int32
 	counted bool          // it has an element in its user's pinned
@@ -38,9 +39,22 @@ func (p *Pool) Slot(user, query string) *Slot {
 	return &Slot{pool: p, userName: user, queryID: query}
 }
 
+// Exempt is like Slot for a task that computes without holding a slot, and so never waits for one. It is of use only
+// for Each.
+func (p *Pool) Exempt(user, query string) *Slot {
+	s := p.Slot(user, query)
+	if s != nil {
+		s.exempt = true
+	}
+	return s
+}
+
+// isLimited reports whether the task needs a slot to compute.
+func (s *Slot) isLimited() bool { return s != nil && !s.exempt }
+
 // Acquire waits for the task's first slot. It returns the cause of the cancellation if ctx is done first. Release must follow in either case.
 func (s *Slot) Acquire(ctx context.Context) error {
-	if s == nil {
+	if !s.isLimited() {
 		return nil
 	}
 	p := s.pool
@@ -104,7 +118,7 @@ func (s *Slot) Release() time.Duration {
 // Yield gives way to a task whose user or query has had much less slot time. Every long loop calls it about once per millisecond. It costs one atomic
 // load if no task is waiting.
 func (s *Slot) Yield() {
-	if s != nil && s.pool.demand.Load() > 0 {
+	if s.isLimited() && s.pool.demand.Load() > 0 {
 		s.yield()
 	}
 }
@@ -138,7 +152,7 @@ func (s *Slot) short() bool { return s.query.total <= quantum }
 // Without calls the function wait, which may block on a file store, the network or another task. If it blocks for longer than a short grace period, the
 // slot is given to a task that needs it, and Without reacquires a slot before returning. Calls may be nested.
 func (s *Slot) Without(wait func()) {
-	if s != nil {
+	if s.isLimited() {
 		s.beginWait()
 		defer s.endWait()
 	}
@@ -174,7 +188,7 @@ func (s *Slot) endWait() {
 // second, and other goroutines of the task may use s too. A child process keeps running when its task loses the slot, so Pin blocks while the user has
 // as many pinned tasks as the pool has slots.
 func (s *Slot) Pin() {
-	if s == nil {
+	if !s.isLimited() {
 		return
 	}
 	if s.pins.Load() == 0 {
@@ -191,7 +205,7 @@ func (s *Slot) Pin() {
 
 // Unpin ends a Pin.
 func (s *Slot) Unpin() {
-	if s != nil && s.pins.Add(-1) == 0 {
+	if s.isLimited() && s.pins.Add(-1) == 0 {
 		s.uncount()
 	}
 }

@@ -90,12 +90,10 @@ func (s *jsonState) escapedBytes(backslashes uint64) uint64 {
 	return (sum<<1 ^ even) & after
 }
 
-var usualEscapes = [256]bool{'\\': true, '/': true, 'b': true, 'f': true, 'n': true, 'r': true, 't': true}
-
 // unusualEscapes returns those of the escaped bytes that are events.
 func unusualEscapes(b []byte, escaped uint64) (unusual uint64) {
 	for ; escaped != 0; escaped &= escaped - 1 {
-		if !usualEscapes[b[bits.TrailingZeros64(escaped)]] {
+		if Unescaped(b[bits.TrailingZeros64(escaped)]) == 0 {
 			unusual |= escaped & -escaped
 		}
 	}

@@ -3,6 +3,8 @@ package fragment
 import (
 	"slices"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -12,7 +14,8 @@ import (
 )
 
 // aggregate plans the aggregation n. It runs in one phase if rows with equal keys are already in the same task. Otherwise each task aggregates its own
-// rows, and the partial states are merged after an exchange. With DISTINCT, the exchange must precede the aggregation.
+// rows, and the partial states are merged after an exchange. With DISTINCT, the exchange must precede the aggregation,
+// unless mergesDistinct.
 func (c *cutter) aggregate(n *logical.Aggregate) (*stageBuilder, error) {
 	if sets, ok := n.Input.(*logical.GroupingSets); ok && sets.Merged {
 		return c.rollup(n, sets)
@@ -31,6 +34,8 @@ func (c *cutter) aggregate(n *logical.Aggregate) (*stageBuilder, error) {
 	}
 	if in.distribution != single && distinct {
 		switch {
+		case c.mergesDistinct(n):
+			return c.twoPhase(n, in, keys)
 		case len(keys) == 0:
 			in = c.gather(in, nil)
 		case len(n.Always) > 0:
@@ -44,6 +49,15 @@ func (c *cutter) aggregate(n *logical.Aggregate) (*stageBuilder, error) {
 		return c.complete(n, in, keys)
 	}
 	return c.twoPhase(n, in, keys)
+}
+
+// mergesDistinct reports whether each task sends only its distinct arguments to the one that computes n. They arrive in
+// another order, which a collected list would show.
+func (c *cutter) mergesDistinct(n *logical.Aggregate) bool {
+	mayShowOrder := func(call logical.AggCall) bool {
+		return call.Distinct && (len(call.Args) == 0 || !slices.Contains([]string{"count", "sum", "avg"}, call.Name))
+	}
+	return c.cfg.MergeDistinct && len(n.Keys) == 0 && !slices.ContainsFunc(n.Calls, mayShowOrder)
 }
 
 func (c *cutter) complete(n *logical.Aggregate, in *stageBuilder, keys []*winnowpb.Expr) (*stageBuilder, error) {
@@ -155,7 +169,7 @@ func (c *cutter) partial(n *logical.Aggregate, in *stageBuilder, keys []*winnowp
 			partial.Calls = append(partial.Calls, pb)
 		}
 		states = append(states, state)
-		merge := &winnowpb.AggCall{Name: pb.Name, Type: pb.Type, Args: []*winnowpb.Expr{state.column}}
+		merge := &winnowpb.AggCall{Name: pb.Name, Type: pb.Type, Distinct: call.Distinct, Args: []*winnowpb.Expr{state.column}}
 		for i, a := range call.Args {
 			merge.ArgTypes = append(merge.ArgTypes, datatype.Name(a.Type()))
 			constant := &winnowpb.Expr{}
@@ -229,7 +243,17 @@ func bindAggregate(call logical.AggCall) (funcs.AggBound, error) {
 			args[i].Const = lit.Value
 		}
 	}
-	return agg.Bind(args)
+	bound, err := agg.Bind(args)
+	if err != nil || !call.Distinct {
+		return bound, err
+	}
+	cast, err := expr.CastArgs(slices.Clone(call.Args), bound.Casts, call.At)
+	var types []arrow.DataType
+	for _, a := range cast {
+		types = append(types, a.Type())
+	}
+	bound.Core, bound.Partial = "", funcs.DistinctType(types)
+	return bound, err
 }
 
 func typeName(f logical.Field) string { return datatype.Name(f.T) }

@@ -16,6 +16,8 @@ import (
 // Config holds the limits for the stages.
 type Config struct {
 	Partitions int // number of partitions of a hash exchange; at least 1
+	// MergeDistinct allows two phases for DISTINCT calls without keys.
+	MergeDistinct bool
 }
 
 // MaxNodes is the maximum number of operators in a plan.

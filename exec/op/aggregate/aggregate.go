@@ -254,7 +254,7 @@ func (a *aggregate) read(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if a.givesUp(rows) {
+		if a.givesUp(rows) || a.table.sendsDistinct() {
 			return a.output(partialOf)
 		}
 		if err := a.checkMemory(rows); err != nil {
@@ -333,6 +333,9 @@ func (a *aggregate) drop() {
 
 // checkMemory spills the group table, or starts emitting it, if it has exceeded the memory budget. rows is the number of rows just added.
 func (a *aggregate) checkMemory(rows int) error {
+	if a.partialInput && a.table.hasDistinct() {
+		rows = a.Env.BatchRows // one state has many values
+	}
 	if a.unmeasured += rows; 2*a.unmeasured < a.Env.BatchRows && a.table.unmeasured < a.Env.Budget.BatchBytes() {
 		return nil
 	}
@@ -341,10 +344,10 @@ func (a *aggregate) checkMemory(rows int) error {
 	if !a.memory.ShouldSpill() {
 		return nil
 	}
-	switch {
-	case a.partialOutput && len(a.keys) > 0:
+	switch divisible := len(a.keys) > 0 || a.table.hasDistinct(); {
+	case a.partialOutput && divisible:
 		return a.output(partialOf)
-	case a.depth < op.MaxSpillDepth && (len(a.keys) > 0 || a.table.hasDistinct()):
+	case a.depth < op.MaxSpillDepth && divisible:
 		return a.spill()
 	}
 	return a.memory.LimitError("an aggregation")

@@ -2,6 +2,7 @@ package aggregate
 
 import (
 	"encoding/binary"
+	"math/bits"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -9,21 +10,22 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// groupCache is a direct-mapped cache from short keys to their group numbers. A short key is one or two columns of short strings or integers, such as
-// flags and codes; most tables have few distinct keys of this kind. Each key is packed into two 64-bit words, so its bytes need not be hashed. Each slot
-// holds the key that was last stored in it.
+// groupCache maps short keys to their group numbers, in much less memory than the hash table behind it. A short key is
+// one or two columns of short strings or integers, such as flags and codes. Each key is packed into two 64-bit words,
+// so its bytes need not be hashed.
 type groupCache struct {
-	keys   [cacheSlots][2]uint64
-	groups [cacheSlots]uint32
+	slots  []uint16    // open addressing: a group number plus one, or 0
+	keys   [][2]uint64 // by the value of a slot; zero if the group is not cached
 	words  [2][]uint64 // of each column of the last rows; zeros if there is no second one
 	null   []int8
 	missed []int32
 }
 
 const (
-	cacheSlots      = 1 << cacheBits
-	cacheBits       = 10
-	maxCachedGroups = cacheSlots / 4 // with more groups, the cache costs more than it saves
+	minCacheSlots   = 1 << 12
+	slotsPerGroup   = 8 // at least, so that nearly all keys are in their first slot
+	fewCachedGroups = 1 << 8
+	maxCachedGroups = 1 << 14 // with more groups, the cache costs more than it saves
 	maxCachedText   = 7
 	firstProbe      = 64 // is how many rows to look up first
 )
@@ -117,39 +119,85 @@ func allOfOneByte(offsets []int32) bool {
 	return other == 0
 }
 
-func cacheSlot(a, b uint64) uint64 {
-	return (a*0x9e3779b97f4a7c15 ^ b*0xc2b2ae3d27d4eb4f) >> (64 - cacheBits)
+// cacheHash returns a number whose lower bits are the first slot of a key.
+func cacheHash(a, b uint64) int {
+	hi, lo := bits.Mul64(a^0x9e3779b97f4a7c15, b^0xc2b2ae3d27d4eb4f)
+	return int((hi ^ lo) * 0x9e3779b97f4a7c15 >> 44)
 }
 
 // find looks up the rows [from, to) in the cache and stores their group numbers in ids. It returns the rows whose keys are not cached.
 func (s *groupCache) find(ids []uint32, from, to int) (missed []int32) {
+	if len(s.slots) == 0 {
+		s.slots, s.keys = vec.Zeroed(s.slots, minCacheSlots), vec.Zeroed(s.keys, 1)
+	}
+	s.missed = vec.Sized(s.missed, to-from)
+	first, second := s.words[0][from:to], s.words[1][from:to]
 	ids, missed = ids[from:to], s.missed[:0]
-	first, second := s.words[0][from:][:len(ids)], s.words[1][from:][:len(ids)]
-	other := uint64(0)
-	for i, a := range first {
-		b := second[i]
-		at := cacheSlot(a, b)
-		ids[i] = s.groups[at]
-		other |= (s.keys[at][0] ^ a) | (s.keys[at][1] ^ b)
-	}
-	if other == 0 {
-		return nil
-	}
-	for i, a := range first {
-		if b := second[i]; s.keys[cacheSlot(a, b)] != [2]uint64{a, b} {
-			missed = append(missed, int32(from+i))
+	s.guess(ids, first, second)
+	for _, i := range s.wrongGuesses(ids, first, second) {
+		if slot := *s.slotOf([2]uint64{first[i], second[i]}); slot != 0 {
+			ids[i] = uint32(slot - 1)
+		} else {
+			missed = append(missed, int32(from)+i)
 		}
 	}
-	s.missed = missed
 	return missed
 }
 
+// guess sets ids to the group in the first slot of each key.
+func (s *groupCache) guess(ids []uint32, first, second []uint64) {
+	slots, first, second := s.slots, first[:len(ids)], second[:len(ids)]
+	for i := range ids {
+		ids[i] = uint32(slots[cacheHash(first[i], second[i])&(len(slots)-1)]) - 1
+	}
+}
+
+// wrongGuesses returns the rows whose key is not that of their group, in the memory of s.missed.
+func (s *groupCache) wrongGuesses(ids []uint32, first, second []uint64) []int32 {
+	keys, wrong, first, second := s.keys, s.missed[:0], first[:len(ids)], second[:len(ids)]
+	for i, id := range ids {
+		if key := &keys[id+1]; (key[0]^first[i])|(key[1]^second[i]) != 0 {
+			wrong = wrong[:len(wrong)+1] // append would keep the loop's variables out of registers
+			wrong[len(wrong)-1] = int32(i)
+		}
+	}
+	return wrong
+}
+
+// slotOf returns the slot that has key, or the free one where it belongs.
+func (s *groupCache) slotOf(key [2]uint64) *uint16 {
+	for at := cacheHash(key[0], key[1]); ; at++ {
+		if slot := &s.slots[at&(len(s.slots)-1)]; *slot == 0 || s.keys[*slot] == key {
+			return slot
+		}
+	}
+}
+
 // clear empties the cache.
-func (s *groupCache) clear() { clear(s.keys[:]) }
+func (s *groupCache) clear() { s.slots, s.keys = s.slots[:0], s.keys[:0] }
+
+// size returns the bytes by which the cache has grown.
+func (s *groupCache) size() int64 {
+	return int64(2*max(0, len(s.slots)-minCacheSlots) + 16*len(s.keys))
+}
 
 // store caches the group of row i.
 func (s *groupCache) store(i int32, number uint32) {
-	a, b := s.words[0][i], s.words[1][i]
-	at := cacheSlot(a, b)
-	s.keys[at], s.groups[at] = [2]uint64{a, b}, number
+	if number >= maxCachedGroups {
+		return
+	}
+	for len(s.keys) <= int(number+1) {
+		s.keys = append(s.keys, [2]uint64{})
+	}
+	for slotsPerGroup*int(number) >= len(s.slots) {
+		s.slots = vec.Zeroed(s.slots, 2*len(s.slots))
+		for slot, key := range s.keys {
+			if key[0] != 0 {
+				*s.slotOf(key) = uint16(slot)
+			}
+		}
+	}
+	key := [2]uint64{s.words[0][i], s.words[1][i]}
+	*s.slotOf(key) = uint16(number + 1)
+	s.keys[number+1] = key
 }

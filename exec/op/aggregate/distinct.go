@@ -5,6 +5,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/hashtable"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/vec"
 )
@@ -16,11 +17,25 @@ type distinctArgs struct {
 	env          *op.Env
 	types        []arrow.DataType // of the arguments
 	grouped      bool             // there are keys, and each row of the set has its group after the arguments
+
+	// For the two phases of an aggregation without keys.
+	sends      bool             // this is the first
+	stateBytes int64            // at least the size of the partial state
+	shards     []*hashtable.Set // the second has the arguments here
 }
 
-func newDistinctArgs(env *op.Env, call int, c *boundCall, grouped bool) *distinctArgs {
-	s := &distinctArgs{groupMemory: acquireMemory(env, groupMemoryKey{call + 1}), env: env, grouped: grouped}
-	for _, e := range c.args {
+func newDistinctArgs(env *op.Env, spec *aggSpec, call int) *distinctArgs {
+	s := &distinctArgs{env: env, grouped: len(spec.keys) > 0, sends: spec.partialOutput}
+	args := spec.calls[call].args
+	if spec.partialInput {
+		s.groupMemory = &groupMemory{key: groupMemoryKey{call + 1}}
+		for _, f := range elemOf(elemOf(args[0].Type())).(*arrow.StructType).Fields() {
+			s.types = append(s.types, f.Type)
+		}
+		return s
+	}
+	s.groupMemory = acquireMemory(env, groupMemoryKey{call + 1})
+	for _, e := range args {
 		s.types = append(s.types, e.Type())
 	}
 	return s
@@ -41,22 +56,33 @@ func (s *distinctArgs) add(ids []uint32, args []funcs.Vec) error {
 		cols = append(cols, vec.IDColumn(ids))
 	}
 	s.ids = vec.Sized(s.ids, len(ids))
-	s.keys.Add(cols, s.ids)
+	if fresh := s.keys.Add(cols, s.ids); s.sends {
+		s.assignShards(cols, fresh)
+	}
 	return nil
 }
 
 // each calls f with batches of the distinct arguments and their groups.
 func (s *distinctArgs) each(f func(ids []uint32, args []arrow.Array) error) error {
+	for _, set := range s.shards {
+		if err := s.eachOf(set, f); err != nil {
+			return err
+		}
+	}
+	return s.eachOf(&s.keys, f)
+}
+
+func (s *distinctArgs) eachOf(set *hashtable.Set, f func(ids []uint32, args []arrow.Array) error) error {
 	var ids []uint32
-	total := s.keys.Len()
-	for at, most := 0, s.env.RowsPerBatch(int64(total), s.size()); at < total; at += most {
+	total := set.Len()
+	for at, most := 0, s.env.RowsPerBatch(int64(total), set.Size()); at < total; at += most {
 		s.ids = inSequence(s.ids, at, min(most, total-at))
 		if ids = vec.Zeroed(ids, len(s.ids)); s.grouped {
-			groups := s.keys.Column(s.env.Mem, len(s.types), arrow.PrimitiveTypes.Int32, s.ids)
+			groups := set.Column(s.env.Mem, len(s.types), arrow.PrimitiveTypes.Int32, s.ids)
 			copy(ids, arrow.GetValues[uint32](groups.Data(), 1))
 			groups.Release()
 		}
-		args := s.keys.Columns(s.env.Mem, s.types, s.ids)
+		args := set.Columns(s.env.Mem, s.types, s.ids)
 		err := f(ids, args)
 		vec.ReleaseAll(args)
 		if err != nil {
@@ -74,4 +100,10 @@ func vecsOf(cols []arrow.Array) []funcs.Vec {
 	return out
 }
 
-func (s *distinctArgs) size() int64 { return s.keys.Size() }
+func (s *distinctArgs) size() int64 {
+	n := s.keys.Size() + 4*int64(cap(s.partitionOf)) + s.stateBytes
+	for _, set := range s.shards {
+		n += set.Size()
+	}
+	return n
+}

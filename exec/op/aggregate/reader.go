@@ -47,6 +47,11 @@ func (g *groupTable) read(schema *arrow.Schema, f stateColumn) (*groupReader, er
 		return o, nil
 	}
 	for i, s := range g.states {
+		if d := g.distinct[i]; d != nil && d.sends {
+			o.states, g.distinct[i] = append(o.states, d.partial()), nil
+			releaseMemory(g.env, d.groupMemory)
+			continue
+		}
 		a, err := f(g.spec.calls[i], s, g.env.Mem)
 		if err != nil {
 			o.release()

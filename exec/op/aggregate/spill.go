@@ -83,7 +83,7 @@ func (a *aggregate) spillDistinct(i int) error {
 			return open(a.Env, schema, aggSpec{keys: columns, partialInput: true, partial: schema}, inputs[0], a.depth+1)
 		}, schema)
 	}
-	a.table.distinct[i] = newDistinctArgs(a.Env, i, a.calls[i], set.grouped)
+	a.table.distinct[i] = newDistinctArgs(a.Env, &a.aggSpec, i)
 	return set.each(func(ids []uint32, args []arrow.Array) error {
 		rec, err := op.NewRecord(schema, append(a.table.keysOf(ids), vec.RetainAll(args)...), len(ids))
 		if err != nil {

@@ -90,7 +90,7 @@ func newGroupTable(env *op.Env, spec *aggSpec) *groupTable {
 		}
 		g.states = append(g.states, c.bound.New(env.Funcs))
 		if c.distinct {
-			g.distinct[i] = newDistinctArgs(env, i, c, len(spec.keys) > 0)
+			g.distinct[i] = newDistinctArgs(env, spec, i)
 		}
 	}
 	if len(spec.keys) == 0 {
@@ -126,7 +126,7 @@ func (g *groupTable) updateStates(rec arrow.Record) error {
 		}
 		var err error
 		if g.spec.partialInput {
-			err = g.merge(g.states[i], c, rec)
+			err = g.merge(i, c, rec)
 		} else {
 			err = g.update(i, c, rec)
 		}
@@ -178,18 +178,27 @@ func (g *groupTable) assign(cols []arrow.Array) {
 		g.insertKeys(cols, g.ids)
 	case n > 1 && !slices.ContainsFunc(cols, func(c arrow.Array) bool { return !vec.Same(c) }):
 		g.assignSame(cols)
-	case g.n <= maxCachedGroups && g.cache.encode(cols, n):
+	case g.n <= g.cachedGroups(cols) && g.cache.encode(cols, n):
 		g.assignCached(cols)
 	default:
 		g.insertKeys(cols, g.ids)
 	}
 }
 
+// cachedGroups returns the number of groups up to which the groupCache pays off for the keys in cols.
+func (g *groupTable) cachedGroups(cols []arrow.Array) int {
+	mayBeDense := len(cols) == 1 && cols[0].DataType().ID() != arrow.STRING
+	if mayBeDense || g.spec.partialInput { // few partial states have the same key
+		return fewCachedGroups
+	}
+	return maxCachedGroups
+}
+
 // assignCached sets g.ids for rows whose keys are short enough for the groupCache. It hashes only keys that are not in the cache. It starts with a few
 // rows, because most of the remaining rows have the same keys and then hit the cache.
 func (g *groupTable) assignCached(cols []arrow.Array) {
 	for from, n := 0, firstProbe; from < len(g.ids); from, n = from+n, 2*n {
-		if g.n > maxCachedGroups {
+		if g.n > g.cachedGroups(cols) {
 			rest := vec.SliceAll(cols, from, len(g.ids))
 			defer vec.ReleaseAll(rest)
 			g.insertKeys(rest, g.ids[from:])
@@ -230,7 +239,7 @@ func (g *groupTable) insertKeys(cols []arrow.Array, ids []uint32) {
 	if parts := uint64(g.partitions()); parts > 0 {
 		hashes := g.keys.Hashes()
 		for _, i := range fresh {
-			g.partitionOf = append(g.partitionOf, uint32(hashes[i]%parts))
+			g.partitionOf = append(g.partitionOf, uint32(op.PartitionOfHash(hashes[i], parts)))
 		}
 	}
 }
@@ -263,14 +272,18 @@ func (g *groupTable) keysOf(numbers []uint32) []arrow.Array {
 	return g.storedKeys(numbers)
 }
 
-func (g *groupTable) merge(s funcs.State, c *boundCall, rec arrow.Record) error {
+func (g *groupTable) merge(i int, c *boundCall, rec arrow.Record) error {
 	partial, err := expr.EvalArray(g.env.Funcs, c.args[0], rec)
 	if err != nil {
 		return err
 	}
 	defer partial.Release()
 	g.unmeasured += vec.ArraySize(partial)
-	return s.Merge(g.ids, partial)
+	if s := g.distinct[i]; s != nil {
+		s.merge(partial.(*array.List))
+		return nil
+	}
+	return g.states[i].Merge(g.ids, partial)
 }
 
 func (g *groupTable) update(i int, c *boundCall, rec arrow.Record) error {
@@ -355,7 +368,7 @@ func (g *groupTable) size() int64 {
 	if g.passes {
 		n += g.keyBytes
 	} else if g.n > 0 && len(g.spec.keys) > 0 {
-		n += g.keys.Size() + 4*int64(cap(g.partitionOf))
+		n += g.keys.Size() + g.cache.size() + 4*int64(cap(g.partitionOf))
 	}
 	for _, d := range g.dictionaries {
 		n += d.size()

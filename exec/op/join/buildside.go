@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -55,7 +56,7 @@ func (j *join) build(recs []arrow.Record) (*buildSide, error) {
 		return b, nil
 	}
 	defer vec.ReleaseRecords(recs)
-	b.rec = vec.ConcatRecords(j.env.Mem, recs)
+	b.rec = concat(j.env, recs)
 	if b.rec.NumRows() > math.MaxInt32 {
 		b.release()
 		return nil, diag.Errorf(diag.Limit, "the right side of a join exceeds the limit of %d rows", math.MaxInt32).WithHint(op.FewerRows)
@@ -73,6 +74,21 @@ func (j *join) build(recs []arrow.Record) (*buildSide, error) {
 	j.env.Slot.Yield()
 	b.collectKeySets(j, keys)
 	return b, nil
+}
+
+// concat is vec.ConcatRecords with a slot for each column.
+func concat(env *op.Env, recs []arrow.Record) arrow.Record {
+	parts, rows := make([][]arrow.Array, recs[0].NumCols()), int64(0)
+	for _, rec := range recs {
+		rows += rec.NumRows()
+		for c, col := range rec.Columns() {
+			parts[c] = append(parts[c], col)
+		}
+	}
+	cols := make([]arrow.Array, len(parts))
+	defer vec.ReleaseAll(cols)
+	env.Slot.Each(len(cols), func(_ *slots.Slot, c int) { cols[c] = vec.Concat(env.Mem, parts[c]) })
+	return array.NewRecord(recs[0].Schema(), cols, rows)
 }
 
 // indexOf returns the index for lookup l, building it if necessary. If an expression of l fails for some row, indexOf falls back to the base index on

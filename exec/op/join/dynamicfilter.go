@@ -56,7 +56,7 @@ func (b *buildSide) collectKeySets(j *join, keys []arrow.Array) {
 		if !want || j.base.keys.nullSafe[i] || !j.matchesOnly() {
 			continue
 		}
-		if b.keySets[i] = colbuf.NewKeySet(keys[i]); b.keySets[i] != nil {
+		if b.keySets[i] = colbuf.NewKeySet(j.env.Slot, keys[i]); b.keySets[i] != nil {
 			b.memory.Add(b.keySets[i].Size())
 		}
 	}

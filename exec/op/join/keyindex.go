@@ -34,7 +34,11 @@ func newKeyIndex(env *op.Env, keys []arrow.Array, nullSafe []bool, n int) *keyIn
 	}
 	switch {
 	case x.perfect != nil:
-		x.perfect.find(keys[0], ids)
+		env.Slot.Ranges(n, pieceRows, func(from, to int) {
+			some := vec.SliceAll(keys, from, to)
+			defer vec.ReleaseAll(some)
+			x.perfect.find(some[0], ids[from:to])
+		})
 		groups = x.perfect.size
 	case len(keys) > 0:
 		x.insert(env, keys, ids)
@@ -42,14 +46,12 @@ func newKeyIndex(env *op.Env, keys []arrow.Array, nullSafe []bool, n int) *keyIn
 	}
 	env.Slot.Yield()
 	x.hasNulls = dropNulls(ids, keys, nullSafe)
-	if !x.placeUnique(ids, groups) {
-		x.sortByKey(ids, groups)
-	}
+	x.groupRows(env.Slot, ids, groups)
 	return x
 }
 
-// insert adds the keys to a hash table and stores their numbers in ids. If the first rows indicate that most keys are distinct, it sizes the table in
-// advance so that it need not grow.
+// insert adds the keys to a hash table and stores their numbers in ids. If the first rows indicate that most keys are distinct, it builds the table in
+// parallel.
 func (x *keyIndex) insert(env *op.Env, keys []arrow.Array, ids []int32) {
 	var hash hashtable.Keys
 	add := func(from int) {
@@ -62,52 +64,13 @@ func (x *keyIndex) insert(env *op.Env, keys []arrow.Array, ids []int32) {
 	x.table = hashtable.New()
 	x.table.AlwaysHash(env.Plain)
 	add(0)
-	from := hashRows
 	if !env.Plain && len(ids) > 4*hashRows && x.table.Len() > hashRows*63/64 {
-		x.table, from = hashtable.NewSized(len(ids)), 0
+		x.table = hashtable.Build(env.Slot, keys, ids)
+		return
 	}
-	for ; from < len(ids); from += hashRows {
+	for from := hashRows; from < len(ids); from += hashRows {
 		env.Slot.Yield()
 		add(from)
-	}
-}
-
-// placeUnique handles the case of unique keys by setting x.order[k] to the row with key number k. It returns false if a key occurs in more than one row.
-func (x *keyIndex) placeUnique(ids []int32, groups int) bool {
-	x.order, x.longest = make([]int32, groups), 1
-	fill(x.order, -1)
-	for i, id := range ids {
-		if id < 0 {
-			continue
-		}
-		if x.order[id] >= 0 {
-			return false
-		}
-		x.order[id] = int32(i)
-	}
-	return true
-}
-
-// sortByKey sorts the rows by their key numbers, and keeps their order within a key.
-func (x *keyIndex) sortByKey(ids []int32, groups int) {
-	next := x.order // its memory is free
-	x.starts = make([]int32, groups+1)
-	for _, id := range ids {
-		if id >= 0 {
-			x.starts[id+1]++
-		}
-	}
-	for k := range groups {
-		x.longest = max(x.longest, int(x.starts[k+1]))
-		next[k] = x.starts[k]
-		x.starts[k+1] += x.starts[k]
-	}
-	x.order = make([]int32, x.starts[groups])
-	for i, id := range ids {
-		if id >= 0 {
-			x.order[next[id]] = int32(i)
-			next[id]++
-		}
 	}
 }
 
@@ -146,9 +109,25 @@ func (x *keyIndex) group(id int32) (from, to int32) {
 	return 0, 0
 }
 
+// spans returns the candidates of the rows with the key numbers ids, in the memory of buf. Empty spans are dropped in
+// a loop of their own, so that the cache misses of the first loop overlap.
+func (x *keyIndex) spans(buf []span, ids []int32) []span {
+	buf = vec.Sized(buf, len(ids))
+	for row, id := range ids {
+		from, to := x.group(id)
+		buf[row] = span{int32(row), from, to}
+	}
+	n := 0
+	for _, sp := range buf {
+		buf[n] = sp
+		n += lessThan(int64(sp.from), int64(sp.to))
+	}
+	return buf[:n]
+}
+
 // size returns the memory of the index in bytes.
 func (x *keyIndex) size() int64 {
-	n := 4 * int64(len(x.order)+len(x.starts))
+	n := 4 * int64(cap(x.order)+len(x.starts))
 	if x.table != nil {
 		n += x.table.Size()
 	}

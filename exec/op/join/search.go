@@ -97,12 +97,7 @@ func (s *search) findSpans(env *op.Env, l *lookup, rec arrow.Record) error {
 	if err := s.findKeys(env, l.keys, x.keys, rec); err != nil {
 		return err
 	}
-	s.spans = slices.Grow(s.spans, len(s.ids))
-	for row, id := range s.ids {
-		if from, to := x.keys.group(id); from < to {
-			s.spans = append(s.spans, span{int32(row), from, to})
-		}
-	}
+	s.spans = x.keys.spans(s.spans, s.ids)
 	if x.ranges == nil {
 		return nil
 	}
@@ -152,6 +147,9 @@ type pairs struct{ left, right []int32 }
 // If decided is not nil, one match per left row is enough, and a nonzero element of decided marks a row that already has a match. Each round then takes
 // only a few candidates per row, more in each later round. If open is not nil, one match per right row is enough.
 func (s *search) list(out *pairs, want int, decided []uint8, open *openRows) {
+	if decided == nil && open == nil && len(s.floors) == 0 {
+		s.listAll(out, want)
+	}
 	for s.at < len(s.spans) && len(out.left) < want {
 		sp, room := &s.spans[s.at], int32(want-len(out.left))
 		if decided == nil {
@@ -172,6 +170,34 @@ func (s *search) list(out *pairs, want int, decided []uint8, open *openRows) {
 	if s.at == len(s.spans) {
 		s.spans, s.at, s.kept, s.quota = s.spans[:s.kept], 0, 0, min(4*s.quota, int32(want))
 	}
+}
+
+// listAll is list for a join that needs every candidate. It lists positions and then looks up their rows, so that cache
+// misses overlap. Most spans are short, so it writes four pairs at a time, and the next span overwrites the excess.
+func (s *search) listAll(out *pairs, want int) {
+	const atOnce = 4
+	first := len(out.left)
+	left, right := slices.Grow(out.left, want+atOnce)[:want+atOnce], slices.Grow(out.right, want+atOnce)[:want+atOnce]
+	n := first
+	for ; s.at < len(s.spans); s.at++ {
+		sp := &s.spans[s.at]
+		count := min(int(sp.to-sp.from), want-n)
+		for i := 0; i < count; i += atOnce {
+			l, r, at := (*[atOnce]int32)(left[n+i:]), (*[atOnce]int32)(right[n+i:]), sp.from+int32(i)
+			l[0], l[1], l[2], l[3] = sp.row, sp.row, sp.row, sp.row
+			r[0], r[1], r[2], r[3] = at, at+1, at+2, at+3
+		}
+		n += max(count, 0)
+		if count < int(sp.to-sp.from) {
+			sp.from += int32(count)
+			break
+		}
+	}
+	order := s.index.keys.order
+	for i := first; i < n; i++ {
+		right[i] = order[right[i]]
+	}
+	out.left, out.right = left[:n], right[:n]
 }
 
 // take moves up to n candidates from sp to out.

@@ -103,6 +103,9 @@ func newLiteralIndex(x *keyIndex, keys *array.String) *literalIndex {
 	filed := make([]int32, len(l.heads))
 	for id := range int32(n) {
 		from, to := x.group(id)
+		if from == to {
+			continue
+		}
 		text := strings.Clone(keys.Value(int(x.order[from])))
 		if len(text) < gram {
 			l.short = append(l.short, span{from: from, to: to})

@@ -56,7 +56,7 @@ func (x *exchange) open(ctx context.Context) error {
 		return err
 	}
 	if merged {
-		x.from = sorting.NewMerge(x.env, x.schema, x.order, in)
+		x.from = sorting.NewParallelMerge(x.env, x.schema, x.order, in)
 	} else {
 		x.from = &union{schema: x.schema, in: in}
 	}

@@ -121,6 +121,10 @@ func (m *Merge) load(ctx context.Context, input int) error {
 		return err
 	}
 	h.rec, h.row, h.slot = rec, 0, -1
+	if keyed, ok := m.inputs[input].(*keyedInput); ok {
+		keyed.encode(m.order.Orders, &h.keys)
+		return nil
+	}
 	return m.order.Encode(m.env, rec, &h.keys)
 }
 
