@@ -49,9 +49,10 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 }
 
 // readBefore reports whether earlier queries have read all data columns of the scan. It stores a marker in the cache for each column that is read for
-// the first time. The answer matters only for plain local files, so readBefore returns false until it is called with such a file.
+// the first time. The answer matters only where caching may be deferred, so it is false until such a file is seen.
 func (s *Scan) readBefore(files []*winnowpb.FileRange) bool {
-	if s.again == nil && slices.ContainsFunc(files, func(f *winnowpb.FileRange) bool { return f.Pack != 0 && scan.IsPlainLocal(f) }) {
+	defers := func(f *winnowpb.FileRange) bool { return f.Pack != 0 && scan.MayDeferCaching(s.spec, f) }
+	if s.again == nil && slices.ContainsFunc(files, defers) {
 		records := scan.Identity(s.spec)
 		again, columns := true, false
 		for _, c := range s.spec.Columns {

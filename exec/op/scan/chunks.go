@@ -29,7 +29,7 @@ func (s *scan) readAheadOf(f *openFile) *readAhead {
 		return nil
 	}
 	need := s.columns.need
-	decodesAll := s.chunks != nil && s.required == nil && !f.shortlisted && len(need.Columns) > 0
+	decodesAll := s.chunks != nil && !s.isSkipping() && !f.shortlisted && len(need.Columns) > 0
 	if verbatim := f.input == nil || f.input.Verbatim; verbatim && !decodesAll {
 		return nil
 	}
@@ -37,6 +37,7 @@ func (s *scan) readAheadOf(f *openFile) *readAhead {
 	if !decodesAll {
 		return r
 	}
+	f.skipping.refused = true
 	if s.learning.on {
 		need.Where = nil
 	}

@@ -47,6 +47,8 @@ type openFile struct {
 	fractions []bool             // by decoded column: numbers have lost their fractions; nil: none
 	zoned     bool               // timestamps were converted to UTC
 
+	skipping fileSkipping
+
 	shortlisted bool  // see shortlist
 	summarize   bool  // the summaries get its rows
 	complete    bool  // all its columns were written to the cache

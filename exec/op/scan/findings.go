@@ -112,7 +112,12 @@ func (s *scan) unreadRecords(f *openFile) string {
 			hint = ": in a statement, write each backslash of the pattern twice"
 		}
 	}
-	return fmt.Sprintf("%d of %d records of %s %s, such as %s, %q%s", found.BadRows, found.Rows, f.rng.Path, what, place, found.Unread, hint)
+	count := fmt.Sprint(found.BadRows)
+	if f.skipping.began {
+		count = "at least " + count
+	}
+	return fmt.Sprintf("%s of %d records of %s %s, such as %s, %q%s",
+		count, found.Rows, f.rng.Path, what, place, found.Unread, hint)
 }
 
 // warn adds a warning about the file as a whole.

@@ -23,7 +23,6 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
-	"github.com/winnowdb/winnow/exec/textsearch"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -53,7 +52,7 @@ type scan struct {
 	chunks    serde.ChunkDecoder // the decoder, if it can decode whole chunks; nil if each record is needed
 	cols      *colbuf.Columns    // the batch being filled
 	records   *recordColumns     // offsets and text of its records; nil if no column needs them
-	required  *textsearch.Set    // see requiredLiterals
+	prefilter *prefilter         // nil: every record is decoded
 	runs      []fileRun          // the files of its rows
 	constants []arrow.Array      // per output column: repeated text from the previous batch, for reuse
 
@@ -117,11 +116,13 @@ func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 		return newParquetScan(s)
 	}
 	s.caching = cachingOf(env.Task, s.spec.ScanId)
+	conditions := s.filters // before some go to the decoder
 	if err := s.openTable(); err != nil {
 		return nil, err
 	}
+	s.prefilter = s.newPrefilter(conditions)
 	if s.records != nil {
-		s.records.converter, s.required = s.table.NewConverter(), s.requiredLiterals()
+		s.records.converter = s.table.NewConverter()
 	}
 	return s, nil
 }
@@ -332,6 +333,7 @@ func (s *scan) decodeNext() (ended, err error) {
 
 // addChunk decodes a chunk and counts its rows.
 func (s *scan) addChunk(chunk textfile.Chunk) error {
+	s.findCandidates(chunk)
 	f, before, counts := s.file, s.cols.Rows(), s.cols.Counts
 	s.beforeChunk()
 	if err := s.decode(chunk); err != nil {
@@ -406,10 +408,16 @@ func (s *scan) decode(c textfile.Chunk) error {
 		return s.decodeRecord(c.Offset, c.Data)
 	case s.file.shortlisted:
 		return s.decodeShortlist(c)
-	case s.chunks != nil:
-		return s.chunks.DecodeChunk(c.Data, s.cols)
-	case s.required != nil:
+	case s.prefilter != nil && s.prefilter.skips:
 		return s.decodeCandidates(c)
+	}
+	return s.decodeAll(c)
+}
+
+// decodeAll decodes every record of a chunk of whole records.
+func (s *scan) decodeAll(c textfile.Chunk) error {
+	if s.chunks != nil {
+		return s.chunks.DecodeChunk(c.Data, s.cols)
 	}
 	return s.eachRecord(c, s.decodeRecord)
 }
