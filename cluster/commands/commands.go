@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cluster/trash"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -44,6 +45,7 @@ type Statement struct {
 	Set       *connectors.Set
 	Source    catalog.Warehouse
 	Trash     *trash.Trash
+	Inferred  sample.Cache
 	Session   *funcs.Session
 	ID        string
 	NextRun   func() *winnowpb.Run // identifies the next INSERT into a table with a storage handler

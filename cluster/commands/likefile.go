@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
@@ -27,7 +26,7 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 		o.Exclude = connectors.SplitPatterns(stated[i].Value)
 		stated = slices.Delete(stated, i, i+1) // the inferred property includes it
 	}
-	found, err := sample.Infer(ctx, s.Set, location, o)
+	found, err := s.Inferred.Infer(ctx, s.Set, location, o)
 	if err != nil {
 		return nil, diag.Place(err, st.LikeFile.Span())
 	}

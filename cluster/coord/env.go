@@ -30,6 +30,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 		}
 		return rows, err
 	}
+	s.Guesses.Cache = s.InferenceCache()
 	paths := pathtables.Resolver{
 		Set: s.conn.coord.cfg.Set, Source: s.Source, Guesses: &s.Guesses, Env: s.Env, Warn: s.Warn,
 	}

@@ -127,6 +127,10 @@ const maxPlans = 10
 // does not match the files.
 func (s *statement) runWithRetries(ctx context.Context, text string, st ast.Statement) (*Result, error) {
 	warnings, rewind := s.Warnings, s.conn.Session.MarkRun()
+	switch st.(type) {
+	case *ast.Query, *ast.Insert:
+		s.Guesses.Brief = true
+	}
 	for try := 1; ; {
 		res, err := s.run(ctx, text, st)
 		switch {

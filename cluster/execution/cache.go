@@ -10,7 +10,9 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/resultcache"
+	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cluster/splits"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner"
@@ -24,6 +26,13 @@ func (s *Statement) cache() *diskcache.Cache {
 		return nil
 	}
 	return s.executor.Cache
+}
+
+// InferenceCache returns the cache for the tables that the statement infers from now on.
+func (s *Statement) InferenceCache() sample.Cache {
+	now := s.executor.Machine.Now()
+	settled := func(o connectors.Object) bool { return splits.IsSettled(s.executor.Set, o, now) }
+	return sample.Cache{Disk: s.cache(), Settled: settled}
 }
 
 // reusesResults reports whether the statement may use and cache results of queries, and outputs of their tasks.

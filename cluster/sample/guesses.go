@@ -21,6 +21,10 @@ import (
 // Guesses holds the inferred tables of one statement. It corrects a table when the statement encounters data that the table's sample did not show. The
 // zero value is empty.
 type Guesses struct {
+	Cache Cache
+	// Brief allows abridged samples. It is for statements that scan the files and keep no definition.
+	Brief bool
+
 	list     []*guessed
 	rounds   int
 	searched map[string]bool // names and strings that were searched for
@@ -54,11 +58,16 @@ func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o
 		return t.name == "" && t.path == path && reflect.DeepEqual(t.options, o)
 	})
 	if at < 0 {
-		t, err := inferAs(ctx, set, path, o, quick)
+		e := quick
+		if g.Brief {
+			e = brief
+		}
+		t, err := g.Cache.inferAs(ctx, set, path, o, e)
 		if err != nil {
 			return nil, err
 		}
-		at, g.list = len(g.list), append(g.list, &guessed{set: set, path: path, options: o, Table: t, final: t.samples == nil})
+		isText := t.samples != nil || t.cached
+		at, g.list = len(g.list), append(g.list, &guessed{set: set, path: path, options: o, Table: t, final: !isText})
 	}
 	t := g.list[at]
 	guessed, table := !t.final && g.rounds < maxRounds, t.Table
@@ -124,6 +133,9 @@ func (g *Guesses) Check(ctx context.Context, plan logical.Node) error {
 	doubts := g.doubts
 	g.doubts = nil
 	for _, n := range doubts {
+		if err := g.confirm(ctx); err != nil {
+			return err
+		}
 		if changed, _, err := g.search(ctx, n, nearSearch); err != nil {
 			return err
 		} else if changed {

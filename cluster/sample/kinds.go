@@ -28,6 +28,8 @@ import (
 const (
 	mostDivided = 256      // files of a group that is divided by the look of each
 	lookedBytes = 16 << 10 // of a file's text
+	compression = 8        // the usual ratio
+	largeBytes  = 2 << 20  // of text, from which no sample covers most of it
 	atOnce      = 8        // files
 )
 
@@ -65,7 +67,6 @@ type kind struct {
 
 // size estimates the bytes of text in the files.
 func (k *kind) size() (n int64) {
-	const compression = 8
 	for _, f := range k.files {
 		if textfile.HasCompressedName(f.Path) {
 			n += compression * f.Size
@@ -87,7 +88,10 @@ type tree struct {
 	shapes map[string]string // by path
 	kinds  []*kind           // the largest first
 	strays *kind             // the files that are not data
+	unread bool              // the sorter could not read some file
 }
+
+func (t *tree) isLarge() bool { return (&kind{files: t.files}).size() >= largeBytes }
 
 func survey(ctx context.Context, set *connectors.Set, sel filesource.Selection) (t *tree, err error) {
 	folder, matches := connectors.Glob(sel.Location)
@@ -113,6 +117,7 @@ type sorter struct {
 	most     int  // groups; with more, only the extensions of files count
 	few      int  // files of a group that are all looked at
 	families bool // files whose columns have mostly different names are different kinds
+	glances  bool // it sees only the first lines of files
 }
 
 // sort groups the files of t by format. If no file is data, all files form one kind.
@@ -132,10 +137,14 @@ func (s *sorter) sort(ctx context.Context, t *tree) error {
 		s.few = 2
 	}
 	looks := map[string]look{}
-	if len(data) > 1 {
+	if isPlain := len(data) < 2 || t.isLarge() && s.areAlike(ctx, groups, looks); !isPlain {
+		clear(looks)
 		if err := s.lookAtGroups(ctx, groups, t.complete, looks); err != nil {
 			return err
 		}
+	}
+	for _, l := range looks {
+		t.unread = t.unread || l.class == ""
 	}
 	var found []*kind
 	for _, g := range groups {
@@ -297,6 +306,21 @@ func (s *sorter) merge(found []*kind) (kinds []*kind) {
 	return kinds
 }
 
+// areAlike reports whether the first lines of the files show one clear format. It is much faster than a full look.
+func (s sorter) areAlike(ctx context.Context, groups [][]connectors.Object, looks map[string]look) bool {
+	s.glances = true
+	if s.lookAtGroups(ctx, groups, false, looks) != nil {
+		return false // the full look reports it
+	}
+	first := looks[groups[0][0].Path]
+	for _, l := range looks {
+		if l.vague() || l.class == noData || !s.alike(first, l) {
+			return false
+		}
+	}
+	return true
+}
+
 // lookAtGroups detects file formats and stores them in looks. It inspects every file of a small group, but only the first and last file of a larger one.
 // If those two differ, it inspects the files between them too, provided that the groups are complete.
 func (s *sorter) lookAtGroups(
@@ -363,9 +387,15 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	case err != nil:
 		return look{}
 	}
+	if s.glances {
+		start = infer.Glance(start)
+	}
 	stored := s.options
-	stored.Plain = true // files in the same envelope are one kind, whatever their payloads
+	stored.Plain = !s.glances // files in the same envelope are one kind, whatever their payloads
 	g := infer.Infer([]infer.Sample{start}, stored)
+	if s.glances && !g.IsRegular() {
+		return look{}
+	}
 	onlyContent := len(g.Columns) == 1 && g.Columns[0].Name == "content"
 	if onlyContent && path.Base(o.Path) == "test.txt.gz" { // Cloudflare's test of the bucket
 		return look{class: noData}
@@ -376,7 +406,7 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 		g = infer.WholeLines(start, stored)
 		return lookOf(g, g.Kind())
 	}
-	if mayMix := l.prefix == "" && l.class != infer.JSONKind && l.class != infer.DelimitedKind; mayMix {
+	if mayMix := l.prefix == "" && l.class != infer.JSONKind && l.class != infer.DelimitedKind; mayMix && !s.glances {
 		stored.Plain = false
 		l.formats = infer.Infer([]infer.Sample{start}, stored).LineFormats()
 	}

@@ -24,6 +24,11 @@ import (
 func (g *Guesses) Correct(ctx context.Context, failed error) error {
 	g.rounds++
 	g.doubts = nil
+	if d, ok := errors.AsType[*diag.Error](failed); ok && (d.Misfit != nil || d.Missing != "" || mayBeUnbound(d)) {
+		if changed, err := g.resample(ctx); changed || err != nil {
+			return err
+		}
+	}
 	if name := missingName(failed); name != "" { // this saves a search of the files for the name
 		onlyPlain := func(t *guessed) bool { return t.plain.hasColumn(name) && !t.hasColumn(name) }
 		if changed, err := g.usePlain(ctx, onlyPlain); changed || err != nil {
@@ -97,7 +102,7 @@ func (t *guessed) inferPlain(ctx context.Context) (*Table, error) {
 	if t.name != "" {
 		e = thorough
 	}
-	plain, err := inferAs(ctx, t.set, t.path, o, e)
+	plain, err := Cache{}.inferAs(ctx, t.set, t.path, o, e)
 	if err != nil {
 		return nil, err
 	}

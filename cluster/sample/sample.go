@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,9 +24,10 @@ import (
 )
 
 const (
-	maxOpened = 5   // files
-	maxNotes  = 4   // in a summary
-	headBytes = 128 // leading bytes of a file, which identify its format
+	maxOpened  = 5        // files
+	maxNotes   = 4        // in a summary
+	briefBytes = 16 << 10 // see infer.Abridged
+	headBytes  = 128      // leading bytes of a file, which identify its format
 )
 
 // effort specifies how much of a file is sampled. It has separate values for a table's only file, for each of several files, and for the newest of
@@ -33,6 +35,8 @@ const (
 type effort struct{ alone, each, newest extent }
 
 var (
+	// brief is tried before quick or thorough if there is much data. Its samples are abridged.
+	brief = effort{extent{192 << 10, 32 << 10, 0}, extent{32 << 10, 16 << 10, 0}, extent{32 << 10, 16 << 10, 0}}
 	// quick is for a query by path, which corrects a wrong guess.
 	quick = effort{extent{512 << 10, 64 << 10, 16 << 20}, extent{128 << 10, 32 << 10, 1 << 20}, extent{128 << 10, 64 << 10, 16 << 20}}
 	// thorough is for a table whose definition is not corrected later.
@@ -44,7 +48,7 @@ type Table struct {
 	*infer.Guess
 	filesource.Selection
 	Name  string // a name for the table, after the folder or file
-	Files []File // those that were sampled
+	Files []File // those that were sampled; nil if the table comes from a Cache
 
 	set       *connectors.Set
 	store     connectors.Store
@@ -53,6 +57,11 @@ type Table struct {
 	below     []string       // paths of the listed files, relative to the folder
 	converted []string       // columns for Guess.Convert
 	notes     []string       // about the files, whatever the samples show
+
+	partial  bool // the samples do not cover all text
+	unread   bool // some files could not be read
+	abridged bool // so are the samples
+	cached   bool // it has no samples
 }
 
 // File is a sampled file with the values of its partition.
@@ -63,10 +72,18 @@ type File struct {
 
 // Infer infers a table from the files at location, which can be a file, a folder or a glob pattern.
 func Infer(ctx context.Context, set *connectors.Set, location string, o infer.Options) (*Table, error) {
-	return inferAs(ctx, set, location, o, thorough)
+	return Cache{}.Infer(ctx, set, location, o)
 }
 
-func inferAs(ctx context.Context, set *connectors.Set, location string, o infer.Options, e effort) (*Table, error) {
+// Infer is like the function Infer, but uses the cache.
+func (c Cache) Infer(ctx context.Context, set *connectors.Set, location string, o infer.Options) (*Table, error) {
+	return c.inferAs(ctx, set, location, o, thorough)
+}
+
+// inferAs falls back on quick if brief does not suffice.
+func (c Cache) inferAs(
+	ctx context.Context, set *connectors.Set, location string, o infer.Options, e effort,
+) (*Table, error) {
 	location, err := connectors.Absolute(location)
 	if err != nil {
 		return nil, err
@@ -82,8 +99,32 @@ func inferAs(ctx context.Context, set *connectors.Set, location string, o infer.
 	if len(found.files) == 0 && location != connectors.Stdin { // a filter before winnow may have found nothing
 		return nil, diag.Errorf(diag.NotFound, "there is no file with data at %s", location)
 	}
+	entry := c.entry(found, o, e)
+	if t := entry.load(); t != nil {
+		t.Name = baseName(location)
+		return t, nil
+	}
 	if err := (&sorter{store: store, options: o, most: 32, few: 6}).sort(ctx, found); err != nil {
 		return nil, err
+	}
+	t, err := tableOf(ctx, set, store, found, o, e)
+	if errors.Is(err, errNotBrief) {
+		t, err = tableOf(ctx, set, store, found, o, quick)
+	}
+	if err == nil {
+		entry.store(t)
+	}
+	return t, err
+}
+
+var errNotBrief = errors.New("the files are too small or too irregular for a brief sample")
+
+// tableOf infers the table for the first kind of the files that were found.
+func tableOf(
+	ctx context.Context, set *connectors.Set, store connectors.Store, found *tree, o infer.Options, e effort,
+) (*Table, error) {
+	if e == brief && found.first().size() < largeBytes {
+		return nil, errNotBrief
 	}
 	sel, files, leftOut := found.firstKind()
 	head, err := headOf(ctx, store, files)
@@ -99,7 +140,8 @@ func inferAs(ctx context.Context, set *connectors.Set, location string, o infer.
 		}
 		return t, err
 	}
-	t := &Table{Selection: sel, Name: baseName(location), set: set, store: store, options: o, notes: leftOut}
+	t := &Table{Selection: sel, Name: baseName(found.Location), set: set, store: store, options: o, notes: leftOut}
+	t.unread = found.unread
 	folder, _ := connectors.Glob(t.Location)
 	base := strings.TrimSuffix(folder, "/") + "/"
 	for _, f := range files {
@@ -111,7 +153,9 @@ func inferAs(ctx context.Context, set *connectors.Set, location string, o infer.
 	if err != nil {
 		return nil, err
 	}
-	if err := t.setGuess(g); err != nil {
+	if err := t.setGuess(g); err != nil && t.abridged { // the options may name a column that it lacks
+		return nil, errNotBrief
+	} else if err != nil {
 		return nil, err
 	}
 	for _, o := range spread(files) {
@@ -163,7 +207,7 @@ func (t *Table) Summary(location string) string {
 
 // withoutValues returns the names of up to maxNamed columns that have no value in the sample. It returns nil if the sample covers all of the data.
 func (t *Table) withoutValues() (names []string) {
-	if len(t.below) <= len(t.samples) && !slices.ContainsFunc(t.samples, func(s infer.Sample) bool { return !s.Whole }) || t.samples == nil {
+	if !t.partial || t.abridged { // a statement that reads such a column gets a whole sample
 		return nil
 	}
 	for _, c := range t.Columns {
@@ -216,12 +260,22 @@ func (t *Table) guess(ctx context.Context, files []connectors.Object, head []byt
 	}
 	if refused != nil {
 		t.notes = append(t.notes, "unsure: not all files can be read: "+refused.Error())
+		t.unread = true
 	}
-	return infer.Infer(t.samples, t.options), nil
+	if e != brief {
+		return infer.Infer(t.samples, t.options), nil
+	}
+	t.samples, t.abridged = infer.Abridged(t.samples, briefBytes), true
+	if g := infer.Infer(t.samples, t.options); g.IsRegular() {
+		return g, nil
+	}
+	return nil, errNotBrief
 }
 
 func (t *Table) setGuess(g *infer.Guess) error {
 	t.Guess, g.Notes = g, slices.Concat(t.notes, g.Notes)
+	isCut := func(s infer.Sample) bool { return !s.Whole }
+	t.partial = t.samples != nil && (len(t.below) > len(t.samples) || slices.ContainsFunc(t.samples, isCut))
 	if len(t.Exclude) > 0 {
 		g.Table = append(g.Table, infer.Prop{Key: property.Exclude.Key, Value: strings.Join(t.Exclude, ",")})
 	}
@@ -265,10 +319,12 @@ func (t *Table) add(ctx context.Context, found []evidence) (changed bool, err er
 	if len(found) == 0 {
 		return false, nil
 	}
-	before := t.watchingUnseen().DDL("t", t.Location, false)
+	before := t.definition()
 	err = t.setGuess(infer.Infer(t.samples, t.options))
-	return t.watchingUnseen().DDL("t", t.Location, false) != before, err
+	return t.definition() != before, err
 }
+
+func (t *Table) definition() string { return t.watchingUnseen().DDL("t", t.Location, false) }
 
 // spread selects the files to sample: the first, the last, some evenly spaced between them, and the newest.
 func spread(files []connectors.Object) []connectors.Object {

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -18,11 +19,27 @@ type Named struct {
 	Name, Location string
 	Exclude        string // the value of property.Exclude
 	former         string // see Former; "" for the table of a whole path
+
+	sorted *place // has the files of this table and no others; it may be nil
 }
 
 // Statement returns the statement that makes n a temporary table.
 func (n Named) Statement() string {
 	return "create temporary table " + ast.QuoteName(n.Name) + " like file " + ast.Quote(n.Location) + n.Properties()
+}
+
+// SearchStatement is like Statement, for a table of which only the records and their times are read. A brief sample
+// shows those if the files are a large and regular log.
+func (n Named) SearchStatement(ctx context.Context, set *connectors.Set) string {
+	p := n.sorted
+	if p == nil || !p.uniform() {
+		return n.Statement()
+	}
+	t, err := tableOf(ctx, set, p.store, p.tree, infer.Options{}, brief)
+	if err != nil || !t.abridged || t.Kind() == infer.DelimitedKind { // that statement reports errors
+		return n.Statement()
+	}
+	return "create temporary" + strings.TrimPrefix(t.DDL(ast.QuoteName(n.Name), t.Location, false), "create")
 }
 
 // Properties returns the TBLPROPERTIES clause of n, if it needs one, with further entries such as 'key'='value'.
@@ -123,7 +140,7 @@ func placesOf(ctx context.Context, set *connectors.Set, paths []string) (places 
 
 func (p *place) tables(ctx context.Context) (tables []Named, notes []string, err error) {
 	whole := Unsorted([]string{p.given})
-	if len(p.files) < 2 { // without any, making the table says so
+	if len(p.files) == 0 { // making the table says so
 		return whole, nil, nil
 	}
 	if err := (&sorter{store: p.store, most: 256, few: 32, families: true}).sort(ctx, p.tree); err != nil {
@@ -134,7 +151,8 @@ func (p *place) tables(ctx context.Context) (tables []Named, notes []string, err
 			notes = append(notes, k.mixed)
 		}
 	}
-	if p.uniform() && !p.single {
+	if len(p.files) == 1 || p.uniform() && !p.single {
+		whole[0].sorted = p
 		return whole, notes, nil
 	}
 	for _, k := range p.kinds {

@@ -38,9 +38,9 @@ func (l *Listing) Warnings() []string {
 // the clock.
 const settledAge = 2 * time.Second
 
-// settled reports whether a later rewrite of o is certain to change its listed version. The argument at must be no later than the time when o was
+// IsSettled reports whether a later rewrite of o is certain to change its listed version. The argument at must be no later than the time when o was
 // listed.
-func settled(set *connectors.Set, o connectors.Object, at time.Time) bool {
+func IsSettled(set *connectors.Set, o connectors.Object, at time.Time) bool {
 	if o.ETag == "" && o.ModTime.Unix() <= 0 || o.ModTime.Add(settledAge).After(at) {
 		return false
 	}
@@ -57,7 +57,7 @@ func settled(set *connectors.Set, o connectors.Object, at time.Time) bool {
 func (l *Listing) Settled(set *connectors.Set, at time.Time) bool {
 	for _, s := range l.Splits {
 		for _, f := range s.Files {
-			if !settled(set, connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos)}, at) {
+			if !IsSettled(set, connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos)}, at) {
 				return false
 			}
 		}

@@ -198,7 +198,7 @@ func (p *packer) put(dir *winnowpb.PartitionDir, o connectors.Object, offset, le
 	if time := p.cfg.Requests[p.src.ScanId].Filter.Time; time != nil && time.Layout != nil && p.scan.GetTime() != nil {
 		f.Time = time.RangeProto(nil, o.Path)
 	}
-	if !p.cfg.Begun.IsZero() && settled(p.set, o, p.cfg.Begun) {
+	if !p.cfg.Begun.IsZero() && IsSettled(p.set, o, p.cfg.Begun) {
 		if f.Pack = p.anchor | 1; length >= packBytes {
 			f.Pack = anchorAt(f, 0)
 		}

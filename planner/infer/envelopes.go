@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/winnowdb/winnow/exec/envelope"
+	"github.com/winnowdb/winnow/exec/javaregex"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -107,13 +109,16 @@ func RewritingEnvelope(text []byte) *envelope.Format {
 
 // isAmong reports whether samples of JSON are read with w. found has the envelope of each sample.
 func (w wrapping) isAmong(found []*envelope.Format, samples []Sample) bool {
+	if !slices.Contains(found, w.Format) {
+		return false
+	}
 	for i, s := range samples {
 		// Azure writes the same events without batches too.
 		if found[i] != w.Format && !(w.Format == envelope.Azure && mayBeJSON(s)) && !w.isSlight(s) {
 			return false
 		}
 	}
-	return slices.Contains(found, w.Format)
+	return true
 }
 
 // isSlight reports whether s has too little to show its envelope: only empty batches, or one unfinished line.
@@ -136,9 +141,19 @@ func firstLines(text []byte) []line {
 	return unindented(linesOf(text[:end]))
 }
 
+var prefixPatterns = sync.OnceValue(func() map[*envelope.Format]*javaregex.Regexp {
+	all := map[*envelope.Format]*javaregex.Regexp{}
+	for _, w := range wrappings() {
+		if w.Prefix != "" {
+			all[w.Format] = compile(w.Prefix + `(.*)`)
+		}
+	}
+	return all
+})
+
 // hasPrefixes reports whether at least half of the first lines of each file have the prefix of w.
 func (w wrapping) hasPrefixes(samples []Sample) bool {
-	re := compile(w.Prefix + `(.*)`)
+	re := prefixPatterns()[w.Format]
 	var all []line
 	for _, s := range samples {
 		lines := firstLines(s.Text)

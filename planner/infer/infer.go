@@ -48,6 +48,7 @@ type Guess struct {
 	nested    bool        // the last columns are read from JSON in an envelope
 	log       *Log        // the known format of lines, or nil
 	formats   LineFormats // of a log in which several mix
+	lateKeys  bool        // some keys of JSON are not in the start of the first file
 	delimited bool        // the records are fields between delimiters
 }
 
@@ -315,10 +316,11 @@ type line struct {
 // linesOf returns the non-empty lines of text.
 func linesOf(text []byte) (out []line) {
 	no := 0
-	for l := range bytes.Lines(text) {
+	out = make([]line, 0, bytes.Count(text, []byte{'\n'})+1)
+	for l := range strings.Lines(string(text)) {
 		no++
-		if l = bytes.TrimRight(l, "\r\n"); len(bytes.TrimSpace(l)) > 0 {
-			out = append(out, line{string(l), no})
+		if l = strings.TrimRight(l, "\r\n"); strings.TrimSpace(l) != "" {
+			out = append(out, line{l, no})
 		}
 	}
 	return out

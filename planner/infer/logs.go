@@ -34,6 +34,7 @@ type Log struct {
 	open bool
 	// usual returns the pattern of a complete entry. Its last group captures the message or the additional fields.
 	usual     func() *javaregex.Regexp
+	lenient   func() *javaregex.Regexp   // the pattern of the table, if the format has a head
 	plausible func(groups [][]cell) bool // of a format whose pattern matches much else
 	times     string                     // the columns that may hold the time of an event, the best first
 }
@@ -336,6 +337,7 @@ func compiled(formats []Log) []Log {
 			pattern += serde.FurtherFields
 		}
 		formats[i].usual = sync.OnceValue(func() *javaregex.Regexp { return compile(pattern) })
+		formats[i].lenient = sync.OnceValue(func() *javaregex.Regexp { return compile(l.complete().Props[0].Value) })
 	}
 	return formats
 }
@@ -346,7 +348,7 @@ func (l *Log) isUnlike(e line) bool { return l.unlike != nil && l.unlike().Match
 func knownLog(s Sample) *Guess {
 	some := someOf(unindented(linesOf(s.Text)))
 	for _, l := range s.formats() {
-		if l.pattern != "" && l.mayHave(some) {
+		if l.pattern != "" && l.mayMatch(some) && l.mayHave(some) {
 			if g := l.guess(s); g != nil {
 				return g
 			}
@@ -413,8 +415,8 @@ func (l *Log) table(entries []line) *Guess {
 			g.Props = append(g.Props, full.Props[0])
 		}
 	}
-	if l.head != "" {
-		more, _ := groupsOf(compile(full.Props[0].Value), others)
+	if l.head != "" && len(others) > 0 {
+		more, _ := groupsOf(l.lenient(), others)
 		for i := range more {
 			groups[i] = append(groups[i], more[i]...)
 		}
@@ -437,6 +439,8 @@ func (l *Log) table(entries []line) *Guess {
 	return g
 }
 
+const yearlessNote = "unsure: a time that may have no year"
+
 // checked returns the column c of the log format with its predefined type if all values parse as that type. Otherwise the type is inferred from the
 // values.
 func (l *Log) checked(c LogColumn, values []cell) Column {
@@ -446,7 +450,7 @@ func (l *Log) checked(c LogColumn, values []cell) Column {
 			if found := typed(c.Name, values); found.Type == "timestamp" {
 				return found
 			}
-			column.Note, column.Tell = "unsure: a time that may have no year", true
+			column.Note, column.Tell = yearlessNote, true
 		}
 		return column
 	}

@@ -29,7 +29,7 @@ func strandOf(g *Guess) *strand {
 	if l := g.log; l != nil {
 		re := l.usual()
 		if l.head != "" {
-			re = compile(l.complete().Props[0].Value)
+			re = l.lenient()
 		}
 		return &strand{Guess: g, log: l, re: re.Searcher()}
 	}
@@ -180,7 +180,8 @@ func sortLines(first *strand, lines []line, s Sample) *mixture {
 	}
 	for _, l := range slices.Concat(s.formats(), allRefinements()) {
 		repeated := l.Names != nil && l.pattern == forwarded.pattern // among the refinements
-		if l.pattern == "" || l.sign != nil || repeated || len(m.unknown)+len(messages) == 0 {
+		mayMatch := l.Names != nil && l.mayMatch(m.unknown) || l.mayMatch(messages)
+		if l.pattern == "" || l.sign != nil || repeated || !mayMatch {
 			continue
 		}
 		t := &strand{log: &l, re: l.usual().Searcher()}
@@ -201,10 +202,11 @@ func sortLines(first *strand, lines []line, s Sample) *mixture {
 	return m
 }
 
+var fieldMarks = []string{"HTTP/", "CEF:", "haproxy["}
+
 // mayHaveFields spares most messages the patterns of access logs.
 func mayHaveFields(l line) bool {
-	marks := []string{"HTTP/", "CEF:", "haproxy["}
-	return slices.ContainsFunc(marks, func(mark string) bool { return strings.Contains(l.text, mark) })
+	return slices.ContainsFunc(fieldMarks, func(mark string) bool { return strings.Contains(l.text, mark) })
 }
 
 func divide(lines []line, wanted func(line) bool) (yes, no []line) {

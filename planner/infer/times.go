@@ -64,10 +64,19 @@ var timeFormats = sync.OnceValue(func() (all []timeFormat) {
 // longestTime is the maximum length in bytes of a time in any of the formats.
 const longestTime = 64
 
+// mayHaveDate spares most strings the formats. Each has two numbers, and begins with one or with a month or a weekday.
+func mayHaveDate(text string) bool {
+	const names = "jan feb mar apr may jun jul aug sep oct nov dec mon tue wed thu fri sat sun"
+	if len(strings.FieldsFunc(text, func(r rune) bool { return r < '0' || r > '9' })) < 2 {
+		return false
+	}
+	return text[0] < 'A' || strings.Contains(names, strings.ToLower(text[:3]))
+}
+
 // formatsOf returns the formats that can parse text, one for each date notation.
 func formatsOf(text string) (found []timeFormat) {
 	b, colon := []byte(text), strings.Contains(text, ":")
-	if len(b) > longestTime {
+	if len(b) > longestTime || !mayHaveDate(text) {
 		return nil
 	}
 	for _, f := range timeFormats() {

@@ -185,7 +185,11 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 // infer creates a table for a group of files, using their inferred format. The result made is false if the format is unknown, as for empty files, or if
 // the table would hide some of the files' text. If the search needs columns (src.needsFormat), the lack of a usable format is an error.
 func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, err error) {
-	warnings, err := src.shell.do(ctx, kind.Statement())
+	create := kind.Statement()
+	if !src.needsFormat && !src.follows {
+		create = kind.SearchStatement(ctx, src.shell.opts.Stores)
+	}
+	warnings, err := src.shell.do(ctx, create)
 	if k := diag.KindOf(err); (k == diag.NotFound || k == diag.BadFile) && src.needsFormat {
 		return false, fmt.Errorf("%w: %w", errNoFormat, err)
 	} else if k == diag.NotFound || k == diag.BadFile {

@@ -1,0 +1,146 @@
+package infer
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/winnowdb/winnow/exec/csvform"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// This file lets inference examine few lines of regular files. A scan reports the values and keys that these miss, but
+// not blank lines, comments or lines of another format. So every line that begins in a new way is examined too.
+
+const (
+	leastLines   = 4        // from the start of a file
+	longestLine  = 32 << 10 // a longer one is taken for a document, and cut
+	mostOpenings = 96
+)
+
+// Abridged returns samples with about size bytes of the first one, less of the other parts, and the unusual lines of
+// the rest. It returns nil if there are many of those.
+func Abridged(samples []Sample, size int) []Sample {
+	a, out := abridger{seen: map[uint64]bool{}}, make([]Sample, len(samples))
+	for i, s := range samples {
+		a.isJSON = mayBeJSON(s) && bytes.Contains(s.Text[:min(len(s.Text), 1<<10)], []byte(`":`))
+		a.byFirstByte = a.isJSON || csvform.HintsOf(s.Path).Tabular
+		start := size
+		if i > 0 {
+			start = size / 8
+		}
+		text, more := a.abridge(s.Text, start, leastLines)
+		for _, part := range s.More {
+			kept, unusual := a.abridge(part, size/32, 1)
+			more = slices.Concat(more, kept, unusual)
+		}
+		out[i] = Sample{Path: s.Path, Text: text, Whole: s.Whole && len(text) == len(s.Text)}
+		if len(more) > 0 {
+			out[i].More = [][]byte{more}
+		}
+		if a.unusual > mostOpenings {
+			return nil
+		}
+	}
+	return out
+}
+
+// Glance returns the first lines of s.
+func Glance(s Sample) Sample {
+	const size = 1 << 10
+	a := abridger{seen: map[uint64]bool{}, byFirstByte: true}
+	text, _ := a.abridge(s.Text, size, leastLines)
+	return Sample{Path: s.Path, Text: text, Whole: s.Whole && len(text) == len(s.Text)}
+}
+
+type abridger struct {
+	seen                map[uint64]bool // results of opening
+	unusual             int
+	isJSON, byFirstByte bool
+}
+
+// abridge returns the start of text, with at least the given bytes and lines, and the unusual lines after it.
+func (a *abridger) abridge(text []byte, size, lines int) (start, unusual []byte) {
+	hasMarks := !a.byFirstByte && hasFieldMarks(text)
+	end, last := 0, ^uint64(0)
+	for l := range bytes.Lines(text) {
+		if isDocument := end == 0 && lines == leastLines && a.isJSON && len(l) > longestLine; isDocument {
+			return text[:min(len(l), max(size, longestLine/8))], nil
+		}
+		key := a.opening(l)
+		if hasMarks && hasFieldMarks(l) {
+			key = ^key
+		}
+		isNew := key != last && !a.seen[key]
+		if last = key; isNew {
+			a.seen[key] = true
+		}
+		if lines--; end < size || lines >= 0 {
+			end += len(l)
+		} else if isNew && l[len(l)-1] == '\n' {
+			unusual = append(unusual, l...)
+			a.unusual++
+		}
+	}
+	return text[:end], unusual
+}
+
+func hasFieldMarks(text []byte) bool {
+	return slices.ContainsFunc(fieldMarks, func(mark string) bool { return bytes.Contains(text, []byte(mark)) })
+}
+
+// byteClasses has a bit for digits, one for letters, and one for each byte that gives lines a structure.
+var byteClasses = sync.OnceValue(func() *[256]uint32 {
+	var classes [256]uint32
+	for c := range classes {
+		switch {
+		case c >= '0' && c <= '9':
+			classes[c] = 1
+		case c|0x20 >= 'a' && c|0x20 <= 'z':
+			classes[c] = 2
+		}
+	}
+	for i, c := range []byte(" \t\r\n\x1b\"#(,:;<=[{|") {
+		classes[c] = 4 << i
+	}
+	return &classes
+})
+
+// opening returns a hash of the classes of bytes in each of the first words of a line.
+func (a *abridger) opening(l []byte) uint64 {
+	const words, longest, multiplier = 4, 48, 0x9e3779b97f4a7c15
+	classes := byteClasses()
+	hash, word, n := uint64(classes[l[0]]), uint32(0), 0
+	if a.byFirstByte {
+		return hash
+	}
+	for _, c := range l[:min(len(l), longest)] {
+		if c != ' ' {
+			word |= classes[c]
+		} else if word != 0 {
+			hash, word = hash*multiplier+uint64(word), 0
+			if n++; n == words {
+				break
+			}
+		}
+	}
+	return hash
+}
+
+// IsRegular reports whether all records of the sample have one clear format, so that their shares do not matter.
+func (g *Guess) IsRegular() bool {
+	isClear := g.delimited || !g.isVague()
+	return g.SerDe == jsonSerDe || isClear && len(g.Notes) == 0 && len(g.misfits) == 0 && g.formats == nil
+}
+
+// MayReorder reports whether a longer sample of the same files may put the columns or fields in another order.
+func (g *Guess) MayReorder() bool {
+	hasPairs := g.Log == "logfmt" || g.Format() == FormatLog && strings.Contains(g.What, " with ")
+	return g.lateKeys || hasPairs || propOf(g.Props, property.Payload.Key) != ""
+}
+
+// MayBeTyped reports whether c is a string that a longer sample may give another type. No scan would notice that.
+func (c Column) MayBeTyped() bool {
+	return c.Type == "string" && !c.Stated && (c.Sure == 0 || c.Tell && c.Note != yearlessNote)
+}

@@ -1,0 +1,46 @@
+package infer
+
+import "encoding/json"
+
+// storedGuess is a Guess without the values of its sample.
+type storedGuess struct {
+	Guess
+	Details                     []storedColumn
+	Nested, Delimited, LateKeys bool
+}
+
+type storedColumn struct {
+	Damaged bool        `json:",omitempty"`
+	Unseen  [][2]string `json:",omitempty"`
+	Mostly  *Column     `json:",omitempty"`
+}
+
+// Encode returns what is needed to define and query the table, for a cache. Invalid UTF-8 is not preserved.
+func (g *Guess) Encode() ([]byte, error) {
+	s := storedGuess{Guess: *g, Nested: g.nested, Delimited: g.delimited, LateKeys: g.lateKeys}
+	for _, c := range g.Columns {
+		d := storedColumn{Damaged: c.damaged, Mostly: c.mostly}
+		for _, u := range c.unseen {
+			d.Unseen = append(d.Unseen, [2]string{u.path, u.key})
+		}
+		s.Details = append(s.Details, d)
+	}
+	return json.Marshal(s)
+}
+
+// Decode is the reverse of Encode.
+func Decode(b []byte) (*Guess, error) {
+	var s storedGuess
+	if err := json.Unmarshal(b, &s); err != nil {
+		return nil, err
+	}
+	s.nested, s.delimited, s.lateKeys = s.Nested, s.Delimited, s.LateKeys
+	for i, d := range s.Details {
+		c := &s.Columns[i]
+		c.damaged, c.mostly = d.Damaged, d.Mostly
+		for _, u := range d.Unseen {
+			c.unseen = append(c.unseen, unseenKey{u[0], u[1]})
+		}
+	}
+	return &s.Guess, nil
+}
