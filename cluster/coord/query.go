@@ -128,8 +128,8 @@ const maxPlans = 10
 func (s *statement) runWithRetries(ctx context.Context, text string, st ast.Statement) (*Result, error) {
 	warnings, rewind := s.Warnings, s.conn.Session.MarkRun()
 	switch st.(type) {
-	case *ast.Query, *ast.Insert:
-		s.Guesses.Brief = true
+	case *ast.Query, *ast.Unload:
+		s.Guesses.Brief = !s.conn.described
 	}
 	for try := 1; ; {
 		res, err := s.run(ctx, text, st)

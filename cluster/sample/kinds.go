@@ -13,6 +13,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/planner/infer"
@@ -389,6 +390,9 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	}
 	if s.glances {
 		start = infer.Glance(start)
+		if header, _, _ := strings.Cut(string(start.Text), "\n"); csvform.HintsOf(o.Path).Tabular {
+			return look{class: infer.DelimitedKind, start: header, columns: []string{header}} // like equal headers
+		}
 	}
 	stored := s.options
 	stored.Plain = !s.glances // files in the same envelope are one kind, whatever their payloads

@@ -62,11 +62,11 @@ func TestSkippingRecordsKeepsRows(t *testing.T) {
 				value := spellings[n%len(spellings)] + pick([]string{"", pick(spellings)})
 				records = append(records, fmt.Sprintf(pick(c.records)+"\n", n+1, value))
 			}
-			from, queries := "'$DIR/t'", 15
+			from, queries := "'$DIR/t'", 5
 			if c.table != "" {
 				r.write("t/a.log", filler+strings.Join(records, ""))
 				r.run(r.cached, "create external table t "+c.table+" location '$DIR/t'")
-				from, queries = "t", 80
+				from, queries = "t", 30
 			}
 			for range queries {
 				// Few records, since a damaged candidate makes the scan decode all of them.

@@ -24,18 +24,22 @@ const (
 func Abridged(samples []Sample, size int) []Sample {
 	a, out := abridger{seen: map[uint64]bool{}}, make([]Sample, len(samples))
 	for i, s := range samples {
-		a.isJSON = mayBeJSON(s) && bytes.Contains(s.Text[:min(len(s.Text), 1<<10)], []byte(`":`))
-		a.byFirstByte = a.isJSON || csvform.HintsOf(s.Path).Tabular
+		isJSON := mayBeJSON(s) && bytes.Contains(s.Text[:min(len(s.Text), 1<<10)], []byte(`":`))
+		a.byFirstByte = isJSON || csvform.HintsOf(s.Path).Tabular
 		start := size
 		if i > 0 {
 			start = size / 8
 		}
+		familiar := a.knows(Glance(s).Text)
 		text, more := a.abridge(s.Text, start, leastLines)
+		if isDocument := isJSON && len(startOf(text, 0, 1)) > longestLine; isDocument {
+			text = text[:start]
+		}
 		for _, part := range s.More {
 			kept, unusual := a.abridge(part, size/32, 1)
 			more = slices.Concat(more, kept, unusual)
 		}
-		out[i] = Sample{Path: s.Path, Text: text, Whole: s.Whole && len(text) == len(s.Text)}
+		out[i] = Sample{Path: s.Path, Text: text, Whole: s.Whole && len(text) == len(s.Text), familiar: familiar}
 		if len(more) > 0 {
 			out[i].More = [][]byte{more}
 		}
@@ -49,41 +53,61 @@ func Abridged(samples []Sample, size int) []Sample {
 // Glance returns the first lines of s.
 func Glance(s Sample) Sample {
 	const size = 1 << 10
-	a := abridger{seen: map[uint64]bool{}, byFirstByte: true}
-	text, _ := a.abridge(s.Text, size, leastLines)
+	text := startOf(s.Text, size, leastLines)
 	return Sample{Path: s.Path, Text: text, Whole: s.Whole && len(text) == len(s.Text)}
 }
 
 type abridger struct {
-	seen                map[uint64]bool // results of opening
-	unusual             int
-	isJSON, byFirstByte bool
+	seen        map[uint64]bool // results of opening
+	unusual     int
+	byFirstByte bool
 }
 
-// abridge returns the start of text, with at least the given bytes and lines, and the unusual lines after it.
-func (a *abridger) abridge(text []byte, size, lines int) (start, unusual []byte) {
-	hasMarks := !a.byFirstByte && hasFieldMarks(text)
-	end, last := 0, ^uint64(0)
+// startOf returns at least the given number of lines of text, and more up to about size bytes.
+func startOf(text []byte, size, lines int) []byte {
+	const leastCost = 192 // of a line, in bytes
+	end := 0
 	for l := range bytes.Lines(text) {
-		if isDocument := end == 0 && lines == leastLines && a.isJSON && len(l) > longestLine; isDocument {
-			return text[:min(len(l), max(size, longestLine/8))], nil
+		if lines <= 0 && size <= 0 {
+			break
 		}
+		end, size, lines = end+len(l), size-max(len(l), leastCost), lines-1
+	}
+	return text[:end]
+}
+
+func (a *abridger) knows(text []byte) bool {
+	for l := range bytes.Lines(text) {
+		if !a.seen[a.opening(l)] {
+			return false
+		}
+	}
+	return true
+}
+
+// abridge returns the start of text, as startOf does, and the unusual lines after it.
+func (a *abridger) abridge(text []byte, size, lines int) (start, unusual []byte) {
+	start = startOf(text, size, lines)
+	hasMarks := !a.byFirstByte && hasFieldMarks(text)
+	at, last := 0, ^uint64(0)
+	for l := range bytes.Lines(text) {
 		key := a.opening(l)
-		if hasMarks && hasFieldMarks(l) {
-			key = ^key
-		}
-		isNew := key != last && !a.seen[key]
-		if last = key; isNew {
-			a.seen[key] = true
-		}
-		if lines--; end < size || lines >= 0 {
-			end += len(l)
-		} else if isNew && l[len(l)-1] == '\n' {
+		isNew := key != last && a.note(key)
+		isNew = hasMarks && hasFieldMarks(l) && a.note(^key) || isNew
+		if isNew && at >= len(start) && l[len(l)-1] == '\n' {
 			unusual = append(unusual, l...)
 			a.unusual++
 		}
+		at, last = at+len(l), key
 	}
-	return text[:end], unusual
+	return start, unusual
+}
+
+// note reports whether key is new.
+func (a *abridger) note(key uint64) bool {
+	isNew := !a.seen[key]
+	a.seen[key] = true
+	return isNew
 }
 
 func hasFieldMarks(text []byte) bool {

@@ -25,8 +25,9 @@ type Sample struct {
 	// record.
 	More [][]byte
 	// Misfits is the number of trailing parts, counting Text as the first part, that were added because a scan could not read them.
-	Misfits int
-	plain   bool // as in Options
+	Misfits  int
+	plain    bool // as in Options
+	familiar bool // its first lines begin like lines of earlier samples; see Abridged
 }
 
 // Guess is the table definition inferred from samples.
@@ -150,7 +151,8 @@ const kindBytes = 16 << 10
 // commonKind returns the samples that have the most common format, as given by Guess.Kind. If some samples have another format, it also returns a note
 // about them.
 func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
-	if len(samples) == 1 || !slices.ContainsFunc(samples, mayBeOther) && showTables(samples, o) {
+	mayDiffer := func(s Sample) bool { return !s.familiar }
+	if !slices.ContainsFunc(samples[1:], mayDiffer) || !slices.ContainsFunc(samples, mayBeOther) && showTables(samples, o) {
 		return samples, ""
 	}
 	groups, kinds, what := map[string][]Sample{}, []string{}, map[string]string{}

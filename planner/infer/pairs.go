@@ -68,8 +68,10 @@ func pairs(s Sample) *Guess {
 	if !arePairs(lines) {
 		return nil
 	}
-	if l := s.findLayout(lines); l != nil && l.keyless { // a time or a level precedes the pairs
-		return l.guess(s, true)
+	if slices.ContainsFunc(lines, mayHaveHead) {
+		if l := s.findLayout(lines); l != nil && l.keyless { // a time or a level precedes the pairs
+			return l.guess(s, true)
+		}
 	}
 	g := &Guess{What: "key=value pairs", Log: "logfmt", Records: len(lines)}
 	if start := startOfPairs(lines); start != "" && !s.plain {
@@ -89,6 +91,13 @@ func pairs(s Sample) *Guess {
 		g.Columns[i] = despiteDamage(g.Columns[i], typed)
 	}
 	return g
+}
+
+// mayHaveHead reports whether a line may begin with anything but a pair.
+func mayHaveHead(l line) bool {
+	key, _, isPair := strings.Cut(l.text, "=")
+	isWord := strings.Trim(key, "abcdefghijklmnopqrstuvwxyz_") == ""
+	return !isPair || !isWord || strings.Contains("|"+levels+"|", "|"+strings.ToUpper(key)+"|")
 }
 
 const firstKey = `[\w.@-]+=`

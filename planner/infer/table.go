@@ -45,6 +45,9 @@ func showTables(samples []Sample, o Options) bool {
 			return false
 		}
 		s.Text, s.Whole, s.More = s.Text[:min(len(s.Text), kindBytes)], s.Whole && len(s.Text) <= kindBytes, nil
+		if o.Delimiter == 0 && !slices.ContainsFunc(s.Text, isClearDelimiter) {
+			return true
+		}
 		f := sniff(s, o)
 		if f.found.Width < 2 || f.found.Even < 1 && (f.found.Sep >= ' ' || f.found.Even < 0.95 || f.found.Width < manyFields) || strings.IndexByte(" :^~", f.found.Sep) >= 0 {
 			return true
@@ -53,6 +56,10 @@ func showTables(samples []Sample, o Options) bool {
 		quoted := slices.ContainsFunc(f.rows, func(r csvform.Row) bool { return r.Quoted > 0 }) && !slices.ContainsFunc(f.rows, func(r csvform.Row) bool { return r.Flaws > 0 })
 		return !named && !quoted && (f.found.Sep >= ' ' || f.found.Sep == '\t' && f.found.Width < manyFields)
 	})
+}
+
+func isClearDelimiter(c byte) bool {
+	return c == ',' || c == ';' || c == '|' || c < ' ' && c != '\n' && c != '\r'
 }
 
 var hasClock = lazyregexp.New(`\d:\d\d`)

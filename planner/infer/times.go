@@ -19,27 +19,53 @@ type timeFormat struct {
 	colon   bool // text has one
 }
 
-// timeFormats returns all formats that are tried.
-var timeFormats = sync.OnceValue(func() (all []timeFormat) {
-	add := func(day, twin, text string) {
-		p, err := textvalue.NewTimePattern(text)
-		if err != nil {
-			panic(err) // a pattern of this package
-		}
-		all = append(all, timeFormat{day, twin, text, p, strings.Contains(text, ":")})
+func newTimeFormat(day, twin, text string) timeFormat {
+	p, err := textvalue.NewTimePattern(text)
+	if err != nil {
+		panic(err) // a pattern of this package
 	}
-	clocks := []string{""}
+	return timeFormat{day, twin, text, p, strings.Contains(text, ":")}
+}
+
+// timeFamily holds the formats that add a time of day to one format. Few are ever needed, so they are made on demand.
+type timeFamily struct {
+	base    timeFormat
+	formats func() []timeFormat
+}
+
+// mayRead reports whether text begins with a time in the base format.
+func (f timeFamily) mayRead(text []byte) bool {
+	for end := range len(text) + 1 {
+		if end < len(text) && strings.IndexByte(" ,T", text[end]) < 0 {
+			continue
+		}
+		if _, _, ok := f.base.pattern.ParseExact(text[:end]); ok {
+			return true
+		}
+	}
+	return false
+}
+
+// timeFamilies returns all formats that are tried.
+var timeFamilies = sync.OnceValue(func() (all []timeFamily) {
+	add := func(day, twin, text string, clocks ...string) {
+		base := newTimeFormat(day, twin, text)
+		all = append(all, timeFamily{base, sync.OnceValue(func() []timeFormat {
+			formats := []timeFormat{base}
+			for _, clock := range clocks {
+				formats = append(formats, newTimeFormat(day, twin, text+clock))
+			}
+			return formats
+		})})
+	}
+	var clocks []string
 	for _, before := range []string{" ", "',' ", "'T'"} {
 		for _, clock := range []string{"HH:mm", "HH:mm:ss", "HH:mm:ss.SSS", "HH:mm:ss','SSS"} {
 			clocks = append(clocks, before+clock, before+clock+" Z", before+clock+"Z")
 		}
 		clocks = append(clocks, before+"h:mm a", before+"h:mm:ss a", before+"h:mm:ss.SSS a", before+"h:mma", before+"h:mm:ss a Z")
 	}
-	addDay := func(day, twin string) {
-		for _, clock := range clocks {
-			add(day, twin, day+clock)
-		}
-	}
+	addDay := func(day, twin string) { add(day, twin, day, clocks...) }
 	for _, day := range []string{"yyyy-MM-dd", "yyyy/MM/dd", "d MMM yyyy", "d-MMM-yyyy", "d/MMM/yyyy", "d-MMM-yy", "d MMM yy", "ddMMMyyyy", "yyyy-MMM-dd",
 		"MMM d yyyy", "MMM d',' yyyy", "MMM-d-yyyy", "EEE',' d MMM yyyy", "EEE',' MMM d',' yyyy", "EEE MMM d yyyy", "EEE d MMM yyyy"} {
 		addDay(day, "")
@@ -64,22 +90,19 @@ var timeFormats = sync.OnceValue(func() (all []timeFormat) {
 // longestTime is the maximum length in bytes of a time in any of the formats.
 const longestTime = 64
 
-// mayHaveDate spares most strings the formats. Each has two numbers, and begins with one or with a month or a weekday.
-func mayHaveDate(text string) bool {
-	const names = "jan feb mar apr may jun jul aug sep oct nov dec mon tue wed thu fri sat sun"
-	if len(strings.FieldsFunc(text, func(r rune) bool { return r < '0' || r > '9' })) < 2 {
-		return false
-	}
-	return text[0] < 'A' || strings.Contains(names, strings.ToLower(text[:3]))
-}
-
 // formatsOf returns the formats that can parse text, one for each date notation.
 func formatsOf(text string) (found []timeFormat) {
 	b, colon := []byte(text), strings.Contains(text, ":")
-	if len(b) > longestTime || !mayHaveDate(text) {
+	if len(b) > longestTime || !strings.ContainsAny(text, "0123456789") {
 		return nil
 	}
-	for _, f := range timeFormats() {
+	var tried []timeFormat
+	for _, family := range timeFamilies() {
+		if family.mayRead(b) {
+			tried = append(tried, family.formats()...)
+		}
+	}
+	for _, f := range tried {
 		if f.colon != colon {
 			continue
 		}

@@ -46,6 +46,14 @@ func (s *scan) cluesOf(condition expr.Expr) []serde.Clue {
 		return cluesOfAny(args[1:], func(v expr.Expr) []serde.Clue { return s.cluesOfTest("=", args[0], v) })
 	case "likeany":
 		return cluesOfAny(args[1:], func(v expr.Expr) []serde.Clue { return s.cluesOfTest("like", args[0], v) })
+	case "like", "ilike":
+		if len(args) == 2 {
+			break
+		}
+		pattern, isText := textOf(args[1])
+		if escape, ok := textOf(args[2]); ok && isText { // a wildcard in its place only lets more pass
+			return s.cluesOfTest(name, args[0], expr.String(strings.ReplaceAll(pattern, escape, "%")))
+		}
 	case "=":
 		return append(s.cluesOfTest(name, args[0], args[1]), s.cluesOfTest(name, args[1], args[0])...)
 	case ">":

@@ -78,7 +78,7 @@ func IsPlainLocal(f *winnowpb.FileRange) bool {
 // and only if that saves enough work.
 func (s *scan) beginLearning() error {
 	f, l := s.file, &s.learning
-	if s.caching == nil || s.prefilter != nil && s.prefilter.searches {
+	if s.caching == nil || s.isSearch() {
 		return nil
 	}
 	costly := !IsPlainLocal(f.rng) || f.input != nil && f.input.Compression != ""

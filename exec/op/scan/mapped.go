@@ -14,11 +14,12 @@ type mappedRange struct {
 }
 
 // beginVerbatim is like begin, but for a file whose bytes need no decompression or conversion. Copying such bytes costs more than counting their
-// records, so a scan that only counts rows memory-maps the file if the store supports that. Other scans never use a mapping, because their decoders make
+// records, so a scan that counts or searches memory-maps the file if the store supports that. Other scans never use a mapping, because their decoders make
 // two passes and rely on the bytes not changing in between.
 func (s *scan) beginVerbatim(f *openFile, src io.Reader, rng textfile.Range) error {
 	store, ok := f.raw.store.(connectors.Mapper)
-	if !ok || s.records != nil || !s.table.TakesMapped(s.columns.need) {
+	onlyCounts := s.records == nil && s.table.TakesMapped(s.columns.need)
+	if !ok || !onlyCounts && !s.isSearch() {
 		return s.begin(f, src, rng)
 	}
 	end := min(rng.End, f.rng.Size)

@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"math"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -25,7 +26,7 @@ type prefilter struct {
 	// searches is set if the conditions test the text of records and not their columns, as in grep. Faults in other
 	// records then do not matter, and no cache would help.
 	searches bool
-	percent  int // of a chunk's bytes that may be candidates; with more, decoding all of it is faster
+	percent  int // of a chunk's records that may be candidates; with more, decoding all of it is faster
 
 	sieves []*sieve // the one that has let least pass comes first
 	forms  int      // Forms of the table when they were made
@@ -33,10 +34,12 @@ type prefilter struct {
 	pause  int      // chunks until the next attempt
 	misses int      // attempts in a row that have not paid
 
+	chunk    cutChunk
 	skips    bool   // only the candidates of the current chunk are decoded
-	head     int    // its leading bytes that are decoded in any case
+	head     int    // its leading records that are decoded in any case
 	spans    []span // its candidates after them
 	gathered []byte
+	copied   []byte
 	saved    colbuf.SavedCounts
 }
 
@@ -69,8 +72,10 @@ func (s *scan) newPrefilter(conditions []expr.Expr) *prefilter {
 		p.percent = 100
 	case isDelimited && s.records == nil && !slices.ContainsFunc(s.table.Types, datatype.IsNested):
 		p.percent = 8
+	case isDelimited:
+		p.percent = 35
 	default:
-		p.percent = 40
+		p.percent = 50
 	}
 	return p
 }
@@ -140,8 +145,8 @@ func (s *scan) isSkipping() bool { return s.file.skipping.began && s.prefilter.m
 // maySkip reports whether records of the open file's next chunk may be skipped.
 func (s *scan) maySkip(c textfile.Chunk) bool {
 	f := s.file
-	if c.Single || s.prefilter.searches {
-		return !c.Single
+	if hasRecords := !c.Single && len(c.Data) > 0; !hasRecords || s.prefilter.searches {
+		return hasRecords
 	}
 	if s.learning.on {
 		isFirstLook := !s.caching.Again && !s.caching.Analyze && f.skip == 0
@@ -164,10 +169,15 @@ func (s *scan) findCandidates(c textfile.Chunk) {
 	if p.skips = false; len(p.sieves) == 0 || !s.maySkip(c) {
 		return
 	}
-	if p.head = 0; !p.searches && !s.file.skipping.began {
-		p.head = recordAt(s.table.Framing, c.Data, 0, min(headBytes, len(c.Data)-1)).to
+	if p.pause > 0 {
+		p.pause--
+	} else {
+		p.chunk.reset(s.table.Framing, c.Data)
+		if p.head = 0; !p.searches && !s.file.skipping.began {
+			p.head = p.chunk.recordAt(0, min(headBytes, len(c.Data)-1)) + 1
+		}
+		p.skips = p.sift()
 	}
-	p.skips = p.sift(s.table.Framing, c.Data)
 	switch {
 	case !s.learning.on:
 	case p.skips:
@@ -178,30 +188,28 @@ func (s *scan) findCandidates(c textfile.Chunk) {
 	}
 }
 
-// sift finds the candidates in data, and reports whether they are few enough.
-func (p *prefilter) sift(framing textfile.Framing, data []byte) bool {
-	if p.pause > 0 {
-		p.pause--
-		return false
-	}
-	most, size := len(data)*p.percent/100, 0
+// sift finds the candidates, and reports whether they are few enough.
+func (p *prefilter) sift() bool {
 	if p.stale--; p.stale < 0 && len(p.sieves) > 1 {
-		p.compareSieves(framing, data, most)
+		p.compareSieves()
 	}
-	if p.spans, size = p.sieves[0].sift(p.spans[:0], framing, data, p.head, most); size > most {
+	var n int
+	p.spans, n = p.sieves[0].sift(p.spans[:0], &p.chunk, p.head)
+	pays := n == 0 || 100*n <= p.percent*p.chunk.count()
+	if !pays {
 		p.backOff()
 	}
-	return size <= most
+	return pays
 }
 
-// compareSieves moves the sieve to the front that lets least of data pass, if that is at most the given size.
-func (p *prefilter) compareSieves(framing textfile.Framing, data []byte, most int) {
+// compareSieves moves the sieve to the front that lets least of the chunk pass.
+func (p *prefilter) compareSieves() {
 	p.stale = compareEvery
-	for i, v := range p.sieves {
-		var size int
-		if p.spans, size = v.sift(p.spans[:0], framing, data, 0, most); size <= most {
-			p.sieves[0], p.sieves[i] = v, p.sieves[0]
-			most = size - 1
+	for i, least := 0, math.MaxInt; i < len(p.sieves) && least > 0; i++ {
+		var n int
+		if p.spans, n = p.sieves[i].sift(p.spans[:0], &p.chunk, 0); n < least {
+			p.sieves[0], p.sieves[i] = p.sieves[i], p.sieves[0]
+			least = n
 		}
 	}
 }
@@ -218,8 +226,9 @@ func (s *scan) decodeCandidates(c textfile.Chunk) error {
 	if p.searches {
 		return s.decodeSpans(c)
 	}
-	faults, rest := s.faults(), subchunk(c, span{p.head, len(c.Data)})
-	if err := s.decodeSome(subchunk(c, span{0, p.head})); err != nil {
+	headEnd := p.chunk.start(p.head)
+	faults, rest := s.faults(), subchunk(c, headEnd, len(c.Data))
+	if err := s.decodeSome(subchunk(c, 0, headEnd)); err != nil {
 		return err
 	}
 	if f.refused = s.faults() > faults; f.refused {
@@ -248,18 +257,32 @@ func (s *scan) faults() int64 {
 // decodeSpans decodes the candidates of c. A chunk decoder gets them all at once.
 func (s *scan) decodeSpans(c textfile.Chunk) error {
 	p := s.prefilter
-	at := p.head
+	next := p.head
 	p.gathered = p.gathered[:0]
 	for _, r := range p.spans {
-		s.leaveOut(c.Data[at:r.from])
-		if at = r.to; s.chunks != nil {
-			p.gathered = append(p.gathered, c.Data[r.from:r.to]...)
-		} else if err := s.decodeAll(subchunk(c, r)); err != nil {
+		s.cols.Counts.LeftOut += int64(r.from - next)
+		next = r.to
+		records := subchunk(c, p.chunk.start(r.from), p.chunk.start(r.to))
+		if s.chunks != nil {
+			p.gathered = append(p.gathered, records.Data...)
+		} else if err := s.decodeAll(s.unmapped(records)); err != nil {
 			return err
 		}
 	}
-	s.leaveOut(c.Data[at:])
+	s.cols.Counts.LeftOut += int64(p.chunk.count() - next)
 	return s.decodeSome(textfile.Chunk{Data: p.gathered})
+}
+
+// isSearch reports whether the scan decodes only copies of the candidates, so that it can map its files.
+func (s *scan) isSearch() bool { return s.prefilter != nil && s.prefilter.searches }
+
+// unmapped returns c, or a copy if its bytes may change while a search decodes them.
+func (s *scan) unmapped(c textfile.Chunk) textfile.Chunk {
+	if p := s.prefilter; p != nil && s.file.mapped != nil {
+		p.copied = append(p.copied[:0], c.Data...)
+		c.Data = p.copied
+	}
+	return c
 }
 
 // decodeSome is decodeAll for a chunk that may be empty.
@@ -270,12 +293,6 @@ func (s *scan) decodeSome(c textfile.Chunk) error {
 	return s.decodeAll(c)
 }
 
-func (s *scan) leaveOut(records []byte) {
-	if len(records) > 0 {
-		s.cols.Counts.LeftOut += int64(s.table.Framing.Count(records))
-	}
-}
-
-func subchunk(c textfile.Chunk, r span) textfile.Chunk {
-	return textfile.Chunk{Data: c.Data[r.from:r.to], Offset: c.Offset + int64(r.from)}
+func subchunk(c textfile.Chunk, from, to int) textfile.Chunk {
+	return textfile.Chunk{Data: c.Data[from:to], Offset: c.Offset + int64(from)}
 }

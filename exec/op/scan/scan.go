@@ -405,7 +405,7 @@ func (s *scan) decode(c textfile.Chunk) error {
 		s.noteRecord(before, c.Offset, c.Data)
 		return nil
 	case c.Single:
-		return s.decodeRecord(c.Offset, c.Data)
+		return s.decodeRecord(c.Offset, s.unmapped(c).Data)
 	case s.file.shortlisted:
 		return s.decodeShortlist(c)
 	case s.prefilter != nil && s.prefilter.skips:

@@ -19,7 +19,7 @@ type sieve struct {
 	foreign serde.Foreign
 }
 
-// span is a run of whole records in a chunk.
+// span is a run of records in a chunk, by their numbers.
 type span struct{ from, to int }
 
 func newSieve(c serde.Clue) *sieve {
@@ -35,14 +35,15 @@ func newSieve(c serde.Clue) *sieve {
 	return v
 }
 
-// sift appends to spans the records of data[at:] that fit the clue, and returns their size. It gives up once that
-// exceeds most.
-func (v *sieve) sift(spans []span, framing textfile.Framing, data []byte, at, most int) (_ []span, size int) {
+// sift appends to spans the records of c from number next on that fit the clue, and returns how many they are.
+func (v *sieve) sift(spans []span, c *cutChunk, next int) (_ []span, n int) {
+	data := c.data
 	literal, escape, foreign := -1, -1, -1 // the next of each; len(data): there is none
 	if v.foreign == serde.NeverForeign || v.foreign == serde.InvalidForeign && textscan.ValidUTF8(data) {
 		foreign = len(data)
 	}
-	for size <= most {
+	for ; ; n++ {
+		at := c.start(next)
 		if literal < at {
 			literal = indexOrEnd(v.literals, data, at)
 		}
@@ -54,17 +55,16 @@ func (v *sieve) sift(spans []span, framing textfile.Framing, data []byte, at, mo
 		}
 		hit := min(literal, escape, foreign)
 		if hit == len(data) {
-			break
+			return spans, n
 		}
-		r := recordAt(framing, data, at, hit)
+		next = c.recordAt(next, hit) + 1
+		r := span{next - 1, next}
 		if last := len(spans) - 1; last >= 0 && spans[last].to == r.from {
 			spans[last].to = r.to
 		} else {
 			spans = append(spans, r)
 		}
-		at, size = r.to, size+r.to-r.from
 	}
-	return spans, size
 }
 
 func (v *sieve) nextEscape(data []byte, at int) int {
@@ -82,22 +82,62 @@ func indexOrEnd(set *textsearch.Set, data []byte, at int) int {
 	return len(data)
 }
 
-// recordAt returns the record that has the byte data[hit]. An earlier record, or that one, begins at data[at].
-func recordAt(framing textfile.Framing, data []byte, at, hit int) span {
-	from := len(data)
-	if _, ok := framing.(textfile.Entries); ok { // only a whole line shows that it begins an entry
-		const usualLine = 1 << 10
-		lineEnd := hit + bytes.IndexByte(data[hit:min(len(data), hit+usualLine)], '\n') + 1
-		from = at + framing.Last(data[at:lineEnd])
+// cutChunk is a chunk whose records are located on demand, since counting them is cheaper.
+type cutChunk struct {
+	data    []byte
+	framing textfile.Framing
+	bounds  []uint32 // record i is data[bounds[i]:bounds[i+1]]; empty until they are needed
+}
+
+func (c *cutChunk) reset(framing textfile.Framing, data []byte) {
+	*c = cutChunk{data, framing, c.bounds[:0]}
+}
+
+func (c *cutChunk) count() int {
+	if len(c.bounds) == 0 {
+		return c.framing.Count(c.data)
 	}
-	if from > hit {
-		from = at + framing.Last(data[at:hit])
+	return len(c.bounds) - 1
+}
+
+// start returns the offset of a record. Any but the first must have been located.
+func (c *cutChunk) start(record int) int {
+	if record == 0 {
+		return 0
 	}
-	for {
-		_, n := framing.Next(data[from:], true)
-		if from+n > hit {
-			return span{from, from + n}
+	return int(c.bounds[record])
+}
+
+// recordAt returns the number of the record that has the given offset, which is at least first.
+func (c *cutChunk) recordAt(first, offset int) int {
+	if len(c.bounds) == 0 {
+		c.bounds = slices.Insert(c.ends(c.bounds), 0, 0)
+	}
+	for int(c.bounds[first+1]) <= offset {
+		first++
+	}
+	return first
+}
+
+// ends returns the offset after each record. It overwrites buffer.
+func (c *cutChunk) ends(buffer []uint32) []uint32 {
+	switch f := c.framing.(type) {
+	case textfile.Entries:
+		return f.Ends(buffer, c.data)
+	case textfile.AnyLine, textfile.Newline:
+		ends, marks := textscan.Fields(buffer[:0], c.data[:len(c.data)-1], '\n', '\n', '\r')
+		if buffer = ends; !marks.Extra {
+			for i := range ends {
+				ends[i]++
+			}
+			return append(ends, uint32(len(c.data)))
 		}
-		from += n
 	}
+	ends := buffer[:0]
+	for at := 0; at < len(c.data); {
+		_, n := c.framing.Next(c.data[at:], true)
+		at += n
+		ends = append(ends, uint32(at))
+	}
+	return ends
 }

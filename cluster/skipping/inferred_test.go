@@ -1,0 +1,37 @@
+package skipping_test
+
+import (
+	"strings"
+	"testing"
+)
+
+// A query by path begins with a few lines of a large file. Its rows must be those of a table that has seen more.
+func TestBriefSampleKeepsRows(t *testing.T) {
+	long := strings.Repeat("z", 300)
+	access := `192.0.2.1 - - [01/May/2024:10:00:00 +0000] "GET /` + long + ` HTTP/1.1" 200 5 "-" "curl"` + "\n"
+	record, row := `{"n":1,"s":"`+long+`"}`+"\n", "1,,"+long+"\n"
+	for _, c := range []struct{ file, header, usual, rare, columns string }{
+		{"blank.log", "", access, "\n", "count(*)"},
+		{"mixed.log", "", access, "2024/05/01 10:00:01 [error] 7#7: *1 no upstream\n", "count(time)"},
+		{"comment.json", "", record, "# rotated\n", "count(*)"},
+		{"key.json", "", record, `{"k":7}` + "\n", "max(k)"},
+		{"star.json", "", record, `{"k":7}` + "\n", "distinct *"},
+		{"wider.json", "", record, `{"n":1.5}` + "\n", "sum(n)"},
+		{"sparse.csv", "n,m,s\n", row, "1,9,a\n1,10,b\n", "max(m)"},
+		{"word.csv", "n,m,s\n", row, "A7,,a\n", "count_if(n = 'A7')"},
+	} {
+		t.Run(c.file, func(t *testing.T) {
+			t.Parallel()
+			r, start := newRig(t), c.header+strings.Repeat(c.usual, 300)+c.rare
+			r.write("short/"+c.file, start+c.usual)
+			r.write("t/"+c.file, start+strings.Repeat(c.usual, 7000))
+			r.run(r.plain, "create table t like file '$DIR/short' location '$DIR/t'")
+			want, _ := r.run(r.plain, "select "+c.columns+" from t")
+			for _, cache := range []string{"cold", "warm"} {
+				if got, _ := r.run(r.cached, "select "+c.columns+" from '$DIR/t'"); got != want {
+					t.Errorf("%s: got %s, want %s", cache, got, want)
+				}
+			}
+		})
+	}
+}
