@@ -40,6 +40,7 @@ TEXT ·scanAVX2(SB), NOSPLIT, $0-44
 	VPXOR          Y9, Y9, Y9
 
 block:
+	PREFETCHT0 2048(SI) // in a mapped file, the CPU stops fetching ahead at each page
 	PROBE((SI), Y0, Y1, Y10)
 	PROBE((SI)(R8*1), Y2, Y3, Y11)
 	VPAND     Y11, Y10, Y10

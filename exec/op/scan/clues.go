@@ -152,8 +152,8 @@ func textOf(e expr.Expr) (string, bool) {
 
 // requiredBy returns literals of which each match of a pattern has one, or nil.
 func requiredBy(pattern string) *textsearch.Set {
-	// The point makes it look for literals in an anchored pattern too. Unicode's cases cover those of both dialects.
-	re, err := javaregex.Compile(`(?u).?(?:`+pattern+`)`, 0)
+	// The point makes it look for literals in an anchored pattern too.
+	re, err := javaregex.Compile(`.?(?:`+pattern+`)`, 0)
 	if err != nil {
 		return nil // the function reports it
 	}

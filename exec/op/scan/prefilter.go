@@ -154,6 +154,9 @@ func (s *scan) maySkip(c textfile.Chunk) bool {
 			return false
 		}
 	}
+	if k, found := &f.skipping, f.found; !k.began { // earlier chunks are a part of the head
+		k.refused = k.refused || s.faults()+found.BadRows+found.ExtraFields+found.FewFields+found.NoDelimiter > 0
+	}
 	return !f.skipping.refused && f.found.TextBytes+int64(len(c.Data)) >= tinyFile
 }
 
