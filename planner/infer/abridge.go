@@ -16,6 +16,7 @@ import (
 const (
 	leastLines   = 4        // from the start of a file
 	longestLine  = 32 << 10 // a longer one is taken for a document, and cut
+	stride       = 8 << 10  // between the lines of a log that show the shares of its forms
 	mostOpenings = 96
 )
 
@@ -36,14 +37,14 @@ func Abridged(samples []Sample, size int) []Sample {
 			text = text[:start]
 		}
 		for _, part := range s.More {
-			kept, unusual := a.abridge(part, size/32, 1)
-			more = slices.Concat(more, kept, unusual)
+			kept, later := a.abridge(part, size/32, 1)
+			more = slices.Concat(more, kept, later)
 		}
 		out[i] = Sample{Path: s.Path, Text: text, Whole: s.Whole && len(text) == len(s.Text), familiar: familiar}
 		if len(more) > 0 {
 			out[i].More = [][]byte{more}
 		}
-		if a.unusual > mostOpenings {
+		if len(a.seen) > mostOpenings {
 			return nil
 		}
 	}
@@ -59,7 +60,6 @@ func Glance(s Sample) Sample {
 
 type abridger struct {
 	seen        map[uint64]bool // results of opening
-	unusual     int
 	byFirstByte bool
 }
 
@@ -85,8 +85,8 @@ func (a *abridger) knows(text []byte) bool {
 	return true
 }
 
-// abridge returns the start of text, as startOf does, and the unusual lines after it.
-func (a *abridger) abridge(text []byte, size, lines int) (start, unusual []byte) {
+// abridge returns the start of text, as startOf does, and the unusual lines and a few others after it.
+func (a *abridger) abridge(text []byte, size, lines int) (start, later []byte) {
 	start = startOf(text, size, lines)
 	hasMarks := !a.byFirstByte && hasFieldMarks(text)
 	at, last := 0, ^uint64(0)
@@ -94,13 +94,13 @@ func (a *abridger) abridge(text []byte, size, lines int) (start, unusual []byte)
 		key := a.opening(l)
 		isNew := key != last && a.note(key)
 		isNew = hasMarks && hasFieldMarks(l) && a.note(^key) || isNew
-		if isNew && at >= len(start) && l[len(l)-1] == '\n' {
-			unusual = append(unusual, l...)
-			a.unusual++
+		isDue := !a.byFirstByte && at/stride != (at+len(l))/stride
+		if (isNew || isDue) && at >= len(start) && l[len(l)-1] == '\n' {
+			later = append(later, l...)
 		}
 		at, last = at+len(l), key
 	}
-	return start, unusual
+	return start, later
 }
 
 // note reports whether key is new.
@@ -154,7 +154,7 @@ func (a *abridger) opening(l []byte) uint64 {
 
 // IsRegular reports whether all records of the sample have one clear format, so that their shares do not matter.
 func (g *Guess) IsRegular() bool {
-	isClear := g.delimited || !g.isVague()
+	isClear := g.delimited || !g.isVague() && !g.voted
 	return g.SerDe == jsonSerDe || isClear && len(g.Notes) == 0 && len(g.misfits) == 0 && g.formats == nil
 }
 

@@ -49,6 +49,7 @@ type Guess struct {
 	nested    bool        // the last columns are read from JSON in an envelope
 	log       *Log        // the known format of lines, or nil
 	formats   LineFormats // of a log in which several mix
+	voted     bool        // the layout of a log is that of most entries only
 	lateKeys  bool        // some keys of JSON are not in the start of the first file
 	delimited bool        // the records are fields between delimiters
 }

@@ -34,6 +34,7 @@ type entryLayout struct {
 	inset    bool // an entry may begin with punctuation
 	levelled bool // most entries have a level
 	plain    bool // only spaces and punctuation that tables do not use appear between the time and the level
+	agreed   bool // the elements are those of all entries, so another sample would show the same
 	keyless  bool // the time and the level are not values of key=value pairs
 }
 
@@ -177,7 +178,8 @@ func layoutOf(heads []head, words string) *entryLayout {
 			after = append(after, rest)
 		}
 	}
-	l.after = elementsOf(commonStart(after))
+	l.after = elementsOf(commonStart(after, 90))
+	l.agreed = l.levelled && commonStart(after, 100) == commonStart(after, 50) && (n == 0 || n == len(entries))
 	if !l.isLog(entries, heads) {
 		return nil
 	}
@@ -272,9 +274,9 @@ func commonest(list []string) (best string, n int) {
 	return best, n
 }
 
-// commonStart returns the longest prefix shared by 90% of the given lists. Each list is a string of element kinds. The prefix ends before an
-// unrecognized word.
-func commonStart(lists []string) string {
+// commonStart returns the longest prefix shared by a percentage of the given lists. Each list is a string of element
+// kinds. The prefix ends before an unrecognized word.
+func commonStart(lists []string, percent int) string {
 	const longest = 6
 	best := ""
 	for len(best) < longest {
@@ -285,7 +287,7 @@ func commonStart(lists []string) string {
 			}
 		}
 		next, n := commonest(longer)
-		if n == 0 || n*10 < len(lists)*9 || next[len(best)] == wordKind || next[len(best)] == levelKind || next[len(best)] == timeKind {
+		if n == 0 || n*100 < len(lists)*percent || next[len(best)] == wordKind || next[len(best)] == levelKind || next[len(best)] == timeKind {
 			break
 		}
 		best = next
@@ -455,7 +457,7 @@ func (l *entryLayout) withOwnStamp(entries []line) *entryLayout {
 // guess returns the table for the sample s. If pairs is set, the key=value pairs in the messages become additional columns.
 func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 	entries := entriesOf(s.Text, l.start())
-	g := &Guess{What: "a log of messages", SerDe: regexSerDe, Records: len(entries)}
+	g := &Guess{What: "a log of messages", SerDe: regexSerDe, Records: len(entries), voted: !l.agreed}
 	g.setTable(property.RecordStart.Key, l.start())
 	if !s.plain && w3cHeader().Match(s.Text) {
 		g.setTable(property.CommentPrefix.Key, "#")
