@@ -166,7 +166,7 @@ func textNote(parts []part, values []cell) string {
 	some := values[:min(len(values), notedValues)]
 	switch {
 	case all(values, isYesNo):
-		return "unsure: might be a boolean; test it with x = 'Y'"
+		return "unsure: might be a boolean; compare it as a string, as in x = '" + values[0].text + "'"
 	case most(some, yearlessTime().MatchString):
 		return "unsure: a time without a year"
 	}
