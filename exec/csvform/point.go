@@ -15,7 +15,7 @@ type notation struct {
 }
 
 func notationOf(p *textvalue.Parser, s string) notation {
-	if _, err := netip.ParseAddr(s); err == nil || s[0] == '+' && !strings.ContainsAny(s, ".,") { // 192.168.100.200 has no thousands
+	if isAddress(s) || s[0] == '+' && !strings.ContainsAny(s, ".,") { // 192.168.100.200 has no thousands
 		return notation{}
 	}
 	b := []byte(s)
@@ -30,6 +30,14 @@ func notationOf(p *textvalue.Parser, s string) notation {
 	_, n.comma = textvalue.ScanNumber(byComma)
 	n.comma = n.comma && &byComma[0] != &b[0]
 	return n
+}
+
+func isAddress(s string) bool {
+	if strings.Count(s, ".") != 3 && !strings.Contains(s, ":") { // spares numbers the cost of an error
+		return false
+	}
+	_, err := netip.ParseAddr(s)
+	return err == nil
 }
 
 // marks holds the evidence about the decimal mark from the numeric columns of some rows.

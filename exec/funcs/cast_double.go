@@ -10,6 +10,7 @@ import (
 // textToDouble casts strings to doubles. It parses runs of short numbers at once.
 func textToDouble(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	o, in := newFixed[float64](c, datatype.Double, n, args[0]), bytesOf(args[0])
+	offsets := arrow.GetData[uint32](arrow.GetBytes(in.offsets))
 	for i := 0; i < n; i++ {
 		v, ok := 0.0, false
 		if !o.null(i) {
@@ -19,7 +20,7 @@ func textToDouble(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		if !ok {
 			o.setNull(i)
 		} else if !args[0].Const {
-			i += textscan.Doubles(o.vals[i+1:], in.data, in.offsets[i+1:n], in.offsets[i+2:n+1])
+			i += textscan.Doubles(o.vals[i+1:], in.data, offsets[i+1:n], offsets[i+2:n+1])
 		}
 	}
 	return o.finish(), nil

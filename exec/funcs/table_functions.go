@@ -51,15 +51,50 @@ func bindExplode(name string, place bool) func([]Arg) (TableBound, error) {
 }
 
 func explode(c *Ctx, v Vec, n int, place bool) (row []int32, cols []arrow.Array, err error) {
-	row, take := elementsOf(c, v, n)
+	var elements func(arrow.Array) arrow.Array
+	if offsets := offsetsOf(v.Array); v.Const || hidesElements(v, offsets) {
+		var take []int32
+		row, take = elementsOf(c, v, n)
+		elements = func(a arrow.Array) arrow.Array { return takeElements(c.Mem, a, take) }
+	} else {
+		row = rowsOfElements(c, offsets[:n+1])
+		elements = func(a arrow.Array) arrow.Array { return array.NewSlice(a, int64(offsets[0]), int64(offsets[n])) }
+	}
 	if place {
 		cols = append(cols, positions(c, row))
 	}
 	if m, ok := v.Array.(*array.Map); ok {
-		return row, append(cols, takeElements(c.Mem, m.Keys(), take), takeElements(c.Mem, m.Items(), take)), nil
+		return row, append(cols, elements(m.Keys()), elements(m.Items())), nil
 	}
 	values, _ := listOf(v.Array)
-	return row, append(cols, takeElements(c.Mem, values, take)), nil
+	return row, append(cols, elements(values)), nil
+}
+
+// hidesElements reports whether elements are stored for a list that is NULL.
+func hidesElements(v Vec, offsets []int32) bool {
+	nulls := nullsOf(v)
+	for i := range v.Len() {
+		if nulls.at(i) && offsets[i] < offsets[i+1] {
+			return true
+		}
+	}
+	return false
+}
+
+// rowsOfElements returns the row of each element of the lists with the given offsets. It counts the lists that end
+// before each element, so that their lengths cause no branches.
+func rowsOfElements(c *Ctx, offsets []int32) []int32 {
+	n := int(offsets[len(offsets)-1] - offsets[0])
+	rows := make([]int32, c.scratch(0, n+1, 4))
+	for _, end := range offsets[1:] {
+		rows[end-offsets[0]]++
+	}
+	ended := int32(0)
+	for i, here := range rows {
+		ended += here
+		rows[i] = ended
+	}
+	return rows[:n]
 }
 
 // positions returns the 0-based position of each list element within its list. row gives the input row that each element belongs to.

@@ -380,12 +380,14 @@ func (d *delimitedChunk) spansEven(col int) {
 		after = picks.Slot(col)
 	}
 	if d.all {
-		for r, i := 0, 0; r < len(from); r, i = r+1, i+step {
-			begin := uint32(0)
-			if i+before >= 0 {
-				begin = d.pos[i+before] + 1
-			}
-			from[r], to[r] = begin, d.pos[i+after]
+		if before < 0 && len(from) > 0 {
+			from[0], to[0] = 0, d.pos[after]
+			from, to, before, after = from[1:], to[1:], before+step, after+step
+		}
+		pos, to := d.pos, to[:len(from)]
+		for r := range from {
+			from[r], to[r] = pos[before]+1, pos[after]
+			before, after = before+step, after+step
 		}
 		return
 	}

@@ -21,6 +21,7 @@ type nestedSpans struct {
 	delimiters  []uint32
 	keys, items spanList
 	slots       []uint32 // a hash table of indexes in keys, plus 1; those of earlier maps count as free
+	nullHash    uint64
 }
 
 // splitsAtOnce reports whether the nested method can decode c.
@@ -41,7 +42,10 @@ func (d *delimitedChunk) nested(c *colbuf.Column, b []byte) {
 	s.items.reset(len(s.delimiters) + len(d.from))
 	s.keys.reset(len(s.items.from))
 	s.delimiters = append(s.delimiters, missing)
-	clear(s.slots)
+	if isMap {
+		clear(s.slots)
+		_, s.nullHash = hashKey([]byte(d.Null), d.seps[2])
+	}
 	delimiters, before, n := s.delimiters, c.Children[0].N, 0
 	items := c.Children[len(c.Children)-1]
 	byRow := items.Kind != colbuf.KindString // a value that does not parse is logged for the current row of c
@@ -116,7 +120,7 @@ entries:
 		if size == 8 {
 			size, hash = hashKey(b[from:to], sep)
 		}
-		if int(size) == len(null) && string(b[from:from+size]) == null {
+		if hash == s.nullHash && string(b[from:from+size]) == null {
 			continue
 		}
 		slot := (hash ^ hash>>29) * 0x9e3779b97f4a7c15 >> 40 & mask

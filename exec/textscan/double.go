@@ -14,8 +14,11 @@ var divisors = [32]float64{
 // Doubles parses the fields b[from[i]:to[i]] into out and returns the number of values written. It stops at the first
 // field that is not an optional minus and 1 to 15 digits with an optional point, or that ends within the first 16 bytes
 // of b. One division converts such a number exactly, and neither its sign nor its point causes a branch.
-func Doubles[T int32 | uint32](out []float64, b []byte, from, to []T) int {
-	out, to = out[:len(from)], to[:len(from)]
+func Doubles(out []float64, b []byte, from, to []uint32) int {
+	return doubles(out[:len(from)], b, from, to[:len(from)])
+}
+
+func doublesPortable(out []float64, b []byte, from, to []uint32) int {
 	for i := range from {
 		begin, end := int(from[i]), int(to[i])
 		if begin >= end || end < 16 {

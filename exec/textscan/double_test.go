@@ -23,12 +23,14 @@ func TestDoubles(t *testing.T) {
 	for range 100_000 {
 		field := "-"[:r.IntN(2)] + random(r.IntN(19))
 		digits := len(field) - strings.Count(field, "-") - strings.Count(field, ".")
-		var got [1]float64
-		ok := Doubles(got[:], []byte(random(16)+field), []int32{16}, []int32{int32(16 + len(field))}) == 1
 		want, err := strconv.ParseFloat(field, 64)
 		short := err == nil && digits <= 15 && form.MatchString(field)
-		if ok != short || ok && math.Float64bits(got[0]) != math.Float64bits(want) {
-			t.Fatalf("%q is %v, %v", field, got[0], ok)
+		for _, parse := range []func([]float64, []byte, []uint32, []uint32) int{Doubles, doublesPortable} {
+			var got [2]float64
+			n := parse(got[:], []byte(random(16)+field), []uint32{16, Missing}, []uint32{uint32(16 + len(field)), 16})
+			if (n == 1) != short || short && math.Float64bits(got[0]) != math.Float64bits(want) {
+				t.Fatalf("%q is %v", field, got[:n])
+			}
 		}
 	}
 }

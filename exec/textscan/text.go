@@ -13,12 +13,15 @@ const (
 // Texts appends the fields b[from[i]:to[i]] to data and appends the end offset of each to ends. It stops at the first field that is Missing or equal to
 // the string null. size is the total length of the fields. data must have room for size+TextSlack more bytes, and ends must have room for all fields.
 func Texts(data []byte, ends []int32, b []byte, from, to []uint32, size int, null string) ([]byte, []int32) {
-	dst, at, first := data[:cap(data)], len(data), len(ends)
-	ends, to = ends[:first+len(from)], to[:len(from)]
 	most := fewBytes
 	if size > fewBytes/2*len(from) {
 		most = TextSlack
 	}
+	before := len(ends)
+	data, ends = textsWide(data, ends, b, from, to[:len(from)], most, null)
+	from, to = from[len(ends)-before:], to[len(ends)-before:]
+	dst, at, first := data[:cap(data)], len(data), len(ends)
+	ends, to = ends[:first+len(from)], to[:len(from)]
 	for r, f := range from {
 		if f == Missing {
 			return dst[:at], ends[:first+r]

@@ -49,6 +49,9 @@ func isExponent(b []byte) bool {
 
 // bareNumber removes spaces, signs and a currency around the digits of b. negative reports a minus or parentheses.
 func bareNumber(b []byte) (body []byte, negative bool) {
+	if n := len(b); n > 0 && b[0]-'0' <= 9 && b[n-1]-'0' <= 9 {
+		return b, false
+	}
 	if n := len(b); n > 2 && b[0] == '(' && b[n-1] == ')' {
 		b, negative = b[1:n-1], true
 	}
