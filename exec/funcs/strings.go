@@ -147,24 +147,38 @@ func lengthKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		return o.finish(), nil
 	}
 	subLoop(o.vals, s.offsets[1:], s.offsets[:len(s.offsets)-1])
-	if args[0].DataType().ID() == arrow.BINARY {
-		return o.finish(), nil
+	if args[0].DataType().ID() != arrow.BINARY {
+		s.countRunes(o.vals)
 	}
+	return o.finish(), nil
+}
+
+// runeCounts returns the number of characters of each stored value.
+func (b *byteView) runeCounts() []int32 {
+	counts := make([]int32, max(len(b.offsets)-1, 0))
+	for i := range counts {
+		counts[i] = b.offsets[i+1] - b.offsets[i]
+	}
+	b.countRunes(counts)
+	return counts
+}
+
+// countRunes converts the lengths of the values from bytes to characters.
+func (b *byteView) countRunes(all []int32) {
 	const rows = 128 // stay in the CPU cache between the passes
-	for first := 0; first < n; first += rows {
-		lengths := o.vals[first:min(first+rows, n)]
-		offsets := s.offsets[first:][:len(lengths)+1]
-		switch text := s.data[offsets[0]:offsets[len(lengths)]]; {
+	for first := 0; first < len(all); first += rows {
+		lengths := all[first:min(first+rows, len(all))]
+		offsets := b.offsets[first:][:len(lengths)+1]
+		switch text := b.data[offsets[0]:offsets[len(lengths)]]; {
 		case isASCIIBytes(text):
-		case textscan.ValidUTF8(text) && startWithRunes(s.data, offsets):
-			textsearch.RuneCounts(lengths, s.data, offsets)
+		case textscan.ValidUTF8(text) && startWithRunes(b.data, offsets):
+			textsearch.RuneCounts(lengths, b.data, offsets)
 		default:
 			for i := range lengths {
-				lengths[i] = int32(textsearch.RuneCount(s.at(first + i)))
+				lengths[i] = int32(textsearch.RuneCount(b.at(first + i)))
 			}
 		}
 	}
-	return o.finish(), nil
 }
 
 // slice returns the range of characters that substr(s, pos, count) selects, given the length of s in characters. pos starts at 1, or counts from the end
@@ -190,6 +204,7 @@ func substrKernel(t arrow.DataType) Kernel {
 			count = fixedOf[int64](args[2])
 		}
 		bytewise := t.ID() == arrow.BINARY || s.isASCII()
+		var lengths []int32
 		return textRows(c, t, args, n, func(dst []byte, i int) ([]byte, bool) {
 			v, want := s.at(i), int64(1)<<62
 			if len(args) > 2 {
@@ -197,8 +212,11 @@ func substrKernel(t arrow.DataType) Kernel {
 			}
 			start, length := max(pos.at(i), -1<<62), len(v)
 			// Unless positions count from the end, an upper bound of the length will do.
-			if start < 0 && !bytewise && !isASCIIBytes(v) {
-				length = textsearch.RuneCount(v)
+			if start < 0 && !bytewise {
+				if lengths == nil {
+					lengths = s.runeCounts()
+				}
+				length = int(lengths[args[0].At(i)])
 			}
 			from, to := slice(int64(length), start, want)
 			if bytewise {
@@ -240,18 +258,19 @@ func substringIndex(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 }
 
 func appendInitcap(dst, v []byte) []byte {
-	start := true
+	start, lower := true, lowerCase.others()
 	for len(v) > 0 {
 		r, n := utf8.DecodeRune(v)
 		v = v[n:]
 		if start {
 			dst = utf8.AppendRune(dst, unicode.ToTitle(r))
-		} else if r >= utf8.RuneSelf && lowerCase.others().Of(r) == "" {
+		} else if r >= utf8.RuneSelf && lower.Of(r) == "" {
 			dst = utf8.AppendRune(dst, r)
 		} else {
 			dst = utf8.AppendRune(dst, unicode.ToLower(r))
 		}
-		start = unicode.IsSpace(r)
+		mayBeSpace := r <= '\u00a0' || '\u1680' <= r && r <= '\u3000'
+		start = mayBeSpace && unicode.IsSpace(r)
 	}
 	return dst
 }
@@ -291,6 +310,7 @@ func padKernel(left bool) Kernel {
 		if len(args) > 2 {
 			pad = bytesReader(args[2])
 		}
+		lengths := s.runeCounts()
 		return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
 			v, want, fill := s.at(i), length.at(i), pad(i)
 			if len(fill) == 0 {
@@ -300,7 +320,7 @@ func padKernel(left bool) Kernel {
 				return nil, false, tooLong("pad")
 			}
 			dst = c.room(dst, max(len(v), int(want)))
-			have := textsearch.RuneCount(v)
+			have := int(lengths[args[0].At(i)])
 			if int(want) <= have {
 				return append(dst, v[:runeOffset(v, int(max(want, 0)))]...), true, nil
 			}
