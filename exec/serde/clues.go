@@ -94,7 +94,7 @@ func (t *Table) Clues(s Sought) (clues []Clue) {
 			}
 		}
 	}
-	return clues
+	return append(clues, t.casedClues(s, p)...)
 }
 
 // ends returns l, or its two ends if it is long. Paths and ids often differ at one end only.
