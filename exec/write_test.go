@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -171,7 +172,7 @@ func TestWriteManyPartitions(t *testing.T) {
 	for _, f := range files(t, w.dir) {
 		all += f[strings.Index(f, "=")+1:]
 	}
-	if got := strings.Count(all, "\n"); got != len(batch) || len(rows) < 3*write.MaxOpenFiles {
+	if got := strings.Count(all, "\n"); got != len(batch) || len(rows) != 3*write.MaxOpenFiles {
 		t.Errorf("%d rows in %d files", got, len(rows))
 	}
 	w = newScanWorld(t)
@@ -189,10 +190,10 @@ func TestWriteAborts(t *testing.T) {
 	for _, point := range []string{"write.rows", "write.close", "local.write", "input"} {
 		for nth := 1; ; nth++ {
 			w := newScanWorld(t)
-			seen := 0
+			var seen atomic.Int32
 			w.env.Machine.Fault = func(p string) error {
 				if p == point {
-					if seen++; seen == nth {
+					if int(seen.Add(1)) == nth {
 						return boom
 					}
 				}
@@ -206,7 +207,7 @@ func TestWriteAborts(t *testing.T) {
 			if !in.closed {
 				t.Errorf("%s %d: the input is not closed", point, nth)
 			}
-			if point != "input" && seen < nth {
+			if point != "input" && int(seen.Load()) < nth {
 				if err != nil {
 					t.Errorf("%s %d: %v", point, nth, err)
 				}

@@ -27,6 +27,7 @@ type Config struct {
 	Partitions     int                                                             // readers of a hash exchange
 	Workers        int                                                             // number of workers that run the plan
 	Local          bool                                                            // this process is the only worker
+	SplitBytes     int64
 	BroadcastBytes int64
 	RulesOff       []string
 	Row            func(ctx context.Context, n logical.Node) ([]expr.Expr, bool, error) // optimize.Env.Row
@@ -39,6 +40,8 @@ type Config struct {
 type Planned struct {
 	Logical logical.Node
 	Plan    *winnowpb.Plan
+	// WriterBytes is the least size of the input files of a scan task that writes files.
+	WriterBytes int64
 	// Before holds the plans that Config.Row ran while this plan was built, and Read holds their counters. The caller of Plan sets both.
 	Before []logical.Node
 	Read   *winnowpb.Stats
@@ -77,11 +80,14 @@ func Plan(ctx context.Context, n logical.Node, session *funcs.Session, cfg Confi
 	}
 	// With two slots, one task that receives all rows keeps up. Other processes may be too old to send distinct values.
 	mergeDistinct := cfg.Local && cfg.Slots > 2 && !slices.Contains(cfg.RulesOff, "distinct")
-	plan, err := fragment.Cut(n, fragment.Config{Partitions: max(1, cfg.Partitions), MergeDistinct: mergeDistinct})
+	writers, writerBytes := chooseWriters(ctx, n, cfg)
+	plan, err := fragment.Cut(n, fragment.Config{
+		Partitions: max(1, cfg.Partitions), MergeDistinct: mergeDistinct, Writers: writers,
+	})
 	if err != nil {
 		return nil, err
 	}
-	return &Planned{Logical: n, Plan: plan}, nil
+	return &Planned{Logical: n, Plan: plan, WriterBytes: writerBytes}, nil
 }
 
 // maxID returns the largest column ID in n.

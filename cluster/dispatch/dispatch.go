@@ -36,6 +36,7 @@ type Config struct {
 	MemoryBytes    int64
 	Memory         *op.Budget // of all queries in this process; nil: no limit
 	AllowTransform bool
+	WriterBytes    int64 // see planner.Planned
 	BatchRows      int64
 	Splits         splits.Config
 	Set            *connectors.Set

@@ -73,6 +73,9 @@ const broadcastPart = 4
 // Every task rereads a spilled broadcast input in full. Each task should therefore read several times as many bytes from its own files. That keeps the
 // total work from growing with the product of the two input sizes.
 func (q *Query) leastTaskBytes(s *stageState) (least int64) {
+	if s.Root.GetWrite() != nil {
+		least = q.cfg.WriterBytes
+	}
 	for _, in := range s.inputs {
 		if n := q.q.outputBytes(in); q.cfg.MemoryBytes > 0 && n > max(q.cfg.MemoryBytes/broadcastPart, 1<<20) {
 			least += 4 * n

@@ -52,7 +52,7 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 		Size: s.files.Size, Sizes: s.files.PartitionSizes, Slots: slots, Partitions: partitions(slots),
 		Workers: len(s.executor.Members.Workers()), BroadcastBytes: s.executor.BroadcastBytes, Statistics: s.files.Statistics,
 		RulesOff: settings.RulesOff.Get(s.Session.Settings), EachRule: each,
-		Local: s.executor.Remote.AllHere(s.executor.Members.Workers()),
+		Local: s.executor.Remote.AllHere(s.executor.Members.Workers()), SplitBytes: s.Splits().TargetBytes,
 	}
 	if !s.hidden {
 		cfg.Warn = s.warnOnce

@@ -2,6 +2,7 @@ package parquet
 
 import (
 	"strings"
+	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/parquet"
@@ -9,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -18,14 +20,20 @@ func ByPosition(props map[string]string) bool { return property.ParquetByPositio
 
 // Format describes how the files of a table are written.
 type Format struct {
+	Slot *slots.Slot // lends the cores that encode columns and compress pages; nil: one core does
+
 	columns []Column
 	codec   compress.Compression
 	times   string
+
+	scratch, bodies sync.Pool // of *buffers and *rawPage, which all files share
 }
 
 // NewFormat validates the columns and properties of a table and returns the format for writing its files. The keys of props must be in lower case.
 func NewFormat(columns []Column, props map[string]string) (*Format, error) {
 	f := &Format{columns: columns}
+	f.scratch.New = func() any { return new(buffers) }
+	f.bodies.New = func() any { return new(rawPage) }
 	for _, name := range []string{props[property.ParquetCompression.Key], props[property.WriteCompression.Key], props[property.Compression.Key], "snappy"} {
 		if name == "" || strings.HasPrefix(name, "org.apache.") { // a class of settings for text
 			continue
@@ -69,8 +77,8 @@ type outColumn struct {
 	def, rep int16 // levels of values in it
 	required bool
 	kids     []*outColumn
-	times    string
-	buf      buffers
+	format   *Format
+	buf      *buffers // of a leaf, while it is written
 	out      *encoder // of a leaf, in the open row group
 }
 
@@ -93,7 +101,7 @@ func (f *Format) column(name, path string, t arrow.DataType, def, rep int16, req
 		repetition = parquet.Repetitions.Optional
 		def++
 	}
-	c := &outColumn{name: path, typ: t, def: def, rep: rep, required: required, times: f.times}
+	c := &outColumn{name: path, typ: t, def: def, rep: rep, required: required, format: f}
 	var err error
 	switch t := t.(type) {
 	case *arrow.ListType:

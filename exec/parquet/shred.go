@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 	"github.com/apache/arrow/go/v15/parquet"
 	"github.com/apache/arrow/go/v15/parquet/schema"
@@ -22,126 +23,186 @@ type entries struct {
 	at  []int32 // the place of the value in its array; none: -1
 	def []int16
 	rep []int16
+	// dense means that the entries are the values of the array from at[0] on. def is unused then.
+	dense bool
 }
 
-func everyRow(n int) entries {
-	e := entries{at: make([]int32, n), def: make([]int16, n), rep: make([]int16, n)}
-	for i := range e.at {
-		e.at[i] = int32(i)
-	}
-	return e
+// part is an array with the entries that refer to it.
+type part struct {
+	arrow.Array
+	entries
 }
 
-// write writes the values of the Arrow array a that e refers to, descending recursively into nested types.
-func (c *outColumn) write(a arrow.Array, e entries) error {
-	e, err := c.nulls(a, e)
-	if err != nil {
-		return err
+// everyRow returns the entries of n rows.
+func (b *buffers) everyRow(n int) entries {
+	b.at, b.rep = vec.Sized(b.at, n), vec.Zeroed(b.rep, n)
+	for i := range b.at {
+		b.at[i] = int32(i)
 	}
-	switch a := a.(type) {
-	case *array.Map:
-		items := c.items(a, e)
-		if err := c.kids[0].write(a.Keys(), items); err != nil {
+	return entries{at: b.at, rep: b.rep, dense: true}
+}
+
+// write writes the values of the parts, descending recursively into nested types. Siblings are written in parallel.
+func (c *outColumn) write(parts []part) error {
+	if len(c.kids) == 0 {
+		return c.writeLeaf(parts)
+	}
+	inner := make([]entries, len(parts))
+	for i, p := range parts {
+		buf := c.format.scratch.Get().(*buffers)
+		defer c.format.scratch.Put(buf)
+		var err error
+		if inner[i], err = c.nulls(buf, p); err != nil {
 			return err
 		}
-		return c.kids[1].write(a.Items(), items)
+		if lists, ok := p.Array.(array.ListLike); ok {
+			inner[i] = c.items(&buf.items, lists, inner[i])
+		}
+	}
+	return c.format.Slot.Spread(len(c.kids), func(k int) error {
+		below := make([]part, len(parts))
+		for i, p := range parts {
+			below[i] = part{childOf(p.Array, k), inner[i]}
+		}
+		return c.kids[k].write(below)
+	})
+}
+
+func childOf(a arrow.Array, k int) arrow.Array {
+	switch a := a.(type) {
+	case *array.Map:
+		return []arrow.Array{a.Keys(), a.Items()}[k]
 	case *array.List:
-		return c.kids[0].write(a.ListValues(), c.items(a, e))
-	case *array.Struct:
-		for i, k := range c.kids {
-			if err := k.write(a.Field(i), e); err != nil {
+		return a.ListValues()
+	}
+	return a.(*array.Struct).Field(k)
+}
+
+func (c *outColumn) writeLeaf(parts []part) error {
+	c.buf = c.format.scratch.Get().(*buffers)
+	defer c.format.scratch.Put(c.buf)
+	c.out.resume(&c.buf.page)
+	for _, p := range parts {
+		e, err := c.nulls(c.buf, p)
+		if err != nil {
+			return err
+		}
+		if e.at = c.buf.withValue(e); len(e.at) > 0 {
+			if err := c.writeValues(p.Array, e); err != nil {
 				return err
 			}
 		}
-		return nil
+		c.out.endBatch(e)
 	}
-	if err := c.writeValues(a, e); err != nil {
-		return err
-	}
-	return c.out.endBatch(e)
+	c.out.pause(&c.buf.page)
+	return c.out.packPages()
 }
 
-// nulls returns e updated for the NULLs in the Arrow array a. Entries that refer to a NULL are marked as having no value, and the definition level of
-// the other entries is raised.
-func (c *outColumn) nulls(a arrow.Array, e entries) (entries, error) {
-	c.buf.at, c.buf.def = vec.Sized(c.buf.at, len(e.at)), vec.Sized(c.buf.def, len(e.at))
-	out := entries{at: c.buf.at, def: c.buf.def, rep: e.rep}
-	none := a.NullN() > 0 || a.DataType().ID() == arrow.NULL
-	for i, at := range e.at {
-		out.at[i], out.def[i] = at, e.def[i]
+// withValue returns the positions of the entries that have a value. e is the result of nulls with b.
+func (b *buffers) withValue(e entries) []int32 {
+	if e.dense {
+		return e.at
+	}
+	n := 0
+	for _, at := range e.at {
+		b.at[n] = at
+		n += int(^uint32(at) >> 31)
+	}
+	return b.at[:n]
+}
+
+// nulls returns the entries of p updated for its NULLs. Entries that refer to a NULL are marked as having no value, and
+// the definition level of the other entries is raised.
+func (c *outColumn) nulls(buf *buffers, p part) (entries, error) {
+	none := p.Data().NullN() != 0 // Array.NullN would store the count in an array that other goroutines read
+	if p.dense && !none {
+		return p.entries, nil
+	}
+	buf.at, buf.def = vec.Sized(buf.at, len(p.at)), vec.Sized(buf.def, len(p.at))
+	out := entries{at: buf.at, def: buf.def, rep: p.rep}
+	valid, offset := p.NullBitmapBytes(), p.Data().Offset()
+	for i, at := range p.at {
 		switch {
 		case at < 0:
-		case none && a.IsNull(int(at)):
+			out.at[i], out.def[i] = -1, p.def[i]
+		case none && len(valid) > 0 && bitutil.BitIsNotSet(valid, offset+int(at)):
 			if c.required {
-				return e, diag.Errorf(diag.BadValue, "cannot write column %s: a map has a NULL key, which Parquet does not support", c.name)
+				return out, diag.Errorf(diag.BadValue,
+					"cannot write column %s: a map has a NULL key, which Parquet does not support", c.name)
 			}
-			out.at[i] = -1
+			out.at[i], out.def[i] = -1, c.def-1
 		default:
-			out.def[i] = c.def
+			out.at[i], out.def[i] = at, c.def
 		}
 	}
 	return out, nil
 }
 
-// items expands e, whose entries refer to the lists in a, to entries that refer to the items of those lists.
-func (c *outColumn) items(a array.ListLike, e entries) entries {
-	var out entries
+// items expands e, whose entries refer to the lists in a, to entries that refer to the items of those lists. They are
+// stored in buf.
+func (c *outColumn) items(buf *entries, a array.ListLike, e entries) entries {
+	out := entries{at: buf.at[:0], def: buf.def[:0], rep: buf.rep[:0], dense: e.dense}
 	for i, at := range e.at {
-		from, to := int64(0), int64(0)
+		from, to, def := int64(0), int64(0), c.def
 		if at >= 0 {
 			from, to = a.ValueOffsets(int(at))
+		} else {
+			def = e.def[i]
 		}
+		rep := e.rep[i]
 		if from == to {
-			out.at, out.def, out.rep = append(out.at, -1), append(out.def, e.def[i]), append(out.rep, e.rep[i])
-			continue
+			out.at, out.def, out.rep = append(out.at, -1), append(out.def, def), append(out.rep, rep)
+			out.dense = false
 		}
 		for item := from; item < to; item++ {
-			rep := c.rep + 1
-			if item == from {
-				rep = e.rep[i]
-			}
 			out.at, out.def, out.rep = append(out.at, int32(item)), append(out.def, c.def+1), append(out.rep, rep)
-		}
-	}
-	return out
-}
-
-// buffers holds entries and values before they are passed to the encoder.
-type buffers struct {
-	at  []int32
-	def []int16
-	i32 []int32
-	i64 []int64
-	f32 []float32
-	f64 []float64
-	i96 []parquet.Int96
-	raw []byte
-}
-
-// pickAll applies f to each value that the entries refer to and returns the results, using buf as storage.
-func pickAll[S, T any](buf *[]T, values []S, e entries, f func(S) T) []T {
-	out := (*buf)[:0]
-	for _, at := range e.at {
-		if at >= 0 {
-			out = append(out, f(values[at]))
+			rep = c.rep + 1
 		}
 	}
 	*buf = out
 	return out
 }
 
-func same[T any](v T) T { return v }
+// buffers holds entries and values before they are passed to the encoder.
+type buffers struct {
+	at    []int32
+	def   []int16
+	rep   []int16
+	items entries
+	page  openPage
+	i32   []int32
+	i64   []int64
+	f32   []float32
+	f64   []float64
+	i96   []parquet.Int96
+	raw   []byte
+}
 
-// writeValues adds the values of a leaf to its encoder.
+// pickAll applies f to each value that the entries refer to and returns the results, using buf as storage.
+func pickAll[S, T any](buf *[]T, values []S, e entries, f func(S) T) []T {
+	out := (*buf)[:0]
+	for _, at := range e.at {
+		out = append(out, f(values[at]))
+	}
+	*buf = out
+	return out
+}
+
+// pickSame is pickAll for values that are stored as they are.
+func pickSame[T any](buf *[]T, values []T, e entries) []T {
+	if e.dense {
+		return values[e.at[0]:][:len(e.at)]
+	}
+	return pickAll(buf, values, e, func(v T) T { return v })
+}
+
+// writeValues adds the values of a leaf to its encoder. e.at has only the entries with a value.
 func (c *outColumn) writeValues(a arrow.Array, e entries) error {
-	b, stored := &c.buf, c.schema.(*schema.PrimitiveNode)
+	b, stored := c.buf, c.schema.(*schema.PrimitiveNode)
 	switch stored.PhysicalType() {
 	case parquet.Types.Boolean:
 		b.raw = b.raw[:0]
 		for _, at := range e.at {
-			if at < 0 {
-				continue
-			}
 			if b.raw = append(b.raw, 0); a.(*array.Boolean).Value(int(at)) {
 				b.raw[len(b.raw)-1] = 1
 			}
@@ -158,13 +219,10 @@ func (c *outColumn) writeValues(a arrow.Array, e entries) error {
 	case parquet.Types.Int96:
 		c.out.addFixed(bytesOf(pickAll(&b.i96, a.(*array.Decimal128).Values(), e, toInt96)), parquet.Int96SizeBytes)
 	case parquet.Types.Float:
-		addNumbers(c.out, pickAll(&b.f32, a.(*array.Float32).Float32Values(), e, same))
+		addNumbers(c.out, pickSame(&b.f32, a.(*array.Float32).Float32Values(), e))
 	case parquet.Types.Double:
-		addNumbers(c.out, pickAll(&b.f64, a.(*array.Float64).Float64Values(), e, same))
+		addNumbers(c.out, pickSame(&b.f64, a.(*array.Float64).Float64Values(), e))
 	case parquet.Types.ByteArray:
-		if a.Len() == a.NullN() {
-			break
-		}
 		var data []byte
 		if buf := a.Data().Buffers()[2]; buf != nil {
 			data = buf.Bytes()
@@ -188,19 +246,19 @@ func (c *outColumn) int32s(a arrow.Array, e entries) []int32 {
 	case *array.Decimal128:
 		return pickAll(buf, a.Values(), e, func(v decimal128.Num) int32 { return int32(v.LowBits()) })
 	}
-	return pickAll(buf, a.(*array.Int32).Int32Values(), e, same)
+	return pickSame(buf, a.(*array.Int32).Int32Values(), e)
 }
 
 func (c *outColumn) int64s(a arrow.Array, e entries) ([]int64, error) {
 	d, ok := a.(*array.Decimal128)
 	if !ok {
-		return pickAll(&c.buf.i64, a.(*array.Int64).Int64Values(), e, same), nil
+		return pickSame(&c.buf.i64, a.(*array.Int64).Int64Values(), e), nil
 	}
 	if datatype.IsDecimal(c.typ) {
 		return pickAll(&c.buf.i64, d.Values(), e, func(v decimal128.Num) int64 { return int64(v.LowBits()) }), nil
 	}
 	unit := int32(nanosPerMicro)
-	if c.times == "nanos" {
+	if c.format.times == "nanos" {
 		unit = 1
 	}
 	var odd *decimal128.Num
@@ -251,9 +309,6 @@ func toInt96(v decimal128.Num) (out parquet.Int96) {
 func (c *outColumn) addBigEndians(values []decimal128.Num, e entries, size int) {
 	all := c.buf.raw[:0]
 	for _, at := range e.at {
-		if at < 0 {
-			continue
-		}
 		var raw [16]byte
 		binary.BigEndian.PutUint64(raw[:], uint64(values[at].HighBits()))
 		binary.BigEndian.PutUint64(raw[8:], values[at].LowBits())

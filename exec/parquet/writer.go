@@ -22,7 +22,7 @@ const (
 // Writer writes the rows of one Parquet file. It uses the Arrow Parquet library only for the footer, because the library's writer is several times as
 // expensive.
 type Writer struct {
-	compressor
+	format *Format
 	out    *bufio.Writer // it keeps the first error for Flush
 	offset int64
 	meta   *metadata.FileMetaData
@@ -30,7 +30,7 @@ type Writer struct {
 	cols   []*outColumn
 	leaves []*outColumn
 	rows   int64 // of the open row group
-	held   int64
+	bytes  int64 // of its rows in memory
 }
 
 // NewWriter returns a Writer that writes a Parquet file to w. The caller closes w after closing the Writer.
@@ -39,7 +39,7 @@ func (f *Format) NewWriter(w io.Writer) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &Writer{compressor: compressor{codec: f.codec}, out: bufio.NewWriter(w), cols: cols}
+	out := &Writer{format: f, out: bufio.NewWriter(w), cols: cols}
 	fields := make(schema.FieldList, len(cols))
 	for i, c := range cols {
 		fields[i] = c.schema
@@ -73,31 +73,69 @@ func (w *Writer) write(parts ...[]byte) error {
 }
 
 func (w *Writer) beginGroup() {
-	w.rows, w.held, w.body, w.packed = 0, 0, nil, nil
+	w.rows, w.bytes = 0, 0
 	for _, l := range w.leaves {
-		l.out = &encoder{compressor: &w.compressor, maxDef: l.def, maxRep: l.rep, booleans: l.typ.ID() == arrow.BOOL, indexed: l.repeats()}
-		l.buf = buffers{}
+		l.out = &encoder{format: w.format, maxDef: l.def, maxRep: l.rep, booleans: l.typ.ID() == arrow.BOOL, indexed: l.repeats()}
 	}
 }
 
-// Write writes the rows of rec, which has the table's columns.
-func (w *Writer) Write(rec arrow.Record) error {
-	rows := everyRow(int(rec.NumRows()))
-	for i, c := range w.cols {
-		if err := c.write(rec.Column(i), rows); err != nil {
+// Write writes the rows of recs, which have the table's columns.
+func (w *Writer) Write(recs ...arrow.Record) error {
+	for len(recs) > 0 {
+		n := 0
+		for ; n < len(recs) && w.bytes < groupBytes; n++ {
+			w.rows += recs[n].NumRows()
+			w.bytes += vec.Size(recs[n])
+		}
+		if err := w.encode(recs[:n]); err != nil {
 			w.beginGroup() // its columns no longer have the same rows
 			return err
 		}
-	}
-	w.rows += rec.NumRows()
-	if w.held += vec.Size(rec); w.held >= groupBytes {
-		return w.Flush()
+		if w.bytes >= groupBytes {
+			if err := w.Flush(); err != nil {
+				return err
+			}
+		}
+		recs = recs[n:]
 	}
 	return nil
 }
 
-// Held returns the approximate bytes of the rows that are buffered until their row group ends.
-func (w *Writer) Held() int64 { return w.held }
+// encode adds recs to the open row group, all columns in parallel.
+func (w *Writer) encode(recs []arrow.Record) error {
+	buf := w.format.scratch.Get().(*buffers)
+	defer w.format.scratch.Put(buf)
+	longest := int64(0)
+	for _, rec := range recs {
+		longest = max(longest, rec.NumRows())
+	}
+	rows := buf.everyRow(int(longest))
+	return w.format.Slot.Spread(len(w.cols), func(c int) error {
+		parts := make([]part, len(recs))
+		for i, rec := range recs {
+			n := rec.NumRows()
+			parts[i] = part{rec.Column(c), entries{at: rows.at[:n], rep: rows.rep[:n], dense: true}}
+		}
+		return w.cols[c].write(parts)
+	})
+}
+
+// Held returns the bytes of memory that the open row group uses.
+func (w *Writer) Held() (n int64) {
+	for _, l := range w.leaves {
+		n += l.out.held()
+	}
+	return n
+}
+
+// Size returns the approximate size that the file would have without more rows.
+func (w *Writer) Size() int64 {
+	n := w.offset
+	for _, l := range w.leaves {
+		n += l.out.expected()
+	}
+	return n
+}
 
 // Flush writes the buffered rows as a row group.
 func (w *Writer) Flush() error {
@@ -105,28 +143,26 @@ func (w *Writer) Flush() error {
 	if w.rows == 0 {
 		return nil
 	}
+	if err := w.format.Slot.Spread(len(w.leaves), func(i int) error { return w.leaves[i].out.endChunk() }); err != nil {
+		return err
+	}
 	start := w.offset
 	group := appendNew(&w.meta.RowGroups)
 	for i, l := range w.leaves {
 		e := l.out
-		if err := e.endPage(); err != nil {
-			return err
-		}
 		chunk := appendNew(&group.Columns)
 		m := newLike(chunk.MetaData)
 		chunk.MetaData, chunk.FileOffset = m, w.offset
 		appendAs(&m.Encodings, parquet.Encodings.RLE)
 		appendAs(&m.Encodings, parquet.Encodings.Plain)
-		if len(e.dictionary.values) > 0 {
+		if e.dictionary.count > 0 {
 			appendAs(&m.Encodings, parquet.Encodings.RLEDict)
 			m.DictionaryPageOffset = new(w.offset)
-			page, err := e.page(dictionaryPage, e.dictionary.plain, len(e.dictionary.values), int(parquet.Encodings.Plain))
-			if err != nil {
+			last := len(e.pages) - 1
+			if err := w.write(e.pages[last]); err != nil {
 				return err
 			}
-			if err := w.write(page); err != nil {
-				return err
-			}
+			e.pages = e.pages[:last]
 		}
 		m.DataPageOffset = w.offset
 		if err := w.write(e.pages...); err != nil {
@@ -134,7 +170,7 @@ func (w *Writer) Flush() error {
 		}
 		column := w.schema.Column(i)
 		setAs(&m.Type, column.PhysicalType())
-		setAs(&m.Codec, w.codec)
+		setAs(&m.Codec, w.format.codec)
 		m.PathInSchema, m.NumValues = column.ColumnPath(), e.entries
 		m.TotalUncompressedSize, m.TotalCompressedSize = e.size, w.offset-chunk.FileOffset
 		s := newLike(m.Statistics)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/exec/textscan"
+	"github.com/winnowdb/winnow/exec/rowtext"
 )
 
 // separated returns the Writer constructor for CSV or TSV with the separator sep. Values are quoted as in RFC 4180, but only if they contain the
@@ -18,34 +18,38 @@ func separated(sep byte) func(*bufio.Writer, *arrow.Schema, Options) Writer {
 	return func(w *bufio.Writer, schema *arrow.Schema, o Options) Writer {
 		c := o.Cells
 		marks := "\"\n\r" + string(sep)
-		classes := textscan.NewClasses(func(b byte) bool { return strings.IndexByte(marks, b) >= 0 })
-		field := func(dst []byte, text string) []byte {
-			if strings.ContainsAny(text, marks) || o.Guard && sheet.Splits(text) {
-				return appendQuotedField(dst, []byte(text))
+		field := func(dst, text []byte) []byte {
+			if bytes.ContainsAny(text, marks) || o.Guard && sheet.Splits(string(text)) {
+				return appendQuotedField(dst, text)
 			}
 			return append(dst, text...)
 		}
-		r := &rowWriter{w: w, after: "\n", null: string(field(nil, c.Null)), cell: func(a arrow.Array) cellFunc {
+		r := &rowtext.Format{}
+		r.Before, r.After = rowtext.Separated("", string(sep), schema.NumFields()), "\n"
+		r.Null = string(field(nil, []byte(c.Null)))
+		r.Cell = func(a arrow.Array) rowtext.Cell {
 			switch {
 			case datatype.IsNumeric(a.DataType()):
 				return datatype.TextAppender(a, c.Zone)
 			case o.Guard:
-				return func(dst []byte, i int) []byte { return field(dst, sheet.Guard(c.Text(a, i))) }
+				return func(dst []byte, i int) []byte { return field(dst, []byte(sheet.Guard(c.Text(a, i)))) }
 			}
-			return c.textCells(a, classes, "", appendQuotedField)
-		}}
+			return c.escaped(a, field)
+		}
+		if !o.Guard {
+			r.Special = rowtext.Special(func(b byte) bool { return strings.IndexByte(marks, b) >= 0 })
+		}
 		var header []byte
 		for i, f := range schema.Fields() {
-			r.before = append(r.before, string(sep)[:min(i, 1)])
 			if o.Guard {
 				f.Name = sheet.Guard(f.Name)
 			}
-			header = field(append(header, r.before[i]...), f.Name)
+			header = field(append(header, r.Before[i]...), []byte(f.Name))
 		}
 		if o.Header {
 			w.Write(append(header, '\n')) // a failed write shows in the next Flush
 		}
-		return r
+		return newRowWriter(w, r, o)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -25,6 +26,8 @@ type Options struct {
 	Guard   bool // whether csv and tsv put an apostrophe before strings that a spreadsheet program would run as formulas
 	MaxRows int  // the number of rows that table and vertical show; 0 shows all
 	Width   int  // the width of the terminal, to which table is fitted; 0 means no limit
+
+	Slot *slots.Slot // lends the cores that format large results; nil: one core does
 }
 
 // Writer writes the rows of one result.

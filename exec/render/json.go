@@ -10,13 +10,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/exec/textscan"
+	"github.com/winnowdb/winnow/exec/rowtext"
 )
 
 func newJSONLines(w *bufio.Writer, schema *arrow.Schema, o Options) Writer {
-	r := jsonObjects(w, schema, o.Cells, "")
-	r.after += "\n"
-	return r
+	return jsonObjects(w, schema, o, "", "\n")
 }
 
 // jsonArray writes an array of objects.
@@ -26,7 +24,7 @@ type jsonArray struct {
 }
 
 func newJSON(w *bufio.Writer, schema *arrow.Schema, o Options) Writer {
-	return &jsonArray{first: jsonObjects(w, schema, o.Cells, "[\n"), rest: jsonObjects(w, schema, o.Cells, ",\n")}
+	return &jsonArray{first: jsonObjects(w, schema, o, "[\n", ""), rest: jsonObjects(w, schema, o, ",\n", "")}
 }
 
 func (j *jsonArray) Write(rec arrow.Record) error {
@@ -52,12 +50,13 @@ func (j *jsonArray) Close() error {
 	return err
 }
 
-// jsonObjects returns a writer that writes one JSON object per row, each preceded by the given prefix. Numbers, booleans and nested values are written
+// jsonObjects returns a writer that writes one JSON object per row, each between start and end. Numbers, booleans and nested values are written
 // as native JSON values. All other values, including NaN and infinities, are written as JSON strings.
-func jsonObjects(w *bufio.Writer, schema *arrow.Schema, c Cells, start string) *rowWriter {
-	classes := textscan.NewClasses(func(b byte) bool { return !plainInJSON(b) })
-	r := &rowWriter{w: w, after: "}", null: "null", cell: func(a arrow.Array) cellFunc {
-		t, value := a.DataType(), datatype.TextAppender(a, c.Zone)
+func jsonObjects(w *bufio.Writer, schema *arrow.Schema, o Options, start, end string) *rowWriter {
+	r := &rowtext.Format{After: "}" + end, Null: "null", StringQuote: '"'}
+	r.Special = rowtext.Special(func(b byte) bool { return !plainInJSON(b) })
+	r.Cell = func(a arrow.Array) rowtext.Cell {
+		t, value := a.DataType(), datatype.TextAppender(a, o.Zone)
 		switch {
 		case datatype.IsFloating(t):
 			return func(dst []byte, i int) []byte {
@@ -68,21 +67,21 @@ func jsonObjects(w *bufio.Writer, schema *arrow.Schema, c Cells, start string) *
 				return dst
 			}
 		case datatype.IsNested(t):
-			style := datatype.JSONStyle{Zone: c.Zone, Trimmed: true}
+			style := datatype.JSONStyle{Zone: o.Zone, Trimmed: true}
 			return func(dst []byte, i int) []byte { return style.Append(dst, a, i) }
 		case datatype.IsNumeric(t) || t.ID() == arrow.BOOL:
 			return value
 		}
-		return c.textCells(a, classes, `"`, AppendJSONString)
-	}}
+		return o.escaped(a, AppendJSONString)
+	}
 	start += "{"
 	for _, name := range jsonNames(schema) {
-		r.before, start = append(r.before, start+string(name)+":"), ","
+		r.Before, start = append(r.Before, start+string(name)+":"), ","
 	}
-	if len(r.before) == 0 {
-		r.after = start + r.after
+	if len(r.Before) == 0 {
+		r.After = start + r.After
 	}
-	return r
+	return newRowWriter(w, r, o)
 }
 
 // jsonNames returns the encoded JSON object key for each column of schema. Columns with the same name get distinct keys, because JSON readers keep only

@@ -13,6 +13,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/slots"
 )
 
 // The formats for programs are compared with a model that writes each cell by itself.
@@ -55,7 +56,7 @@ func TestExportEqualsCells(t *testing.T) {
 	} {
 		var got strings.Builder
 		w := bufio.NewWriter(&got)
-		to := formats[format](w, schema, Options{Cells: Cells{Null: "NULL"}})
+		to := formats[format](w, schema, Options{Cells: Cells{Null: "NULL"}, Slot: slots.NewPool(1).Slot("", "")})
 		for _, err := range []error{to.Write(rec.NewSlice(0, 1)), to.Write(rec.NewSlice(1, rec.NumRows())), to.Close(), w.Flush()} {
 			if err != nil {
 				t.Fatal(err)

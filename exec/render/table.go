@@ -22,16 +22,26 @@ type tableWriter struct {
 	opts   Options
 	sample [][]string
 	layout
-	drawn bool
-	n     int
+	streamed rowWriter // of the rows after the sample
+	drawn    bool
+	n        int
 }
 
 func newTable(w *bufio.Writer, schema *arrow.Schema, o Options) Writer {
-	return &tableWriter{w: w, schema: schema, opts: o}
+	t := &tableWriter{w: w, schema: schema, opts: o}
+	t.streamed = rowWriter{appendRows: t.appendRows, w: w, slot: o.Slot}
+	return t
 }
 
 // Width returns the number of terminal cells for s.
-func Width(s string) int { return uniseg.StringWidth(s) }
+func Width(s string) int {
+	for i := range len(s) {
+		if s[i] < ' ' || s[i] > '~' {
+			return uniseg.StringWidth(s)
+		}
+	}
+	return len(s)
+}
 
 // OneLine replaces the control characters that would break a table by visible ones.
 func OneLine(s string) string {
@@ -47,30 +57,41 @@ func OneLine(s string) string {
 }
 
 func (t *tableWriter) Write(rec arrow.Record) error {
-	for i := range int(rec.NumRows()) {
-		if t.n++; t.opts.MaxRows > 0 && t.n > t.opts.MaxRows {
-			if !t.drawn {
-				t.head()
-			}
-			continue
+	at, shown := 0, int(rec.NumRows())
+	if t.opts.MaxRows > 0 {
+		shown = min(shown, max(0, t.opts.MaxRows-t.n))
+	}
+	t.n += int(rec.NumRows())
+	if !t.drawn {
+		for ; at < shown && len(t.sample) < tableSample; at++ {
+			t.sample = append(t.sample, t.appendCells(nil, rec, at))
 		}
-		row := make([]string, rec.NumCols())
-		for j, col := range rec.Columns() {
-			row[j] = OneLine(t.opts.Text(col, i))
-		}
-		if !t.drawn {
-			t.sample = append(t.sample, row)
-			if len(t.sample) < tableSample {
-				continue
-			}
+		if len(t.sample) == tableSample || shown < int(rec.NumRows()) {
 			t.head()
-			continue
-		}
-		if err := t.line(row); err != nil {
-			return err
 		}
 	}
-	return nil
+	if at == shown {
+		return nil
+	}
+	rest := rec.NewSlice(int64(at), int64(shown))
+	defer rest.Release()
+	return t.streamed.Write(rest)
+}
+
+func (t *tableWriter) appendCells(row []string, rec arrow.Record, i int) []string {
+	for _, col := range rec.Columns() {
+		row = append(row, OneLine(t.opts.Text(col, i)))
+	}
+	return row
+}
+
+func (t *tableWriter) appendRows(dst []byte, rec arrow.Record) []byte {
+	var row []string
+	for i := range int(rec.NumRows()) {
+		row = t.appendCells(row[:0], rec, i)
+		dst = t.appendLine(dst, row)
+	}
+	return dst
 }
 
 // head fixes the column widths, then draws the column names and the sampled rows.
@@ -85,30 +106,33 @@ func (t *tableWriter) head() {
 		rule = append(rule, strings.Repeat("─", t.widths[j]))
 	}
 	if t.opts.Header {
-		t.line(names)
+		t.w.Write(t.appendLine(nil, names))
 		t.w.WriteString("─" + strings.Join(rule, "─┼─") + "─\n")
 	}
 	for _, row := range t.sample {
-		t.line(row)
+		t.w.Write(t.appendLine(nil, row))
 	}
 	t.sample = nil
 }
 
-func (t *tableWriter) line(row []string) error {
+func (t *tableWriter) appendLine(dst []byte, row []string) []byte {
 	for n, j := range t.shown {
 		if n > 0 {
-			t.w.WriteString(" │")
+			dst = append(dst, " │"...)
 		}
+		dst = append(dst, ' ')
 		text := Truncate(row[j], t.widths[j])
 		pad := strings.Repeat(" ", max(0, t.widths[j]-Width(text)))
-		if datatype.IsNumeric(t.schema.Field(j).Type) {
-			text = pad + text
-		} else if n < len(t.shown)-1 {
-			text += pad
+		switch {
+		case datatype.IsNumeric(t.schema.Field(j).Type):
+			dst = append(append(dst, pad...), text...)
+		case n < len(t.shown)-1:
+			dst = append(append(dst, text...), pad...)
+		default:
+			dst = append(dst, text...)
 		}
-		t.w.WriteString(" " + text)
 	}
-	return t.w.WriteByte('\n')
+	return append(dst, '\n')
 }
 
 // Truncate shortens s to at most w terminal cells. If it removes anything, the result ends with an ellipsis.

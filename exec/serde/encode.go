@@ -10,12 +10,30 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/rowtext"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // writeBytes is how many bytes an encoder gathers before it writes them.
 const writeBytes = 128 << 10
+
+// rowEncoder is the Encoder of a rowtext.Format.
+type rowEncoder struct {
+	format rowtext.Format
+	text   []byte
+}
+
+// Encode implements Encoder.
+func (e *rowEncoder) Encode(w io.Writer, rec arrow.Record) error {
+	for rows := e.format.Rows(rec); rows.More(); {
+		e.text = rows.Append(e.text[:0], writeBytes)
+		if _, err := w.Write(e.text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 // appendPlain appends the text of a value that is neither NULL nor nested. Binary is written in base64, and char padded.
 func appendPlain(dst []byte, a arrow.Array, i int) []byte {
@@ -41,8 +59,7 @@ func recordEnd(p props) []byte {
 // escaped in strings. Otherwise strings are written unchanged, as in Hive.
 type delimitedEncoder struct {
 	*lazyOptions
-	sep     []byte // between fields
-	end     []byte
+	rowEncoder
 	buf     []byte
 	special [256]byte // per byte: what to write after the escape character; 0: the byte needs no escape
 }
@@ -69,7 +86,8 @@ func newMultiDelimitEncoder(s *spec) (Encoder, error) {
 }
 
 func newLazyEncoder(s *spec, l *lazyOptions, sep []byte) *delimitedEncoder {
-	e := &delimitedEncoder{lazyOptions: l, sep: sep, end: recordEnd(s.props)}
+	e := &delimitedEncoder{lazyOptions: l}
+	end := recordEnd(s.props)
 	deepest := 1
 	for _, t := range s.types {
 		deepest = max(deepest, separators(t, 1))
@@ -80,36 +98,25 @@ func newLazyEncoder(s *spec, l *lazyOptions, sep []byte) *delimitedEncoder {
 		}
 	}
 	e.special['\n'], e.special['\r'] = 'n', 'r'
-	if end := e.end[0]; len(e.end) == 1 && end != '\n' {
-		e.special[end] = end
+	if len(end) == 1 && end[0] != '\n' {
+		e.special[end[0]] = end[0]
 	}
 	if l.Escaped {
 		e.special[l.Escape] = l.Escape
 	}
+	e.format = rowtext.Format{
+		Before: rowtext.Separated("", string(sep), len(s.types)), After: string(end), Null: l.Null, Cell: e.cell,
+		Special: rowtext.Special(func(b byte) bool { return l.Escaped && e.special[b] != 0 }),
+	}
 	return e
 }
 
-// Encode implements Encoder.
-func (e *delimitedEncoder) Encode(w io.Writer, rec arrow.Record) error {
-	e.buf = e.buf[:0]
-	columns := rec.Columns()
-	for r := range int(rec.NumRows()) {
-		for c, a := range columns {
-			if c > 0 {
-				e.buf = append(e.buf, e.sep...)
-			}
-			e.value(a, r, 1)
-		}
-		e.buf = append(e.buf, e.end...)
-		if len(e.buf) >= writeBytes {
-			if _, err := w.Write(e.buf); err != nil {
-				return err
-			}
-			e.buf = e.buf[:0]
-		}
+func (e *delimitedEncoder) cell(a arrow.Array) rowtext.Cell {
+	return func(dst []byte, i int) []byte {
+		e.buf = dst
+		e.value(a, i, 1)
+		return e.buf
 	}
-	_, err := w.Write(e.buf)
-	return err
 }
 
 func (e *delimitedEncoder) value(a arrow.Array, i, level int) {
@@ -198,97 +205,83 @@ func (e *delimitedEncoder) escapeFrom(start int) {
 type csvEncoder struct {
 	csvChars
 	sparing     bool
-	beforeQuote byte // escapes a quote in a value
-	end, buf    []byte
+	beforeQuote byte      // escapes a quote in a value
+	quoted      [256]bool // if sparing: the bytes that need quotes
+	field       []byte
 }
 
 func newCSVEncoder(s *spec) (Encoder, error) {
 	chars, err := newCSVChars(s.props)
-	e := &csvEncoder{csvChars: chars, beforeQuote: chars.quote, end: recordEnd(s.props)}
-	if csvSpark(s.props) {
-		e.beforeQuote, e.sparing = chars.escape, true
+	if err != nil {
+		return nil, err
 	}
-	return e, err
+	e, end := &csvEncoder{csvChars: chars, beforeQuote: chars.quote}, recordEnd(s.props)
+	f := rowtext.Format{Before: rowtext.Separated("", string([]byte{e.sep}), len(s.types)), After: string(end)}
+	switch {
+	case csvSpark(s.props):
+		e.beforeQuote, e.sparing = chars.escape, true
+		for b := range byte(' ') {
+			e.quoted[b] = true
+		}
+		for _, b := range []byte{e.sep, e.quote, e.escape, end[0]} {
+			e.quoted[b] = true
+		}
+		f.Special = rowtext.Special(
+			func(b byte) bool { return e.quoted[b] },
+			func(b byte) bool { return b == ' ' || b == '#' })
+	case e.quote != 0: // which rowtext takes for no quote
+		f.Special = rowtext.Special(func(b byte) bool { return b == e.quote || b == e.escape })
+		f.StringQuote, f.IntegerQuote = e.quote, e.quote
+	}
+	f.Cell = e.cell
+	return &rowEncoder{format: f}, nil
 }
 
-// Encode implements Encoder.
-func (e *csvEncoder) Encode(w io.Writer, rec arrow.Record) error {
-	e.buf = e.buf[:0]
-	var field []byte
-	for r := range int(rec.NumRows()) {
-		for c, a := range rec.Columns() {
-			if c > 0 {
-				e.buf = append(e.buf, e.sep)
-			}
-			if isNull(a, r) {
-				continue
-			}
-			if field = appendPlain(field[:0], a, r); e.sparing && !e.needsQuotes(field) {
-				e.buf = append(e.buf, field...)
-				continue
-			}
-			e.buf = append(e.buf, e.quote)
-			for _, x := range field {
-				switch x {
-				case e.quote:
-					e.buf = append(e.buf, e.beforeQuote)
-				case e.escape:
-					if x != 0 {
-						e.buf = append(e.buf, x)
-					}
-				}
-				e.buf = append(e.buf, x)
-			}
-			e.buf = append(e.buf, e.quote)
+func (e *csvEncoder) cell(a arrow.Array) rowtext.Cell {
+	return func(dst []byte, i int) []byte {
+		e.field = appendPlain(e.field[:0], a, i)
+		if e.sparing && !e.needsQuotes(e.field) {
+			return append(dst, e.field...)
 		}
-		e.buf = append(e.buf, e.end...)
+		dst = append(dst, e.quote)
+		for _, x := range e.field {
+			switch {
+			case x == e.quote:
+				dst = append(dst, e.beforeQuote)
+			case x == e.escape && x != 0:
+				dst = append(dst, x)
+			}
+			dst = append(dst, x)
+		}
+		return append(dst, e.quote)
 	}
-	_, err := w.Write(e.buf)
-	return err
 }
 
 // needsQuotes reports whether a value would be read differently without quotes.
 func (e *csvEncoder) needsQuotes(value []byte) bool {
 	for _, x := range value {
-		if x < ' ' || x == e.sep || x == e.quote || x == e.escape || x == e.end[0] {
+		if e.quoted[x] {
 			return true
 		}
 	}
 	return len(value) == 0 || value[0] == ' ' || value[0] == '#' || value[len(value)-1] == ' '
 }
 
-// jsonEncoder writes one JSON object per row, with the keys in the order of the columns.
-type jsonEncoder struct {
-	keys     [][]byte // of the columns, each in quotes and with its colon
-	end, buf []byte
-}
-
+// newJSONEncoder returns an encoder that writes one JSON object per row, with the keys in the order of the columns.
 func newJSONEncoder(s *spec) (Encoder, error) {
-	e := &jsonEncoder{end: recordEnd(s.props)}
-	for _, c := range s.Columns {
+	f := rowtext.Format{
+		Before: rowtext.Separated("{", ",", len(s.Columns)), After: "}" + string(recordEnd(s.props)), Null: "null",
+		Special: rowtext.Special(rowtext.InJSON), StringQuote: '"',
+		Cell: func(a arrow.Array) rowtext.Cell {
+			return func(dst []byte, i int) []byte { return datatype.JSONStyle{Zone: time.UTC}.Append(dst, a, i) }
+		},
+	}
+	for i, c := range s.Columns {
 		key := c.Name
 		if mapped, ok := property.Mapping.For(key).Text(s.props); ok {
 			key = mapped
 		}
-		e.keys = append(e.keys, append(datatype.AppendJSONString(nil, key), ':'))
+		f.Before[i] += string(datatype.AppendJSONString(nil, key)) + ":"
 	}
-	return e, nil
-}
-
-// Encode implements Encoder.
-func (e *jsonEncoder) Encode(w io.Writer, rec arrow.Record) error {
-	e.buf = e.buf[:0]
-	for r := range int(rec.NumRows()) {
-		e.buf = append(e.buf, '{')
-		for c, a := range rec.Columns() {
-			if c > 0 {
-				e.buf = append(e.buf, ',')
-			}
-			e.buf = append(e.buf, e.keys[c]...)
-			e.buf = datatype.JSONStyle{Zone: time.UTC}.Append(e.buf, a, r)
-		}
-		e.buf = append(append(e.buf, '}'), e.end...)
-	}
-	_, err := w.Write(e.buf)
-	return err
+	return &rowEncoder{format: f}, nil
 }

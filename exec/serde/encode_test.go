@@ -130,7 +130,7 @@ func TestWriterWarnings(t *testing.T) {
 	defer rec.Release()
 	table, _ := tableOf(t, "delimited", map[string]string{"field.delim": ",", "skip.header.line.count": "1"}, "a string")
 	var b bytes.Buffer
-	w, err := table.NewWriter(&b, "")
+	w, err := plainWriter(table, &b)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,7 +151,7 @@ func TestWriterCharset(t *testing.T) {
 	for _, charset := range []string{"ISO-8859-1", "windows-1252", "UTF-16LE"} {
 		table, _ := tableOf(t, "delimited", map[string]string{"serialization.encoding": charset}, "a string")
 		var b bytes.Buffer
-		w, err := table.NewWriter(&b, "")
+		w, err := plainWriter(table, &b)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -231,4 +231,12 @@ func BenchmarkRecords(b *testing.B) {
 			}
 		})
 	}
+}
+
+func plainWriter(table *Table, to *bytes.Buffer) (*Writer, error) {
+	o, err := table.NewOutput("", nil)
+	if err != nil {
+		return nil, err
+	}
+	return o.NewWriter(to)
 }

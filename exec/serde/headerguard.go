@@ -3,6 +3,7 @@ package serde
 import (
 	"bytes"
 	"io"
+	"sync"
 
 	"github.com/winnowdb/winnow/exec/csvform"
 )
@@ -10,10 +11,11 @@ import (
 // headerGuard writes a file of a table that detects headers but declares none. If readers would mistake the first rows for a title or a header, it
 // writes a real header above them. Other files get no header, so that their fields keep being matched to the columns by position.
 type headerGuard struct {
-	w       io.Writer
-	table   *Table
-	held    []byte // the start of the file, until it is long enough for detection
-	decided bool
+	w         io.Writer
+	table     *Table
+	detecting *sync.Mutex // guards the detector of table
+	held      []byte      // the start of the file, until it is long enough for detection
+	decided   bool
 }
 
 // Write implements io.Writer.
@@ -43,7 +45,10 @@ func (g *headerGuard) Close() error {
 func (g *headerGuard) decide(head []byte, whole bool) error {
 	text := g.held
 	g.held, g.decided = nil, true
-	if g.table.detector.Form("", head, whole).Skip() > 0 {
+	g.detecting.Lock()
+	form := g.table.detector.Form("", head, whole)
+	g.detecting.Unlock()
+	if form.Skip() > 0 {
 		header, err := g.table.header()
 		if err != nil {
 			return err

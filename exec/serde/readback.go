@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -42,6 +43,26 @@ type losses struct {
 	rows, records int64
 	values        []changedValues // by column
 	replaced      bool
+	unescaped     bool // the file is delimited and has no escape character
+}
+
+func (r *readBack) noLosses() losses {
+	e, delimited := r.enc.(*delimitedEncoder)
+	return losses{values: make([]changedValues, len(r.table.Types)), unescaped: delimited && !e.Escaped}
+}
+
+// add adds the losses of later rows.
+func (l *losses) add(later losses) {
+	l.rows += later.rows
+	l.records += later.records
+	l.replaced = l.replaced || later.replaced
+	for c, v := range later.values {
+		if l.values[c].count == 0 {
+			l.values[c] = v
+		} else {
+			l.values[c].count += v.count
+		}
+	}
 }
 
 // changedValues counts the values of a column that read back differently, and holds the first of them formatted for messages.
@@ -55,7 +76,7 @@ func newReadBack(t *Table) (r *readBack, err error) {
 	if r.enc, err = t.NewEncoder(); err != nil {
 		return nil, err
 	}
-	var need Need
+	need := Need{Mem: vec.NewPoolAllocator(vec.UninitializedAllocator{})}
 	for i := range t.Types {
 		need.Columns = append(need.Columns, i)
 	}
@@ -110,7 +131,7 @@ func (r *readBack) decode(records []byte) error {
 	framing, ignored := r.table.Framing, r.table.ignored()
 	n := ignored.Count(framing, records)
 	r.records += n
-	if chunks, ok := r.dec.(ChunkDecoder); ok && !ignored.Any() && n > 0 {
+	if chunks, ok := r.dec.(ChunkDecoder); ok && ignored.NoneIn(framing, records) && n > 0 {
 		return chunks.DecodeChunk(records, r.cols)
 	}
 	for len(records) > 0 {
@@ -189,7 +210,7 @@ func (r *readBack) lineEnd(rec arrow.Record, i int) error {
 func (r *readBack) compare(written, read []arrow.Array, lost *losses) {
 	var counted []bool // by row
 	for c, a := range written {
-		if arrow.TypeEqual(a.DataType(), read[c].DataType()) && array.Equal(a, read[c]) {
+		if arrow.TypeEqual(a.DataType(), read[c].DataType()) && equalArrays(a, read[c]) {
 			continue
 		}
 		if counted == nil {
@@ -206,6 +227,25 @@ func (r *readBack) compare(written, read []arrow.Array, lost *losses) {
 			}
 		}
 	}
+}
+
+// equalArrays is array.Equal for arrays of one type and length, with shortcuts for the usual types.
+func equalArrays(a, b arrow.Array) bool {
+	if a.Len() == 0 || a.NullN()+b.NullN() > 0 {
+		return array.Equal(a, b)
+	}
+	switch a := a.(type) {
+	case *array.Int32:
+		return slices.Equal(a.Int32Values(), b.(*array.Int32).Int32Values())
+	case *array.Int64:
+		return slices.Equal(a.Int64Values(), b.(*array.Int64).Int64Values())
+	case *array.String:
+		b := b.(*array.String)
+		shift := a.ValueOffsets()[0] - b.ValueOffsets()[0]
+		sameLengths := slices.EqualFunc(a.ValueOffsets(), b.ValueOffsets(), func(x, y int32) bool { return x-y == shift })
+		return sameLengths && bytes.Equal(a.ValueBytes(), b.ValueBytes())
+	}
+	return array.Equal(a, b)
 }
 
 // same compares value i of two arrays by their string forms, since the types may differ and NaN is not equal to itself.
@@ -235,7 +275,7 @@ func (l *losses) warnings(t *Table) (out []string) {
 		add("%d rows are read back as %d, because values have line breaks or look like lines that are skipped: STORED AS PARQUET preserves them", l.rows, l.records)
 	}
 	advice := "STORED AS PARQUET keeps all values"
-	if e, ok := t.readBack.enc.(*delimitedEncoder); ok && !e.Escaped {
+	if l.unescaped {
 		advice = "without ESCAPED BY a value cannot contain a delimiter or equal the NULL marker; " + advice
 	}
 	for c, v := range l.values {

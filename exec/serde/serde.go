@@ -207,7 +207,6 @@ type Table struct {
 
 	reorderer *logfields.Reorderer // nil until a file needs it
 	events    *envelope.Reader     // nil until a file needs it
-	readBack  *readBack            // shared by the writers of files; nil before the first
 }
 
 // Open validates the table definition and returns a Table for it.

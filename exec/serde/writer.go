@@ -3,6 +3,7 @@ package serde
 import (
 	"bytes"
 	"io"
+	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -11,36 +12,71 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
+// Output creates the Writers of a table, and holds what they share. Different Writers can be used at the same time.
+type Output struct {
+	table *Table
+	codec *textfile.Packing
+	slot  *slots.Slot
+	texts sync.Pool // of *bytes.Buffer
+
+	mu   sync.Mutex // also guards what the table computes on first use
+	idle []*readBack
+}
+
+// NewOutput returns an Output that encodes and compresses on the cores of slot. It takes over the table.
+func (t *Table) NewOutput(compression string, slot *slots.Slot) (*Output, error) {
+	codec, err := textfile.NewPacking(compression, slot)
+	o := &Output{table: t, codec: codec, slot: slot}
+	o.texts.New = func() any { return new(bytes.Buffer) }
+	return o, err
+}
+
+// take returns an encoder that no other goroutine is using.
+func (o *Output) take() (*readBack, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.idle) == 0 {
+		return newReadBack(o.table)
+	}
+	r := o.idle[len(o.idle)-1]
+	o.idle = o.idle[:len(o.idle)-1]
+	return r, nil
+}
+
+func (o *Output) giveBack(r *readBack) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.idle = append(o.idle, r)
+}
+
 // Writer writes the rows of one file.
 type Writer struct {
+	output  *Output
 	w       io.Writer
+	packed  *textfile.Packer
 	closers []io.Closer // in the order in which Close closes them
-	check   *readBack
 	lost    losses
 }
 
-// NewWriter returns a Writer for one file of the table. The caller must close w after closing the Writer, and must use all Writers of a table from one
-// goroutine.
+// NewWriter returns a Writer for one file of the table. The caller must close w after closing the Writer.
 //
 // If the table skips header lines, the file begins with lines of column names. If it skips footer lines, the file ends with filler lines. Hive writes
 // neither, and therefore skips some of its own rows when it reads them back.
-func (t *Table) NewWriter(w io.Writer, compression string) (out *Writer, err error) {
-	if t.readBack == nil {
-		if t.readBack, err = newReadBack(t); err != nil {
-			return nil, err
-		}
-	}
-	packed, err := textfile.Compress(w, compression)
+func (o *Output) NewWriter(w io.Writer) (*Writer, error) {
+	r, err := o.take() // fails for a read-only table
 	if err != nil {
 		return nil, err
 	}
-	out = &Writer{check: t.readBack, lost: losses{values: make([]changedValues, len(t.Types))}}
-	out.push(packed)
+	defer o.giveBack(r)
+	t := o.table
+	out := &Writer{output: o, packed: o.codec.NewPacker(w), lost: r.noLosses()}
+	out.push(out.packed)
 	charset := t.files.Charset
 	if !charset.IsUTF16() {
 		out.push(textfile.MarkAsText(out.w))
@@ -53,7 +89,7 @@ func (t *Table) NewWriter(w io.Writer, compression string) (out *Writer, err err
 	}
 	if t.Header == 0 {
 		if t.detector != nil && t.detector.Header {
-			out.push(&headerGuard{w: out.w, table: t})
+			out.push(&headerGuard{w: out.w, table: t, detecting: &o.mu})
 		}
 		return out, nil
 	}
@@ -123,12 +159,45 @@ func (t *Table) encodeRow(columns []Column, values []arrow.Array, r int) ([]byte
 	return text.Bytes(), err
 }
 
-// Write writes the rows of rec. It returns an error for a row that the table would not read as one row.
-func (w *Writer) Write(rec arrow.Record) error { return w.check.write(w.w, rec, &w.lost) }
+// Write writes the rows of recs, which are encoded in parallel. It returns an error for a row that the table would not
+// read as one row.
+func (w *Writer) Write(recs ...arrow.Record) error {
+	o := w.output
+	texts, lost := make([]*bytes.Buffer, len(recs)), make([]losses, len(recs))
+	err := o.slot.Spread(len(recs), func(i int) error {
+		r, err := o.take()
+		if err != nil {
+			return err
+		}
+		defer o.giveBack(r)
+		texts[i], lost[i] = o.texts.Get().(*bytes.Buffer), r.noLosses()
+		return r.write(texts[i], recs[i], &lost[i])
+	})
+	if err != nil {
+		return err
+	}
+	for i, text := range texts {
+		w.lost.add(lost[i])
+		if _, err := text.WriteTo(w.w); err != nil {
+			return err
+		}
+		o.texts.Put(text)
+	}
+	return w.packed.WriteBlocks()
+}
+
+// Size returns the approximate size of the file so far.
+func (w *Writer) Size() int64 { return w.packed.Size() }
+
+// Held returns the bytes of memory that hold text which is not yet written.
+func (w *Writer) Held() int64 { return w.packed.Held() }
+
+// Flush frees that memory.
+func (w *Writer) Flush() error { return w.packed.Flush() }
 
 // Close writes the end of the file. It does not close the underlying writer.
 func (w *Writer) Close() error {
-	t := w.check.table
+	t := w.output.table
 	_, err := w.w.Write(bytes.Repeat(t.filler(), t.Footer))
 	for _, c := range w.closers {
 		if cerr := c.Close(); err == nil {
@@ -139,4 +208,4 @@ func (w *Writer) Close() error {
 }
 
 // Warnings returns messages about the rows that are not read back as they were written.
-func (w *Writer) Warnings() []string { return w.lost.warnings(w.check.table) }
+func (w *Writer) Warnings() []string { return w.lost.warnings(w.output.table) }

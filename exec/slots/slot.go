@@ -7,7 +7,7 @@ import (
 )
 
 // Slot is the claim of one task on a Pool. Between Acquire and Release the task holds a slot, except within Yield and Without. All methods may be
-// called on a nil Slot, which never waits. One goroutine uses a Slot at a time, unless it is pinned.
+// called on a nil Slot, which never waits. Several goroutines of a task may call Yield, Without and Spread.
 //
 // When the task's context ends, Yield and Without return without a slot. The task notices the end as it does elsewhere.
 type Slot struct {
@@ -17,8 +17,8 @@ type Slot struct {
 
 	pins    atomic.Int32
 	counted bool          // it has an element in its user's pinned
-	seen    uint64        // the pool's arrivals at the last check of Yield
-	checked time.Duration // the time of that check
+	seen    atomic.Uint64 // the pool's arrivals at the last check of Yield
+	checked atomic.Int64  // the time of that check
 
 	// These are guarded by the pool's mutex.
 	ctx         context.Context
@@ -40,7 +40,7 @@ func (p *Pool) Slot(user, query string) *Slot {
 }
 
 // Exempt is like Slot for a task that computes without holding a slot, and so never waits for one. It is of use only
-// for Each.
+// for Each and Spread.
 func (p *Pool) Exempt(user, query string) *Slot {
 	s := p.Slot(user, query)
 	if s != nil {
@@ -125,13 +125,12 @@ func (s *Slot) Yield() {
 
 func (s *Slot) yield() {
 	p := s.pool
-	if s.pins.Load() == 0 { // otherwise several goroutines would write these fields
-		now, arrivals := p.now(), p.arrivals.Load()
-		if arrivals == s.seen && now-s.checked < checkEvery {
-			return
-		}
-		s.seen, s.checked = arrivals, now
+	now, arrivals := p.now(), p.arrivals.Load()
+	if arrivals == s.seen.Load() && now-time.Duration(s.checked.Load()) < checkEvery {
+		return
 	}
+	s.seen.Store(arrivals)
+	s.checked.Store(int64(now))
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s.giveWay()

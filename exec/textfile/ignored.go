@@ -36,7 +36,7 @@ func (i Ignored) IsBlank(rec []byte) bool {
 
 // Count returns the number of records in b that are not ignored. b holds whole records only.
 func (i Ignored) Count(f Framing, b []byte) (n int) {
-	if !i.Any() {
+	if i.NoneIn(f, b) {
 		return f.Count(b)
 	}
 	for len(b) > 0 {
@@ -46,6 +46,12 @@ func (i Ignored) Count(f Framing, b []byte) (n int) {
 		}
 	}
 	return n
+}
+
+// NoneIn reports whether b certainly has no ignored record.
+func (i Ignored) NoneIn(f Framing, b []byte) bool {
+	_, notLines := f.(ExactEnd)
+	return !i.Any() || !notLines && !i.mayHave(b)
 }
 
 // mayHave reports whether b may contain an ignored record, judging only by how its lines begin. It is much faster than splitting b into records.

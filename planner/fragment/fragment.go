@@ -18,6 +18,7 @@ type Config struct {
 	Partitions int // number of partitions of a hash exchange; at least 1
 	// MergeDistinct allows two phases for DISTINCT calls without keys.
 	MergeDistinct bool
+	Writers       Writers
 }
 
 // MaxNodes is the maximum number of operators in a plan.

@@ -138,32 +138,6 @@ func (c *cutter) handlerScan(n *logical.Scan) (*stageBuilder, error) {
 
 // write plans the write n. It keeps the distribution of its input, so each task writes its own files. A table with a storage handler is written by a
 // single task.
-func (c *cutter) write(n *logical.Write) (*stageBuilder, error) {
-	in, err := c.cut(n.Input)
-	if err != nil {
-		return nil, err
-	}
-	w := &winnowpb.Write{
-		Format: n.Format, Properties: n.Properties, Columns: catalogFields(n.Table.Columns), Staging: n.Staging, Location: n.Location,
-		MaxPartitions: n.MaxPartitions, Name: n.Name, File: n.File,
-	}
-	if n.File {
-		in = c.inOneTask(in)
-	}
-	for _, col := range n.Table.Partition[len(n.Table.Partition)-n.Dynamic:] {
-		w.PartitionColumns = append(w.PartitionColumns, col.Name)
-	}
-	if n.Table.Handler != "" || n.Table.Bucketing.Buckets == 1 { // one bucket is one file
-		in = c.inOneTask(in)
-	}
-	if n.Table.Handler != "" {
-		w.Handler, w.HandlerProperties, w.Run, w.Replace = n.Table.Handler, handlerProperties(n.Table), n.Run, n.Replace
-	}
-	p, node := c.on(in, n.Out)
-	node.Op = &winnowpb.Node_Write{Write: w}
-	return p, nil
-}
-
 // handlerProperties returns the properties of t for its storage handler, with the location and the columns added. The columns are in Hive's form: names
 // separated by commas, types by colons.
 func handlerProperties(t *catalog.Table) map[string]string {

@@ -8,7 +8,7 @@ var All = ListOf(
 	Recursive, OutputCodec, MaxExecutionTime, MaxRunTime, RecordDelimiter,
 	Cache, Dialect, Engine, AutoBilled, AutoBytes, ForceOverwrite, GeoDatabase, ExistingPartitions,
 	MaxPartitions, MaxPlanNodes, MaxRecursion, RunTime, MaxScanBytes, OnBadFile, PartitionFilter, RulesOff, RunID, SplitBytes, Strict, Attempts,
-	InferTime,
+	InferTime, FileBytes,
 )
 
 // The values of the Archived setting. In order, they mean: read all objects and fail if one is archived; skip archived objects; and skip only the
@@ -103,7 +103,9 @@ var (
 	RunID    = Text("winnow.run.id", "", "night-1",
 		"an ID for this run of a script; if the script is rerun with the same ID, its INSERTs do not add the same rows to a spreadsheet again")
 	SplitBytes = Int("winnow.split.bytes", 32<<20, 1, Unbounded, "the split size: the number of bytes of input files that one task reads")
-	InferTime  = Bool("winnow.time.infer", "true",
+	FileBytes  = Int("winnow.write.file.bytes", 512<<20, 1, Unbounded,
+		"the target size of the files written to a table or folder: a file that has reached it is closed")
+	InferTime = Bool("winnow.time.infer", "true",
 		"skip files by the dates in their paths if a sample of their rows agrees, in tables that declare no time column")
 	Strict   = Bool("winnow.strict", "false", "fail the query at the first value or record that cannot be read")
 	Attempts = Int("winnow.task.attempts", 50, 1, Unbounded, "the maximum number of attempts to run a task when its workers are lost")

@@ -139,7 +139,7 @@ type query struct {
 // page is a batch of result rows, or the end of the result.
 type page struct {
 	columns []column
-	rows    []byte // JSON lists with commas between
+	rows    []byte // JSON arrays, each followed by a comma
 	done    bool
 	err     error
 	text    string      // the text to which the position of err refers
@@ -152,24 +152,37 @@ type page struct {
 
 // response is the JSON of each response.
 type response struct {
-	ID          string          `json:"id"`
-	InfoURI     string          `json:"infoUri"`
-	NextURI     string          `json:"nextUri,omitempty"`
-	Columns     []column        `json:"columns,omitempty"`
-	Data        json.RawMessage `json:"data,omitempty"`
-	Stats       stats           `json:"stats"`
-	Error       *queryError     `json:"error,omitempty"`
-	UpdateType  string          `json:"updateType,omitempty"`
-	UpdateCount *int64          `json:"updateCount,omitempty"`
-	Warnings    []warning       `json:"warnings"`
+	ID          string      `json:"id"`
+	InfoURI     string      `json:"infoUri"`
+	NextURI     string      `json:"nextUri,omitempty"`
+	Columns     []column    `json:"columns,omitempty"`
+	Stats       stats       `json:"stats"`
+	Error       *queryError `json:"error,omitempty"`
+	UpdateType  string      `json:"updateType,omitempty"`
+	UpdateCount *int64      `json:"updateCount,omitempty"`
+	Warnings    []warning   `json:"warnings"`
 
+	rows    []byte // page.rows, for the field "data"
 	headers http.Header
 }
 
 // send writes the response and its headers to w.
 func (a *response) send(w http.ResponseWriter) {
 	maps.Copy(w.Header(), a.headers)
-	write(w, a)
+	if len(a.rows) == 0 {
+		write(w, a)
+		return
+	}
+	// The rows bypass encoding/json, which would scan and copy them.
+	head, err := json.Marshal(a)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	for _, part := range [][]byte{head[:len(head)-1], []byte(`,"data":[`), a.rows[:len(a.rows)-1], []byte("]}\n")} {
+		w.Write(part) // fails if the client is gone
+	}
 }
 
 type warning struct {
@@ -326,9 +339,9 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 	p := page{headers: q.session.headers(change{statement: a.statement, base: base, before: before, after: conn.Session.State(), prepared: conn.Session.PreparedTexts()})}
 	if len(res.Schema.Fields()) == 0 {
 		p.update, p.changed, p.done, p.summary = a.updateType(), res.Summary().Changed, true, res.Summary()
-		p.columns, p.rows = []column{style.column(arrow.Field{Name: "rows", Type: datatype.BigInt})}, fmt.Appendf(nil, "[%d]", p.changed)
+		p.columns, p.rows = []column{style.column(arrow.Field{Name: "rows", Type: datatype.BigInt})}, fmt.Appendf(nil, "[%d],", p.changed)
 		if sessions.Handles(a.statement) {
-			p.columns, p.rows = []column{style.column(arrow.Field{Name: "result", Type: datatype.Bool})}, []byte("[true]")
+			p.columns, p.rows = []column{style.column(arrow.Field{Name: "result", Type: datatype.Bool})}, []byte("[true],")
 		}
 		q.committed.Store(&p)
 		send(p)
@@ -340,6 +353,7 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 	if show, ok := a.statement.(*ast.Show); ok && !show.Extended && showColumnNames[show.Kind] != "" {
 		p.columns[0].Name = showColumnNames[show.Kind]
 	}
+	format := style.format(len(p.columns))
 	for {
 		rec, err := res.Next(q.ctx)
 		p.summary = res.Summary()
@@ -351,21 +365,14 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 			send(p)
 			return
 		}
-		for i := range int(rec.NumRows()) {
-			if len(p.rows) > 0 {
-				p.rows = append(p.rows, ',')
-			}
-			for c := range int(rec.NumCols()) {
-				p.rows = append(p.rows, map[bool]byte{true: '[', false: ','}[c == 0])
-				p.rows = style.appendValue(p.rows, rec.Column(c), i)
-			}
-			p.rows = append(p.rows, ']')
+		for rows := format.Rows(rec); rows.More(); {
+			p.rows = rows.Append(p.rows, pageBytes)
 			if len(p.rows) >= pageBytes {
 				if !send(p) {
 					rec.Release()
 					return
 				}
-				p = page{summary: p.summary}
+				p = page{summary: p.summary, rows: make([]byte, 0, pageBytes+pageBytes/16)}
 			}
 		}
 		rec.Release()
@@ -383,13 +390,10 @@ func (q *query) response(r *http.Request, p page, number int) *response {
 	if a.Columns == nil {
 		a.Columns = q.columns
 	}
-	if len(p.rows) > 0 {
-		a.Data = json.RawMessage("[" + string(p.rows) + "]")
-	}
-	a.Stats = q.stats
+	a.Stats, a.rows = q.stats, p.rows
 	switch {
 	case p.err != nil:
-		a.Stats.State, a.Error, a.Data, a.Columns = "FAILED", queryErrorOf(p.text, p.err), nil, nil
+		a.Stats.State, a.Error, a.rows, a.Columns = "FAILED", queryErrorOf(p.text, p.err), nil, nil
 	case p.done:
 		a.Stats.State, a.Stats.ProgressPercentage = "FINISHED", 100
 		for i, text := range render.Warnings(p.summary.Stats) { // JDBC keeps one warning for each code

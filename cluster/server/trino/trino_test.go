@@ -27,7 +27,13 @@ func serve(t *testing.T) string {
 	return server.URL
 }
 
-func call(t *testing.T, method, url, body string, header map[string]string) (response, http.Header, int) {
+// received is a response as a client reads it.
+type received struct {
+	response
+	Data json.RawMessage `json:"data"`
+}
+
+func call(t *testing.T, method, url, body string, header map[string]string) (received, http.Header, int) {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
 	if err != nil {
@@ -46,7 +52,7 @@ func call(t *testing.T, method, url, body string, header map[string]string) (res
 	if err != nil {
 		t.Fatal(err)
 	}
-	var a response
+	var a received
 	if resp.StatusCode == http.StatusOK {
 		if err := json.Unmarshal(b, &a); err != nil {
 			t.Fatalf("%s: %v", b, err)

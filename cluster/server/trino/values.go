@@ -1,8 +1,10 @@
 package trino
 
 import (
+	"bytes"
 	"encoding/base64"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/systables"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/rowtext"
 )
 
 // column describes a result column in Trino's protocol.
@@ -99,9 +102,15 @@ func (s style) signature(t arrow.DataType) signature {
 	return out
 }
 
-// appendValue appends element i of the Arrow array to dst, in the JSON encoding of Trino's protocol.
-func (s style) appendValue(dst []byte, a arrow.Array, i int) []byte {
-	return datatype.AppendNested(dst, a, i, s)
+// format returns the format of rows with n columns. Each row is a JSON array that is followed by a comma.
+func (s style) format(n int) *rowtext.Format {
+	return &rowtext.Format{
+		Before: rowtext.Separated("[", ",", n), After: "],", Null: "null",
+		Special: rowtext.Special(rowtext.InJSON), StringQuote: '"',
+		Cell: func(a arrow.Array) rowtext.Cell {
+			return func(dst []byte, i int) []byte { return datatype.AppendNested(dst, a, i, s) }
+		},
+	}
 }
 
 // Structs implements datatype.NestedStyle.
@@ -109,51 +118,57 @@ func (style) Structs() datatype.StructForm { return datatype.StructAsArray }
 
 // AppendKey implements datatype.NestedStyle.
 func (style) AppendKey(dst []byte, a arrow.Array, i int) []byte {
+	if a, ok := a.(*array.String); ok {
+		return datatype.AppendJSONString(dst, datatype.Padded(a, i))
+	}
 	return datatype.AppendJSONString(dst, datatype.Text(a, i))
 }
 
 // AppendScalar implements datatype.NestedStyle.
 func (s style) AppendScalar(dst []byte, a arrow.Array, i int) []byte {
-	if _, declared := datatype.Digits(a.DataType()); declared {
-		text := datatype.Text(a, i)
-		if !s.parametric {
-			text = s.withDigits(text)
-		}
-		return datatype.AppendJSONString(dst, text)
+	switch a.(type) {
+	case *array.String, *array.Boolean, *array.Int8, *array.Int16, *array.Int32, *array.Int64,
+		*array.Float32, *array.Float64:
+		return datatype.JSONStyle{}.AppendScalar(dst, a, i)
 	}
-	if a, ok := a.(*array.Binary); ok {
-		if datatype.Equal(a.DataType(), datatype.TimestampTZ) {
-			return datatype.AppendJSONString(dst, datatype.Text(a, i))
-		}
-		return datatype.AppendJSONString(dst, base64.StdEncoding.EncodeToString(a.Value(i)))
-	}
-	t := a.DataType()
-	text := datatype.AppendTextIn(nil, a, i, s.zone)
-	switch {
-	case datatype.IsInteger(t), t.ID() == arrow.BOOL:
-		return append(dst, text...)
-	case datatype.IsFloating(t):
-		if v, err := strconv.ParseFloat(string(text), 64); err == nil && !math.IsNaN(v) && !math.IsInf(v, 0) {
-			return append(dst, text...)
-		}
-		return datatype.AppendJSONString(dst, string(text))
-	case datatype.IsZoned(t):
-		return datatype.AppendJSONString(dst, s.withDigits(strings.TrimSuffix(string(text), " "+s.zone.String()))+" "+s.zone.String())
-	case datatype.Name(t) == "timestamp":
-		return datatype.AppendJSONString(dst, s.withDigits(string(text)))
-	}
-	return datatype.AppendJSONString(dst, string(text))
+	return append(s.appendText(append(dst, '"'), a, i), '"')
 }
 
-// withDigits pads or truncates the fractional seconds in text to three digits. If text has more digits and the client supports them, it uses six or
-// nine. A trailing time zone is preserved.
-func (s style) withDigits(text string) string {
-	end := strings.IndexByte(text, ':') + len(":04:05")
-	rest := strings.TrimPrefix(text[end:], ".")
-	zone := strings.TrimLeft(rest, "0123456789")
-	part, digits := rest[:len(rest)-len(zone)], 3
-	if s.parametric {
-		digits = max(digits, (len(part)+2)/3*3)
+// appendText appends a value of a type that JSON lacks. None of its characters needs an escape.
+func (s style) appendText(dst []byte, a arrow.Array, i int) []byte {
+	t, start := a.DataType(), len(dst)
+	if _, declared := datatype.Digits(t); declared {
+		if dst = datatype.AppendText(dst, a, i); s.parametric {
+			return dst
+		}
+		return s.withDigits(dst, start)
 	}
-	return text[:end] + "." + (part + "000")[:digits] + zone
+	switch t.(type) {
+	case *datatype.TimestampType, *datatype.TimestampLTZType:
+		return s.withDigits(datatype.AppendTextIn(dst, a, i, s.zone), start)
+	case *arrow.BinaryType:
+		return base64.StdEncoding.AppendEncode(dst, a.(*array.Binary).Value(i))
+	}
+	return datatype.AppendTextIn(dst, a, i, s.zone)
+}
+
+// withDigits pads or truncates the fractional seconds of the time in text[start:] to three digits. If it has more
+// digits and the client supports them, it uses six or nine. A trailing time zone is preserved.
+func (s style) withDigits(text []byte, start int) []byte {
+	point := start + bytes.IndexByte(text[start:], ':') + len(":04:05")
+	if point == len(text) || text[point] != '.' {
+		return slices.Insert(text, point, '.', '0', '0', '0')
+	}
+	end := point + 1
+	for end < len(text) && '0' <= text[end] && text[end] <= '9' {
+		end++
+	}
+	has, wanted := end-point-1, 3
+	if s.parametric {
+		wanted = (has + 2) / 3 * 3
+	}
+	if has >= wanted {
+		return slices.Delete(text, end-(has-wanted), end)
+	}
+	return slices.Insert(text, end, []byte("000")[:wanted-has]...)
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/render"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
@@ -234,6 +235,7 @@ func (s *Shell) print(ctx context.Context, rows client.Rows, bar *progress) erro
 func (s *Shell) writer(schema *arrow.Schema) (render.Writer, error) {
 	cells := render.Cells{Null: s.opts.Null, Zone: zoneOf(s.opts.Client, schema)}
 	opts := render.Options{Cells: cells, Header: s.opts.Header, Guard: s.opts.Guard, Width: TerminalWidth(s.opts.Out)}
+	opts.Slot = slots.NewPool(1).Exempt("", "") // a pool without tasks lends all cores
 	if s.kept = (kept{schema: schema, cells: cells, limit: fewKept}); s.person != nil || s.draws {
 		s.kept.limit = maxKept
 	}

@@ -1,33 +1,28 @@
 // Package write implements the operator that writes the rows of an INSERT, either to files in the partition folders or to a storage handler. The
 // operator's output is the list of files written.
 //
-// Read New first.
+// Rows collect in a buffer, which is written in rounds, on all idle cores. Only a few partitions have an open file. The
+// rows of the others are postponed: they are sorted by partition, on disk if need be, and written at the end. The rows
+// of a partition keep their order.
+//
+// Read New first, then rounds.go.
 package write
 
 import (
-	"bytes"
+	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
-	"strings"
-	"time"
+	"math"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/op"
-	"github.com/winnowdb/winnow/exec/parquet"
-	"github.com/winnowdb/winnow/exec/serde"
-	"github.com/winnowdb/winnow/exec/slots"
-	"github.com/winnowdb/winnow/exec/textfile"
-	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/exec/op/sorting"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
-	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -35,23 +30,27 @@ import (
 // file. After an error, all files are removed.
 type write struct {
 	op.Unary
-	spec             *winnowpb.Write
-	table            *serde.Table
-	parquet          *parquet.Format // if files are Parquet, instead of table
-	store            connectors.Store
-	compression      string
-	partitionColumns int                 // number of partition columns, the last of the input
-	open             map[string]*outFile // per partition
-	fileCounts       map[string]int      // per partition: how many files it has had
-	finished         []*outFile
-	clock            int64
-	started          bool
-	reported         bool // the list of files has been returned
-}
+	spec      *winnowpb.Write
+	data      *arrow.Schema // of the input without the partition columns, which are its last
+	format    format
+	store     connectors.Store
+	oneFile   bool  // for each partition, whatever its size
+	fileBytes int64 // the target size
+	mostOpen  int
+	mostHeld  int64
 
-// MaxOpenFiles is the maximum number of files open at a time, which limits the memory of their buffers. To open another file, write closes the least
-// recently used one. If that file's partition gets more rows, it gets a new file.
-const MaxOpenFiles = 64
+	partitions partitions
+	buffer     buffer
+	rounds     int64
+	open       []*partition
+	held       op.Reservation // by the writers of the open files
+
+	sorter               *sorting.Sorter
+	postponed, unspilled int64 // bytes in the sorter, and those of them that were added after the last spill
+
+	started  bool
+	reported bool // the list of files has been returned
+}
 
 // New returns the operator of a Write node.
 func New(env *op.Env, n *winnowpb.Node, input op.Operator) (op.Operator, error) {
@@ -63,49 +62,41 @@ func New(env *op.Env, n *winnowpb.Node, input op.Operator) (op.Operator, error) 
 	if spec.Handler != "" {
 		return &handlerWrite{Unary: op.Unary{Env: env, Input: input, OutSchema: schema}, spec: spec}, nil
 	}
-	w := &write{Unary: op.Unary{Env: env, Input: input, OutSchema: schema}, spec: spec, partitionColumns: len(spec.PartitionColumns),
-		open: map[string]*outFile{}, fileCounts: map[string]int{}}
-	if fields := len(input.Schema().Fields()); fields != len(spec.Columns)+w.partitionColumns {
-		return nil, diag.Errorf(diag.Internal, "plan: write of %d columns has an input of %d", len(spec.Columns)+w.partitionColumns, fields)
+	fields := input.Schema().Fields()
+	if want := len(spec.Columns) + len(spec.PartitionColumns); len(fields) != want {
+		return nil, diag.Errorf(diag.Internal, "plan: write of %d columns has an input of %d", want, len(fields))
 	}
-	format, err := serde.Lookup(spec.Format)
-	if err != nil {
-		return nil, err
+	data := arrow.NewSchema(fields[:len(spec.Columns)], nil)
+	w := &write{
+		Unary: op.Unary{Env: env, Input: input, OutSchema: schema}, spec: spec, data: data,
+		partitions: partitions{columns: spec.PartitionColumns, byName: map[string]*partition{}},
+		buffer:     buffer{env: env, memory: op.NewReservation(env.Budget)},
+		held:       op.NewReservation(env.Budget),
+		sorter:     newSorter(env, data),
 	}
-	table := serde.Spec{Props: spec.Properties}
-	for _, f := range spec.Columns {
-		t, err := datatype.Parse(f.Type)
-		if err != nil {
-			return nil, err
-		}
-		table.Columns = append(table.Columns, serde.Column{Name: f.Name, Type: t})
+	w.setLimits()
+	if len(spec.PartitionColumns) == 0 {
+		w.partitions.addKey("")
 	}
-	if format.Name == serde.ParquetName {
-		if err := w.parquetFormat(table.Columns); err != nil {
-			return nil, err
-		}
-		w.store, err = env.Set.Store(w.folder())
-		return w, err
-	}
-	if w.table, err = format.Open(table); err != nil {
-		return nil, err
-	}
-	if w.compression = spec.Compression; w.compression == "" {
-		w.compression = spec.Properties[property.Compression.Key]
-	}
-	if _, err = textfile.Extension(w.compression); err != nil {
+	if w.format, err = newFormat(spec, env.Slot); err != nil {
 		return nil, err
 	}
 	w.store, err = env.Set.Store(w.folder())
 	return w, err
 }
 
-// folder returns the folder to write to: the staging folder, or the table's own if the store cannot move files.
-func (w *write) folder() string {
-	if w.spec.Staging != "" {
-		return strings.TrimSuffix(w.spec.Staging, "/")
+func (w *write) setLimits() {
+	w.partitions.limit = cmp.Or(max(0, w.spec.MaxPartitions), settings.DynamicPartitions.Get(nil))
+	w.oneFile = w.spec.File || w.spec.Properties["bucket_count"] == "1"
+	w.fileBytes = settings.FileBytes.Get(w.Env.Task.GetSession().GetSettings())
+	if w.oneFile {
+		w.fileBytes = math.MaxInt64
 	}
-	return strings.TrimSuffix(w.spec.Location, "/")
+	w.mostOpen, w.mostHeld = MaxOpenFiles, mostHeld
+	if b := w.Env.Budget; b != nil && b.Limit() > 0 {
+		w.mostOpen = int(min(MaxOpenFiles, max(2, b.Limit()/openFileBytes)))
+		w.mostHeld = min(mostHeld, b.Limit()/heldPart)
+	}
 }
 
 // Next implements op.Operator. The first call writes everything.
@@ -114,23 +105,22 @@ func (w *write) Next(ctx context.Context) (arrow.Record, error) {
 		return nil, io.EOF
 	}
 	w.started = true
-	err := w.consume(ctx)
-	if err == nil && w.spec.File && len(w.open) == 0 {
-		_, err = w.createFile(ctx, "")
-	}
-	for _, f := range w.open {
-		if err != nil {
-			break
+	err := op.Drain(ctx, w.Input, func(rec arrow.Record) error { return w.add(ctx, rec) })
+	noRows := w.rounds == 0 && w.buffer.rows == 0
+	if err == nil && noRows {
+		if !w.spec.File {
+			return nil, io.EOF
 		}
-		err = w.closeFile(f)
+		w.open = w.partitions.all
+		err = w.createFile(ctx, w.open[0])
+	}
+	if err == nil {
+		err = w.finish(ctx)
 	}
 	if err != nil {
 		return nil, errors.Join(err, w.abort())
 	}
 	w.reported = true
-	if len(w.finished) == 0 {
-		return nil, io.EOF
-	}
 	return w.manifest(), nil
 }
 
@@ -140,254 +130,36 @@ func (w *write) Close() error {
 	if !w.reported {
 		err = w.abort()
 	}
-	return errors.Join(err, w.Input.Close())
+	w.buffer.release()
+	w.held.Free()
+	return errors.Join(err, w.sorter.Close(), w.Input.Close())
 }
 
-// consume writes all rows of the input.
-func (w *write) consume(ctx context.Context) error {
-	for {
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		rec, err := w.Input.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		err = w.writeRows(ctx, rec)
-		rec.Release()
-		if err != nil {
-			return err
-		}
+// add adds a batch of the input.
+func (w *write) add(ctx context.Context, rec arrow.Record) error {
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
 	}
-}
-
-// writeRows writes each row of rec to the file of its partition.
-func (w *write) writeRows(ctx context.Context, rec arrow.Record) error {
 	if err := w.Env.Machine.Fault("write.rows"); err != nil {
 		return err
 	}
-	if w.partitionColumns == 0 {
-		return w.writePartition(ctx, "", rec)
-	}
-	names, rows := w.partitions(rec)
-	for i, name := range names {
-		part := rec
-		if len(names) > 1 {
-			part = vec.TakeRecord(w.Env.Mem, rec, rows[i])
-		} else {
-			part.Retain()
-		}
-		err := w.writePartition(ctx, name, part)
-		part.Release()
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// partitions groups the rows of rec by partition. It returns the folder name of each partition, in order of first occurrence, and the row indexes of
-// each.
-func (w *write) partitions(rec arrow.Record) (names []string, rows [][]int32) {
-	at := map[string]int{}
-	first := int(rec.NumCols()) - w.partitionColumns
-	var key, last []byte
-	lastAt := -1
-	for r := range int(rec.NumRows()) {
-		key = key[:0]
-		for c := range w.partitionColumns {
-			a := rec.Column(first + c)
-			if a.DataType().ID() == arrow.NULL || a.IsNull(r) {
-				key = append(key, 0)
-				continue
-			}
-			start := len(key)
-			key = datatype.AppendCastText(append(key, 1), a, r, time.UTC)
-			key = binary.LittleEndian.AppendUint32(key, uint32(len(key)-start))
-		}
-		if lastAt < 0 || string(key) != string(last) {
-			i, ok := at[string(key)]
-			if !ok {
-				i = len(names)
-				at[string(key)] = i
-				names, rows = append(names, w.partitionName(rec, r)), append(rows, nil)
-			}
-			lastAt = i
-			last = append(last[:0], key...)
-		}
-		rows[lastAt] = append(rows[lastAt], int32(r))
-	}
-	return mergeSameFolder(names, rows)
-}
-
-// mergeSameFolder merges the row lists of partitions that have the same folder name. This happens because NULL and the empty string map to the same
-// folder.
-func mergeSameFolder(names []string, rows [][]int32) ([]string, [][]int32) {
-	at := map[string]int{}
-	out := 0
-	for i, n := range names {
-		if j, ok := at[n]; ok {
-			rows[j] = append(rows[j], rows[i]...)
-			continue
-		}
-		at[n] = out
-		names[out], rows[out] = n, rows[i]
-		out++
-	}
-	return names[:out], rows[:out]
-}
-
-// partitionName returns the folder for row r, such as k=v/k2=v2.
-func (w *write) partitionName(rec arrow.Record, r int) string {
-	var b strings.Builder
-	first := int(rec.NumCols()) - w.partitionColumns
-	for c, col := range w.spec.PartitionColumns {
-		if c > 0 {
-			b.WriteByte('/')
-		}
-		text := datatype.AppendCastText(nil, rec.Column(first+c), r, time.UTC)
-		if rec.Column(first+c).DataType().ID() == arrow.BOOL {
-			text = bytes.ToLower(text) // CAST returns TRUE, but a folder is called b=true
-		}
-		b.WriteString(datatype.EscapePartition(strings.ToLower(col)) + "=" + datatype.EscapePartition(string(text)))
-	}
-	return b.String()
-}
-
-// writePartition writes the data columns of rec to the file of a partition.
-func (w *write) writePartition(ctx context.Context, partition string, rec arrow.Record) error {
-	f := w.open[partition]
-	if f == nil {
-		var err error
-		if f, err = w.createFile(ctx, partition); err != nil {
-			return err
-		}
-	}
-	w.clock++
-	f.used = w.clock
-	data := rec
-	if n := len(w.spec.Columns); n < int(rec.NumCols()) {
-		data = array.NewRecord(arrow.NewSchema(rec.Schema().Fields()[:n], nil), rec.Columns()[:n], rec.NumRows())
-		defer data.Release()
-	}
-	f.rows += rec.NumRows()
-	if err := f.text.Write(data); err != nil || w.parquet == nil {
-		return err
-	}
-	return w.makeRoom()
-}
-
-// createFile opens a new file for a partition. If too many files are open, it closes one first.
-func (w *write) createFile(ctx context.Context, partition string) (*outFile, error) {
-	limit := w.spec.MaxPartitions
-	if limit <= 0 {
-		limit = settings.DynamicPartitions.Get(nil)
-	}
-	if _, known := w.fileCounts[partition]; !known && int64(len(w.fileCounts)) >= limit {
-		return nil, diag.Errorf(diag.Limit, "the INSERT would create more than %d partitions", limit).
-			WithHint("is %s the right partition column? %s sets the limit", strings.Join(w.spec.PartitionColumns, ", "), settings.DynamicPartitions.Key)
-	}
-	if len(w.open) >= MaxOpenFiles {
-		if err := w.closeFile(w.oldest()); err != nil {
-			return nil, err
-		}
-	}
-	ext, err := w.extension()
+	ids, err := w.partitions.find(rec.Columns()[w.data.NumFields():], int(rec.NumRows()))
 	if err != nil {
-		return nil, err
-	}
-	name := fmt.Sprintf("%s-%05d%s", w.attempt(), w.fileCounts[partition], ext)
-	w.fileCounts[partition]++
-	f := &outFile{slot: w.Env.Slot, partition: partition, path: fileIn(w.folder(), partition, name), final: fileIn(w.spec.Location, partition, name)}
-	if w.spec.File {
-		f.path, f.final = w.spec.Location, w.spec.Location
-	}
-	if f.slot.Without(func() { f.out, err = w.store.Create(ctx, f.path) }); err != nil {
-		return nil, fmt.Errorf("create %s: %w", f.path, err)
-	}
-	w.open[partition] = f
-	f.text, err = w.newFileWriter(f)
-	return f, err
-}
-
-// attempt returns the prefix of the file names, which identifies the statement, the stage, the task and the attempt. The prefix must not begin with an
-// underscore or a dot, because scans ignore such files.
-func (w *write) attempt() string {
-	id := strings.Map(func(r rune) rune {
-		if r == '/' || r < ' ' {
-			return '-'
-		}
-		return r
-	}, w.Env.Task.GetAttemptId())
-	if _, place, ok := strings.Cut(id, "-"); ok && w.spec.Name != "" {
-		return w.spec.Name + "-" + place
-	}
-	return "part-" + id
-}
-
-func fileIn(folder, partition, name string) string {
-	folder = strings.TrimSuffix(folder, "/")
-	if partition == "" {
-		return folder + "/" + name
-	}
-	return folder + "/" + partition + "/" + name
-}
-
-func (w *write) oldest() *outFile {
-	var old *outFile
-	for _, f := range w.open {
-		if old == nil || f.used < old.used {
-			old = f
-		}
-	}
-	return old
-}
-
-// closeFile completes a file.
-func (w *write) closeFile(f *outFile) error {
-	if err := w.Env.Machine.Fault("write.close"); err != nil {
 		return err
 	}
-	if err := f.text.Close(); err != nil {
-		return fmt.Errorf("write %s: %w", f.path, err)
+	w.buffer.add(w.dataOf(rec), ids, w.partitions.byKey)
+	switch {
+	case !w.full():
+		return nil
+	case w.postponed >= mostPostponed && !w.oneFile:
+		return w.finish(ctx)
 	}
-	for _, text := range f.text.Warnings() {
-		w.Env.Counters.Add(&winnowpb.Stats{Warnings: []string{text}})
-	}
-	delete(w.open, f.partition)
-	w.finished = append(w.finished, f)
-	var err error
-	if f.slot.Without(func() { err = f.out.Close() }); err != nil {
-		return fmt.Errorf("write %s: %w", f.path, err)
-	}
-	return nil
+	return w.round(ctx)
 }
 
-// abort removes all files.
-func (w *write) abort() (err error) {
-	w.Env.Slot.Without(func() { err = w.removeFiles() })
-	return err
-}
-
-func (w *write) removeFiles() error {
-	var errs []error
-	for p, f := range w.open {
-		if a, ok := f.out.(connectors.Aborter); ok {
-			errs = append(errs, a.Abort())
-		}
-		delete(w.open, p)
-	}
-	if r, ok := w.store.(connectors.Remover); ok {
-		for _, f := range w.finished {
-			// The context of a cancelled statement would prevent this.
-			errs = append(errs, r.Remove(context.Background(), f.path))
-		}
-		w.finished = nil
-	}
-	return errors.Join(errs...)
+// dataOf returns the columns of rec that are stored in files. The caller releases them.
+func (w *write) dataOf(rec arrow.Record) arrow.Record {
+	return array.NewRecord(w.data, rec.Columns()[:w.data.NumFields()], rec.NumRows())
 }
 
 // manifest returns a batch with one row per file written. The columns are the path written to, the number of rows, the size in bytes, the partition and
@@ -395,30 +167,14 @@ func (w *write) removeFiles() error {
 func (w *write) manifest() arrow.Record {
 	b := array.NewRecordBuilder(w.Env.Mem, w.OutSchema)
 	defer b.Release()
-	for _, f := range w.finished {
-		b.Field(0).(*array.StringBuilder).Append(f.path)
-		b.Field(1).(*array.Int64Builder).Append(f.rows)
-		b.Field(2).(*array.Int64Builder).Append(f.bytes)
-		b.Field(3).(*array.StringBuilder).Append(f.partition)
-		b.Field(4).(*array.StringBuilder).Append(f.final)
+	for _, p := range w.partitions.all {
+		for _, f := range p.closed {
+			b.Field(0).(*array.StringBuilder).Append(f.path)
+			b.Field(1).(*array.Int64Builder).Append(f.rows)
+			b.Field(2).(*array.Int64Builder).Append(f.bytes)
+			b.Field(3).(*array.StringBuilder).Append(p.name)
+			b.Field(4).(*array.StringBuilder).Append(f.final)
+		}
 	}
 	return b.NewRecord()
-}
-
-// outFile is a file that is being written. It counts the bytes that are written to the store.
-type outFile struct {
-	partition, path, final string
-	out                    io.WriteCloser
-	slot                   *slots.Slot
-	text                   fileWriter
-	rows, bytes            int64
-	used                   int64 // clock of the last write
-}
-
-// Write implements io.Writer.
-func (f *outFile) Write(p []byte) (n int, err error) {
-	f.slot.Yield()
-	f.slot.Without(func() { n, err = f.out.Write(p) })
-	f.bytes += int64(n)
-	return n, err
 }
