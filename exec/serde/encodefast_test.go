@@ -14,11 +14,13 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-func TestEncodersWithoutFastPaths(t *testing.T) {
+// awkwardRows returns rows of a string, an int and a bigint.
+func awkwardRows() arrow.Record {
 	r := rand.New(rand.NewPCG(1, 2))
 	schema := arrow.NewSchema([]arrow.Field{{Type: datatype.String}, {Type: datatype.Int}, {Type: datatype.BigInt}}, nil)
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema)
-	words := strings.Split("a|fifteen letters| |#|,|\"|\\|\n|\r|\x01|é|\xfe|-|"+strings.Repeat("x", 3000), "|")
+	words := strings.Split("a|fifteen letters| |#|,|\"|\\|\n|\r|\x01|é|\xfe|-|\\N|\t|\x00|\r\n|", "|")
+	words = append(words, strings.Repeat("x", 3000))
 	for range 3000 {
 		text := ""
 		for range r.IntN(5) {
@@ -28,7 +30,11 @@ func TestEncodersWithoutFastPaths(t *testing.T) {
 		b.Field(1).(*array.Int32Builder).AppendValues([]int32{r.Int32N(2000) - 100}, []bool{r.IntN(9) > 0})
 		b.Field(2).(*array.Int64Builder).Append(r.Int64() >> r.IntN(64))
 	}
-	rec := b.NewRecord().NewSlice(5, 2990)
+	return b.NewRecord().NewSlice(5, 2990)
+}
+
+func TestEncodersWithoutFastPaths(t *testing.T) {
+	rec := awkwardRows()
 	for format, all := range map[string][]map[string]string{
 		"json":      {nil},
 		"delimited": {nil, {"escape.delim": `\`}, {"escape.delim": `\`, "field.delim": "-2"}},
@@ -50,6 +56,41 @@ func TestEncodersWithoutFastPaths(t *testing.T) {
 			if err != nil || !bytes.Equal(got.Bytes(), plain.Rows(rec).Append(nil, math.MaxInt)) {
 				t.Errorf("%s %v: the texts differ, %v", format, props, err)
 			}
+		}
+	}
+}
+
+func TestDoubtfulColumnsShowAllLosses(t *testing.T) {
+	rec := awkwardRows()
+	for _, c := range []struct {
+		first, sep, null string
+		doubtful         int
+	}{
+		{"string", ",", "", 0}, {"string", "\t", "", 0}, {"string", "-", "", 0},
+		{"date", ",", "", 1}, {"string", ",", "a", 3},
+	} {
+		props := map[string]string{
+			"typed": "spark", "multiline": "true", "escapeChar": `"`, "winnow.export": "true",
+			"separatorChar": c.sep, "serialization.null.format": c.null,
+		}
+		if c.null == "" {
+			delete(props, "serialization.null.format")
+		}
+		table, _ := tableOf(t, "csv", props, "s "+c.first, "i int", "b bigint")
+		warnings := func(columns []int) string {
+			r, err := newReadBack(table, columns)
+			if err != nil {
+				t.Fatal(err)
+			}
+			lost := r.noLosses()
+			if err := r.write(new(bytes.Buffer), rec, &lost); err != nil {
+				t.Fatal(err)
+			}
+			return strings.Join(lost.warnings(table), "\n")
+		}
+		doubtful := table.doubtfulColumns()
+		if got, want := warnings(doubtful), warnings([]int{0, 1, 2}); got != want || len(doubtful) != c.doubtful {
+			t.Errorf("%+v: columns %v give %q, all give %q", c, doubtful, got, want)
 		}
 	}
 }

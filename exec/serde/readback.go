@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -23,13 +24,14 @@ const WrittenPrefix = "write: "
 // readBack verifies written rows: it encodes them, decodes the text as a query would, and compares the values. Each text format and property can lose
 // values in different ways, and the round trip detects all of them.
 type readBack struct {
-	table  *Table
-	export bool
-	enc    Encoder
-	dec    Decoder
-	cols   *colbuf.Columns
-	end    []byte // of records
-	a, b   []byte // buffers for the string forms of two values
+	table   *Table
+	export  bool
+	enc     Encoder
+	dec     Decoder
+	columns []int // that dec decodes
+	cols    *colbuf.Columns
+	end     []byte // of records
+	a, b    []byte // buffers for the string forms of two values
 
 	// State of the batch that is being written.
 	out      io.Writer
@@ -71,16 +73,31 @@ type changedValues struct {
 	written, read string
 }
 
-func newReadBack(t *Table) (r *readBack, err error) {
+// doubtfulColumns returns the columns whose values may read back differently. Those are all, except in the CSV that
+// COPY writes: it quotes whatever could shift a field and has no text for NULL, so it keeps all strings and integers.
+func (t *Table) doubtfulColumns() (columns []int) {
+	p := t.spec.props
+	chars, err := newCSVChars(p)
+	_, multiline := t.Framing.(textfile.QuotedLines)
+	quotesAll := multiline && csvSpark(p) && err == nil && chars.quote == '"' && chars.escape == '"'
+	asWritten := p[property.NullFormat.Key] == "" && t.spec.notations == nil && t.form == nil
+	exact := quotesAll && asWritten && property.Export.Get(p)
+	for i, typ := range t.Types {
+		if simple := datatype.IsInteger(typ) || typ == datatype.String; !exact || !simple {
+			columns = append(columns, i)
+		}
+	}
+	return columns
+}
+
+// newReadBack returns a readBack that compares the given columns.
+func newReadBack(t *Table, columns []int) (r *readBack, err error) {
 	r = &readBack{table: t, export: property.Export.Get(t.spec.props), end: recordEnd(t.spec.props)}
 	if r.enc, err = t.NewEncoder(); err != nil {
 		return nil, err
 	}
-	need := Need{Mem: vec.NewPoolAllocator(vec.UninitializedAllocator{})}
-	for i := range t.Types {
-		need.Columns = append(need.Columns, i)
-	}
-	r.cols = t.NewColumns(need)
+	need := Need{Columns: columns, Mem: vec.NewPoolAllocator(vec.UninitializedAllocator{})}
+	r.columns, r.cols = columns, t.NewColumns(need)
 	r.dec, err = t.newUTF8Decoder(need) // without the conversion from the table's encoding: the text is still UTF-8
 	return r, err
 }
@@ -209,21 +226,22 @@ func (r *readBack) lineEnd(rec arrow.Record, i int) error {
 // also shifts all later values.
 func (r *readBack) compare(written, read []arrow.Array, lost *losses) {
 	var counted []bool // by row
-	for c, a := range written {
-		if arrow.TypeEqual(a.DataType(), read[c].DataType()) && equalArrays(a, read[c]) {
+	for k, c := range r.columns {
+		a := written[c]
+		if arrow.TypeEqual(a.DataType(), read[k].DataType()) && equalArrays(a, read[k]) {
 			continue
 		}
 		if counted == nil {
 			counted = make([]bool, a.Len())
 		}
 		for i, done := range counted {
-			if done || r.same(a, read[c], i) {
+			if done || r.same(a, read[k], i) {
 				continue
 			}
 			counted[i] = true
 			v := &lost.values[c]
 			if v.count++; v.count == 1 {
-				v.written, v.read = shownValue(a, i), shownValue(read[c], i)
+				v.written, v.read = shownValue(a, i), shownValue(read[k], i)
 			}
 		}
 	}
