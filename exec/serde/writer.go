@@ -2,6 +2,7 @@ package serde
 
 import (
 	"bytes"
+	"cmp"
 	"io"
 	"sync"
 
@@ -62,6 +63,7 @@ type Writer struct {
 	packed  *textfile.Packer
 	closers []io.Closer // in the order in which Close closes them
 	lost    losses
+	text    int64 // bytes of all rows
 }
 
 // NewWriter returns a Writer for one file of the table. The caller must close w after closing the Writer.
@@ -178,6 +180,7 @@ func (w *Writer) Write(recs ...arrow.Record) error {
 	}
 	for i, text := range texts {
 		w.lost.add(lost[i])
+		w.text += int64(text.Len())
 		if _, err := text.WriteTo(w.w); err != nil {
 			return err
 		}
@@ -186,8 +189,11 @@ func (w *Writer) Write(recs ...arrow.Record) error {
 	return w.packed.WriteBlocks()
 }
 
-// Size returns the approximate size of the file so far.
-func (w *Writer) Size() int64 { return w.packed.Size() }
+// Size returns the approximate size of the file so far. The first text is held back, so its size is a guess.
+func (w *Writer) Size() int64 {
+	const usualRatio = 4
+	return cmp.Or(w.packed.Size(), (w.text+usualRatio-1)/usualRatio)
+}
 
 // Held returns the bytes of memory that hold text which is not yet written.
 func (w *Writer) Held() int64 { return w.packed.Held() }
