@@ -107,10 +107,28 @@ func (s style) format(n int) *rowtext.Format {
 	return &rowtext.Format{
 		Before: rowtext.Separated("[", ",", n), After: "],", Null: "null",
 		Special: rowtext.Special(rowtext.InJSON), StringQuote: '"',
-		Cell: func(a arrow.Array) rowtext.Cell {
-			return func(dst []byte, i int) []byte { return datatype.AppendNested(dst, a, i, s) }
-		},
+		Cell: s.cell,
 	}
+}
+
+// cell returns the cells of a. For the most common types it looks at the type once, and not for each value.
+func (s style) cell(a arrow.Array) rowtext.Cell {
+	switch a := a.(type) {
+	case *array.Float64:
+		notFinite := func(v float64) bool { return math.IsNaN(v) || math.IsInf(v, 0) }
+		if !slices.ContainsFunc(a.Float64Values(), notFinite) {
+			return datatype.TextAppender(a, s.zone)
+		}
+	case *array.Decimal128:
+		_, declared := datatype.Digits(a.DataType())
+		if _, timestamp := a.DataType().(*datatype.TimestampType); timestamp && !declared {
+			return func(dst []byte, i int) []byte {
+				text := datatype.AppendTimestamp(append(dst, '"'), a.Value(i))
+				return append(s.withDigits(text, len(dst)), '"')
+			}
+		}
+	}
+	return func(dst []byte, i int) []byte { return datatype.AppendNested(dst, a, i, s) }
 }
 
 // Structs implements datatype.NestedStyle.
