@@ -65,8 +65,24 @@ func (s *scan) noteMiss() {
 
 // IsPlainLocal reports whether f is a local file whose name does not say that it is compressed.
 func IsPlainLocal(f *winnowpb.FileRange) bool {
+	return isLocal(f) && !textfile.HasCompressedName(f.Path)
+}
+
+func isLocal(f *winnowpb.FileRange) bool {
 	scheme := connectors.Scheme(f.Path)
-	return (scheme == "" || scheme == "file") && !textfile.HasCompressedName(f.Path)
+	return scheme == "" || scheme == "file"
+}
+
+// MayDeferCaching reports whether a scan may leave it to a second query to cache the columns and statistics of f.
+func MayDeferCaching(spec *winnowpb.Scan, f *winnowpb.FileRange) bool {
+	return IsPlainLocal(f) || isLocal(f) && len(spec.Filters) > 0 || copiesLocal(spec, f)
+}
+
+// copiesLocal reports whether the cached columns would be a whole copy of a local file. Such a scan is usually an
+// export that runs once, and the copy would take a quarter of its time.
+func copiesLocal(spec *winnowpb.Scan, f *winnowpb.FileRange) bool {
+	isPart := func(c *winnowpb.ScanColumn) bool { return len(c.Path) > 0 }
+	return isLocal(f) && f.Length >= tinyFile && readsAllColumns(spec) && !slices.ContainsFunc(spec.Columns, isPart)
 }
 
 // beginLearning decides what to cache for the file that was just opened.
@@ -82,6 +98,7 @@ func (s *scan) beginLearning() error {
 		return nil
 	}
 	costly := !IsPlainLocal(f.rng) || f.input != nil && f.input.Compression != ""
+	costly = costly && (s.caching.Again || !copiesLocal(s.spec, f.rng))
 	missed := s.missed.Load()
 	// A scan with a limit usually ends before the file does, and must not keep reading just to fill a cache.
 	if limited := s.spec.Limit > 0 || s.env.Task.GetStage().GetLimited(); limited && !missed && f.skip == 0 {

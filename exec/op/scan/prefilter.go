@@ -6,7 +6,6 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
@@ -131,12 +130,6 @@ func (s *scan) makeSieves(p *prefilter) {
 	for _, c := range clues[:min(len(clues), mostClues)] {
 		p.sieves = append(p.sieves, newSieve(c))
 	}
-}
-
-// MayDeferCaching reports whether a scan may leave it to a second query to cache the columns and statistics of f.
-func MayDeferCaching(spec *winnowpb.Scan, f *winnowpb.FileRange) bool {
-	scheme := connectors.Scheme(f.Path)
-	return IsPlainLocal(f) || len(spec.Filters) > 0 && (scheme == "" || scheme == "file")
 }
 
 // isSkipping reports whether the prefilter has lately paid in the open file.
