@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"compress/gzip"
 	"fmt"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -62,7 +61,7 @@ func TestScanAhead(t *testing.T) {
 
 // idle reports whether exactly as many cores can be taken as there are. It takes them.
 func idle(c *slots.Pool) bool {
-	for range min(runtime.GOMAXPROCS(0), runtime.NumCPU()) {
+	for range slots.Cores() {
 		if !c.Borrow() {
 			return false
 		}

@@ -10,7 +10,7 @@ import shape_tables
 import workload
 from queryfile import Query
 
-SCALES = {"small": "0.01", "full": "1"}
+SCALES = {"small": 0.01, "full": 1}
 COMPRESSED_COPIES = {"app_zst", "app_snappy", "app_bz2"}  # of the shape app
 SETTLING_SECONDS = 2  # winnow caches nothing of younger files, which would spare it the cost of filling the cache.
 
@@ -22,12 +22,12 @@ def folders(tables: dict[str, shape_tables.Table], query: Query) -> set[str]:
     return by_table | set(re.findall(r"{DATA}/(\w+)", text))
 
 
-def generate(args: Namespace, names: set[str]) -> None:
+def generate(args: Namespace, names: set[str], factor: int = 1) -> None:
     """Writes those of the folders that are missing."""
     sources = {"app"} if names & COMPRESSED_COPIES else set()
     missing = {name for name in names | sources if not Path(args.data, name).exists()}
     if shapes := "|".join(missing - COMPRESSED_COPIES):
-        flags = ["-out", args.data, "-scale", SCALES[args.size], "-only", f"^({shapes})$"]
+        flags = ["-out", args.data, "-scale", str(SCALES[args.size] * factor), "-only", f"^({shapes})$"]
         subprocess.run([workload.go_program("shapegen"), *flags], check=True)
     for name in missing & COMPRESSED_COPIES:
         script = workload.HERE / "peers/shape_codecs.py"

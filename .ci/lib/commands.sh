@@ -28,7 +28,7 @@ script_style() {
   "$(tool actionlint)" .github/workflows/*.yml
   ruff check --no-cache .ci
   (cd .ci/integration && mypy --config-file ../mypy.ini --cache-dir "$scratch" . ../lib ../mkdocs)
-  (cd .ci/bench && mypy --config-file ../mypy.ini --cache-dir "$scratch" shape*.py peers/shape*.py)
+  (cd .ci/bench && mypy --config-file ../mypy.ini --cache-dir "$scratch" critical.py shape*.py peers/shape*.py)
 }
 
 web_ui_style() { bash cluster/server/web/page/build.sh check; }
@@ -53,6 +53,7 @@ random_tests() {
 
 arm64_kernels() {
   GOARCH=arm64 go test -exec qemu-aarch64 ./exec/textscan ./exec/textsearch
+  GOARCH=arm64 go test -exec qemu-aarch64 -run Extract ./exec/javaregex
 }
 
 # upgrade_from COMMIT is skipped in a clone without that commit.

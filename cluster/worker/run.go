@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"runtime/debug"
+	"runtime/pprof"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -30,6 +31,9 @@ type Emit func(partition uint32, rec arrow.Record) error
 // Run runs env.Task to its end and hands its output to emit. It first waits for env.Slot, and counts the time for which it held the slot as
 // CPU time. A panic becomes an INTERNAL error.
 func Run(ctx context.Context, env *op.Env, emit Emit) (err error) {
+	defer pprof.SetGoroutineLabels(ctx)
+	label := pprof.Labels("task", fmt.Sprintf("%d.%d", env.Task.Stage.Id, env.Task.Index))
+	pprof.SetGoroutineLabels(pprof.WithLabels(ctx, label))
 	start := time.Now()
 	defer func() {
 		took := env.Slot.Release()

@@ -47,7 +47,7 @@ type Pool struct {
 }
 
 // cores is read at the start, because a server raises GOMAXPROCS later.
-var cores = min(runtime.GOMAXPROCS(0), runtime.NumCPU())
+var cores = runtime.GOMAXPROCS(0)
 
 // Cores returns the number of cores that this process can keep busy. Go derives it from the container's CPU quota.
 func Cores() int { return cores }

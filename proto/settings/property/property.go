@@ -56,7 +56,7 @@ func OfHandler(name string) settings.List {
 
 // StatedName escapes a column name for use in the value of the Stated property, in which spaces and commas separate names.
 func StatedName(column string) string {
-	return strings.NewReplacer(" ", "%20", ",", "%2c").Replace(column)
+	return strings.ReplaceAll(strings.ReplaceAll(column, " ", "%20"), ",", "%2c")
 }
 
 // PathName escapes the name of a column or field for use in a path in the JSONStrings property, in which dots separate names.

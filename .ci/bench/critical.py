@@ -1,0 +1,61 @@
+"""The table critical: how much of a statement's CPU time no number of cores can shorten.
+
+winnow runs with 32 slots and 32 threads, on however many cores there are, and its CPU profile names the task of each
+sample. A task takes part in every step that it shares with other cores, so its own CPU time is its duration. The
+critical path is the sum of the durations of all stages, as if none overlapped, and of the time outside tasks.
+"""
+
+import os
+import re
+import subprocess
+import sys
+from argparse import Namespace
+from collections import Counter, defaultdict
+
+import queryfile
+import shape_data
+import shape_tables
+import timing
+import workload
+
+SLOTS = 32
+# Goroutines that run beside the critical path: those that help a task, and the garbage collector.
+BESIDE = re.compile(r"\)\.(help|assist)\b|runtime\.(gcBgMarkWorker|bgsweep|bgscavenge|mcall)\b")
+SERIAL_HELP = "(*readAhead).readOne"  # Only one helper at a time can read a file.
+
+
+def path_and_total(profile: str) -> tuple[float, float]:
+    """Returns the critical path and the CPU time of a profile, in seconds."""
+    command = ["go", "tool", "pprof", "-traces", "-unit=ms", profile]
+    traces = subprocess.run(command, capture_output=True, text=True, check=True).stdout
+    own: defaultdict[str, Counter[str]] = defaultdict(Counter)
+    work: Counter[str] = Counter()
+    for trace in re.split(r"(?m)^-+\+-+$", traces)[1:-1]:
+        ms = int(re.findall(r"(?m)^ *(\d+)ms ", trace)[0])
+        label = re.search(r"task: +(\d+)\.(\d+)", trace)
+        stage, task = label.groups() if label else ("", "")
+        work[stage] += ms
+        if SERIAL_HELP in trace or not BESIDE.search(trace):
+            own[stage][task] += ms
+    path = sum(max(*tasks.values(), work[stage] / SLOTS) for stage, tasks in own.items())
+    return path / 1000, work.total() / 1000
+
+
+def run(args: Namespace) -> bool:
+    queries = queryfile.read(workload.HERE / "queries/critical.sql")
+    all_tables = shape_tables.read(workload.HERE / "queries/shapes.toml", args.data)
+    env = {**os.environ, "GOMAXPROCS": str(SLOTS)}
+    timing.print_header("statement", "CPU s", "critical path s", "share %")
+    for name in workload.select(queries, args.only):
+        query = queries[name]
+        shape_data.generate(args, shape_data.folders(all_tables, query), factor=10)
+        text = query.texts["winnow"].replace("{OUT}", args.scratch)
+        ddl = "".join(table.ddl(n) for n, table in shape_tables.named_in(all_tables, text).items())
+        profile = f"{args.profiles or args.scratch}/{name}.prof"
+        os.makedirs(os.path.dirname(profile), exist_ok=True)
+        command = [args.binary, "sql", "-q", "--warehouse", f"{args.scratch}/{name}", "--slots", str(SLOTS)]
+        if error := timing.process([*command, "--cpuprofile", profile, "-f", "-"], ddl + text, env).error:
+            sys.exit(f"{name}: {error}")
+        path, total = path_and_total(profile)
+        timing.print_row(name, total, path, 100 * path / total if total else "–")
+    return True
