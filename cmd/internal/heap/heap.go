@@ -25,7 +25,7 @@ const (
 	largePercent = 25 // of what is in use without it
 
 	// A process that ends before this time avoids the collection that the ballast causes.
-	ballastAfter = 50 * time.Millisecond
+	ballastAfter = 20 * time.Millisecond
 )
 
 // hasBallast is set if the ballast has been allocated or soon will be.
@@ -43,7 +43,10 @@ func Pace() {
 	}
 	debug.SetGCPercent(start.HeapPercent)
 	time.AfterFunc(ballastAfter, func() {
+		debug.SetGCPercent(-1)
+		askForHugePages()
 		ballast := make([]byte, ballastBytes)
+		runtime.GC()
 		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 		type cycle struct{ _ *byte } // with a pointer, as the runtime may keep tiny objects without one
 		var after func(*cycle)       // runs some time after each collection

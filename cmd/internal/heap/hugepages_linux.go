@@ -1,0 +1,13 @@
+package heap
+
+import "golang.org/x/sys/unix"
+
+// hugeBytes is the part of the heap that gets huge pages. Page faults matter little to queries that need more.
+const hugeBytes = 256 << 20
+
+// askForHugePages makes the heap grow into memory with huge pages, after the next collection. A short query otherwise
+// spends a tenth of its time in page faults. Many systems give huge pages only on request, and Go makes none, so the
+// request is made for untouched garbage, whose addresses the runtime then reuses.
+func askForHugePages() {
+	_ = unix.Madvise(make([]byte, hugeBytes), unix.MADV_HUGEPAGE) // it fails if the kernel has no huge pages
+}
