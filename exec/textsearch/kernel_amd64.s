@@ -7,15 +7,17 @@
 	VMOVQ        AX, x; \
 	VPBROADCASTB x, y
 
-// PROBE sets out to the buckets of the 32 bytes at address. Y8 has 0x0f in each byte.
-#define PROBE(address, low, high, out) \
-	VMOVDQU address, out;  \
-	VPSRLW  $4, out, Y12;  \
-	VPAND   Y8, out, out;  \
-	VPAND   Y8, Y12, Y12;  \
-	VPSHUFB out, low, out; \
-	VPSHUFB Y12, high, Y12; \
-	VPAND   Y12, out, out
+// LOW sets out to the buckets of the low halves of the 32 bytes at address. Y8 has 0x0f in each byte.
+#define LOW(address, table, out) \
+	VPAND   address, Y8, out; \
+	VPSHUFB out, table, out
+
+// HIGH keeps the buckets in Y10 that the high halves of the 32 bytes at address have too.
+#define HIGH(address, table) \
+	VPANDN  address, Y8, Y11; \
+	VPSRLW  $4, Y11, Y11;     \
+	VPSHUFB Y11, table, Y11;  \
+	VPAND   Y11, Y10, Y10
 
 // func scanAVX2(nibbles *[4][2][16]byte, offsets *[4]int, b *byte, blocks int) (skipped int, candidates uint32)
 TEXT ·scanAVX2(SB), NOSPLIT, $0-44
@@ -38,23 +40,36 @@ TEXT ·scanAVX2(SB), NOSPLIT, $0-44
 	MOVQ           $0x0f, AX
 	SPLAT(X8, Y8)
 	VPXOR          Y9, Y9, Y9
+	PCALIGN        $32
 
 block:
 	PREFETCHT0 2048(SI) // in a mapped file, the CPU stops fetching ahead at each page
-	PROBE((SI), Y0, Y1, Y10)
-	PROBE((SI)(R8*1), Y2, Y3, Y11)
-	VPAND     Y11, Y10, Y10
-	PROBE((SI)(R9*1), Y4, Y5, Y11)
-	VPAND     Y11, Y10, Y10
-	PROBE((SI)(R10*1), Y6, Y7, Y11)
-	VPAND     Y11, Y10, Y10
+	LOW((SI), Y0, Y10)
+	LOW((SI)(R8*1), Y2, Y11)
+	LOW((SI)(R9*1), Y4, Y12)
+	LOW((SI)(R10*1), Y6, Y13)
+	VPAND  Y11, Y10, Y10
+	VPAND  Y13, Y12, Y12
+	VPTEST Y12, Y10
+	JNE    likely // in text, the low halves rule out most blocks
+
+advance:
+	ADDQ $32, SI
+	DECQ CX
+	JNE  block
+	XORL AX, AX
+	JMP  done
+
+likely:
+	VPAND     Y12, Y10, Y10
+	HIGH((SI), Y1)
+	HIGH((SI)(R8*1), Y3)
+	HIGH((SI)(R9*1), Y5)
+	HIGH((SI)(R10*1), Y7)
 	VPCMPEQB  Y9, Y10, Y10
 	VPMOVMSKB Y10, AX
 	XORL      $-1, AX
-	JNE       done
-	ADDQ      $32, SI
-	DECQ      CX
-	JNE       block
+	JEQ       advance
 
 done:
 	SUBQ DI, SI
