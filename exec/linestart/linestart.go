@@ -58,35 +58,64 @@ const shapeBytes = 32
 
 // shape has a range of ASCII bytes for each of the first positions of a line. All lines within these ranges take the
 // same path through the DFA to a match. The entries of a log mostly have one shape.
-type shape [shapeBytes / 8]ranges
-
-// ranges describes eight positions, with one byte of each word.
-type ranges struct {
-	low, high uint64 // high has the top bit set
-	used      uint64 // the top bit of the positions that count
+type shape struct {
+	low, high [shapeBytes / 8]uint64 // a byte for each position; high has the top bit set
+	used      [shapeBytes / 8]uint64 // the top bit of the positions that count
+	indents   [256]bool              // the space and the tab, unless a match may begin with them
 }
 
-// misses returns zero if the eight bytes of b are within the ranges. A byte beyond ASCII may disturb the result for
-// the later ones, but then it is a miss itself, or they do not count.
-func (r *ranges) misses(b []byte) uint64 {
-	x := binary.LittleEndian.Uint64(b)
-	return (x | (x - r.low) | ^(r.high - x)) & r.used
+// misses returns zero if the bytes of word i of b are within their ranges. A byte beyond ASCII may disturb the result
+// for the later ones, but then it is a miss itself, or they do not count.
+func (s *shape) misses(b *[shapeBytes]byte, i int) uint64 {
+	x := binary.LittleEndian.Uint64(b[8*i:])
+	return (x | (x - s.low[i]) | ^(s.high[i] - x)) & s.used[i]
+}
+
+func (s *shape) fits(b *[shapeBytes]byte) bool {
+	return s.misses(b, 0)|s.misses(b, 1)|s.misses(b, 2)|s.misses(b, 3) == 0
 }
 
 // Resembles reports whether the first line of text begins like a line that matched before, which proves that it
 // matches too. It is several times faster than Match, and the end of the line need not be known.
 func (p *Pattern) Resembles(text []byte) bool {
 	s := p.usual.Load()
-	if s == nil || len(text) < shapeBytes {
-		return false
+	return s != nil && len(text) >= shapeBytes && s.fits((*[shapeBytes]byte)(text))
+}
+
+// AppendObvious examines the lines of text that follow the bytes at the offsets in breaks. It appends the start of each
+// one that Resembles a match, and skips indented ones that cannot match. It stops at any other line, and returns the
+// breaks from there on. starts must have room for all breaks, and may end where they begin in memory, or earlier.
+func (p *Pattern) AppendObvious(starts []uint32, text []byte, breaks []uint32) (_, rest []uint32) {
+	s := p.usual.Load()
+	if s == nil {
+		return starts, breaks
 	}
-	b := (*[shapeBytes]byte)(text)
-	return s[0].misses(b[:])|s[1].misses(b[8:])|s[2].misses(b[16:])|s[3].misses(b[24:]) == 0
+	read, written := s.obvious(starts[len(starts):][:len(breaks)], text, breaks)
+	return starts[:len(starts)+written], breaks[read:]
+}
+
+func (s *shape) obviousGo(starts []uint32, text []byte, breaks []uint32) (read, written int) {
+	for i, last := range breaks {
+		switch line := text[last+1:]; {
+		case len(line) < shapeBytes:
+			return i, written
+		case s.indents[line[0]]:
+		case s.fits((*[shapeBytes]byte)(line)):
+			starts[written] = last + 1
+			written++
+		default:
+			return i, written
+		}
+	}
+	return len(breaks), written
 }
 
 // shapeOf returns the shape of a matching line, or nil if its match is not decided by a few ASCII bytes.
 func (d *dfa) shapeOf(line []byte) *shape {
 	s, from := &shape{}, initial
+	for _, c := range []byte(" \t") {
+		s.indents[c] = d.next(initial, c) == rejected
+	}
 	for i, c := range line[:min(len(line), shapeBytes)] {
 		if !fitsShape(c) {
 			break
@@ -98,10 +127,10 @@ func (d *dfa) shapeOf(line []byte) *shape {
 		for fitsShape(high+1) && d.next(from, high+1) == to {
 			high++
 		}
-		r, shift := &s[i/8], i%8*8
-		r.low |= uint64(low) << shift
-		r.high |= uint64(high|0x80) << shift
-		r.used |= 0x80 << shift
+		word, shift := i/8, i%8*8
+		s.low[word] |= uint64(low) << shift
+		s.high[word] |= uint64(high|0x80) << shift
+		s.used[word] |= 0x80 << shift
 		if from = to; to == accepted {
 			return s
 		}

@@ -49,9 +49,8 @@ func (s *spanner) lineEnds(b []byte) []uint32 {
 		}
 		return s.ends[:max(len(s.ends)-1, 0)]
 	case textfile.AnyLine, textfile.Newline:
-		var marks textscan.Marks
-		s.ends, marks = textscan.Fields(s.ends[:0], b, '\n', '\n', '\n')
-		if !marks.CR || !hasLoneCR(b) {
+		var loneCR bool
+		if s.ends, loneCR = textscan.Newlines(s.ends, b); !loneCR {
 			return s.ends
 		}
 	}

@@ -137,19 +137,23 @@ func (f Entries) Ends(buffer []uint32, b []byte) []uint32 {
 	if len(b) == 0 {
 		return buffer[:0]
 	}
-	other := byte('\n')
-	if f.Events {
-		other = '\r'
+	breaks, loneCR := textscan.Newlines(buffer, b)
+	if loneCR && f.Events {
+		breaks, _ = textscan.Fields(breaks[:0], b, '\r', '\n', '\n')
 	}
-	breaks, _ := textscan.Fields(buffer[:0], b[:len(b)-1], other, '\n', '\n')
 	ends := breaks[:0]
-	for _, last := range breaks {
-		at := int(last) + 1
-		yes := f.heading == "" && f.start.Resembles(b[at:])
-		if !yes && string(b[last:at+1]) != "\r\n" {
-			yes, _ = f.begins(b, at, true)
+	for ; len(breaks) > 0; breaks = breaks[1:] {
+		if f.heading == "" {
+			ends, breaks = f.start.AppendObvious(ends, b, breaks)
 		}
-		if yes {
+		if len(breaks) == 0 {
+			break
+		}
+		at := int(breaks[0]) + 1
+		if at == len(b) || string(b[at-1:at+1]) == "\r\n" {
+			continue
+		}
+		if yes, _ := f.begins(b, at, true); yes {
 			ends = append(ends, uint32(at))
 		}
 	}

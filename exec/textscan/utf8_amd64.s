@@ -47,6 +47,7 @@ TEXT ·utf8Blocks(SB), NOSPLIT, $0-25
 	VPXOR          Y8, Y8, Y8
 
 next:
+	PREFETCHT0 2048(SI) // in a mapped file, the CPU stops fetching ahead at each page
 	VMOVDQU   -3(SI), Y0
 	VPOR      16(SI), Y0, Y0
 	VPOR      32(SI), Y0, Y0

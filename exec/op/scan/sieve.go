@@ -125,12 +125,15 @@ func (c *cutChunk) ends(buffer []uint32) []uint32 {
 	case textfile.Entries:
 		return f.Ends(buffer, c.data)
 	case textfile.AnyLine, textfile.Newline:
-		ends, marks := textscan.Fields(buffer[:0], c.data[:len(c.data)-1], '\n', '\n', '\r')
-		if buffer = ends; !marks.Extra {
+		ends, loneCR := textscan.Newlines(buffer, c.data)
+		if buffer = ends; !loneCR {
 			for i := range ends {
 				ends[i]++
 			}
-			return append(ends, uint32(len(c.data)))
+			if c.data[len(c.data)-1] != '\n' {
+				ends = append(ends, uint32(len(c.data)))
+			}
+			return ends
 		}
 	}
 	ends := buffer[:0]
