@@ -37,14 +37,37 @@ func endOfWord(b []byte, at int) int {
 // shortKey holds a key and its equals sign, followed by zeros.
 type shortKey struct{ low, high uint64 }
 
-const knownBits = 9
+const (
+	knownBits   = 9
+	firstFactor = 0x9e3779b97f4a7c15
+	mostFactors = 32
+)
 
-func (k shortKey) slot() uint64 { return (k.low + 31*k.high) * 0x9e3779b97f4a7c15 >> (64 - knownBits) }
+// knownKeys caches the columns of short keys.
+type knownKeys struct {
+	entries [1 << knownBits]knownKey
+	factor  uint64 // of the hash function
+	factors int    // how many were given up
+}
 
-// knownKeys caches the columns of short keys; -1 stands for none.
-type knownKeys [1 << knownBits]struct {
-	key    shortKey
-	column int
+type knownKey struct {
+	key     shortKey
+	column  int32 // -1: none
+	ignored bool  // its pairs have no effect on the columns given to Only
+}
+
+func (t *knownKeys) entry(k shortKey) *knownKey {
+	return &t.entries[(k.low+9*k.high)*t.factor>>(64-knownBits)]
+}
+
+// put adds an entry. Two keys with one slot would evict each other in every line, so it then starts over with another
+// hash function.
+func (t *knownKeys) put(e knownKey) {
+	old := t.entry(e.key).key
+	if collides := old != e.key && old != (shortKey{}); collides && t.factors < mostFactors {
+		*t = knownKeys{factor: t.factor * firstFactor, factors: t.factors + 1}
+	}
+	*t.entry(e.key) = e
 }
 
 // remember caches the column of a key, unless its meaning depends on what surrounds it.
@@ -54,9 +77,9 @@ func (s *Splitter) remember(key []byte, column int) {
 		return
 	}
 	text[copy(text[:], key)] = '='
-	k := shortKey{wordAt(text[:], 0), wordAt(text[:], 8)}
-	entry := &s.known[k.slot()]
-	entry.key, entry.column = k, column
+	unwanted := s.wanted != nil && (column < 0 || column < len(s.wanted) && s.wanted[column] == 0)
+	shiftsOthers := s.style == Numbered // if it is repeated
+	s.known.put(knownKey{shortKey{wordAt(text[:], 0), wordAt(text[:], 8)}, int32(column), unwanted && !shiftsOthers})
 }
 
 // knownPairs assigns pairs from position at, and returns the position of the first field that it leaves to the caller.
@@ -75,7 +98,7 @@ func (s *Splitter) knownPairs(line []byte, at int) int {
 			key.high &= marks ^ (marks - 1)
 		}
 		from += bits.TrailingZeros64(marks)/8 + 1
-		entry := &s.known[key.slot()]
+		entry := s.known.entry(key)
 		if marks == 0 || entry.key != key || from >= len(line) {
 			break
 		}
@@ -92,13 +115,16 @@ func (s *Splitter) knownPairs(line []byte, at int) int {
 		}
 		if entry.column < 0 {
 			s.Unknown = true
-		} else if !s.set(entry.column, from, to) {
+		} else if !s.set(int(entry.column), from, to) {
 			break
 		}
 		s.Pairs++
 		s.Paired += end - at
 		if at = end; s.missing == 0 {
 			return len(line)
+		}
+		if entry.ignored {
+			at = s.known.skipIgnored(line, at)
 		}
 	}
 	return at

@@ -13,7 +13,7 @@ func TestKnownKeys(t *testing.T) {
 	names := []string{"a", "seven_7", "eight_88", "fifteen_letters", "sixteen_letters2", "extra1", Unnamed}
 	parts := strings.Split(` , ,=,",',\,[,],<1>,x,é,some-long-value, A=, b=, "a=, /a=,`+"\t,\x00,\xff", ",")
 	for _, name := range names {
-		parts = append(parts, " "+name+"=")
+		parts = append(parts, " "+name+"=", " "+name+`="x a=1"`, " "+name+"="+strings.Repeat(name, 4))
 	}
 	result := func(s *Splitter) string { return fmt.Sprint(string(s.Text), s.Spans, s.Pairs, s.Paired, s.Unknown) }
 	value := func(s *Splitter, i int) string {
@@ -27,12 +27,12 @@ func TestKnownKeys(t *testing.T) {
 			splitter := func() *Splitter { return NewSplitter(style, names, nil) }
 			cold, warm, partial := splitter(), splitter(), splitter()
 			partial.Only([]int{column})
-			for range 1000 {
-				var line []byte
+			for range 3000 {
+				line := []byte(strings.Repeat(`" a=1 `, r.IntN(60)))[:0] // what follows a line must not count
 				for range r.IntN(20) {
 					line = append(line, parts[r.IntN(len(parts))]...)
 				}
-				cold.known = knownKeys{}
+				cold.known = knownKeys{factor: firstFactor}
 				for _, s := range []*Splitter{cold, warm, partial} {
 					s.Split(line, 0, len(line))
 				}

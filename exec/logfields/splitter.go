@@ -55,7 +55,7 @@ type Splitter struct {
 // one of those is assigned to the column NAME_2, and a key that collides with a partition column is assigned to NAME_in_file.
 func NewSplitter(style Style, names, taken []string) *Splitter {
 	s := &Splitter{Names: names, style: style, taken: taken, byName: map[string]int{}, Spans: make([]int, 2*len(names))}
-	s.needed = -1
+	s.needed, s.known.factor = -1, firstFactor
 	for i, name := range names { // later loops win
 		if key, ok := strings.CutSuffix(name, "_in_file"); ok {
 			s.byName[key] = i
@@ -76,6 +76,7 @@ func NewSplitter(style Style, names, taken []string) *Splitter {
 }
 
 // Only lets Split stop once the given columns have values. Its other results then describe only a part of the line.
+// It must precede the first Split.
 func (s *Splitter) Only(columns []int) {
 	if i, ok := s.byName[Unnamed]; ok && slices.Contains(columns, i) {
 		return
