@@ -115,10 +115,11 @@ func stampsOf(c *Ctx, v, source, modified Vec, zone *time.Location) func(i int) 
 func textStamps(c *Ctx, v, path, modified Vec, zone *time.Location) func(i int) (logtime.Stamp, bool) {
 	texts, paths, modifiedAt := bytesOf(v), bytesOf(path), fixedReader[decimal128.Num](modified)
 	var file logtime.File
+	var series logtime.Series
 	var toldYear, toldZone bool
 	fileRow := -1
 	return func(i int) (logtime.Stamp, bool) {
-		s, ok := logtime.Parse(texts.at(i))
+		s, ok := series.Parse(texts.at(i))
 		if s.NoYear {
 			if path.Null(i) {
 				return s, false

@@ -31,7 +31,10 @@ const (
 )
 
 // Parse reads a date with an optional clock and zone, or a Unix time.
-func Parse(b []byte) (Stamp, bool) {
+func Parse(b []byte) (Stamp, bool) { return parse(b, new(int)) }
+
+// parse is Parse. If b has a clock, it stores the position in clockAt.
+func parse(b []byte, clockAt *int) (Stamp, bool) {
 	for _, wrapper := range [...]string{"audit(", "/Date("} {
 		if rest, ok := bytes.CutPrefix(b, []byte(wrapper)); ok {
 			return (&reader{b: rest}).unix()
@@ -48,6 +51,7 @@ func Parse(b []byte) (Stamp, bool) {
 	}
 	var s Stamp
 	if r.skipAny(" ,T_-:@]\""); !r.done() || d.year == 0 {
+		*clockAt = r.at
 		if s, ok = r.clock(); !ok {
 			return Stamp{}, false
 		}
