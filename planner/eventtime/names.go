@@ -6,7 +6,6 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/sortby"
 )
@@ -20,16 +19,40 @@ var usualNames = strings.Fields(`@timestamp timestamp ts time datetime eventtime
 	eventtimestampms timestampseconds requestreceivedtimestamp startutc utctime timeutc timestamputc unixtime
 	recordtimetimestamp requesttimeepoch logtimestamp logdate eventdate date`)
 
-var (
-	// stampWord finds the names of fields that are not durations.
-	stampWord = lazyregexp.New(`(timestamp|datetime|ed_?at|_ts|start_?time)$`)
-	// timeWord finds the names of other fields that may hold a time.
-	timeWord = lazyregexp.New(`time|stamp|date|epoch|created|published|occurred|millis|msec|` +
-		`(^|[_.])(t|ts|dt|at|rt|when|start|now)$|edat$`)
-	// otherTime finds the names of times that a record only mentions.
-	otherTime = lazyregexp.New(`expir|valid|until|deadline|birth|not_?(before|after)|monotonic|uptime|timeout|` +
-		`(^|[_.])(exp|due|next|prev|previous|boot|build)([_.]|$|time|date)`)
-)
+// containsAny reports whether name contains one of the parts. For wide tables, a regular expression would be slow.
+func containsAny(name string, parts ...string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(name, part) })
+}
+
+// hasStampWord finds the names of fields that are not durations.
+func hasStampWord(name string) bool {
+	ends := []string{"timestamp", "datetime", "edat", "ed_at", "_ts", "starttime", "start_time"}
+	return slices.ContainsFunc(ends, func(end string) bool { return strings.HasSuffix(name, end) })
+}
+
+// hasTimeWord finds the names of other fields that may hold a time.
+func hasTimeWord(name string) bool {
+	switch name[strings.LastIndexAny(name, "_.")+1:] {
+	case "t", "ts", "dt", "at", "rt", "when", "start", "now":
+		return true
+	}
+	return strings.HasSuffix(name, "edat") ||
+		containsAny(name, "time", "stamp", "date", "epoch", "created", "published", "occurred", "millis", "msec")
+}
+
+// isOtherTime finds the names of times that a record only mentions.
+func isOtherTime(name string) bool {
+	for word := range strings.SplitSeq(strings.ReplaceAll(name, ".", "_"), "_") {
+		word, _, _ = strings.Cut(word, "time")
+		word, _, _ = strings.Cut(word, "date")
+		switch word {
+		case "exp", "due", "next", "prev", "previous", "boot", "build":
+			return true
+		}
+	}
+	return containsAny(name, "expir", "valid", "until", "deadline", "birth", "monotonic", "uptime", "timeout",
+		"notbefore", "not_before", "notafter", "not_after")
+}
 
 // key returns the name of f without separators.
 func (f Field) key() string {
@@ -100,7 +123,7 @@ func rank(t *catalog.Table, f Field, position int) int {
 	switch {
 	case !canHoldTime(f.Type):
 		return unlikely
-	case otherTime().MatchString(f.Name()):
+	case isOtherTime(f.Name()):
 		if isTimestamp(f.Type) && !nested {
 			return mentioned
 		}
@@ -124,9 +147,9 @@ func rank(t *catalog.Table, f Field, position int) int {
 		return nestedUsual
 	case isTimestamp(f.Type):
 		return nestedTyped
-	case stampWord().MatchString(f.Name()):
+	case hasStampWord(f.Name()):
 		return namedLikeStamp
-	case timeWord().MatchString(f.Name()):
+	case hasTimeWord(f.Name()):
 		return namedLikeTime
 	case position < leadingColumns && !nested && !strings.HasSuffix(f.Column, "id"):
 		return leading
@@ -146,7 +169,7 @@ func composed(fields []Field, i int) (all []candidate) {
 	isClock := func(g Field) bool { return datatype.IsText(g.Type) || datatype.IsTimeOfDay(g.Type) }
 	for _, ends := range secondParts {
 		stem, ok := strings.CutSuffix(f.Name(), ends[0])
-		if !ok || otherTime().MatchString(stem) {
+		if !ok || isOtherTime(stem) {
 			continue
 		}
 		at := slices.IndexFunc(fields, func(g Field) bool { return g.Name() == stem+ends[1] })
@@ -165,7 +188,7 @@ func composed(fields []Field, i int) (all []candidate) {
 		return []candidate{{s, dateAndClock}}
 	}
 	mayBeDate := isDate(f.Type) || datatype.IsText(f.Type) && (i < leadingColumns || strings.Contains(f.Name(), "dat"))
-	if !mayBeDate || otherTime().MatchString(f.Name()) {
+	if !mayBeDate || isOtherTime(f.Name()) {
 		return nil
 	}
 	for j, g := range fields {
@@ -173,7 +196,7 @@ func composed(fields []Field, i int) (all []candidate) {
 		case !isClock(g) || j == i:
 		case isDate(f.Type) && (g.Name() == "time" || g.Name() == "clock" || datatype.IsTimeOfDay(g.Type)):
 			all = append(all, candidate{Source{f, g}, dateAndClock})
-		case j == i+1 || j == i-1 || timeWord().MatchString(g.Name()):
+		case j == i+1 || j == i-1 || hasTimeWord(g.Name()):
 			all = append(all, candidate{Source{f, g}, besideDate})
 		}
 	}
