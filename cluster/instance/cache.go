@@ -15,6 +15,8 @@ const DefaultCacheBytes = "10GiB"
 type CacheConfig struct {
 	// Off turns off all caches.
 	Off bool
+	// NoResults turns off the cache of results in memory, for a process that repeats no query.
+	NoResults bool
 	// Dir is the folder of the disk cache, which holds statistics of files, columns, outputs of tasks and copies of files read from S3.
 	Dir string
 	// DefaultDir is used without Dir. It gets no copies of files, takes at most a tenth of the free disk, and is ignored if it cannot be written.

@@ -175,7 +175,7 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 		},
 		Rules: access.Rules{Rights: cl.Rights, Paths: cl.Paths},
 	}
-	if c.Cache.Off {
+	if c.Cache.Off || c.Cache.NoResults {
 		cfg.ResultCacheBytes = -1
 	}
 	if cl.Members != nil {

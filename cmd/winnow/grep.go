@@ -26,6 +26,7 @@ func grepCommand() *cobra.Command {
 			if len(g.Sources(args)) == 0 && len(args)+cmd.Flags().NFlag() > 0 && hasData(os.Stdin) {
 				args = append(args, "-")
 			}
+			f.engine.Cache.NoResults = true
 			found := false
 			err := f.withShell(cmd.Context(), func(ctx context.Context, sh *shell.Shell) (err error) {
 				found, err = sh.Grep(ctx, g, args)

@@ -488,7 +488,7 @@ func (s *scan) filterAndLimit(rec arrow.Record) (arrow.Record, error) {
 			return nil, nil
 		}
 		if int64(len(rows)) < rec.NumRows() {
-			kept := vec.TakeRecord(s.env.Mem, rec, rows)
+			kept := s.take(rec, rows)
 			rec.Release()
 			rec = kept
 		}
@@ -497,6 +497,16 @@ func (s *scan) filterAndLimit(rec arrow.Record) (arrow.Record, error) {
 		s.closeFile()
 	}
 	return rec, nil
+}
+
+// take returns some rows of rec. It copies nothing if only a few last rows are missing, as in a search, whose prefilter
+// lets the last record of a range pass.
+func (s *scan) take(rec arrow.Record, rows []int32) arrow.Record {
+	n := int64(len(rows))
+	if isPrefix := int64(rows[n-1]) == n-1; isPrefix && n > rec.NumRows()*7/8 {
+		return rec.NewSlice(0, n)
+	}
+	return vec.TakeRecord(s.env.Mem, rec, rows)
 }
 
 // endFile closes the open file after reading it has stopped with err. err is io.EOF if the file was read to its end.
