@@ -26,6 +26,9 @@ const (
 
 	// A process that ends before this time avoids the collection that the ballast causes.
 	ballastAfter = 20 * time.Millisecond
+	// So does one that allocates fewer than smallBytes and ends within smallFor.
+	smallBytes = 12 << 20
+	smallFor   = 250 * time.Millisecond
 )
 
 // hasBallast is set if the ballast has been allocated or soon will be.
@@ -43,6 +46,7 @@ func Pace() {
 	}
 	debug.SetGCPercent(start.HeapPercent)
 	time.AfterFunc(ballastAfter, func() {
+		waitWhileSmall()
 		debug.SetGCPercent(-1)
 		askForHugePages()
 		ballast := make([]byte, ballastBytes)
@@ -58,6 +62,17 @@ func Pace() {
 		}
 		after(nil)
 	})
+}
+
+func waitWhileSmall() {
+	const step = 5 * time.Millisecond
+	allocated := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
+	for range smallFor / step {
+		if metrics.Read(allocated); allocated[0].Value.Uint64() >= smallBytes {
+			return
+		}
+		time.Sleep(step)
+	}
 }
 
 // percentOver returns the percentage by which the heap may grow before the next collection. live is the size of the live heap in bytes, including the
