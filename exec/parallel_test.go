@@ -23,7 +23,7 @@ func (r *rig) mustRows(n *winnowpb.Node) []string {
 // TestParallelMerge compares with the merge in one slot, the order of ties included.
 func TestParallelMerge(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	for round := range 60 {
+	for round := range 120 {
 		r := newRig(t, table{cols: "a int, b string"})
 		r.parts, r.batch, r.budget = 1+random.IntN(9), []int{2, 70, 300}[round%3], int64(round%2*50_000)
 		last, repeats := make([]int, r.parts), 1+random.IntN(40)
@@ -32,7 +32,9 @@ func TestParallelMerge(t *testing.T) {
 			if random.IntN(repeats) == 0 {
 				last[part] += random.IntN(2 + part)
 			}
-			if last[part] < 200 {
+			if round >= 60 { // the inputs follow each other, or share one key
+				key = fmt.Sprint(3*((part+round)%r.parts) + min(last[part], 2+round/90))
+			} else if last[part] < 200 {
 				key = fmt.Sprint(last[part])
 			}
 			r.tables[0].rows = append(r.tables[0].rows, fmt.Sprintf("%s|%d", key, i))

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // parallelMerge returns the same rows as a Merge, but uses all free slots. It merges only a sample of the rows itself,
@@ -37,6 +38,8 @@ const (
 	piecesPerSlot   = 2
 	// A round gets no further piece once it holds this part of the query's memory.
 	roundPart = 16
+	// Batches with less than this part of the usual rows are worth copying into larger ones.
+	smallBatchPart = 32
 )
 
 // NewParallelMerge is like NewMerge, but reads further ahead in order to use several slots.
@@ -146,7 +149,7 @@ func (m *parallelMerge) setMark(s *source, row int) {
 
 // round cuts the next pieces and merges them into m.ready.
 func (m *parallelMerge) round(ctx context.Context) error {
-	var pieces []*Merge
+	var pieces []op.Operator
 	defer func() {
 		for _, piece := range pieces {
 			piece.Close()
@@ -162,9 +165,11 @@ func (m *parallelMerge) round(ctx context.Context) error {
 	merged, failed := make([][]arrow.Record, len(pieces)), make([]error, len(pieces))
 	m.env.Slot.Each(len(pieces), func(slot *slots.Slot, i int) {
 		defer pieces[i].Close() // early, so that the next piece reuses its memory
-		env := *m.env
-		env.Slot, env.Funcs = slot, nil // only the task itself may evaluate expressions
-		pieces[i].env = &env
+		if merge, ok := pieces[i].(*Merge); ok {
+			env := *m.env
+			env.Slot, env.Funcs = slot, nil // only the task itself may evaluate expressions
+			merge.env = &env
+		}
 		failed[i] = op.Drain(ctx, pieces[i], func(rec arrow.Record) error {
 			rec.Retain()
 			merged[i] = append(merged[i], rec)
@@ -212,7 +217,7 @@ func (m *parallelMerge) passMarks(ctx context.Context) error {
 }
 
 // cut returns the merge of the rows before the next mark that are in no piece yet.
-func (m *parallelMerge) cut() *Merge {
+func (m *parallelMerge) cut() op.Operator {
 	for _, s := range m.open {
 		end := s.mark
 		if next := m.open[0]; s != next {
@@ -225,6 +230,9 @@ func (m *parallelMerge) cut() *Merge {
 			s.passed = append(s.passed, s.current.cutAt(end))
 		}
 	}
+	if rows := m.takeConsecutive(); rows != nil {
+		return &keyedInput{schema: m.schema, rest: rows}
+	}
 	var inputs []op.Operator
 	for _, s := range m.sources {
 		if len(s.passed) > 0 {
@@ -233,6 +241,41 @@ func (m *parallelMerge) cut() *Merge {
 		}
 	}
 	return NewMerge(m.env, m.schema, m.order, inputs)
+}
+
+// takeConsecutive takes the passed rows of all sources, in order, if they need no merging, like the times of rotated
+// logs. It returns nil if their keys overlap, or if their batches are small.
+func (m *parallelMerge) takeConsecutive() (rows []keyedRows) {
+	type extent struct {
+		*source
+		first, last []byte
+	}
+	var all []extent
+	batches, count := 0, 0
+	for _, s := range m.sources {
+		for _, r := range s.passed {
+			batches, count = batches+1, count+r.to-r.from
+		}
+	}
+	if count < batches*m.env.BatchRows/smallBatchPart {
+		return nil
+	}
+	for _, s := range m.sources {
+		if len(s.passed) > 0 {
+			a, z := s.passed[0], s.passed[len(s.passed)-1]
+			all = append(all, extent{s, m.order.appendKey(nil, a.keys, a.from), m.order.appendKey(nil, z.keys, z.to-1)})
+		}
+	}
+	sortby.StableFunc(all, func(a, b extent) int { return bytes.Compare(a.first, b.first) })
+	for i := 1; i < len(all); i++ {
+		if a, b := all[i-1], all[i]; cmp.Or(bytes.Compare(a.last, b.first), a.index-b.index) > 0 {
+			return nil
+		}
+	}
+	for _, e := range all {
+		rows, e.passed = append(rows, e.passed...), nil
+	}
+	return rows
 }
 
 func (m *parallelMerge) Close() error {
