@@ -240,17 +240,18 @@ func (f Lines) Last(b []byte) int {
 	if bytes.IndexByte(b, f.Quote) < 0 {
 		return textfile.AnyLine{}.Last(b)
 	}
-	end, _ := textfile.WholeQuoted(f, f.quoting(), b)
+	end, _ := textfile.WholeQuoted(f, b)
 	return end
 }
 
 // Count implements textfile.Framing.
 func (f Lines) Count(b []byte) int {
-	end, n := textfile.WholeQuoted(f, f.quoting(), b)
+	end, n := textfile.WholeQuoted(f, b)
 	return n + textfile.CountRecords(f, b[end:])
 }
 
-func (f Lines) quoting() textscan.Quoting {
+// Quoting implements textfile.Quoted.
+func (f Lines) Quoting() textscan.Quoting {
 	if f.Quote == 0 {
 		return textscan.Quoting{} // has no scanner
 	}

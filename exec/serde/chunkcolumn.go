@@ -110,7 +110,7 @@ func (d *delimitedChunk) doubles(c *colbuf.Column, b []byte) {
 		if r == len(d.from) {
 			break
 		}
-		if from := d.from[r]; from != missing {
+		if from := d.from[r]; from != missing && !d.IsNull(b[from:d.to[r]]) {
 			if v, ok := parse(b[from:d.to[r]]); ok {
 				c.Float64s = append(c.Float64s, v)
 				continue

@@ -1,10 +1,7 @@
 package serde
 
 import (
-	"bytes"
-
 	"github.com/winnowdb/winnow/exec/colbuf"
-	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textscan"
 )
@@ -15,20 +12,19 @@ type csvChunk struct {
 	*csv
 	scanner   *textscan.QuotedScanner
 	records   cutter
-	multiline bool      // line breaks within quotes are data
-	late      []int     // the needed columns without a condition
-	rewritten [256]bool // the bytes that unescape may drop or change
+	multiline bool  // line breaks within quotes are data
+	late      []int // the needed columns without a condition
 }
 
 // newCSVChunk wraps d in a ChunkDecoder if records are lines and all special characters are ASCII. Otherwise it returns d.
 func newCSVChunk(framing textfile.Framing, d *csv) Decoder {
 	records, lines := newCutter(framing)
 	c := &csvChunk{csv: d, records: records, late: colbuf.Unconditional(d.place, d.where)}
-	switch framing.(type) {
-	case textfile.QuotedLines, csvform.Lines:
-		c.multiline = true
+	_, c.multiline = framing.(textfile.Quoted)
+	q := textscan.Quoting{
+		Sep: d.sep, Quote: d.quote, Escape: d.escape,
+		Doubled: !d.spark, FoldsBreaks: !d.spark, DropsEscapes: d.cutter == nil && !d.spark,
 	}
-	q := textscan.Quoting{Sep: d.sep, Quote: d.quote, Escape: d.escape, Doubled: !d.spark}
 	if d.escape == d.quote {
 		q.Escape, q.Doubled = 0, true
 	}
@@ -36,7 +32,6 @@ func newCSVChunk(framing textfile.Framing, d *csv) Decoder {
 	if c.scanner == nil || !lines && !c.multiline {
 		return d
 	}
-	c.rewritten[d.quote], c.rewritten[d.escape], c.rewritten['\r'] = true, true, !d.spark
 	return c
 }
 
@@ -44,7 +39,9 @@ func newCSVChunk(framing textfile.Framing, d *csv) Decoder {
 func (d *csvChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	row := out.Rows()
 	d.texts.Counts = &out.Counts
-	d.records.begin(b)
+	if !d.multiline {
+		d.records.begin(b)
+	}
 	d.scanner.Reset(b)
 	for from := 0; from < len(b); {
 		to, next, n := d.split(b, from)
@@ -103,48 +100,5 @@ func (d *csvChunk) column(c *colbuf.Column, col, n int) {
 		c.AppendNull()
 		return
 	}
-	b := d.scanner.Field(col)
-	quoted := len(b) > 0 && b[0] == d.quote
-	if quoted {
-		b = b[1 : len(b)-1]
-	}
-	switch {
-	case !d.scanner.Special:
-	case quoted:
-		b = d.unescape(b)
-	case d.dropsEscapes() && bytes.IndexByte(b, d.escape) >= 0:
-		for len(b) > 0 && b[0] == d.escape { // opencsv heeds no escape before the text of a field
-			b = b[1:]
-		}
-		b = d.unescape(b)
-	}
-	d.value(c, b)
-}
-
-// dropsEscapes reports whether an escape that escapes nothing is removed, as by opencsv.
-func (d *csvChunk) dropsEscapes() bool { return d.cutter == nil && !d.spark }
-
-// unescape returns the value of a field of a regular record. b is the field without its enclosing quotes.
-func (d *csvChunk) unescape(b []byte) []byte {
-	value := d.field[:0]
-	for i := 0; i < len(b); i++ {
-		c := b[i]
-		if d.rewritten[c] {
-			more := i+1 < len(b)
-			switch {
-			case c == '\r' && more && b[i+1] == '\n':
-				continue
-			case c == '\r':
-				c = '\n'
-			case more && (b[i+1] == d.quote || b[i+1] == c):
-				i++
-				c = b[i]
-			case d.dropsEscapes():
-				continue
-			}
-		}
-		value = append(value, c)
-	}
-	d.field = value
-	return value
+	d.value(c, d.scanner.Value(col))
 }

@@ -72,10 +72,10 @@ func (r *Reader) nextData() (Chunk, error) {
 		if len(r.rest.Data) == 0 {
 			c, err := r.next()
 			switch {
-			case err != nil:
+			case err != nil || !r.Ignored.Any():
 				return c, err
 			case !c.Single:
-				if _, other := r.framing.(ExactEnd); !other && !r.Ignored.mayHave(c.Data) {
+				if len(r.sizes) == 0 && r.Ignored.NoneIn(r.framing, c.Data) {
 					return c, nil
 				}
 				r.rest = c
@@ -86,7 +86,7 @@ func (r *Reader) nextData() (Chunk, error) {
 		}
 		c, n := r.rest, 0
 		for n < len(c.Data) {
-			rec, adv := r.framing.Next(c.Data[n:], true)
+			rec, adv := r.nextOfRest(c.Data[n:])
 			if r.Ignored.Has(rec) {
 				r.rest.Data, r.rest.Offset = c.Data[n+adv:], c.Offset+int64(n+adv)
 				break
@@ -100,4 +100,14 @@ func (r *Reader) nextData() (Chunk, error) {
 			return c, nil
 		}
 	}
+}
+
+// nextOfRest returns the first record of b, with or without its terminator. b is what remains of the last chunk.
+func (r *Reader) nextOfRest(b []byte) (rec []byte, advance int) {
+	if len(r.sizes) == 0 {
+		return r.framing.Next(b, true)
+	}
+	advance = min(r.sizes[0], len(b))
+	r.sizes = r.sizes[1:]
+	return b[:advance], advance
 }

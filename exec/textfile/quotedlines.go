@@ -1,6 +1,10 @@
 package textfile
 
-import "github.com/winnowdb/winnow/exec/textscan"
+import (
+	"bytes"
+
+	"github.com/winnowdb/winnow/exec/textscan"
+)
 
 // QuotedLines ends records at line breaks outside of quotes, as CSV files from spreadsheets require.
 type QuotedLines struct {
@@ -38,17 +42,21 @@ func (f QuotedLines) Next(b []byte, final bool) ([]byte, int) {
 
 // Last implements Framing.
 func (f QuotedLines) Last(b []byte) int {
-	end, _ := WholeQuoted(f, f.quoting(), b)
+	if bytes.IndexByte(b, f.Quote) < 0 && bytes.IndexByte(b, f.Escape) < 0 {
+		return AnyLine{}.Last(b)
+	}
+	end, _ := WholeQuoted(f, b)
 	return end
 }
 
 // Count implements Framing.
 func (f QuotedLines) Count(b []byte) int {
-	end, n := WholeQuoted(f, f.quoting(), b)
+	end, n := WholeQuoted(f, b)
 	return n + CountRecords(f, b[end:])
 }
 
-func (f QuotedLines) quoting() textscan.Quoting {
+// Quoting implements Quoted.
+func (f QuotedLines) Quoting() textscan.Quoting {
 	return textscan.Quoting{Sep: f.Sep, Quote: f.Quote, Escape: f.Escape, Doubled: true}
 }
 
@@ -58,25 +66,47 @@ func (f QuotedLines) Overlap() int { return -1 }
 // End implements Framing.
 func (f QuotedLines) End() []byte { return nil }
 
-// WholeQuoted returns the end and the number of the whole records in b, for a framing that ends the regular records of
-// q at line breaks outside quotes.
-func WholeQuoted(f Framing, q textscan.Quoting, b []byte) (end, records int) {
-	const worthScanner = 1 << 10
-	var s *textscan.QuotedScanner
-	if len(b) >= worthScanner {
-		s = textscan.NewQuotedScanner(q, nil)
+// Quoted is a Framing that ends the regular records of its Quoting at line breaks outside quotes.
+type Quoted interface {
+	Framing
+	Quoting() textscan.Quoting
+}
+
+// QuotedCutter finds many records of a Quoted framing at once.
+type QuotedCutter struct {
+	scanner *textscan.QuotedScanner
+	sizes   []int
+}
+
+// Cut returns the end of the whole records in b, and their sizes with terminators, which are valid until the next call.
+func (c *QuotedCutter) Cut(f Quoted, b []byte) (end int, sizes []int) {
+	if q := f.Quoting(); c.scanner == nil || c.scanner.Quoting != q {
+		c.scanner = textscan.NewQuotedScanner(q, nil)
 	}
-	if s != nil {
-		s.Reset(b)
+	if c.scanner != nil {
+		c.scanner.Reset(b)
 	}
-	for ; end < len(b); records++ {
-		_, next, _ := NextQuoted(f, s, b, end, false)
+	c.sizes = c.sizes[:0]
+	for framing := Framing(f); end < len(b); {
+		_, next, _ := NextQuoted(framing, c.scanner, b, end, false)
 		if next == end {
 			break
 		}
+		c.sizes = append(c.sizes, next-end)
 		end = next
 	}
-	return end, records
+	return end, c.sizes
+}
+
+// WholeQuoted returns the end and the number of the whole records in b.
+func WholeQuoted(f Quoted, b []byte) (end, records int) {
+	const worthScanner = 1 << 10
+	if len(b) < worthScanner {
+		end = LastRecord(f, b)
+		return end, CountRecords(f, b[:end])
+	}
+	end, sizes := new(QuotedCutter).Cut(f, b)
+	return end, len(sizes)
 }
 
 // NextQuoted is f.Next for the record at b[from:], but leaves a regular record to s, a scanner of b or nil. It returns

@@ -20,7 +20,7 @@ type Range struct {
 	Offset int64
 	End    int64
 	Header int // records to drop at the start of the file
-	Footer int // records to drop at its end
+	Footer int // records to drop at its end, which the range must reach
 	// First holds the bytes, starting at Offset, that precede those of the source. They are read in place and never modified.
 	First []byte
 }
@@ -49,15 +49,11 @@ type Reader struct {
 	srcErr     error // why src has no more bytes; io.EOF is the good end
 	synced     bool  // at the start of a record
 	header     int
-	names      []byte       // the last record of the header
-	held       []heldRecord // the last Footer records, not yet known to be followed by as many
-	rest       Chunk        // the part of a chunk with ignored records that Next has not returned yet
-}
-
-type heldRecord struct {
-	data   []byte
-	offset int64
-	long   bool
+	names      []byte // the last record of the header
+	footer     footer
+	rest       Chunk // the part of a chunk with ignored records that Next has not returned yet
+	quoted     QuotedCutter
+	sizes      []int // of the records of the last chunk or its rest, if they had to be found
 }
 
 // NewReader returns a Reader that splits records with the given framing. maxLine is the maximum length of a record in bytes.
@@ -73,7 +69,7 @@ func (r *Reader) Reset(src io.Reader, rng Range) {
 	if rng.Start == 0 {
 		r.header = rng.Header
 	}
-	r.held, r.names, r.rest = r.held[:0], r.names[:0], Chunk{}
+	r.names, r.rest, r.footer = r.names[:0], Chunk{}, footer{}
 	if len(r.own) > 4*bodySize {
 		r.own = nil
 	}
@@ -91,18 +87,15 @@ func (r *Reader) HeaderLine() []byte { return r.names }
 // Next returns the next chunk. It returns io.EOF at the end of the range. Any other error comes from the source, after all complete records before it; a
 // record that the error interrupts is not returned.
 func (r *Reader) Next() (Chunk, error) {
-	if r.Ignored.Any() {
-		return r.nextData()
+	if r.rng.Footer > 0 {
+		return r.nextBeforeFooter()
 	}
-	return r.next()
+	return r.nextData()
 }
 
 func (r *Reader) next() (Chunk, error) {
 	if err := r.begin(); err != nil {
 		return Chunk{}, err
-	}
-	if r.rng.Footer > 0 {
-		return r.nextHeld()
 	}
 	// More is read only when no whole record is left, so that few bytes must be moved. Beyond the range only the rest of the last record is read.
 	avail, n := r.whole()
@@ -128,7 +121,13 @@ func (r *Reader) next() (Chunk, error) {
 // whole returns the unread buffered bytes and the length n of the prefix that forms the next chunk of whole records.
 func (r *Reader) whole() (avail []byte, n int) {
 	avail = r.buf[r.start:r.end]
-	return avail, r.framing.Last(avail[:min(len(avail), r.window())])
+	window := avail[:min(len(avail), r.window())]
+	if f, ok := r.framing.(Quoted); ok && bytes.IndexByte(window, f.Quoting().Quote) >= 0 {
+		n, r.sizes = r.quoted.Cut(f, window)
+		return avail, n
+	}
+	r.sizes = nil
+	return avail, r.framing.Last(window)
 }
 
 // window returns the number of bytes to search for whole records. It is small enough that no record within it can exceed r.maxLine.
@@ -166,7 +165,7 @@ func (r *Reader) begin() error {
 		}
 		r.names = append(r.names[:0], rec.Data...)
 	}
-	if r.pos >= r.rng.End && len(r.held) == 0 {
+	if r.pos >= r.rng.End {
 		return io.EOF
 	}
 	return nil
@@ -348,29 +347,5 @@ func (r *Reader) dropRecord(framing Framing) error {
 			return io.EOF
 		}
 		r.fill(chunkSize)
-	}
-}
-
-// nextHeld returns the next record that is followed by at least Range.Footer other records, so that the footer is never returned. It copies the records
-// that it holds back, which is acceptable because footers are rare.
-func (r *Reader) nextHeld() (Chunk, error) {
-	for {
-		c, err := r.one()
-		if err != nil {
-			return Chunk{}, err
-		}
-		if r.Ignored.Has(c.Data) {
-			continue
-		}
-		data := bytes.Clone(c.Data)
-		if !c.Single {
-			data, _ = r.framing.Next(data, true)
-		}
-		r.held = append(r.held, heldRecord{data, c.Offset, c.Long})
-		if len(r.held) > r.rng.Footer {
-			h := r.held[0]
-			r.held = r.held[1:]
-			return Chunk{Data: h.data, Offset: h.offset, Single: true, Long: h.long}, nil
-		}
 	}
 }

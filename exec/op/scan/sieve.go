@@ -87,10 +87,11 @@ type cutChunk struct {
 	data    []byte
 	framing textfile.Framing
 	bounds  []uint32 // record i is data[bounds[i]:bounds[i+1]]; empty until they are needed
+	quoted  textfile.QuotedCutter
 }
 
 func (c *cutChunk) reset(framing textfile.Framing, data []byte) {
-	*c = cutChunk{data, framing, c.bounds[:0]}
+	c.data, c.framing, c.bounds = data, framing, c.bounds[:0]
 }
 
 func (c *cutChunk) count() int {
@@ -121,7 +122,10 @@ func (c *cutChunk) recordAt(first, offset int) int {
 
 // ends returns the offset after each record. It overwrites buffer.
 func (c *cutChunk) ends(buffer []uint32) []uint32 {
+	var known []int // the sizes of the first records
 	switch f := c.framing.(type) {
+	case textfile.Quoted:
+		_, known = c.quoted.Cut(f, c.data)
 	case textfile.Entries:
 		return f.Ends(buffer, c.data)
 	case textfile.AnyLine, textfile.Newline:
@@ -136,8 +140,12 @@ func (c *cutChunk) ends(buffer []uint32) []uint32 {
 			return ends
 		}
 	}
-	ends := buffer[:0]
-	for at := 0; at < len(c.data); {
+	ends, at := buffer[:0], 0
+	for _, n := range known {
+		at += n
+		ends = append(ends, uint32(at))
+	}
+	for at < len(c.data) {
 		_, n := c.framing.Next(c.data[at:], true)
 		at += n
 		ends = append(ends, uint32(at))
