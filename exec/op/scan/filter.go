@@ -86,11 +86,22 @@ func (s *scan) predicate(f expr.Expr) (p colbuf.Predicate, ok bool, err error) {
 		p.Op = colbuf.In
 		p.Values, ok, err = knownValues(values)
 		return p, ok && datatype.Equal(p.Values.DataType(), column.Type()), err
-	case call.Name == "like" && len(values) == 1:
+	case call.Name == "like" && !usesOwnEscape(args):
 		p.Op, p.Values, ok = likeAffix(values[0])
 		return p, ok, nil
 	}
 	return p, false, nil
+}
+
+// usesOwnEscape reports whether the arguments of a LIKE have an ESCAPE that may matter. In Athena's dialect every LIKE
+// has one.
+func usesOwnEscape(args []expr.Expr) bool {
+	if len(args) == 2 {
+		return false
+	}
+	pattern, _ := textOf(args[1])
+	escape, isText := textOf(args[2])
+	return !isText || strings.ContainsAny(pattern, escape)
 }
 
 // knownValues returns the non-NULL values of an IN list as one Arrow array; NULLs never match. It returns false if the values have different types or a
