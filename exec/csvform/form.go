@@ -50,7 +50,7 @@ func (d *Detector) Form(file string, head []byte, whole bool) Form {
 	hints := HintsOf(file)
 	if hints.Tabular = hints.Tabular || d.Skip > 0; d.Delimiter {
 		hints.Likely = d.Dialect.Sep
-		if found := Sniff(t, hints); d.prefers(found, t) {
+		if found := Sniff(t, hints); found.Dialect != d.Dialect && d.prefers(found, t) {
 			f.Dialect = found.Dialect
 		}
 	}
@@ -153,8 +153,8 @@ func (d *Detector) layout(rows []Row, tabular bool) Layout {
 		l.Sure = l.Sure || n*2 > len(l.Header)
 		return l
 	}
-	for i, r := range rows[:min(len(rows), l.Titles+mostTitles)] {
-		if n := matches(r); n*2 > r.filled() && n*2 > min(width, len(d.Columns)) && i <= l.Titles+1 {
+	for i, r := range rows[:min(len(rows), l.Titles+2)] {
+		if n := matches(r); n*2 > r.filled() && n*2 > min(width, len(d.Columns)) {
 			return headerAt(i)
 		}
 	}

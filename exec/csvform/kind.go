@@ -139,15 +139,18 @@ func columnOf(rows []Row, i int) column {
 			continue
 		}
 		f := strings.TrimSpace(r.Fields[i])
+		c.counts[f]++
+	}
+	for f, n := range c.counts {
 		k := kindOf(f)
-		if kinds[k]++; k == missing {
+		if kinds[k] += n; k == missing {
+			delete(c.counts, f)
 			continue
 		}
-		c.present++
-		c.counts[f]++
+		c.present += n
 		c.years = c.years && isYear(f)
-		masks[maskOf(f)]++
-		shapes[shapeOf(f)]++
+		masks[maskOf(f)] += n
+		shapes[shapeOf(f)] += n
 	}
 	if c.present == 0 {
 		return c

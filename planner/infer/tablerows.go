@@ -18,6 +18,7 @@ type delimitedTable struct {
 	detector  csvform.Detector
 	parts     map[string][]part           // by column
 	rows      map[reading][][]csvform.Row // results of rowsOf
+	forms     map[detection]csvform.Form  // results of form
 	multiline bool
 	totals    bool
 	alone     bool   // there is one file
@@ -39,6 +40,7 @@ type reading struct {
 
 func newDelimitedTable(usual delimitedFile, files []delimitedFile, o Options) *delimitedTable {
 	t := &delimitedTable{options: o, alone: len(files) == 1, parts: map[string][]part{}, rows: map[reading][][]csvform.Row{}, blank: map[string]int{}}
+	t.forms = map[detection]csvform.Form{}
 	t.detector = csvform.Detector{
 		Dialect: usual.found.Dialect, Skip: usual.layout.Skip(), Point: o.Point, Comment: cmp.Or(o.Comment, usual.comment()),
 		Delimiter: o.Delimiter == 0 && o.Quote == nil && o.Escape == nil && (o.Point == 0 || len(files) > 1) && !o.Escaped,
@@ -100,8 +102,18 @@ func (t *delimitedTable) rowsOf(f delimitedFile, d csvform.Dialect, skip int) []
 
 // form returns the dialect and header layout that a scan will detect for the file f.
 func (t *delimitedTable) form(f delimitedFile) csvform.Form {
-	head, err := csvform.ReadHead(bytes.NewReader(f.Text), nil)
-	return t.detector.Form(f.Path, head, f.Whole && err != nil)
+	key := detection{f.Path, len(t.detector.Columns)}
+	if _, ok := t.forms[key]; !ok {
+		head, err := csvform.ReadHead(bytes.NewReader(f.Text), nil)
+		t.forms[key] = t.detector.Form(f.Path, head, f.Whole && err != nil)
+	}
+	return t.forms[key]
+}
+
+// detection holds what the form of a file depends on. Columns are only ever added, so their number identifies them.
+type detection struct {
+	path    string
+	columns int
 }
 
 // unite adds the columns of the file f to the table, except for those that the table already has.
