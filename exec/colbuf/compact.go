@@ -30,12 +30,7 @@ func (c *Column) Compact(start int, keep []uint32) {
 	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
 		compactSlice(c.Decimals[start:], keep)
 	case KindString, KindVarchar, KindChar, KindBinary:
-		end := c.Offsets[start]
-		for i, k := range keep {
-			at := start + int(k)
-			end += int32(copy(c.Data[end:], c.Data[c.Offsets[at]:c.Offsets[at+1]]))
-			c.Offsets[start+i+1] = end
-		}
+		compactTexts(c.Data, c.Offsets[start:], keep)
 	case KindList, KindMap:
 		offsets := c.Offsets[start:]
 		c.keptItems = itemsOf(c.keptItems[:0], offsets, keep, offsets[1:], offsets[0])
@@ -48,6 +43,21 @@ func (c *Column) Compact(start int, keep []uint32) {
 		}
 	}
 	c.Truncate(start + len(keep))
+}
+
+func compactTexts(data []byte, offsets []int32, keep []uint32) {
+	const short = 16 // copied without a call, once the gap has room for the excess
+	end := int(offsets[0])
+	for i, k := range keep {
+		from, to := int(offsets[k]), int(offsets[k+1])
+		if hasRoom := end+short <= from && from+short <= len(data); hasRoom && to-from <= short {
+			*(*[short]byte)(data[end : end+short]) = [short]byte(data[from : from+short])
+		} else {
+			copy(data[end:], data[from:to])
+		}
+		end += to - from
+		offsets[i+1] = int32(end)
+	}
 }
 
 func compactSlice[T any](v []T, keep []uint32) {

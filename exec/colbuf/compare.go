@@ -23,6 +23,7 @@ type Test struct {
 	not     bool
 	keys    []int64          // of In, ascending
 	Texts   [][]byte         // of comparisons of text
+	codes   []uint64         // Texts, if keepCodes can test them
 	Pattern textscan.Literal // of Contains
 	among   *KeySet          // of InKeySet
 	asked   int              // of InKeySet: number of values checked
@@ -57,6 +58,7 @@ func NewTest(p Predicate) (Test, bool) {
 			t.Texts = append(t.Texts, []byte(s.Value(i)))
 		}
 		slices.SortFunc(t.Texts, bytes.Compare)
+		t.codes = codesOf(t.Op, t.Texts)
 		if t.Op == Contains {
 			t.Pattern = textscan.NewLiteral(t.Texts[0])
 		}
@@ -196,6 +198,9 @@ func (t *Test) keepTexts(data []byte, offsets []int32, sel []uint32) []uint32 {
 		return t.keepContaining(data[:offsets[sel[n-1]+1]], offsets, sel)
 	}
 	out := sel[:0]
+	if t.codes != nil {
+		out, sel = t.keepCodes(data, offsets, sel)
+	}
 	for _, i := range sel {
 		if t.MatchText(data[offsets[i]:offsets[i+1]]) {
 			out = append(out, i)

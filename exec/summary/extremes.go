@@ -58,7 +58,12 @@ func (e *extremes) addTexts(c *colbuf.Column, from, to int) {
 			e.times.add(v)
 		}
 		e.values++
-		if h := head(v); low < h && h < high {
+		h := head(v)
+		if low < h && h < high {
+			continue
+		}
+		isBound := h == low && len(v) == len(e.first) || h == high && len(v) == len(e.last)
+		if isBound && len(v) <= 8 && e.values > 1 {
 			continue
 		}
 		v = v[:min(len(v), longestBound+1)]
@@ -73,8 +78,8 @@ func (e *extremes) addTexts(c *colbuf.Column, from, to int) {
 
 // head returns the first eight bytes of v as a big-endian number. If the results for two strings differ, they compare in the same order as the strings.
 func head(v []byte) uint64 {
-	if len(v) >= 8 {
-		return binary.BigEndian.Uint64(v)
+	if cap(v) >= 8 {
+		return binary.BigEndian.Uint64(v[:8]) &^ (^uint64(0) >> (8 * uint(len(v))))
 	}
 	var h uint64
 	for i, c := range v {

@@ -16,9 +16,10 @@ import (
 type groupCache struct {
 	slots  []uint16    // open addressing: a group number plus one, or 0
 	keys   [][2]uint64 // by the value of a slot; zero if the group is not cached
-	words  [2][]uint64 // of each column of the last rows; zeros if there is no second one
+	words  [2][]uint64 // of each column of the last rows; a lone column may use both
 	null   []int8
 	missed []int32
+	long   bool // a string of a lone column has needed the second word
 }
 
 const (
@@ -27,6 +28,7 @@ const (
 	fewCachedGroups = 1 << 8
 	maxCachedGroups = 1 << 14 // with more groups, the cache costs more than it saves
 	maxCachedText   = 7
+	maxLoneText     = maxCachedText + 8
 	firstProbe      = 64 // is how many rows to look up first
 )
 
@@ -43,7 +45,11 @@ func (s *groupCache) encode(cols []arrow.Array, n int) bool {
 		words, ok := s.words[c], false
 		switch a := col.(type) {
 		case *array.String:
-			ok = encodeTexts(words, a)
+			ok = !s.long && encodeTexts(words, a)
+			if !ok && len(cols) == 1 {
+				s.long = true
+				ok = encodeLoneTexts(words, s.words[1], a)
+			}
 		case *array.Int8:
 			ok = encodeNumbers(words, a.Int8Values())
 		case *array.Int16:
@@ -62,6 +68,11 @@ func (s *groupCache) encode(cols []arrow.Array, n int) bool {
 		for i, is := range s.null {
 			words[i] &= uint64(int64(is) - 1)
 			words[i] |= nullWord & uint64(-int64(is))
+		}
+	}
+	if s.long {
+		for i, is := range s.null {
+			s.words[1][i] &= uint64(int64(is) - 1)
 		}
 	}
 	return true
@@ -109,6 +120,45 @@ func encodeTexts(words []uint64, col *array.String) bool {
 		from, sizes = from+size, sizes|size
 	}
 	return sizes <= maxCachedText
+}
+
+// textMasks selects the bytes of a string of each length in the two words of encodeLoneTexts.
+var textMasks = func() (masks [maxLoneText + 1][2]uint64) {
+	for size := range masks {
+		head := min(size, maxCachedText)
+		masks[size] = [2]uint64{1<<(8*head) - 1, 1<<(8*(size-head)) - 1}
+	}
+	return masks
+}()
+
+// encodeLoneTexts is like encodeTexts, but puts the bytes that do not fit into a word into a second one.
+func encodeLoneTexts(first, second []uint64, col *array.String) bool {
+	offsets, data := col.ValueOffsets(), col.ValueBytes()
+	if len(data) > maxLoneText*len(first) {
+		return false
+	}
+	done := packLoneTexts(first, second, offsets, data)
+	var padded [2 * maxLoneText]byte
+	if copy(padded[:], data[offsets[done]-offsets[0]:]) >= maxLoneText {
+		return false
+	}
+	packLoneTexts(first[done:], second[done:], offsets[done:], padded[:])
+	return true
+}
+
+// packLoneTexts returns the number of packed strings. It stops at one that is too long, or too near the end of data.
+func packLoneTexts(first, second []uint64, offsets []int32, data []byte) int {
+	second, ends, from := second[:len(first)], offsets[1:][:len(first)], offsets[0]
+	for i, end := range ends {
+		size := uint(end - from)
+		if size > maxLoneText || len(data) < maxLoneText {
+			return i
+		}
+		first[i] = binary.LittleEndian.Uint64(data)&textMasks[size][0] | uint64(size+1)<<56
+		second[i] = binary.LittleEndian.Uint64(data[maxCachedText:maxLoneText]) & textMasks[size][1]
+		data, from = data[size:], end
+	}
+	return len(first)
 }
 
 func allOfOneByte(offsets []int32) bool {
@@ -174,7 +224,7 @@ func (s *groupCache) slotOf(key [2]uint64) *uint16 {
 }
 
 // clear empties the cache.
-func (s *groupCache) clear() { s.slots, s.keys = s.slots[:0], s.keys[:0] }
+func (s *groupCache) clear() { s.slots, s.keys, s.long = s.slots[:0], s.keys[:0], false }
 
 // size returns the bytes by which the cache has grown.
 func (s *groupCache) size() int64 {
