@@ -12,6 +12,9 @@ const (
 	// regroupedBytes is the size of the input files, for each slot, up to which the rows of dynamic partitions are
 	// brought together. Beyond it the exchange would need much disk space, and one large partition would take too long.
 	regroupedBytes = 256 << 20
+	// bufferedBytes is the size of the input files whose rows one task can group by partition without sorting them on
+	// disk, which it would do on one core.
+	bufferedBytes = 64 << 20
 	// Scan tasks that write are made large, because each has its own files. They are still enough to balance the load,
 	// and short enough to be repeated.
 	writersPerSlot = 4
@@ -38,8 +41,12 @@ func chooseWriters(ctx context.Context, plan logical.Node, cfg Config) (fragment
 	perSlot := total / int64(max(1, cfg.Slots))
 	regrouped := n.Dynamic > 0 && perSlot <= regroupedBytes
 	fillsSlots := perSlot/2 >= cfg.SplitBytes // with tasks that are large enough to write a file
+	suitsOneTask := !fillsSlots
+	if regrouped {
+		suitsOneTask = total <= bufferedBytes
+	}
 	switch {
-	case cfg.Local && cfg.Slots > 0 && (regrouped || !fillsSlots):
+	case cfg.Local && cfg.Slots > 0 && suitsOneTask:
 		return fragment.RootTask, 0
 	case regrouped:
 		return fragment.TaskOfPartition, 0

@@ -19,7 +19,8 @@ func TestChooseWriters(t *testing.T) {
 	}{
 		{true, 0, 100 << 20, fragment.RootTask, 0},
 		{true, 0, 1 << 30, fragment.EveryTask, 0},
-		{true, 1, 1 << 30, fragment.RootTask, 0},
+		{true, 1, 50 << 20, fragment.RootTask, 0},
+		{true, 1, 1 << 30, fragment.TaskOfPartition, 0},
 		{true, 1, 8 << 30, fragment.EveryTask, 256 << 20},
 		{false, 0, 100 << 20, fragment.EveryTask, 0},
 		{false, 1, 1 << 30, fragment.TaskOfPartition, 0},
