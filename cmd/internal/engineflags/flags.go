@@ -28,7 +28,7 @@ type Flags struct {
 // Register adds the flags to fs.
 func (f *Flags) Register(fs *pflag.FlagSet) {
 	f.RegisterWarehouse(fs)
-	fs.StringVar(&f.Memory, "memory", os.Getenv("WINNOW_MEMORY"), "memory that a query may use in one process before it spills to disk (default: half of the memory beyond 256MiB, at most 4GiB)")
+	fs.StringVar(&f.Memory, "memory", os.Getenv("WINNOW_MEMORY"), "memory that a query may use in one process before it spills to disk (default: half of the memory beyond 256MiB, at most 4GiB or 1GiB per core)")
 	fs.StringVar(&f.SpillDir, "spill-dir", os.Getenv("WINNOW_SPILL_DIR"), "folder for data spilled to disk (default: the system's temporary folder)")
 	f.registerCache(fs)
 	fs.StringVar(&f.Metastore, "metastore", os.Getenv("WINNOW_METASTORE"),
