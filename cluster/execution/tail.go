@@ -91,6 +91,7 @@ func (s *Statement) Tail(ctx context.Context, spec Tail) (*Output, error) {
 	t.hidden = s.hidden
 	t.publish(dispatch.New(t.planned.Plan, s.queryConfig(t.planned, s.executor.Set, nil)))
 	ctx, r.cancel = context.WithCancelCause(ctx)
+	out := &Output{Rows: t, Schema: r.schema, Running: true, Plan: t.planned} // before a round plans again
 	go func() {
 		err := t.run(ctx)
 		t.close()
@@ -101,7 +102,7 @@ func (s *Statement) Tail(ctx context.Context, spec Tail) (*Output, error) {
 		close(r.rows)
 		r.ended <- err
 	}()
-	return &Output{Rows: t, Schema: r.schema, Running: true, Plan: t.planned}, nil
+	return out, nil
 }
 
 // checkTail returns an error if TAIL cannot run the query. The query must read files and process each row independently of the others.

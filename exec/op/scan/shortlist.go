@@ -44,7 +44,7 @@ func (s *scan) PushTopKey(column int, f op.TopKeyFilter, every bool) {
 	data, whole := s.columns.wholeColumn(column)
 	plainKey := whole && !datatype.IsNested(s.schema.Field(column).Type)
 	allReachSort := every && len(s.spec.Filters) == 0 && s.spec.Limit == 0
-	checksAllRows := s.bad.isError() || s.times.column != nil
+	checksAllRows := s.bad.isError() || s.times.column != nil || s.mayGainKeys()
 	paysOff := len(s.columns.need.Columns) >= shortlistColumns && f.Limit() <= shortlistLimit
 	if plainKey && allReachSort && !checksAllRows && paysOff && !s.env.Plain {
 		need := serde.Need{Mem: s.allocator(), Columns: []int{data}, Named: true}
