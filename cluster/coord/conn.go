@@ -19,8 +19,6 @@ type Conn struct {
 	source  *catalog.Layered
 	origin  tracker.Origin // of the next statement
 	changed bool
-	// described is set once the client knows the schema of a query before its run, which must then infer the same.
-	described bool
 }
 
 // Connect opens a connection for user in the default database.

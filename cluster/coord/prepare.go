@@ -96,7 +96,7 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 			}
 			return nil // the rest is checked when it runs
 		}
-		env.Shown, n.described = true, true
+		env.Shown = true
 		plan, err := bind.Query(env, q)
 		for ; err != nil; plan, err = bind.Query(env, q) {
 			if errors.Is(err, execution.ErrMustRun) {

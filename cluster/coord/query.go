@@ -127,10 +127,6 @@ const maxPlans = 10
 // does not match the files.
 func (s *statement) runWithRetries(ctx context.Context, text string, st ast.Statement) (*Result, error) {
 	warnings, rewind := s.Warnings, s.conn.Session.MarkRun()
-	switch st.(type) {
-	case *ast.Query, *ast.Unload:
-		s.Guesses.Brief = !s.conn.described
-	}
 	for try := 1; ; {
 		res, err := s.run(ctx, text, st)
 		switch {
