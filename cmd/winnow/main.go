@@ -18,7 +18,7 @@ import (
 )
 
 func main() {
-	heap.Pace() // first: what starting allocates is nearly what the runtime would collect
+	heap.Pace()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	os.Exit(run(ctx, os.Args[1:]))

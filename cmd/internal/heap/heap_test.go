@@ -3,14 +3,15 @@ package heap
 import "testing"
 
 func TestPercentOver(t *testing.T) {
-	if got := percentOver(0, 16); got != 48 {
-		t.Errorf("16 cores: %d %%, want 48 %%", got)
+	if got := percentOver(0, 16); got != 200 {
+		t.Errorf("16 cores: %d %%, want 200 %%", got)
 	}
 	for _, c := range []struct {
 		live uint64
 		want int
 	}{
-		{0, 6}, {1 << 20, 6}, {ballastBytes, 6}, {ballastBytes + 64<<20, 6}, {2 * ballastBytes, 12}, {4 * ballastBytes, 18}, {100 * ballastBytes, 24},
+		{0, 25}, {1 << 20, 25}, {ballastBytes, 25}, {ballastBytes + 64<<20, 20},
+		{2 * ballastBytes, 12}, {4 * ballastBytes, 18}, {100 * ballastBytes, 24},
 	} {
 		if got := percentOver(c.live, 2); got != c.want {
 			t.Errorf("%d bytes live: %d %%, want %d %%", c.live, got, c.want)

@@ -3,6 +3,8 @@ package heap
 import (
 	"math"
 	"runtime/debug"
+
+	"github.com/winnowdb/winnow/cmd/internal/start"
 )
 
 const (
@@ -25,7 +27,7 @@ func Limit(available, queryBytes int64) {
 	if queryBytes > 0 {
 		limit = min(limit, queryBytes+processBytes)
 	}
-	if hasBallast && limit < math.MaxInt64-ballastBytes {
+	if start.HasBallast() && limit < math.MaxInt64-ballastBytes {
 		limit += ballastBytes
 	}
 	debug.SetMemoryLimit(limit)

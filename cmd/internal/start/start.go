@@ -1,18 +1,33 @@
-// Package start lets short commands avoid the garbage collection that occurs while libraries build their tables. It imports almost nothing, so that
-// it is initialised before them.
+// Package start lays out the heap before libraries build their tables. That takes a garbage collection, which costs
+// little only while the heap is empty. The package does not even import os, so that it is initialised first.
 package start
 
 import (
-	"os"
-	"runtime/debug"
+	"runtime"
+	"syscall"
+	_ "unsafe" // for go:linkname
 )
 
-// HeapPercent is the garbage collection percentage (GOGC) that applies until the program sets its own. It scales the runtime's initial heap target of 4
-// MB.
-const HeapPercent = 1200
+// BallastBytes is the size of the ballast: an allocation that is never touched, so that the operating system gives it
+// no memory. Package heap paces the collector by it.
+const BallastBytes = 256 << 20
+
+var ballast []byte
+
+// HasBallast is false if GOGC is set, and on systems that account for memory before it is touched.
+func HasBallast() bool { return ballast != nil }
 
 func init() {
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(HeapPercent)
+	if percent, _ := syscall.Getenv("GOGC"); percent != "" || !reservable() {
+		return
 	}
+	defer setGCPercent(setGCPercent(-1)) // each allocation would start a collection
+	ballast = make([]byte, BallastBytes)
+	askForHugePages()
+	runtime.GC()
 }
+
+// setGCPercent is debug.SetGCPercent, whose package imports os.
+//
+//go:linkname setGCPercent runtime/debug.setGCPercent
+func setGCPercent(percent int32) int32

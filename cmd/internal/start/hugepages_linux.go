@@ -1,6 +1,6 @@
-package heap
+package start
 
-import "golang.org/x/sys/unix"
+import "syscall"
 
 // hugeBytes is the part of the heap that gets huge pages. Page faults matter little to queries that need more.
 const hugeBytes = 256 << 20
@@ -9,5 +9,5 @@ const hugeBytes = 256 << 20
 // spends a tenth of its time in page faults. Many systems give huge pages only on request, and Go makes none, so the
 // request is made for untouched garbage, whose addresses the runtime then reuses.
 func askForHugePages() {
-	_ = unix.Madvise(make([]byte, hugeBytes), unix.MADV_HUGEPAGE) // it fails if the kernel has no huge pages
+	_ = syscall.Madvise(make([]byte, hugeBytes), syscall.MADV_HUGEPAGE) // it fails if the kernel has no huge pages
 }

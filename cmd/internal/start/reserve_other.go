@@ -1,6 +1,6 @@
 //go:build !linux && !darwin
 
-package heap
+package start
 
 // reservable returns false, because this system accounts for memory as soon as it is allocated.
 func reservable() bool { return false }

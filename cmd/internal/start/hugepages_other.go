@@ -1,6 +1,6 @@
 //go:build !linux
 
-package heap
+package start
 
 // askForHugePages does nothing, because this system chooses the size of pages by itself.
 func askForHugePages() {}
