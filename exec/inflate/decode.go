@@ -5,7 +5,7 @@ import "encoding/binary"
 // One iteration of decodeTwin needs inMargin bytes of buffered input and outMargin bytes of free output space.
 const (
 	inMargin  = 24
-	outMargin = 8 + 258 + 32
+	outMargin = 8 + 258 + 64
 )
 
 // stop is the reason why decoding stopped.

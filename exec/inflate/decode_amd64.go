@@ -19,14 +19,14 @@ type turns struct {
 	dist    *[distSize]uint32
 }
 
-// decodeTurns is decodeTwin in assembly. It needs BMI2.
+// decodeTurns is decodeTwin in assembly. It needs BMI1, BMI2 and AVX2.
 //
 //go:noescape
 func decodeTurns(t *turns) stop
 
 // fastest returns the fastest implementation of decodeTwin for this machine.
 func fastest() func(*Reader) stop {
-	if cpu.X86.HasBMI2 {
+	if cpu.X86.HasBMI1 && cpu.X86.HasBMI2 && cpu.X86.HasAVX2 {
 		return (*Reader).decodeTurns
 	}
 	return (*Reader).decodeTwin

@@ -13,11 +13,10 @@
 	MOVQ   (SI), DX      \
 	SHLXQ  R11, DX, DX   \
 	ORQ    DX, R10       \
-	MOVL   R11, DX       \
+	MOVL   $56, DX       \
+	ANDNL  DX, R11, DX   \
 	SHRL   $3, DX        \
-	ANDL   $7, DX        \
-	ADDQ   $7, SI        \
-	SUBQ   DX, SI        \
+	ADDQ   DX, SI        \
 	ORL    $56, R11
 
 // LOOKUP reads the entry of the next literals and length.
@@ -31,12 +30,10 @@
 	MOVQ   R10, R15      \
 	SHRXQ  AX, R10, R10  \
 	SUBL   AX, R11       \
-	MOVL   AX, DX        \
-	SHRL   $16, DX       \
+	RORXL  $16, AX, DX   \
 	MOVW   DX, (DI)      \
-	MOVL   AX, DX        \
+	MOVBLZX AX, DX       \
 	SHRL   $6, DX        \
-	ANDL   $3, DX        \
 	ADDQ   DX, DI
 
 // STEP takes the entry in CX, and tests whether it is more than literals. That branch is hard to predict, so the next
@@ -102,8 +99,7 @@ match:
 	MOVL  AX, DX
 	ANDL  $63, DX
 	BZHIQ DX, R15, R15
-	MOVL  AX, DX
-	SHRL  $8, DX
+	RORXL $8, AX, DX
 	SHRXQ DX, R15, R15
 	SHRL  $24, AX
 	ADDQ  DI, R15
@@ -116,8 +112,7 @@ match:
 distance:
 	// AX = the distance, R15 = where the match is copied from
 	BZHIQ AX, R10, R15
-	MOVL  AX, DX
-	SHRL  $8, DX
+	RORXL $8, AX, DX
 	SHRXQ DX, R15, R15
 	SHRXQ AX, R10, R10
 	SUBL  AX, R11
@@ -128,25 +123,19 @@ distance:
 	SUBQ  AX, R15
 	CMPQ  R15, BX
 	JB    corrupt
-	CMPQ  AX, $16
+	CMPQ  AX, $32
 	JB    near
-	MOVOU (R15), X0
-	MOVOU X0, (DI)
-	MOVOU 16(R15), X1
-	MOVOU X1, 16(DI)
-	ADDQ  $32, DI
-	CMPQ  DI, R14
-	JAE   copied
 
+	// Matches in logs are long. A wide copy makes the end of this loop easier to predict.
 far:
-	MOVOU 32(R15), X0
-	MOVOU X0, (DI)
-	MOVOU 48(R15), X1
-	MOVOU X1, 16(DI)
-	ADDQ  $32, R15
-	ADDQ  $32, DI
-	CMPQ  DI, R14
-	JB    far
+	VMOVDQU (R15), Y0
+	VMOVDQU Y0, (DI)
+	VMOVDQU 32(R15), Y1
+	VMOVDQU Y1, 32(DI)
+	ADDQ    $64, R15
+	ADDQ    $64, DI
+	CMPQ    DI, R14
+	JB      far
 
 copied:
 	MOVQ R14, DI
@@ -154,30 +143,20 @@ copied:
 
 	// Each copy is right for as many bytes as the distance, which then is twice as long.
 near:
-	MOVOU (R15), X0
-	MOVOU X0, (DI)
-	ADDQ  AX, DI
-	CMPQ  DI, R14
-	JAE   copied
-	ADDQ  AX, AX
-	CMPQ  AX, $16
-	JB    near
-
-nearLoop:
-	MOVOU (R15), X0
-	MOVOU X0, (DI)
-	ADDQ  $16, R15
-	ADDQ  $16, DI
-	CMPQ  DI, R14
-	JB    nearLoop
-	MOVQ  R14, DI
-	JMP   turn
+	VMOVDQU (R15), Y0
+	VMOVDQU Y0, (DI)
+	ADDQ    AX, DI
+	CMPQ    DI, R14
+	JAE     copied
+	ADDQ    AX, AX
+	CMPQ    AX, $32
+	JB      near
+	JMP     far
 
 odd:
 	TESTL $0x1000, AX
 	JZ    other
-	MOVL  AX, DX
-	SHRL  $8, DX
+	RORXL $8, AX, DX
 	ANDL  $15, DX
 	BZHIL DX, R10, DX
 	SHRL  $16, AX
@@ -196,8 +175,7 @@ oddDistance:
 	SUBL  AX, R11
 	TESTL $0x1000, AX
 	JZ    corrupt
-	MOVL  AX, DX
-	SHRL  $8, DX
+	RORXL $8, AX, DX
 	ANDL  $15, DX
 	BZHIL DX, R10, DX
 	SHRL  $16, AX
@@ -223,4 +201,5 @@ done:
 	MOVQ R10, turns_acc(DX)
 	MOVQ R11, turns_have(DX)
 	MOVQ AX, ret+8(FP)
+	VZEROUPPER
 	RET

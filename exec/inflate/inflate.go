@@ -22,10 +22,10 @@ var (
 )
 
 // These constants are the sizes of the buffers. The output window holds the history that matches can refer to, followed by decompressed data that has
-// not been returned yet. The window fits in the L2 cache.
+// not been returned yet. The window is small, because a large Read continues in the buffer of its caller.
 const (
 	history  = 32 << 10
-	bodySize = 128 << 10
+	bodySize = history
 	inSize   = 64 << 10
 )
 
@@ -100,7 +100,21 @@ func (z *Reader) Read(p []byte) (int, error) {
 	}
 	n := copy(p, z.rest)
 	z.rest = z.rest[n:]
+	if hasHistory := n >= history; hasHistory && len(p)-n >= bodySize {
+		n = z.continueIn(p, n)
+	}
 	return n, nil
+}
+
+// continueIn uses p as the window, which saves a copy. p[:n] must be the latest output, and at least the history. It
+// returns the new length.
+func (z *Reader) continueIn(p []byte, n int) int {
+	own := z.out
+	z.moveTo(p, n)
+	z.fillWindow()
+	n = z.w
+	z.slideTo(own)
+	return n
 }
 
 // Peek returns the next n bytes that Read would return, without consuming them. n must be small. The result is shorter at the end of the file or before
@@ -116,12 +130,9 @@ func (z *Reader) Peek(n int) []byte {
 // that the file ended correctly. Any other error is either one of this package's errors or an error from the source.
 func (z *Reader) Next() ([]byte, error) {
 	if z.w > z.limit() {
-		z.slide()
+		z.slideTo(z.out)
 	}
-	for z.err == nil && z.w <= z.limit() {
-		z.err = z.step()
-	}
-	z.addSum()
+	z.fillWindow()
 	if b := z.out[z.given:z.w]; len(b) > 0 {
 		z.given = z.w
 		return b, nil
@@ -132,12 +143,23 @@ func (z *Reader) Next() ([]byte, error) {
 // limit returns the highest write position in z.out at which a decoding step may begin.
 func (z *Reader) limit() int { return len(z.out) - outMargin }
 
-// slide moves the most recent output, which later matches can refer to, to the front of the window.
-func (z *Reader) slide() {
-	from := z.w - history
-	copy(z.out, z.out[from:z.w])
-	z.w, z.given, z.sum = history, history, history
-	z.start = max(0, z.start-from)
+func (z *Reader) fillWindow() {
+	for z.err == nil && z.w <= z.limit() {
+		z.err = z.step()
+	}
+	z.addSum()
+}
+
+// slideTo copies the most recent output, which later matches can refer to, to the front of a window.
+func (z *Reader) slideTo(window []byte) {
+	copy(window, z.out[z.w-history:z.w])
+	z.moveTo(window, history)
+}
+
+// moveTo continues in a window in which the output so far ends at w.
+func (z *Reader) moveTo(window []byte, w int) {
+	z.start = max(0, z.start-(z.w-w))
+	z.out, z.w, z.given, z.sum = window, w, w, w
 }
 
 func (z *Reader) addSum() {

@@ -173,7 +173,7 @@ func inflateRaw(z *Reader, data []byte) (out []byte, taken int, err error) {
 	for z.state = atBlock; z.state != atTrailer && err == nil; {
 		if z.w > z.limit() {
 			out = append(out, z.out[z.given:z.w]...)
-			z.slide()
+			z.slideTo(z.out)
 		}
 		err = z.step()
 	}
@@ -448,6 +448,33 @@ func BenchmarkNext(b *testing.B) {
 			if _, err := z.Next(); err != nil {
 				break
 			}
+		}
+	}
+}
+
+// TestReadSizes covers the switch between the Reader's window and the buffer of its caller.
+func TestReadSizes(t *testing.T) {
+	r := rand.New(rand.NewPCG(2, 2))
+	for round := range 40 {
+		var data []byte
+		for range 1 + r.IntN(6) {
+			data = append(data, gzipped(t, levels[r.IntN(len(levels))], sample(r, r.IntN(6*history)))...)
+		}
+		if round%2 == 1 {
+			data = mutate(r, data)
+		}
+		read := func(most int) (text []byte, err error) {
+			for z := NewReader(bytes.NewReader(data)); err == nil; {
+				p, n := make([]byte, 1+r.IntN(most)), 0
+				n, err = z.Read(p)
+				text = append(text, p[:n]...)
+				clear(p)
+			}
+			return text, err
+		}
+		want, wantErr := read(history)
+		if got, err := read(8 * history); err != wantErr || !bytes.Equal(got, want) {
+			t.Fatalf("round %d: %d bytes, %v; want %d bytes, %v", round, len(got), err, len(want), wantErr)
 		}
 	}
 }

@@ -40,6 +40,8 @@ TEXT ·scanAVX2(SB), NOSPLIT, $0-44
 	MOVQ           $0x0f, AX
 	SPLAT(X8, Y8)
 	VPXOR          Y9, Y9, Y9
+	CMPQ           R10, $3
+	JB             short
 	PCALIGN        $32
 
 block:
@@ -70,6 +72,24 @@ likely:
 	VPMOVMSKB Y10, AX
 	XORL      $-1, AX
 	JEQ       advance
+	JMP       done
+
+	// The first two probes of short literals are the same. Low halves alone would let too many blocks pass.
+short:
+	LOW((SI), Y0, Y10)
+	LOW((SI)(R9*1), Y4, Y12)
+	LOW((SI)(R10*1), Y6, Y13)
+	VPAND     Y13, Y12, Y12
+	VPAND     Y12, Y10, Y10
+	HIGH((SI), Y1)
+	HIGH((SI)(R10*1), Y7)
+	VPCMPEQB  Y9, Y10, Y10
+	VPMOVMSKB Y10, AX
+	XORL      $-1, AX
+	JNE       done
+	ADDQ      $32, SI
+	DECQ      CX
+	JNE       short
 
 done:
 	SUBQ DI, SI
