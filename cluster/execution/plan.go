@@ -73,9 +73,6 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 	if err != nil {
 		return nil, err
 	}
-	if err := s.Guesses.CheckScans(ctx, p.Scans()); err != nil {
-		return nil, err
-	}
 	s.files.Planned(p)
 	p.Plan.Session = worker.SessionProto(s.Session)
 	return p, nil

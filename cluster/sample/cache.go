@@ -32,7 +32,6 @@ type cacheEntry struct {
 type storedTable struct {
 	Guess     json.RawMessage
 	Selection filesource.Selection
-	Abridged  bool
 	Partial   bool
 }
 
@@ -77,7 +76,7 @@ func (c cacheEntry) load() *Table {
 	if err != nil {
 		return nil
 	}
-	return &Table{Guess: g, Selection: s.Selection, abridged: s.Abridged, partial: s.Partial, cached: true}
+	return &Table{Guess: g, Selection: s.Selection, partial: s.Partial, cached: true}
 }
 
 // store keeps t, unless its files are not text or could not all be read.
@@ -86,7 +85,7 @@ func (c cacheEntry) store(t *Table) {
 		return
 	}
 	g, err := t.Encode()
-	if b, ok := exactJSON(storedTable{g, t.Selection, t.abridged, t.partial}); ok && err == nil {
+	if b, ok := exactJSON(storedTable{g, t.Selection, t.partial}); ok && err == nil {
 		w := c.disk.Update(c.key)
 		w.Begin(c.files)
 		w.Block(b)

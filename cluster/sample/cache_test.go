@@ -30,11 +30,11 @@ func TestCacheFollowsFilesAndOptions(t *testing.T) {
 	}
 	expect := func(o infer.Options, columns string, cached bool) {
 		t.Helper()
-		got, err := cache.inferAs(t.Context(), set, dir, o, brief)
+		got, err := cache.inferAs(t.Context(), set, dir, o, quick)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !strings.Contains(got.Summary(""), columns) || got.cached != cached || !got.abridged {
+		if !strings.Contains(got.Summary(""), columns) || got.cached != cached {
 			t.Errorf("got %s, cached %t; want %s, %t", got.Summary(""), got.cached, columns, cached)
 		}
 	}

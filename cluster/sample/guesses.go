@@ -22,8 +22,6 @@ import (
 // zero value is empty.
 type Guesses struct {
 	Cache Cache
-	// Brief allows abridged samples. It is for statements that scan the files and keep no definition.
-	Brief bool
 
 	list     []*guessed
 	rounds   int
@@ -58,11 +56,7 @@ func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o
 		return t.name == "" && t.path == path && reflect.DeepEqual(t.options, o)
 	})
 	if at < 0 {
-		e := quick
-		if g.Brief {
-			e = brief
-		}
-		t, err := g.Cache.inferAs(ctx, set, path, o, e)
+		t, err := g.Cache.inferAs(ctx, set, path, o, quick)
 		if err != nil {
 			return nil, err
 		}

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/parquet"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/planner/parse"
@@ -35,7 +35,7 @@ const (
 type effort struct{ alone, each, newest extent }
 
 var (
-	// brief is tried before quick or thorough if there is much data. Its samples are abridged.
+	// brief is for a search of text in much data. Its samples are abridged.
 	brief = effort{extent{192 << 10, 32 << 10, 0}, extent{32 << 10, 16 << 10, 0}, extent{32 << 10, 16 << 10, 0}}
 	// quick is for a query by path, which corrects a wrong guess.
 	quick = effort{extent{512 << 10, 64 << 10, 16 << 20}, extent{128 << 10, 32 << 10, 1 << 20}, extent{128 << 10, 64 << 10, 16 << 20}}
@@ -58,10 +58,9 @@ type Table struct {
 	converted []string       // columns for Guess.Convert
 	notes     []string       // about the files, whatever the samples show
 
-	partial  bool // the samples do not cover all text
-	unread   bool // some files could not be read
-	abridged bool // so are the samples
-	cached   bool // it has no samples
+	partial bool // the samples do not cover all text
+	unread  bool // some files could not be read
+	cached  bool // it has no samples
 }
 
 // File is a sampled file with the values of its partition.
@@ -80,7 +79,6 @@ func (c Cache) Infer(ctx context.Context, set *connectors.Set, location string, 
 	return c.inferAs(ctx, set, location, o, thorough)
 }
 
-// inferAs falls back on quick if brief does not suffice.
 func (c Cache) inferAs(
 	ctx context.Context, set *connectors.Set, location string, o infer.Options, e effort,
 ) (*Table, error) {
@@ -108,24 +106,16 @@ func (c Cache) inferAs(
 		return nil, err
 	}
 	t, err := tableOf(ctx, set, store, found, o, e)
-	if errors.Is(err, errNotBrief) {
-		t, err = tableOf(ctx, set, store, found, o, quick)
-	}
 	if err == nil {
 		entry.store(t)
 	}
 	return t, err
 }
 
-var errNotBrief = errors.New("the files are too small or too irregular for a brief sample")
-
 // tableOf infers the table for the first kind of the files that were found.
 func tableOf(
 	ctx context.Context, set *connectors.Set, store connectors.Store, found *tree, o infer.Options, e effort,
 ) (*Table, error) {
-	if e == brief && found.first().size() < largeBytes {
-		return nil, errNotBrief
-	}
 	sel, files, leftOut := found.firstKind()
 	head, err := headOf(ctx, store, files)
 	if err != nil {
@@ -153,9 +143,7 @@ func tableOf(
 	if err != nil {
 		return nil, err
 	}
-	if err := t.setGuess(g); err != nil && t.abridged { // the options may name a column that it lacks
-		return nil, errNotBrief
-	} else if err != nil {
+	if err := t.setGuess(g); err != nil {
 		return nil, err
 	}
 	for _, o := range spread(files) {
@@ -207,7 +195,7 @@ func (t *Table) Summary(location string) string {
 
 // withoutValues returns the names of up to maxNamed columns that have no value in the sample. It returns nil if the sample covers all of the data.
 func (t *Table) withoutValues() (names []string) {
-	if !t.partial || t.abridged { // a statement that reads such a column gets a whole sample
+	if !t.partial {
 		return nil
 	}
 	for _, c := range t.Columns {
@@ -240,21 +228,7 @@ func (t *Table) guess(ctx context.Context, files []connectors.Object, head []byt
 		return guessParquet(ctx, t.store, files)
 	}
 	var refused error
-	chosen := spread(files)
-	for _, o := range chosen {
-		size := e.each
-		if len(chosen) == 1 {
-			size = e.alone
-		} else if o.Path == newestOf(chosen).Path {
-			size = e.newest
-		}
-		s, err := sampleFile(ctx, t.store, o, t.options.Encoding, size)
-		if err != nil {
-			refused = err
-			continue
-		}
-		t.samples = append(t.samples, s)
-	}
+	t.samples, refused = t.sampleFiles(ctx, spread(files), e)
 	if len(t.samples) == 0 && refused != nil {
 		return nil, refused
 	}
@@ -262,14 +236,34 @@ func (t *Table) guess(ctx context.Context, files []connectors.Object, head []byt
 		t.notes = append(t.notes, "unsure: not all files can be read: "+refused.Error())
 		t.unread = true
 	}
-	if e != brief {
-		return infer.Infer(t.samples, t.options), nil
+	if e == brief {
+		t.samples = infer.Abridged(t.samples, briefBytes)
 	}
-	t.samples, t.abridged = infer.Abridged(t.samples, briefBytes), true
-	if g := infer.Infer(t.samples, t.options); g.IsRegular() {
-		return g, nil
+	return infer.Infer(t.samples, t.options), nil
+}
+
+// sampleFiles returns the samples of the files that can be read, and the last error of the others.
+func (t *Table) sampleFiles(
+	ctx context.Context, files []connectors.Object, e effort,
+) (read []infer.Sample, refused error) {
+	samples, errs := make([]infer.Sample, len(files)), make([]error, len(files))
+	slots.Parallel(len(files), func(i int) {
+		size := e.each
+		if len(files) == 1 {
+			size = e.alone
+		} else if files[i].Path == newestOf(files).Path {
+			size = e.newest
+		}
+		samples[i], errs[i] = sampleFile(ctx, t.store, files[i], t.options.Encoding, size)
+	})
+	for i, err := range errs {
+		if err != nil {
+			refused = err
+		} else {
+			read = append(read, samples[i])
+		}
 	}
-	return nil, errNotBrief
+	return read, refused
 }
 
 func (t *Table) setGuess(g *infer.Guess) error {

@@ -32,11 +32,11 @@ func (n Named) Statement() string {
 // shows those if the files are a large and regular log.
 func (n Named) SearchStatement(ctx context.Context, set *connectors.Set) string {
 	p := n.sorted
-	if p == nil || !p.uniform() {
+	if p == nil || !p.uniform() || !p.isLarge() {
 		return n.Statement()
 	}
 	t, err := tableOf(ctx, set, p.store, p.tree, infer.Options{}, brief)
-	if err != nil || !t.abridged || t.Kind() == infer.DelimitedKind { // that statement reports errors
+	if err != nil || t.samples == nil || !t.IsRegular() || t.Kind() == infer.DelimitedKind { // that statement reports errors
 		return n.Statement()
 	}
 	return "create temporary" + strings.TrimPrefix(t.DDL(ast.QuoteName(n.Name), t.Location, false), "create")

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// A query by path begins with a few lines of a large file. Its rows must be those of a table that has seen more.
-func TestBriefSampleKeepsRows(t *testing.T) {
+// One rare line in the sample of a large file shapes its table, also if that table comes from the cache.
+func TestRareLineInSample(t *testing.T) {
 	long := strings.Repeat("z", 300)
 	access := `192.0.2.1 - - [01/May/2024:10:00:00 +0000] "GET /` + long + ` HTTP/1.1" 200 5 "-" "curl"` + "\n"
 	record, row := `{"n":1,"s":"`+long+`"}`+"\n", "1,,"+long+"\n"

@@ -1,6 +1,7 @@
 package csvform
 
 import (
+	"slices"
 	"strings"
 	"unicode"
 
@@ -27,7 +28,7 @@ func kindOf(s string) kind {
 		return missing
 	case strings.EqualFold(s, "true"), strings.EqualFold(s, "false"):
 		return truth
-	case len(s) > 64 || !strings.ContainsAny(s, "0123456789"):
+	case len(s) > 64 || !hasDigit(s):
 		return word
 	case isNumber(s):
 		return number
@@ -35,6 +36,10 @@ func kindOf(s string) kind {
 		return clock
 	}
 	return word
+}
+
+func hasDigit(s string) bool {
+	return slices.ContainsFunc([]byte(s), func(c byte) bool { return c-'0' <= 9 })
 }
 
 // isValue reports whether a field is a number, a time or a boolean.

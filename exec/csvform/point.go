@@ -20,7 +20,7 @@ func notationOf(p *textvalue.Parser, s string) notation {
 	}
 	b := []byte(s)
 	_, plain := textvalue.ScanNumber(b)
-	n := notation{written: !plain, marked: strings.ContainsAny(s, ".,")}
+	n := notation{written: !plain, marked: strings.Contains(s, ".") || strings.Contains(s, ",")}
 	if plain && !n.marked {
 		n.point, n.comma = true, true
 		return n
@@ -55,18 +55,23 @@ func marksOf(rows []Row) (m marks) {
 	for i := range UsualWidth(rows) {
 		all, example, hundreds, pointed := notation{point: true, comma: true}, "", false, true
 		words := 0
+		last := "" // the previous number
 		for _, r := range rows {
-			if i >= len(r.Fields) || textvalue.IsMissing([]byte(strings.TrimSpace(r.Fields[i]))) {
+			if i >= len(r.Fields) || r.Fields[i] == last {
 				continue
 			}
 			field := strings.TrimSpace(r.Fields[i])
-			if !strings.ContainsAny(field, "0123456789") { // a few words, such as TBD, say nothing about the numbers
+			if textvalue.IsMissing([]byte(field)) {
+				continue
+			}
+			if !hasDigit(field) { // a few words, such as TBD, say nothing about the numbers
 				if words++; words*4 > len(rows) {
 					all = notation{}
 					break
 				}
 				continue
 			}
+			last = field
 			n := notationOf(&parser, field)
 			if all = (notation{all.point && n.point, all.comma && n.comma, all.written || n.written, all.marked || n.marked}); !all.point && !all.comma {
 				break

@@ -1,10 +1,6 @@
 package slots
 
-import (
-	"context"
-	"sync"
-	"sync/atomic"
-)
+import "context"
 
 // Size returns the number of slots in the pool of s.
 func (s *Slot) Size() int {
@@ -25,18 +21,14 @@ func (s *Slot) Each(n int, piece func(slot *Slot, i int)) {
 		}
 		return
 	}
-	j := job{n: int64(n), piece: piece}
+	l := newLoop(n)
 	needed, allBegun := context.WithCancel(context.Background())
-	var others sync.WaitGroup
 	for range min(n, s.Size()) - 1 {
-		others.Go(func() { s.assist(needed, &j) })
+		l.running.Go(func() { s.assist(needed, l, piece) })
 	}
-	j.work(s)
+	l.work(s, piece)
 	allBegun()
-	others.Wait()
-	if failure := j.failure.Load(); failure != nil {
-		panic(*failure)
-	}
+	l.wait()
 }
 
 // Ranges is Each for the consecutive ranges of up to size numbers that cover [0, n).
@@ -44,35 +36,14 @@ func (s *Slot) Ranges(n, size int, piece func(from, to int)) {
 	s.Each((n+size-1)/size, func(_ *Slot, i int) { piece(i*size, min(n, (i+1)*size)) })
 }
 
-// assist works on j if it gets a slot before ctx ends. The time counts as that of the task of s.
-func (s *Slot) assist(ctx context.Context, j *job) {
+// assist works on l if it gets a slot before ctx ends. The time counts as that of the task of s.
+func (s *Slot) assist(ctx context.Context, l *loop, piece func(*Slot, int)) {
 	other := &Slot{pool: s.pool, userName: s.userName, queryID: s.queryID, began: true}
 	if other.Acquire(ctx) == nil {
-		j.work(other)
+		l.work(other, piece)
 	}
 	held := other.Release()
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
 	s.held += held
-}
-
-// job is one call of Each.
-type job struct {
-	n       int64
-	piece   func(*Slot, int)
-	begun   atomic.Int64
-	failure atomic.Pointer[any]
-}
-
-func (j *job) work(slot *Slot) {
-	defer func() {
-		if caught := recover(); caught != nil {
-			j.failure.CompareAndSwap(nil, &caught)
-			j.begun.Store(j.n)
-		}
-	}()
-	for i := j.begun.Add(1); i <= j.n; i = j.begun.Add(1) {
-		j.piece(slot, int(i-1))
-		slot.Yield()
-	}
 }

@@ -3,15 +3,13 @@ package infer
 import (
 	"bytes"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/winnowdb/winnow/exec/csvform"
-	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// This file lets inference examine few lines of regular files. A scan reports the values and keys that these miss, but
-// not blank lines, comments or lines of another format. So every line that begins in a new way is examined too.
+// This file lets a search of text examine few lines of regular files. It needs no types or keys, but must know of blank
+// lines, comments and lines of another format. So every line that begins in a new way is examined too.
 
 const (
 	leastLines   = 4        // from the start of a file
@@ -156,15 +154,4 @@ func (a *abridger) opening(l []byte) uint64 {
 func (g *Guess) IsRegular() bool {
 	isClear := g.delimited || !g.isVague() && !g.voted
 	return g.SerDe == jsonSerDe || isClear && len(g.Notes) == 0 && len(g.misfits) == 0 && g.formats == nil
-}
-
-// MayReorder reports whether a longer sample of the same files may put the columns or fields in another order.
-func (g *Guess) MayReorder() bool {
-	hasPairs := g.Log == "logfmt" || g.Format() == FormatLog && strings.Contains(g.What, " with ")
-	return g.lateKeys || hasPairs || propOf(g.Props, property.Payload.Key) != ""
-}
-
-// MayBeTyped reports whether c is a string that a longer sample may give another type. No scan would notice that.
-func (c Column) MayBeTyped() bool {
-	return c.Type == "string" && !c.Stated && (c.Sure == 0 || c.Tell && c.Note != yearlessNote)
 }

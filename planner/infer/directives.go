@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,11 +18,15 @@ var w3cHeader = lazyregexp.New(`^#(?:Software|Version): `)
 // directives infers a table for logs that name their columns in directive lines such as "#Fields: date time c-ip", as the W3C extended format and Zeek
 // do. The table has a column for every field that any of these lines names.
 func directives(s Sample) *Guess {
-	var names []string
+	if !bytes.HasPrefix(s.Text, []byte("#")) && !bytes.Contains(s.Text, []byte("\n#")) {
+		return nil
+	}
+	var names, fields []string
 	var places []int // of the fields that the last directive names
 	var values [][]cell
 	g, sep := &Guess{What: "a log that names its fields"}, " "
-	for _, l := range linesOf(s.Text) {
+	lines := linesOf(s.Text)
+	for _, l := range lines {
 		if l.text[0] == '#' {
 			if named := logfields.Directive(l.text); named != nil {
 				if names == nil && strings.Contains(l.text, ",") {
@@ -38,12 +43,12 @@ func directives(s Sample) *Guess {
 		if g.Records++; g.Records == 1 && strings.Contains(l.text, "\t") {
 			sep = "\t"
 		}
-		fields := strings.Split(l.text, sep)
+		fields = slices.AppendSeq(fields[:0], strings.SplitSeq(l.text, sep))
 		if len(fields) != len(places) && len(g.misfits) < maxMisfits {
 			g.misfits = append(g.misfits, Misfit{l.no, fmt.Sprintf("%d fields, not %d", len(fields), len(places))})
 		}
 		for i, f := range fields[:min(len(fields), len(places))] {
-			values[places[i]] = append(values[places[i]], cell{f, l.no})
+			values[places[i]] = withCell(values[places[i]], cell{f, l.no}, len(lines))
 		}
 	}
 	if g.Records == 0 {

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/javaregex"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -23,11 +25,11 @@ func entriesOf(text []byte, start string) []line {
 	if err != nil {
 		panic(err) // a pattern of this package
 	}
-	var out []line
+	out := make([]line, 0, bytes.Count(text, []byte{'\n'})+1)
 	for no := 1; len(text) > 0; {
 		rec, n := framing.Next(text, true)
 		if len(bytes.TrimSpace(rec)) > 0 {
-			out = append(out, line{string(rec), no})
+			out = append(out, line{colbuf.String(rec), no})
 		}
 		no += bytes.Count(text[:n], []byte{'\n'})
 		text = text[n:]
@@ -60,13 +62,32 @@ func matches(s *javaregex.Searcher, text string) bool {
 	return err == nil && m != nil
 }
 
+// matchesOf returns the offsets of the groups in each line, or nil for a line that re does not match as a whole.
+func matchesOf(re *javaregex.Regexp, lines []line) [][]int32 {
+	const pieceLines = 512
+	all, width := make([][]int32, len(lines)), 2*re.NumGroups()+2
+	slots.Parallel((len(lines)+pieceLines-1)/pieceLines, func(piece int) {
+		s, end := re.Searcher(), min(len(lines), (piece+1)*pieceLines)
+		var offsets []int32
+		for i := piece * pieceLines; i < end; i++ {
+			if m, err := s.FullMatch(lines[i].text); err == nil && m != nil {
+				offsets = slices.Grow(offsets, (end-i)*width)
+				for _, at := range m {
+					offsets = append(offsets, int32(at))
+				}
+				all[i] = offsets[len(offsets)-width:]
+			}
+		}
+	})
+	return all
+}
+
 // groupsOf matches re against each entry. It returns the captured values, listed by capture group, and the entries that do not match.
 func groupsOf(re *javaregex.Regexp, entries []line) (groups [][]cell, others []line) {
 	groups = make([][]cell, re.NumGroups())
-	s := re.Searcher()
-	for _, e := range entries {
-		m, err := s.FullMatch(e.text)
-		if err != nil || m == nil {
+	for at, m := range matchesOf(re, entries) {
+		e := entries[at]
+		if m == nil {
 			others = append(others, e)
 			continue
 		}
@@ -84,7 +105,11 @@ func groupsOf(re *javaregex.Regexp, entries []line) (groups [][]cell, others []l
 
 // unindented returns the lines that are not indented. Only these can begin a log entry.
 func unindented(lines []line) []line {
-	return slices.DeleteFunc(slices.Clone(lines), func(l line) bool { return l.text[0] == '\t' || strings.HasPrefix(l.text, "  ") })
+	isIndented := func(l line) bool { return l.text[0] == '\t' || strings.HasPrefix(l.text, "  ") }
+	if !slices.ContainsFunc(lines, isIndented) {
+		return slices.Clip(lines)
+	}
+	return slices.DeleteFunc(slices.Clone(lines), isIndented)
 }
 
 // someOf returns a subset of lines, drawn from all parts of the input, that is large enough to show the format of a log. It picks pairs of lines, so

@@ -96,6 +96,9 @@ var headPatterns = sync.OnceValue(func() map[string]*javaregex.Regexp {
 
 // headsOf parses the leading elements of each line. words is the pattern that matches log levels.
 func (s Sample) headsOf(lines []line, words string) []head {
+	if len(lines) == 0 {
+		return nil
+	}
 	p := headPatterns()
 	time, level, other := p["time"].Searcher(), p[words].Searcher(), p["other"].Searcher()
 	heads := make([]head, len(lines))

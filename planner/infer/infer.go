@@ -11,6 +11,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/sortby"
@@ -50,7 +52,6 @@ type Guess struct {
 	log       *Log        // the known format of lines, or nil
 	formats   LineFormats // of a log in which several mix
 	voted     bool        // the layout of a log is that of most entries only
-	lateKeys  bool        // some keys of JSON are not in the start of the first file
 	delimited bool        // the records are fields between delimiters
 }
 
@@ -158,12 +159,10 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 	}
 	groups, kinds, what := map[string][]Sample{}, []string{}, map[string]string{}
 	formats := map[string]LineFormats{}
-	for _, s := range samples {
-		start := Sample{Path: s.Path, Text: s.Text, Whole: s.Whole}
-		if end := bytes.IndexByte(s.Text[min(len(s.Text), kindBytes):], '\n'); end >= 0 {
-			start.Text, start.Whole = s.Text[:kindBytes+end+1], false
-		}
-		g := judge([]Sample{start}, o)
+	guesses := make([]*Guess, len(samples))
+	slots.Parallel(len(samples), func(i int) { guesses[i] = judge([]Sample{samples[i].beginning()}, o) })
+	for i, s := range samples {
+		g := guesses[i]
 		k := g.Kind()
 		if i := slices.IndexFunc(kinds, func(k string) bool { return formats[k].Overlap(g.LineFormats()) }); i >= 0 {
 			k = kinds[i]
@@ -182,6 +181,14 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 	return alike, note
 }
 
+// beginning returns the part of s that determines its kind.
+func (s Sample) beginning() Sample {
+	if end := bytes.IndexByte(s.Text[min(len(s.Text), kindBytes):], '\n'); end >= 0 {
+		return Sample{Path: s.Path, Text: s.Text[:kindBytes+end+1]}
+	}
+	return Sample{Path: s.Path, Text: s.Text, Whole: s.Whole}
+}
+
 // mayBeOther reports whether a sample begins like JSON or like log directives.
 func mayBeOther(s Sample) bool { return bytes.ContainsAny(bytes.TrimSpace(s.Text)[:1], "{[#") }
 
@@ -198,13 +205,21 @@ func judge(samples []Sample, o Options) *Guess {
 		return statedLog(s, o.Log).finish(o)
 	}
 	delimited := func(Sample) *Guess { return table(samples, o) }
-	if (isTabular(samples, o) || showTables(samples, o)) && (o.Format == FormatCSV || o.Format == "" && directives(s) == nil) {
+	var directed *Guess
+	if o.Format != FormatCSV {
+		directed = directives(s)
+	}
+	if directed != nil && len(directed.Columns) > 0 {
+		return withOtherFormats(directed, s).finish(o)
+	}
+	mayBeTable := o.Format == FormatCSV || o.Format == "" && directed == nil
+	if mayBeTable && (isTabular(samples, o) || showTables(samples, o)) {
 		if g := delimited(s); g != nil && (len(g.Columns) > 1 || o.Format == FormatCSV || knownLog(s) == nil) {
 			return g.finish(o)
 		}
 	}
 	for _, reader := range []func(Sample) *Guess{
-		directives, knownLog, pairs, plainLog, delimited, fieldsLog, messageLog,
+		knownLog, pairs, plainLog, delimited, fieldsLog, messageLog,
 	} {
 		if g := reader(s); g != nil && len(g.Columns) > 0 { // objects without keys give none
 			return withOtherFormats(g, s).finish(o)
@@ -218,15 +233,13 @@ func joined(samples []Sample) Sample {
 	if len(samples) == 1 && len(samples[0].More) == 0 {
 		return samples[0]
 	}
-	all := Sample{Path: samples[0].Path}
+	var texts [][]byte
 	for _, s := range samples {
 		for _, text := range append([][]byte{s.Text}, s.More...) {
-			if all.Text = append(all.Text, text...); !bytes.HasSuffix(text, []byte{'\n'}) {
-				all.Text = append(all.Text, '\n')
-			}
+			texts = append(texts, bytes.TrimSuffix(text, []byte{'\n'}))
 		}
 	}
-	return all
+	return Sample{Path: samples[0].Path, Text: bytes.Join(append(texts, nil), []byte{'\n'})}
 }
 
 // finish sets the properties that all inferred tables of text have.
@@ -316,13 +329,16 @@ type line struct {
 	no   int // from 1
 }
 
-// linesOf returns the non-empty lines of text.
+// linesOf returns the non-empty lines of text, which must not change afterwards.
 func linesOf(text []byte) (out []line) {
 	no := 0
 	out = make([]line, 0, bytes.Count(text, []byte{'\n'})+1)
-	for l := range strings.Lines(string(text)) {
+	for l := range strings.Lines(colbuf.String(text)) {
 		no++
-		if l = strings.TrimRight(l, "\r\n"); strings.TrimSpace(l) != "" {
+		for strings.HasSuffix(l, "\n") || strings.HasSuffix(l, "\r") {
+			l = l[:len(l)-1]
+		}
+		if strings.TrimSpace(l) != "" {
 			out = append(out, line{l, no})
 		}
 	}

@@ -334,7 +334,6 @@ const maxColumnName = 128
 
 // name returns the name of a field, which is its key in lower case if possible. longest is its maximum length, or 0 for no limit.
 func (t *jsonTyper) name(f *jsonField, longest int) string {
-	t.g.lateKeys = t.g.lateKeys || f.part > 0
 	if f.name != "" && (longest == 0 || len(f.name) <= longest) && (!f.first.clash || f.key == f.name || f == f.first && !f.lower) {
 		return f.name
 	}

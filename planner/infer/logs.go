@@ -439,8 +439,6 @@ func (l *Log) table(entries []line) *Guess {
 	return g
 }
 
-const yearlessNote = "unsure: a time that may have no year"
-
 // checked returns the column c of the log format with its predefined type if all values parse as that type. Otherwise the type is inferred from the
 // values.
 func (l *Log) checked(c LogColumn, values []cell) Column {
@@ -450,7 +448,7 @@ func (l *Log) checked(c LogColumn, values []cell) Column {
 			if found := typed(c.Name, values); found.Type == "timestamp" {
 				return found
 			}
-			column.Note, column.Tell = yearlessNote, true
+			column.Note, column.Tell = "unsure: a time that may have no year", true
 		}
 		return column
 	}

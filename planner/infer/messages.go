@@ -118,11 +118,10 @@ func (s Sample) findLayout(lines []line) *entryLayout {
 		l.between = coloured
 	}
 	// Rare forms are among the lines that the layout does not explain.
-	whole := compile(l.pattern()).Searcher()
 	anchor, level := l.group(l.anchor), l.group(levelKind)
 	var unanchored, levelless []line
-	for _, line := range lines {
-		if m, err := whole.FullMatch(line.text); err != nil || m == nil || m[2*anchor] < 0 {
+	for i, m := range matchesOf(compile(l.pattern()), lines) {
+		if line := lines[i]; m == nil || m[2*anchor] < 0 {
 			unanchored = append(unanchored, line)
 		} else if level == 0 || m[2*level] < 0 {
 			levelless = append(levelless, line)

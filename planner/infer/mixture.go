@@ -20,7 +20,7 @@ import (
 type strand struct {
 	*Guess
 	log   *Log // nil for the layout of an application log
-	re    *javaregex.Searcher
+	re    *javaregex.Regexp
 	lines []line
 }
 
@@ -31,10 +31,10 @@ func strandOf(g *Guess) *strand {
 		if l.head != "" {
 			re = l.lenient()
 		}
-		return &strand{Guess: g, log: l, re: re.Searcher()}
+		return &strand{Guess: g, log: l, re: re}
 	}
 	if g.SerDe == regexSerDe && g.start() != "" {
-		return &strand{Guess: g, re: compile(propOf(g.Props, property.Regex.Key)).Searcher()}
+		return &strand{Guess: g, re: compile(propOf(g.Props, property.Regex.Key))}
 	}
 	return nil
 }
@@ -52,10 +52,17 @@ func (t *strand) hasMessage() bool { return t.log == nil || t.log.head != "" }
 
 func (t *strand) isRefinement() bool { return t.log != nil && t.log.Names == nil }
 
-// explains reports whether t finds more in a line than a message.
-func (t *strand) explains(l line) bool {
-	m, err := t.re.FullMatch(l.text)
-	return err == nil && m != nil && (!t.hasMessage() || m[len(m)-2] > 0)
+// explain divides lines into those in which t finds more than a message, and the others.
+func (t *strand) explain(lines []line) (yes, no []line) {
+	yes = make([]line, 0, len(lines))
+	for i, m := range matchesOf(t.re, lines) {
+		if m != nil && (!t.hasMessage() || m[len(m)-2] > 0) {
+			yes = append(yes, lines[i])
+		} else {
+			no = append(no, lines[i])
+		}
+	}
+	return yes, no
 }
 
 // LineFormats identifies the formats that are common in a log.
@@ -173,7 +180,7 @@ func sortLines(first *strand, lines []line, s Sample) *mixture {
 	var messages []line
 	if first != nil {
 		m.strands = append(m.strands, first)
-		first.lines, m.unknown = divide(lines, first.explains)
+		first.lines, m.unknown = first.explain(lines)
 		if first.hasMessage() {
 			messages, _ = divide(first.lines, mayHaveFields)
 		}
@@ -184,8 +191,8 @@ func sortLines(first *strand, lines []line, s Sample) *mixture {
 		if l.pattern == "" || l.sign != nil || repeated || !mayMatch {
 			continue
 		}
-		t := &strand{log: &l, re: l.usual().Searcher()}
-		fits := func(e line) bool { return matches(t.re, e.text) && !l.isUnlike(e) }
+		t, usual := &strand{log: &l, re: l.usual()}, l.usual().Searcher()
+		fits := func(e line) bool { return matches(usual, e.text) && !l.isUnlike(e) }
 		unknown := m.unknown
 		if !t.isRefinement() {
 			t.lines, unknown = divide(unknown, fits)
@@ -225,7 +232,7 @@ func (m *mixture) supersedes(layout *strand) bool {
 	n := 0
 	for _, t := range m.strands[1:] {
 		if !t.isRefinement() {
-			shared, _ := divide(t.lines, layout.explains)
+			shared, _ := layout.explain(t.lines)
 			n += len(shared)
 		}
 	}
@@ -245,7 +252,7 @@ func (m *mixture) addLayout(s Sample) {
 	}
 	if l := s.findLayout(linesOf(s.Text)); l != nil && l.levelled && l.anchor == timeKind && l.keyless {
 		t := strandOf(l.guess(s, false))
-		t.lines, m.unknown = divide(m.unknown, t.explains)
+		t.lines, m.unknown = t.explain(m.unknown)
 		m.strands = append(m.strands, t)
 	}
 }
@@ -268,7 +275,7 @@ func (m *mixture) table(s Sample, all []line) *Guess {
 	searched := slices.Clone(unknown)
 	var patterns []string
 	for _, t := range m.strands[1:] {
-		refined, own := divide(t.lines, main.explains)
+		refined, own := main.explain(t.lines)
 		searched = append(searched, own...)
 		if !areFew(len(own), len(all)) {
 			g.formats = append(g.formats, t.LineFormats()...)

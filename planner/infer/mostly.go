@@ -16,7 +16,8 @@ import (
 func mostlyTyped(name string, parts []part, values []cell) *Column {
 	for _, fits := range []func(text string, point byte) bool{isTrueOrFalse, isWrittenNumber, isOtherTime} {
 		some := slices.DeleteFunc(slices.Clone(values[:min(len(values), 8)]), func(v cell) bool { return !fits(v.text, parts[0].point) })
-		if len(some) == 0 {
+		hasMisfit := func(p part) bool { return !all(p.cells, func(s string) bool { return fits(s, p.point) }) }
+		if len(some) == 0 || !slices.ContainsFunc(parts, hasMisfit) {
 			continue
 		}
 		kept, n := slices.Clone(parts), 0
@@ -24,7 +25,7 @@ func mostlyTyped(name string, parts []part, values []cell) *Column {
 			kept[i].cells = slices.DeleteFunc(slices.Clone(p.cells), func(v cell) bool { return !fits(v.text, p.point) })
 			n += len(kept[i].cells)
 		}
-		if n == len(values) || 2*n <= len(values) {
+		if 2*n <= len(values) {
 			continue
 		}
 		c := typedParts(name, kept)
@@ -58,14 +59,25 @@ func isTrueOrFalse(text string, _ byte) bool {
 }
 
 func isWrittenNumber(text string, point byte) bool {
+	if point == 0 {
+		return false
+	}
 	_, ok := textvalue.ScanNumber(new(textvalue.Parser).PlainNumber([]byte(text), point))
-	return ok && point != 0
+	return ok
 }
 
 // isOtherTime reports whether text has the digits and the separators of a date. It is only a quick test; typedParts does the full check.
 func isOtherTime(text string, _ byte) bool {
-	numbers := strings.FieldsFunc(text, func(r rune) bool { return r < '0' || r > '9' })
-	return len(numbers) >= 2 && len(text) >= len("1/1/24") && len(text) <= longestTime
+	if len(text) < len("1/1/24") || len(text) > longestTime {
+		return false
+	}
+	numbers := 0
+	for i := 0; i < len(text) && numbers < 2; i++ {
+		if begins := text[i]-'0' <= 9 && (i == 0 || text[i-1]-'0' > 9); begins {
+			numbers++
+		}
+	}
+	return numbers == 2
 }
 
 // Convert changes the named string column to the type that most of its values have. It is called when a query computes with the column. The remaining

@@ -31,6 +31,9 @@ const amountPlaces = 6
 
 // numberColumn returns a column of the narrowest type that holds all values. ok is false if they are not all numbers.
 func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) {
+	if all(values, isCounter) {
+		return wholeColumn(name, values), true
+	}
 	var widest textvalue.Number
 	widest.Whole = true
 	var written []cell // with thousands separators, a decimal comma or a currency
@@ -38,7 +41,10 @@ func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) 
 	var text []byte
 	places, longer := map[int]bool{}, false // longer: a double would be shown with fewer digits than a value has
 	for _, p := range parts {
-		for _, v := range p.cells {
+		for i, v := range p.cells {
+			if repeats(p.cells, i) {
+				continue
+			}
 			text = append(text[:0], v.text...)
 			plain := text
 			if p.point != 0 {
@@ -73,6 +79,17 @@ func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) 
 		c.Currency = currency
 	}
 	return c, ok
+}
+
+// isCounter reports whether text is a bigint that has only digits and no leading zero.
+func isCounter(text string) bool {
+	const safeDigits = 18
+	for i := range len(text) {
+		if text[i]-'0' > 9 {
+			return false
+		}
+	}
+	return len(text) <= safeDigits && (text >= "1" || text == "0")
 }
 
 // narrowestNumbers is like numberColumn, but considers only types up to widest. amounts is set if the values have the same number of decimal places, and
@@ -145,7 +162,10 @@ func areVersions(name string, values []cell) bool {
 func wholeColumn(name string, values []cell) Column {
 	longest, same := 0, true
 	for _, v := range values {
-		n := len(strings.TrimLeft(v.text, "+-"))
+		n := len(v.text)
+		if v.text < "0" {
+			n = len(strings.TrimLeft(v.text, "+-"))
+		}
 		same = same && (longest == 0 || n == longest)
 		longest = max(longest, n)
 	}

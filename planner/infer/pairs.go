@@ -16,6 +16,7 @@ const maxKeys = 500
 type keyed struct {
 	*logfields.Splitter
 	values [][]cell // of each of Names
+	total  int      // about how many entries are added; 0: unknown
 	line   []byte   // buffer
 }
 
@@ -40,7 +41,7 @@ func (k *keyed) add(c cell) {
 	}
 	for i := range k.Names {
 		if from := k.Spans[2*i]; from >= 0 {
-			k.values[i] = append(k.values[i], cell{text[from:k.Spans[2*i+1]], c.line})
+			k.values[i] = withCell(k.values[i], cell{text[from:k.Spans[2*i+1]], c.line}, k.total)
 		}
 	}
 }
@@ -80,6 +81,7 @@ func pairs(s Sample) *Guess {
 		g.Records, g.Enriched = len(lines), true
 	}
 	k := newKeyed(g, logfields.Joined)
+	k.total = len(lines)
 	for _, l := range lines {
 		if k.add(cell{l.text, l.no}); len(k.Names) > maxKeys {
 			return nil

@@ -5,8 +5,8 @@ import "encoding/json"
 // storedGuess is a Guess without the values of its sample.
 type storedGuess struct {
 	Guess
-	Details                     []storedColumn
-	Nested, Delimited, LateKeys bool
+	Details           []storedColumn
+	Nested, Delimited bool
 }
 
 type storedColumn struct {
@@ -17,7 +17,7 @@ type storedColumn struct {
 
 // Encode returns what is needed to define and query the table, for a cache. Invalid UTF-8 is not preserved.
 func (g *Guess) Encode() ([]byte, error) {
-	s := storedGuess{Guess: *g, Nested: g.nested, Delimited: g.delimited, LateKeys: g.lateKeys}
+	s := storedGuess{Guess: *g, Nested: g.nested, Delimited: g.delimited}
 	for _, c := range g.Columns {
 		d := storedColumn{Damaged: c.damaged, Mostly: c.mostly}
 		for _, u := range c.unseen {
@@ -34,7 +34,7 @@ func Decode(b []byte) (*Guess, error) {
 	if err := json.Unmarshal(b, &s); err != nil {
 		return nil, err
 	}
-	s.nested, s.delimited, s.lateKeys = s.Nested, s.Delimited, s.LateKeys
+	s.nested, s.delimited = s.Nested, s.Delimited
 	for i, d := range s.Details {
 		c := &s.Columns[i]
 		c.damaged, c.mostly = d.Damaged, d.Mostly

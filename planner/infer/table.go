@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/csvform"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
@@ -67,9 +68,7 @@ var hasClock = lazyregexp.New(`\d:\d\d`)
 // table infers a table for delimited text. It returns nil if the file names do not indicate tables and no separator gives a consistent number of fields.
 func table(samples []Sample, o Options) *Guess {
 	files := make([]delimitedFile, len(samples))
-	for i, s := range samples {
-		files[i] = sniff(s, o)
-	}
+	slots.Parallel(len(samples), func(i int) { files[i] = sniff(samples[i], o) })
 	usual := usualFile(files)
 	if !isTabular(samples, o) && !usual.isTable() {
 		return nil

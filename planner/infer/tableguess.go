@@ -2,9 +2,11 @@ package infer
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/csvform"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -30,9 +32,10 @@ func (t *delimitedTable) guess(usual delimitedFile) *Guess {
 		keys[csvform.Key(header)]++
 		alike[csvform.Name(header)]++
 	}
-	for i, name := range csvform.Names(d.Columns) {
-		header := d.Columns[i]
-		c := typedParts(name, t.parts[header])
+	names, columns := csvform.Names(d.Columns), make([]Column, len(d.Columns))
+	slots.Parallel(len(names), func(i int) { columns[i] = typedParts(names[i], slices.Clone(t.parts[d.Columns[i]])) })
+	for i, name := range names {
+		header, c := d.Columns[i], columns[i]
 		if key := csvform.Key(header); d.Header && header != name && (key != name || keys[key] > 1) {
 			c.Header = header
 		}

@@ -124,13 +124,14 @@ func timeColumn(name string, values []cell) (c Column, ok bool) {
 	choose := func(f timeFormat) {
 		chosen, r.parser.Formats = append(chosen, f), append(r.parser.Formats, f.pattern)
 	}
-	for _, v := range values {
-		if r.reads(v.text) || readsBothWays(either, v.text) {
+	for i, v := range values {
+		if repeats(values, i) || r.reads(v.text) || readsBothWays(either, v.text) {
 			continue
 		}
 		switch found := formatsOf(v.text); len(found) {
 		case 0:
-			return Column{Type: "string", Note: timeNote(values, v), Sure: 100}, timeNote(values, v) != ""
+			note := timeNote(values, v)
+			return Column{Type: "string", Note: note, Sure: 100}, note != ""
 		case 1:
 			choose(found[0])
 		default:

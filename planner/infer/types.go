@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/textvalue"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
@@ -18,6 +19,14 @@ import (
 type cell struct {
 	text string
 	line int
+}
+
+// withCell appends c to a column of at most about total cells. A column that is not rare gets room for all at once.
+func withCell(column []cell, c cell, total int) []cell {
+	if len(column) == cap(column) && 32*len(column) >= total {
+		column = slices.Grow(column, max(1, total-len(column)))
+	}
+	return append(column, c)
 }
 
 // part holds the cells of a column in one file.
@@ -38,15 +47,14 @@ func typed(name string, cells []cell) Column { return typedParts(name, []part{{c
 
 // typedParts is like typed, but for the cells of several files.
 func typedParts(name string, parts []part) Column {
-	var values []cell
 	word := ""
 	for i, p := range parts {
 		parts[i].cells = present(p.cells)
-		values = append(values, parts[i].cells...)
 		if word == "" && len(parts[i].cells) < len(p.cells) {
 			word = missingWord(p.cells)
 		}
 	}
+	values := cellsOfParts(parts)
 	if len(values) == 0 {
 		return Column{Name: name, Type: "string", Note: "unsure: the sample has no value"}
 	}
@@ -73,6 +81,17 @@ func typedParts(name string, parts []part) Column {
 	return c
 }
 
+func cellsOfParts(parts []part) []cell {
+	if len(parts) == 1 {
+		return slices.Clip(parts[0].cells)
+	}
+	lists := make([][]cell, len(parts))
+	for i, p := range parts {
+		lists[i] = p.cells
+	}
+	return slices.Concat(lists...)
+}
+
 func joinNotes(a, b string) string {
 	if b == "" {
 		return a
@@ -82,13 +101,20 @@ func joinNotes(a, b string) string {
 
 // present returns the cells that are not missing-value markers, with surrounding spaces trimmed.
 func present(cells []cell) []cell {
-	values := make([]cell, 0, len(cells))
-	for _, v := range cells {
+	first := slices.IndexFunc(cells, func(v cell) bool {
+		text := []byte(v.text)
+		return textvalue.IsMissing(text) || len(datatype.TrimBlanks(text)) < len(text)
+	})
+	if first < 0 {
+		return cells
+	}
+	values := slices.Clip(cells[:first])
+	for i, v := range cells[first:] {
 		if text := datatype.TrimBlanks([]byte(v.text)); !textvalue.IsMissing(text) {
 			if len(text) < len(v.text) {
 				v.text = string(text)
 			}
-			values = append(values, v)
+			values = append(slices.Grow(values, len(cells)-first-i), v)
 		}
 	}
 	return values
@@ -129,7 +155,7 @@ func firstUnread(t arrow.DataType, formats []textvalue.TimePattern, parts []part
 	r := newReader(t, formats)
 	for _, p := range parts {
 		r.parser.Point, r.parser.Columns, r.column.Number = p.point, []textvalue.Notation{{Currency: p.currency}}, 1
-		if i := slices.IndexFunc(p.cells, func(v cell) bool { return !r.reads(v.text) }); i >= 0 {
+		if i := firstMisfit(p.cells, r.reads); i >= 0 {
 			return &p.cells[i]
 		}
 	}
@@ -150,9 +176,20 @@ func most(values []cell, fits func(string) bool) bool {
 	return true
 }
 
-func all(values []cell, fits func(string) bool) bool {
-	return !slices.ContainsFunc(values, func(v cell) bool { return !fits(v.text) })
+func all(values []cell, fits func(string) bool) bool { return firstMisfit(values, fits) < 0 }
+
+// firstMisfit returns the index of the first value that does not fit, or -1.
+func firstMisfit(values []cell, fits func(string) bool) int {
+	for i, v := range values {
+		if !repeats(values, i) && !fits(v.text) {
+			return i
+		}
+	}
+	return -1
 }
+
+// repeats reports whether value i equals the one before it, as many values of logs do.
+func repeats(values []cell, i int) bool { return i > 0 && values[i].text == values[i-1].text }
 
 func isYesNo(s string) bool {
 	return slices.Contains([]string{"y", "n", "yes", "no", "t", "f", "on", "off"}, strings.ToLower(s))
@@ -175,7 +212,7 @@ func textNote(parts []part, values []cell) string {
 
 // typeColumns adds a column to g for each name, typed by its values.
 func (g *Guess) typeColumns(names []string, values [][]cell) {
-	for i, name := range names {
-		g.Columns = append(g.Columns, typed(name, values[i]))
-	}
+	columns := make([]Column, len(names))
+	slots.Parallel(len(names), func(i int) { columns[i] = typed(names[i], values[i]) })
+	g.Columns = append(g.Columns, columns...)
 }
