@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/scans"
 	"github.com/winnowdb/winnow/cluster/skipping"
 	"github.com/winnowdb/winnow/cluster/splits"
@@ -46,13 +47,14 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 		s.stores = listing.Once(ctx, s.executor.Set)
 	}
 	s.files = scans.New(s.stores, s.Splits)
-	slots := s.slots()
+	slots, workers := s.slots(), s.executor.Members.Workers()
 	cfg := planner.Config{
 		Source: s.partitionSource(), Files: lazyFiles{s: s},
 		Size: s.files.Size, Sizes: s.files.PartitionSizes, Slots: slots, Partitions: partitions(slots),
-		Workers: len(s.executor.Members.Workers()), BroadcastBytes: s.executor.BroadcastBytes, Statistics: s.files.Statistics,
+		Workers: len(workers), BroadcastBytes: s.executor.BroadcastBytes, Statistics: s.files.Statistics,
 		RulesOff: settings.RulesOff.Get(s.Session.Settings), EachRule: each,
-		Local: s.executor.Remote.AllHere(s.executor.Members.Workers()), SplitBytes: s.Splits().TargetBytes,
+		Local: s.executor.Remote.AllHere(workers), SplitBytes: s.Splits().TargetBytes,
+		Upgrading: slices.ContainsFunc(workers, func(w member.Worker) bool { return w.Earlier }),
 	}
 	if !s.hidden {
 		cfg.Warn = s.warnOnce

@@ -224,7 +224,10 @@ func (g *Gossip) Workers() []Worker {
 	var out []Worker
 	for _, n := range g.Nodes() {
 		if n.Role != RoleCoordinator && n.Trouble == "" {
-			out = append(out, Worker{Name: n.Name, Address: n.RPC, Slots: n.Slots, Draining: n.Draining, Version: n.Version})
+			out = append(out, Worker{
+				Name: n.Name, Address: n.RPC, Slots: n.Slots, Draining: n.Draining, Version: n.Version,
+				Earlier: n.Protocol < g.self.Protocol,
+			})
 		}
 	}
 	return out

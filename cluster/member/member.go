@@ -11,6 +11,7 @@ type Worker struct {
 	// Draining means that the worker finishes its tasks and accepts no new ones.
 	Draining bool
 	Version  string
+	Earlier  bool // it has the previous protocol
 }
 
 // Members provides the current list of workers and signals when it changes.

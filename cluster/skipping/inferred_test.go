@@ -35,3 +35,23 @@ func TestRareLineInSample(t *testing.T) {
 		})
 	}
 }
+
+// A record beyond the sample corrects the table, although it is not in the result.
+func TestUnwantedRecordCorrectsTable(t *testing.T) {
+	const usual = `{"t":1,"n":1,"s":"usual","u":"some more text"}` + "\n"
+	const wanted = `{"t":2,"n":5,"s":"rare","u":""}` + "\n"
+	for _, c := range []struct{ odd, sql, want string }{
+		{`{"t":0,"n":1.5}`, "select cast(n as string) from '$DIR/t' where s like '%rare%'", "5.0"},
+		{`{"t":0,"n":1.5}`, "select cast(n as string) from '$DIR/t' where n > 2 and s = 'rare'", "5.0"},
+		{`{"t":0,"n":1.5}`, "select concat(n, s, u) from (select t, n, s, u from '$DIR/t' order by t desc limit 1) x", "5.0"},
+		{`{"t":0,"late":1}`, "select to_json(struct(*)) from (select * from '$DIR/t' order by t desc limit 1) x", "null"},
+	} {
+		r, quarter := newRig(t), strings.Repeat(usual, 20000)
+		r.write("t/a.json", quarter+c.odd+"\n"+strings.Repeat(quarter, 3)+wanted)
+		for run := range 2 {
+			if got, _ := r.run(r.cached, c.sql); !strings.Contains(got, c.want) {
+				t.Errorf("%s, run %d: got %s, want %s", c.sql, run, got, c.want)
+			}
+		}
+	}
+}

@@ -103,16 +103,17 @@ func (p props) hasEvents() bool {
 	return p.detects(property.DetectEvents) || property.RegexOthers.Get(p) != ""
 }
 
-// These suffixes mark the format of a task that an older worker must refuse.
+// These suffixes mark the format of a task that an older worker must refuse. Its error quotes them.
 const (
-	eventsSuffix  = " with events"  // it would ignore the properties
-	entriesSuffix = " with entries" // it would lose an entry that begins exactly at a split
+	eventsSuffix  = " with events (upgrade this worker)"  // it would ignore the properties
+	entriesSuffix = " with entries (upgrade this worker)" // it would lose an entry that begins exactly at a split
 )
 
-// TaskFormat returns the name by which a task refers to the format of a table. Lookup accepts it.
-func TaskFormat(name string, properties map[string]string) string {
+// TaskFormat returns the name by which a task refers to the format of a table. Lookup accepts it. splitEntries
+// lets files with record.start be split.
+func TaskFormat(name string, properties map[string]string, splitEntries bool) string {
 	p := newProps(properties)
-	if p.has(property.RecordStart.Key) {
+	if splitEntries && p.has(property.RecordStart.Key) {
 		return name + entriesSuffix
 	}
 	if p.hasEvents() || property.RegexFurther.Get(p) == property.FurtherCEF {

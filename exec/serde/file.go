@@ -205,6 +205,7 @@ func (t *Table) ignored() textfile.Ignored {
 
 // Splittable reports whether the files of a table can be split into byte ranges that are read independently. It is false for a file whose name has a
 // compression extension, and for tables whose format or properties need a file to be read from its start.
+// format is a result of TaskFormat.
 func Splittable(format string, properties map[string]string, path string) bool {
 	if textfile.HasCompressedName(path) {
 		return false
@@ -214,6 +215,9 @@ func Splittable(format string, properties map[string]string, path string) bool {
 		return false
 	}
 	s := &spec{props: newProps(properties)}
+	if s.props.has(property.RecordStart.Key) && !strings.HasSuffix(format, entriesSuffix) {
+		return false
+	}
 	framing, err := s.framing(f)
 	if err != nil || framing.Overlap() < 0 || f.reorders(s.props) || f.envelopeOf(s.props).Rewrites() {
 		return false

@@ -19,6 +19,7 @@ type Config struct {
 	// MergeDistinct allows two phases for DISTINCT calls without keys.
 	MergeDistinct bool
 	Writers       Writers
+	Upgrading     bool // some workers have the previous protocol
 }
 
 // MaxNodes is the maximum number of operators in a plan.

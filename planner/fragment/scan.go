@@ -30,7 +30,7 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 		DataColumns: catalogFields(n.Table.Columns), PartitionColumns: catalogFields(n.Table.Partition),
 		Filters: filters, Limit: n.Limit, Strict: n.Strict, Guessed: n.Table.Guessed, Named: n.Table.Named,
 	}
-	s.Format = serde.TaskFormat(s.Format, s.Properties)
+	s.Format = serde.TaskFormat(s.Format, s.Properties, !c.cfg.Upgrading)
 	if n.Table.ByPath {
 		s.Path = redact.Text(n.Table.Location)
 	}

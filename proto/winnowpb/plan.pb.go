@@ -2930,6 +2930,7 @@ type ScanColumn struct {
 	// path is the fields that are read of a struct column, as names in lower case joined by dots; formats that can skip the
 	// rest give NULL for it. Of a map column it is the keys that are read, and the rest may be left out. Empty: all. If the
 	// output column does not have the map's type but that of its items, it is the entry of the one key.
+	// In JSON, a path may continue into the keys of a nested map, or into the members of an object that is read as a string.
 	Path          []string `protobuf:"bytes,3,rep,name=path,proto3" json:"path,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -112,12 +112,15 @@ func (s *scan) unreadRecords(f *openFile) string {
 			hint = ": in a statement, write each backslash of the pattern twice"
 		}
 	}
-	count := fmt.Sprint(found.BadRows)
+	count, where := fmt.Sprint(found.BadRows), f.rng.Path
+	if f.rng.Length < f.rng.Size && !found.Undivided && f.rng.Excerpt == nil {
+		where = "a part of " + where
+	}
 	if f.skipping.began {
 		count = "at least " + count
 	}
 	return fmt.Sprintf("%s of %d records of %s %s, such as %s, %q%s",
-		count, found.Rows, f.rng.Path, what, place, found.Unread, hint)
+		count, found.Rows, where, what, place, found.Unread, hint)
 }
 
 // warn adds a warning about the file as a whole.

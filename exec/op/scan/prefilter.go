@@ -4,8 +4,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/apache/arrow/go/v15/arrow"
-
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
@@ -57,6 +55,9 @@ const (
 
 // newPrefilter returns nil if the scan must decode every record.
 func (s *scan) newPrefilter(conditions []expr.Expr) *prefilter {
+	if s.mayWidenBesides() {
+		conditions = s.beforeTypes(conditions)
+	}
 	countsAll := s.bad.isError() || !settings.Cache.Get(s.env.Task.GetSession().GetSettings())
 	if len(conditions) == 0 || countsAll || s.env.Plain || s.mayGainKeys() {
 		return nil
@@ -77,35 +78,6 @@ func (s *scan) newPrefilter(conditions []expr.Expr) *prefilter {
 		p.percent = 50
 	}
 	return p
-}
-
-// mayGainKeys reports whether a key in any record may add a column or a field to the result.
-func (s *scan) mayGainKeys() bool {
-	if !s.spec.Guessed || !s.table.HasKeys() {
-		return false
-	}
-	for i, column := range s.columns.need.Columns {
-		if hasWholeStruct(s.table.Types[column], s.columns.need.Fields[i]) {
-			return true
-		}
-	}
-	return readsAllColumns(s.spec)
-}
-
-// hasWholeStruct reports whether the given fields of a type, as in serde.Need, include all of some struct.
-func hasWholeStruct(t arrow.DataType, fields []string) bool {
-	switch t := t.(type) {
-	case *arrow.MapType:
-		return hasWholeStruct(t.ItemType(), nil)
-	case *arrow.ListType:
-		return hasWholeStruct(t.Elem(), nil)
-	case *arrow.StructType:
-		return len(fields) == 0 || slices.ContainsFunc(t.Fields(), func(f arrow.Field) bool {
-			below, wanted := colbuf.FieldsBelow(fields, f.Name)
-			return wanted && hasWholeStruct(f.Type, below)
-		})
-	}
-	return false
 }
 
 // testsData reports whether a condition of the scan reads a column of the files other than the declared time column.
@@ -143,7 +115,7 @@ func (s *scan) maySkip(c textfile.Chunk) bool {
 	}
 	if s.learning.on {
 		isFirstLook := !s.caching.Again && !s.caching.Analyze && f.skip == 0
-		if !isFirstLook || !MayDeferCaching(s.spec, f.rng) {
+		if !isFirstLook || !MayDeferCaching(s.spec, f.rng) || s.mayWidenBesides() {
 			return false
 		}
 	}

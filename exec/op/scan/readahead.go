@@ -221,7 +221,8 @@ func (c *aheadChunk) fill(read func() (textfile.Chunk, error)) {
 }
 
 // decodeOne decodes c, and unlocks r.mu meanwhile. After an error or a panic it leaves c to the task, which then
-// meets the same failure.
+// meets the same failure. It also gives up on rows that are far larger than their text, as in a wide table of NULLs,
+// because only the text in the queue is bounded.
 func (r *readAhead) decodeOne(d serde.ChunkDecoder, c *aheadChunk) {
 	c.state = decoding
 	r.mu.Unlock()
@@ -229,8 +230,8 @@ func (r *readAhead) decodeOne(d serde.ChunkDecoder, c *aheadChunk) {
 	defer func() {
 		r.mu.Lock()
 		c.state = decoded
-		if recover() != nil || err != nil {
-			c.state = leftToTask
+		if recover() != nil || err != nil || c.rows.Bytes() > aheadBytes {
+			c.state, c.rows = leftToTask, nil
 			r.newDecoder = nil
 		}
 	}()

@@ -318,7 +318,11 @@ func (s *scan) step(ctx context.Context) error {
 
 // decodeNext decodes the next chunk. If no chunk can be read, the first result is the reader's error, which is io.EOF at the end of the file.
 func (s *scan) decodeNext() (ended, err error) {
-	chunk, ended := s.nextChunk()
+	next := s.nextChunk
+	if s.file.shortlisted {
+		next = s.nextPiece
+	}
+	chunk, ended := next()
 	if ended != nil {
 		return ended, nil
 	}
@@ -407,7 +411,7 @@ func (s *scan) decode(c textfile.Chunk) error {
 	case c.Single:
 		return s.decodeRecord(c.Offset, s.unmapped(c).Data)
 	case s.file.shortlisted:
-		return s.decodeShortlist(c)
+		return s.decodeWanted(s.shortlist.current)
 	case s.prefilter != nil && s.prefilter.skips:
 		return s.decodeCandidates(c)
 	}

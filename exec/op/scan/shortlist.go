@@ -23,13 +23,15 @@ type shortlist struct {
 	decoder serde.ChunkDecoder
 	forms   int // Forms of the table when decoder was made
 	keys    *colbuf.Columns
-	pieces  []piece
+	pieces  []piece // of the large chunk, after the current one
+	current piece
 }
 
-// piece is a part of a large chunk that fits into the CPU's cache.
+// piece is a part of a large chunk, of the size of a usual one. A batch can end after each.
 type piece struct {
-	text []byte
-	rows int
+	textfile.Chunk
+	first, rows int     // its rows in the large chunk
+	wanted      []int32 // those of them that can be among the first
 }
 
 const (
@@ -44,7 +46,7 @@ func (s *scan) PushTopKey(column int, f op.TopKeyFilter, every bool) {
 	data, whole := s.columns.wholeColumn(column)
 	plainKey := whole && !datatype.IsNested(s.schema.Field(column).Type)
 	allReachSort := every && len(s.spec.Filters) == 0 && s.spec.Limit == 0
-	checksAllRows := s.bad.isError() || s.times.column != nil || s.mayGainKeys()
+	checksAllRows := s.bad.isError() || s.times.column != nil || s.mayGainKeys() || s.mayWidenBesides(data)
 	paysOff := len(s.columns.need.Columns) >= shortlistColumns && f.Limit() <= shortlistLimit
 	if plainKey && allReachSort && !checksAllRows && paysOff && !s.env.Plain {
 		need := serde.Need{Mem: s.allocator(), Columns: []int{data}, Named: true}
@@ -56,7 +58,7 @@ func (s *scan) PushTopKey(column int, f op.TopKeyFilter, every bool) {
 func (s *scan) beginShortlist() error {
 	f, l := s.file, s.shortlist
 	s.reader.ChunkBytes = 0
-	if l == nil || s.chunks == nil || f.skip > 0 || f.rng.Length < shortlistRange {
+	if l == nil || s.chunks == nil || f.skip > 0 || f.rng.Excerpt != nil || f.rng.Length < shortlistRange {
 		return nil
 	}
 	if l.decoder == nil || l.forms != s.forms {
@@ -71,37 +73,49 @@ func (s *scan) beginShortlist() error {
 	}
 	ofOthers := func(w *winnowpb.WantedSummary) bool { return int(w.Column) != l.column }
 	f.summarize = f.rng.Summarize && !slices.ContainsFunc(s.summaries.wanted, ofOthers)
-	f.shortlisted = true
+	f.shortlisted, l.pieces = true, nil
 	s.reader.ChunkBytes = shortlistChunk
 	return nil
 }
 
-// decodeShortlist decodes the records of c that can be among the first. It also decodes those whose key is NULL,
-// so that bad records and bad keys are reported as usual.
-func (s *scan) decodeShortlist(c textfile.Chunk) error {
-	keys, err := s.decodeKeys(c.Data)
+// nextPiece is nextChunk for a shortlisted file.
+func (s *scan) nextPiece() (textfile.Chunk, error) {
+	l := s.shortlist
+	if len(l.pieces) == 0 {
+		c, err := s.nextChunk()
+		if l.current = (piece{}); err != nil || c.Single || len(c.Data) == 0 {
+			return c, err
+		}
+		if err := s.findContenders(c); err != nil {
+			return c, err
+		}
+	}
+	l.current, l.pieces = l.pieces[0], l.pieces[1:]
+	return l.current.Chunk, nil
+}
+
+// findContenders finds the records of c that can be among the first. Those whose key is NULL are wanted too, so that
+// bad records and bad keys are reported as usual.
+func (s *scan) findContenders(c textfile.Chunk) error {
+	keys, err := s.decodeKeys(c)
 	if err != nil {
 		return err
 	}
 	defer keys.Release()
 	wanted := s.shortlist.filter.Contenders(keys)
-	first := 0
-	for _, p := range s.shortlist.pieces {
-		n, _ := slices.BinarySearch(wanted, int32(first+p.rows))
-		if err := s.decodeWanted(p, first, wanted[:n]); err != nil {
-			return err
-		}
-		wanted = wanted[n:]
-		first += p.rows
+	for i := range s.shortlist.pieces {
+		p := &s.shortlist.pieces[i]
+		n, _ := slices.BinarySearch(wanted, int32(p.first+p.rows))
+		p.wanted, wanted = wanted[:n], wanted[n:]
 	}
 	return nil
 }
 
-// decodeKeys returns the keys of the records in text, and cuts text into pieces.
-func (s *scan) decodeKeys(text []byte) (arrow.Array, error) {
+// decodeKeys returns the keys of the records in c, and cuts c into pieces.
+func (s *scan) decodeKeys(c textfile.Chunk) (arrow.Array, error) {
 	l := s.shortlist
-	l.pieces = l.pieces[:0]
-	for len(text) > 0 {
+	for at := 0; at < len(c.Data); {
+		text := c.Data[at:]
 		n := s.table.Framing.Last(text[:min(len(text), shortlistPiece)])
 		if n == 0 {
 			n = len(text)
@@ -110,8 +124,8 @@ func (s *scan) decodeKeys(text []byte) (arrow.Array, error) {
 		if err := l.decoder.DecodeChunk(text[:n], l.keys); err != nil {
 			return nil, err
 		}
-		l.pieces = append(l.pieces, piece{text[:n], l.keys.Rows() - before})
-		text = text[n:]
+		l.pieces = append(l.pieces, piece{Chunk: subchunk(c, at, at+n), first: before, rows: l.keys.Rows() - before})
+		at += n
 	}
 	if s.file.summarize {
 		for _, b := range s.summaries.builders {
@@ -122,19 +136,19 @@ func (s *scan) decodeKeys(text []byte) (arrow.Array, error) {
 	return l.keys.Finish()[0], nil
 }
 
-// decodeWanted decodes the wanted rows of p, whose first row has the given number, and counts the others as left out.
-func (s *scan) decodeWanted(p piece, first int, wanted []int32) error {
-	if len(wanted) == 0 {
+// decodeWanted decodes the wanted rows of p, and counts the others as left out.
+func (s *scan) decodeWanted(p piece) error {
+	if len(p.wanted) == 0 {
 		s.cols.Counts.LeftOut += int64(p.rows)
 		return nil
 	}
-	rowsAreRecords := s.table.Framing.Count(p.text) == p.rows
-	if !rowsAreRecords || 2*len(wanted) > p.rows {
-		return s.chunks.DecodeChunk(p.text, s.cols)
+	rowsAreRecords := s.table.Framing.Count(p.Data) == p.rows
+	if !rowsAreRecords || 2*len(p.wanted) > p.rows {
+		return s.chunks.DecodeChunk(p.Data, s.cols)
 	}
-	for row, text := int32(first), p.text; len(text) > 0; row++ {
+	for row, text := int32(p.first), p.Data; len(text) > 0; row++ {
 		_, n := s.table.Framing.Next(text, true)
-		if _, ok := slices.BinarySearch(wanted, row); !ok {
+		if _, ok := slices.BinarySearch(p.wanted, row); !ok {
 			s.cols.Counts.LeftOut++
 		} else if err := s.chunks.DecodeChunk(text[:n], s.cols); err != nil {
 			return err
