@@ -41,7 +41,7 @@ func TestUnwantedRecordCorrectsTable(t *testing.T) {
 	const usual = `{"t":1,"n":1,"s":"usual","u":"some more text"}` + "\n"
 	const wanted = `{"t":2,"n":5,"s":"rare","u":""}` + "\n"
 	for _, c := range []struct{ odd, sql, want string }{
-		{`{"t":0,"n":1.5}`, "select cast(n as string) from '$DIR/t' where s like '%rare%'", "5.0"},
+		{`{"t":0,"n":1.5}`, "select cast(n as string) from '$DIR/t' where s rlike 'rar.'", "5.0"},
 		{`{"t":0,"n":1.5}`, "select cast(n as string) from '$DIR/t' where n > 2 and s = 'rare'", "5.0"},
 		{`{"t":0,"n":1.5}`, "select concat(n, s, u) from (select t, n, s, u from '$DIR/t' order by t desc limit 1) x", "5.0"},
 		{`{"t":0,"late":1}`, "select to_json(struct(*)) from (select * from '$DIR/t' order by t desc limit 1) x", "null"},

@@ -10,12 +10,20 @@ func reservable() bool {
 	if err := syscall.Getrlimit(syscall.RLIMIT_AS, &limit); err != nil || uint64(limit.Cur) < 1<<40 {
 		return false
 	}
-	file, err := syscall.Open("/proc/sys/vm/overcommit_memory", syscall.O_RDONLY, 0)
+	return kernelSetting("/proc/sys/vm/overcommit_memory") != "2\n"
+}
+
+// kernelSetting returns the text of a short file, or "" if this kernel lacks it.
+func kernelSetting(path string) string {
+	file, err := syscall.Open(path, syscall.O_RDONLY, 0)
 	if err != nil {
-		return true
+		return ""
 	}
 	defer syscall.Close(file)
-	var policy [1]byte
-	_, err = syscall.Read(file, policy[:])
-	return err != nil || policy[0] != '2'
+	var text [16]byte
+	n, err := syscall.Read(file, text[:])
+	if err != nil {
+		return ""
+	}
+	return string(text[:n])
 }
