@@ -146,7 +146,7 @@ func plainKind(id arrow.Type) Kind {
 func (c *Column) start() {
 	switch c.Kind {
 	case KindString, KindVarchar, KindChar, KindBinary, KindList, KindMap:
-		c.Offsets = append(fresh[int32](c.Mem, len(c.Offsets)), 0)
+		c.Offsets = append(fresh[int32](c.Mem, spare(len(c.Offsets))), 0)
 	}
 }
 

@@ -107,6 +107,33 @@ func Grow[T any](c *Column, s []T, n int) []T {
 	return inBytes[T](c.Mem.Reallocate(max(2*cap(s), len(s)+n)*size, had))[:len(s)]
 }
 
+// Reserve makes room for n more rows in columns of the usual types. append would grow them by a quarter at a time,
+// and leave the old memory to the garbage collector.
+func (c *Columns) Reserve(n int) {
+	for _, col := range c.Cols {
+		col.reserve(n)
+	}
+}
+
+func (c *Column) reserve(n int) {
+	switch c.Kind {
+	case KindString:
+		c.Offsets = Grow(c, c.Offsets, n)
+	case KindInt32:
+		c.Int32s = Grow(c, c.Int32s, n)
+	case KindInt64:
+		c.Int64s = Grow(c, c.Int64s, n)
+	case KindFloat64:
+		c.Float64s = Grow(c, c.Float64s, n)
+	case KindDecimal, KindTimestamp:
+		c.Decimals = Grow(c, c.Decimals, n)
+	case KindStruct:
+		for _, k := range c.Children {
+			k.reserve(n)
+		}
+	}
+}
+
 // spare returns the capacity to allocate for the next batch after a batch of n values. It adds headroom, because otherwise about half of the batches
 // would not fit.
 func spare(n int) int { return n + n/8 }

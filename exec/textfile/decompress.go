@@ -9,6 +9,7 @@ import (
 	"io"
 	"path"
 	"strings"
+	"sync"
 
 	"github.com/klauspost/compress/zlib"
 	"github.com/klauspost/compress/zstd"
@@ -407,14 +408,18 @@ func (b *bunzip) Read(p []byte) (int, error) {
 // maxZstdWindow is the maximum zstd window size, which limits the memory needed for one file. Files written with zstd --long=27 need half of it.
 const maxZstdWindow = 256 << 20
 
-func openZstd(_ *Opener, path string, raw io.Reader, _ func(string)) (decompressor, error) {
-	l := newExternal("zstd", path, raw)
-	// Use a single goroutine, because the task is the unit of parallelism.
-	z, err := zstd.NewReader(l.in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxZstdWindow))
+func openZstd(o *Opener, path string, raw io.Reader, _ func(string)) (_ decompressor, err error) {
+	l, z := newExternal("zstd", path, raw), o.unzstd
+	if o.unzstd = nil; z != nil {
+		err = z.Reset(l.in)
+	} else { // It gets no goroutines, because the task is the unit of parallelism. So it needs no Close.
+		z, err = zstd.NewReader(l.in,
+			zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxZstdWindow))
+	}
 	if err != nil {
 		return nil, err
 	}
-	l.done = z.Close
+	l.done = sync.OnceFunc(func() { o.unzstd = z })
 	return l.reads(z), nil
 }
 

@@ -17,6 +17,8 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
+	"github.com/klauspost/compress/zstd"
+
 	"github.com/winnowdb/winnow/exec/inflate"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -34,6 +36,7 @@ type Opener struct {
 	Header  int               // lines to drop at the start of each file in an archive
 	Cores   Cores             // decompress too while they are idle; nil: none does
 	gunzip  []*inflate.Reader // of a closed file, for the next one
+	unzstd  *zstd.Decoder     // likewise
 	head    []byte            // the start of the file opened last
 }
 

@@ -34,6 +34,7 @@ const (
 	maxRecycled   = 1 << 22
 	heldPerCore   = 1 << 23
 	sizesRecycled = 4 * 23
+	fittingSizes  = 3 // classes that may serve a request, since batches vary a little
 )
 
 // NewPoolAllocator returns an allocator that reuses memory from mem.
@@ -57,8 +58,10 @@ func (r *PoolAllocator) Allocate(n int) []byte {
 	if !ok {
 		return r.mem.Allocate(n)
 	}
-	if b := r.reuse(c); b != nil {
-		return b[:n]
+	for larger := c; larger < min(c+fittingSizes, sizesRecycled); larger++ {
+		if b := r.reuse(larger); b != nil {
+			return b[:n]
+		}
 	}
 	return r.mem.Allocate(size)[:n]
 }
@@ -81,7 +84,7 @@ func (r *PoolAllocator) reuse(c int) []byte {
 // Reallocate implements memory.Allocator.
 func (r *PoolAllocator) Reallocate(n int, b []byte) []byte {
 	had, _, ok := class(cap(b))
-	if wants, _, recycled := class(n); ok && recycled && had == wants && n <= cap(b) {
+	if wants, _, recycled := class(n); ok && recycled && had < wants+fittingSizes && n <= cap(b) {
 		return b[:n]
 	}
 	grown := r.Allocate(n)

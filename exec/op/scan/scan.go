@@ -51,6 +51,7 @@ type scan struct {
 	decoder   serde.Decoder      // in use: filtering, or that of learning
 	chunks    serde.ChunkDecoder // the decoder, if it can decode whole chunks; nil if each record is needed
 	cols      *colbuf.Columns    // the batch being filled
+	chunkRows int                // that the last chunk has added
 	records   *recordColumns     // offsets and text of its records; nil if no column needs them
 	prefilter *prefilter         // nil: every record is decoded
 	runs      []fileRun          // the files of its rows
@@ -78,7 +79,6 @@ type fileRun struct {
 
 const (
 	scanBatchRows  = 16384   // if Env has no number
-	batchBytes     = 2 << 20 // a batch ends with this many bytes of values, so that it stays in the cache and its buffers are reused
 	zeroColumnRows = 1 << 16 // rows of a batch without columns
 	minRun         = 8       // with this part of its rows, a batch ends before a file with other values
 )
@@ -271,10 +271,14 @@ func (s *scan) batchRows() int {
 	return scanBatchRows
 }
 
+// batchBytes returns the size of values at which a batch ends, so that it stays in the cache and its buffers are
+// reused. Each column adds a cost per batch, so wide batches are larger.
+func (s *scan) batchBytes() int { return min(max(len(s.spec.Columns), 4), 16) * (128 << 10) }
+
 // fill reads rows until the batch is full or the files end.
 func (s *scan) fill(ctx context.Context) error {
 	full := s.full()
-	for s.learning.pending > 0 || s.cols.Rows() < full && s.cols.Bytes()+s.records.bytes() < batchBytes {
+	for s.learning.pending > 0 || s.cols.Rows() < full && s.cols.Bytes()+s.records.bytes() < s.batchBytes() {
 		if s.env.Slot.Yield(); ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -340,6 +344,7 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 	s.findCandidates(chunk)
 	f, before, counts := s.file, s.cols.Rows(), s.cols.Counts
 	s.beforeChunk()
+	s.cols.Reserve(s.chunkRows)
 	if err := s.decode(chunk); err != nil {
 		return f.located(err)
 	}
@@ -357,6 +362,7 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 		f.found.Unread, f.found.UnreadAt = []byte(c.Unread), f.found.Rows+c.UnreadAt-int64(before)-counts.LeftOut
 	}
 	rows := s.cols.Rows() - before
+	s.chunkRows = rows
 	if f.found.StartsFile && f.found.TextBytes == 0 {
 		f.noteStart(s.table.Framing, chunk)
 	}
