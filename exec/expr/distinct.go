@@ -2,6 +2,7 @@ package expr
 
 import (
 	"bytes"
+	"cmp"
 	"math/bits"
 	"sync/atomic"
 
@@ -20,8 +21,9 @@ type dictionary struct {
 
 // repeats tracks, across batches, whether the values of a source expression (see notes) repeat often enough for dictionary encoding to pay off.
 type repeats struct {
-	cost  int          // of the most expensive expression of it
-	pause atomic.Int64 // rows until distinct values are searched again
+	cost  int                      // of the most expensive expression of it
+	pause atomic.Int64             // rows until distinct values are searched again
+	spare atomic.Pointer[[]uint64] // memory for the large table of distinctRows
 }
 
 const (
@@ -72,7 +74,7 @@ func (in *input) dictionary(c *funcs.Ctx, n *notes) (*dictionary, error) {
 			return nil, nil
 		}
 		most := in.n*9/10 - in.n*lookupCost(v.DataType())/n.repeats.cost
-		if firsts, codes := distinctRows(v.Array, most); codes != nil {
+		if firsts, codes := n.repeats.distinctRows(v.Array, most); codes != nil {
 			d = &dictionary{firsts: in.sub(firsts), codes: codes}
 			d.firsts.distinct = true
 		} else {
@@ -89,12 +91,14 @@ func (in *input) dictionary(c *funcs.Ctx, n *notes) (*dictionary, error) {
 // distinctRows dictionary-encodes a. firsts holds the first row with each distinct value, and codes holds each row's index into firsts. NULL counts as a
 // value. The parameter most limits the number of distinct values. Both results are nil if that limit is exceeded, or if a sample of the first rows
 // suggests that it will be.
-func distinctRows(a arrow.Array, most int) (firsts, codes []int32) {
+func (r *repeats) distinctRows(a arrow.Array, most int) (firsts, codes []int32) {
 	values, hasNulls := storedOf(a), a.NullN() > 0
 	// A slot holds the upper half of a hash and the code plus 1. The table starts small so that it fits in the CPU cache when there are few values.
 	table := make([]uint64, 2*sampleRows)
 	codes = make([]int32, a.Len())
 	null := int32(-1)
+	large := cmp.Or(r.spare.Swap(nil), new([]uint64))
+	defer r.spare.Store(large)
 	for i := range codes {
 		if len(firsts) > most || i == sampleRows && len(firsts) > sampleRows-sampleRows/32 {
 			return nil, nil
@@ -119,14 +123,15 @@ func distinctRows(a arrow.Array, most int) (firsts, codes []int32) {
 		}
 		codes[i], firsts = int32(len(firsts)), append(firsts, int32(i))
 		if table[at] = hash<<32 | uint64(len(firsts)); 2*len(firsts) > len(table) {
-			table = rehashed(table, 2<<bits.Len(uint(most)))
+			*large = vec.Zeroed(*large, 2<<bits.Len(uint(most)))
+			table = rehashed(table, *large)
 		}
 	}
 	return firsts, codes
 }
 
-func rehashed(old []uint64, size int) []uint64 {
-	table, mask := make([]uint64, size), uint64(size-1)
+func rehashed(old, table []uint64) []uint64 {
+	mask := uint64(len(table) - 1)
 	for _, slot := range old {
 		if slot == 0 {
 			continue

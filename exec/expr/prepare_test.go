@@ -182,7 +182,7 @@ func TestDistinctRows(t *testing.T) {
 		b.Append(int64(r.Intn(5000)))
 	}
 	a := b.NewInt64Array()
-	firsts, codes := distinctRows(a, 5000)
+	firsts, codes := new(repeats).distinctRows(a, 5000)
 	code := map[int64]int32{}
 	for i, v := range a.Int64Values() {
 		if _, ok := code[v]; !ok {
@@ -192,7 +192,7 @@ func TestDistinctRows(t *testing.T) {
 			t.Fatalf("row %d has code %d, want %d", i, codes[i], code[v])
 		}
 	}
-	if _, codes := distinctRows(a, 3000); codes != nil {
+	if _, codes := new(repeats).distinctRows(a, 3000); codes != nil {
 		t.Error("too many values were accepted")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/sortby"
@@ -225,20 +226,50 @@ func (s *scan) faults() int64 {
 // decodeSpans decodes the candidates of c. A chunk decoder gets them all at once.
 func (s *scan) decodeSpans(c textfile.Chunk) error {
 	p := s.prefilter
-	next := p.head
+	next, together := p.head, s.gatheringDecoder()
 	p.gathered = p.gathered[:0]
 	for _, r := range p.spans {
 		s.cols.Counts.LeftOut += int64(r.from - next)
 		next = r.to
 		records := subchunk(c, p.chunk.start(r.from), p.chunk.start(r.to))
-		if s.chunks != nil {
+		if together != nil {
 			p.gathered = append(p.gathered, records.Data...)
 		} else if err := s.decodeAll(s.unmapped(records)); err != nil {
 			return err
 		}
 	}
 	s.cols.Counts.LeftOut += int64(p.chunk.count() - next)
-	return s.decodeSome(textfile.Chunk{Data: p.gathered})
+	if len(p.gathered) == 0 {
+		return nil
+	}
+	if s.records != nil {
+		s.noteGathered(c.Offset)
+	}
+	return together.DecodeChunk(p.gathered, s.cols)
+}
+
+// gatheringDecoder returns the decoder if it can take all candidates at once, or nil. If the scan returns the records
+// themselves, each must become a row, as it does with a pattern and no predicate.
+func (s *scan) gatheringDecoder() serde.ChunkDecoder {
+	keepsAll := s.format.Name == "regex" && len(s.columns.need.Where) == 0 && s.file.rng.Excerpt == nil
+	if d, ok := s.decoder.(serde.ChunkDecoder); ok && keepsAll && s.table.Framing.Overlap() >= 0 {
+		return d
+	}
+	return s.chunks
+}
+
+// noteGathered stores the offsets and texts of the gathered candidates of the chunk at an offset.
+func (s *scan) noteGathered(offset int64) {
+	p := s.prefilter
+	text := p.gathered
+	for _, r := range p.spans {
+		for i := r.from; i < r.to; i++ {
+			size := p.chunk.start(i+1) - p.chunk.start(i)
+			rec, _ := s.table.Framing.Next(text[:size], true)
+			s.records.add(offset+int64(p.chunk.start(i)), rec)
+			text = text[size:]
+		}
+	}
 }
 
 // isSearch reports whether the scan decodes only copies of the candidates, so that it can map its files.

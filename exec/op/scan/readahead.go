@@ -37,6 +37,7 @@ type readAhead struct {
 	forHelp  sync.Cond
 	queue    []*aheadChunk
 	bytes    int // of the text in queue
+	total    int // of all text that helpers have read
 	spare    []*aheadChunk
 	decoders []serde.ChunkDecoder // of helpers that have left
 	helpers  int
@@ -100,11 +101,15 @@ func (r *readAhead) advance() error {
 		r.queue = slices.Delete(r.queue, 0, 1)
 		r.bytes -= len(r.current.Data)
 	}
-	if r.bytes <= r.helpers*aheadBytes/2 { // waking a helper for each chunk would cost more than the chunk
+	if r.bytes <= r.room()-r.helpers*aheadBytes/2 { // waking a helper for each chunk would cost more than the chunk
 		r.forHelp.Signal()
 	}
 	return nil
 }
+
+// room returns how much text may wait in the queue. In a long file that is about the text of a batch, so that the
+// helpers have work while other operators have the batch.
+func (r *readAhead) room() int { return max(r.helpers*aheadBytes, min(4*aheadBytes, r.total/4)) }
 
 // await waits until done holds, and lets other tasks have the slot meanwhile. The caller holds r.mu.
 func (r *readAhead) await(done func() bool) {
@@ -171,7 +176,7 @@ func (r *readAhead) help(d serde.ChunkDecoder) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for !r.closed && !r.pool.Crowded() {
-		if hasRoom := r.bytes < r.helpers*aheadBytes; hasRoom && !r.reading && !r.ended {
+		if hasRoom := r.bytes < r.room(); hasRoom && !r.reading && !r.ended {
 			r.readOne()
 		} else if c := r.undecoded(); c != nil {
 			r.decodeOne(d, c)
@@ -207,6 +212,7 @@ func (r *readAhead) readOne() {
 	}
 	r.queue = append(r.queue, c)
 	r.bytes += len(c.Data)
+	r.total += len(c.Data)
 	r.forHelp.Signal()
 }
 
@@ -230,7 +236,7 @@ func (r *readAhead) decodeOne(d serde.ChunkDecoder, c *aheadChunk) {
 	defer func() {
 		r.mu.Lock()
 		c.state = decoded
-		if recover() != nil || err != nil || c.rows.Bytes() > aheadBytes {
+		if recover() != nil || err != nil || c.rows.Bytes() > aheadBytes/2 {
 			c.state, c.rows = leftToTask, nil
 			r.newDecoder = nil
 		}
