@@ -7,8 +7,10 @@ critical path is the sum of the durations of all stages, as if none overlapped, 
 
 import os
 import re
+import statistics
 import subprocess
 import sys
+import tempfile
 from argparse import Namespace
 from collections import Counter, defaultdict
 
@@ -41,21 +43,29 @@ def path_and_total(profile: str) -> tuple[float, float]:
     return path / 1000, work.total() / 1000
 
 
+def measure(args: Namespace, name: str, text: str, tables: dict[str, shape_tables.Table]) -> tuple[float, float]:
+    """Runs a statement with an empty cache, and returns its critical path and its CPU time."""
+    ddl = "".join(table.ddl(n) for n, table in shape_tables.named_in(tables, text).items())
+    profile = f"{args.profiles or args.scratch}/{name}.prof"
+    os.makedirs(os.path.dirname(profile), exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=args.scratch) as folder:
+        env = {**os.environ, "GOMAXPROCS": str(SLOTS), "XDG_CACHE_HOME": f"{folder}/cache"}
+        flags = ["--warehouse", f"{folder}/warehouse", "--slots", str(SLOTS), "--cpuprofile", profile]
+        script = ddl + text.replace("{OUT}", folder)
+        if error := timing.process([args.binary, "sql", "-q", *flags, "-f", "-"], script, env).error:
+            sys.exit(f"{name}: {error}")
+    return path_and_total(profile)
+
+
 def run(args: Namespace) -> bool:
     queries = queryfile.read(workload.HERE / "queries/critical.sql")
     all_tables = shape_tables.read(workload.HERE / "queries/shapes.toml", args.data)
-    env = {**os.environ, "GOMAXPROCS": str(SLOTS)}
     timing.print_header("statement", "CPU s", "critical path s", "share %")
     for name in workload.select(queries, args.only):
         query = queries[name]
         shape_data.generate(args, shape_data.folders(all_tables, query), factor=10)
-        text = query.texts["winnow"].replace("{OUT}", args.scratch)
-        ddl = "".join(table.ddl(n) for n, table in shape_tables.named_in(all_tables, text).items())
-        profile = f"{args.profiles or args.scratch}/{name}.prof"
-        os.makedirs(os.path.dirname(profile), exist_ok=True)
-        command = [args.binary, "sql", "-q", "--warehouse", f"{args.scratch}/{name}", "--slots", str(SLOTS)]
-        if error := timing.process([*command, "--cpuprofile", profile, "-f", "-"], ddl + text, env).error:
-            sys.exit(f"{name}: {error}")
-        path, total = path_and_total(profile)
+        shape_data.warm(args.data, shape_data.folders(all_tables, query))
+        rounds = [measure(args, name, query.texts["winnow"], all_tables) for _ in range(args.rounds)]
+        path, total = map(statistics.median, zip(*rounds, strict=True))
         timing.print_row(name, total, path, 100 * path / total if total else "–")
     return True
