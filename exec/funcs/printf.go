@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/textsearch"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -299,7 +300,7 @@ func javaHash(s string) int32 {
 func (p *printer) words(dst []byte, s *formatSpec) []byte {
 	text := p.text
 	if s.precision >= 0 {
-		text = text[:runeOffset(text, s.precision)]
+		text = text[:textsearch.RuneOffset(text, s.precision)]
 	}
 	if s.upper {
 		text = []byte(strings.ToUpper(string(text)))

@@ -219,7 +219,7 @@ func regexpPosition(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, erro
 		if from > int64(utf8.RuneCountInString(text)) && r != nil {
 			continue
 		}
-		start := runeOffset([]byte(text), int(from-1))
+		start := textsearch.RuneOffset([]byte(text), int(from-1))
 		if r == nil || tooHard(c, r.Each(text, func(m []int) bool {
 			if m[0] < start {
 				return true

@@ -222,8 +222,8 @@ func substrKernel(t arrow.DataType) Kernel {
 			if bytewise {
 				return append(dst, v[from:to]...), true
 			}
-			v = v[runeOffset(v, int(from)):]
-			return append(dst, v[:runeOffset(v, int(to-from))]...), true
+			v = v[textsearch.RuneOffset(v, int(from)):]
+			return append(dst, v[:textsearch.RuneOffset(v, int(to-from))]...), true
 		})
 	}
 }
@@ -322,7 +322,7 @@ func padKernel(left bool) Kernel {
 			dst = c.room(dst, max(len(v), int(want)))
 			have := int(lengths[args[0].At(i)])
 			if int(want) <= have {
-				return append(dst, v[:runeOffset(v, int(max(want, 0)))]...), true, nil
+				return append(dst, v[:textsearch.RuneOffset(v, int(max(want, 0)))]...), true, nil
 			}
 			if !left {
 				dst = append(dst, v...)
@@ -331,7 +331,7 @@ func padKernel(left bool) Kernel {
 			for width := textsearch.RuneCount(fill); more >= width; more -= width {
 				dst = append(dst, fill...)
 			}
-			dst = append(dst, fill[:runeOffset(fill, more)]...)
+			dst = append(dst, fill[:textsearch.RuneOffset(fill, more)]...)
 			if left {
 				dst = append(dst, v...)
 			}

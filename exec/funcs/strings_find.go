@@ -134,7 +134,7 @@ func instr(s, sub []byte, pos, nth int64) int {
 	}
 	at := -1
 	if pos > 0 {
-		at = runeOffset(s, int(pos-1))
+		at = textsearch.RuneOffset(s, int(pos-1))
 		for ; ; at++ {
 			next := bytes.Index(s[at:], sub)
 			if next < 0 {
@@ -148,7 +148,7 @@ func instr(s, sub []byte, pos, nth int64) int {
 			}
 		}
 	} else {
-		at = runeOffset(s, int(length+pos))
+		at = textsearch.RuneOffset(s, int(length+pos))
 		for ; ; at-- {
 			if at = bytes.LastIndex(s[:min(len(s), at+len(sub))], sub); at < 0 {
 				return 0
@@ -182,7 +182,7 @@ func locateKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		if p < 1 || p > int64(len(v))+1 {
 			return 0
 		}
-		from := runeOffset(v, int(p-1))
+		from := textsearch.RuneOffset(v, int(p-1))
 		if len(sub.at(i)) == 0 {
 			return 1
 		}

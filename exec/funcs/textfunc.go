@@ -193,9 +193,6 @@ func boolRows(c *Ctx, args []Vec, n int, f func(i int) bool) (arrow.Array, error
 	return o.finish(), nil
 }
 
-// runeOffset returns the byte offset of character k in s, or len(s) if s is too short.
-func runeOffset(s []byte, k int) int { return textsearch.RuneOffset(s, k) }
-
 func isASCIIBytes(s []byte) bool { return textsearch.ASCIIPrefix(s) == len(s) }
 
 // all returns the bytes of all values as one contiguous slice.
