@@ -51,8 +51,8 @@ func (q *Query) newBalance(s *stageState, src *winnowpb.ScanSource) *balance {
 		}
 		return true
 	})
-	rereadsInput := q.leastTaskBytes(s) > 0
-	if q.cfg.Splits.Balanced && !stopsEarly && !seesTasks && !rereadsInput {
+	joinsSplits := q.leastTaskBytes(s) > 0
+	if q.cfg.Splits.Balanced && !stopsEarly && !seesTasks && !joinsSplits {
 		b.slots = int64(max(1, q.q.slots()))
 	}
 	return b

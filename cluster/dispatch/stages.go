@@ -72,6 +72,8 @@ const broadcastPart = 4
 //
 // Every task rereads a spilled broadcast input in full. Each task should therefore read several times as many bytes from its own files. That keeps the
 // total work from growing with the product of the two input sizes.
+//
+// A task that writes starts its own files, so it reads at least Config.WriterBytes.
 func (q *Query) leastTaskBytes(s *stageState) (least int64) {
 	if s.Root.GetWrite() != nil {
 		least = q.cfg.WriterBytes

@@ -2,7 +2,7 @@
 // The operators are in the packages below it; package exec connects them.
 //
 // The operators of a task form a tree. One goroutine pulls arrow.Record batches from its root. Tasks run in parallel.
-// An operator does so only in a step that other tasks wait for; see slots.Slot.Each.
+// An operator does so only on idle cores, or in a step that other tasks wait for; see Spread and Each of slots.Slot.
 //
 // Read Operator first.
 package op

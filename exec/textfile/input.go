@@ -13,11 +13,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/klauspost/compress/zstd"
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
-
-	"github.com/klauspost/compress/zstd"
 
 	"github.com/winnowdb/winnow/exec/inflate"
 	"github.com/winnowdb/winnow/proto/diag"
