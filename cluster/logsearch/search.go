@@ -9,9 +9,10 @@ import (
 
 // Search holds the criteria by which log records are selected.
 type Search struct {
-	Pattern      Pattern
-	Since, Until time.Time // see Table.Range
-	Where        string    // a further condition, in SQL
+	Pattern       Pattern
+	Since, Until  time.Time // see Table.Range
+	Where         string    // a further condition, in SQL
+	TimelessFirst bool      // in Records
 }
 
 // Condition returns the SQL that is true for the records of t that s selects.
@@ -30,13 +31,18 @@ func (s Search) Condition(t *Table) (string, error) {
 	return cmp.Or(strings.Join(all, "\n  and "), "true"), err
 }
 
-// Records returns the query for the selected records of the given tables, ordered by time. Records without a time come last. Its columns are time,
+// Records returns the query for the selected records of the given tables, ordered by time. Records without a time usually come last. Its columns are time,
 // source (the table name), path, offset and text. Path and offset are NULL for tables whose field Records is false.
 func (s Search) Records(tables []*Table) (string, error) {
 	sql, err := s.union(tables, func(t *Table, condition string) string {
 		return "select " + t.recordColumns() + " from " + t.From + " where " + condition
 	})
-	return "select `time`, `source`, `path`, `offset`, `text` from (\n" + sql + "\n) found\norder by `instant` nulls last, `source`, `changed`, `path`, `offset`", err
+	nulls := "last"
+	if s.TimelessFirst {
+		nulls = "first"
+	}
+	return "select `time`, `source`, `path`, `offset`, `text` from (\n" + sql + "\n) found\n" +
+		"order by `instant` nulls " + nulls + ", `source`, `changed`, `path`, `offset`", err
 }
 
 // Unsorted returns the query for the selected records in a form in which no row depends on another, as TAIL requires. Its columns are source, path and

@@ -136,8 +136,6 @@ func (c *cutter) handlerScan(n *logical.Scan) (*stageBuilder, error) {
 	return p, nil
 }
 
-// write plans the write n. It keeps the distribution of its input, so each task writes its own files. A table with a storage handler is written by a
-// single task.
 // handlerProperties returns the properties of t for its storage handler, with the location and the columns added. The columns are in Hive's form: names
 // separated by commas, types by colons.
 func handlerProperties(t *catalog.Table) map[string]string {

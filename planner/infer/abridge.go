@@ -8,8 +8,8 @@ import (
 	"github.com/winnowdb/winnow/exec/csvform"
 )
 
-// This file lets a search of text examine few lines of regular files. It needs no types or keys, but must know of blank
-// lines, comments and lines of another format. So every line that begins in a new way is examined too.
+// This file lets a search of text examine few lines of regular files. Its result shows if it has missed a key with
+// times, but not blank lines, comments or lines of another format. So every line that begins in a new way is examined.
 
 const (
 	leastLines   = 4        // from the start of a file

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -113,11 +114,17 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 	}
 	ranged := g.since != "" || g.until != ""
 	src := &logTables{shell: s, needsFormat: ranged || g.search.Where != ""}
+	src.hurries = !src.needsFormat && !g.showSQL && g.around == logsearch.Context{}
 	defer func() { err = cmp.Or(err, s.failIf(src.close(ctx))) }()
 	if err = src.add(ctx, g.Sources(args)); err != nil {
 		return false, s.fail(err)
 	}
 	if timed := ranged || !g.count && !g.silent; timed {
+		if slices.ContainsFunc(src.tables, func(t *logsearch.Table) bool { return t.Time == "" }) {
+			if err = src.inferInFull(ctx); err != nil {
+				return false, s.fail(err)
+			}
+		}
 		if err = src.deriveTimes(ctx, ranged); err != nil {
 			return false, s.fail(err)
 		}
@@ -131,7 +138,7 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 			s.warning(t.Name + " has no column with the time of its records, so they come last")
 		}
 	}
-	r := &grepRun{Grep: g, shell: s, tables: src.tables, out: s.newRecordWriter(g.labels, len(src.tables))}
+	r := &grepRun{Grep: g, logTables: src, out: s.newRecordWriter(g.labels, len(src.tables))}
 	if s.person != nil && isTerminal(s.opts.Out) {
 		r.most = s.most
 	}
@@ -156,8 +163,7 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 // grepRun holds the state of one grep invocation.
 type grepRun struct {
 	Grep
-	shell   *Shell
-	tables  []*logsearch.Table
+	*logTables
 	out     *recordWriter
 	most    int   // records that are shown; 0: all
 	records int64 // selected so far
@@ -174,8 +180,25 @@ func (r *grepRun) run(ctx context.Context) error {
 	case r.around != logsearch.Context{}:
 		return r.withContext(ctx)
 	}
+	if err := r.inTimeOrder(ctx); err != errTimeless {
+		return err
+	}
+	if err := r.inferInFull(ctx); err != nil {
+		return r.shell.fail(err)
+	}
+	return r.inTimeOrder(ctx)
+}
+
+// errTimeless ends a search silently, before any output. A brief sample may have missed the time of some matches.
+var errTimeless = fmt.Errorf("a match has no time: %w", errInterrupted)
+
+func (r *grepRun) inTimeOrder(ctx context.Context) error {
+	r.search.TimelessFirst = len(r.brief) > 0
 	sql, err := r.search.Records(r.tables)
 	return r.query(ctx, sql, err, func(c cells, i int) error {
+		if r.records == 0 && r.search.TimelessFirst && c.Column(0).IsNull(i) {
+			return errTimeless
+		}
 		r.records++
 		return r.write(c, i, true)
 	})

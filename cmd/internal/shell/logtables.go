@@ -29,6 +29,8 @@ type logTables struct {
 	follows     bool               // the tables are followed
 	needsFormat bool               // columns are needed, so plain lines of text are not enough
 	lines       bool               // a path is read as lines of text, without inferring its formats
+	hurries     bool               // brief samples may be used
+	brief       []sample.Named     // the tables that come from one
 }
 
 // add adds the tables named in args, or all tables of the current database if args is empty. An argument that is not the name of a table is treated as a
@@ -186,8 +188,11 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 // the table would hide some of the files' text. If the search needs columns (src.needsFormat), the lack of a usable format is an error.
 func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, err error) {
 	create := kind.Statement()
-	if !src.needsFormat && !src.follows {
+	if src.hurries {
 		create = kind.SearchStatement(ctx, src.shell.opts.Stores)
+	}
+	if create != kind.Statement() {
+		src.brief = append(src.brief, kind)
 	}
 	warnings, err := src.shell.do(ctx, create)
 	if k := diag.KindOf(err); (k == diag.NotFound || k == diag.BadFile) && src.needsFormat {
@@ -212,6 +217,26 @@ func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, 
 	}
 	_, err = src.shell.do(ctx, "drop table "+ast.QuoteName(kind.Name))
 	return false, cmp.Or(err, refusal)
+}
+
+// inferInFull replaces the tables that come from brief samples.
+func (src *logTables) inferInFull(ctx context.Context) error {
+	kinds := src.brief
+	src.hurries, src.brief = false, nil
+	for _, kind := range kinds {
+		if _, err := src.shell.do(ctx, "drop table "+ast.QuoteName(kind.Name)); err != nil {
+			return err
+		}
+		if err := src.create(ctx, kind); err != nil {
+			return err
+		}
+		full, err := logsearch.Open(ctx, src.shell.opts.Client, "", kind.Name)
+		if err != nil {
+			return err
+		}
+		*src.temporary[slices.Index(src.made, kind.Name)] = *full
+	}
+	return nil
 }
 
 // keep removes tables from src if they lack a column required by the search, such as a time column. If that would remove every table, it removes none,
@@ -243,6 +268,9 @@ func (src *logTables) keep(ctx context.Context, search logsearch.Search) {
 
 // salvage configures the temporary tables to read as much as possible from damaged files.
 func (src *logTables) salvage(ctx context.Context) error {
+	if err := src.inferInFull(ctx); err != nil {
+		return err
+	}
 	for _, t := range src.temporary {
 		if _, err := src.shell.do(ctx, fmt.Sprintf("alter table %s set tblproperties ('%s'='salvage')", t.From, property.OnBadFile.Key)); err != nil {
 			return err
