@@ -6,6 +6,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/access"
 	"github.com/winnowdb/winnow/cluster/commands"
+	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/pathtables"
 	"github.com/winnowdb/winnow/cluster/systables"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -33,6 +34,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 	s.Guesses.Cache = s.InferenceCache()
 	paths := pathtables.Resolver{
 		Set: s.conn.coord.cfg.Set, Source: s.Source, Guesses: &s.Guesses, Env: s.Env, Warn: s.Warn,
+		NotUpgraded: member.AllEarlier(s.conn.coord.cfg.Members.Workers()),
 	}
 	env.Form = func(t *catalog.Table) (*catalog.Table, error) { return paths.Form(ctx, t) }
 	env.File = func(t *ast.Table) (*catalog.Table, *logical.Values, error) {

@@ -14,6 +14,16 @@ type Worker struct {
 	Earlier  bool // it has the previous protocol
 }
 
+// AllEarlier reports whether there are workers, and all have the previous protocol.
+func AllEarlier(workers []Worker) bool {
+	for _, w := range workers {
+		if !w.Earlier {
+			return false
+		}
+	}
+	return len(workers) > 0
+}
+
 // Members provides the current list of workers and signals when it changes.
 type Members interface {
 	// Workers returns the workers that are alive, sorted by name.

@@ -27,6 +27,8 @@ type Resolver struct {
 	// Env returns the environment in which an inferred definition is checked.
 	Env  func(context.Context) (*ddl.Env, error)
 	Warn func(text string)
+	// NotUpgraded is set if all workers have the previous protocol, so that none could read an enriched table.
+	NotUpgraded bool
 }
 
 // Resolve resolves a path in a FROM clause. It returns a table inferred from the files. For the functions files('…') and read_text('…'), it returns one
@@ -40,6 +42,10 @@ func (r Resolver) Resolve(ctx context.Context, from *ast.Table) (*catalog.Table,
 	o, err := infer.OptionsOf(from)
 	if err != nil {
 		return nil, nil, err
+	}
+	if r.NotUpgraded {
+		o.Plain = true
+		r.Warn("no worker has been upgraded yet, so paths are read without envelopes and mixed formats")
 	}
 	// The text of files does not show whether backslashes are escapes, but the catalog may know.
 	if o.Escaped, err = commands.InEscapedTable(ctx, r.Source, location); err != nil {

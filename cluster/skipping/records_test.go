@@ -151,3 +151,20 @@ func TestSecondQueryCachesWhatTheFirstSkipped(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningsDespiteUndecodedRecords(t *testing.T) {
+	const pattern = "(a string) row format serde 'regex' with serdeproperties ('input.regex'='([0-9]+),.*')"
+	const grown = "(a int, b string, c int, d int, e int) row format delimited fields terminated by ','"
+	rest := strings.Repeat("1,rare\n"+strings.Repeat("2,usual\n", 50), 500)
+	for _, c := range []struct{ table, start, sql, want string }{
+		{pattern, "1,a\n2,rare\n3,b\nbad rare\n", "select a from t where `$raw` like '%rare%'", "line 4,"},
+		{grown, "", "select * from t order by a limit 3", "[]"},
+	} {
+		r := newRig(t)
+		r.write("t/a", c.start+rest)
+		r.run(r.cached, "create external table t "+c.table+" location '$DIR/t'")
+		if _, sum := r.run(r.cached, c.sql); !strings.Contains(fmt.Sprint(sum.Stats.Warnings), c.want) {
+			t.Errorf("%s: the warnings are %q, want %s", c.sql, sum.Stats.Warnings, c.want)
+		}
+	}
+}

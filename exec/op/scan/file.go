@@ -50,6 +50,7 @@ type openFile struct {
 	skipping fileSkipping
 
 	shortlisted bool  // see shortlist
+	passedOver  int64 // records of which it has read only the key
 	summarize   bool  // the summaries get its rows
 	complete    bool  // all its columns were written to the cache
 	skip        int64 // number of next rows that the cache has already provided

@@ -41,18 +41,19 @@ func (s *scan) reportFile(f *openFile) {
 	if found.Unclosed {
 		warn(s.table.Unclosed(), path)
 	}
-	if found.NoDelimiter > 0 && found.NoDelimiter == found.Rows && !found.Named {
+	examined := found.Rows - f.passedOver
+	if found.NoDelimiter > 0 && found.NoDelimiter == examined && !found.Named {
 		warn("no delimiter found in %d records of %s", found.NoDelimiter, path)
 	}
 	few := found.FewFields
 	if s.table.HasForms() {
 		few += found.NoDelimiter
 	}
-	if few > 0 && (few < found.Rows || found.Named) { // where all have fewer, the table got a column later
-		warn("%d of %d records of %s have fewer fields than the table has columns", few, found.Rows, path)
+	if few > 0 && (few < examined || found.Named) { // where all have fewer, the table got a column later
+		warn("%d of %d records of %s have fewer fields than the table has columns", few, examined, path)
 	}
 	if found.ExtraFields > 0 && s.table.HasForms() {
-		warn("%d of %d records of %s have more fields than the table has columns: their values may be shifted, and their last fields are ignored", found.ExtraFields, found.Rows, path)
+		warn("%d of %d records of %s have more fields than the table has columns: their values may be shifted, and their last fields are ignored", found.ExtraFields, examined, path)
 	}
 	if found.StrayQuotes {
 		warn("records of %s have quotes that RFC 4180 does not allow, which are kept as text", path)

@@ -139,7 +139,7 @@ func (s *scan) decodeKeys(c textfile.Chunk) (arrow.Array, error) {
 // decodeWanted decodes the wanted rows of p, and counts the others as left out.
 func (s *scan) decodeWanted(p piece) error {
 	if len(p.wanted) == 0 {
-		s.cols.Counts.LeftOut += int64(p.rows)
+		s.passOver(p.rows)
 		return nil
 	}
 	rowsAreRecords := s.table.Framing.Count(p.Data) == p.rows
@@ -149,11 +149,16 @@ func (s *scan) decodeWanted(p piece) error {
 	for row, text := int32(p.first), p.Data; len(text) > 0; row++ {
 		_, n := s.table.Framing.Next(text, true)
 		if _, ok := slices.BinarySearch(p.wanted, row); !ok {
-			s.cols.Counts.LeftOut++
+			s.passOver(1)
 		} else if err := s.chunks.DecodeChunk(text[:n], s.cols); err != nil {
 			return err
 		}
 		text = text[n:]
 	}
 	return nil
+}
+
+func (s *scan) passOver(records int) {
+	s.cols.Counts.LeftOut += int64(records)
+	s.file.passedOver += int64(records)
 }
