@@ -28,6 +28,8 @@ type Options struct {
 	Width   int  // the width of the terminal, to which table is fitted; 0 means no limit
 
 	Slot *slots.Slot // lends the cores that format large results; nil: one core does
+	// Unwatched lets large batches wait for the next ones, until there is work for all those cores.
+	Unwatched bool
 }
 
 // Writer writes the rows of one result.

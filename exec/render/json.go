@@ -42,6 +42,9 @@ func (j *jsonArray) Write(rec arrow.Record) error {
 }
 
 func (j *jsonArray) Close() error {
+	if err := j.rest.Close(); err != nil {
+		return err
+	}
 	end := "\n]\n"
 	if !j.begun {
 		end = "[" + end

@@ -17,12 +17,14 @@ type rowWriter struct {
 	appendRows func(dst []byte, rec arrow.Record) []byte
 	w          *bufio.Writer
 	slot       *slots.Slot
-	texts      [][]byte // of the pieces that are formatted together
+	gathers    bool           // see Options.Unwatched
+	pieces     []arrow.Record // that are formatted together
+	texts      [][]byte       // of those
 }
 
 func newRowWriter(w *bufio.Writer, f *rowtext.Format, o Options) *rowWriter {
 	all := func(dst []byte, rec arrow.Record) []byte { return f.Rows(rec).Append(dst, math.MaxInt) }
-	return &rowWriter{appendRows: all, w: w, slot: o.Slot}
+	return &rowWriter{appendRows: all, w: w, slot: o.Slot, gathers: o.Unwatched}
 }
 
 const (
@@ -37,20 +39,24 @@ func (r *rowWriter) Write(rec arrow.Record) error {
 	if r.texts == nil {
 		r.texts = make([][]byte, piecesPerCore*r.slot.Cores())
 	}
-	for at := int64(0); at < n; {
-		var pieces []arrow.Record
-		for ; at < n && len(pieces) < len(r.texts); at += step {
-			pieces = append(pieces, rec.NewSlice(at, min(n, at+step)))
-		}
-		if err := r.writePieces(pieces); err != nil {
-			return err
+	for at := int64(0); at < n; at += step {
+		r.pieces = append(r.pieces, rec.NewSlice(at, min(n, at+step)))
+		if len(r.pieces) == len(r.texts) {
+			if err := r.writePieces(); err != nil {
+				return err
+			}
 		}
 	}
-	return nil
+	if hasManyRows := 1 < step && step < n; hasManyRows && r.gathers {
+		return nil
+	}
+	return r.writePieces()
 }
 
-// writePieces writes and releases pieces.
-func (r *rowWriter) writePieces(pieces []arrow.Record) error {
+// writePieces writes and releases the pieces.
+func (r *rowWriter) writePieces() error {
+	pieces := r.pieces
+	r.pieces = pieces[:0]
 	defer vec.ReleaseRecords(pieces)
 	err := r.slot.Spread(len(pieces), func(i int) error {
 		r.texts[i] = r.appendRows(r.texts[i][:0], pieces[i])
@@ -62,7 +68,7 @@ func (r *rowWriter) writePieces(pieces []arrow.Record) error {
 	return err
 }
 
-func (r *rowWriter) Close() error { return nil }
+func (r *rowWriter) Close() error { return r.writePieces() }
 
 // escaped returns the cells of a, whose texts are appended by escape.
 func (c Cells) escaped(a arrow.Array, escape func(dst, text []byte) []byte) rowtext.Cell {

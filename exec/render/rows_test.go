@@ -56,7 +56,8 @@ func TestExportEqualsCells(t *testing.T) {
 	} {
 		var got strings.Builder
 		w := bufio.NewWriter(&got)
-		to := formats[format](w, schema, Options{Cells: Cells{Null: "NULL"}, Slot: slots.NewPool(1).Slot("", "")})
+		o := Options{Cells: Cells{Null: "NULL"}, Slot: slots.NewPool(1).Slot("", ""), Unwatched: true}
+		to := formats[format](w, schema, o)
 		for _, err := range []error{to.Write(rec.NewSlice(0, 1)), to.Write(rec.NewSlice(1, rec.NumRows())), to.Close(), w.Flush()} {
 			if err != nil {
 				t.Fatal(err)

@@ -73,6 +73,7 @@ func TestSessions(t *testing.T) {
 			"use nothere => error: UNKNOWN…", "use other; use default => error: SYNTAX…", "use system.runtime", "select count(*) from nodes => [[1]]"}},
 		{"Schema: other", []string{`/* a */ describe t -- b => [["s","varchar","",""]]`, `show schemas from winnow like 'oth*' => [["other"]]`,
 			`show session like 'winnow.on\_bad%' escape '\' => [["winnow.on_bad_file"…`}},
+		{"", []string{`select array[cast('::1' as ipaddress)] => [[["::1"]]]`}},
 		{"Catalog: tpch", []string{`select 1 => [[1]] warning: there is no catalog "tpch"…`}},
 		{"Time-Zone: GMT+08:00", []string{`select current_timezone() => [["+08:00"]]`, "set /* a */ time zone 'Asia/Tokyo' -- b", `select current_timezone() => [["Asia/Tokyo"]]`,
 			"set time zone interval -'3:30' hour to minute", `select current_timezone() => [["-03:30"]]`, "set time zone local", `select current_timezone() => [["+08:00"]]`,

@@ -236,6 +236,7 @@ func (s *Shell) writer(schema *arrow.Schema) (render.Writer, error) {
 	cells := render.Cells{Null: s.opts.Null, Zone: zoneOf(s.opts.Client, schema)}
 	opts := render.Options{Cells: cells, Header: s.opts.Header, Guard: s.opts.Guard, Width: TerminalWidth(s.opts.Out)}
 	opts.Slot = slots.NewPool(1).Exempt("", "") // a pool without tasks lends all cores
+	opts.Unwatched = !isTerminal(s.opts.Out)
 	if s.kept = (kept{schema: schema, cells: cells, limit: fewKept}); s.person != nil || s.draws {
 		s.kept.limit = maxKept
 	}
