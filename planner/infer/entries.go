@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/javaregex"
@@ -17,14 +18,21 @@ import (
 
 // entriesOf splits text into log entries, each of which begins with a match of the pattern start. If start is empty, it splits text into lines. Empty
 // entries are omitted.
-func entriesOf(text []byte, start string) []line {
+func entriesOf(text []byte, start string) []line { return splitterAt(start)(text) }
+
+// splitterAt returns entriesOf for one pattern.
+func splitterAt(start string) func(text []byte) []line {
 	if start == "" {
-		return linesOf(text)
+		return linesOf
 	}
 	framing, err := textfile.NewEntries(start)
 	if err != nil {
 		panic(err) // a pattern of this package
 	}
+	return func(text []byte) []line { return framed(text, framing) }
+}
+
+func framed(text []byte, framing textfile.Entries) []line {
 	out := make([]line, 0, bytes.Count(text, []byte{'\n'})+1)
 	for no := 1; len(text) > 0; {
 		rec, n := framing.Next(text, true)
@@ -54,6 +62,10 @@ func compile(pattern string) *javaregex.Regexp {
 		panic(fmt.Sprintf("%s: %s", pattern, err))
 	}
 	return re
+}
+
+func compileOnce(pattern string) func() *javaregex.Regexp {
+	return sync.OnceValue(func() *javaregex.Regexp { return compile(pattern) })
 }
 
 // matches reports whether the pattern of s matches all of text.

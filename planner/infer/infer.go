@@ -50,6 +50,7 @@ type Guess struct {
 	detect    []string    // the settings that are detected per file, besides the encoding
 	nested    bool        // the last columns are read from JSON in an envelope
 	log       *Log        // the known format of lines, or nil
+	matched   []line      // the entries, if all have the usual form of that format
 	formats   LineFormats // of a log in which several mix
 	voted     bool        // the layout of a log is that of most entries only
 	delimited bool        // the records are fields between delimiters

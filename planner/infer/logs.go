@@ -27,16 +27,17 @@ type Log struct {
 	// head is set if the last column is a message. An entry is then head, pattern and the message, which captures the rest from the point where an entry
 	// deviates.
 	head   string
-	unlike func() *regexp.Regexp // finds entries of other logs that the pattern would match
-	sign   func() *regexp.Regexp // finds a line of an entry, if the pattern needs several lines
-	start  string                // how an entry begins, if it may have several lines
+	unlike func() *javaregex.Regexp // finds entries of other logs that the pattern would match
+	sign   func() *regexp.Regexp    // finds a line of an entry, if the pattern needs several lines
+	start  string                   // how an entry begins, if it may have several lines
 	// open is set if lines may end with additional fields, as users often append fields to the standard ones.
 	open bool
 	// usual returns the pattern of a complete entry. Its last group captures the message or the additional fields.
 	usual     func() *javaregex.Regexp
-	lenient   func() *javaregex.Regexp   // the pattern of the table, if the format has a head
-	plausible func(groups [][]cell) bool // of a format whose pattern matches much else
-	times     string                     // the columns that may hold the time of an event, the best first
+	lenient   func() *javaregex.Regexp        // the pattern of the table, if the format has a head
+	splitter  func() func(text []byte) []line // into entries
+	plausible func(groups [][]cell) bool      // of a format whose pattern matches much else
+	times     string                          // the columns that may hold the time of an event, the best first
 }
 
 // LogColumn is a column of a Log.
@@ -173,7 +174,7 @@ var logFormats = []Log{
 		Names: []string{"mysql_error"}, What: "MySQL's error log",
 		Columns: columnsOf("time timestamp, thread bigint, level string, code string, subsystem string, message string"),
 		head:    isoTime + ` `, pattern: `(\d+) \[(\w+)\](?: \[([^\]]*)\] \[([^\]]*)\])? `, start: isoStamp + `\S* \d+ \[`,
-		unlike: lazyregexp.New(`^[^\]]*\] +\[?(?:` + levels + `)\b`),
+		unlike: compileOnce(`^[^\]]*\] +\[?(?:` + levels + `)\b`),
 	},
 	{
 		Names: []string{"postgres"}, What: "PostgreSQL's log",
@@ -213,7 +214,7 @@ var logFormats = []Log{
 	{
 		Names: []string{"syslog"}, What: "syslog", Columns: columnsOf("time string, host string, program string, pid bigint, message string"),
 		head: `(?:<\d+>)?(\w{3} [ \d]?\d [\d:]{8}|\d{4}-\d\d-\d\dT\S+) (\S+) ?`, pattern: `([^\s:\[]+|[^:\[\n]+?)(?:\[(\d+)\])?: ?`,
-		unlike: lazyregexp.New(`^(?:\w{3} +\d+ )?\S+ +(?:\[|(?:\S+ +)?[^\s:]*\b(?:` + levels + `)\b|` + anyLevels + ` )`),
+		unlike: compileOnce(`^(?:\w{3} +\d+ )?\S+ +(?:\[|(?:\S+ +)?[^\s:]*\b(?:` + levels + `)\b|` + anyLevels + ` )`),
 		start:  `(?:<\d+>)?(?:\w{3} [ \d]?\d [\d:]{8}|\d{4}-\d\d-\d\dT\S+) `,
 	},
 	{
@@ -336,13 +337,24 @@ func compiled(formats []Log) []Log {
 		} else if l.open {
 			pattern += serde.FurtherFields
 		}
-		formats[i].usual = sync.OnceValue(func() *javaregex.Regexp { return compile(pattern) })
+		formats[i].usual = compileOnce(pattern)
+		formats[i].splitter = sync.OnceValue(func() func([]byte) []line { return splitterAt(l.start) })
 		formats[i].lenient = sync.OnceValue(func() *javaregex.Regexp { return compile(l.complete().Props[0].Value) })
 	}
 	return formats
 }
 
-func (l *Log) isUnlike(e line) bool { return l.unlike != nil && l.unlike().MatchString(e.text) }
+// unlikeTest returns a test for the entries that l.unlike finds.
+func (l *Log) unlikeTest() func(line) bool {
+	if l.unlike == nil {
+		return func(line) bool { return false }
+	}
+	s := l.unlike().Searcher()
+	return func(e line) bool {
+		m, err := s.Find(e.text)
+		return err == nil && m != nil
+	}
+}
 
 // knownLog returns the table for the predefined log format that matches most entries of s, or nil if there is none.
 func knownLog(s Sample) *Guess {
@@ -359,14 +371,17 @@ func knownLog(s Sample) *Guess {
 
 // mayHave reports whether enough lines of a sample match this format to justify parsing the whole sample with it.
 func (l *Log) mayHave(lines []line) bool {
-	usual := l.usual().Searcher()
+	usual, isUnlike := l.usual().Searcher(), l.unlikeTest()
 	good, unlike := 0, 0
 	for i, line := range lines {
 		if l.start == "" && (i-good)*2 > len(lines) {
 			return false
 		}
+		if isDecided := good-2*unlike >= len(lines)-i && 2*good >= len(lines); isDecided {
+			return true
+		}
 		if l.sign != nil && l.sign().MatchString(line.text) || matches(usual, line.text) {
-			if good++; l.isUnlike(line) {
+			if good++; isUnlike(line) {
 				unlike++
 			}
 		}
@@ -377,7 +392,7 @@ func (l *Log) mayHave(lines []line) bool {
 // guess returns the table for the sample s if s has the log format l. If the format has a message column, a majority of the entries must match, and that
 // column captures the rest. Otherwise nine in ten must match, because the rest become rows of NULLs that every query warns about.
 func (l *Log) guess(s Sample) *Guess {
-	entries := entriesOf(s.Text, l.start)
+	entries := l.splitter()(s.Text)
 	for _, p := range l.Table {
 		if p.Key == property.CommentPrefix.Key {
 			entries = slices.DeleteFunc(entries, func(e line) bool { return strings.HasPrefix(e.text, p.Value) })
@@ -409,6 +424,9 @@ func (l *Log) table(entries []line) *Guess {
 		return nil
 	}
 	g := &Guess{What: l.What, Table: slices.Clone(full.Table), Records: len(entries), log: l}
+	if len(others) == 0 {
+		g.matched = slices.Clip(entries)
+	}
 	if l.Names != nil {
 		g.Log = l.Names[0]
 		if named, _ := FindLog(g.Log); named.Props[0] != full.Props[0] {

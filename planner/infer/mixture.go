@@ -54,6 +54,9 @@ func (t *strand) isRefinement() bool { return t.log != nil && t.log.Names == nil
 
 // explain divides lines into those in which t finds more than a message, and the others.
 func (t *strand) explain(lines []line) (yes, no []line) {
+	if slices.Equal(lines, t.matched) {
+		return t.matched, nil
+	}
 	yes = make([]line, 0, len(lines))
 	for i, m := range matchesOf(t.re, lines) {
 		if m != nil && (!t.hasMessage() || m[len(m)-2] > 0) {
@@ -181,7 +184,7 @@ func sortLines(first *strand, lines []line, s Sample) *mixture {
 	if first != nil {
 		m.strands = append(m.strands, first)
 		first.lines, m.unknown = first.explain(lines)
-		if first.hasMessage() {
+		if first.hasMessage() && hasFieldMarks(s.Text) {
 			messages, _ = divide(first.lines, mayHaveFields)
 		}
 	}
@@ -192,7 +195,8 @@ func sortLines(first *strand, lines []line, s Sample) *mixture {
 			continue
 		}
 		t, usual := &strand{log: &l, re: l.usual()}, l.usual().Searcher()
-		fits := func(e line) bool { return matches(usual, e.text) && !l.isUnlike(e) }
+		isUnlike := l.unlikeTest()
+		fits := func(e line) bool { return matches(usual, e.text) && !isUnlike(e) }
 		unknown := m.unknown
 		if !t.isRefinement() {
 			t.lines, unknown = divide(unknown, fits)

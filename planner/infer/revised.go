@@ -130,7 +130,7 @@ func (l *Log) revise() {
 		l.pattern = strings.TrimSuffix(l.pattern, `.*))?`) + `(\S+)?` + strings.Repeat(`(?: (\S+))?`, len(newer)-1) +
 			`.*))?`
 	case "nginx": // its user may contain spaces, and so could hide the header of another log
-		l.unlike = lazyregexp.New(`^(?:[^\[]*[ T])?\d\d:\d\d:\d\d[ .,Z+-]`)
+		l.unlike = compileOnce(`^(?:[^\[]*[ T])?\d\d:\d\d:\d\d[ .,Z+-]`)
 	case "mysql_slow":
 		l.start = `(?P<heading># Time: )|# User@Host: `
 	case "mysql_error": // MariaDB pads the hour with a space
