@@ -49,7 +49,7 @@ def measure(args: Namespace, name: str, text: str, tables: dict[str, shape_table
     profile = f"{args.profiles or args.scratch}/{name}.prof"
     os.makedirs(os.path.dirname(profile), exist_ok=True)
     with tempfile.TemporaryDirectory(dir=args.scratch) as folder:
-        env = {**os.environ, "GOMAXPROCS": str(SLOTS), "XDG_CACHE_HOME": f"{folder}/cache"}
+        env = {**os.environ, "GOMAXPROCS": str(SLOTS)}
         flags = ["--warehouse", f"{folder}/warehouse", "--slots", str(SLOTS), "--cpuprofile", profile]
         script = ddl + text.replace("{OUT}", folder)
         if error := timing.process([args.binary, "sql", "-q", *flags, "-f", "-"], script, env).error:
@@ -63,8 +63,9 @@ def run(args: Namespace) -> bool:
     timing.print_header("statement", "CPU s", "critical path s", "share %")
     for name in workload.select(queries, args.only):
         query = queries[name]
-        shape_data.generate(args, shape_data.folders(all_tables, query), factor=10)
-        shape_data.warm(args.data, shape_data.folders(all_tables, query))
+        folders = shape_data.folders(all_tables, query)
+        shape_data.generate(args, folders, factor=10)
+        shape_data.warm(args.data, folders)
         rounds = [measure(args, name, query.texts["winnow"], all_tables) for _ in range(args.rounds)]
         path, total = map(statistics.median, zip(*rounds, strict=True))
         timing.print_row(name, total, path, 100 * path / total if total else "–")

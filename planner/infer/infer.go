@@ -336,10 +336,7 @@ func linesOf(text []byte) (out []line) {
 	out = make([]line, 0, bytes.Count(text, []byte{'\n'})+1)
 	for l := range strings.Lines(colbuf.String(text)) {
 		no++
-		for strings.HasSuffix(l, "\n") || strings.HasSuffix(l, "\r") {
-			l = l[:len(l)-1]
-		}
-		if strings.TrimSpace(l) != "" {
+		if l = strings.TrimRight(l, "\r\n"); strings.TrimSpace(l) != "" {
 			out = append(out, line{l, no})
 		}
 	}

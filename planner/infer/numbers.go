@@ -162,10 +162,7 @@ func areVersions(name string, values []cell) bool {
 func wholeColumn(name string, values []cell) Column {
 	longest, same := 0, true
 	for _, v := range values {
-		n := len(v.text)
-		if v.text < "0" {
-			n = len(strings.TrimLeft(v.text, "+-"))
-		}
+		n := len(strings.TrimLeft(v.text, "+-"))
 		same = same && (longest == 0 || n == longest)
 		longest = max(longest, n)
 	}
