@@ -26,6 +26,8 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/exec/slots"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
@@ -129,7 +131,20 @@ func quiet(err error) error {
 
 // Statement runs one statement; Ctrl-C cancels it. A returned error has already been shown.
 func (s *Shell) Statement(ctx context.Context, sql string) error {
-	return s.statement(ctx, sql, s.print)
+	watched := isTerminal(s.opts.Out) || s.follows(sql)
+	return s.statement(ctx, sql, func(ctx context.Context, rows client.Rows, bar *progress) error {
+		return s.print(ctx, rows, bar, watched)
+	})
+}
+
+// follows reports whether sql is a TAIL that waits for new rows.
+func (s *Shell) follows(sql string) bool {
+	if !strings.Contains(strings.ToLower(sql), "follow") {
+		return false // without parsing a long statement twice
+	}
+	st, _ := parse.One(s.dialect, sql) // running it reports errors
+	tail, ok := st.(*ast.Tail)
+	return ok && tail.Follow
 }
 
 // errInterrupted ends a statement without a message, as Ctrl-C ends grep and tail.
@@ -193,8 +208,8 @@ func (s *Shell) answer(ctx context.Context, sql string, show printer) (err error
 	return nil
 }
 
-// print writes all rows in the shell's format.
-func (s *Shell) print(ctx context.Context, rows client.Rows, bar *progress) error {
+// print writes all rows in the shell's format. Watched rows do not wait for later ones.
+func (s *Shell) print(ctx context.Context, rows client.Rows, bar *progress, watched bool) error {
 	if len(rows.Schema().Fields()) == 0 {
 		_, err := rows.Next(ctx)
 		if errors.Is(err, io.EOF) {
@@ -202,7 +217,7 @@ func (s *Shell) print(ctx context.Context, rows client.Rows, bar *progress) erro
 		}
 		return err
 	}
-	w, err := s.writer(rows.Schema())
+	w, err := s.writer(rows.Schema(), watched)
 	if err != nil {
 		return err
 	}
@@ -222,7 +237,7 @@ func (s *Shell) print(ctx context.Context, rows client.Rows, bar *progress) erro
 		s.kept.add(rec)
 		err = w.Write(rec)
 		rec.Release()
-		if err == nil && s.out.Buffered() > 0 && isTerminal(s.opts.Out) {
+		if err == nil && watched {
 			err = s.out.Flush()
 		}
 		if err != nil {
@@ -232,11 +247,11 @@ func (s *Shell) print(ctx context.Context, rows client.Rows, bar *progress) erro
 }
 
 // writer returns the writer for rows with this schema.
-func (s *Shell) writer(schema *arrow.Schema) (render.Writer, error) {
+func (s *Shell) writer(schema *arrow.Schema, watched bool) (render.Writer, error) {
 	cells := render.Cells{Null: s.opts.Null, Zone: zoneOf(s.opts.Client, schema)}
 	opts := render.Options{Cells: cells, Header: s.opts.Header, Guard: s.opts.Guard, Width: TerminalWidth(s.opts.Out)}
 	opts.Slot = slots.NewPool(1).Exempt("", "") // a pool without tasks lends all cores
-	opts.Unwatched = !isTerminal(s.opts.Out)
+	opts.Unwatched = !watched
 	if s.kept = (kept{schema: schema, cells: cells, limit: fewKept}); s.person != nil || s.draws {
 		s.kept.limit = maxKept
 	}

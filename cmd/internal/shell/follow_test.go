@@ -1,0 +1,49 @@
+package shell
+
+import (
+	"context"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/tools/txtar"
+
+	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+)
+
+// awaitedText calls found once it has received the wanted text.
+type awaitedText struct {
+	want, got string
+	found     func()
+}
+
+func (w *awaitedText) Write(p []byte) (int, error) {
+	w.got += string(p)
+	if w.got == w.want {
+		w.found()
+	}
+	return len(p), nil
+}
+
+func TestFollowedRowsReachAPipe(t *testing.T) {
+	for _, lines := range []int{1, 9000} {
+		dir, text := t.TempDir(), strings.Repeat("a request was served without any trouble\n", lines)
+		enginetest.Write(t, dir, txtar.File{Name: "t/a.log", Data: []byte(text)})
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		out := &awaitedText{want: text, found: cancel}
+		s, err := New(Options{Client: client.Embedded{Conn: enginetest.Connect(t, dir)}, Out: out, Err: io.Discard})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := s.Statement(ctx, "create external table t (line string) location '"+dir+"/t'"); err != nil {
+			t.Fatal(err)
+		}
+		err = s.Statement(ctx, "tail all follow select line from t")
+		if ctx.Err() != context.Canceled {
+			t.Errorf("%d lines: got %d of %d bytes, and then: %v", lines, len(out.got), len(text), err)
+		}
+	}
+}
