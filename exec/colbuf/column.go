@@ -359,8 +359,10 @@ func (c *Column) Truncate(n int) {
 	if n >= c.N {
 		return
 	}
-	if c.valid != nil {
+	if c.valid != nil && c.N-n > 1 {
 		c.nulls -= c.N - n - bitutil.CountSetBits(c.valid, n, c.N-n)
+	} else if c.IsNull(n) { // a decoder takes back each rejected row singly
+		c.nulls--
 	}
 	c.N = n
 	switch c.Kind {
