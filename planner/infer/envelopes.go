@@ -58,8 +58,9 @@ func unwrapped(samples []Sample, o Options) *Guess {
 	for _, w := range wrappings() {
 		var g *Guess
 		var payloads []Sample
+		joinsParts := w.HasParts() && !o.KeepParts // which changes no column
 		switch {
-		case o.Plain && !w.HasParts(): // joining parts changes no column
+		case o.Plain && !joinsParts:
 		case onlyCRI && w.Format != envelope.CRI:
 		case w.Prefix != "" && w.hasPrefixes(samples):
 			g, payloads = w.prefixTable(samples)

@@ -44,6 +44,8 @@ type Options struct {
 	Exclude []string // patterns of files that are left out, as in property.Exclude
 	// Plain asks for the records as they are stored, without what Guess.Enriched stands for.
 	Plain bool
+	// KeepParts leaves the parts of a container's long lines apart in the plain form, as version 0.1.0 does.
+	KeepParts bool
 
 	// Guess.State applies the rest.
 	Names           []string // of the first columns
