@@ -114,7 +114,9 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 	}
 	ranged := g.since != "" || g.until != ""
 	src := &logTables{shell: s, needsFormat: ranged || g.search.Where != ""}
-	src.hurries = !src.needsFormat && !g.showSQL && g.around == logsearch.Context{}
+	// Only this kind of result shows what a brief sample has missed; see errTimeless.
+	listsMatches := !g.count && !g.silent && g.around == logsearch.Context{}
+	src.hurries = listsMatches && !src.needsFormat && !g.showSQL
 	defer func() { err = cmp.Or(err, s.failIf(src.close(ctx))) }()
 	if err = src.add(ctx, g.Sources(args)); err != nil {
 		return false, s.fail(err)

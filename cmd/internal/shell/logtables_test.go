@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -19,23 +20,47 @@ func TestGrepOrdersTimesThatABriefSampleMisses(t *testing.T) {
 	for field, isEarlier := range map[string]bool{
 		`"time":"2024-05-01T10:00:00Z"`: true, `"ts":1714557600`: true, `"n":1`: false,
 	} {
-		dir, odd := t.TempDir(), "{"+field+`,"msg":"timeout"}`+"\n"
-		text := strings.Repeat(usual, 500) + odd + match + strings.Repeat(usual, 30000)
-		enginetest.Write(t, dir, txtar.File{Name: "t/a.json", Data: []byte(text)})
-		var out, errs strings.Builder
-		s, err := New(Options{
-			Client: client.Embedded{Conn: enginetest.Connect(t, dir)}, Out: &out, Err: &errs, Quiet: true,
-			Stores: &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(dir))}},
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		odd := "{" + field + `,"msg":"timeout"}` + "\n"
 		want := match + odd
 		if isEarlier {
 			want = odd + match
 		}
-		if err := s.grep(t.Context(), "timeout "+dir+"/t"); err != nil || out.String() != want {
-			t.Errorf("%s: got %q, %v, %s; want %q", field, &out, err, &errs, want)
+		if got := grepAmong(t, usual, odd+match, "timeout"); got != want {
+			t.Errorf("%s: got %q, want %q", field, got, want)
 		}
 	}
+}
+
+func TestGrepCountsWhatItPrints(t *testing.T) {
+	for usual, odd := range map[string]string{
+		`{"ts":"2024-05-01T11:00:00Z","msg":"a request was served without any trouble"}`:         "# restarted\n",
+		`ts=2024-05-01T11:00:00Z level=info msg="a request was served without any trouble"`:      "\n",
+		`10.0.0.1 - - [01/May/2024:11:00:00 +0000] "GET /request HTTP/1.1" 200 5 "-" "curl/8.5"`: "\n",
+	} {
+		other := strings.Replace(usual, "request", "reply", 1) + "\n"
+		printed := grepAmong(t, usual+"\n", odd+other, "-v request")
+		counted := grepAmong(t, usual+"\n", odd+other, "-vc request")
+		if !strings.Contains(printed, other) || counted != fmt.Sprintln(strings.Count(printed, "\n")) {
+			t.Errorf("among %s: printed %q, but counted %q", usual, printed, counted)
+		}
+	}
+}
+
+// grepAmong returns the output of grep for a large log of usual lines, with odd ones beyond a brief sample.
+func grepAmong(t *testing.T, usual, odd, args string) string {
+	t.Helper()
+	dir, text := t.TempDir(), strings.Repeat(usual, 5000)+odd+strings.Repeat(usual, 25000)
+	enginetest.Write(t, dir, txtar.File{Name: "t/a.log", Data: []byte(text)})
+	var out strings.Builder
+	s, err := New(Options{
+		Client: client.Embedded{Conn: enginetest.Connect(t, dir)}, Out: &out, Err: &out, NoSummary: true,
+		Stores: &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(dir))}},
+	})
+	if err == nil {
+		err = s.grep(t.Context(), args+" "+dir+"/t")
+	}
+	if err != nil {
+		t.Fatal(err, &out)
+	}
+	return out.String()
 }
