@@ -51,6 +51,8 @@ type Statement struct {
 	NextRun   func() *winnowpb.Run // identifies the next INSERT into a table with a storage handler
 	Scheduled *Scheduled           // nil unless the statement is a run of a scheduled query
 
+	NotUpgraded bool // all workers have the previous protocol
+
 	Rows    int64 // written so far
 	Handed  bool  // a handler has received rows, which an error cannot undo
 	Changed bool  // a change has taken effect, or may have although it reported an error

@@ -5,6 +5,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/commands"
 	"github.com/winnowdb/winnow/cluster/execution"
+	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -18,7 +19,7 @@ func (s *statement) commands() *commands.Statement {
 	withTemporary.Source = s.Source
 	s.writes = &commands.Statement{
 		Host: commandHost{s}, Set: s.conn.coord.cfg.Set, Source: s.Source, Trash: &withTemporary, Session: s.Session, ID: s.Tracked.ID, NextRun: s.conn.Session.NextRun,
-		Inferred: s.InferenceCache(),
+		Inferred: s.InferenceCache(), NotUpgraded: member.AllEarlier(s.conn.coord.cfg.Members.Workers()),
 	}
 	if run := s.scheduled; run != nil {
 		s.writes.Scheduled = &commands.Scheduled{

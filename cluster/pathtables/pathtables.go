@@ -44,8 +44,7 @@ func (r Resolver) Resolve(ctx context.Context, from *ast.Table) (*catalog.Table,
 		return nil, nil, err
 	}
 	if r.NotUpgraded {
-		o.Plain, o.KeepParts = true, true
-		r.Warn("no worker has been upgraded yet, so paths are read without envelopes and mixed formats")
+		r.Warn(o.ForEarlierWorkers())
 	}
 	// The text of files does not show whether backslashes are escapes, but the catalog may know.
 	if o.Escaped, err = commands.InEscapedTable(ctx, r.Source, location); err != nil {

@@ -31,7 +31,12 @@ func TestEnvelopesNeedOneUpgradedWorker(t *testing.T) {
 			Members: c.workers,
 			Runner:  func(here dispatch.InProcess) dispatch.Runner { return here },
 		})
-		rows, sum, err := enginetest.Rows(enginetest.ConnectTo(t, engine), "select count(*) from '"+dir+"/t'")
+		conn := enginetest.ConnectTo(t, engine)
+		enginetest.SortedRows(t, conn, "create temporary table t like file '"+dir+"/t'")
+		if rows := enginetest.SortedRows(t, conn, "select count(*) from t"); strings.TrimSpace(rows) != c.count {
+			t.Errorf("%v: the temporary table has %q rows", c.workers, rows)
+		}
+		rows, sum, err := enginetest.Rows(conn, "select count(*) from '"+dir+"/t'")
 		if err != nil {
 			t.Fatal(err)
 		}
