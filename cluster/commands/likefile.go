@@ -21,7 +21,8 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 	}
 	o := infer.Options{Escaped: escaped}
 	if s.NotUpgraded && st.Temporary { // a permanent table outlasts the upgrade
-		s.Warn(o.ForEarlierWorkers())
+		o.ForEarlierWorkers()
+		s.Warn(infer.NotUpgraded)
 	}
 	excludes := func(p ast.Property) bool { return p.Key == property.Exclude.Key }
 	stated := slices.Clone(st.Props)

@@ -44,7 +44,8 @@ func (r Resolver) Resolve(ctx context.Context, from *ast.Table) (*catalog.Table,
 		return nil, nil, err
 	}
 	if r.NotUpgraded {
-		r.Warn(o.ForEarlierWorkers())
+		o.ForEarlierWorkers()
+		r.Warn(infer.NotUpgraded)
 	}
 	// The text of files does not show whether backslashes are escapes, but the catalog may know.
 	if o.Escaped, err = commands.InEscapedTable(ctx, r.Source, location); err != nil {

@@ -158,6 +158,8 @@ func TestWarningsDespiteUndecodedRecords(t *testing.T) {
 	rest := strings.Repeat("1,rare\n"+strings.Repeat("2,usual\n", 50), 500)
 	for _, c := range []struct{ table, start, sql, want string }{
 		{pattern, "1,a\n2,rare\n3,b\nbad rare\n", "select a from t where `$raw` like '%rare%'", "line 4,"},
+		{"(a string) row format serde 'logfmt'", strings.Repeat("a=usual\n", 90000) + "rare\n",
+			"select a from t where a = 'rare'", "at least"},
 		{grown, "", "select * from t order by a limit 3", "[]"},
 	} {
 		r := newRig(t)

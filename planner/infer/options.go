@@ -291,8 +291,8 @@ func (o *Options) setTypes(given ast.FileOption) (err error) {
 	return nil
 }
 
-// ForEarlierWorkers restricts o to tables that workers of version 0.1.0 can read, and returns a warning that says so.
-func (o *Options) ForEarlierWorkers() (warning string) {
-	o.Plain, o.KeepParts = true, true
-	return "no worker has been upgraded yet, so paths are read without envelopes and mixed formats"
-}
+// NotUpgraded is the warning that goes with ForEarlierWorkers.
+const NotUpgraded = "no worker has been upgraded yet, so paths are read without envelopes and mixed formats"
+
+// ForEarlierWorkers restricts o to tables that workers of version 0.1.0 can read.
+func (o *Options) ForEarlierWorkers() { o.Plain, o.KeepParts = true, true }

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -201,6 +202,9 @@ func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, 
 		return false, nil
 	} else if err != nil {
 		return false, err
+	}
+	if slices.Contains(warnings, infer.NotUpgraded) {
+		src.shell.warning(infer.NotUpgraded)
 	}
 	var refusal error
 	if _, others, mixed := strings.Cut(strings.Join(warnings, "; "), sample.OtherKinds); mixed { // the files of a server are not sorted into kinds

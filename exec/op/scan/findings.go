@@ -66,6 +66,8 @@ func (s *scan) reportFile(f *openFile) {
 	}
 	if len(found.Unread) > 0 {
 		warn("%s", s.unreadRecords(f))
+	} else if f.skipping.began && found.BadRows > 0 {
+		warn("at least %d records of %s are corrupt", found.BadRows, path)
 	}
 	if found.Blank {
 		warn("%s", serde.BlankLines(path))
