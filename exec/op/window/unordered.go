@@ -65,8 +65,8 @@ func (u *unordered) aggregate(ctx context.Context) error {
 	}
 	var keys hashtable.Keys
 	for !u.memory.ShouldSpill() {
-		rec, err := u.rows.in.Next(ctx)
-		if u.rows.ended = errors.Is(err, io.EOF); u.rows.ended {
+		rec, err := u.nextInput(ctx)
+		if errors.Is(err, io.EOF) {
 			return u.finish(states)
 		}
 		if err != nil {
@@ -99,6 +99,31 @@ func (u *unordered) aggregate(ctx context.Context) error {
 	u.ids = nil
 	u.memory.Free()
 	return nil
+}
+
+// nextInput returns the next rows of the input, with small batches joined. Each shuffle divides its batches, so those
+// of successive windows would otherwise shrink to a few rows.
+func (u *unordered) nextInput(ctx context.Context) (arrow.Record, error) {
+	const enoughBytes = 256 << 10
+	var small []arrow.Record
+	defer func() { vec.ReleaseRecords(small) }()
+	enoughRows := int64(u.w.Env.BatchRows / 8)
+	for rows, size := int64(0), int64(0); !u.rows.ended && rows <= enoughRows && size < enoughBytes; {
+		rec, err := u.rows.in.Next(ctx)
+		switch {
+		case errors.Is(err, io.EOF):
+			u.rows.ended = true
+		case err != nil:
+			return nil, err
+		default:
+			small = append(small, rec)
+			rows, size = rows+rec.NumRows(), size+vec.Size(rec)
+		}
+	}
+	if len(small) == 0 {
+		return nil, io.EOF
+	}
+	return vec.ConcatRecords(u.w.Env.Mem, small), nil
 }
 
 func (u *unordered) finish(states []funcs.State) error {
