@@ -28,7 +28,7 @@ func (w *awaitedText) Write(p []byte) (int, error) {
 }
 
 func TestFollowedRowsReachAPipe(t *testing.T) {
-	for _, lines := range []int{1, 9000} {
+	for lines, table := range map[int]string{1: "t", 2: "${name}", 9000: "t"} {
 		dir, text := t.TempDir(), strings.Repeat("a request was served without any trouble\n", lines)
 		enginetest.Write(t, dir, txtar.File{Name: "t/a.log", Data: []byte(text)})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -38,10 +38,11 @@ func TestFollowedRowsReachAPipe(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Statement(ctx, "create external table t (line string) location '"+dir+"/t'"); err != nil {
+		setup := "set hivevar:name=t; create external table t (line string) location '" + dir + "/t'"
+		if err := s.Run(ctx, setup); err != nil {
 			t.Fatal(err)
 		}
-		err = s.Statement(ctx, "tail all follow select line from t")
+		err = s.Statement(ctx, "tail all follow select line from "+table)
 		if ctx.Err() != context.Canceled {
 			t.Errorf("%d lines: got %d of %d bytes, and then: %v", lines, len(out.got), len(text), err)
 		}

@@ -26,7 +26,6 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/exec/slots"
-	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
@@ -131,20 +130,11 @@ func quiet(err error) error {
 
 // Statement runs one statement; Ctrl-C cancels it. A returned error has already been shown.
 func (s *Shell) Statement(ctx context.Context, sql string) error {
-	watched := isTerminal(s.opts.Out) || s.follows(sql)
+	mayFollow := parse.FirstWords(sql, 1)[0] == "tail"
+	watched := isTerminal(s.opts.Out) || mayFollow
 	return s.statement(ctx, sql, func(ctx context.Context, rows client.Rows, bar *progress) error {
 		return s.print(ctx, rows, bar, watched)
 	})
-}
-
-// follows reports whether sql is a TAIL that waits for new rows.
-func (s *Shell) follows(sql string) bool {
-	if !strings.Contains(strings.ToLower(sql), "follow") {
-		return false // without parsing a long statement twice
-	}
-	st, _ := parse.One(s.dialect, sql) // running it reports errors
-	tail, ok := st.(*ast.Tail)
-	return ok && tail.Follow
 }
 
 // errInterrupted ends a statement without a message, as Ctrl-C ends grep and tail.
