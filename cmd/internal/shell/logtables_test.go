@@ -28,7 +28,8 @@ func TestGrepOrdersTimesThatABriefSampleMisses(t *testing.T) {
 		if isEarlier {
 			want = odd + match
 		}
-		if got := grepAmong(t, usual, odd+match, "timeout"); got != want {
+		text := strings.Repeat(usual, 500) + odd + match + strings.Repeat(usual, 30000)
+		if got := grepFile(t, "a.json", text, "timeout"); got != want {
 			t.Errorf("%s: got %q, want %q", field, got, want)
 		}
 	}
@@ -41,8 +42,8 @@ func TestGrepCountsWhatItPrints(t *testing.T) {
 		`10.0.0.1 - - [01/May/2024:11:00:00 +0000] "GET /request HTTP/1.1" 200 5 "-" "curl/8.5"`: "\n",
 	} {
 		other := strings.Replace(usual, "request", "reply", 1) + "\n"
-		printed := grepAmong(t, usual+"\n", odd+other, "-v request")
-		counted := grepAmong(t, usual+"\n", odd+other, "-vc request")
+		text := strings.Repeat(usual+"\n", 5000) + odd + other + strings.Repeat(usual+"\n", 25000)
+		printed, counted := grepFile(t, "a.log", text, "-v request"), grepFile(t, "a.log", text, "-vc request")
 		if !strings.Contains(printed, other) || counted != fmt.Sprintln(strings.Count(printed, "\n")) {
 			t.Errorf("among %s: printed %q, but counted %q", usual, printed, counted)
 		}
@@ -66,11 +67,11 @@ func TestGrepWarnsOfEarlierWorkers(t *testing.T) {
 	}
 }
 
-// grepAmong returns the output of grep for a large log of usual lines, with odd ones beyond a brief sample.
-func grepAmong(t *testing.T, usual, odd, args string) string {
+// grepFile returns the output and the warnings of grep for a folder with one file.
+func grepFile(t *testing.T, name, text, args string) string {
 	t.Helper()
-	dir, text := t.TempDir(), strings.Repeat(usual, 5000)+odd+strings.Repeat(usual, 25000)
-	enginetest.Write(t, dir, txtar.File{Name: "t/a.log", Data: []byte(text)})
+	dir := t.TempDir()
+	enginetest.Write(t, dir, txtar.File{Name: "t/" + name, Data: []byte(text)})
 	var out strings.Builder
 	s, err := New(Options{
 		Client: client.Embedded{Conn: enginetest.Connect(t, dir)}, Out: &out, Err: &out, NoSummary: true,
