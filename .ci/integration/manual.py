@@ -43,7 +43,7 @@ ELSEWHERE = {
     "curl http": "python_clients",
     "kinit ": "kerberos",
     "winnow serve --kerberos-keytab": "kerberos",
-    ".ci/bench/run": "",
+    ".ci/bench/": "",
 }
 # The reader's tables, which pages query without creating them.
 TABLES = """
