@@ -104,7 +104,7 @@ func (s *Snapshot) NoDatabase(name string) *diag.Error {
 		err.Hint, err.Err = why.Hint, why
 		return err
 	}
-	err := diag.Errorf(diag.Unknown, "no database %q", name)
+	err := diag.Errorf(diag.Unknown, "no database %q", name).WithReason(diag.NoDatabase)
 	err.Hint = diag.DidYouMean(name, slices.Collect(maps.Keys(s.Databases)))
 	return err
 }
@@ -115,7 +115,7 @@ func (s *Snapshot) NoTable(database, name string) *diag.Error {
 	if db == nil {
 		return s.NoDatabase(database)
 	}
-	err := diag.Errorf(diag.Unknown, "no table %q in database %q", name, database)
+	err := diag.Errorf(diag.Unknown, "no table %q in database %q", name, database).WithNoTable(database, name)
 	if err.Hint = diag.DidYouMean(name, db.Tables.Names()); err.Hint != "" {
 		return err
 	}

@@ -20,6 +20,7 @@ import (
 
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // ErrChanged means that an object is no longer the version that was listed.
@@ -201,7 +202,7 @@ type DirMaker interface {
 }
 
 // Warner is optionally implemented by the record reader that a Handler returns, to provide warnings for the user.
-type Warner interface{ Warnings() []string }
+type Warner interface{ Warnings() warning.List }
 
 // Settler is a Store that identifies object versions by a coarse clock, so that two writes within one clock tick can produce the same version.
 type Settler interface {

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Run identifies an INSERT that may be repeated, for example after a lost response or because the process was killed. A Handler adds the rows of a Run
@@ -56,5 +58,5 @@ func cutRun(id string) (series string, n uint64, ok bool) {
 // Added describes the result of an Append.
 type Added struct {
 	Rows     int64
-	Warnings []string // for the user
+	Warnings warning.List // for the user
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -90,7 +91,7 @@ func (r *rig) open() *op.Env {
 	r.env = &op.Env{
 		Mem: r.mem, Machine: m, Inputs: r, Task: &winnowpb.Task{Index: r.task}, Budget: budget, Counters: op.NewCounters(), Plain: r.plain,
 		Shared: r.shared, BatchRows: r.batch, AllowTransform: r.allow,
-		Funcs: &funcs.Ctx{Context: context.Background(), Mem: quota, Quota: quota, Session: &funcs.Session{Zone: time.UTC}, Warn: func(string) {}},
+		Funcs: &funcs.Ctx{Context: context.Background(), Mem: quota, Quota: quota, Session: &funcs.Session{Zone: time.UTC}, Warn: warning.Discard},
 	}
 	if r.slots > 0 {
 		slot := slots.NewPool(r.slots).Slot("user", "query")

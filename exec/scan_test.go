@@ -24,6 +24,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -43,7 +44,7 @@ func newScanWorld(t testing.TB) *scanWorld {
 	env := &op.Env{
 		Mem: memory.DefaultAllocator, Machine: m, Set: &connectors.Set{Stores: map[string]connectors.Store{"": store, "file": store}},
 		Task: task, Budget: op.NewBudget(0), Counters: op.NewCounters(), Shared: op.NewShared(), BatchRows: 16384,
-		Funcs: &funcs.Ctx{Context: context.Background(), Mem: memory.DefaultAllocator, Session: &funcs.Session{Zone: time.UTC}, Warn: func(string) {}},
+		Funcs: &funcs.Ctx{Context: context.Background(), Mem: memory.DefaultAllocator, Session: &funcs.Session{Zone: time.UTC}, Warn: warning.Discard},
 	}
 	return &scanWorld{t: t, dir: t.TempDir(), env: env, task: task}
 }
@@ -298,8 +299,8 @@ func TestScanErrors(t *testing.T) {
 				if err != nil || (rows >= 0 && len(got) != rows+1) {
 					t.Errorf("%s: %q, %v", mode, got, err)
 				}
-				if st := w.env.Counters.Snapshot(); len(st.Warnings) != 1 || !strings.Contains(st.Warnings[0], c.name) {
-					t.Errorf("%s: warnings %q", mode, st.Warnings)
+				if st := w.env.Counters.Snapshot(); len(st.WarningList().Texts()) != 1 || !strings.Contains(st.WarningList().Texts()[0], c.name) {
+					t.Errorf("%s: warnings %q", mode, st.WarningList().Texts())
 				}
 			}
 		})
@@ -338,7 +339,7 @@ func TestScanWarnings(t *testing.T) {
 		if _, err := w.read(scanOf("", comma, "a string", "b int"), w.file(name, c.data)); err != nil {
 			t.Fatal(err)
 		}
-		got := strings.Join(w.env.Counters.Snapshot().Warnings, "\n")
+		got := strings.Join(w.env.Counters.Snapshot().WarningList().Texts(), "\n")
 		if (c.want == "") != (got == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s: %q", name, got)
 		}

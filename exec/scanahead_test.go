@@ -49,7 +49,7 @@ func TestScanAhead(t *testing.T) {
 			if c.kind != "" && diag.KindOf(err) != c.kind || c.kind == "" && (err != nil || len(rows) != c.rows) {
 				t.Errorf("%s: %d rows, %v", c.name, len(rows), err)
 			}
-			if warned := strings.Join(w.env.Counters.Snapshot().Warnings, "; "); !strings.Contains(warned, c.warns) {
+			if warned := strings.Join(w.env.Counters.Snapshot().WarningList().Texts(), "; "); !strings.Contains(warned, c.warns) {
 				t.Errorf("%s: warnings %q", c.name, warned)
 			}
 			if cores != nil && !idle(cores) {

@@ -110,7 +110,7 @@ func reported(st *winnowpb.Stats) string {
 	}
 	slices.Sort(bad)
 	return fmt.Sprintln(st.Files+st.FilesCached, st.RowsRead, st.BytesDecoded, st.BadRows, st.BadValues, st.ExtraFields, st.LongLines, st.BadUtf8, st.BadTexts,
-		bad, strings.Join(st.Warnings, "\n"))
+		bad, strings.Join(st.WarningList().Texts(), "\n"))
 }
 
 // flipBit damages one of the files below dir.

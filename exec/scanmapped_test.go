@@ -66,7 +66,7 @@ func TestScanMappedEqualsRead(t *testing.T) {
 				t.Fatal(rows, err)
 			}
 			st := w.env.Counters.Snapshot()
-			results = append(results, fmt.Sprint(rows, st.BytesDecoded, st.LongLines, st.Warnings, st.BytesRead >= f.Size))
+			results = append(results, fmt.Sprint(rows, st.BytesDecoded, st.LongLines, st.WarningList().Texts(), st.BytesRead >= f.Size))
 		}
 		if results[0] != results[1] {
 			t.Errorf("round %d, %v: mapped %s, read %s", round, props, results[0], results[1])

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/planner/fragment"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -34,7 +35,7 @@ type Config struct {
 	RulesOff       []string
 	Row            func(ctx context.Context, n logical.Node) ([]expr.Expr, bool, error) // optimize.Env.Row
 	Files          optimize.Files
-	Warn           func(string)        // optimize.Env.Warn
+	Warn           warning.Func        // optimize.Env.Warn
 	EachRule       func(optimize.Step) // for EXPLAIN RULES; may be nil
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // listings is the number of folders that are listed concurrently.
@@ -24,7 +25,7 @@ const listings = 16
 // Found is the result of Walk.
 type Found struct {
 	Partitions []catalog.PartitionSpec // sorted by value
-	Warnings   []string                // messages about folders that are not partitions
+	Warnings   warning.List            // messages about folders that are not partitions
 	Mismatch   string                  // a warning if a level has folders, but none is named after its partition column; else ""
 }
 
@@ -87,7 +88,7 @@ type Source struct {
 	catalog.Warehouse
 	Set  *connectors.Set
 	Now  func() time.Time // the current time, for the ranges of projected partitions
-	Warn func(string)     // receives Found.Mismatch; may be nil
+	Warn warning.Func     // receives Found.Mismatch; may be nil
 }
 
 // Partitions implements catalog.Source. For a path-partitioned table it lists the folders and returns the partitions that prune keeps; the total number
@@ -106,7 +107,7 @@ func (s Source) Partitions(ctx context.Context, t *catalog.Table, prune catalog.
 		return nil, 0, err
 	}
 	if found.Mismatch != "" && s.Warn != nil {
-		s.Warn(found.Mismatch)
+		s.Warn(warning.NoPartitions.New(found.Mismatch).OnTable(t.FullName()))
 	}
 	return catalog.PartitionRecord(t, found.Partitions), -1, nil
 }

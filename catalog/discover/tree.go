@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Tree is the folders that lead to the partitions of a table. Its user decides in which order to list them, and when
@@ -30,7 +31,7 @@ type Tree struct {
 	sparing  bool           // few folders will be listed, so a store should not list ahead
 
 	mu       sync.Mutex
-	warnings []string
+	warnings warning.List
 	skipped  string // a folder of the current level that is not a partition, preferably one named key=value
 }
 
@@ -224,7 +225,8 @@ func (tr *Tree) skip(n Node, name string) {
 	}
 	if len(tr.warnings) < maxWarnings {
 		const text = "%s/%s/ is skipped: the name of a partition folder must have the form %s=…"
-		tr.warnings = append(tr.warnings, fmt.Sprintf(text, n.Location, name, tr.t.Partition[n.depth].Name))
+		tr.warnings = append(tr.warnings, warning.Partitions.Newf(text, n.Location, name, tr.t.Partition[n.depth].Name).
+			InFile(n.Location+"/"+name))
 	}
 }
 

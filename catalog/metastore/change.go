@@ -148,7 +148,7 @@ func (s *Source) dropDatabase(ctx context.Context, c catalog.DropDatabase) error
 		if c.IfExists {
 			return nil
 		}
-		return diag.Errorf(diag.Unknown, "no database %q", c.Name)
+		return diag.Errorf(diag.Unknown, "no database %q", c.Name).WithReason(diag.NoDatabase)
 	}
 	return err
 }
@@ -188,7 +188,7 @@ func (s *Source) dropTable(ctx context.Context, c catalog.DropTable) error {
 		if c.IfExists {
 			return nil
 		}
-		return diag.Errorf(diag.Unknown, "no table %q in database %q", c.Name, c.Database)
+		return diag.Errorf(diag.Unknown, "no table %q in database %q", c.Name, c.Database).WithNoTable(c.Database, c.Name)
 	}
 	return err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // plan decides which files a backup contains, and where each is stored in a restored warehouse.
@@ -210,7 +211,7 @@ func (p *plan) addFile(o connectors.Object, rel string) {
 // visible returns the files at or below location that are visible in the snapshot.
 func (p *plan) visible(ctx context.Context, location string) ([]connectors.Object, error) {
 	filter := &visibility.Filter{Snapshot: p.snap, Backup: true}
-	all, err := filter.List(ctx, p.set, nil, location, func(string) {}) // the warnings are about files that are not visible
+	all, err := filter.List(ctx, p.set, nil, location, warning.Discard) // the warnings are about files that are not visible
 	return slices.DeleteFunc(all, func(o connectors.Object) bool {
 		names := strings.Split(strings.TrimPrefix(o.Path, location), "/")
 		return slices.ContainsFunc(names, transient) || slices.Contains(names, "..")

@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -232,8 +233,9 @@ func (r *remoteRows) Summary() coord.Summary {
 	if sum.Stats == nil {
 		sum.Stats = &winnowpb.Stats{}
 	}
+	sum.Stats.AddWarningCodes()
 	if err != nil {
-		sum.Stats.Warnings = []string{"the warnings and the row count of the statement are unknown: " + err.Error()}
+		sum.Stats.Warn(warning.NoSummary.Newf("the warnings and the row count of the statement are unknown: %v", err))
 	}
 	return sum
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // rawColumn is the name of the column that contains the whole record.
@@ -44,7 +45,7 @@ func (s *Statement) Analyze(ctx context.Context, st *ast.Analyze) (out Outcome, 
 		return Outcome{}, err
 	}
 	if err != nil {
-		s.Warn(fmt.Sprintf("no statistics were built for %s: %v", t.FullName(), err))
+		s.Warn(warning.Statistics.Newf("no statistics were built for %s: %v", t.FullName(), err))
 	}
 	return out, nil
 }
@@ -87,9 +88,9 @@ func (s *Statement) statisticsQuery(st *ast.Analyze, t *catalog.Table) (string, 
 		case i >= 0 && hasStatistics(t.Columns[i].Type), i < 0 && id.Name == rawColumn:
 			count(id.Name)
 		case i >= 0:
-			s.Warn(fmt.Sprintf("ANALYZE skips %s: arrays and maps have no statistics", id.Name))
+			s.Warn(warning.Statistics.Newf("ANALYZE skips %s: arrays and maps have no statistics", id.Name))
 		case !slices.ContainsFunc(t.Partition, named): // the values of a partition column are known
-			s.Warn(fmt.Sprintf("ANALYZE skips %s: %s has no such column", id.Name, t.FullName()))
+			s.Warn(warning.Statistics.Newf("ANALYZE skips %s: %s has no such column", id.Name, t.FullName()))
 		}
 	}
 	if len(counts) == 0 {

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // keepColumns checks that the existing files of a table stay readable when its columns change.
@@ -56,7 +57,8 @@ func (s *Statement) keepColumns(ctx context.Context, c catalog.ReplaceTable) (de
 			continue
 		}
 		if renamed {
-			s.Warn("the Parquet files of " + old.FullName() + " keep the old names of its columns: other tables and programs that read them by name do not see the change")
+			s.Warn(warning.ExistingFiles.New("the Parquet files of " + old.FullName() + " keep the old names of its " +
+				"columns: other tables and programs that read them by name do not see the change"))
 			next.Props[property.ParquetByPosition.Key] = "true"
 		}
 		why := retyped
@@ -66,7 +68,7 @@ func (s *Statement) keepColumns(ctx context.Context, c catalog.ReplaceTable) (de
 			}
 		}
 		if why == "" && p.Own == "" {
-			if why, err = s.misfit(ctx, next, files, func(string) {}); err != nil {
+			if why, err = s.misfit(ctx, next, files, warning.Discard); err != nil {
 				return false, err
 			}
 		}
@@ -112,7 +114,8 @@ func (s *Statement) warnLostName(ctx context.Context, c catalog.ReplaceTable, pa
 	}
 	files, err := s.objectsIn(ctx, t, strings.TrimSuffix(t.Location, "/"), true)
 	if len(files) > 0 {
-		s.Warn(fmt.Sprintf("%s matches the columns of its files by name, so %s is NULL in rows that were written under the name %s",
+		s.Warn(warning.ExistingFiles.Newf("%s matches the columns of its files by name, "+
+			"so %s is NULL in rows that were written under the name %s",
 			t.FullName(), c.New.Columns[added].Name, t.Columns[lost].Name))
 	}
 	return err

@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -36,7 +37,9 @@ type Host interface {
 	// BuildStatistics builds statistics from the result of query for the files of t that lack them, and returns a description of the work done.
 	BuildStatistics(ctx context.Context, t *catalog.Table, query func() (logical.Node, error)) (string, error)
 	// Warn adds a warning for the user.
-	Warn(text string)
+	Warn(w warning.Warning)
+	// Refusal returns an error if strict mode does not accept the warnings so far.
+	Refusal() error
 }
 
 // Statement is one running command.
@@ -113,6 +116,6 @@ const RepairColumn = "result"
 // warnCleanUp reports a cleanup error as a warning, if err is not nil. The next statement that writes retries the cleanup.
 func (s *Statement) warnCleanUp(err error) {
 	if err != nil {
-		s.Warn("clean up: " + err.Error())
+		s.Warn(warning.CleanUp.New("clean up: " + err.Error()))
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Apply commits catalog changes that involve no new files, in one transaction.
@@ -31,6 +32,9 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 		return err
 	}
 	if err := t.warnLeftovers(ctx); err != nil {
+		return err
+	}
+	if err := t.s.Refusal(); err != nil {
 		return err
 	}
 	if run := t.s.Scheduled; run != nil {
@@ -139,7 +143,8 @@ func (t *transaction) commitUnrecorded(ctx context.Context) error {
 			return diag.Errorf(diag.Denied, "the old files of %s cannot be moved to the trash", r.Path).WithHint("write to an empty folder")
 		}
 		for _, folder := range d.Trash {
-			t.s.Warn(fmt.Sprintf("the old files were moved to %s: you can delete them at any time", folder))
+			t.s.Warn(warning.OldFiles.Newf("the old files were moved to %s: you can delete them at any time", folder).
+				InFile(folder))
 		}
 	}
 	t.s.warnCleanUp(t.s.Trash.Finish(ctx, t.write, t.folders))

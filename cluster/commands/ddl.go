@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // define runs a DDL statement, and moves any files that the change affects.
@@ -82,7 +82,7 @@ func (s *Statement) createTable(ctx context.Context, st *ast.CreateTable) error 
 		}
 	}
 	if old := s.env.Bind.Snapshot.Table(t.Database, t.Name); old != nil && st.IfNotExists && !sameColumns(old, t) {
-		s.Warn(fmt.Sprintf("%s already exists with different columns, and was left unchanged", t.FullName()))
+		s.Warn(warning.NoEffect.Newf("%s already exists with different columns, and was left unchanged", t.FullName()))
 	}
 	if err := s.env.WarnProjection(ctx, nil, t); err != nil {
 		return err
@@ -221,7 +221,8 @@ func (s *Statement) undrop(ctx context.Context, st *ast.UndropTable) error {
 	} else if changed, err := s.changedSince(ctx, last); err != nil {
 		return err
 	} else if changed {
-		s.Warn("files in " + t.Location + " were written or replaced after the DROP: " + t.FullName() + " now returns the rows of those files")
+		s.Warn(warning.SharedFolder.New("files in " + t.Location + " were written or replaced after the DROP: " +
+			t.FullName() + " now returns the rows of those files"))
 	}
 	return s.Apply(ctx, catalog.Undrop{Of: last, Table: t})
 }

@@ -73,7 +73,7 @@ func (s *Statement) deleted(ctx context.Context, t *catalog.Table, st *ast.Delet
 // partition's folder is removed too.
 func (s *Statement) empty(ctx context.Context, tx *transaction, t *catalog.Table, p catalog.PartitionSpec) error {
 	old, err := s.replaceable(ctx, t, folderOf(p))
-	if foreign := new(*diag.Error); errors.As(err, foreign) && (*foreign).Hint == foreignFilesHint {
+	if foreign := new(*diag.Error); errors.As(err, foreign) && (*foreign).Reason == diag.ForeignFiles {
 		(*foreign).Hint = "set winnow.force.overwrite=true to move them to the trash"
 		if t.IsPartitioned() && (t.Found || !t.PathPartitioned()) {
 			(*foreign).Hint += "; ALTER TABLE … DROP PARTITION removes partitions and leaves their files"

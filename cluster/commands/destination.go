@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // placedByProjection is the message that explains why a table with projected partitions is read-only.
@@ -122,7 +123,8 @@ func (s *Statement) fill(ctx context.Context, tx *transaction, t *catalog.Table,
 	tx.change(catalog.Into{Table: t})
 	tx.register(t, destinations)
 	if t.Catalog != "" && t.Kind == catalog.Managed {
-		s.Warn("the metastore's statistics of " + t.FullName() + " do not include the new rows: run ANALYZE TABLE in the engines that use them")
+		s.Warn(warning.Statistics.New("the metastore's statistics of " + t.FullName() +
+			" do not include the new rows: run ANALYZE TABLE in the engines that use them"))
 	}
 	if !overwrite {
 		return nil

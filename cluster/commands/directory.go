@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // writeDirectory runs INSERT OVERWRITE DIRECTORY.
@@ -42,7 +43,7 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 	}
 	if all := len(objects); t.dynamic == 0 {
 		if objects = directlyIn(t.location, objects); len(objects) < all {
-			s.Warn("files in the subfolders of " + t.location + " were not replaced")
+			s.Warn(warning.OldFiles.New("files in the subfolders of " + t.location + " were not replaced"))
 		}
 	}
 	old, err := s.records(ctx, t.location, objects)

@@ -2,13 +2,13 @@ package commands
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // InEscapedTable reports whether location is in the folder of a table that uses backslash escapes by default; see ddl.EscapedByDefault.
@@ -47,11 +47,12 @@ func (s *Statement) warnEscapes(ctx context.Context, t *catalog.Table, files []c
 	switch {
 	case err != nil || file == "":
 	case read:
-		s.Warn(fmt.Sprintf("%s contains backslashes, which %s reads as escape characters, like every table created with AS SELECT: "+
-			"if they are part of the values, load the file into a table that is STORED AS TEXTFILE", file, t.FullName()))
+		s.Warn(warning.ExistingFiles.Newf("%s contains backslashes, which %s reads as escape characters, "+
+			"like every table created with AS SELECT: if they are part of the values, "+
+			"load the file into a table that is STORED AS TEXTFILE", file, t.FullName()))
 	default:
-		s.Warn(fmt.Sprintf("files in %s contain escape characters, which %s reads as part of the values: to preserve the values, use INSERT … SELECT from their table",
-			parent(file), t.FullName()))
+		s.Warn(warning.ExistingFiles.Newf("files in %s contain escape characters, which %s reads as part of the values: "+
+			"to preserve the values, use INSERT … SELECT from their table", parent(file), t.FullName()))
 	}
 	return err
 }
@@ -72,7 +73,8 @@ func (s *Statement) exchangedFormat(ctx context.Context, t, from *catalog.Table,
 			return "", err
 		}
 	}
-	s.Warn(fmt.Sprintf("partition %s of %s keeps the format of %s: INSERT INTO must name it by its values, until INSERT OVERWRITE replaces its rows",
+	s.Warn(warning.ExistingFiles.Newf("partition %s of %s keeps the format of %s: "+
+		"INSERT INTO must name it by its values, until INSERT OVERWRITE replaces its rows",
 		t.PartitionName(p.Values), t.FullName(), from.FullName()))
 	return own, nil
 }

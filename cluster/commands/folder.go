@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // settle chooses and prepares the folder of the table that st creates.
@@ -24,7 +25,8 @@ func (t *transaction) settle(ctx context.Context, table *catalog.Table, st *ast.
 	case st.Location == "", s.namesDefaultFolder(table):
 		named := table.Location
 		if err = t.chooseFolder(ctx, table, filled); st.Location != "" && table.Location != named {
-			s.Warn(named + " is already in use, so " + table.FullName() + " starts empty in " + table.Location + ": an external table can read the existing files")
+			s.Warn(warning.SharedFolder.New(named + " is already in use, so " + table.FullName() + " starts empty in " +
+				table.Location + ": an external table can read the existing files"))
 		}
 	default:
 		err = t.useFolder(ctx, table, filled)
@@ -186,7 +188,8 @@ func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners 
 	}
 	if table.Kind != catalog.Managed {
 		if !catalog.Vacant(above, folder) {
-			s.Warn(table.Location + " is the folder of a dropped table: " + table.FullName() + " now contains its rows, and UNDROP can no longer restore the dropped table")
+			s.Warn(warning.SharedFolder.New(table.Location + " is the folder of a dropped table: " + table.FullName() +
+				" now contains its rows, and UNDROP can no longer restore the dropped table"))
 		}
 		return nil, nil
 	}

@@ -3,7 +3,6 @@ package commands
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -13,11 +12,12 @@ import (
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // misfit returns the reason why t cannot read one of the files, or "" if it can read them all. Other problems, such as storage errors, are returned as
 // an error.
-func (s *Statement) misfit(ctx context.Context, t *catalog.Table, files []connectors.Object, warn func(string)) (string, error) {
+func (s *Statement) misfit(ctx context.Context, t *catalog.Table, files []connectors.Object, warn warning.Func) (string, error) {
 	for _, o := range files {
 		err := inspect.Table{Table: t, Set: s.Set}.Readable(ctx, o, warn)
 		if d := new(*diag.Error); errors.As(err, d) && ((*d).Kind == diag.BadFile || (*d).Kind == diag.Unsupported) {
@@ -64,12 +64,12 @@ func (s *Statement) checkFormatChange(ctx context.Context, c catalog.ReplaceTabl
 		return err
 	}
 	files = slices.DeleteFunc(files, func(o connectors.Object) bool { return o.Size == 0 })
-	why, err := s.misfit(ctx, t, files[:min(len(files), 1)], func(string) {}) // the files of a table that could be read are all of one kind
+	why, err := s.misfit(ctx, t, files[:min(len(files), 1)], warning.Discard) // the files of a table that could be read are all of one kind
 	if why == "" {
 		return err
 	}
 	if t.Kind != catalog.Managed {
-		s.Warn(fmt.Sprintf("%s can no longer read its existing files: %s", t.FullName(), why))
+		s.Warn(warning.ExistingFiles.Newf("%s can no longer read its existing files: %s", t.FullName(), why))
 		return nil
 	}
 	format := "textfile"

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // A table reads all files in its folder, also those that an earlier table, partition or warehouse has left there. A job that drops and creates a
@@ -45,7 +46,8 @@ func (t *transaction) warnLeftovers(ctx context.Context) error {
 		}
 		left, err := t.hasLeftovers(ctx, folder)
 		if left {
-			t.s.Warn(folder + " contains files that winnow wrote for another table or partition: their rows now belong to this one")
+			t.s.Warn(warning.SharedFolder.New(folder + " contains files that winnow wrote for another table or partition: " +
+				"their rows now belong to this one").InFile(folder))
 		}
 		if left || err != nil {
 			return err

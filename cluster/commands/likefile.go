@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // likeFile returns a copy of a CREATE TABLE … LIKE FILE 'path' statement with the columns and the format inferred from the files. The table is external,
@@ -22,7 +23,7 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 	o := infer.Options{Escaped: escaped}
 	if s.NotUpgraded && st.Temporary { // a permanent table outlasts the upgrade
 		o.ForEarlierWorkers()
-		s.Warn(infer.NotUpgraded)
+		s.Warn(warning.NotUpgraded.New(infer.NotUpgraded))
 	}
 	excludes := func(p ast.Property) bool { return p.Key == property.Exclude.Key }
 	stated := slices.Clone(st.Props)
@@ -61,6 +62,6 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 	if st.PartitionedBy != nil {
 		out.PartitionedBy = st.PartitionedBy
 	}
-	s.Warn(found.Summary(location))
+	s.Warn(warning.Inferred.New(found.Summary(location)))
 	return out, nil
 }

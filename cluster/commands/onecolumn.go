@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file implements the guarantee of ADD COLUMN, RENAME COLUMN and DROP COLUMN: each column keeps its values, and a new column does not get the
@@ -226,6 +227,8 @@ func (s *Statement) matchByPosition(ctx context.Context, c catalog.ReplaceTable,
 		}
 	}
 	c.New.Props[property.ParquetByPosition.Key] = "true"
-	s.Warn("the Parquet files of " + c.Old.FullName() + " keep the old name, so the table now matches columns by position: other tables and programs that read them by name do not see the change")
+	s.Warn(warning.ExistingFiles.New("the Parquet files of " + c.Old.FullName() + " keep the old name, " +
+		"so the table now matches columns by position: other tables and programs that read them by name do not see the " +
+		"change"))
 	return "", nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file implements the parts of CREATE OR REPLACE TABLE that go beyond CREATE TABLE.
@@ -40,7 +41,8 @@ func (s *Statement) checkSuccessor(st *ast.CreateTable, old, t *catalog.Table) e
 // warnEndedGrants warns if the replaced table old had column-level grants, which the replacement revokes.
 func (s *Statement) warnEndedGrants(old *catalog.Table) {
 	if slices.ContainsFunc(old.Grants, func(g catalog.Grant) bool { return g.Columns != nil }) {
-		s.Warn("the column-level grants on " + old.FullName() + " were revoked, because the new columns may contain different data: grant them again")
+		s.Warn(warning.Privileges.New("the column-level grants on " + old.FullName() +
+			" were revoked, because the new columns may contain different data: grant them again"))
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // checkOwners returns an error if the transaction would remove rows that belong to another table or warehouse, or would give a new partition the rows of
@@ -141,7 +142,7 @@ func (s *Statement) warnReader(ctx context.Context, t *catalog.Table, dropped st
 	}
 	owners, err := s.Source.Owners(ctx, q)
 	if err != nil {
-		s.Warn("the folder of " + t.FullName() + " was not moved: " + err.Error())
+		s.Warn(warning.SharedFolder.New("the folder of " + t.FullName() + " was not moved: " + err.Error()))
 		return true
 	}
 	var r catalog.Resolver
@@ -150,7 +151,8 @@ func (s *Statement) warnReader(ctx context.Context, t *catalog.Table, dropped st
 			continue
 		}
 		if stays = true; o.Live() && o.Table.Database != dropped {
-			s.Warn("the files of " + t.FullName() + " stay in " + t.Location + ", where " + s.ownerName(o) + " can still read their rows")
+			s.Warn(warning.SharedFolder.New("the files of " + t.FullName() + " stay in " + t.Location + ", where " +
+				s.ownerName(o) + " can still read their rows"))
 			break
 		}
 	}
@@ -160,7 +162,7 @@ func (s *Statement) warnReader(ctx context.Context, t *catalog.Table, dropped st
 // warnDisplaced warns if a path is in the default folder of a managed table that is stored elsewhere.
 func (s *Statement) warnDisplaced(location string) {
 	if t, r := s.env.Bind.Snapshot.Displaced(location), s.env.Bind.Rights; t != nil && (r == nil || r.SeesAll(t)) {
-		s.Warn(catalog.DisplacedWarning(t))
+		s.Warn(warning.SharedFolder.New(catalog.DisplacedWarning(t)))
 	}
 }
 
@@ -263,7 +265,8 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 			}
 			if name := o.Table.FullName(); !warned[name] && !t.exports[c.Path] {
 				warned[name] = true
-				t.s.Warn(t.s.ownerName(o) + " also reads the files in " + c.Path + ", and loses the rows of the replaced files")
+				t.s.Warn(warning.SharedFolder.New(t.s.ownerName(o) + " also reads the files in " + c.Path +
+					", and loses the rows of the replaced files"))
 			}
 		}
 	}
@@ -298,7 +301,8 @@ func (t *transaction) checkShared(ctx context.Context) error {
 			return diag.Errorf(diag.Denied, "this warehouse is a copy of %s, which would lose rows because it also uses the files in %s", shared.Original, f.Path).
 				WithHint("%s; winnow backup and winnow restore create an independent copy; winnow.force.overwrite=true changes both warehouses", takeOver)
 		}
-		t.s.Warn("this warehouse was copied or moved, and its original loses the rows in " + f.Path + " too: " + takeOver)
+		t.s.Warn(warning.SharedFolder.New("this warehouse was copied or moved, and its original loses the rows in " +
+			f.Path + " too: " + takeOver))
 		break
 	}
 	return nil

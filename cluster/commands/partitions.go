@@ -2,7 +2,6 @@ package commands
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -14,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 func (s *Statement) alterPartitions(ctx context.Context, st *ast.AlterTable) error {
@@ -115,8 +115,9 @@ func listed(t *catalog.Table) []catalog.Change {
 func (t *transaction) warnDiscoveryOff() {
 	for _, c := range t.changes {
 		if r, ok := c.(catalog.ReplaceTable); ok && r.Old.Found && !r.New.PathPartitioned() {
-			t.s.Warn(fmt.Sprintf("partition discovery is now off for %[1]s, so new folders are ignored until you register them; "+
-				"to turn it on again, run ALTER TABLE %[1]s SET TBLPROPERTIES ('winnow.partitions'='path')", r.New.FullName()))
+			t.s.Warn(warning.Partitions.Newf("partition discovery is now off for %[1]s, "+
+				"so new folders are ignored until you register them; to turn it on again, "+
+				"run ALTER TABLE %[1]s SET TBLPROPERTIES ('winnow.partitions'='path')", r.New.FullName()))
 		}
 	}
 }
@@ -138,8 +139,8 @@ func (s *Statement) warnUnlisted(ctx context.Context, t *catalog.Table, add cata
 		return make([]bool, keys.NumRows()), nil // one level is enough to decide
 	})
 	if err == nil && others > 0 { // a folder that cannot be listed was not read before either
-		s.Warn(fmt.Sprintf("%s now reads only its registered partitions and ignores its other folders (%d): msck repair table %s registers them",
-			t.FullName(), others, t.Name))
+		s.Warn(warning.Partitions.Newf("%s now reads only its registered partitions and ignores its other folders (%d): "+
+			"msck repair table %s registers them", t.FullName(), others, t.Name))
 	}
 }
 

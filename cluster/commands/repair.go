@@ -36,8 +36,8 @@ func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	for _, text := range found.Warnings {
-		s.Warn(text)
+	for _, w := range found.Warnings {
+		s.Warn(w)
 	}
 	wanted := found.Partitions
 	if _, files := discover.FilePattern(t); files != "" { // a registered partition has only its own location

@@ -2,7 +2,6 @@ package commands
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // foreignFilesHint is the error hint for an overwrite that would replace files written by other programs.
@@ -52,7 +52,7 @@ func (s *Statement) replaceable(ctx context.Context, t *catalog.Table, folder st
 				what = "the partition of " + what + " in " + folder
 			}
 			return catalog.Folder{}, diag.Errorf(diag.Denied, "cannot overwrite: %s is external and contains files that this warehouse did not write", what).
-				WithHint(foreignFilesHint)
+				WithReason(diag.ForeignFiles).WithHint(foreignFilesHint)
 		}
 		if err := s.checkWriter(folder, files, false); err != nil {
 			return catalog.Folder{}, err
@@ -63,7 +63,8 @@ func (s *Statement) replaceable(ctx context.Context, t *catalog.Table, folder st
 		return catalog.Folder{}, err
 	}
 	if !moves(store) && !old.Copy && len(files) > 0 {
-		s.Warn(fmt.Sprintf("the old files remain in %s until you run winnow vacuum: other programs still see them", folder))
+		s.Warn(warning.OldFiles.Newf("the old files remain in %s until you run winnow vacuum: "+
+			"other programs still see them", folder).InFile(folder))
 	}
 	return old, nil
 }

@@ -2,7 +2,6 @@ package commands
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file verifies on a few files that a time column matches its folders, both when the column is declared and when rows are written.
@@ -38,13 +38,14 @@ func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, 
 		source := discover.Source{Warehouse: committed{s.Source, old}, Set: s.Set, Now: func() time.Time { return s.Session.Now }}
 		if found, err := (inspect.Table{Table: t, Set: s.Set, Source: source, Splits: cut}).SampleEnds(ctx, column); err != nil {
 			why = err.Error()
-			s.Warn("the files were not compared with their folders: " + why)
+			s.Warn(warning.TimeColumn.New("the files were not compared with their folders: " + why))
 		} else {
 			sample = found
 		}
 	}
 	if sample.Timeless != "" {
-		s.Warn(fmt.Sprintf("no time was recognized in partitions such as %s, so filters on %s prune none of them: set the property %q to their time format",
+		s.Warn(warning.TimeColumn.Newf("no time was recognized in partitions such as %s, "+
+			"so filters on %s prune none of them: set the property %q to their time format",
 			sample.Timeless, column.Name, property.TimePattern.Key))
 	}
 	s.warnStrays(sample)
@@ -55,7 +56,8 @@ func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, 
 	if sample.Example != "" {
 		t.Props[property.TimeExample.Key] = sample.Example
 	} else if column.Vague() {
-		s.Warn(fmt.Sprintf("the time format of %s in %s is unknown (%s): some filters prune more partitions if you set the property %q to a sample value",
+		s.Warn(warning.TimeColumn.Newf("the time format of %s in %s is unknown (%s): "+
+			"some filters prune more partitions if you set the property %q to a sample value",
 			column.Name, t.FullName(), why, property.TimeExample.Key))
 	}
 	return context.Cause(ctx)
@@ -101,7 +103,7 @@ func (s *Statement) checkWrittenTimes(ctx context.Context, t target, files []wri
 	}
 	sample, err := inspect.Table{Table: t.table, Set: s.Set}.SampleNew(ctx, column, all)
 	if err != nil {
-		s.Warn("the new rows were not compared with their folders: " + err.Error())
+		s.Warn(warning.TimeColumn.New("the new rows were not compared with their folders: " + err.Error()))
 	} else {
 		s.warnStrays(sample)
 	}
@@ -110,6 +112,6 @@ func (s *Statement) checkWrittenTimes(ctx context.Context, t target, files []wri
 
 func (s *Statement) warnStrays(sample *inspect.TimeSample) {
 	for _, stray := range sample.Strays {
-		s.Warn(stray.What + ": " + stray.Mend)
+		s.Warn(warning.TimeColumn.New(stray.What + ": " + stray.Mend))
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // transaction holds the new files and the catalog changes of one statement.
@@ -141,7 +142,8 @@ func (t *transaction) pend(ctx context.Context, table *catalog.Table, folder str
 		}
 		t.folders = t.folders[:len(t.folders)-1]
 	}
-	t.s.Warn(fmt.Sprintf("no permission to create a marker file in %s: other warehouses can see the new files before the commit", folder))
+	t.s.Warn(warning.SharedFolder.Newf("no permission to create a marker file in %s: "+
+		"other warehouses can see the new files before the commit", folder))
 	return nil
 }
 

@@ -2,7 +2,6 @@ package commands
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -20,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/sortby"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -147,8 +147,8 @@ func (s *Statement) warnOrder(b *bind.Target) {
 		wanted = append(wanted, c.Name)
 	}
 	if !slices.Equal(written, wanted) {
-		s.Warn(fmt.Sprintf("the last columns of the query are used as %s, in the order of the table, and not as %s",
-			strings.Join(wanted, ", "), strings.Join(written, ", ")))
+		s.Warn(warning.SuspiciousSQL.Newf("the last columns of the query are used as %s, in the order of the table, "+
+			"and not as %s", strings.Join(wanted, ", "), strings.Join(written, ", ")))
 	}
 }
 

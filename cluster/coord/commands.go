@@ -24,9 +24,9 @@ func (s *statement) commands() *commands.Statement {
 	if run := s.scheduled; run != nil {
 		s.writes.Scheduled = &commands.Scheduled{
 			Saved: run.Saved, Commit: run.Commit,
-			Check: func() error { return run.Check(Summary{Changed: s.writes.Rows, Stats: s.Stats}) },
+			Check: func() error { return run.Check(Summary{Changed: s.writes.Rows, Stats: s.AddStats(&winnowpb.Stats{})}) },
 			Delivered: func(sheets []commands.Sheet) error {
-				return run.Delivered(sheets, s.AddStats(&winnowpb.Stats{}).Warnings)
+				return run.Delivered(sheets, s.AddStats(&winnowpb.Stats{}).WarningList())
 			},
 		}
 	}

@@ -135,7 +135,7 @@ func (s *statement) explainPlan(ctx context.Context, st *ast.Explain, n logical.
 	}
 	out = append(out, profile.Backtracking(p.Plan)...)
 	for _, w := range s.Warnings {
-		out = append(out, "warning: "+w)
+		out = append(out, w.String())
 	}
 	return out, nil
 }

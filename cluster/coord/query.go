@@ -1,6 +1,7 @@
 package coord
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"runtime/debug"
@@ -11,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Query runs one statement. params are the values of its ? marks. A statement that is empty or contains only comments returns no rows. Errors are of
@@ -46,7 +48,7 @@ func (n *Conn) Do(ctx context.Context, st ast.Statement) error {
 	if err != nil {
 		return err
 	}
-	n.Session.Warn(res.Progress().Stats.GetWarnings()...)
+	n.Session.Warn(res.Progress().Stats.WarningList()...)
 	return res.Close()
 }
 
@@ -94,7 +96,9 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 			n.changed = true
 		}
 		if err != nil {
-			n.Session.Warn(pending...)
+			if _, reported := warning.Refused(err); !reported {
+				n.Session.Warn(pending...)
+			}
 		} else if !res.out.Running {
 			s.Finish(res.out)
 		}
@@ -117,7 +121,25 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 	if err := s.applyLimits(ctx, st); err != nil {
 		return nil, err
 	}
-	return s.runWithRetries(ctx, text, st)
+	if err := s.Refusal(); err != nil {
+		return nil, err
+	}
+	if res, err = s.runWithRetries(ctx, text, st); err != nil {
+		return res, err
+	}
+	return s.accept(res)
+}
+
+// accept applies strict mode to a result that is in memory. Plans and commits apply it themselves.
+func (s *statement) accept(res *Result) (*Result, error) {
+	committed := s.writes != nil && s.writes.Changed
+	if res.out.Running || committed {
+		return res, nil
+	}
+	if err := s.RefusalWith(res.Progress().Stats); err != nil {
+		return nil, cmp.Or(res.Close(), err)
+	}
+	return res, nil
 }
 
 // maxPlans is the maximum number of times that a statement is replanned because another statement altered a table that it reads.

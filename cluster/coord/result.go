@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/execution"
@@ -108,6 +109,10 @@ func (r *Result) Summary() Summary {
 	}
 	s.Elapsed = end.Sub(s.started)
 	s.Stats = r.out.Progress().Stats
+	if len(s.Stats.GetCodedWarnings()) > 0 {
+		s.Stats = proto.CloneOf(s.Stats) // those of a result in memory are shared
+		s.Stats.AddWarningTexts()
+	}
 	s.Engine, s.EngineID = r.out.Remote.Identity()
 	if s.Cached = r.out.Cached; r.out.Plan != nil {
 		s.Scans, s.PartitionsKept, s.PartitionsTotal = r.out.Plan.Count()

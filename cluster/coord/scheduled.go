@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Scheduled holds the settings and callbacks for a statement that is executed as a run of a scheduled query.
@@ -21,7 +22,7 @@ type Scheduled struct {
 	Check func(Summary) error
 	// Delivered is called before Commit, with the spreadsheets that received rows. It gets all warnings of the write, including those raised after
 	// Check.
-	Delivered func(sheets []commands.Sheet, warnings []string) error
+	Delivered func(sheets []commands.Sheet, warnings warning.List) error
 	// Commit is a change that is committed together with the rows.
 	Commit catalog.Change
 }
@@ -69,7 +70,7 @@ func (s *statement) InSession(ctx context.Context, state sessions.State, f func(
 		return err
 	}
 	err = f(conn.Session, env)
-	s.Warnings = append(s.Warnings, inner.Warnings...)
+	s.Warnings.AddNew(inner.Warnings...)
 	if errors.Is(err, execution.ErrMustRun) {
 		return nil // the rest is checked when it runs
 	}

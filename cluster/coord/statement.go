@@ -145,7 +145,7 @@ func (s *statement) show(ctx context.Context, st ast.Statement) (*Result, error)
 // changeSession runs SET, USE and the other statements about the session.
 func (s *statement) changeSession(ctx context.Context, st ast.Statement) (*Result, error) {
 	out, err := s.conn.Session.Run(st, func(database ast.Ident) error { return systables.CheckDatabase(ctx, s.Source, database) })
-	if out.Warning != "" {
+	if out.Warning.Text != "" {
 		s.Warn(out.Warning)
 	}
 	if err != nil || out.Column == "" {

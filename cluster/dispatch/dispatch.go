@@ -27,6 +27,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -226,14 +227,27 @@ func (q *Query) Progress() Progress {
 	p.SplitsRunning, p.BytesDone = splits, min(p.BytesDone+running.BytesDone, p.BytesTotal)
 	p.Stats.SpilledBytes += q.store.Spilled()
 	p.Stats.PeakMemory = max(p.Stats.PeakMemory, q.budget.Peak())
-	for _, file := range slices.Sorted(maps.Keys(p.Stats.BadTexts)) {
-		what := "1 string in " + file + " is"
-		if n := p.Stats.BadTexts[file]; n != 1 {
+	warnOfTotals(p.Stats)
+	return p
+}
+
+// warnOfTotals adds the warnings whose texts depend on what all tasks have found.
+func warnOfTotals(stats *winnowpb.Stats) {
+	var found warning.List
+	for _, s := range stats.Strays {
+		if proposed := s.What == ""; !proposed {
+			found.Add(warning.LateRows.New(s.What + ": " + s.Mend).OfColumn(s.Column))
+		}
+	}
+	for _, file := range slices.Sorted(maps.Keys(stats.BadTexts)) {
+		n, what := stats.BadTexts[file], "1 string in "+file+" is"
+		if n != 1 {
 			what = fmt.Sprintf("%d strings in %s are", n, file)
 		}
-		p.Stats.Warnings = append(p.Stats.Warnings, what+" not UTF-8: for files from Windows, set 'serialization.encoding'='windows-1252' in SERDEPROPERTIES")
+		const text = "%s not UTF-8: for files from Windows, set 'serialization.encoding'='windows-1252' in SERDEPROPERTIES"
+		found.Add(warning.NotUTF8.Newf(text, what).InFile(file).Counting(n))
 	}
-	return p
+	stats.Warn(found...)
 }
 
 func (q *Query) note(f func(*Progress)) {
@@ -242,6 +256,6 @@ func (q *Query) note(f func(*Progress)) {
 	f(&q.progress)
 }
 
-func (q *Query) warn(text string) {
-	q.note(func(p *Progress) { op.MergeStats(p.Stats, &winnowpb.Stats{Warnings: []string{text}}) })
+func (q *Query) warn(w warning.Warning) {
+	q.note(func(p *Progress) { p.Stats.Warn(w) })
 }

@@ -277,6 +277,7 @@ func (l *link) handle(reply *winnowpb.WorkReply) error {
 	l.mu.Lock()
 	delete(l.attempts, a.Id)
 	l.mu.Unlock()
+	done.Stats.AddWarningCodes()
 	l.q.ended(a.attempt, result{
 		out: a.out, kept: done.KeptBytes, stats: cmp.Or(done.Stats, &winnowpb.Stats{}), err: wire.Error(done.Fault), elsewhere: done.Elsewhere,
 	})

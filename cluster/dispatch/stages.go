@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/fragmentcache"
 	"github.com/winnowdb/winnow/cluster/splits"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -94,18 +95,18 @@ func (q *Query) readsAll(s *stageState, scan *winnowpb.Scan) bool {
 }
 
 // list sends the splits of src to out and closes it. It calls warn for each warning.
-func (q *Query) list(ctx context.Context, src *winnowpb.ScanSource, scan *winnowpb.Scan, warn func(string), out chan<- *winnowpb.Split) error {
-	both := func(text string) {
-		warn(text)
-		q.warn(text)
+func (q *Query) list(ctx context.Context, src *winnowpb.ScanSource, scan *winnowpb.Scan, warn warning.Func, out chan<- *winnowpb.Split) error {
+	both := func(w warning.Warning) {
+		warn(w)
+		q.warn(w)
 	}
 	known := q.cfg.Listed[src.ScanId]
 	if known == nil {
 		return splits.List(ctx, q.cfg.Set, src, scan, q.cfg.Splits, both, out)
 	}
 	defer close(out)
-	for _, text := range known.Warnings() {
-		both(text)
+	for _, w := range known.Warnings() {
+		both(w)
 	}
 	for _, split := range known.Splits {
 		select {

@@ -2,7 +2,6 @@ package execution
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -109,8 +109,8 @@ func (s *Statement) warnTwice(scan *logical.Scan) {
 	for _, p := range scan.Pruned.Partitions {
 		at := folder(p)
 		if other, ok := seen[at]; ok {
-			s.Warn(fmt.Sprintf("partitions %s and %s of %s have the same folder, so its rows are read twice: %s",
-				other, p.Name, scan.Table.FullName(), at))
+			s.Warn(warning.ReadTwice.Newf("partitions %s and %s of %s have the same folder, so its rows are read twice: %s",
+				other, p.Name, scan.Table.FullName(), at).OnTable(scan.Table.FullName()))
 		}
 		seen[at] = p.Name
 	}
@@ -120,7 +120,8 @@ func (s *Statement) warnTwice(scan *logical.Scan) {
 func (s *Statement) warnStale(t *catalog.Table) {
 	if s.executor.metastore != nil && t.Catalog != "" {
 		if age := s.executor.metastore.Old(t); age > 0 {
-			s.Warn(fmt.Sprintf("the metastore does not respond: %s is read as it was %s ago", t.FullName(), age.Round(time.Second)))
+			s.Warn(warning.StaleCatalog.Newf("the metastore does not respond: %s is read as it was %s ago",
+				t.FullName(), age.Round(time.Second)).OnTable(t.FullName()))
 		}
 	}
 }
@@ -141,7 +142,8 @@ func (s *Statement) checkFolder(ctx context.Context, t *catalog.Table) error {
 	if diag.KindOf(err) != diag.NotFound {
 		return err
 	}
-	s.Warn(fmt.Sprintf("%s has no rows, because its folder %s does not exist", t.FullName(), t.Location))
+	s.Warn(warning.FolderMissing.Newf("%s has no rows, because its folder %s does not exist", t.FullName(), t.Location).
+		OnTable(t.FullName()).InFile(t.Location))
 	return nil
 }
 
@@ -163,7 +165,7 @@ func (s *Statement) warnDisplaced(ctx context.Context, scan *logical.Scan) error
 	}
 	r, err := s.Privileges(ctx)
 	if err == nil && (r == nil || r.SeesAll(managed)) {
-		s.Warn(catalog.DisplacedWarning(managed))
+		s.Warn(warning.SharedFolder.New(catalog.DisplacedWarning(managed)))
 	}
 	return err
 }

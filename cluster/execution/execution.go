@@ -30,6 +30,7 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -107,7 +108,7 @@ type Request struct {
 // Statement plans and runs the queries of one statement, on one snapshot of the catalog.
 type Statement struct {
 	Request
-	Warnings []string        // for the user
+	Warnings warning.List    // for the user
 	Stats    *winnowpb.Stats // metrics of the plans that have run to their end, such as those of an INSERT
 	Guesses  sample.Guesses  // the tables that were inferred for its paths
 	// LocalOnly names an input that no other engine has: a file, or a table such as sys.queries. The binder sets it.
@@ -167,29 +168,8 @@ func (s *Statement) Context(ctx context.Context) context.Context {
 	return settings.NewContext(ctx, s.Session.Settings)
 }
 
-// Warn adds a warning for the user.
-func (s *Statement) Warn(text string) { s.Warnings = append(s.Warnings, text) }
-
-// AddStats adds the metrics and warnings of the statement so far to stats, and returns it.
-func (s *Statement) AddStats(stats *winnowpb.Stats) *winnowpb.Stats {
-	op.MergeStats(stats, s.Stats)
-	for _, text := range s.Tracked.RedactAll(s.Warnings...) {
-		op.MergeStats(stats, &winnowpb.Stats{Warnings: []string{text}})
-	}
-	return stats
-}
-
-// Finish adds the metrics and warnings of a completed statement to its output, whose rows are in memory.
-func (s *Statement) Finish(out *Output) {
-	out.Remote = s.remote
-	stats := out.Progress().Stats
-	ofRun := stats.Warnings // of a cached result; as in a running one, they follow those of the planner
-	stats.Warnings = nil
-	op.MergeStats(s.AddStats(stats), &winnowpb.Stats{Warnings: ofRun})
-}
-
 // Reset prepares the statement to be bound and planned again on the newest snapshot. It replaces the statement's warnings with the given ones.
-func (s *Statement) Reset(warnings []string) {
+func (s *Statement) Reset(warnings warning.List) {
 	s.Release()
 	s.Warnings, s.LocalOnly, s.remoteOnly, s.remote = warnings, "", nil, nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // lazyFiles implements optimize.Files for the latest plan of a statement.
@@ -28,10 +29,10 @@ func (l lazyFiles) open(ctx context.Context, scan *logical.Scan) (*filesource.So
 	var mu sync.Mutex
 	r := filesource.RequestOf(scan)
 	r.Following = l.following
-	source := filesource.New(l.s.stores, l.s.Splits().Visible, r, func(text string) {
+	source := filesource.New(l.s.stores, l.s.Splits().Visible, r, func(w warning.Warning) {
 		mu.Lock()
 		defer mu.Unlock()
-		l.s.warnOnce(text)
+		l.s.Warn(w)
 	})
 	if scan.Pruned.Unlisted {
 		tree, err := l.s.partitionSource().Tree(ctx, r.Filter.Asked, r.Filter.Partitions)

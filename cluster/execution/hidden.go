@@ -4,20 +4,19 @@ import (
 	"context"
 	"errors"
 	"io"
-	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
-	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // HideStatistics records that the statement reads data that its user may only see in part, because of a row filter, a column mask or a view.
 //
-// Metrics, warnings and file errors could reveal the hidden data. The user therefore gets only the result rows, the elapsed time, and messages about the
-// rows that the statement writes. The history still records everything.
+// Metrics, warnings and file errors could reveal the hidden data. The user therefore gets only the result rows, the elapsed time, the kinds of
+// problems that affect the result, and messages about the rows that the statement writes. The history still records everything.
 func (s *Statement) HideStatistics() {
 	s.hidden = true
 	if s.Tracked != nil {
@@ -55,11 +54,7 @@ func (h hiddenRows) Close() error { return visibleError(h.of.Close()) }
 // Progress implements Rows.
 func (h hiddenRows) Progress() dispatch.Progress {
 	stats := &winnowpb.Stats{}
-	for _, text := range h.of.Progress().Stats.GetWarnings() {
-		if strings.HasPrefix(text, serde.WrittenPrefix) {
-			stats.Warnings = append(stats.Warnings, text)
-		}
-	}
+	stats.SetWarnings(h.of.Progress().Stats.WarningList().Restricted())
 	return dispatch.Progress{Stats: stats}
 }
 
@@ -68,14 +63,19 @@ func visibleError(err error) error {
 	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return err
 	}
-	if d := new(*diag.Error); errors.As(err, d) && (*d).Kind == diag.BadValue && strings.HasPrefix((*d).Msg, serde.WrittenPrefix) {
-		return *d
+	const hint = "an administrator can find the reason in sys.queries"
+	if refused, ok := warning.Refused(err); ok {
+		if d := new(*diag.Error); errors.As(err, d) && refused.Code.AboutWritten() {
+			return *d
+		}
+		return diag.Errorf(diag.KindOf(err), "the result would be incomplete: %s", refused.Meaning).
+			WithReason(diag.ReasonOf(err)).WithHint(hint)
 	}
 	switch kind := diag.KindOf(err); kind {
 	case diag.Cancelled, diag.Timeout, diag.Limit, diag.Denied:
 		return err
 	default:
 		return diag.Errorf(kind, "the statement failed; the reason is hidden, because you may see only part of a table that it reads").
-			WithHint("an administrator can find the reason in sys.queries")
+			WithHint(hint)
 	}
 }

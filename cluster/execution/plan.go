@@ -57,7 +57,7 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 		Upgrading: slices.ContainsFunc(workers, func(w member.Worker) bool { return w.Earlier }),
 	}
 	if !s.hidden {
-		cfg.Warn = s.warnOnce
+		cfg.Warn = s.Warn
 	}
 	if parts != nil {
 		cfg.Row = parts.row
@@ -83,14 +83,7 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 // partitionSource returns the catalog in which the latest plan finds partitions.
 func (s *Statement) partitionSource() discover.Source {
 	warehouse := cmp.Or[catalog.Warehouse](s.pinned, s.Source)
-	return discover.Source{Warehouse: warehouse, Set: s.stores, Now: s.executor.Machine.Now, Warn: s.warnOnce}
-}
-
-// warnOnce adds a warning unless the statement already has it. A table can be scanned, and a query planned, more than once.
-func (s *Statement) warnOnce(text string) {
-	if !slices.Contains(s.Warnings, text) {
-		s.Warn(text)
-	}
+	return discover.Source{Warehouse: warehouse, Set: s.stores, Now: s.executor.Machine.Now, Warn: s.Warn}
 }
 
 // leastPartitions is the minimum number of partitions of a hash exchange. With more partitions, a task groups, joins or sorts fewer rows at a time,

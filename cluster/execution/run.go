@@ -29,10 +29,11 @@ func (s *Statement) Query(ctx context.Context, n logical.Node, p *planner.Planne
 	if err != nil {
 		return nil, err
 	}
-	if out, err = s.runCached(ctx, p); err != nil || !s.Guesses.Any() {
+	if out, err = s.runCached(ctx, p); err != nil {
 		return out, err
 	}
-	if running, ok := out.Rows.(interface{ holdBack(context.Context) error }); ok {
+	mayBeWrong := s.Guesses.Any() || s.strict()
+	if running, ok := out.Rows.(interface{ holdBack(context.Context) error }); ok && mayBeWrong {
 		if err := running.holdBack(ctx); err != nil {
 			return nil, err
 		}
@@ -104,7 +105,8 @@ func (s *Statement) execute(ctx context.Context, n logical.Node) (*Output, error
 // start runs p. listed contains the scans whose files are already listed.
 func (s *Statement) start(ctx context.Context, p *planner.Planned, listed map[uint32]*splits.Listing) *Output {
 	r := &runningRows{s: s, plan: p, schema: Schema(p.Logical), rows: make(chan arrow.Record, buffered), ended: make(chan error, 1)}
-	r.proposals = s.timeProposals(p)
+	r.proposals, r.before = s.timeProposals(p), s.warningsWith(nil)
+	s.Tracked.SetWarnings(r.before)
 	r.query.Store(s.newQuery(p, s.stores, listed))
 	ctx, r.cancel = context.WithCancelCause(ctx)
 	go r.run(ctx)

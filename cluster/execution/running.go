@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +17,8 @@ import (
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // Limits on buffering result batches. A running plan holds at most "buffered" batches for its client. If a batch waits for longer than slowClient, the
@@ -39,19 +42,26 @@ type runningRows struct {
 	held   []arrow.Record    // batches that holdBack has taken from rows
 	waited bool              // err is set
 	err    error
+	before warning.List // the warnings of the statement when the plan began
 	// proposals are candidate time columns. The user gets a hint about each one that would have reduced the data read.
 	proposals []timeProposal
 }
 
 func (r *runningRows) run(ctx context.Context) {
 	emit := func(_ uint32, rec arrow.Record) error { return r.send(ctx, rec) }
-	err := r.query.Load().Run(ctx, emit)
+	err := r.refusal()
+	if err == nil {
+		err = r.query.Load().Run(ctx, emit)
+	}
 	// Files were replaced after they were listed: list them again, once, if no row has been sent. A statement that writes is not repeated.
 	if diag.KindOf(err) == diag.Changed && !r.begun && !r.s.continues {
 		r.query.Store(r.s.newQuery(r.plan, listing.Once(ctx, r.s.executor.Set), nil))
 		if err = refreshChosen(ctx, r.s.executor.Set, optimize.Partitions(r.plan.Logical)); err == nil {
 			err = r.query.Load().Run(ctx, emit)
 		}
+	}
+	if err == nil {
+		err = r.refusal()
 	}
 	if r.s.remote != nil { // The bytes that another engine has read count towards the quota. Exceeding it refuses only the next query.
 		r.s.Tracked.CountRead(r.s.remote.Count(r.query.Load().Progress()).Stats.BytesRead)
@@ -66,8 +76,26 @@ func (r *runningRows) run(ctx context.Context) {
 	r.ended <- r.s.executor.Engines.WithOffloadHint(err)
 }
 
+// refusal applies strict mode to the warnings so far.
+func (r *runningRows) refusal() error {
+	if !r.s.strict() {
+		return nil
+	}
+	return warning.Refusal(r.warningsWith(withParts(r.plan, r.query.Load().Progress()).Stats))
+}
+
+// warningsWith returns the warnings that preceded the run, followed by those in stats.
+func (r *runningRows) warningsWith(stats *winnowpb.Stats) warning.List {
+	all := slices.Clone(r.before)
+	all.AddNew(r.s.Tracked.RedactWarnings(stats.WarningList())...)
+	return all
+}
+
 // send passes a batch to the reader of the rows.
 func (r *runningRows) send(ctx context.Context, rec arrow.Record) error {
+	if err := r.refusal(); err != nil {
+		return err
+	}
 	r.begun = true
 	n := rec.NumRows()
 	rec.Retain()
@@ -96,8 +124,8 @@ func (r *runningRows) send(ctx context.Context, rec arrow.Record) error {
 	}
 }
 
-// When a query reads files by path, its first rows are held back in case the inferred schema turns out to be wrong. They are released when they reach
-// heldBytes, or when the first row has waited for heldTime.
+// When a query reads files by path, its first rows are held back in case the inferred schema turns out to be wrong. So are those of a strict query,
+// which a later warning can end. They are released when they reach heldBytes, or when the first row has waited for heldTime.
 const (
 	heldBytes = 64 << 20
 	heldTime  = 2 * time.Second
@@ -129,6 +157,9 @@ func (r *runningRows) holdBack(ctx context.Context) error {
 // reports any error later.
 func (r *runningRows) takeMisfit() error {
 	err := <-r.ended
+	if _, refused := warning.Refused(err); refused {
+		r.dropHeld()
+	}
 	if !isMisfit(err) {
 		r.ended <- err
 		return nil
@@ -201,9 +232,9 @@ func (r *runningRows) wait() error {
 // Progress implements Rows. The planner's warnings come before those of the run.
 func (r *runningRows) Progress() dispatch.Progress {
 	p := withParts(r.plan, r.s.remote.Count(r.query.Load().Progress()))
-	p.Stats.Warnings = append(p.Stats.Warnings, timeHints(r.proposals, p)...)
-	if len(r.s.Warnings)+len(p.Stats.Warnings) > 0 {
-		p.Stats.Warnings = r.s.Tracked.RedactAll(append(append([]string{}, r.s.Warnings...), p.Stats.Warnings...)...)
+	p.Stats.Warn(timeHints(r.proposals, p)...)
+	if !r.s.continues { // otherwise the statement collects them
+		p.Stats.SetWarnings(r.warningsWith(p.Stats))
 	}
 	return p
 }

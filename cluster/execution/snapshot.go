@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Snapshot returns the catalog as the statement sees it. Its files are not removed before the statement ends.
@@ -26,7 +27,7 @@ func (s *Statement) Snapshot(ctx context.Context) (*catalog.Snapshot, error) {
 	}
 	if s.snap = snap; snap.Files != nil && snap.Files.Older {
 		older := catalog.OlderError("the catalog is older than the files of the warehouse, so tables may lack rows")
-		s.Warn(older.Msg + ": " + older.Hint)
+		s.Warn(warning.StaleCatalog.New(older.Msg + ": " + older.Hint))
 	}
 	s.Tracked.HoldSnapshot(release)
 	return snap, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // BuildStatistics builds statistics for the files of t that have none, and returns a description of the work done. The callback must return a query that
@@ -32,16 +33,16 @@ func (s *Statement) BuildStatistics(ctx context.Context, t *catalog.Table, query
 	stats := out.Progress().Stats
 	op.MergeStats(s.Stats, stats)
 	if tooNew > 0 {
-		s.Warn(fmt.Sprintf("%s of %s changed a moment ago, so a further change could go unnoticed: run ANALYZE again later",
-			countOfFiles(tooNew), t.FullName()))
+		s.Warn(warning.Statistics.Newf("%s of %s changed a moment ago, so a further change could go unnoticed: "+
+			"run ANALYZE again later", countOfFiles(tooNew), t.FullName()))
 	}
 	lacking, err := s.lacking(ctx, p)
 	if err != nil {
 		return "", err
 	}
 	if lacking > 0 {
-		s.Warn(fmt.Sprintf("the statistics of %s of %s were not stored: a file is damaged, or the cache is too small or cannot be written",
-			countOfFiles(lacking), t.FullName()))
+		s.Warn(warning.Statistics.Newf("the statistics of %s of %s were not stored: a file is damaged, "+
+			"or the cache is too small or cannot be written", countOfFiles(lacking), t.FullName()))
 	}
 	return fmt.Sprintf("analyzed %s; %d already had statistics", countOfFiles(stats.Files+stats.FilesCached), stats.FilesSkipped-tooNew), nil
 }

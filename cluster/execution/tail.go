@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -85,8 +86,8 @@ func (s *Statement) Tail(ctx context.Context, spec Tail) (*Output, error) {
 		t.close()
 		return nil, err
 	}
-	for _, text := range s.Warnings {
-		t.metrics.warn(text)
+	for _, w := range s.Warnings {
+		t.metrics.warn(w)
 	}
 	t.hidden = s.hidden
 	t.publish(dispatch.New(t.planned.Plan, s.queryConfig(t.planned, s.executor.Set, nil)))
@@ -250,7 +251,7 @@ func (t *tail) nextRound(ctx context.Context) error {
 	}
 	if err != nil && ctx.Err() == nil && (mayPass(err) || diag.KindOf(err) == diag.Denied) { // a new folder may get its permissions later
 		t.scans = nil
-		t.metrics.warn(fmt.Sprintf("the files could not be listed; retrying: %v", err))
+		t.metrics.warn(warning.Following.Newf("the files could not be listed; retrying: %v", err))
 		return nil
 	}
 	return err

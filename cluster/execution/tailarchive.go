@@ -2,7 +2,6 @@ package execution
 
 import (
 	"context"
-	"fmt"
 	"iter"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file lets TAIL list only the newest folders of a table whose paths have dates.
@@ -92,8 +92,9 @@ func (t *tail) recentFiles(ctx context.Context, scan *tailScan) (files []logical
 	scan.horizon = horizon
 	if begins && t.Follow {
 		lag := scan.Order.Slack + max(scan.Order.Slack, time.Hour)
-		t.metrics.warn(fmt.Sprintf("only the newest folders of %s are watched, so a late file whose path is dated more than "+
-			"%.0fh before the newest one is missed: set %s=false to watch all", scan.plan.Table.Name, lag.Hours(), settings.InferTime.Key))
+		t.metrics.warn(warning.Following.Newf("only the newest folders of %s are watched, "+
+			"so a late file whose path is dated more than %.0fh before the newest one is missed: set %s=false to watch all",
+			scan.plan.Table.Name, lag.Hours(), settings.InferTime.Key))
 	}
 	return files, nil
 }

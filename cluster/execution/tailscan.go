@@ -1,6 +1,7 @@
 package execution
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -13,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -38,10 +40,10 @@ func (t *tail) scan(ctx context.Context, scan *tailScan, ranges []*winnowpb.File
 	err := q.Run(ctx, func(_ uint32, rec arrow.Record) error { return each(rec) })
 	t.metrics.add(q.Progress().Stats)
 	if kind := diag.KindOf(err); ranges[0].Excerpt == nil && (kind == diag.BadFile || kind == diag.Changed) {
-		t.metrics.warn(err.Error())
-		return follow.ErrUnread
+		t.metrics.warn(warning.DamagedFile.New(err.Error()))
+		err = follow.ErrUnread
 	}
-	return err
+	return cmp.Or(t.s.RefusalWith(t.metrics.copy()), err)
 }
 
 // publish makes the plan and its last run visible to observers of the statement.
@@ -53,7 +55,7 @@ func (t *tail) publish(q *dispatch.Query) {
 // Progress implements Rows. The result includes the newest warnings, for a client that follows the statement.
 func (t *tail) Progress() dispatch.Progress {
 	stats := t.metrics.copy()
-	stats.Warnings = t.s.Tracked.RedactAll(stats.Warnings...)
+	stats.SetWarnings(t.s.Tracked.RedactWarnings(stats.WarningList()))
 	return dispatch.Progress{Stats: stats}
 }
 
@@ -61,25 +63,25 @@ func (t *tail) Progress() dispatch.Progress {
 type tailMetrics struct {
 	mu       sync.Mutex
 	stats    winnowpb.Stats
-	warnings []string
+	warnings warning.List
 }
 
 func (m *tailMetrics) add(run *winnowpb.Stats) {
-	for _, text := range run.Warnings {
-		m.warn(text)
+	for _, w := range run.WarningList() {
+		m.warn(w)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	run.Warnings = nil
+	run.SetWarnings(nil)
 	op.MergeStats(&m.stats, run)
 }
 
-func (m *tailMetrics) warn(text string) {
+func (m *tailMetrics) warn(w warning.Warning) {
 	const most = 50
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !slices.Contains(m.warnings, text) {
-		m.warnings = append(m.warnings[max(0, len(m.warnings)+1-most):], text)
+	if !slices.Contains(m.warnings, w) {
+		m.warnings = append(m.warnings[max(0, len(m.warnings)+1-most):], w)
 	}
 }
 
@@ -88,7 +90,7 @@ func (m *tailMetrics) copy() *winnowpb.Stats {
 	defer m.mu.Unlock()
 	stats := &winnowpb.Stats{}
 	op.MergeStats(stats, &m.stats)
-	stats.Warnings = slices.Clone(m.warnings)
+	stats.SetWarnings(m.warnings)
 	return stats
 }
 

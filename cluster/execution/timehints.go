@@ -1,7 +1,6 @@
 package execution
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
@@ -10,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -47,7 +47,7 @@ const manyFiles = 20
 
 // timeHints returns hints that suggest declaring a time column. A proposed column gets a hint if declaring it would have let the finished query skip
 // many files. It gets none if the query found a row outside the time range of its folder.
-func timeHints(proposals []timeProposal, p dispatch.Progress) (hints []string) {
+func timeHints(proposals []timeProposal, p dispatch.Progress) (hints warning.List) {
 	if p.Listing || p.SplitsDone < p.SplitsTotal {
 		return nil
 	}
@@ -61,7 +61,8 @@ func timeHints(proposals []timeProposal, p dispatch.Progress) (hints []string) {
 		if c.example != "" {
 			props += ", " + ast.Quote(property.TimeExample.Key) + " = " + ast.Quote(c.example)
 		}
-		hints = append(hints, fmt.Sprintf("%d files were read in folders outside the time range of the query. If rows are partitioned by %s, this statement lets queries skip them: "+
+		hints.Add(warning.TimeColumn.Newf("%d files were read in folders outside the time range of the query. "+
+			"If rows are partitioned by %s, this statement lets queries skip them: "+
 			"alter table %s set tblproperties (%s)", files, c.column, c.table, props))
 	}
 	return hints

@@ -2,13 +2,13 @@ package filesource
 
 import (
 	"cmp"
-	"fmt"
 	"path"
 	"sync"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // aliases finds further names of a file, such as a link to the current log. Declared partitions each have their own,
@@ -42,18 +42,19 @@ func (w *walk) isAlias(o connectors.Object) bool {
 
 // readsOnce decides about two names of one file. Across folders either choice can surprise, so it comes with a warning.
 // Hard links there are how backup tools store equal copies.
-func (a *aliases) readsOnce(first, second string, warn func(string)) bool {
+func (a *aliases) readsOnce(first, second string, warn warning.Func) bool {
 	if path.Dir(first) == path.Dir(second) {
 		return true
 	}
-	once, outcome := a.resolver.Folder(first) == a.resolver.Folder(second), "twice"
+	once := a.resolver.Folder(first) == a.resolver.Folder(second)
+	code, outcome := warning.ReadTwice, "twice"
 	if once {
-		outcome = "only under the first name"
+		code, outcome = warning.LinkedFile, "only under the first name"
 	}
 	if !a.told[once] {
 		a.told[once] = true
-		warn(fmt.Sprintf("%s and %s are the same file, so its rows are read %s: use a pattern in the location to exclude one",
-			first, second, outcome))
+		warn(code.Newf("%s and %s are the same file, so its rows are read %s: use a pattern in the location to exclude one",
+			first, second, outcome).InFile(second))
 	}
 	return once
 }

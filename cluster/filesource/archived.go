@@ -2,12 +2,12 @@ package filesource
 
 import (
 	"cmp"
-	"fmt"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // archived counts the objects of a partition that are skipped because they are in archive storage. The session can specify which objects to skip. By
@@ -39,8 +39,9 @@ func (a *archived) leavesOut(o connectors.Object) bool {
 }
 
 // tell warns about the objects that were skipped.
-func (a *archived) tell(warn func(string)) {
+func (a *archived) tell(warn warning.Func) {
 	if a.count > 0 {
-		warn(fmt.Sprintf("%d archived objects were skipped; the first is %s", a.count, a.first))
+		warn(warning.ArchivedFiles.Newf("%d archived objects were skipped; the first is %s", a.count, a.first).
+			Counting(int64(a.count)))
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // listings is the number of folders that are listed concurrently.
@@ -49,14 +50,14 @@ type Source struct {
 	Request
 	set      *connectors.Set
 	visible  *visibility.Filter // nil: hidden and uncommitted files count too
-	warn     func(string)
+	warn     warning.Func
 	selector *connectors.Selector // of the table; nil without one
 	times    *timeFilter          // nil: no dates are compared
 	shared   *aliases             // nil: each partition has its own
 }
 
 // New returns the Source for r. It calls warn, from several goroutines, about files that it leaves out.
-func New(set *connectors.Set, visible *visibility.Filter, r Request, warn func(string)) *Source {
+func New(set *connectors.Set, visible *visibility.Filter, r Request, warn warning.Func) *Source {
 	s := &Source{Request: r, set: set, visible: visible, warn: warn, times: newTimeFilter(r.Filter, warn)}
 	if r.Table != nil {
 		s.selector = discover.Selector(r.Table)
@@ -106,7 +107,7 @@ func Each(ctx context.Context, set *connectors.Set, sel Selection, each func(con
 		visible = nil
 	}
 	// The warnings are about rows that are not read, and a query that reads the files gets them itself.
-	s := New(set, visible, Request{Recursive: true, Following: sel.everyName}, func(string) {})
+	s := New(set, visible, Request{Recursive: true, Following: sel.everyName}, warning.Discard)
 	selector := connectors.NewSelector(sel.Location, sel.Exclude...)
 	w, err := s.walk(selector, selector.Folder)
 	if err != nil {

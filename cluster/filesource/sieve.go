@@ -2,13 +2,13 @@ package filesource
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // leftOut records what the walk of a partition has not passed on.
@@ -56,7 +56,7 @@ func (w *walk) hasData(o connectors.Object) bool {
 		return !w.left.archived.leavesOut(o)
 	}
 	if textfile.HasCompressedName(o.Path) {
-		w.warn(fmt.Sprintf("%s is empty, though its name says that it is compressed", o.Path))
+		w.warn(warning.EmptyFile.Newf("%s is empty, though its name says that it is compressed", o.Path).InFile(o.Path))
 	}
 	return false
 }
@@ -66,10 +66,11 @@ func (w *walk) tell() {
 	const remedy = "are not read: set the table property 'recursive'='true' to read them"
 	w.left.archived.tell(w.warn)
 	if w.left.deeper > 0 {
-		w.warn(fmt.Sprintf("%d files in subfolders of %s %s", w.left.deeper, w.top, remedy))
+		w.warn(warning.SubfoldersSkipped.Newf("%d files in subfolders of %s %s", w.left.deeper, w.top, remedy).
+			InFile(w.top).Counting(int64(w.left.deeper)))
 	}
 	if w.left.folders.Swap(0) > 0 {
-		w.warn(fmt.Sprintf("the files in subfolders of %s %s", w.top, remedy))
+		w.warn(warning.SubfoldersSkipped.Newf("the files in subfolders of %s %s", w.top, remedy).InFile(w.top))
 	}
 	w.left.archived, w.left.deeper = archived{table: w.Table}, 0
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // timeFilter applies the conditions of a query to the dates in paths. A nil timeFilter keeps everything.
@@ -21,13 +22,13 @@ type timeFilter struct {
 	verdicts map[layout.Period]bool
 }
 
-func newTimeFilter(f logical.FileFilter, warn func(string)) *timeFilter {
+func newTimeFilter(f logical.FileFilter, warn warning.Func) *timeFilter {
 	if f.Times == nil || f.Time.Layout == nil {
 		return nil
 	}
 	return &timeFilter{FileFilter: f, verdicts: map[layout.Period]bool{{}: true}, skipped: sync.OnceFunc(func() {
 		if f.Time.Notice != "" {
-			warn(f.Time.Notice)
+			warn(warning.PrunedByPath.New(f.Time.Notice))
 		}
 	})}
 }

@@ -109,8 +109,8 @@ func (t *Table) list(ctx context.Context, src *winnowpb.ScanSource, cfg splits.C
 	if err != nil {
 		return nil, err
 	}
-	for _, text := range found.Warnings() {
-		t.warn(text)
+	for _, w := range found.Warnings() {
+		t.warn(w)
 	}
 	var files []*file
 	for _, dir := range src.Partitions {

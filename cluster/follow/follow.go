@@ -12,7 +12,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -23,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -40,7 +40,7 @@ type Table struct {
 
 	set    *connectors.Set
 	now    func() time.Time
-	warn   func(string)
+	warn   warning.Func
 	format *serde.Table // nil for Parquet
 
 	round    int
@@ -84,7 +84,7 @@ const (
 )
 
 // New returns a Table that treats the contents of all files as new. It calls warn to report non-fatal problems.
-func New(set *connectors.Set, now func() time.Time, warn func(string)) *Table {
+func New(set *connectors.Set, now func() time.Time, warn warning.Func) *Table {
 	return &Table{
 		set: set, now: now, warn: warn, versions: map[version]*known{}, latest: map[identity]*known{}, holds: map[uint64]*hold{},
 		names: map[string]time.Time{}, families: map[string]family{},
@@ -124,7 +124,7 @@ func (t *Table) Skip(ctx context.Context) error {
 		if err := t.warm(ctx, f, s); errors.Is(err, connectors.ErrChanged) {
 			return err
 		} else if err != nil {
-			t.warn(err.Error())
+			t.warn(warning.Following.New(err.Error()))
 		}
 	}
 	return context.Cause(ctx)
@@ -221,7 +221,7 @@ func (t *Table) excuse(ctx context.Context, f *file, err, ofEmit error) error {
 	case ofEmit != nil && !errors.Is(ofEmit, ErrUnread), ctx.Err() != nil:
 		return cmp.Or(context.Cause(ctx), ofEmit)
 	case err != nil && ofEmit == nil && !errors.Is(err, connectors.ErrChanged):
-		t.warn(fmt.Sprintf("%s cannot be followed: %v", f.Path, err))
+		t.warn(warning.Following.Newf("%s cannot be followed: %v", f.Path, err))
 	}
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -39,7 +40,7 @@ type world struct {
 func newWorld(t *testing.T, location string, properties map[string]string) *world {
 	w := &world{t: t, dir: t.TempDir(), now: time.Unix(1.7e9, 0)}
 	set := &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(t.TempDir()))}}
-	w.table = New(set, func() time.Time { return w.now }, func(text string) { w.steps = append(w.steps, "warning: "+text) })
+	w.table = New(set, func() time.Time { return w.now }, func(x warning.Warning) { w.steps = append(w.steps, x.String()) })
 	t.Cleanup(w.table.Close)
 	w.src = &winnowpb.ScanSource{Table: "t", Partitions: []*winnowpb.PartitionDir{{Location: filepath.Join(w.dir, location)}}}
 	w.spec = &winnowpb.Scan{Format: "lines", Properties: properties, DataColumns: []*winnowpb.Field{{Name: "line", Type: "string"}}}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // hold is a file that is kept open, because its writer may keep writing after the file has been moved or deleted.
@@ -54,7 +55,7 @@ func (t *Table) heldFiles() (files []*file) {
 		}
 		o, err := h.Object()
 		if err != nil {
-			t.warn(err.Error())
+			t.warn(warning.Following.New(err.Error()))
 			continue
 		}
 		f := *h.file

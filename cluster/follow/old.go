@@ -3,12 +3,12 @@ package follow
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -45,7 +45,8 @@ func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) (done bo
 			return done || t.oldBytes >= mostOldBytes
 		})
 		if errors.Is(err, connectors.ErrChanged) {
-			t.warn(fmt.Sprintf("%s was rotated while its last records were read, so earlier ones are not shown", f.Path))
+			t.warn(warning.Following.Newf("%s was rotated while its last records were read, so earlier ones are not shown",
+				f.Path))
 			return true, nil
 		}
 		if err := t.excuse(ctx, f, err, failed); err != nil || done || enough() {
@@ -61,8 +62,8 @@ func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) (done bo
 }
 
 func (t *Table) warnGivenUp() {
-	t.warn(fmt.Sprintf("the search for the last records stopped after %d files and %d MB; winnow grep searches all files",
-		t.oldFiles, t.oldBytes>>20))
+	t.warn(warning.Following.Newf("the search for the last records stopped after %d files and %d MB; "+
+		"winnow grep searches all files", t.oldFiles, t.oldBytes>>20))
 }
 
 // Behind returns a Table in which Old continues the search of t, in files that t does not follow.

@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/textfile"
-	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -148,7 +148,7 @@ func (t *Task) halvedMark() (diskcache.Key, diskcache.Member) {
 // Wants reports whether an output of that many bytes is worth caching. stats are the counters of the task.
 func (t *Task) Wants(stats *winnowpb.Stats, bytes int64) bool {
 	// Damage that a table tolerates shows only as a warning. The cause may have been a broken connection and not the file.
-	if len(stats.Warnings) > 0 && property.OnBadFile.Get(t.source.spec.Properties) != "error" {
+	if len(stats.WarningList().WithCode(warning.DamagedFile, warning.Unclassified)) > 0 {
 		return false
 	}
 	return bytes <= t.most(max(stats.BytesDecoded, splits.StoredBytes(t.split)))
@@ -219,7 +219,7 @@ func replayed(split *winnowpb.Split, stats *winnowpb.Stats) *winnowpb.Stats {
 		FilesReused: stats.Files + stats.FilesCached, BytesReused: splits.StoredBytes(split), Splits: stats.Splits,
 		BytesDecoded: stats.BytesDecoded, RowsRead: stats.RowsRead, RowsOut: stats.RowsOut,
 		BadRows: stats.BadRows, BadValues: stats.BadValues, ExtraFields: stats.ExtraFields, LongLines: stats.LongLines, BadUtf8: stats.BadUtf8,
-		Bad: stats.Bad, BadTexts: stats.BadTexts, Warnings: stats.Warnings, Strays: stats.Strays,
+		Bad: stats.Bad, BadTexts: stats.BadTexts, CodedWarnings: stats.CodedWarnings, Strays: stats.Strays,
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/progress"
 	"github.com/winnowdb/winnow/proto/sortby"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // States of a statement or a task.
@@ -56,7 +57,10 @@ type Statement struct {
 	BadValues  int64            `json:"bad_values,omitempty"`
 	BadTexts   int64            `json:"bad_texts,omitempty"` // strings that are not UTF-8
 	Warnings   []string         `json:"warnings,omitempty"`
-	Kind       diag.Kind        `json:"kind,omitempty"` // of Error
+	Codes      []warning.Code   `json:"warning_codes,omitempty"` // of Warnings, in their order
+	Incomplete bool             `json:"incomplete,omitempty"`    // a warning says that rows are missing or values are changed
+	Reason     diag.Reason      `json:"reason,omitempty"`        // of Error
+	Kind       diag.Kind        `json:"kind,omitempty"`          // of Error
 	Error      string           `json:"error,omitempty"`
 	Plan       string           `json:"plan,omitempty"` // with what each operator did
 	Tasks      []Task           `json:"tasks,omitempty"`
@@ -66,6 +70,12 @@ type Statement struct {
 	Trace      string           `json:"trace,omitempty"`     // the client's own: a traceparent of W3C Trace Context
 	Avoided
 	progress.Counts
+}
+
+// SetWarnings records the warnings of the statement, one for each kind.
+func (s *Statement) SetWarnings(list warning.List) {
+	list = list.Grouped()
+	s.Warnings, s.Codes, s.Incomplete = list.Texts(), list.Codes(), list.AffectsResult()
 }
 
 // Task is one attempt to run a task.

@@ -22,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/exec/timerange"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner/eventtime"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // extent holds the earliest and latest event time in the first rows of a file.
@@ -108,7 +109,7 @@ func (r *extentReader) times(ctx context.Context, o connectors.Object, limit int
 	}
 	session := &funcs.Session{Zone: time.UTC, Now: o.ModTime}
 	// The query that reads the file warns about its values.
-	eval := &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: session, Warn: func(string) {}}
+	eval := &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: session, Warn: warning.Discard}
 	var failed error
 	err = readColumns(ctx, r.set, r.t, columns, fileRange(o, nil), limit, func(rec arrow.Record) {
 		times, err := expr.EvalArray(eval, value, rec)

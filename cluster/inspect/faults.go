@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Fault describes a record, or a value of one, that does not fit the table.
@@ -37,7 +38,7 @@ func eachFault(spec serde.Spec, t *serde.Table, path string, raw io.Reader, each
 	if t.Format.Name == serde.ParquetName {
 		return diag.Errorf(diag.Unsupported, "cannot check %s for parse errors: it is a Parquet file, whose values are typed", path)
 	}
-	in, err := t.OpenInput(path, raw, func(string) {})
+	in, err := t.OpenInput(path, raw, warning.Discard)
 	if err != nil {
 		each(Fault{Reason: err.Error()})
 		return nil

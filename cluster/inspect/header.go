@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // header reports a header that the table reads as data. Users run doctor's output as a script, and a wrong guess would hide a row of each file. The
@@ -99,7 +100,7 @@ func (t Table) line(ctx context.Context, f File, n int64, comment string) (line 
 		return "", nil
 	}
 	err = t.open(ctx, f.Object, func(_ serde.Spec, table *serde.Table, raw io.Reader) error {
-		in, err := table.OpenInput(f.Path, raw, func(string) {})
+		in, err := table.OpenInput(f.Path, raw, warning.Discard)
 		if err != nil {
 			return nil // faults reports it
 		}

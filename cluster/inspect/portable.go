@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Unportable describes data in a table's files that only winnow reads correctly. Other engines, which use Hive's SerDe classes, silently read it as
@@ -70,7 +71,7 @@ func (t Table) firstFile(ctx context.Context, prefix string) (o connectors.Objec
 
 // add checks the start of a file for unportable data and records the findings in u.
 func (u *Unportable) add(spec serde.Spec, t *serde.Table, path string, raw io.Reader) error {
-	in, err := t.OpenInput(path, raw, func(string) {})
+	in, err := t.OpenInput(path, raw, warning.Discard)
 	if kind := diag.KindOf(err); err != nil && (kind == diag.Unsupported || kind == diag.BadFile) {
 		return nil // winnow reads no rows from it that could differ; the engine may know its compression, such as lzo
 	} else if err != nil {

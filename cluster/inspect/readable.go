@@ -17,11 +17,12 @@ import (
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Readable checks that queries of t can read the file o. It returns an error with code BAD_FILE or UNSUPPORTED if they would fail on the file or find
 // none of the table's columns in it. It calls warn if a text file appears to have been written for a different table definition.
-func (t Table) Readable(ctx context.Context, o connectors.Object, warn func(string)) error {
+func (t Table) Readable(ctx context.Context, o connectors.Object, warn warning.Func) error {
 	if o.Size == 0 { // queries skip it
 		return nil
 	}
@@ -50,7 +51,7 @@ func (t Table) Readable(ctx context.Context, o connectors.Object, warn func(stri
 func (t Table) HasBackslash(ctx context.Context, o connectors.Object) (has bool, err error) {
 	_, otherNull := t.Properties()[property.NullFormat.Key]
 	err = t.open(ctx, o, func(_ serde.Spec, table *serde.Table, raw io.Reader) error {
-		in, err := table.OpenInput(o.Path, raw, func(string) {})
+		in, err := table.OpenInput(o.Path, raw, warning.Discard)
 		if err != nil {
 			return err
 		}
@@ -103,7 +104,7 @@ func (t Table) misplaced(f *parquet.File) string {
 	return ""
 }
 
-func (t Table) readableParquet(ctx context.Context, o connectors.Object, warn func(string)) error {
+func (t Table) readableParquet(ctx context.Context, o connectors.Object, warn warning.Func) error {
 	store, err := t.Set.Store(o.Path)
 	if err != nil {
 		return err
@@ -116,7 +117,7 @@ func (t Table) readableParquet(ctx context.Context, o connectors.Object, warn fu
 	columns := serde.ParquetColumns(Spec(t.Table).Columns)
 	if parquet.ByPosition(t.Properties()) {
 		if why := t.misplaced(f); why != "" {
-			warn(t.FullName() + " matches columns by position, and " + why)
+			warn(warning.ExistingFiles.New(t.FullName() + " matches columns by position, and " + why).InFile(o.Path))
 		}
 		names := make([]string, len(columns))
 		for i, c := range columns {
@@ -137,7 +138,8 @@ func (t Table) readableParquet(ctx context.Context, o connectors.Object, warn fu
 		}
 	}
 	if len(missing) > 0 {
-		warn(o.Path + " has no column " + strings.Join(missing, ", no ") + ": " + t.FullName() + " reads NULL there")
+		warn(warning.ExistingFiles.New(o.Path + " has no column " + strings.Join(missing, ", no ") + ": " + t.FullName() +
+			" reads NULL there").InFile(o.Path))
 	}
 	r, err := f.NewReader(src, columns, parquet.Options{})
 	if err != nil {

@@ -33,6 +33,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -199,7 +200,7 @@ func inferredTable(found *sample.Table) (*catalog.Table, error) {
 	}
 	env := &ddl.Env{
 		Bind:  &bind.Env{Snapshot: catalog.Empty(""), Session: &funcs.Session{Database: catalog.DefaultDatabase}},
-		Check: Check, Absolute: connectors.Absolute, Warn: func(string) {}, // creating the table gives these warnings
+		Check: Check, Absolute: connectors.Absolute, Warn: warning.Discard, // creating the table gives these warnings
 	}
 	return env.CreateTable(st, nil)
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/funcs"
-	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/planner/deparse"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -81,7 +80,7 @@ func (e *Engines) Route(ctx context.Context, to string, q *Query) (*Route, error
 // WithOffloadHint adds a hint about offloading to err, if err says that a query is too large for winnow. It returns other errors unchanged.
 func (e *Engines) WithOffloadHint(err error) error {
 	var d *diag.Error
-	if !errors.As(err, &d) || d.Kind != diag.Limit || !strings.Contains(d.Hint, op.MoreMemory) && !strings.Contains(d.Hint, op.FewerRows) {
+	if !errors.As(err, &d) || d.Reason != diag.TooLarge {
 		return err
 	}
 	out := *d

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // reader converts a remote result to the types that winnow's binder has given its columns. A value that does not fit fails the query.
@@ -36,7 +37,7 @@ func newReader(ctx context.Context, q *RemoteQuery, a remote.Answer) *reader {
 	}
 	return &reader{
 		ctx: ctx, q: q, result: a, schema: arrow.NewSchema(fields, nil),
-		casts: &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: &funcs.Session{Zone: time.UTC}, Warn: func(string) {}},
+		casts: &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: &funcs.Session{Zone: time.UTC}, Warn: warning.Discard},
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Resolver resolves the paths of one statement.
@@ -26,7 +27,7 @@ type Resolver struct {
 	Guesses *sample.Guesses // the tables that were inferred for the statement so far
 	// Env returns the environment in which an inferred definition is checked.
 	Env  func(context.Context) (*ddl.Env, error)
-	Warn func(text string)
+	Warn warning.Func
 	// NotUpgraded is set if all workers have the previous protocol, so that none could read an enriched table.
 	NotUpgraded bool
 }
@@ -45,7 +46,7 @@ func (r Resolver) Resolve(ctx context.Context, from *ast.Table) (*catalog.Table,
 	}
 	if r.NotUpgraded {
 		o.ForEarlierWorkers()
-		r.Warn(infer.NotUpgraded)
+		r.Warn(warning.NotUpgraded.New(infer.NotUpgraded))
 	}
 	// The text of files does not show whether backslashes are escapes, but the catalog may know.
 	if o.Escaped, err = commands.InEscapedTable(ctx, r.Source, location); err != nil {
@@ -72,7 +73,7 @@ func (r Resolver) define(ctx context.Context, found *sample.Table, name string) 
 	if err != nil {
 		return nil, err
 	}
-	r.Warn(found.Summary(name))
+	r.Warn(warning.Inferred.New(found.Summary(name)))
 	return env.CreateTable(st, nil)
 }
 

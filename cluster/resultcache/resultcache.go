@@ -204,7 +204,7 @@ func (k *Writer) Store(plan Digest, listed map[uint32]*splits.Listing, stats *wi
 	a := &Result{plan: plan, files: FilesDigest(listed), batches: k.batches, size: k.size + resultOverhead}
 	kept := &winnowpb.Stats{
 		BadRows: stats.BadRows, BadValues: stats.BadValues, ExtraFields: stats.ExtraFields, LongLines: stats.LongLines,
-		BadUtf8: stats.BadUtf8, Bad: stats.Bad, Warnings: stats.Warnings, Strays: stats.Strays,
+		BadUtf8: stats.BadUtf8, Bad: stats.Bad, CodedWarnings: stats.CodedWarnings, Strays: stats.Strays,
 	}
 	if n := int64(proto.Size(kept)); n > 0 {
 		a.stats, a.size = kept, a.size+statsOverhead+statsFactor*n
@@ -277,8 +277,8 @@ func FilesDigest(scans map[uint32]*splits.Listing) (d Digest) {
 				h.numbers(f.Size, f.ModTimeUnixNanos, f.Offset, f.Length)
 			}
 		}
-		for _, text := range l.Warnings() {
-			h.text(text)
+		for _, w := range l.Warnings() {
+			h.text(w.Text)
 		}
 	}
 	h.Sum(d[:0])

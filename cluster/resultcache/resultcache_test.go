@@ -1,7 +1,6 @@
 package resultcache
 
 import (
-	"fmt"
 	"runtime"
 	"testing"
 	"time"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -63,7 +63,7 @@ func TestSmallResultsCountTheirMemory(t *testing.T) {
 		for i := range 3000 {
 			w, stats := NewWriter(k, nil), &winnowpb.Stats{}
 			if warned {
-				stats.Warnings = []string{fmt.Sprint("the folder of partition ", i, " does not exist")}
+				stats.Warn(warning.EmptyPartition.Newf("the folder of partition %d does not exist", i))
 			}
 			w.Add(rec)
 			plan = Digest{byte(i), byte(i >> 8)}
@@ -75,7 +75,7 @@ func TestSmallResultsCountTheirMemory(t *testing.T) {
 			t.Errorf("a cache of %d bytes holds %d", k.MaxBytes, held)
 		}
 		a := k.Get(plan, FilesDigest(nil))
-		if rows, err := a.Rows(); err != nil || len(rows) != 1 || !array.RecordEqual(rows[0], rec) || warned != (len(a.Stats().Warnings) == 1) {
+		if rows, err := a.Rows(); err != nil || len(rows) != 1 || !array.RecordEqual(rows[0], rec) || warned != (len(a.Stats().CodedWarnings) == 1) {
 			t.Errorf("the last result is %v with %v: %v", rows, a.Stats(), err)
 		}
 	}
@@ -142,6 +142,6 @@ func TestFilesDigest(t *testing.T) {
 		add(what, map[uint32]*splits.Listing{1: listing(file(change))})
 	}
 	warned := listing(plain)
-	warned.Warn("a folder is not there")
+	warned.Warn(warning.EmptyPartition.New("a folder is not there"))
 	add("a warning", map[uint32]*splits.Listing{1: warned})
 }

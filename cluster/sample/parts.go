@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // extent specifies how much of a file is sampled, in bytes of its text.
@@ -27,7 +28,7 @@ func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object
 	charset, _ := textfile.LookupCharset(encoding) // the table is refused for an unknown one
 	raw := &objectReader{ctx: ctx, store: store, object: o, step: e.start + 2*e.later + 1}
 	defer raw.Close()
-	in, err := (&textfile.Opener{Charset: charset, Guess: encoding == ""}).Open(o.Path, raw, func(string) {})
+	in, err := (&textfile.Opener{Charset: charset, Guess: encoding == ""}).Open(o.Path, raw, warning.Discard)
 	if err != nil {
 		return s, err
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textsearch"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Limits on the bytes of text that a search of the files reads. nearSearch applies to names that are probably misspelt, and to string values.
@@ -171,7 +172,7 @@ func openTable(t *catalog.Table) (*serde.Table, error) {
 func (s *searcher) file(ctx context.Context, store connectors.Store, o connectors.Object) error {
 	raw := &objectReader{ctx: ctx, store: store, object: o, step: 2 * csvform.HeadBytes}
 	defer raw.Close()
-	in, err := s.table.OpenInput(o.Path, raw, func(string) {})
+	in, err := s.table.OpenInput(o.Path, raw, warning.Discard)
 	if err != nil {
 		return err
 	}

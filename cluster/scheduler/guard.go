@@ -46,7 +46,7 @@ func (r *Runner) guardFiles(ctx context.Context, conn *coord.Conn, q *schedule.Q
 func (r *Runner) guardRows(ctx context.Context, q *schedule.Query, e *schedule.Execution, sum coord.Summary) error {
 	e.Rows = max(sum.Changed, sum.Rows)
 	if sum.Stats != nil {
-		e.Read, e.Bad, e.Warnings = sum.Stats.RowsRead, sum.Stats.BadRows, sum.Stats.Warnings
+		e.Read, e.Bad, e.Warnings = sum.Stats.RowsRead, sum.Stats.BadRows, sum.Stats.WarningList().Grouped().Texts()
 	}
 	if share, ok := property.MaxBadRows.Lookup(q.Props); ok && float64(e.Bad) > share*float64(e.Read) {
 		return diag.Errorf(diag.BadValue, "%d of %d rows could not be read, more than max.bad.rows = %s", e.Bad, e.Read, q.Props[property.MaxBadRows.Key])

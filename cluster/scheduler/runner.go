@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Schedules stores the scheduled queries for all processes of a warehouse.
@@ -271,8 +272,8 @@ func (r *Runner) statement(ctx context.Context, shown *report) (committed bool, 
 	res, err := conn.RunScheduled(ctx, text, &coord.Scheduled{
 		Saved: saved, Keep: property.Attach.Get(q.Props) != "",
 		Check: func(sum coord.Summary) error { return r.guardRows(ctx, q, e, sum) },
-		Delivered: func(sheets []commands.Sheet, warnings []string) error {
-			e.Warnings = warnings
+		Delivered: func(sheets []commands.Sheet, warnings warning.List) error {
+			e.Warnings = warnings.Grouped().Texts()
 			return shown.addSheets(ctx, sheets)
 		},
 		Commit: catalog.Schedules{Do: func(s schedule.State) error {

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -42,7 +43,7 @@ type Session struct {
 	vars     map[string]string // hivevar
 	options  map[string]string // the settings that RESET restores
 	refused  error             // error of a wrong option, which every statement returns
-	pending  []string          // warnings about options, which the next statement returns
+	pending  warning.List      // warnings about options, which the next statement returns
 	prepared map[string]prepared
 	added    map[string][]string // ADD FILE, JAR, ARCHIVE: the paths by kind
 	run      connectors.Run      // see BeginRun
@@ -141,7 +142,7 @@ func (s *Session) NextRun() *winnowpb.Run {
 }
 
 // Warn adds warnings for the next statement.
-func (s *Session) Warn(warnings ...string) {
+func (s *Session) Warn(warnings ...warning.Warning) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.warnNext(warnings...)
@@ -149,16 +150,16 @@ func (s *Session) Warn(warnings ...string) {
 
 // warnNext saves warnings to be reported with the next statement. It is for warnings that arise where the protocol cannot report them. The caller holds
 // s.mu.
-func (s *Session) warnNext(warnings ...string) {
-	for _, text := range warnings {
-		if text != "" && !slices.Contains(s.pending, text) {
-			s.pending = append(s.pending, text)
+func (s *Session) warnNext(warnings ...warning.Warning) {
+	for _, w := range warnings {
+		if w.Text != "" {
+			s.pending.AddNew(w)
 		}
 	}
 }
 
 // TakeWarnings returns the pending warnings and forgets them.
-func (s *Session) TakeWarnings() []string {
+func (s *Session) TakeWarnings() warning.List {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	pending := slices.Clip(s.pending)

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // checkSetting returns an error for an unknown winnow setting or an invalid value. Optimiser rule names are validated here, because the package that
@@ -90,7 +91,7 @@ func (s *Session) Option(key, value string) {
 		s.refused = err
 		return
 	}
-	s.warnNext(noEffect(key))
+	s.warnNext(warning.NoEffect.New(noEffect(key)))
 	s.assign(key, value)
 	for _, k := range settings.Spellings(key) {
 		s.options[k] = value
@@ -109,7 +110,7 @@ func (s *Session) Overlay(values map[string]string) (undo func(), err error) {
 	defer s.mu.Unlock()
 	before, zone := maps.Clone(s.settings), s.zone
 	for _, key := range keys {
-		s.warnNext(noEffect(key))
+		s.warnNext(warning.NoEffect.New(noEffect(key)))
 		s.assign(key, values[key])
 	}
 	return func() {
@@ -137,7 +138,7 @@ func (s *Session) SetProperty(name, text string) {
 		s.refused = err
 		return
 	}
-	s.warnNext(p.Warning())
+	s.warnNext(warning.NoEffect.New(p.Warning()))
 	s.assign(p.Key, value)
 }
 
@@ -182,7 +183,7 @@ func (s *Session) set(st *ast.Set) (out Outcome, _ error) {
 		return Outcome{}, err
 	}
 	if w := noEffect(key); w != "" {
-		out.Warning = w
+		out.Warning = warning.NoEffect.New(w)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -205,7 +206,7 @@ func (s *Session) setSession(st *ast.SetSession) (out Outcome, _ error) {
 		return Outcome{}, err
 	}
 	if p.Idle {
-		out.Warning = p.Warning()
+		out.Warning = warning.NoEffect.New(p.Warning())
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

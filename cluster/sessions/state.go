@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/timezone"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // State is the session state that lets a client continue on another connection or after a server restart. It does not include temporary tables, macros
@@ -64,7 +65,8 @@ func (s *Session) Resume(st State) {
 	s.resetAll()
 	for _, key := range slices.Sorted(maps.Keys(st.Settings)) {
 		if err := checkSetting(key, st.Settings[key]); err != nil {
-			s.warnNext("the stored setting " + key + " has no effect, because SET refuses it or its value")
+			s.warnNext(warning.NoEffect.New("the stored setting " + key + " has no effect, " +
+				"because SET refuses it or its value"))
 			continue
 		}
 		s.assign(key, st.Settings[key])

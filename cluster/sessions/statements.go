@@ -6,6 +6,7 @@ import (
 
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Handles reports whether st only changes or shows the state of a session, so that Session.Run runs it.
@@ -19,9 +20,9 @@ func Handles(st ast.Statement) bool {
 
 // Outcome is the result of Session.Run.
 type Outcome struct {
-	Column  string   // name of the only column; "": the statement returns no rows
-	Lines   []string // its values
-	Warning string   // may be empty
+	Column  string          // name of the only column; "": the statement returns no rows
+	Lines   []string        // its values
+	Warning warning.Warning // may be empty
 }
 
 // SetColumn is the name of the column in which SET lists settings.
@@ -77,7 +78,7 @@ func (s *Session) resource(st *ast.Resource) (out Outcome, _ error) {
 		added = slices.DeleteFunc(added, func(path string) bool { return slices.Contains(st.Paths, path) })
 	default:
 		if st.Kind == "jar" {
-			out.Warning = "ADD JAR has no effect: winnow does not run Java code"
+			out.Warning = warning.NoEffect.New("ADD JAR has no effect: winnow does not run Java code")
 		}
 		for _, path := range st.Paths {
 			if !slices.Contains(added, path) {
@@ -99,9 +100,11 @@ func (s *Session) transaction(st *ast.Transaction) (out Outcome, _ error) {
 	case st.Verb == ast.Rollback && !open:
 		return Outcome{}, diag.At(st.Span(), diag.Unsupported, "cannot roll back: no transaction is open, and earlier statements are already committed")
 	case st.Verb == ast.Commit && !open && !st.IfOpen:
-		out.Warning = "COMMIT has no effect: no transaction is open, and each statement is committed when it ends"
+		out.Warning = warning.NoEffect.New("COMMIT has no effect: no transaction is open, " +
+			"and each statement is committed when it ends")
 	case st.Isolation != "":
-		out.Warning = "the isolation level " + strings.ToUpper(st.Isolation) + " has no effect: each statement sees the tables as they are when it begins"
+		out.Warning = warning.NoEffect.New("the isolation level " + strings.ToUpper(st.Isolation) +
+			" has no effect: each statement sees the tables as they are when it begins")
 	}
 	s.inTransaction = st.Verb == ast.Start
 	return out, nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -40,7 +41,7 @@ type lister struct {
 
 // list lists the data files of every partition of src, several partitions at a time, and passes them to the callback in the order of src.Partitions. It
 // calls warn, from several goroutines, for files that look like data but are skipped.
-func list(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cfg Config, warn func(string), each eachPart) error {
+func list(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cfg Config, warn warning.Func, each eachPart) error {
 	l := &lister{src: src, files: cfg.Source(set, src, warn)}
 	locations := make([]string, len(src.Partitions))
 	for i, dir := range src.Partitions {

@@ -3,12 +3,14 @@ package splits
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -17,21 +19,23 @@ type Listing struct {
 	Splits []*winnowpb.Split
 
 	mu       sync.Mutex
-	warnings []string
+	warnings warning.List
 }
 
 // Warn adds a warning; it may be called from several goroutines.
-func (l *Listing) Warn(text string) {
+func (l *Listing) Warn(w warning.Warning) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.warnings = append(l.warnings, text)
+	l.warnings.Add(w)
 }
 
 // Warnings returns the warnings in lexical order.
-func (l *Listing) Warnings() []string {
+func (l *Listing) Warnings() warning.List {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.Sorted(slices.Values(l.warnings))
+	return slices.SortedFunc(slices.Values(l.warnings), func(a, b warning.Warning) int {
+		return strings.Compare(a.Text, b.Text)
+	})
 }
 
 // settledAge is the age after which the modification time of a file identifies its version. A younger file can be written again within the same tick of
@@ -91,7 +95,7 @@ type Found struct {
 func (f *Found) Files(location string) []connectors.Object { return f.objects[location] }
 
 // Warnings returns the warnings of the listing.
-func (f *Found) Warnings() []string { return f.warnings.Warnings() }
+func (f *Found) Warnings() warning.List { return f.warnings.Warnings() }
 
 // Find lists the data files of every partition of src.
 func Find(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cfg Config) (*Found, error) {

@@ -10,7 +10,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -20,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -39,7 +39,7 @@ type Config struct {
 }
 
 // Source returns the source of the files of src.
-func (c Config) Source(set *connectors.Set, src *winnowpb.ScanSource, warn func(string)) *filesource.Source {
+func (c Config) Source(set *connectors.Set, src *winnowpb.ScanSource, warn warning.Func) *filesource.Source {
 	visible := cmp.Or(c.Visible, &visibility.Filter{})
 	r, ok := c.Requests[src.ScanId]
 	if !ok {
@@ -63,7 +63,7 @@ var DefaultConfig = Config{TargetBytes: settings.SplitBytes.Get(nil), MaxFiles: 
 
 // List lists src and sends splits to out as they are found, in the order of partitions and paths. It closes out when all are sent or ctx ends. It
 // calls warn for folders that do not exist.
-func List(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config, warn func(string), out chan<- *winnowpb.Split) error {
+func List(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config, warn warning.Func, out chan<- *winnowpb.Split) error {
 	defer close(out)
 	return pack(set, src, scan, cfg, warn, func(each eachPart) error {
 		return list(ctx, set, src, cfg, warn, each)
@@ -71,7 +71,7 @@ func List(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, sc
 }
 
 // pack groups files into splits and passes each split to emit. The files come from the iterator function listed.
-func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config, warn func(string), listed func(eachPart) error, emit func(*winnowpb.Split) error) error {
+func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config, warn warning.Func, listed func(eachPart) error, emit func(*winnowpb.Split) error) error {
 	sent := int64(0)
 	p := &packer{set: set, src: src, scan: scan, cfg: cfg, emit: func(s *winnowpb.Split) error {
 		if src.SampleBytes > 0 && sent >= src.SampleBytes {
@@ -83,7 +83,8 @@ func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cf
 	selective := cfg.Source(set, src, warn).Selective()
 	err := listed(func(found part) error {
 		if dir := found.dir; found.first && len(found.objects) == 0 && dir.Name != "" && !selective {
-			warn(fmt.Sprintf("partition %s of %s has no files at %s", dir.Name, src.Table, dir.Location))
+			warn(warning.EmptyPartition.Newf("partition %s of %s has no files at %s", dir.Name, src.Table, dir.Location).
+				OnTable(src.Table).InFile(dir.Location))
 		}
 		return p.add(found)
 	})

@@ -2,7 +2,6 @@ package systables
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/inspect"
@@ -11,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // partitionsTable returns the rows of "t$partitions", as in Trino and Athena: one row per partition and one column per partition key.
@@ -67,7 +67,8 @@ func (r Reader) errorsTable(ctx context.Context, t *catalog.Table) (*logical.Val
 		{Name: "column_name", T: datatype.String}, {Name: "reason", T: datatype.String}, {Name: "text", T: datatype.String}}}
 	all, err := r.Host.Inspect(t).Faults(ctx, func(f inspect.File, e inspect.Fault, alike int) {
 		if alike == inspect.MaxAlike+1 {
-			r.Host.Warn(fmt.Sprintf("%s has more than %d errors of one kind: only the first are shown", f.Path, inspect.MaxAlike))
+			r.Host.Warn(warning.Statistics.Newf("%s has more than %d errors of one kind: only the first are shown",
+				f.Path, inspect.MaxAlike))
 		}
 		if alike > inspect.MaxAlike {
 			return
@@ -79,7 +80,8 @@ func (r Reader) errorsTable(ctx context.Context, t *catalog.Table) (*logical.Val
 		v.Rows = append(v.Rows, []expr.Expr{expr.String(f.Path), expr.BigInt(e.Line), expr.BigInt(e.Offset), column, expr.String(e.Reason), expr.String(e.Text)})
 	})
 	if err == nil && !all {
-		r.Host.Warn(fmt.Sprintf("%s has more than %d errors: only the first are shown", t.FullName(), inspect.MaxFaults))
+		r.Host.Warn(warning.Statistics.Newf("%s has more than %d errors: only the first are shown",
+			t.FullName(), inspect.MaxFaults))
 	}
 	return v, err
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Host gives a Reader access to the context of the statement that it serves, such as its catalog snapshot and privileges.
@@ -39,7 +40,7 @@ type Host interface {
 	// Describe returns the types of the parameters of a prepared statement, and the schema of its rows.
 	Describe(ctx context.Context, text string, st ast.Statement) ([]arrow.DataType, *arrow.Schema, error)
 	// Warn adds a warning for the user.
-	Warn(text string)
+	Warn(w warning.Warning)
 }
 
 // Reader produces the rows of system tables, SHOW and DESCRIBE for one statement.

@@ -62,7 +62,7 @@ func (r Reader) runtimeQueries(who *privileges.Set) (*logical.Values, error) {
 		}
 		state, failure := strings.ToUpper(q.State), TrinoError{}
 		if q.State == history.Failed || q.State == history.Cancelled {
-			state, failure = "FAILED", TrinoErrorOf(q.Kind, q.Error)
+			state, failure = "FAILED", TrinoErrorOf(q.Kind, q.Reason)
 		}
 		at := r.local(q.Started)
 		t.add(q.ID, state, q.User, q.Client, q.SQL, nil, nil, nil, nil, at, at, nil, r.end(q.State, q.Started, q.Wall), failure.Type, failure.Name)

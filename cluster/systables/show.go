@@ -89,7 +89,8 @@ func (r Reader) showStats(ctx context.Context, st *ast.Show) (string, error) {
 		if t := env.Snapshot.Table(cmp.Or(st.Table.Database(), r.Values.Database), st.Table.Name()); t != nil {
 			return ShowStats(t), nil
 		}
-		return "", diag.At(st.Table.Span(), diag.Unknown, "no table %q", st.Table.Name()).WithHint("SHOW TABLES lists them")
+		return "", diag.At(st.Table.Span(), diag.Unknown, "no table %q", st.Table.Name()).
+			WithNoTable("", st.Table.Name()).WithHint("SHOW TABLES lists them")
 	}
 	n, err := bind.Query(env, st.Query)
 	if err != nil {

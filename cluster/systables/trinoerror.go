@@ -1,8 +1,6 @@
 package systables
 
 import (
-	"strings"
-
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -30,23 +28,18 @@ var trinoErrors = map[diag.Kind]TrinoError{
 	diag.Unavailable: {"REMOTE_HOST_GONE", 65541, "EXTERNAL"},
 }
 
-// unknownNames maps a fragment of winnow's error message to Trino's error for an unknown table, database or function. Unknown columns are not listed
-// here.
-var unknownNames = map[string]TrinoError{
-	`no table "`:    {"TABLE_NOT_FOUND", 46, "USER_ERROR"},
-	`no database "`: {"SCHEMA_NOT_FOUND", 45, "USER_ERROR"},
-	`no function "`: {"FUNCTION_NOT_FOUND", 6, "USER_ERROR"},
+// trinoReasons has the errors for which Trino has a finer code than winnow.
+var trinoReasons = map[diag.Reason]TrinoError{
+	diag.NoTable:    {"TABLE_NOT_FOUND", 46, "USER_ERROR"},
+	diag.NoDatabase: {"SCHEMA_NOT_FOUND", 45, "USER_ERROR"},
+	diag.NoFunction: {"FUNCTION_NOT_FOUND", 6, "USER_ERROR"},
+	diag.RunTime:    trinoErrors[diag.Timeout],
 }
 
-// TrinoErrorOf returns Trino's error for a winnow error with code k and this message.
-func TrinoErrorOf(k diag.Kind, message string) TrinoError {
-	for text, e := range unknownNames {
-		if k == diag.Unknown && strings.Contains(message, text) {
-			return e
-		}
-	}
-	if k == diag.Limit && strings.Contains(message, "ran longer than") {
-		k = diag.Timeout
+// TrinoErrorOf returns Trino's error for a winnow error with code k and this reason.
+func TrinoErrorOf(k diag.Kind, reason diag.Reason) TrinoError {
+	if e, ok := trinoReasons[reason]; ok {
+		return e
 	}
 	if e, ok := trinoErrors[k]; ok {
 		return e

@@ -1,12 +1,15 @@
 package tracker
 
 import (
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/profile"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // The maximum lengths in bytes of a statement, its plan and its error in the history.
@@ -25,6 +28,7 @@ func (t *Tracker) record(s *Statement, err error) {
 	s.pending.End(func() *history.Statement {
 		h := t.describe(s, end)
 		h.State, h.Kind, h.Error = dispatch.Outcome(err)
+		h.Reason = diag.ReasonOf(err)
 		if h.State == history.Finished {
 			h.Fraction = 1
 		}
@@ -35,6 +39,9 @@ func (t *Tracker) record(s *Statement, err error) {
 		return h
 	})
 }
+
+// SetWarnings records the warnings of s, which have no secrets. Those of its running plan need not be among them.
+func (s *Statement) SetWarnings(list warning.List) { s.warnings.Store(&list) }
 
 // identify returns a history record with the information about s that is available when it begins.
 func (s *Statement) identify() *history.Statement {
@@ -51,7 +58,12 @@ func (t *Tracker) describe(s *Statement, now time.Time) *history.Statement {
 	if queued {
 		h.State = history.Queued
 	}
+	var warnings warning.List
+	if known := s.warnings.Load(); known != nil {
+		warnings = slices.Clone(*known)
+	}
 	if plan == nil {
+		h.SetWarnings(warnings)
 		return h
 	}
 	h.Engine, h.EngineID = plan.Engine()
@@ -60,11 +72,12 @@ func (t *Tracker) describe(s *Statement, now time.Time) *history.Statement {
 	h.Splits, h.Done, h.Fraction = p.SplitsTotal, p.SplitsDone, s.advance(plan, p)
 	h.CPU, h.RowsRead, h.Bytes, h.Files = time.Duration(st.CpuNanos), st.RowsRead, st.BytesRead, st.Files
 	h.Spilled, h.Peak, h.Avoided = st.SpilledBytes, st.PeakMemory, history.AvoidedOf(st)
-	h.BadRows, h.BadValues, h.BadTexts, h.Warnings = st.BadRows, st.BadValues, st.BadUtf8, st.Warnings
+	h.BadRows, h.BadValues, h.BadTexts = st.BadRows, st.BadValues, st.BadUtf8
 	_, h.Partitions, h.Of = plan.Planned.Count()
 	h.Plan = cut(profile.Stages(plan.Planned.Plan, st), longestPlan)
 	h.Tasks, h.ReadBy = plan.Query.Tasks(), plan.Query.ReadBy()
-	h.Warnings = s.RedactAll(h.Warnings...)
+	warnings.AddNew(s.RedactWarnings(st.WarningList())...)
+	h.SetWarnings(warnings)
 	for i := range h.Tasks {
 		h.Tasks[i].Error = s.RedactAll(h.Tasks[i].Error)[0]
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // SQL returns the statement without its secrets.
@@ -48,4 +49,12 @@ func (s *Statement) RedactAll(texts ...string) []string {
 		}
 	}
 	return out
+}
+
+// RedactWarnings returns the warnings without secrets. s is nil for a statement that is only planned.
+func (s *Statement) RedactWarnings(list warning.List) warning.List {
+	if s == nil || len(list) == 0 {
+		return list
+	}
+	return list.Redacted(s.Secrets().Text)
 }

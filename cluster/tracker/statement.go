@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/proto/progress"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Origin describes where a statement comes from.
@@ -31,15 +32,16 @@ type Statement struct {
 	Started time.Time
 	Rows    atomic.Int64 // number of rows returned so far
 
-	tracker *Tracker
-	sql     string // with its secrets: only SQL may be shown
-	trace   string // the client's trace; see history.Statement
-	cancel  context.CancelCauseFunc
-	pending *history.Pending // nil if it is quiet
-	hidden  atomic.Bool      // see HideStatistics
-	expired atomic.Bool      // see Expired
-	quota   admission.Quota
-	ended   sync.Once
+	tracker  *Tracker
+	sql      string // with its secrets: only SQL may be shown
+	trace    string // the client's trace; see history.Statement
+	cancel   context.CancelCauseFunc
+	pending  *history.Pending // nil if it is quiet
+	hidden   atomic.Bool      // see HideStatistics
+	warnings atomic.Pointer[warning.List]
+	expired  atomic.Bool // see Expired
+	quota    admission.Quota
+	ended    sync.Once
 
 	counters progress.Counters
 

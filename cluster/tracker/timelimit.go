@@ -21,7 +21,7 @@ func (s *Statement) LimitTime(ctx context.Context, values map[string]string) {
 	limitTo := func(limit time.Duration, name, raise string) {
 		if limit > 0 {
 			s.cancelAfter(ctx, limit, diag.Errorf(diag.Limit, "the statement ran longer than the %s allowed by %s", limit, name).
-				WithHint("read less data, or raise the limit with SET %s", raise))
+				WithReason(diag.RunTime).WithHint("read less data, or raise the limit with SET %s", raise))
 		}
 	}
 	limitTo(settings.HiveTimeout.Get(values), settings.HiveTimeout.Key, settings.HiveTimeout.Key)
@@ -37,7 +37,7 @@ func (s *Statement) LimitTime(ctx context.Context, values map[string]string) {
 func (s *Statement) LimitTimeByQuota(ctx context.Context, r *privileges.Set) {
 	if limit := s.tracker.opts.Quota.Of(r).RunTime; limit > 0 {
 		s.cancelAfter(ctx, limit, diag.Errorf(diag.Limit, "the statement ran longer than the %s allowed by the quota max_run_time of %s", limit, s.User).
-			WithHint("read less data, or ask an administrator to raise the quota"))
+			WithReason(diag.RunTime).WithHint("read less data, or ask an administrator to raise the quota"))
 	}
 }
 

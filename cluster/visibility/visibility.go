@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Filter lists the files that are visible to one statement. Its methods may be called from several goroutines.
@@ -48,7 +49,7 @@ func (f *Filter) Table(name string) *catalog.Table {
 }
 
 // List returns the visible files at and below location. t is the table that reads them, or nil if there is none.
-func (f *Filter) List(ctx context.Context, set *connectors.Set, t *catalog.Table, location string, warn func(string)) (all []connectors.Object, err error) {
+func (f *Filter) List(ctx context.Context, set *connectors.Set, t *catalog.Table, location string, warn warning.Func) (all []connectors.Object, err error) {
 	store, err := set.Store(location)
 	if err != nil {
 		return nil, err
@@ -74,7 +75,7 @@ const partFiles = 512
 // unless a name in the file's path sorts just as early. Such a file is held back until the listing has passed the markers.
 func (f *Filter) Among(
 	ctx context.Context, set *connectors.Set, t *catalog.Table, location string, markers []connectors.Object,
-	listed iter.Seq2[connectors.Object, error], warn func(string), each func([]connectors.Object) error,
+	listed iter.Seq2[connectors.Object, error], warn warning.Func, each func([]connectors.Object) error,
 ) error {
 	l := &listing{Filter: f, set: set, table: t, folder: strings.TrimSuffix(location, "/"), warn: warn}
 	for _, o := range markers {
@@ -159,7 +160,7 @@ type listing struct {
 	set    *connectors.Set
 	table  *catalog.Table
 	folder string
-	warn   func(string)
+	warn   warning.Func
 
 	found, tombstones []connectors.Object // since the last part was passed on
 	waitsFor          string              // the markers that can hide them have paths before this one
@@ -240,7 +241,8 @@ func (l *listing) other(ctx context.Context, write, p string, unknown bool) (boo
 	if name, _ := catalog.ParseWrite(write); name.ID != "" {
 		pending, err := l.isPending(ctx, write)
 		if pending {
-			l.tell(what+" pending", fmt.Sprintf("files of %s are skipped because another warehouse has not committed them yet, such as %s", what, p))
+			l.tell(what+" pending", warning.UncommittedFiles.Newf(
+				"files of %s are skipped because another warehouse has not committed them yet, such as %s", what, p))
 		}
 		if pending || err != nil {
 			return false, err
@@ -253,12 +255,12 @@ func (l *listing) other(ctx context.Context, write, p string, unknown bool) (boo
 	if t := l.table; l.Backup || t != nil && t.Kind == catalog.Managed && t.Catalog == "" {
 		return false, older // its partitions and columns may have changed with them
 	}
-	l.tell(what+" unknown", older.Msg+"; these files are read: "+older.Hint)
+	l.tell(what+" unknown", warning.StaleCatalog.New(older.Msg+"; these files are read: "+older.Hint))
 	return true, nil
 }
 
 // tell emits a warning, unless one of the same kind has been emitted already.
-func (l *listing) tell(kind, text string) {
+func (l *listing) tell(kind string, w warning.Warning) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.told == nil {
@@ -266,7 +268,7 @@ func (l *listing) tell(kind, text string) {
 	}
 	if !l.told[kind] {
 		l.told[kind] = true
-		l.warn(text)
+		l.warn(w)
 	}
 }
 

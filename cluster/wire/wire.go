@@ -90,6 +90,7 @@ func Fault(err error) *winnowpb.Fault {
 	}
 	f := &winnowpb.Fault{
 		Kind: string(d.Kind), Message: msg, Hint: d.Hint, SpanStart: int64(d.Span.Start), SpanEnd: int64(d.Span.End),
+		Reason: string(d.Reason), Database: d.Table.Database, Table: d.Table.Name,
 	}
 	if m := d.Misfit; m != nil {
 		f.Misfit = &winnowpb.Misfit{Location: m.Location, File: m.File, Records: m.Records}
@@ -104,6 +105,7 @@ func Error(f *winnowpb.Fault) error {
 	}
 	err := &diag.Error{
 		Kind: diag.Kind(f.Kind), Msg: f.Message, Hint: f.Hint, Span: diag.Span{Start: int(f.SpanStart), End: int(f.SpanEnd)},
+		Reason: diag.Reason(f.Reason), Table: diag.TableName{Database: f.Database, Name: f.Table},
 	}
 	if m := f.Misfit; m != nil {
 		err.Misfit = &diag.Misfit{Location: m.Location, File: m.File, Records: m.Records}

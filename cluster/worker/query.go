@@ -178,6 +178,7 @@ func (q *query) start(a *winnowpb.Assignment) error {
 			err = q.run(ctx, NewTask(q.opening.Task, stage, a), a, inputs, running.counters, reply)
 		}
 		reply.Done.Stats, reply.Done.Fault = running.counters.Snapshot(), wire.Fault(err)
+		reply.Done.Stats.AddWarningTexts()
 		if reply.Done.Elsewhere = ctx.Err() == nil && q.isOwn(err); reply.Done.Elsewhere {
 			q.logFailure(err)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cluster/server"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
+	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/planner/ddl"
 )
 
@@ -78,8 +79,8 @@ func definitionOf(ctx context.Context, conn *coord.Conn, t sample.Named, w io.Wr
 	if err != nil {
 		return "", err
 	}
-	for _, text := range res.Summary().Stats.GetWarnings() {
-		fmt.Fprintln(w, "warning:", text)
+	for _, found := range res.Summary().Stats.WarningList() {
+		fmt.Fprintln(w, render.OneLine(found.String()))
 	}
 	if err := res.Close(); err != nil {
 		return "", err

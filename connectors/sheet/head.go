@@ -1,10 +1,10 @@
 package sheet
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // HeadRows is the number of rows at the top of a sheet that are searched for the header. The header may be preceded by titles and notes.
@@ -12,11 +12,11 @@ const HeadRows = 50
 
 // Head is the header of a table in a sheet.
 type Head struct {
-	Rows      int      // of the sheet up to the header's last one
-	Texts     []string // by column of the sheet; "" has no header
-	Columns   []Column // of the table
-	Positions []int    // the column of the sheet of each column of the table, or Lacking
-	Warnings  []string // about the columns that the sheet lacks
+	Rows      int          // of the sheet up to the header's last one
+	Texts     []string     // by column of the sheet; "" has no header
+	Columns   []Column     // of the table
+	Positions []int        // the column of the sheet of each column of the table, or Lacking
+	Warnings  warning.List // about the columns that the sheet lacks
 }
 
 // Lacking is the value in Head.Positions for a table column that is missing from the sheet.
@@ -62,7 +62,8 @@ func FindHead(columns []Column, rows [][]string, where string, reading bool) (*H
 		h.Positions, _, _ = positions(columns, h.Texts)
 		for i, p := range h.Positions {
 			if p == Lacking {
-				h.Warnings = append(h.Warnings, fmt.Sprintf("%s has no column with the header %q, so column %s is NULL", where, columns[i].Header, columns[i].Name))
+				h.Warnings = append(h.Warnings, warning.MissingColumn.Newf("%s has no column with the header %q, "+
+					"so column %s is NULL", where, columns[i].Header, columns[i].Name).InFile(where).OfColumn(columns[i].Name))
 			}
 		}
 		return h, nil

@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/exec/words"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 const testZones, zoneRows = 6, 6
@@ -75,7 +76,7 @@ func newWorld(t *testing.T, seed uint64) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.c = &funcs.Ctx{Context: t.Context(), Mem: memory.DefaultAllocator, Warn: func(string) {},
+	w.c = &funcs.Ctx{Context: t.Context(), Mem: memory.DefaultAllocator, Warn: warning.Discard,
 		Session: &funcs.Session{Zone: zone, Settings: map[string]string{"hive.strict.timestamp.conversion": "false"}}}
 	type sort struct {
 		kind string

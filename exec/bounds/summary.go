@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // tester holds the state of one call of Test.
@@ -25,7 +26,7 @@ type tester struct {
 
 func newTester(c *funcs.Ctx, zones int, column func(*expr.Column) *Column) *tester {
 	quiet := *c
-	quiet.Warn = func(string) {} // a bound is not a row
+	quiet.Warn = warning.Discard // a bound is not a row
 	return &tester{c: &quiet, zones: zones, column: column}
 }
 

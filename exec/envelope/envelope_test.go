@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 func docker(text, stream string) string {
@@ -40,18 +42,18 @@ func TestReader(t *testing.T) {
 	for name, c := range rewritten {
 		r := c.format.NewReader(100)
 		for n := range len(c.in) { // a truncated file leaves nothing behind for the next one
-			r.Reset("f", strings.NewReader(c.in[:n]), func(string) {})
+			r.Reset("f", strings.NewReader(c.in[:n]), warning.Discard)
 			if _, err := r.Read(make([]byte, 1)); err != nil && err != io.EOF {
 				t.Errorf("%s, %d bytes: %v", name, n, err)
 			}
 		}
 		for _, in := range []string{c.in, c.want} {
-			warning := ""
-			r.Reset("f", iotest.OneByteReader(strings.NewReader(in)), func(text string) { warning += text })
+			warned := ""
+			r.Reset("f", iotest.OneByteReader(strings.NewReader(in)), func(w warning.Warning) { warned += w.Text })
 			got, err := io.ReadAll(r)
-			warned := strings.Contains(warning, c.warning) && (warning == "") == (c.warning == "")
+			warned := strings.Contains(warned, c.warning) && (warned == "") == (c.warning == "")
 			if err != nil || string(got) != c.want || !warned {
-				t.Errorf("%s: got %q, %v, warning %q; want %q", name, got, err, warning, c.want)
+				t.Errorf("%s: got %q, %v, warning %q; want %q", name, got, err, warned, c.want)
 			}
 		}
 	}
@@ -62,7 +64,7 @@ func TestEventsDoNotAllocate(t *testing.T) {
 		c := rewritten[name]
 		r, text := c.format.NewReader(100), strings.Repeat(c.in+"\n", 1000)
 		n := testing.AllocsPerRun(1, func() {
-			r.Reset("f", strings.NewReader(text), func(string) {})
+			r.Reset("f", strings.NewReader(text), warning.Discard)
 			if _, err := io.Copy(io.Discard, r); err != nil {
 				t.Error(err)
 			}

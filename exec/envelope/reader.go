@@ -2,13 +2,13 @@ package envelope
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 	"math"
 
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // maxBatch is the size in bytes that a batch may have even if records must be shorter.
@@ -20,7 +20,7 @@ type Reader struct {
 	lines  *textfile.Reader
 	limit  int // of the length of a line
 	path   string
-	warn   func(string)
+	warn   warning.Func
 	events events
 	joiner joiner
 	ready  []byte // what Read returns next
@@ -35,7 +35,7 @@ func (f *Format) NewReader(maxLine int) *Reader {
 }
 
 // Reset begins to read the text of the file at path, and reuses the buffers.
-func (r *Reader) Reset(path string, text io.Reader, warn func(string)) {
+func (r *Reader) Reset(path string, text io.Reader, warn warning.Func) {
 	if r.format.HasBatches() {
 		text = textfile.ValueLines(text)
 	}
@@ -96,10 +96,11 @@ func (r *Reader) finish() {
 	j := &r.joiner
 	r.ready = j.flush(r.events.out)
 	if j.unfinished {
-		r.warn("the last part of a long line is missing in " + r.path + ": its row has the text up to there")
+		r.warn(warning.SplitLine.New("the last part of a long line is missing in " + r.path +
+			": its row has the text up to there"))
 	}
 	if j.tooLong {
-		r.warn(fmt.Sprintf("the parts of a line in %s exceed '%s', so it is several rows",
+		r.warn(warning.SplitLine.Newf("the parts of a line in %s exceed '%s', so it is several rows",
 			r.path, property.MaxLine.Key))
 	}
 }
@@ -110,7 +111,7 @@ func (f *Format) Events(sample []byte) []byte {
 		return sample
 	}
 	r := f.NewReader(math.MaxInt32 / 2)
-	r.Reset("", bytes.NewReader(sample), func(string) {}) // a sample ends anywhere
+	r.Reset("", bytes.NewReader(sample), warning.Discard) // a sample ends anywhere
 	text, _ := io.ReadAll(r)                              // bytes are read without errors
 	return text
 }

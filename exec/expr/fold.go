@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Fold performs constant folding: it replaces calls on literals with their values, and CASE expressions with literal conditions with the chosen branch.
@@ -30,7 +31,7 @@ const mostFolded = 1 << 20
 
 func sessionCtx(s *funcs.Session) *funcs.Ctx {
 	quota := vec.NewQuota(memory.DefaultAllocator, mostFolded, mostFolded)
-	return &funcs.Ctx{Context: context.Background(), Mem: quota, Quota: quota, Session: s, Warn: func(string) {}}
+	return &funcs.Ctx{Context: context.Background(), Mem: quota, Quota: quota, Session: s, Warn: warning.Discard}
 }
 
 // timeless returns a context for calls whose result does not depend on the session.

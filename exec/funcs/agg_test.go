@@ -13,12 +13,13 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // newTestCtx returns a context with a fixed clock in UTC.
 func newTestCtx() *Ctx {
 	return &Ctx{
-		Context: context.Background(), Mem: memory.DefaultAllocator, Warn: func(string) {},
+		Context: context.Background(), Mem: memory.DefaultAllocator, Warn: warning.Discard,
 		Session: &Session{Now: time.Date(2020, 1, 5, 13, 4, 5, 678_000_000, time.UTC), Zone: time.UTC, Settings: map[string]string{}},
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // userCode defines the SQL function cel, which evaluates a CEL expression. CREATE FUNCTION … LANGUAGE cel stores a call of it.
@@ -180,7 +181,7 @@ func celKernel(program cel.Program, names []string, t arrow.DataType) Kernel {
 			if err != nil && strings.Contains(err.Error(), "cost limit exceeded") {
 				return nil, diag.Errorf(diag.Limit, "cel: evaluating one row exceeds the limit of %d steps", maxCELCost)
 			}
-			c.Warn("cel returns NULL where the expression fails")
+			c.Warn(warning.FunctionFailed.New("cel returns NULL where the expression fails"))
 			b.AppendNull()
 		}
 		return b.NewArray(), nil

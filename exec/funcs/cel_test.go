@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // TestCELBounded: no row costs much time or memory, whatever its expression is and whatever it holds.
@@ -79,7 +80,7 @@ func BenchmarkCEL(b *testing.B) {
 	}
 	const rows = 4096
 	rec := array.NewRecord(arrow.NewSchema([]arrow.Field{{Name: "s", Type: datatype.String}}, nil), []arrow.Array{column(rows, "/api/users")}, rows)
-	c := &funcs.Ctx{Mem: memory.DefaultAllocator, Session: &funcs.Session{}, Warn: func(string) {}}
+	c := &funcs.Ctx{Mem: memory.DefaultAllocator, Session: &funcs.Session{}, Warn: warning.Discard}
 	b.ReportAllocs()
 	for b.Loop() {
 		v, err := expr.Eval(c, call, rec)

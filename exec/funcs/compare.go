@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // comparisons lists the operators that compare two values, and BETWEEN.
@@ -301,7 +302,8 @@ func exactText(op string, a, b arrow.DataType) Kernel {
 
 // compareExact compares a number with a string. The result is NULL if the string is not a number.
 func compareExact(c *Ctx, op string, number, text Vec, n int) (arrow.Array, error) {
-	c.Warn("bigint is compared with string as numbers; CAST one of them to specify which is meant")
+	c.Warn(warning.SuspiciousSQL.New("bigint is compared with string as numbers; " +
+		"CAST one of them to specify which is meant"))
 	o := newBools(c, n, number, text)
 	x, y := fixedOf[int64](number), bytesOf(text)
 	for i := range n {

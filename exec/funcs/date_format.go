@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/javatime"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // dateFormats are the functions that format and parse times with patterns.
@@ -89,7 +90,7 @@ func (p *patternArg) of(c *Ctx, v Vec) func(i int) (*javatime.Format, error) {
 // f and true.
 func orWarn(c *Ctx, f *javatime.Format, err error) (*javatime.Format, bool) {
 	if err != nil {
-		c.Warn(err.Error())
+		c.Warn(warning.FunctionFailed.New(err.Error()))
 	}
 	return f, err == nil
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/javatime"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // evalScalar returns the text of a scalar function of arguments as for parseArg, without casts.
@@ -90,7 +91,7 @@ func TestSimpleDateFormat(t *testing.T) {
 func TestPatternColumn(t *testing.T) {
 	c := newTestCtx()
 	warned := ""
-	c.Warn = func(s string) { warned = s }
+	c.Warn = func(w warning.Warning) { warned = w.Text }
 	for _, r := range []struct {
 		name string
 		args []string

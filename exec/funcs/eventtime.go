@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/logtime"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // The functions behind the column $time. No function of a user can have such a name.
@@ -134,15 +135,17 @@ func textStamps(c *Ctx, v, path, modified Vec, zone *time.Location) func(i int) 
 			var doubtful bool
 			if s.Sec, doubtful = file.Date(s.Sec); doubtful && !toldYear {
 				toldYear = true
-				c.Warn("times without a year got it from the path or the modification time of their file, and it may be " +
-					"wrong: put such files in a folder like 2021/05/, or state the year in the table property winnow.time.event")
+				c.Warn(warning.GuessedYear.New("times without a year got it from the path or the modification time of their " +
+					"file, and it may be wrong: put such files in a folder like 2021/05/, " +
+					"or state the year in the table property winnow.time.event"))
 			}
 		}
 		if s.Abbreviation != nil && !s.Zoned && !toldZone {
 			if name, _ := time.Unix(localToUTC(s.Sec, zone), 0).In(zone).Zone(); name != string(s.Abbreviation) {
 				toldZone = true
-				c.Warn("the time zone " + string(s.Abbreviation) + " is ambiguous or unknown, so its times are read as " +
-					zone.String() + ": set the session time zone, or the zone in the table property winnow.time.event")
+				c.Warn(warning.UnknownZone.New("the time zone " + string(s.Abbreviation) + " is ambiguous or unknown, " +
+					"so its times are read as " + zone.String() + ": set the session time zone, " +
+					"or the zone in the table property winnow.time.event"))
 			}
 		}
 		return s, ok

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Vec is one argument of a kernel: an Arrow array with a value for each row, or a single constant value for all rows.
@@ -64,7 +65,7 @@ type Ctx struct {
 	Quota   *vec.Quota // bounds what is computed of a batch; Mem allocates from it. nil: no bounds
 	Session *Session
 	// Warn records a warning of the running statement, once per distinct message. It is never nil.
-	Warn func(text string)
+	Warn warning.Func
 	// Seq counts the batches that a task evaluates. rand(seed) uses Seq and Task to continue its sequence.
 	Task int
 	// Slot lets other tasks run first, and runs the parts of a long step in parallel. It is nil outside a task.

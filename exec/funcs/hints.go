@@ -10,7 +10,7 @@ import (
 // the last lists the valid names. If name is another engine's name for a winnow function, the hint gives winnow's name; otherwise it gives the most
 // similar name in known.
 func NoFunction(what, name string, known []string) *diag.Error {
-	err := diag.Errorf(diag.Unknown, "no %s %q", what, name)
+	err := diag.Errorf(diag.Unknown, "no %s %q", what, name).WithReason(diag.NoFunction)
 	name = strings.ToLower(name)
 	if reason, ok := internalNames[name]; ok {
 		err.Hint = reason

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/javaregex"
 	"github.com/winnowdb/winnow/exec/textsearch"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // regexes lists the functions that match Java regular expressions; see package javaregex.
@@ -60,7 +61,7 @@ func regexFunc(names, doc string, t arrow.DataType, k regexKernel, params ...par
 // tooHard reports whether a regular expression match has failed with an error, and if so records err as a warning. The result for such a row is NULL.
 func tooHard(c *Ctx, err error) bool {
 	if err != nil {
-		c.Warn(err.Error())
+		c.Warn(warning.FunctionFailed.New(err.Error()))
 	}
 	return err != nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/javaregex"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // regexArg is the pattern argument of one bound function call. A constant pattern is compiled when the call is bound; other patterns are compiled as
@@ -88,7 +89,7 @@ func (s *searchers) at(c *Ctx, pattern string) *javaregex.Searcher {
 		const entryBytes = 256
 		s.bytes += entryBytes + len(pattern)
 		if re, err := javaregex.Compile(pattern, 0); err != nil {
-			c.Warn(err.Error())
+			c.Warn(warning.FunctionFailed.New(err.Error()))
 		} else {
 			found = re.Searcher()
 			s.bytes += found.Size()

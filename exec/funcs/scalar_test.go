@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // testCtx returns a context whose session has strict timestamps and the zone of Hive's own tests.
@@ -27,7 +28,7 @@ func testCtx(t *testing.T) *funcs.Ctx {
 		t.Fatal(err)
 	}
 	s := &funcs.Session{Zone: zone, Settings: map[string]string{}}
-	return &funcs.Ctx{Context: context.Background(), Mem: memory.DefaultAllocator, Session: s, Warn: func(string) {}}
+	return &funcs.Ctx{Context: context.Background(), Mem: memory.DefaultAllocator, Session: s, Warn: warning.Discard}
 }
 
 // as is an argument of a type that no Go value names: text, cast to the type.

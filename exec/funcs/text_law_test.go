@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // column returns n rows of text, of the given values in turn.
@@ -68,7 +69,7 @@ func prepared(t testing.TB, name string, args []any, value string, n int) (*func
 	}
 	values := column(n, value)
 	rec := array.NewRecord(arrow.NewSchema([]arrow.Field{{Name: "v", Type: datatype.String}}, nil), []arrow.Array{values}, int64(n))
-	return &funcs.Ctx{Mem: memory.DefaultAllocator, Session: &funcs.Session{}, Warn: func(string) {}}, e, rec
+	return &funcs.Ctx{Mem: memory.DefaultAllocator, Session: &funcs.Session{}, Warn: warning.Discard}, e, rec
 }
 
 func TestTextAllocs(t *testing.T) {

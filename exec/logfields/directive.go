@@ -4,12 +4,12 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Directive returns the field names in a line such as "#Fields: date time c-ip", as found in the W3C extended log format and in Zeek logs. It returns
@@ -81,7 +81,7 @@ func NewReorderer(o Order) *Reorderer {
 // Reader returns a reader that yields text with the fields of each record rearranged into the table's order. The original order of a record is given by
 // the last #Fields line above it. Fields for which the table has no column are moved to the end and reported through warn. The reader is valid until the
 // next call.
-func (o *Reorderer) Reader(path string, text io.Reader, warn func(string)) io.Reader {
+func (o *Reorderer) Reader(path string, text io.Reader, warn warning.Func) io.Reader {
 	r := &o.r
 	r.in.Reset(text)
 	r.out.Reset()
@@ -92,7 +92,7 @@ func (o *Reorderer) Reader(path string, text io.Reader, warn func(string)) io.Re
 type reordered struct {
 	Order
 	path   string
-	warn   func(string)
+	warn   warning.Func
 	in     *bufio.Reader
 	out    bytes.Buffer
 	err    error
@@ -192,7 +192,8 @@ func (r *reordered) directive(line string) {
 	}
 	places, all := Places(r.Fields, names)
 	if len(all) > len(r.Fields) {
-		r.warn(fmt.Sprintf("%s has fields for which the table has no column: %s", r.path, strings.Join(all[len(r.Fields):], ", ")))
+		r.warn(warning.UnknownColumns.Newf("%s has fields for which the table has no column: %s",
+			r.path, strings.Join(all[len(r.Fields):], ", ")))
 	}
 	r.places, r.fields = places, make([][]byte, len(all))
 	if len(places) == len(all) && slices.IsSorted(places) {

@@ -54,7 +54,7 @@ func (b *Budget) CheckSent(rec arrow.Record) error {
 		row.Release()
 		if n > longest {
 			return diag.Errorf(diag.Limit, "a row of %d MiB is too large to send to another task: the memory limit of a query is %d MiB", n>>20, b.limit>>20).
-				WithHint(MoreMemory)
+				WithReason(diag.TooLarge).WithHint(moreMemory)
 		}
 	}
 	return nil

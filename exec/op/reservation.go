@@ -46,11 +46,7 @@ func (h *Reservation) ShouldSpill() bool {
 	return h.held >= min(minSpill, h.budget.Limit()/minSpillPart)
 }
 
-// These hints are attached to errors that report a query as too large for winnow. The coordinator appends another remedy if one is available.
-const (
-	MoreMemory = "give queries more memory (--memory)"
-	FewerRows  = "filter rows before the join"
-)
+const moreMemory = "give queries more memory (--memory)"
 
 // minLimit is how many bytes an operator may always hold if it cannot spill.
 const minLimit = 64 << 20
@@ -69,5 +65,5 @@ func (h *Reservation) LimitError(what string) error {
 		return nil
 	}
 	return diag.Errorf(diag.Limit, "%s needs %d MiB and cannot spill; a query may use %d MiB", what, h.held>>20, h.budget.Limit()>>20).
-		WithHint(MoreMemory)
+		WithReason(diag.TooLarge).WithHint(moreMemory)
 }

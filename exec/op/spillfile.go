@@ -53,7 +53,7 @@ func (c *counting) Write(b []byte) (int, error) {
 // SpillError converts err, which occurred while writing or reading a spill file, to an error for the user.
 func SpillError(err error) error {
 	return diag.Errorf(diag.Limit, "rows do not fit in memory, and spilling them failed: %w", spillFailure{err}).
-		WithHint("free space in the spill folder (--spill-dir), or " + MoreMemory)
+		WithReason(diag.TooLarge).WithHint("free space in the spill folder (--spill-dir), or " + moreMemory)
 }
 
 type spillFailure struct{ error }

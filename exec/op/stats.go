@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -36,6 +37,13 @@ func (c *Counters) Add(s *winnowpb.Stats) {
 	if s.BytesRead > 0 || s.RowsRead > 0 {
 		c.open.BytesRead, c.open.RowsRead = 0, 0
 	}
+}
+
+// Warn adds warnings to the task's statistics.
+func (c *Counters) Warn(warnings ...warning.Warning) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.stats.Warn(warnings...)
 }
 
 // Reading records how far the current file range has been read. The bytes and rows in p are provisional: they appear only in the result of Progress, and
@@ -105,9 +113,7 @@ func MergeStats(dst, src *winnowpb.Stats) {
 	for _, b := range src.Bad {
 		mergeBad(dst, b)
 	}
-	for _, w := range src.Warnings {
-		addOnce(dst, w)
-	}
+	dst.Warn(src.WarningList()...)
 	for _, s := range src.Strays {
 		mergeStray(dst, s)
 	}
@@ -123,26 +129,20 @@ func MergeStats(dst, src *winnowpb.Stats) {
 }
 
 // mergeStray adds s, a report of rows with an out-of-range time, to dst. If dst already has a report of the same kind for the same column, it keeps only
-// the more severe one and that report's warning. The result does not depend on the order of the calls.
+// the more severe one. The result does not depend on the order of the calls.
 func mergeStray(dst *winnowpb.Stats, s *winnowpb.Stray) {
-	warning := func(s *winnowpb.Stray) string { return s.What + ": " + s.Mend }
 	at := slices.IndexFunc(dst.Strays, func(have *winnowpb.Stray) bool {
 		return have.Column == s.Column && (have.SlackSeconds == 0) == (s.SlackSeconds == 0)
 	})
 	if at < 0 {
 		dst.Strays = append(dst.Strays, s)
-	} else {
-		other := dst.Strays[at]
-		if cmp.Or(cmp.Compare(other.SlackSeconds, s.SlackSeconds), cmp.Compare(s.File, other.File), cmp.Compare(s.Value, other.Value)) > 0 {
-			s, other = other, s
-		}
-		dst.Strays[at] = s
-		if i := slices.Index(dst.Warnings, warning(other)); i >= 0 {
-			dst.Warnings = slices.Delete(dst.Warnings, i, i+1)
-		}
+		return
 	}
-	if s.What != "" && !slices.Contains(dst.Warnings, warning(s)) { // rows may be missing, so maxBad does not apply
-		dst.Warnings = append(dst.Warnings, warning(s))
+	other := dst.Strays[at]
+	order := cmp.Or(cmp.Compare(other.SlackSeconds, s.SlackSeconds),
+		cmp.Compare(s.File, other.File), cmp.Compare(s.Value, other.Value))
+	if order <= 0 {
+		dst.Strays[at] = s
 	}
 }
 
@@ -155,17 +155,6 @@ func mergeBad(dst *winnowpb.Stats, b *winnowpb.BadValues) {
 	}
 	if len(dst.Bad) < maxBad {
 		dst.Bad = append(dst.Bad, &winnowpb.BadValues{Table: b.Table, Column: b.Column, File: b.File, Count: b.Count})
-	}
-}
-
-func addOnce(dst *winnowpb.Stats, w string) {
-	for _, have := range dst.Warnings {
-		if have == w {
-			return
-		}
-	}
-	if len(dst.Warnings) < maxBad {
-		dst.Warnings = append(dst.Warnings, w)
 	}
 }
 

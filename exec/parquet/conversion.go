@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // conversion converts the values of a Parquet leaf column to the table column's type when the two differ, as after ALTER TABLE … CHANGE COLUMN. A value
@@ -166,7 +167,7 @@ func finishAs(mem memory.Allocator, v values, k *conversion, t arrow.DataType, v
 		return datatype.Nulls(mem, k.to, 0), nil
 	}
 	// The values of a file do not depend on the session that reads them.
-	c := &funcs.Ctx{Context: context.Background(), Mem: mem, Session: &funcs.Session{Zone: time.UTC}, Warn: func(string) {}}
+	c := &funcs.Ctx{Context: context.Background(), Mem: mem, Session: &funcs.Session{Zone: time.UTC}, Warn: warning.Discard}
 	out, err := k.cast(c, []funcs.Vec{{Array: stored}}, n)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Column is a column of a table: its name in lower case and its type.
@@ -30,7 +31,7 @@ type Options struct {
 	Mem memory.Allocator
 	// Unfit is called for the first value of a column that the table's type cannot hold. Such values are NULL, unless it returns an error. It may be
 	// nil.
-	Unfit func(message string) error
+	Unfit func(warning.Warning) error
 }
 
 // Reader reads the row groups of a file in batches. It decodes only the columns and rows that the caller requests, and does not decompress pages that
@@ -331,8 +332,9 @@ func (r *Reader) tellUnfit(i int) error {
 			continue
 		}
 		l.told = true
-		err := r.opts.Unfit(fmt.Sprintf("%s: column %s is %s in the file, and its value %s is not a valid %s", r.file.path, r.want[i].Name,
-			r.cols[i].bound.typeName(), l.change.lost, datatype.Name(l.change.to)))
+		w := warning.BadValues.Newf("%s: column %s is %s in the file, and its value %s is not a valid %s",
+			r.file.path, r.want[i].Name, r.cols[i].bound.typeName(), l.change.lost, datatype.Name(l.change.to))
+		err := r.opts.Unfit(w.InFile(r.file.path).OfColumn(r.want[i].Name))
 		if err != nil {
 			return err
 		}

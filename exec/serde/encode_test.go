@@ -140,7 +140,7 @@ func TestWriterWarnings(t *testing.T) {
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if got := w.Warnings(); len(got) != 1 || !strings.Contains(got[0], `1 value of column a is read back wrongly, "x,y" as "x"`) || b.String() != "a\nx,y\nz\n" {
+	if got := w.Warnings().Texts(); len(got) != 1 || !strings.Contains(got[0], `1 value of column a is read back wrongly, "x,y" as "x"`) || b.String() != "a\nx,y\nz\n" {
 		t.Errorf("%q, %q", got, b.String())
 	}
 }

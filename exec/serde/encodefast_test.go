@@ -86,7 +86,7 @@ func TestDoubtfulColumnsShowAllLosses(t *testing.T) {
 			if err := r.write(new(bytes.Buffer), rec, &lost); err != nil {
 				t.Fatal(err)
 			}
-			return strings.Join(lost.warnings(table), "\n")
+			return strings.Join(lost.warnings(table).Texts(), "\n")
 		}
 		doubtful := table.doubtfulColumns()
 		if got, want := warnings(doubtful), warnings([]int{0, 1, 2}); got != want || len(doubtful) != c.doubtful {

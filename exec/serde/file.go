@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textvalue"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Input is the text of one file of a table.
@@ -25,7 +26,7 @@ type Input struct {
 
 // OpenInput returns the text of a file; see textfile.Opener. raw must read the file from its first byte, and path is used in errors and warnings. The
 // caller must close each Input before opening the next. A table with winnow.detect adapts to the layout of the file; see Forms.
-func (t *Table) OpenInput(path string, raw io.Reader, warn func(string)) (*Input, error) {
+func (t *Table) OpenInput(path string, raw io.Reader, warn warning.Func) (*Input, error) {
 	text, err := t.files.Open(path, raw, warn)
 	if err != nil {
 		return nil, err
@@ -34,7 +35,7 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn func(string)) (*Input
 	switch {
 	case t.detector != nil:
 		var notes fileNotes
-		if in.Reader, notes = t.readForm(path, in.Reader); notes.warning != "" {
+		if in.Reader, notes = t.readForm(path, in.Reader); notes.warning.Code != "" {
 			warn(notes.warning)
 		}
 		in.Head, in.Unknown, in.Undivided = nil, notes.unknown, in.Undivided || notes.undivided
@@ -70,7 +71,7 @@ const (
 // OpenText is like OpenInput, but does not apply the text transformations of the table's format. It sets t.Framing for the file and also reports whether
 // the text can be split.
 func (t *Table) OpenText(path string, raw io.Reader) (*textfile.Input, Cut, error) {
-	text, err := t.files.Open(path, raw, func(string) {})
+	text, err := t.files.Open(path, raw, warning.Discard)
 	if err != nil {
 		return nil, Uncut, err
 	}
@@ -280,6 +281,6 @@ func unescapeDelimiter(text string) string {
 }
 
 // Advise returns warnings about the values of a file that did not parse; see textvalue.Advise.
-func (t *Table) Advise(path string, columns []textvalue.Unread) []string {
+func (t *Table) Advise(path string, columns []textvalue.Unread) warning.List {
 	return textvalue.Advise(t.spec.props, path, columns)
 }

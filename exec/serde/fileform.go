@@ -3,7 +3,6 @@ package serde
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file lets a delimited text table adapt to the form (the layout of fields) of each file, as set by the property winnow.detect.
@@ -109,7 +109,7 @@ func newDetector(s *spec, form *fileForm) *csvform.Detector {
 type fileNotes struct {
 	undivided bool     // its records are found only by reading it from its start
 	unknown   []string // names in its header that are no columns
-	warning   string
+	warning   warning.Warning
 	err       error // of reading its start; the reader of the text returns it too
 }
 
@@ -167,25 +167,31 @@ func (t *Table) match(path string, found csvform.Form) (columns []int, notes fil
 		return t.declared.columns, notes
 	case found.Names == nil:
 		if found.Titles == 1 && usual != 1 {
-			notes.warning = fmt.Sprintf("the first line of %s is skipped as a title", path)
+			notes.warning = warning.GuessedHeader.Newf("the first line of %s is skipped as a title", path)
 		} else if found.Titles > 0 && found.Titles != usual {
-			notes.warning = fmt.Sprintf("the first %d lines of %s are skipped as titles", found.Titles, path)
+			notes.warning = warning.GuessedHeader.Newf("the first %d lines of %s are skipped as titles", found.Titles, path)
 		} else if found.Titles != usual && found.Width > 0 {
-			notes.warning = fmt.Sprintf("%s has no header, so its fields are read in the order of the columns: %s", path, someNames(names))
+			notes.warning = warning.GuessedHeader.Newf("%s has no header, "+
+				"so its fields are read in the order of the columns: %s", path, someNames(names))
 		}
 		return t.declared.columns, notes
 	case len(notes.unknown) == len(columns) && found.Empty:
-		return t.declared.columns, fileNotes{warning: fmt.Sprintf("%s has no rows, only the line %s", path, someNames(notes.unknown))}
+		empty := warning.GuessedHeader.Newf("%s has no rows, only the line %s", path, someNames(notes.unknown))
+		return t.declared.columns, fileNotes{warning: empty}
 	case len(notes.unknown) == len(columns) && len(columns) == len(names):
-		notes.warning = fmt.Sprintf("the header of %s names no column of the table, so its fields are read in their order: %s", path, someNames(notes.unknown))
+		notes.warning = warning.HeaderMismatch.Newf("the header of %s names no column of the table, "+
+			"so its fields are read in their order: %s", path, someNames(notes.unknown))
 		return t.declared.columns, notes
 	case len(notes.unknown) == len(columns):
-		notes.warning = fmt.Sprintf("the header of %s names no column of the table, so its rows are NULL: %s", path, someNames(notes.unknown))
+		notes.warning = warning.HeaderMismatch.Newf("the header of %s names no column of the table, "+
+			"so its rows are NULL: %s", path, someNames(notes.unknown))
 		return columns, notes
 	case found.Skip() > 1 && found.Skip() != usual:
-		notes.warning = fmt.Sprintf("the first %d lines of %s are skipped as titles and a header", found.Skip(), path)
+		notes.warning = warning.GuessedHeader.Newf("the first %d lines of %s are skipped as titles and a header",
+			found.Skip(), path)
 	case !found.Sure:
-		notes.warning = fmt.Sprintf("the first line of %s is skipped as a header, but might be data: %s", path, someNames(found.Header))
+		notes.warning = warning.GuessedHeader.Newf("the first line of %s is skipped as a header, but might be data: %s",
+			path, someNames(found.Header))
 	}
 	t.byName = true
 	return columns, notes

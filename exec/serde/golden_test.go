@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 var update = flag.Bool("update", false, "rewrite the rows of testdata/serde/*.txtar")
@@ -58,7 +59,7 @@ func readAll(t testing.TB, table *Table, data []byte) (rows []string, counts col
 	if err != nil {
 		t.Fatal(err)
 	}
-	in, err := table.OpenInput("file", bytes.NewReader(data), func(string) {})
+	in, err := table.OpenInput("file", bytes.NewReader(data), warning.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}

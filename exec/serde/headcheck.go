@@ -10,11 +10,12 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // checkHead compares the table's definition with the start of a file. It warns if the separator, the quotes or the non-data lines do not match, suggests
 // the clause to write, and reports whether the mismatch produces wrong values.
-func (t *Table) checkHead(path string, head []byte, warn func(string)) bool {
+func (t *Table) checkHead(path string, head []byte, warn warning.Func) bool {
 	if !t.Lines() || len(head) == 0 {
 		return false
 	}
@@ -23,12 +24,12 @@ func (t *Table) checkHead(path string, head []byte, warn func(string)) bool {
 	if len(l.lines) == 0 {
 		return false
 	}
-	say := func(format string, args ...any) { warn(fmt.Sprintf(format, args...)) }
 	if t.Footer > 0 { // they may be the footer, and skipping them would then cost the last rows
 		l.blanks = 0
 	}
 	if l.comments > 0 {
-		say("lines of %s begin with #: set the table property 'comment.prefix'='#' to skip them", path)
+		warn(warning.CommentLines.Newf("lines of %s begin with #: set the table property 'comment.prefix'='#' to skip "+
+			"them", path))
 	}
 	if l.sep == 0 {
 		if l.blanks > 0 && l.columns > 1 {
@@ -41,7 +42,8 @@ func (t *Table) checkHead(path string, head []byte, warn func(string)) bool {
 		if l.csv {
 			clause = fmt.Sprintf("'separatorChar'='%s'", shown(other))
 		}
-		say("the fields of %s are separated by '%s', not by '%s': write %s", path, shown(other), shown(l.sep), clause)
+		warn(warning.WrongDelimiter.Newf("the fields of %s are separated by '%s', not by '%s': write %s",
+			path, shown(other), shown(l.sep), clause))
 		return true
 	}
 	l.readFields()
@@ -54,18 +56,20 @@ func (t *Table) checkHead(path string, head []byte, warn func(string)) bool {
 	case n == t.Header:
 		n = 0
 	case n == 1 && names:
-		say("the first line of %s contains the column names: %s", path, headerAdvice(n))
+		warn(warning.HeaderAsData.Newf("the first line of %s contains the column names: %s", path, headerAdvice(n)))
 	case n == 1:
-		say("the first line of %s looks like a header: %s", path, headerAdvice(n))
+		warn(warning.HeaderAsData.Newf("the first line of %s looks like a header: %s", path, headerAdvice(n)))
 	case n > 1:
-		say("the first %d lines of %s are titles and a header: %s", n, path, headerAdvice(n))
+		warn(warning.HeaderAsData.Newf("the first %d lines of %s are titles and a header: %s", n, path, headerAdvice(n)))
 	}
 	switch {
 	case l.quoted && !l.csv:
-		say("fields of %s are in quotes: ROW FORMAT SERDE 'org.apache.hadoop.hive.serde2.OpenCSVSerde' with 'typed'='true' removes the quotes", path)
+		warn(warning.QuotesKept.Newf("fields of %s are in quotes: ROW FORMAT SERDE "+
+			"'org.apache.hadoop.hive.serde2.OpenCSVSerde' with 'typed'='true' removes the quotes", path))
 		return true
 	case l.spaced > 1 && l.spaced == l.separators:
-		say("a space follows each '%s' in %s and becomes part of the value: trim() removes it", shown(l.sep), path)
+		warn(warning.SpacesKept.Newf("a space follows each '%s' in %s and becomes part of the value: trim() removes it",
+			shown(l.sep), path))
 	}
 	return n > 0 || l.comments > 0
 }
@@ -81,8 +85,9 @@ func headerAdvice(n int) string {
 }
 
 // BlankLines returns the warning that the blank lines of the file at path are read as rows of NULLs.
-func BlankLines(path string) string {
-	return fmt.Sprintf("blank lines of %s are read as rows: set the table property 'skip.blank.lines'='true' to skip them", path)
+func BlankLines(path string) warning.Warning {
+	return warning.BlankLines.Newf("blank lines of %s are read as rows: "+
+		"set the table property 'skip.blank.lines'='true' to skip them", path)
 }
 
 // EndsBlank reports whether the last line of b is blank but is still read as a row. b must consist of whole lines.

@@ -15,11 +15,13 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// WrittenPrefix is the prefix of warnings and errors about rows that do not read back as they were written. These messages contain no data other than
-// the written rows, so they can be shown even when a statement's other messages are hidden from the user.
-const WrittenPrefix = "write: "
+// notReadBack returns the error for rows that the table would not read as they are written. It quotes only those rows.
+func notReadBack(format string, args ...any) *diag.Error {
+	return diag.Errorf(diag.BadValue, "write: "+format, args...).WithReason(diag.Reason(warning.WrittenRows))
+}
 
 // readBack verifies written rows: it encodes them, decodes the text as a query would, and compares the values. Each text format and property can lose
 // values in different ways, and the round trip detects all of them.
@@ -180,16 +182,16 @@ func (r *readBack) refuse(rec arrow.Record) error {
 		case !r.whole(text.Bytes()):
 			return r.lineEnd(rec, int(i))
 		case t.ignored().Has(line):
-			return diag.Errorf(diag.BadValue, WrittenPrefix+"the row whose column %s is %s would not be read, because the table skips such lines",
+			return notReadBack("the row whose column %s is %s would not be read, because the table skips such lines",
 				t.spec.Columns[0].Name, shownValue(rec.Column(0), int(i))).
 				WithHint("write it to a table without the properties '%s', '%s' and '%s'", property.CommentPrefix.Key, property.SkipBlank.Key, property.Detect.Key)
 		case len(line) > t.MaxLine:
-			return diag.Errorf(diag.BadValue, WrittenPrefix+"a row has %d bytes, and the table reads at most %d", len(line), t.MaxLine).
+			return notReadBack("a row has %d bytes, and the table reads at most %d", len(line), t.MaxLine).
 				WithHint("raise the table property '%s', or write to a table that is STORED AS PARQUET", property.MaxLine.Key)
 		}
 	}
 	if r.records != int(rec.NumRows()) { // each row alone is a record, but not when it follows another
-		return diag.Errorf(diag.BadValue, WrittenPrefix+"%d rows would be read as %d, because column %s does not always begin as '%s' requires",
+		return notReadBack("%d rows would be read as %d, because column %s does not always begin as '%s' requires",
 			rec.NumRows(), r.records, t.spec.Columns[0].Name, property.RecordStart.Key).WithHint("write them to a table without that property")
 	}
 	return nil
@@ -218,7 +220,7 @@ func (r *readBack) lineEnd(rec arrow.Record, i int) error {
 	case textfile.AnyLine, textfile.Newline:
 		keeps = map[string]string{"delimited": `, or has ROW FORMAT DELIMITED … ESCAPED BY '\\'`, "csv": ", or has the SerDe property 'multiline'='true'"}[t.Format.Name]
 	}
-	return diag.Errorf(diag.BadValue, WrittenPrefix+"column %s has a line break, which would split the row in this table: %s", t.spec.Columns[c].Name, shownValue(rec.Column(c), i)).
+	return notReadBack("column %s has a line break, which would split the row in this table: %s", t.spec.Columns[c].Name, shownValue(rec.Column(c), i)).
 		WithHint("write to a table that is STORED AS PARQUET%s; or remove the line breaks with regexp_replace", keeps)
 }
 
@@ -287,25 +289,29 @@ func shownValue(a arrow.Array, i int) string {
 	return fmt.Sprintf("%.60q", appendPlain(nil, a, i))
 }
 
-func (l *losses) warnings(t *Table) (out []string) {
-	add := func(format string, args ...any) { out = append(out, WrittenPrefix+fmt.Sprintf(format, args...)) }
+func (l *losses) warnings(t *Table) (out warning.List) {
 	if l.records != l.rows {
-		add("%d rows are read back as %d, because values have line breaks or look like lines that are skipped: STORED AS PARQUET preserves them", l.rows, l.records)
+		out.Add(warning.WrittenRows.Newf("write: %d rows are read back as %d, because values have line breaks "+
+			"or look like lines that are skipped: STORED AS PARQUET preserves them", l.rows, l.records))
 	}
 	advice := "STORED AS PARQUET keeps all values"
 	if l.unescaped {
 		advice = "without ESCAPED BY a value cannot contain a delimiter or equal the NULL marker; " + advice
 	}
 	for c, v := range l.values {
-		switch name := t.spec.Columns[c].Name; {
-		case v.count == 1:
-			add("1 value of column %s is read back wrongly, %s as %s: %s", name, v.written, v.read, advice)
-		case v.count > 1:
-			add("%d values of column %s are read back wrongly, such as %s as %s: %s", v.count, name, v.written, v.read, advice)
+		if v.count == 0 {
+			continue
 		}
+		format := "write: %d values of column %s are read back wrongly, such as %s as %s: %s"
+		if v.count == 1 {
+			format = "write: %d value of column %s is read back wrongly, %s as %s: %s"
+		}
+		name := t.spec.Columns[c].Name
+		w := warning.WrittenValues.Newf(format, v.count, name, v.written, v.read, advice)
+		out.Add(w.OfColumn(name).Counting(int64(v.count)))
 	}
 	if l.replaced {
-		add("characters that the table's serialization.encoding lacks are replaced")
+		out.Add(warning.WrittenValues.New("write: characters that the table's serialization.encoding lacks are replaced"))
 	}
 	return out
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Output creates the Writers of a table, and holds what they share. Different Writers can be used at the same time.
@@ -214,4 +215,4 @@ func (w *Writer) Close() error {
 }
 
 // Warnings returns messages about the rows that are not read back as they were written.
-func (w *Writer) Warnings() []string { return w.lost.warnings(w.output.table) }
+func (w *Writer) Warnings() warning.List { return w.lost.warnings(w.output.table) }

@@ -14,6 +14,7 @@ import (
 	"github.com/klauspost/compress/flate"
 
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // archive reads the files of a zip or tar file in order.
@@ -121,7 +122,7 @@ func (t tarFiles) next() (string, error) {
 	}
 }
 
-func openTar(o *Opener, path string, raw io.Reader, _ func(string)) (decompressor, error) {
+func openTar(o *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
 	return newExternal("tar", path, raw).readsTar(o), nil
 }
 
@@ -130,7 +131,7 @@ func (e *external) readsTar(o *Opener) *external {
 	return e.reads(newMembers(tarFiles{tar.NewReader(e.in)}, o.Header))
 }
 
-func openZip(o *Opener, path string, raw io.Reader, _ func(string)) (decompressor, error) {
+func openZip(o *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
 	l := newExternal("zip", path, raw)
 	return l.reads(newMembers(&zipFiles{in: l.in}, o.Header)), nil
 }

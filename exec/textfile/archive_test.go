@@ -13,6 +13,8 @@ import (
 	"github.com/klauspost/compress/snappy"
 	"github.com/pierrec/lz4/v4"
 	"github.com/ulikunitz/xz"
+
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // hadoopFile packs text as Hadoop's codecs do: blocks of two chunks.
@@ -87,7 +89,7 @@ func TestPackedFiles(t *testing.T) {
 	text, files := packedFiles(t)
 	o := Opener{Header: 1}
 	read := func(name string, data []byte) (string, error) {
-		in, err := o.Open(name, bytes.NewReader(data), func(string) {})
+		in, err := o.Open(name, bytes.NewReader(data), warning.Discard)
 		if err != nil {
 			return "", err
 		}

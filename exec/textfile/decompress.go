@@ -17,6 +17,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/inflate"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // codec describes a compression format or archive format for whole files.
@@ -24,7 +25,7 @@ type codec struct {
 	name  string
 	exts  []string
 	magic string // the first bytes of all files; "" if files have none in common
-	open  func(o *Opener, path string, raw io.Reader, warn func(string)) (decompressor, error)
+	open  func(o *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error)
 }
 
 // codecs lists the compression formats that are recognised, by magic bytes or otherwise by file name. An entry whose open function is nil is not
@@ -178,14 +179,14 @@ type gunzip struct {
 	outer decompressor // what z reads; nil: the file
 	o     *Opener
 	path  string
-	warn  func(string)
+	warn  warning.Func
 }
 
-func openGzip(o *Opener, path string, raw io.Reader, warn func(string)) (decompressor, error) {
+func openGzip(o *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error) {
 	return newGunzip(o, path, raw, warn), nil
 }
 
-func newGunzip(o *Opener, path string, raw io.Reader, warn func(string)) *gunzip {
+func newGunzip(o *Opener, path string, raw io.Reader, warn warning.Func) *gunzip {
 	g := &gunzip{o: o, path: path, warn: warn}
 	if last := len(o.gunzip) - 1; last < 0 {
 		g.z = inflate.NewReader(raw)
@@ -204,7 +205,7 @@ const (
 )
 
 // openInnerGzip reads the gzip data that another decompressor returns.
-func openInnerGzip(o *Opener, path string, outer decompressor, warn func(string)) decompressor {
+func openInnerGzip(o *Opener, path string, outer decompressor, warn warning.Func) decompressor {
 	g := newGunzip(o, path, outer, warn)
 	g.outer = outer
 	return g
@@ -226,11 +227,11 @@ func (g *gunzip) warnTrailing() {
 	if n == 0 || g.warn == nil {
 		return
 	}
-	what := "other bytes"
+	code, what := warning.TrailingBytes, "other bytes"
 	if nuls {
-		what = "NUL bytes"
+		code, what = warning.Padding, "NUL bytes"
 	}
-	g.warn(fmt.Sprintf("%d %s after the end of the gzip data in %s", n, what, g.path))
+	g.warn(code.Newf("%d %s after the end of the gzip data in %s", n, what, g.path))
 	g.warn = nil
 }
 
@@ -348,7 +349,7 @@ func (l *external) Peek(n int) []byte {
 // Close implements decompressor.
 func (l *external) Close() { l.done() }
 
-func openXZ(_ *Opener, path string, raw io.Reader, _ func(string)) (decompressor, error) {
+func openXZ(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
 	l := newExternal("xz", path, raw)
 	z, err := xz.NewReader(l.in)
 	if err == io.EOF {
@@ -377,7 +378,7 @@ func (c *countingReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func openBzip2(o *Opener, path string, raw io.Reader, warn func(string)) (decompressor, error) {
+func openBzip2(o *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error) {
 	l := newExternal("bzip2", path, raw)
 	l.readsBlocks(newBzip2Splitter(l.in), o.Cores)
 	return l.reads(&bunzip{z: l.blocks, path: path, warn: warn}), nil
@@ -387,7 +388,7 @@ func openBzip2(o *Opener, path string, raw io.Reader, warn func(string)) (decomp
 type bunzip struct {
 	z    io.Reader
 	path string
-	warn func(string)
+	warn warning.Func
 }
 
 // errBehind is the error that compress/bzip2 returns for trailing bytes after the end of the bzip2 data.
@@ -398,7 +399,7 @@ func (b *bunzip) Read(p []byte) (int, error) {
 	n, err := b.z.Read(p)
 	if err == errBehind {
 		if err = io.EOF; b.warn != nil {
-			b.warn("other bytes after the end of the bzip2 data in " + b.path)
+			b.warn(warning.TrailingBytes.New("other bytes after the end of the bzip2 data in " + b.path))
 			b.warn = nil
 		}
 	}
@@ -408,7 +409,7 @@ func (b *bunzip) Read(p []byte) (int, error) {
 // maxZstdWindow is the maximum zstd window size, which limits the memory needed for one file. Files written with zstd --long=27 need half of it.
 const maxZstdWindow = 256 << 20
 
-func openZstd(o *Opener, path string, raw io.Reader, _ func(string)) (_ decompressor, err error) {
+func openZstd(o *Opener, path string, raw io.Reader, _ warning.Func) (_ decompressor, err error) {
 	l, z := newExternal("zstd", path, raw), o.unzstd
 	if o.unzstd = nil; z != nil {
 		err = z.Reset(l.in)
@@ -423,7 +424,7 @@ func openZstd(o *Opener, path string, raw io.Reader, _ func(string)) (_ decompre
 	return l.reads(z), nil
 }
 
-func openDeflate(_ *Opener, path string, raw io.Reader, _ func(string)) (decompressor, error) {
+func openDeflate(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
 	l := newExternal("deflate", path, raw)
 	z, err := zlib.NewReader(l.in)
 	if err == io.EOF {

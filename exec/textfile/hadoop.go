@@ -9,6 +9,8 @@ import (
 
 	"github.com/klauspost/compress/snappy"
 	"github.com/pierrec/lz4/v4"
+
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // maxBlock bounds the memory for one block of a file. Hadoop writes blocks of 256 KiB by default.
@@ -84,22 +86,22 @@ func unlz4(dst, src []byte) ([]byte, error) {
 	return dst[:max(0, n)], err
 }
 
-func openSnappy(_ *Opener, path string, raw io.Reader, _ func(string)) (decompressor, error) {
+func openSnappy(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
 	l := newExternal("snappy", path, raw)
 	return l.reads(snappy.NewReader(l.in)), nil
 }
 
-func openHadoopSnappy(_ *Opener, path string, raw io.Reader, _ func(string)) (decompressor, error) {
+func openHadoopSnappy(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
 	l := newExternal("snappy", path, raw)
 	return l.reads(&hadoopBlocks{in: l.in, decode: unsnap}), nil
 }
 
-func openHadoopLZ4(_ *Opener, path string, raw io.Reader, _ func(string)) (decompressor, error) {
+func openHadoopLZ4(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
 	l := newExternal("lz4", path, raw)
 	return l.reads(&hadoopBlocks{in: l.in, decode: unlz4}), nil
 }
 
-func openLZ4(_ *Opener, path string, raw io.Reader, _ func(string)) (decompressor, error) {
+func openLZ4(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
 	l := newExternal("lz4", path, raw)
 	return l.reads(&lz4Frames{in: l.in, z: lz4.NewReader(l.in)}), nil
 }

@@ -8,7 +8,6 @@ package textfile
 import (
 	"bytes"
 	"encoding/binary"
-	"fmt"
 	"io"
 	"strings"
 	"unicode/utf8"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/inflate"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // HeadBytes is the number of bytes at the start of a file that decide its format.
@@ -61,7 +61,7 @@ func (in *Input) Close() {
 // Open returns the text of raw, which begins at the first byte of a file. The bytes of the file, and not its name, decide whether it is compressed. The
 // error has code BAD_FILE if the file is not text, and code UNSUPPORTED if its compression is not supported. Open, and the Input until it is closed,
 // call warn for problems that do not prevent reading the file.
-func (o *Opener) Open(path string, raw io.Reader, warn func(string)) (*Input, error) {
+func (o *Opener) Open(path string, raw io.Reader, warn warning.Func) (*Input, error) {
 	head, rest, err := o.peek(raw)
 	if err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func (o *Opener) Open(path string, raw io.Reader, warn func(string)) (*Input, er
 
 // decompress sets up the Input to read the text of a file, decompressing it if necessary. head holds the first bytes of the file as stored. The result
 // is the first bytes of the text.
-func (o *Opener) decompress(in *Input, path string, head []byte, warn func(string)) ([]byte, error) {
+func (o *Opener) decompress(in *Input, path string, head []byte, warn warning.Func) ([]byte, error) {
 	named, hasName := byName(path)
 	c, packed := codecOf(path, head)
 	other, lacking := unmarkedFormat(path, head)
@@ -100,7 +100,7 @@ func (o *Opener) decompress(in *Input, path string, head []byte, warn func(strin
 		}
 		needsName := !o.AnyName && !strings.HasPrefix(path, "/dev/") // a pipe has no name to go by
 		if hasName && named.name != c.name || !hasName && needsName {
-			warn(fmt.Sprintf("%s is %s-compressed, whatever its name", path, c.name))
+			warn(warning.FileName.Newf("%s is %s-compressed, whatever its name", path, c.name))
 		}
 		head = d.Peek(HeadBytes)
 		if e, ok := d.(*external); ok && e.blocks != nil {
@@ -120,11 +120,11 @@ func (o *Opener) decompress(in *Input, path string, head []byte, warn func(strin
 	case lacking:
 		return nil, diag.Errorf(diag.Unsupported, "%s: %s is not supported", path, other).WithHint(codecHint)
 	case hasName && len(head) == 0:
-		warn(fmt.Sprintf("%s is empty, though its name says %s", path, named.name))
+		warn(warning.EmptyFile.Newf("%s is empty, though its name says %s", path, named.name))
 	case hasName && named.open == nil:
 		return nil, diag.Errorf(diag.Unsupported, "%s: %s compression is not supported", path, named.name).WithHint(codecHint)
 	case hasName:
-		warn(fmt.Sprintf("%s is plain text, though its name says %s", path, named.name))
+		warn(warning.FileName.Newf("%s is plain text, though its name says %s", path, named.name))
 	}
 	return head, nil
 }
@@ -199,7 +199,7 @@ var magics = []struct{ magic, name string }{
 }
 
 // checkText returns an error if a file that begins with head is not text. It warns if the text seems to have another charset.
-func (o *Opener) checkText(path string, head []byte, warn func(string)) error {
+func (o *Opener) checkText(path string, head []byte, warn warning.Func) error {
 	bad := func(format string, args ...any) error {
 		return diag.Errorf(diag.BadFile, "%s: "+format, append([]any{path}, args...)...).
 			WithHint("set the table property 'on_bad_file'='skip' to skip such files")
@@ -234,7 +234,7 @@ func (o *Opener) checkText(path string, head []byte, warn func(string)) error {
 		return bad("not text")
 	}
 	if nuls*10 >= len(head) && nuls > 0 && !o.Charset.IsUTF16() {
-		warn(fmt.Sprintf("many NUL bytes in %s; if it is UTF-16, set 'serialization.encoding'", path))
+		warn(warning.NULBytes.Newf("many NUL bytes in %s; if it is UTF-16, set 'serialization.encoding'", path))
 	}
 	return nil
 }

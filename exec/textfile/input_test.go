@@ -12,6 +12,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 func gzipped(t testing.TB, members ...string) []byte {
@@ -33,7 +34,7 @@ func gzipped(t testing.TB, members ...string) []byte {
 func open(t testing.TB, path string, data []byte) (text string, warnings []string, err error) {
 	t.Helper()
 	var o Opener
-	in, err := o.Open(path, bytes.NewReader(data), func(s string) { warnings = append(warnings, s) })
+	in, err := o.Open(path, bytes.NewReader(data), func(w warning.Warning) { warnings = append(warnings, w.Text) })
 	if err != nil {
 		return "", warnings, err
 	}
@@ -190,7 +191,7 @@ func FuzzInput(f *testing.F) {
 	f.Add([]byte(bz), "y.bz2")
 	f.Fuzz(func(t *testing.T, data []byte, path string) {
 		var o Opener
-		in, err := o.Open(path, bytes.NewReader(data), func(string) {})
+		in, err := o.Open(path, bytes.NewReader(data), warning.Discard)
 		if err != nil {
 			return
 		}

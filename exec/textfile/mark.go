@@ -3,6 +3,8 @@ package textfile
 import (
 	"bytes"
 	"io"
+
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // MarkAsText returns a writer that passes the text of a file to w. If Opener would mistake the start of the text for something else, such as an archive
@@ -39,7 +41,7 @@ func (m *marker) Close() error {
 	head := m.head
 	m.head, m.decided = nil, true
 	_, packed := byMagic(head)
-	if packed || hasMark(head) || hasUTF16Mark(head) || new(Opener).checkText("", head, func(string) {}) != nil {
+	if packed || hasMark(head) || hasUTF16Mark(head) || new(Opener).checkText("", head, warning.Discard) != nil {
 		head = append([]byte(byteOrderMark), head...)
 	}
 	_, err := m.w.Write(head)

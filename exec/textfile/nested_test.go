@@ -6,6 +6,8 @@ import (
 	"errors"
 	"io"
 	"testing"
+
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 func TestGzipInsideGzip(t *testing.T) {
@@ -23,7 +25,7 @@ func TestGzipInsideGzip(t *testing.T) {
 		file    []byte
 		damaged bool
 	}{{pack(members), false}, {pack(members[:len(members)-3]), true}, {pack(pack(members)), false}, {members, false}} {
-		in, err := o.Open("a.gz", bytes.NewReader(c.file), func(text string) { t.Error(text) })
+		in, err := o.Open("a.gz", bytes.NewReader(c.file), func(w warning.Warning) { t.Error(w) })
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Unread describes the values of a column that did not parse and became NULL.
@@ -24,7 +25,7 @@ type Unread struct {
 
 // Advise returns a warning for each column that had unparsable values in a file. The warning names the table property that would make them parse. If
 // dates or numbers are ambiguous, all columns of the file are considered together. If they remain ambiguous, the warning names both possibilities.
-func Advise(props map[string]string, path string, columns []Unread) (warnings []string) {
+func Advise(props map[string]string, path string, columns []Unread) (warnings warning.List) {
 	var times, numbers []Unread
 	for _, c := range columns {
 		switch k := colbuf.NewColumn(c.Type, nil).Kind; k {
@@ -36,18 +37,18 @@ func Advise(props map[string]string, path string, columns []Unread) (warnings []
 			case !isNumber || strings.TrimSpace(c.Texts[0]) != c.Texts[0]:
 				numbers = append(numbers, c)
 			case k == colbuf.KindFloat32 || k == colbuf.KindFloat64:
-				warnings = append(warnings, c.In(path))
+				warnings = append(warnings, c.In(path, ""))
 			default:
-				warnings = append(warnings, c.In(path)+": declare a wider type to read it")
+				warnings = append(warnings, c.In(path, ": declare a wider type to read it"))
 			}
 		case colbuf.KindBool:
 			advice := ": declare the column as string, and compare it in the query"
 			if strings.ContainsAny(c.Texts[0], "tTfF10") && len(c.Texts[0]) == 1 {
 				advice = ": set " + settings.ExtendedBooleans.Key + "=true reads T, F, 1 and 0"
 			}
-			warnings = append(warnings, c.In(path)+advice)
+			warnings = append(warnings, c.In(path, advice))
 		default:
-			warnings = append(warnings, c.In(path))
+			warnings = append(warnings, c.In(path, ""))
 		}
 	}
 	for _, family := range []struct {
@@ -62,23 +63,25 @@ func Advise(props map[string]string, path string, columns []Unread) (warnings []
 	return warnings
 }
 
-// In returns the warning about the unparsable values of column c in the file at path. The warning does not include advice on how to fix them.
-func (c Unread) In(path string) string {
+// In returns the warning about the unparsable values of column c in the file at path. Its text ends with advice.
+func (c Unread) In(path, advice string) warning.Warning {
+	format := "%d values of %s in %s are not valid as %s, such as %q%s"
 	if c.Count == 1 {
-		return fmt.Sprintf("1 value of %s in %s is not a valid %s: %q", c.Column, path, datatype.Name(c.Type), c.Texts[0])
+		format = "%d value of %s in %s is not a valid %s: %q%s"
 	}
-	return fmt.Sprintf("%d values of %s in %s are not valid as %s, such as %q", c.Count, c.Column, path, datatype.Name(c.Type), c.Texts[0])
+	w := warning.BadValues.Newf(format, c.Count, c.Column, path, datatype.Name(c.Type), c.Texts[0], advice)
+	return w.InFile(path).OfColumn(c.Column).Counting(c.Count)
 }
 
 // adviseFamily is Advise for the columns whose parsing depends on the property named by key. have is the current value of that property.
-func adviseFamily(have, path, key string, columns []Unread, conventions []convention) (warnings []string) {
+func adviseFamily(have, path, key string, columns []Unread, conventions []convention) (warnings warning.List) {
 	if key == property.DecimalSeparator.Key && have != "" {
 		conventions = nil // it did not help
 	}
 	found := understand(conventions, columns)
 	for i, c := range columns {
 		if len(found) == 0 || found[0].meanings[i] == nil {
-			warnings = append(warnings, c.In(path)+withoutReading(key, c.Texts[0]))
+			warnings = append(warnings, c.In(path, withoutReading(key, c.Texts[0])))
 			continue
 		}
 		at := slices.IndexFunc(found[0].meanings[i], func(s string) bool { return s != "" })
@@ -107,9 +110,9 @@ func adviseFamily(have, path, key string, columns []Unread, conventions []conven
 			ways = append(ways, way)
 		}
 		if len(ways) == 1 {
-			warnings = append(warnings, c.In(path)+": "+ways[0]+" in the table properties reads such values")
+			warnings = append(warnings, c.In(path, ": "+ways[0]+" in the table properties reads such values"))
 		} else {
-			warnings = append(warnings, c.In(path)+", which is "+strings.Join(ways, " and ")+" in the table's properties")
+			warnings = append(warnings, c.In(path, ", which is "+strings.Join(ways, " and ")+" in the table's properties"))
 		}
 	}
 	return warnings

@@ -23,6 +23,7 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Env holds the information that the binder needs about the statement, the session and the catalog.
@@ -56,7 +57,7 @@ type Env struct {
 	// Foreign is called for a table that only other engines can read, with the reason. If it is nil, the reason is the error.
 	Foreign func(refused error)
 	// Warn records a warning of the statement. It may be nil.
-	Warn func(text string)
+	Warn warning.Func
 	// Form returns the definition with which the statement reads a table of the catalog. It may be nil.
 	Form func(*catalog.Table) (*catalog.Table, error)
 	// Outer is called, in a statement that reads paths, with each unqualified name in a subquery that resolves to an enclosing query. It may be nil.
@@ -130,16 +131,16 @@ type binder struct {
 	partial []string
 	// foreignText is set while a row filter, a mask or a view of another user is being bound.
 	foreignText   bool
-	compared      map[*ast.Literal]bool // the constants of the comparisons that are being bound
-	warned        map[string]bool       // the warnings so far
-	withheld      []withheldColumn      // of the tables of the queries that are being bound
-	partitionKeys map[uint32]bool       // the IDs of partition columns
-	textTimes     map[uint32]bool       // the IDs of the columns for which isTextTime holds
+	compared      map[*ast.Literal]bool    // the constants of the comparisons that are being bound
+	warned        map[warning.Warning]bool // the warnings so far
+	withheld      []withheldColumn         // of the tables of the queries that are being bound
+	partitionKeys map[uint32]bool          // the IDs of partition columns
+	textTimes     map[uint32]bool          // the IDs of the columns for which isTextTime holds
 }
 
 func newBinder(env *Env) *binder {
 	return &binder{env: env, d: dialect.Of(env.Session.Settings), db: strings.ToLower(env.Session.Database),
-		compared: map[*ast.Literal]bool{}, warned: map[string]bool{}, partitionKeys: map[uint32]bool{},
+		compared: map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{}, partitionKeys: map[uint32]bool{},
 		textTimes: map[uint32]bool{}}
 }
 
@@ -159,10 +160,10 @@ func (b *binder) decorrelation(further *scope) decorrelate.Env {
 	return decorrelate.Env{NewID: b.id, Session: b.env.Session, Warn: b.warn, Further: further.has}
 }
 
-func (b *binder) warn(text string) {
-	if b.env.Warn != nil && !b.warned[text] {
-		b.warned[text] = true
-		b.env.Warn(text)
+func (b *binder) warn(w warning.Warning) {
+	if b.env.Warn != nil && !b.warned[w] {
+		b.warned[w] = true
+		b.env.Warn(w)
 	}
 }
 

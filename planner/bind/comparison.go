@@ -1,7 +1,6 @@
 package bind
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file finds comparisons that are valid but cannot be what the user intended. They keep Hive's meaning and get a warning.
@@ -63,10 +63,11 @@ func (p *exprContext) checkComparison(e ast.Expr) (done func()) {
 	var watched []*ast.Literal
 	for _, v := range values {
 		if namesDefault(v) {
-			p.b.warn(ast.Quote(datatype.DefaultPartition) + " is compared as a string here, and the value of that partition is NULL: write IS NULL")
+			p.b.warn(warning.SuspiciousSQL.New(ast.Quote(datatype.DefaultPartition) + " is compared as a string here, " +
+				"and the value of that partition is NULL: write IS NULL"))
 		} else if isBareDate(v) {
 			text := strings.ReplaceAll(ast.Print(v), " ", "")
-			p.b.warn(fmt.Sprintf("%s is a subtraction: write the date as '%[1]s'", text))
+			p.b.warn(warning.SuspiciousSQL.Newf("%s is a subtraction: write the date as '%[1]s'", text))
 		}
 		lit, ok := v.(*ast.Literal)
 		if !p.warnQuotedName(v) && ok && !p.b.compared[lit] {
@@ -115,7 +116,8 @@ func (p *exprContext) warnQuotedName(e ast.Expr) bool {
 		if !found && ambiguous == nil && (p.aliases == nil || p.aliases(name) == nil) {
 			return false
 		}
-		p.b.warn(fmt.Sprintf("%s is a string, not the column: write `%s` for the column or %s for the string, or set winnow.dialect=athena",
+		p.b.warn(warning.SuspiciousSQL.Newf("%s is a string, not the column: "+
+			"write `%s` for the column or %s for the string, or set winnow.dialect=athena",
 			e.Quoted, name, ast.Quote(e.Text)))
 		return true
 	case *ast.Call:
@@ -150,16 +152,19 @@ func (b *binder) watched(e *ast.Literal, x expr.Expr) expr.Expr {
 			return
 		}
 		if datatype.IsNumeric(lit.Type()) && datatype.IsText(t) { // the rule for a date and a number, and for a list of strings and numbers
-			b.warn(fmt.Sprintf("the number %s is compared as a string: write it in quotes, and a date as '2024-03-17'", e.Text))
+			b.warn(warning.SuspiciousSQL.Newf("the number %s is compared as a string: write it in quotes, "+
+				"and a date as '2024-03-17'", e.Text))
 			return
 		}
 		if datatype.Equal(lit.Type(), datatype.Bool) && datatype.Equal(t, datatype.Double) { // the rule for a string and a boolean
-			b.warn(fmt.Sprintf("%s is compared as a number here: if the other side is a string such as '%[1]s', cast it to boolean", lit.Value.ValueStr(0)))
+			b.warn(warning.SuspiciousSQL.Newf("%s is compared as a number here: "+
+				"if the other side is a string such as '%[1]s', cast it to boolean", lit.Value.ValueStr(0)))
 			return
 		}
 		cast, err := expr.NewCast(&expr.Literal{Value: lit.Value}, t, diag.Span{})
 		if err == nil && e.Kind == ast.LitString && expr.IsNull(expr.Fold(cast, b.env.Session)) {
-			b.warn(fmt.Sprintf("%s cannot be read as %s, so it is compared as NULL", ast.Quote(e.Text), wanted(t)))
+			b.warn(warning.SuspiciousSQL.Newf("%s cannot be read as %s, so it is compared as NULL",
+				ast.Quote(e.Text), wanted(t)))
 			if b.env.Incomparable != nil {
 				b.env.Incomparable(e.Text)
 			}

@@ -1,7 +1,6 @@
 package bind
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -12,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file gives tables and views the hidden columns $time and $time_utc.
@@ -69,7 +69,7 @@ func (b *binder) timeValues(t *catalog.Table, fields []logical.Field) (values []
 			return []expr.Expr{local, utc}, unsure
 		}
 	}
-	b.warn(fmt.Sprintf("the event time of %s cannot be computed: %v", t.FullName(), err))
+	b.warn(warning.TimeColumn.Newf("the event time of %s cannot be computed: %v", t.FullName(), err))
 	return nil, false
 }
 
@@ -122,8 +122,9 @@ func (b *binder) withTime(t *catalog.Table, rel relation, alias string) relation
 	} else {
 		var unsure bool
 		if values, unsure = b.timeValues(t, p.Out); unsure {
-			b.warn(fmt.Sprintf("it is not known whether the times of %s were written with an offset, such as Z or +02:00, "+
-				"so they are assumed to be in %s: if they were, use the time zone UTC", t.Name, b.env.Session.Zone))
+			b.warn(warning.TimeColumn.Newf("it is not known whether the times of %s were written with an offset, "+
+				"such as Z or +02:00, so they are assumed to be in %s: if they were, use the time zone UTC",
+				t.Name, b.env.Session.Zone))
 		}
 	}
 	for i, f := range p.Out {

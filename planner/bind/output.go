@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // project computes the select items, and applies DISTINCT, ORDER BY and LIMIT.
@@ -171,7 +172,8 @@ func (b *binder) uniqueNames(n logical.Node) logical.Node {
 		}
 		taken[name] = true
 		if name != f.Name {
-			b.warn("the result has more than one column \"" + f.Name + "\": one is named \"" + name + "\"")
+			b.warn(warning.RenamedColumn.New("the result has more than one column \"" + f.Name + "\": one is named \"" +
+				name + "\""))
 			fields[i].Name, fields[i].Title, changed = name, "", true
 		}
 	}

@@ -212,11 +212,11 @@ func hiddenView(t *catalog.Table, at diag.Span, err error) *diag.Error {
 	name := t.FullName()
 	switch {
 	case errors.Is(err, errNoOwner):
-		return diag.At(at, diag.Denied, "view %s cannot be read: it has no authenticated owner", name).WithHint("an administrator can name one: ALTER VIEW v SET OWNER USER name")
+		return viewError(at, diag.Denied, "view %s cannot be read: it has no authenticated owner", name).WithHint("an administrator can name one: ALTER VIEW v SET OWNER USER name")
 	case t.View.Invoker && (diag.KindOf(err) == diag.Denied || diag.KindOf(err) == diag.Unknown):
-		return diag.At(at, diag.Denied, "view %s cannot be read: it has SECURITY INVOKER, and you lack the privilege to read its underlying tables", name)
+		return viewError(at, diag.Denied, "view %s cannot be read: it has SECURITY INVOKER, and you lack the privilege to read its underlying tables", name)
 	case diag.KindOf(err) == diag.Denied, diag.KindOf(err) == diag.Unknown:
-		return diag.At(at, diag.Denied, "view %s cannot be read: its owner lacks the privilege to share its underlying tables", name)
+		return viewError(at, diag.Denied, "view %s cannot be read: its owner lacks the privilege to share its underlying tables", name)
 	}
-	return diag.At(at, diag.KindOf(err), "view %s cannot be read at the moment; only its owner is shown the reason", name)
+	return viewError(at, diag.KindOf(err), "view %s cannot be read at the moment; only its owner is shown the reason", name)
 }

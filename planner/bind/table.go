@@ -285,7 +285,7 @@ const maxViews = 32
 func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, error) {
 	name := t.FullName()
 	if slices.Contains(b.views, name) {
-		return relation{}, diag.At(at, diag.Config, "view %s refers to itself: %s", name, strings.Join(append(b.views, name), " > "))
+		return relation{}, viewError(at, diag.Config, "view %s refers to itself: %s", name, strings.Join(append(b.views, name), " > "))
 	}
 	if len(b.views) == maxViews {
 		return relation{}, diag.At(at, diag.Limit, "views are nested more than %d deep: %s", maxViews, strings.Join(b.views, " > "))
@@ -312,7 +312,7 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 		fields = byName(fields, names)
 	}
 	if len(fields) != len(t.AllColumns()) {
-		return relation{}, diag.At(at, diag.Config, "view %s is not valid: it has %d columns, but its query now returns %d", name, len(t.AllColumns()), len(fields)).
+		return relation{}, viewError(at, diag.Config, "view %s is not valid: it has %d columns, but its query now returns %d", name, len(t.AllColumns()), len(fields)).
 			WithHint("alter view %s as …", name)
 	}
 	p := &logical.Project{Input: n, Barrier: b.closed > closed}
@@ -380,19 +380,29 @@ func (b *binder) viewQuery(t *catalog.Table) (logical.Node, error) {
 	return b.query(q, queryCtx{})
 }
 
+// errInView is a cause of every error that names the view in which it lies.
+var errInView = errors.New("in a view")
+
+// viewError is like diag.At, for a message that names a view.
+func viewError(at diag.Span, kind diag.Kind, format string, args ...any) *diag.Error {
+	e := diag.At(at, kind, format, args...)
+	e.Err = errors.Join(e.Err, errInView)
+	return e
+}
+
 // invalidView wraps err as an error about the view called name. The new error points at the view's name in the statement, because the span of err refers
 // to the text of the view.
 func invalidView(name string, at diag.Span, err error) error {
 	var d *diag.Error
 	if !errors.As(err, &d) {
-		return diag.At(at, diag.KindOf(err), "view %s is not valid: %w", name, err)
+		return viewError(at, diag.KindOf(err), "view %s is not valid: %w", name, err)
 	}
-	if strings.HasPrefix(d.Msg, "view ") || d.Kind == diag.Limit {
+	if namesView := errors.Is(d, errInView); namesView || d.Kind == diag.Limit {
 		c := *d
 		c.Span = at
 		return &c
 	}
-	out := diag.At(at, d.Kind, "view %s is not valid: %s", name, d.Msg)
-	out.Hint, out.Err, out.Missing = d.Hint, d, d.Missing
+	out := viewError(at, d.Kind, "view %s is not valid: %s", name, d.Msg)
+	out.Hint, out.Err, out.Missing, out.Reason = d.Hint, errors.Join(d, errInView), d.Missing, d.Reason
 	return out
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Alter validates an ALTER TABLE statement that changes the table's definition, and returns the catalog change. ok is false for other forms of ALTER
@@ -80,7 +81,8 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 		return nil, false, err
 	}
 	if _, isProps := st.Action.(*ast.SetProps); st.Partition != nil && !isProps {
-		e.Warn("a single partition of " + t.FullName() + " does not support this: the statement has no effect")
+		e.Warn(warning.NoEffect.New("a single partition of " + t.FullName() + " does not support this: " +
+			"the statement has no effect"))
 		return nil, true, nil
 	}
 	switch a := st.Action.(type) {

@@ -1,7 +1,6 @@
 package ddl
 
 import (
-	"fmt"
 	"maps"
 	"strconv"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // The Hive class names for tables stored as text.
@@ -128,7 +128,8 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	}
 	for _, c := range st.Columns {
 		if hasDefault().MatchString(c.Constraints) {
-			e.Warn("the DEFAULT of " + c.Name.Name + " has no effect: an INSERT that leaves the column out writes NULL")
+			e.Warn(warning.NoEffect.New("the DEFAULT of " + c.Name.Name + " has no effect: " +
+				"an INSERT that leaves the column out writes NULL"))
 		}
 	}
 	all := t.Properties()
@@ -206,7 +207,8 @@ func (e *Env) check(t *catalog.Table, at diag.Span) error {
 			continue
 		}
 		t.Columns[i].Type = types[i]
-		e.Warn("column " + c.Name + " is " + datatype.Name(types[i]) + ", the only type that the SerDe reads: 'typed'='true' in its properties keeps the declared type")
+		e.Warn(warning.Definition.New("column " + c.Name + " is " + datatype.Name(types[i]) +
+			", the only type that the SerDe reads: 'typed'='true' in its properties keeps the declared type"))
 	}
 	return checkTime(t, at)
 }
@@ -315,7 +317,8 @@ func (e *Env) cluster(t *catalog.Table, st *ast.CreateTable) error {
 		}
 	}
 	if t.Catalog == "" && t.Bucketing.Buckets > 1 {
-		e.Warn(fmt.Sprintf("the %d buckets have no effect on the files of %s: only TABLESAMPLE uses their columns", t.Bucketing.Buckets, t.FullName()))
+		e.Warn(warning.NoEffect.Newf("the %d buckets have no effect on the files of %s: "+
+			"only TABLESAMPLE uses their columns", t.Bucketing.Buckets, t.FullName()))
 	}
 	return nil
 }
@@ -324,10 +327,11 @@ func (e *Env) cluster(t *catalog.Table, st *ast.CreateTable) error {
 // copied these settings from another table.
 func (e *Env) leaveOutBucketing(t *catalog.Table) {
 	if t.Bucketing.Buckets > 0 {
-		e.Warn("the buckets have no effect, and " + t.FullName() + " is created without them: other engines would expect a file for each")
+		e.Warn(warning.NoEffect.New("the buckets have no effect, and " + t.FullName() +
+			" is created without them: other engines would expect a file for each"))
 	}
 	if t.Bucketing.Skewed != "" {
-		e.Warn("SKEWED BY has no effect, and " + t.FullName() + " is created without it")
+		e.Warn(warning.NoEffect.New("SKEWED BY has no effect, and " + t.FullName() + " is created without it"))
 	}
 	t.Bucketing = catalog.Bucketing{}
 }
@@ -440,7 +444,8 @@ func (e *Env) warnDelimiters(row *ast.RowFormat) {
 		}
 		if _, err := strconv.ParseInt(*text, 10, 8); err != nil && utf8.RuneCountInString(*text) > 1 {
 			first, _ := utf8.DecodeRuneInString(*text)
-			e.Warn(fmt.Sprintf("only the first character of the delimiter %q is used (%q), as in Hive: MultiDelimitSerDe accepts longer delimiters", *text, first))
+			e.Warn(warning.Definition.Newf("only the first character of the delimiter %q is used (%q), as in Hive: "+
+				"MultiDelimitSerDe accepts longer delimiters", *text, first))
 		}
 	}
 }

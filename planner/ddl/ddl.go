@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Env holds everything that is needed to check DDL statements.
@@ -37,7 +38,7 @@ type Env struct {
 	Handler func(name string) error
 	// Absolute returns a location with a local path made absolute, or an error if no connector can read it.
 	Absolute func(location string) (string, error)
-	Warn     func(text string)
+	Warn     warning.Func
 }
 
 func (e *Env) snapshot() *catalog.Snapshot { return e.Bind.Snapshot }
@@ -199,7 +200,7 @@ func (e *Env) Value(col catalog.Column, v ast.Expr) (catalog.Value, error) {
 }
 
 func (e *Env) ctx(ctx context.Context) *funcs.Ctx {
-	return &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: e.Bind.Session, Warn: func(string) {}}
+	return &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: e.Bind.Session, Warn: warning.Discard}
 }
 
 // Values returns the values of spec in the order of the partition columns of t. It returns an error unless spec has a value for every partition column.

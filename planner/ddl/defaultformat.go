@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // ParquetByDefault reports whether winnow chose Parquet as the format of t because the CREATE statement did not specify a format.
@@ -49,7 +50,8 @@ func (e *Env) defaultFormat(t *catalog.Table, st *ast.CreateTable) error {
 			return nil
 		}
 		if chosen != "" {
-			e.Warn(t.FullName() + " is stored as text, though the session's default is Parquet: " + err.Error())
+			e.Warn(warning.Definition.New(t.FullName() + " is stored as text, though the session's default is Parquet: " +
+				err.Error()))
 		}
 	}
 	if err := e.format(t, nil, nil); err != nil {
@@ -70,7 +72,8 @@ func (e *Env) chosenFormat(t *catalog.Table) string {
 	if slices.Contains([]string{"", "textfile", "jsonfile", "parquet"}, name) {
 		return name
 	}
-	e.Warn("the session's default format " + name + " is not used for " + t.FullName() + ": winnow stores tables as text or Parquet")
+	e.Warn(warning.Definition.New("the session's default format " + name + " is not used for " + t.FullName() +
+		": winnow stores tables as text or Parquet"))
 	return ""
 }
 

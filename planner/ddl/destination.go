@@ -3,7 +3,6 @@ package ddl
 import (
 	"context"
 	"encoding/binary"
-	"fmt"
 	"slices"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Destination is the partition into which rows with a given set of partition values are written.
@@ -100,8 +100,9 @@ func (e *Env) projected(ctx context.Context, t *catalog.Table, p *projection.Pro
 				out[i][c].Text = text
 			} else if !warned {
 				warned = true
-				e.Warn(fmt.Sprintf("the rows for %s are written, but queries do not read them: the properties projection.%s.* of %s exclude that value",
-					t.PartitionName(wanted[i]), column.Name, t.FullName()))
+				e.Warn(warning.NotProjected.Newf("the rows for %s are written, but queries do not read them: "+
+					"the properties projection.%s.* of %s exclude that value",
+					t.PartitionName(wanted[i]), column.Name, t.FullName()).OnTable(t.FullName()))
 			}
 		}
 	}

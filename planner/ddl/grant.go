@@ -2,7 +2,6 @@ package ddl
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Rights checks GRANT, REVOKE, ALTER USER, and CREATE, ALTER and DROP ROLE, including whether the user is authorized to run them, and returns the
@@ -156,7 +156,8 @@ func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 		}
 		for _, to := range st.To {
 			if e.Warn != nil && !st.Revoke && r.Decided(principal(to), t) {
-				e.Warn(fmt.Sprintf("a rule of the rules file decides what %s may do with %s: the grant has no effect", to.Name.Name, t.FullName()))
+				e.Warn(warning.NoEffect.Newf("a rule of the rules file decides what %s may do with %s: "+
+					"the grant has no effect", to.Name.Name, t.FullName()))
 			}
 		}
 	} else {

@@ -2,7 +2,6 @@ package ddl
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // AddPartitions checks ALTER TABLE … ADD PARTITION.
@@ -337,8 +337,8 @@ func (e *Env) WarnUnreadable(ctx context.Context, t *catalog.Table, parts []cata
 	for i, p := range parts {
 		for j, v := range p.Values {
 			if !v.Null && typed.Column(j).IsNull(i) {
-				e.Warn(fmt.Sprintf("%s of partition %s is not a valid %s and is read as NULL", t.Partition[j].Name, t.PartitionName(p.Values),
-					datatype.Name(t.Partition[j].Type)))
+				e.Warn(warning.Partitions.Newf("%s of partition %s is not a valid %s and is read as NULL",
+					t.Partition[j].Name, t.PartitionName(p.Values), datatype.Name(t.Partition[j].Type)))
 			}
 		}
 	}

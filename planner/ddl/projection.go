@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/projection"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // anchorTemplate makes the partition location template of t absolute if it is a local path, as is done for LOCATION. It does so only if the current
@@ -30,9 +31,11 @@ func (e *Env) anchorTemplate(t *catalog.Table, set func(key string) bool, at dia
 func (e *Env) WarnProjection(ctx context.Context, old, t *catalog.Table) error {
 	switch {
 	case old != nil && old.PathPartitioned() && !t.PathPartitioned():
-		e.Warn(t.FullName() + " now reads only the partitions that are registered: MSCK REPAIR TABLE registers its other folders")
+		e.Warn(warning.Partitions.New(t.FullName() + " now reads only the partitions that are registered: " +
+			"MSCK REPAIR TABLE registers its other folders"))
 	case old != nil && !old.PathPartitioned() && t.PathPartitioned():
-		e.Warn(t.FullName() + " no longer uses its registered partitions, nor their own locations and formats")
+		e.Warn(warning.Partitions.New(t.FullName() + " no longer uses its registered partitions, " +
+			"nor their own locations and formats"))
 	}
 	p, err := projection.Of(t)
 	if p == nil {

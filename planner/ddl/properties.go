@@ -1,7 +1,6 @@
 package ddl
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // promises lists the table properties of Hive, Athena and Glue that winnow does not implement, each with a suggested alternative. A key that ends with a
@@ -77,23 +77,23 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 		return checkFormats(t, value)
 	case d == property.Formats.Declaration && t.Handler != "": // used in report emails; dumps of earlier releases can have any value
 		if err := checkFormats(t, value); err != nil {
-			e.Warn("emails cannot use all number formats of the table: " + err.Msg)
+			e.Warn(warning.Workbook.New("emails cannot use all number formats of the table: " + err.Msg))
 		}
 	case d != nil && reads(t, d, inSerDe):
 		numeric := func(c catalog.Column) bool { return datatype.IsNumeric(c.Type) }
 		if d == property.Chart.Declaration && value != "" && len(t.Columns) > 0 && !slices.ContainsFunc(t.Columns, numeric) {
-			e.Warn("the worksheet gets no chart: a chart needs a column of numbers")
+			e.Warn(warning.Workbook.New("the worksheet gets no chart: a chart needs a column of numbers"))
 		}
 		return d.CheckProperty(key, value)
 	case inSerDe && d != nil && slices.Contains(property.OfLayout, d):
-		e.Warn(fmt.Sprintf("the SerDe property %q has no effect: it belongs in TBLPROPERTIES", key))
+		e.Warn(warning.NoEffect.Newf("the SerDe property %q has no effect: it belongs in TBLPROPERTIES", key))
 	case inSerDe && t.Handler == "":
 		for _, text := range serde.Unheeded(t.Format.Reader(), map[string]string{key: value}) {
-			e.Warn(text)
+			e.Warn(warning.Definition.New(text))
 		}
 	default:
 		if why := unheeded(t, d, strings.ToLower(key), value); why != "" {
-			e.Warn(fmt.Sprintf("the table property %q has no effect: %s", key, why))
+			e.Warn(warning.NoEffect.Newf("the table property %q has no effect: %s", key, why))
 		}
 	}
 	return nil
@@ -165,7 +165,7 @@ func (e *Env) warnWithoutTimeColumn(t *catalog.Table, set func(key string) bool)
 	}
 	for _, d := range settings.ListOf(property.TimeExample, property.TimePattern, property.TimeSlack, property.TimeZone) {
 		if text, _ := d.Text(t.Props); text != "" && set(d.Key) {
-			e.Warn(fmt.Sprintf("the table property %q has no effect: %s is not set", d.Key, property.TimeColumn.Key))
+			e.Warn(warning.NoEffect.Newf("the table property %q has no effect: %s is not set", d.Key, property.TimeColumn.Key))
 		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Subquery is a decorrelated subquery: a plan that no longer refers to the columns of the enclosing query, and the conditions for joining it.
@@ -44,7 +45,7 @@ func (s Subquery) Independent() bool { return len(s.Conds) == 0 && !s.Open }
 type Env struct {
 	NewID   func() uint32 // returns an ID for a new column
 	Session *funcs.Session
-	Warn    func(text string)
+	Warn    warning.Func
 	// Further reports whether a column belongs to a query around the enclosing one.
 	Further func(id uint32) bool
 }

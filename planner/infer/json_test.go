@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 var jsonSeeds = flag.Int("json-seeds", 60, "how many random files TestJSONCorrectsItself reads")
@@ -131,7 +132,7 @@ func readByGuess(g *Guess, file []byte) (rows []map[string]any, misfit []byte, e
 	if err != nil {
 		return nil, nil, err
 	}
-	in, err := table.OpenInput("a.json", bytes.NewReader(file), func(string) {})
+	in, err := table.OpenInput("a.json", bytes.NewReader(file), warning.Discard)
 	if err != nil {
 		return nil, nil, err
 	}

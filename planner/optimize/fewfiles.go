@@ -3,7 +3,6 @@ package optimize
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"iter"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 const (
@@ -277,13 +277,14 @@ func (c *chooser) rivals(key expr.Expr, column *timecolumn.Column, newest bool, 
 func (c *chooser) stopped(column *timecolumn.Column, order logical.SortKey) {
 	c.relied()
 	if declared := c.time.Notice == ""; declared {
-		c.env.Warn(fmt.Sprintf("files of %s were skipped by the dates in their paths, so a row that is earlier or later "+
-			"than %s (%s) allows is missed: set %s=fewfiles to read all files", c.scan.Table.Name, property.TimeSlack.Key,
-			cmp.Or(c.scan.Table.Props[property.TimeSlack.Key], property.TimeSlack.Default), settings.RulesOff.Key))
+		c.env.Warn(warning.PrunedByPath.Newf("files of %s were skipped by the dates in their paths, "+
+			"so a row that is earlier or later than %s (%s) allows is missed: set %s=fewfiles to read all files",
+			c.scan.Table.Name, property.TimeSlack.Key, cmp.Or(c.scan.Table.Props[property.TimeSlack.Key], property.TimeSlack.Default), settings.RulesOff.Key))
 	}
 	if order.NullsFirst {
-		c.env.Warn(fmt.Sprintf("rows of %s in which %s is NULL would sort first, but were looked for only in the files "+
-			"that were read: add NULLS LAST, or find them with IS NULL", c.scan.Table.Name, column.Name))
+		c.env.Warn(warning.PrunedByPath.Newf("rows of %s in which %s is NULL would sort first, "+
+			"but were looked for only in the files that were read: add NULLS LAST, or find them with IS NULL",
+			c.scan.Table.Name, column.Name))
 	}
 }
 

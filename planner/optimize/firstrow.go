@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textvalue"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // readFirstRows reduces the scans below an aggregate if the aggregate depends only on which partition values occur, not on how often. Each scan then
@@ -156,7 +157,7 @@ func byValue(ctx context.Context, env *Env, s *logical.Scan, call logical.AggCal
 		return &moved
 	})
 	warned := false
-	values, err := expr.EvalArray(&funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: env.Session, Warn: func(string) { warned = true }}, placed, rec)
+	values, err := expr.EvalArray(&funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: env.Session, Warn: func(warning.Warning) { warned = true }}, placed, rec)
 	if err != nil {
 		return nil, false
 	}

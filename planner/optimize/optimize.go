@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Env holds the data that rules use besides the plan.
@@ -41,7 +42,7 @@ type Env struct {
 	// Files is nil if no files may be listed.
 	Files Files
 	// Warn adds a warning to the result. It is nil if the user sees none; Files then infers no times.
-	Warn func(string)
+	Warn warning.Func
 }
 
 // Files lists the files of scans as far as a rule reads on. The scans have a logical.FileFilter.

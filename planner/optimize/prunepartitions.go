@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // prunePartitions evaluates the filters that use only partition columns against the partition list, using the row evaluator. The scan retains the other
@@ -368,7 +369,7 @@ func sameKey(a, b string) bool {
 }
 
 func (k *keyFilter) context(ctx context.Context) *funcs.Ctx {
-	return &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: k.env.Session, Warn: func(string) {}}
+	return &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: k.env.Session, Warn: warning.Discard}
 }
 
 // place returns e with the Index of each column reference set to the column's position among the partition columns. The second result is false if the

@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file is the part of prunePartitions that relates conditions on times to the dates of partitions and paths.
@@ -124,6 +125,6 @@ func (k *keyFilter) byLocation(ctx context.Context, parts []logical.Partition) (
 // relied tells the user that files were skipped by their dates, unless the table declares that this is safe.
 func (k *keyFilter) relied() {
 	if k.time.Notice != "" {
-		k.env.Warn(k.time.Notice)
+		k.env.Warn(warning.PrunedByPath.New(k.time.Notice))
 	}
 }

@@ -63,8 +63,10 @@ type Error struct {
 	Hint string // what to do, or ""
 	Err  error  // cause, or nil
 
-	Missing string  // the name of a column or field that does not exist; "": the error is about something else
-	Misfit  *Misfit // nil unless an inferred table does not fit a file
+	Reason  Reason    // may be ""
+	Table   TableName // for the reason NoTable
+	Missing string    // the name of a column or field that does not exist; "": the error is about something else
+	Misfit  *Misfit   // nil unless an inferred table does not fit a file
 }
 
 // Misfit holds records that do not match an inferred table definition, in a query on a file path. The query can succeed once the table is inferred again

@@ -82,5 +82,10 @@ func (w Warning) Counting(n int64) Warning {
 	return w
 }
 
-// AffectsResult reports whether w says that rows are missing or that values are changed.
-func (w Warning) AffectsResult() bool { return w.Class != Advice }
+// String returns w as a terminal shows it.
+func (w Warning) String() string {
+	if w.IsNote() {
+		return "note: " + w.Text
+	}
+	return "warning: " + w.Text
+}

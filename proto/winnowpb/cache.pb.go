@@ -9,11 +9,12 @@
 package winnowpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -43,7 +44,7 @@ type Findings struct {
 	Misplaced     []byte                 `protobuf:"bytes,15,opt,name=misplaced,proto3" json:"misplaced,omitempty"`                            // describes a column that has another place in the header
 	Odd           bool                   `protobuf:"varint,16,opt,name=odd,proto3" json:"odd,omitempty"`                                       // the table's definition does not seem to fit the file; a warning says so
 	Undivided     bool                   `protobuf:"varint,17,opt,name=undivided,proto3" json:"undivided,omitempty"`                           // the records of the file are not its lines
-	Warnings      []string               `protobuf:"bytes,18,rep,name=warnings,proto3" json:"warnings,omitempty"`                              // about the file as a whole
+	Warnings      []*Warning             `protobuf:"bytes,18,rep,name=warnings,proto3" json:"warnings,omitempty"`                              // about the file as a whole
 	StrayQuotes   bool                   `protobuf:"varint,19,opt,name=stray_quotes,json=strayQuotes,proto3" json:"stray_quotes,omitempty"`    // a record has quotes that RFC 4180 does not allow
 	Recoded       bool                   `protobuf:"varint,20,opt,name=recoded,proto3" json:"recoded,omitempty"`                               // a record is not UTF-8, and was read as Windows-1252
 	Named         bool                   `protobuf:"varint,22,opt,name=named,proto3" json:"named,omitempty"`                                   // the header of the file says which fields its records have
@@ -200,7 +201,7 @@ func (x *Findings) GetUndivided() bool {
 	return false
 }
 
-func (x *Findings) GetWarnings() []string {
+func (x *Findings) GetWarnings() []*Warning {
 	if x != nil {
 		return x.Warnings
 	}
@@ -232,7 +233,8 @@ var File_cache_proto protoreflect.FileDescriptor
 
 const file_cache_proto_rawDesc = "" +
 	"\n" +
-	"\vcache.proto\x12\twinnow.v1\"\xe3\x04\n" +
+	"\vcache.proto\x12\twinnow.v1\x1a\n" +
+	"plan.proto\"\xf7\x04\n" +
 	"\bFindings\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\x03R\x04rows\x12\x1d\n" +
 	"\n" +
@@ -255,8 +257,8 @@ const file_cache_proto_rawDesc = "" +
 	"\tunread_at\x18\x0e \x01(\x03R\bunreadAt\x12\x1c\n" +
 	"\tmisplaced\x18\x0f \x01(\fR\tmisplaced\x12\x10\n" +
 	"\x03odd\x18\x10 \x01(\bR\x03odd\x12\x1c\n" +
-	"\tundivided\x18\x11 \x01(\bR\tundivided\x12\x1a\n" +
-	"\bwarnings\x18\x12 \x03(\tR\bwarnings\x12!\n" +
+	"\tundivided\x18\x11 \x01(\bR\tundivided\x12.\n" +
+	"\bwarnings\x18\x12 \x03(\v2\x12.winnow.v1.WarningR\bwarnings\x12!\n" +
 	"\fstray_quotes\x18\x13 \x01(\bR\vstrayQuotes\x12\x18\n" +
 	"\arecoded\x18\x14 \x01(\bR\arecoded\x12\x14\n" +
 	"\x05named\x18\x16 \x01(\bR\x05namedB+Z)github.com/winnowdb/winnow/proto/winnowpbb\x06proto3"
@@ -276,13 +278,15 @@ func file_cache_proto_rawDescGZIP() []byte {
 var file_cache_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
 var file_cache_proto_goTypes = []any{
 	(*Findings)(nil), // 0: winnow.v1.Findings
+	(*Warning)(nil),  // 1: winnow.v1.Warning
 }
 var file_cache_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	1, // 0: winnow.v1.Findings.warnings:type_name -> winnow.v1.Warning
+	1, // [1:1] is the sub-list for method output_type
+	1, // [1:1] is the sub-list for method input_type
+	1, // [1:1] is the sub-list for extension type_name
+	1, // [1:1] is the sub-list for extension extendee
+	0, // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_cache_proto_init() }
@@ -290,6 +294,7 @@ func file_cache_proto_init() {
 	if File_cache_proto != nil {
 		return
 	}
+	file_plan_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

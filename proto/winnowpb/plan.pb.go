@@ -9,11 +9,12 @@
 package winnowpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -4620,7 +4621,7 @@ type Stats struct {
 	RowsOut       int64                  `protobuf:"varint,11,opt,name=rows_out,json=rowsOut,proto3" json:"rows_out,omitempty"`
 	Splits        int64                  `protobuf:"varint,12,opt,name=splits,proto3" json:"splits,omitempty"`
 	Bad           []*BadValues           `protobuf:"bytes,13,rep,name=bad,proto3" json:"bad,omitempty"`
-	Warnings      []string               `protobuf:"bytes,14,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings      []string               `protobuf:"bytes,14,rep,name=warnings,proto3" json:"warnings,omitempty"` // the texts of coded_warnings; set only where version 0.1.0 may be the reader
 	Nodes         []*NodeStats           `protobuf:"bytes,15,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	CpuNanos      int64                  `protobuf:"varint,16,opt,name=cpu_nanos,json=cpuNanos,proto3" json:"cpu_nanos,omitempty"`
 	BadTexts      map[string]int64       `protobuf:"bytes,17,rep,name=bad_texts,json=badTexts,proto3" json:"bad_texts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`                  // number of texts that are not UTF-8, by file; bad_utf8 is the total
@@ -4634,6 +4635,7 @@ type Stats struct {
 	Summaries     []*FileSummary         `protobuf:"bytes,25,rep,name=summaries,proto3" json:"summaries,omitempty"`                                                                                                           // of a single task; not added up over a query
 	Strays        []*Stray               `protobuf:"bytes,26,rep,name=strays,proto3" json:"strays,omitempty"`                                                                                                                 // the worst one of each column and kind
 	FilesRuledOut map[string]int64       `protobuf:"bytes,27,rep,name=files_ruled_out,json=filesRuledOut,proto3" json:"files_ruled_out,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // read in partitions with TimeRange.ruled_out, by the column as Stray names it
+	CodedWarnings []*Warning             `protobuf:"bytes,28,rep,name=coded_warnings,json=codedWarnings,proto3" json:"coded_warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4857,6 +4859,114 @@ func (x *Stats) GetFilesRuledOut() map[string]int64 {
 	return nil
 }
 
+func (x *Stats) GetCodedWarnings() []*Warning {
+	if x != nil {
+		return x.CodedWarnings
+	}
+	return nil
+}
+
+// Warning is warning.Warning.
+type Warning struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	Class         string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`
+	Table         string                 `protobuf:"bytes,3,opt,name=table,proto3" json:"table,omitempty"`
+	File          string                 `protobuf:"bytes,4,opt,name=file,proto3" json:"file,omitempty"`
+	Column        string                 `protobuf:"bytes,5,opt,name=column,proto3" json:"column,omitempty"`
+	Count         int64                  `protobuf:"varint,6,opt,name=count,proto3" json:"count,omitempty"`
+	Text          string                 `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"`
+	More          int64                  `protobuf:"varint,8,opt,name=more,proto3" json:"more,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Warning) Reset() {
+	*x = Warning{}
+	mi := &file_plan_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Warning) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Warning) ProtoMessage() {}
+
+func (x *Warning) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Warning.ProtoReflect.Descriptor instead.
+func (*Warning) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *Warning) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *Warning) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
+func (x *Warning) GetTable() string {
+	if x != nil {
+		return x.Table
+	}
+	return ""
+}
+
+func (x *Warning) GetFile() string {
+	if x != nil {
+		return x.File
+	}
+	return ""
+}
+
+func (x *Warning) GetColumn() string {
+	if x != nil {
+		return x.Column
+	}
+	return ""
+}
+
+func (x *Warning) GetCount() int64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *Warning) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *Warning) GetMore() int64 {
+	if x != nil {
+		return x.More
+	}
+	return 0
+}
+
 // Stray is a row whose time lies outside the TimeRange of its file.
 type Stray struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4872,7 +4982,7 @@ type Stray struct {
 
 func (x *Stray) Reset() {
 	*x = Stray{}
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4884,7 +4994,7 @@ func (x *Stray) String() string {
 func (*Stray) ProtoMessage() {}
 
 func (x *Stray) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4897,7 +5007,7 @@ func (x *Stray) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stray.ProtoReflect.Descriptor instead.
 func (*Stray) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{52}
+	return file_plan_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Stray) GetColumn() string {
@@ -4954,7 +5064,7 @@ type BadValues struct {
 
 func (x *BadValues) Reset() {
 	*x = BadValues{}
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4966,7 +5076,7 @@ func (x *BadValues) String() string {
 func (*BadValues) ProtoMessage() {}
 
 func (x *BadValues) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4979,7 +5089,7 @@ func (x *BadValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadValues.ProtoReflect.Descriptor instead.
 func (*BadValues) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{53}
+	return file_plan_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *BadValues) GetTable() string {
@@ -5025,7 +5135,7 @@ type NodeStats struct {
 
 func (x *NodeStats) Reset() {
 	*x = NodeStats{}
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5037,7 +5147,7 @@ func (x *NodeStats) String() string {
 func (*NodeStats) ProtoMessage() {}
 
 func (x *NodeStats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5050,7 +5160,7 @@ func (x *NodeStats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStats.ProtoReflect.Descriptor instead.
 func (*NodeStats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{54}
+	return file_plan_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *NodeStats) GetNode() uint32 {
@@ -5112,7 +5222,7 @@ type GroupingSets_Set struct {
 
 func (x *GroupingSets_Set) Reset() {
 	*x = GroupingSets_Set{}
-	mi := &file_plan_proto_msgTypes[58]
+	mi := &file_plan_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5124,7 +5234,7 @@ func (x *GroupingSets_Set) String() string {
 func (*GroupingSets_Set) ProtoMessage() {}
 
 func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[58]
+	mi := &file_plan_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5164,7 +5274,7 @@ type Frame_Bound struct {
 
 func (x *Frame_Bound) Reset() {
 	*x = Frame_Bound{}
-	mi := &file_plan_proto_msgTypes[59]
+	mi := &file_plan_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5176,7 +5286,7 @@ func (x *Frame_Bound) String() string {
 func (*Frame_Bound) ProtoMessage() {}
 
 func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[59]
+	mi := &file_plan_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5632,7 +5742,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04open\x18\x02 \x03(\tR\x04open\x12\x12\n" +
-	"\x04time\x18\x03 \x01(\tR\x04time\"\xda\b\n" +
+	"\x04time\x18\x03 \x01(\tR\x04time\"\x95\t\n" +
 	"\x05Stats\x12\x14\n" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x1d\n" +
 	"\n" +
@@ -5665,13 +5775,23 @@ const file_plan_proto_rawDesc = "" +
 	"\fbytes_reused\x18\x18 \x01(\x03R\vbytesReused\x124\n" +
 	"\tsummaries\x18\x19 \x03(\v2\x16.winnow.v1.FileSummaryR\tsummaries\x12(\n" +
 	"\x06strays\x18\x1a \x03(\v2\x10.winnow.v1.StrayR\x06strays\x12K\n" +
-	"\x0ffiles_ruled_out\x18\x1b \x03(\v2#.winnow.v1.Stats.FilesRuledOutEntryR\rfilesRuledOut\x1a;\n" +
+	"\x0ffiles_ruled_out\x18\x1b \x03(\v2#.winnow.v1.Stats.FilesRuledOutEntryR\rfilesRuledOut\x129\n" +
+	"\x0ecoded_warnings\x18\x1c \x03(\v2\x12.winnow.v1.WarningR\rcodedWarnings\x1a;\n" +
 	"\rBadTextsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a@\n" +
 	"\x12FilesRuledOutEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x96\x01\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xb3\x01\n" +
+	"\aWarning\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12\x14\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class\x12\x14\n" +
+	"\x05table\x18\x03 \x01(\tR\x05table\x12\x12\n" +
+	"\x04file\x18\x04 \x01(\tR\x04file\x12\x16\n" +
+	"\x06column\x18\x05 \x01(\tR\x06column\x12\x14\n" +
+	"\x05count\x18\x06 \x01(\x03R\x05count\x12\x12\n" +
+	"\x04text\x18\a \x01(\tR\x04text\x12\x12\n" +
+	"\x04more\x18\b \x01(\x03R\x04more\"\x96\x01\n" +
 	"\x05Stray\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\tR\x06column\x12#\n" +
 	"\rslack_seconds\x18\x02 \x01(\x03R\fslackSeconds\x12\x12\n" +
@@ -5706,7 +5826,7 @@ func file_plan_proto_rawDescGZIP() []byte {
 }
 
 var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
 var file_plan_proto_goTypes = []any{
 	(Output_Kind)(0),         // 0: winnow.v1.Output.Kind
 	(TimeForm_Clock)(0),      // 1: winnow.v1.TimeForm.Clock
@@ -5769,20 +5889,21 @@ var file_plan_proto_goTypes = []any{
 	(*Write)(nil),            // 58: winnow.v1.Write
 	(*Run)(nil),              // 59: winnow.v1.Run
 	(*Stats)(nil),            // 60: winnow.v1.Stats
-	(*Stray)(nil),            // 61: winnow.v1.Stray
-	(*BadValues)(nil),        // 62: winnow.v1.BadValues
-	(*NodeStats)(nil),        // 63: winnow.v1.NodeStats
-	nil,                      // 64: winnow.v1.Session.SettingsEntry
-	nil,                      // 65: winnow.v1.Scan.PropertiesEntry
-	nil,                      // 66: winnow.v1.HandlerScan.PropertiesEntry
-	(*GroupingSets_Set)(nil), // 67: winnow.v1.GroupingSets.Set
-	(*Frame_Bound)(nil),      // 68: winnow.v1.Frame.Bound
-	nil,                      // 69: winnow.v1.Transform.InFormatEntry
-	nil,                      // 70: winnow.v1.Transform.OutFormatEntry
-	nil,                      // 71: winnow.v1.Write.PropertiesEntry
-	nil,                      // 72: winnow.v1.Write.HandlerPropertiesEntry
-	nil,                      // 73: winnow.v1.Stats.BadTextsEntry
-	nil,                      // 74: winnow.v1.Stats.FilesRuledOutEntry
+	(*Warning)(nil),          // 61: winnow.v1.Warning
+	(*Stray)(nil),            // 62: winnow.v1.Stray
+	(*BadValues)(nil),        // 63: winnow.v1.BadValues
+	(*NodeStats)(nil),        // 64: winnow.v1.NodeStats
+	nil,                      // 65: winnow.v1.Session.SettingsEntry
+	nil,                      // 66: winnow.v1.Scan.PropertiesEntry
+	nil,                      // 67: winnow.v1.HandlerScan.PropertiesEntry
+	(*GroupingSets_Set)(nil), // 68: winnow.v1.GroupingSets.Set
+	(*Frame_Bound)(nil),      // 69: winnow.v1.Frame.Bound
+	nil,                      // 70: winnow.v1.Transform.InFormatEntry
+	nil,                      // 71: winnow.v1.Transform.OutFormatEntry
+	nil,                      // 72: winnow.v1.Write.PropertiesEntry
+	nil,                      // 73: winnow.v1.Write.HandlerPropertiesEntry
+	nil,                      // 74: winnow.v1.Stats.BadTextsEntry
+	nil,                      // 75: winnow.v1.Stats.FilesRuledOutEntry
 }
 var file_plan_proto_depIdxs = []int32{
 	11,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
@@ -5796,7 +5917,7 @@ var file_plan_proto_depIdxs = []int32{
 	10,  // 8: winnow.v1.Case.else:type_name -> winnow.v1.Expr
 	10,  // 9: winnow.v1.When.cond:type_name -> winnow.v1.Expr
 	10,  // 10: winnow.v1.When.then:type_name -> winnow.v1.Expr
-	64,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
+	65,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
 	18,  // 12: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
 	16,  // 13: winnow.v1.Plan.session:type_name -> winnow.v1.Session
 	33,  // 14: winnow.v1.Stage.root:type_name -> winnow.v1.Node
@@ -5841,14 +5962,14 @@ var file_plan_proto_depIdxs = []int32{
 	52,  // 53: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
 	53,  // 54: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
 	55,  // 55: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
-	65,  // 56: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
+	66,  // 56: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
 	9,   // 57: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
 	9,   // 58: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
 	35,  // 59: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
 	10,  // 60: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
 	23,  // 61: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
 	2,   // 62: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
-	66,  // 63: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
+	67,  // 63: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
 	38,  // 64: winnow.v1.Values.rows:type_name -> winnow.v1.Row
 	10,  // 65: winnow.v1.Row.values:type_name -> winnow.v1.Expr
 	10,  // 66: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
@@ -5860,7 +5981,7 @@ var file_plan_proto_depIdxs = []int32{
 	10,  // 72: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
 	10,  // 73: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
 	10,  // 74: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
-	67,  // 75: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
+	68,  // 75: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
 	41,  // 76: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
 	4,   // 77: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
 	10,  // 78: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
@@ -5876,32 +5997,33 @@ var file_plan_proto_depIdxs = []int32{
 	50,  // 88: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
 	10,  // 89: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
 	6,   // 90: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
-	68,  // 91: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
-	68,  // 92: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
+	69,  // 91: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
+	69,  // 92: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
 	7,   // 93: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
 	10,  // 94: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
 	10,  // 95: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
 	10,  // 96: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
-	69,  // 97: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
-	70,  // 98: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
+	70,  // 97: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
+	71,  // 98: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
 	45,  // 99: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
-	71,  // 100: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
+	72,  // 100: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
 	9,   // 101: winnow.v1.Write.columns:type_name -> winnow.v1.Field
-	72,  // 102: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
+	73,  // 102: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
 	59,  // 103: winnow.v1.Write.run:type_name -> winnow.v1.Run
-	62,  // 104: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
-	63,  // 105: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
-	73,  // 106: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
+	63,  // 104: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
+	64,  // 105: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
+	74,  // 106: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
 	29,  // 107: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
-	61,  // 108: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
-	74,  // 109: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
-	8,   // 110: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	10,  // 111: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	112, // [112:112] is the sub-list for method output_type
-	112, // [112:112] is the sub-list for method input_type
-	112, // [112:112] is the sub-list for extension type_name
-	112, // [112:112] is the sub-list for extension extendee
-	0,   // [0:112] is the sub-list for field type_name
+	62,  // 108: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
+	75,  // 109: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
+	61,  // 110: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
+	8,   // 111: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	10,  // 112: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	113, // [113:113] is the sub-list for method output_type
+	113, // [113:113] is the sub-list for method input_type
+	113, // [113:113] is the sub-list for extension type_name
+	113, // [113:113] is the sub-list for extension extendee
+	0,   // [0:113] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -5950,7 +6072,7 @@ func file_plan_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   66,
+			NumMessages:   67,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

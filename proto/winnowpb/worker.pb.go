@@ -662,6 +662,9 @@ type Fault struct {
 	SpanStart     int64                  `protobuf:"varint,4,opt,name=span_start,json=spanStart,proto3" json:"span_start,omitempty"`
 	SpanEnd       int64                  `protobuf:"varint,5,opt,name=span_end,json=spanEnd,proto3" json:"span_end,omitempty"`
 	Misfit        *Misfit                `protobuf:"bytes,6,opt,name=misfit,proto3" json:"misfit,omitempty"`
+	Reason        string                 `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
+	Database      string                 `protobuf:"bytes,8,opt,name=database,proto3" json:"database,omitempty"` // this and table are diag.Error.Table
+	Table         string                 `protobuf:"bytes,9,opt,name=table,proto3" json:"table,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -736,6 +739,27 @@ func (x *Fault) GetMisfit() *Misfit {
 		return x.Misfit
 	}
 	return nil
+}
+
+func (x *Fault) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *Fault) GetDatabase() string {
+	if x != nil {
+		return x.Database
+	}
+	return ""
+}
+
+func (x *Fault) GetTable() string {
+	if x != nil {
+		return x.Table
+	}
+	return ""
 }
 
 // Misfit is diag.Misfit.
@@ -1104,7 +1128,7 @@ const file_worker_proto_rawDesc = "" +
 	"bytes_read\x18\x02 \x01(\x03R\tbytesRead\x12\x1b\n" +
 	"\trows_read\x18\x03 \x01(\x03R\browsRead\x12\x1d\n" +
 	"\n" +
-	"bytes_done\x18\x04 \x01(\x03R\tbytesDone\"\xae\x01\n" +
+	"bytes_done\x18\x04 \x01(\x03R\tbytesDone\"\xf8\x01\n" +
 	"\x05Fault\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -1112,7 +1136,10 @@ const file_worker_proto_rawDesc = "" +
 	"\n" +
 	"span_start\x18\x04 \x01(\x03R\tspanStart\x12\x19\n" +
 	"\bspan_end\x18\x05 \x01(\x03R\aspanEnd\x12)\n" +
-	"\x06misfit\x18\x06 \x01(\v2\x11.winnow.v1.MisfitR\x06misfit\"R\n" +
+	"\x06misfit\x18\x06 \x01(\v2\x11.winnow.v1.MisfitR\x06misfit\x12\x16\n" +
+	"\x06reason\x18\a \x01(\tR\x06reason\x12\x1a\n" +
+	"\bdatabase\x18\b \x01(\tR\bdatabase\x12\x14\n" +
+	"\x05table\x18\t \x01(\tR\x05table\"R\n" +
 	"\x06Misfit\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\x12\x18\n" +

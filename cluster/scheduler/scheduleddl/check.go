@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // check validates the scheduled query q, binding its statement with the variables of the next run. It returns an error if the schedule, a receiver or
@@ -87,7 +88,7 @@ func (r Runner) checkAltered(ctx context.Context, old, q *schedule.Query, st *as
 			}
 			return diag.Place(p.Err, st.Span())
 		}
-		r.Host.Warn(p.Err.Msg)
+		r.Host.Warn(warning.Schedule.New(p.Err.Msg))
 	}
 	return nil
 }

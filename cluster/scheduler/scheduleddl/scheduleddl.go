@@ -23,6 +23,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Store stores the scheduled queries of a warehouse for all its processes. ChangeSchedules stores all changes that f makes, or none if f
@@ -39,7 +40,7 @@ type Host interface {
 	// InSession calls f with a new session of the same user that has this state, and with its environment for the binder.
 	InSession(ctx context.Context, state sessions.State, f func(*sessions.Session, *bind.Env) error) error
 	// Warn adds a warning for the user.
-	Warn(text string)
+	Warn(w warning.Warning)
 }
 
 // Runner runs one statement about a scheduled query.
@@ -84,7 +85,8 @@ func (r Runner) Run(ctx context.Context, st ast.Statement) error {
 			all, err := state.Queries()
 			for _, other := range all {
 				if slices.Contains(other.After(), q.Name) {
-					r.Host.Warn(other.Name + " runs after " + q.Name + ": its runs will fail until a query of that name exists or you change its property 'after'")
+					r.Host.Warn(warning.Schedule.New(other.Name + " runs after " + q.Name + ": " +
+						"its runs will fail until a query of that name exists or you change its property 'after'"))
 				}
 			}
 			return cmp.Or(err, state.DropQuery(q))

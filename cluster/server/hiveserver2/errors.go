@@ -8,7 +8,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hiveserver2pb"
-	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // code identifies a class of errors for clients. It consists of a standard or ODBC SQLSTATE and an error number, which is the same as in Hive where Hive
@@ -42,9 +41,6 @@ func success() *hiveserver2pb.TStatus {
 	return &hiveserver2pb.TStatus{StatusCode: hiveserver2pb.TStatusCode_SUCCESS_STATUS}
 }
 
-// noTable matches the catalog's error message for a missing table.
-var noTable = lazyregexp.New(`^no table "(.*)" in database "(.*)"`)
-
 // errorStatus returns the status for err, with its hint and its position in sql. sql may be "".
 func errorStatus(err error, sql string) *hiveserver2pb.TStatus {
 	c := codes[diag.KindOf(err)]
@@ -53,10 +49,10 @@ func errorStatus(err error, sql string) *hiveserver2pb.TStatus {
 	var d *diag.Error
 	if errors.As(err, &d) && err == error(d) {
 		text = d.Render(sql)
-		if m := noTable().FindStringSubmatch(d.Msg); m != nil { // PyHive's SQLAlchemy looks for Hive's words, with the name as typed
-			name := m[2] + "." + m[1]
+		if d.Table.Database != "" { // PyHive's SQLAlchemy looks for Hive's words, with the name as typed
+			name := d.Table.Database + "." + d.Table.Name
 			if !strings.Contains(strings.ToLower(sql), name) {
-				name = m[1]
+				name = d.Table.Name
 			}
 			c = code{"42S02", 10001}
 			text += "\nSemanticException: Table not found " + name

@@ -11,7 +11,6 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"iter"
 	"maps"
@@ -33,6 +32,7 @@ import (
 	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // maxBody is the size limit of a request's body, in bytes.
@@ -267,7 +267,8 @@ func applyParameters(conn *coord.Conn, query url.Values) error {
 		case hint != "" || strings.EqualFold(key, database):
 			return diag.Errorf(diag.Config, "unknown parameter %q", key).WithHint("did you mean %q?", database)
 		default:
-			conn.Session.Warn(fmt.Sprintf("the parameter %q has no effect: a request accepts only database and settings", key))
+			conn.Session.Warn(warning.NoEffect.Newf("the parameter %q has no effect: "+
+				"a request accepts only database and settings", key))
 		}
 	}
 	if db := query.Get(database); db != "" {

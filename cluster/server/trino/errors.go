@@ -24,7 +24,7 @@ type location struct {
 
 // queryErrorOf converts err, whose position refers to sql, to a queryError.
 func queryErrorOf(sql string, err error) *queryError {
-	e := systables.TrinoErrorOf(diag.KindOf(err), err.Error())
+	e := systables.TrinoErrorOf(diag.KindOf(err), diag.ReasonOf(err))
 	f := queryError{Message: err.Error(), Code: e.Code, Name: e.Name, Type: e.Type}
 	f.Failure = map[string]any{"type": "winnow." + string(diag.KindOf(err)), "message": f.Message, "suppressed": []any{}, "stack": []any{}}
 	var d *diag.Error

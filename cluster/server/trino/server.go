@@ -152,15 +152,15 @@ type page struct {
 
 // response is the JSON of each response.
 type response struct {
-	ID          string      `json:"id"`
-	InfoURI     string      `json:"infoUri"`
-	NextURI     string      `json:"nextUri,omitempty"`
-	Columns     []column    `json:"columns,omitempty"`
-	Stats       stats       `json:"stats"`
-	Error       *queryError `json:"error,omitempty"`
-	UpdateType  string      `json:"updateType,omitempty"`
-	UpdateCount *int64      `json:"updateCount,omitempty"`
-	Warnings    []warning   `json:"warnings"`
+	ID          string         `json:"id"`
+	InfoURI     string         `json:"infoUri"`
+	NextURI     string         `json:"nextUri,omitempty"`
+	Columns     []column       `json:"columns,omitempty"`
+	Stats       stats          `json:"stats"`
+	Error       *queryError    `json:"error,omitempty"`
+	UpdateType  string         `json:"updateType,omitempty"`
+	UpdateCount *int64         `json:"updateCount,omitempty"`
+	Warnings    []queryWarning `json:"warnings"`
 
 	rows    []byte // page.rows, for the field "data"
 	headers http.Header
@@ -185,7 +185,7 @@ func (a *response) send(w http.ResponseWriter) {
 	}
 }
 
-type warning struct {
+type queryWarning struct {
 	Code    warningCode `json:"warningCode"`
 	Message string      `json:"message"`
 }
@@ -386,7 +386,7 @@ func (q *query) response(r *http.Request, p page, number int) *response {
 		scheme = "https"
 	}
 	base := scheme + "://" + r.Host + strings.TrimSuffix(r.Header.Get("X-Forwarded-Prefix"), "/")
-	a := &response{ID: q.id, InfoURI: base + "/#/running/" + q.id, Columns: p.columns, UpdateType: p.update, Warnings: []warning{}, headers: p.headers}
+	a := &response{ID: q.id, InfoURI: base + "/#/running/" + q.id, Columns: p.columns, UpdateType: p.update, Warnings: []queryWarning{}, headers: p.headers}
 	if a.Columns == nil {
 		a.Columns = q.columns
 	}
@@ -397,7 +397,7 @@ func (q *query) response(r *http.Request, p page, number int) *response {
 	case p.done:
 		a.Stats.State, a.Stats.ProgressPercentage = "FINISHED", 100
 		for i, text := range render.Warnings(p.summary.Stats) { // JDBC keeps one warning for each code
-			a.Warnings = append(a.Warnings, warning{warningCode{i + 1, "WINNOW_WARNING"}, text})
+			a.Warnings = append(a.Warnings, queryWarning{warningCode{i + 1, "WINNOW_WARNING"}, text})
 		}
 		if p.update != "" && p.update != "EMPTY" {
 			a.UpdateCount = &p.changed

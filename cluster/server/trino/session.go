@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/timezone"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // session is the state that a client sends with each statement; the server stores none. Headers are called X-Trino-… for clients of Trino and
@@ -144,7 +145,7 @@ func (s *session) connect(ctx context.Context, c *coord.Coordinator) (n *coord.C
 		n.Session.SetPrepared(strings.ToLower(unescaped(name)), text)
 	}
 	for _, name := range s.ignoredHeaders {
-		n.Session.Warn("the header " + name + " has no effect in winnow")
+		n.Session.Warn(warning.NoEffect.New("the header " + name + " has no effect in winnow"))
 	}
 	return n, base
 }
@@ -161,7 +162,8 @@ func (s *session) database(ctx context.Context, n *coord.Conn) string {
 			return within
 		}
 	case s.catalog != "" && s.catalog != "system" && !ast.OwnCatalog(s.catalog):
-		n.Session.Warn(fmt.Sprintf("there is no catalog %q: tables are looked up in %s", s.catalog, systables.CatalogName))
+		n.Session.Warn(warning.NoEffect.Newf("there is no catalog %q: tables are looked up in %s",
+			s.catalog, systables.CatalogName))
 	}
 	return s.schema
 }

@@ -95,9 +95,7 @@ func describedTable(st ast.Statement) *ast.QName {
 // columnsOf returns the columns of a table in Trino's format. Its result replaces the Hive-style description in the argument described, which columnsOf
 // closes.
 func columnsOf(ctx context.Context, conn *coord.Conn, described *coord.Result, table ast.QName) (*coord.Result, error) {
-	for _, text := range described.Summary().Stats.GetWarnings() {
-		conn.Session.Warn(text)
-	}
+	conn.Session.Warn(described.Summary().Stats.WarningList()...)
 	if err := described.Close(); err != nil {
 		return nil, err
 	}

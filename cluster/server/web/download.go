@@ -21,7 +21,6 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // save sends a result as a file download, sorted and filtered as the request specifies. The file name determines the format. If the stored rows are only
@@ -43,7 +42,7 @@ func (s *Server) save(w http.ResponseWriter, r *http.Request) {
 	out, name := &attachment{ResponseWriter: w}, r.PathValue("name")
 	if why := u.incomplete(); why != "" {
 		out.params = map[string]string{"filename": strings.TrimSuffix(name, path.Ext(name)) + "-incomplete" + path.Ext(name)}
-		w.Header()[http.CanonicalHeaderKey(render.WarningHeader)] = render.HeaderWarnings(&winnowpb.Stats{Warnings: []string{"the rows are incomplete: " + why}})
+		w.Header()[http.CanonicalHeaderKey(render.WarningHeader)] = []string{render.HeaderText("the rows are incomplete: " + why)}
 	}
 	rows := u.rows.sorted(r.Context(), v)
 	opts := render.Options{Cells: render.Cells{Zone: u.rows.zone}, Header: true, Guard: true}

@@ -339,7 +339,7 @@ func (u *run) status(now time.Time) status {
 		st.Seconds, st.Changed, st.Summary = u.summary.Elapsed.Seconds(), u.summary.Changed, coord.Describe(*u.summary)
 	}
 	st.Bytes, st.Records, st.Files = progress.BytesRead, progress.RowsRead, progress.Files
-	st.Notes, st.Avoided = progress.Warnings, history.AvoidedOf(progress)
+	st.Notes, st.Avoided = progress.WarningList().Texts(), history.AvoidedOf(progress)
 	for _, b := range progress.Bad {
 		st.Bad = append(st.Bad, badValues{b.Table, b.Column, b.File, b.Count})
 	}

@@ -88,11 +88,11 @@ func (c *formerNames) Query(ctx context.Context, sql string, args ...any) (clien
 // missingTable returns the name of the table that err reports as unknown, without a suffix such as $files, or "".
 func missingTable(err error) (name string) {
 	d, ok := errors.AsType[*diag.Error](err)
-	if !ok || d.Kind != diag.Unknown {
+	if !ok || d.Reason != diag.NoTable {
 		return ""
 	}
-	_, name, _ = strings.Cut(d.Msg, `no table "`)
-	return strings.ToLower(name[:max(0, strings.IndexAny(name, `"$`))])
+	name, _, _ = strings.Cut(d.Table.Name, "$")
+	return strings.ToLower(name)
 }
 
 func (c *formerNames) create(ctx context.Context, name string) error {

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // pageRows is the number of rows that are fetched per request.
@@ -139,7 +140,7 @@ func newReader(ctx context.Context, t *tab) *reader {
 }
 
 // Warnings returns warnings about the worksheet.
-func (r *reader) Warnings() []string {
+func (r *reader) Warnings() warning.List {
 	if r.t.head == nil {
 		return nil
 	}

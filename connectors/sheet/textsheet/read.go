@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // batchRows is the maximum number of rows in one Arrow record.
@@ -23,14 +24,14 @@ type reader struct {
 	array.RecordReader
 	path     string
 	bad      []connectors.Misfit // by the column of the table
-	warnings []string
+	warnings warning.List
 }
 
 // Misfits implements connectors.Misfits.
 func (r *reader) Misfits() (string, []connectors.Misfit) { return r.path, r.bad }
 
 // Warnings implements connectors.Warner.
-func (r *reader) Warnings() []string { return r.warnings }
+func (r *reader) Warnings() warning.List { return r.warnings }
 
 // Read returns the rows of the file. It reads the whole file into memory, because such files are meant for people and therefore small. The caller
 // releases the reader.

@@ -10,7 +10,6 @@ import (
 	"bufio"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"math"
 	"path"
@@ -26,6 +25,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // format is a text file format that holds one table, such as CSV or HTML.
@@ -173,7 +173,8 @@ func (h *Handler) write(ctx context.Context, props map[string]string, run connec
 		return err
 	})
 	if t.blank > 0 {
-		added.Warnings = append(added.Warnings, fmt.Sprintf("%d rows without any value are written to %s as blank rows, which are not read back", t.blank, t.path))
+		added.Warnings = append(added.Warnings, warning.WrittenRows.Newf("%d rows without any value are written to %s as "+
+			"blank rows, which are not read back", t.blank, t.path).Counting(int64(t.blank)))
 	}
 	return added, err
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Append adds rows after the existing rows of the worksheet. It creates the file, the worksheet and the header row if necessary. After an error the file
@@ -75,7 +76,8 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 		return connectors.Added{}, errors.Join(err, t.store.(connectors.Remover).Remove(context.WithoutCancel(ctx), file))
 	}
 	h.watch(ctx, t)
-	return connectors.Added{Rows: n, Warnings: []string{fmt.Sprintf("%s; the rows were saved next to it and will be added when it is closed", plainError(open))}}, nil
+	saved := warning.Workbook.Newf("%s; the rows were saved next to it and will be added when it is closed", plainError(open))
+	return connectors.Added{Rows: n, Warnings: warning.List{saved}}, nil
 }
 
 // plainError returns the message of a user-facing error, including its hint.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/proto/chart"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 const (
@@ -78,8 +79,9 @@ func (b *book) warnOfFrozen(t *target, p *section, charts []string) error {
 			return err
 		}
 		if name := chartDataName(p.ref.name); bytes.Contains(text, []byte(name)) || t.chart != "" && !cellReference().Match(text) {
-			t.warnings = append(t.warnings, fmt.Sprintf("a chart of the worksheet %q in %s is no longer updated with new rows, because the hidden worksheet %q is missing: "+
-				"delete the charts, and the next INSERT adds new ones", p.ref.name, t.path, name))
+			t.warnings = append(t.warnings, warning.Workbook.Newf("a chart of the worksheet %q in %s is no longer updated "+
+				"with new rows, because the hidden worksheet %q is missing: delete the charts, "+
+				"and the next INSERT adds new ones", p.ref.name, t.path, name))
 			break
 		}
 	}

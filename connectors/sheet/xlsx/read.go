@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // batchRows is the maximum number of rows in one Arrow record.
@@ -57,7 +58,7 @@ type reader struct {
 	days     []bool       // by the column of the table: its type is a date or a timestamp
 	of       map[int][]int
 	bad      []connectors.Misfit // by the column of the table
-	warnings []string            // about pending rows
+	warnings warning.List        // about pending rows
 	totals   map[int]bool        // the rows of the worksheet that hold totals
 	start    *start              // nil if the table has a header
 	held     []cell              // the last row read; it holds the totals if no other row follows
@@ -306,7 +307,7 @@ func (b *book) noSheet(name string) error {
 }
 
 // Warnings returns warnings about the worksheet.
-func (r *reader) Warnings() []string {
+func (r *reader) Warnings() warning.List {
 	if r.head == nil {
 		return r.warnings
 	}

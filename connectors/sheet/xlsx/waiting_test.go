@@ -41,7 +41,7 @@ func openBook(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w := r.(connectors.Warner).Warnings(); len(w) != 1 || !strings.Contains(w[0], "2 INSERTs") {
+	if w := r.(connectors.Warner).Warnings(); len(w) != 1 || !strings.Contains(w[0].Text, "2 INSERTs") {
 		t.Errorf("warnings of a reader: %q", w)
 	}
 	r.Release()

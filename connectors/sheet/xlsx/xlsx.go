@@ -11,7 +11,6 @@ package xlsx
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"sync"
 	"time"
@@ -25,6 +24,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // The limits of a worksheet.
@@ -66,7 +66,7 @@ type target struct {
 	columns  []sheet.Column
 	props    map[string]string
 	formats  []sheet.Format // of columns, when the rows to add are known
-	warnings []string       // of the append
+	warnings warning.List   // of the append
 	start    *start         // nil: the columns are found by their headers
 }
 
@@ -170,7 +170,7 @@ func (h *Handler) Read(ctx context.Context, props map[string]string) (array.Reco
 
 // open opens the worksheet and reads its header.
 func (h *Handler) open(ctx context.Context, t *target) (*reader, error) {
-	var warnings []string
+	var warnings warning.List
 	if t.start == nil { // a table that is only read changes no file
 		waiting, err := t.waiting(ctx)
 		if err != nil {
@@ -178,7 +178,8 @@ func (h *Handler) open(ctx context.Context, t *target) (*reader, error) {
 		}
 		if len(waiting) > 0 {
 			if err := h.deliverNow(ctx, t); err != nil {
-				warnings = append(warnings, fmt.Sprintf("the rows of %d INSERTs into %s are still pending: %s", len(waiting), t.path, plainError(err)))
+				warnings = append(warnings, warning.PendingRows.Newf("the rows of %d INSERTs into %s are still pending: %s",
+					len(waiting), t.path, plainError(err)).InFile(t.path))
 			}
 		}
 	}

@@ -59,7 +59,8 @@ func (j *join) build(recs []arrow.Record) (*buildSide, error) {
 	b.rec = concat(j.env, recs)
 	if b.rec.NumRows() > math.MaxInt32 {
 		b.release()
-		return nil, diag.Errorf(diag.Limit, "the right side of a join exceeds the limit of %d rows", math.MaxInt32).WithHint(op.FewerRows)
+		return nil, diag.Errorf(diag.Limit, "the right side of a join exceeds the limit of %d rows", math.MaxInt32).
+			WithReason(diag.TooLarge).WithHint("filter rows before the join")
 	}
 	j.env.Slot.Yield()
 	b.rows = int(b.rec.NumRows())

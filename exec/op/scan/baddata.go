@@ -9,11 +9,13 @@ import (
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // badData is a table's policy for bad data. By default bad values become NULL and are counted, and damaged files are errors.
 type badData struct {
+	table      string
 	strict     bool   // table property strict or setting winnow.strict: any bad value is an error
 	byProperty bool   // the table property strict is set
 	badRecords bool   // table property bad.rows=error: a record without the table's format is an error
@@ -21,8 +23,11 @@ type badData struct {
 }
 
 // newBadData returns the bad data policy that a table's properties specify.
-func newBadData(strict bool, props map[string]string) badData {
-	return badData{strict, property.Strict.Get(props), property.BadRows.Get(props) == "error", property.OnBadFile.Get(props)}
+func newBadData(spec *winnowpb.Scan, props map[string]string) badData {
+	return badData{
+		table: spec.Table, strict: spec.Strict, byProperty: property.Strict.Get(props),
+		badRecords: property.BadRows.Get(props) == "error", onBadFile: property.OnBadFile.Get(props),
+	}
 }
 
 // cause names the property or setting that makes bad data an error.
@@ -70,11 +75,12 @@ func (b badData) fault(cols *colbuf.Columns, names []string) string {
 
 // damaged applies the table's on_bad_file policy to err. If err reports a damaged file and the table tolerates such files, it adds a warning and returns
 // nil. Otherwise it returns err. kept is text for the warning that says how much of the file was read.
-func (b badData) damaged(err error, kept string, counters *op.Counters) error {
+func (b badData) damaged(err error, path, kept string, counters *op.Counters) error {
 	if diag.KindOf(err) != diag.BadFile || b.onBadFile != "salvage" && b.onBadFile != "skip" {
 		return err
 	}
-	counters.Add(&winnowpb.Stats{Warnings: []string{fmt.Sprintf("%s; %s", strings.TrimPrefix(err.Error(), "BAD_FILE: "), kept)}})
+	why := strings.TrimPrefix(err.Error(), string(diag.BadFile)+": ")
+	counters.Warn(warning.DamagedFile.Newf("%s; %s", why, kept).OnTable(b.table).InFile(path))
 	return nil
 }
 

@@ -120,7 +120,7 @@ func (s *scan) readInstead(ctx context.Context) error {
 	f.skip, f.found, f.cached, f.summarize = f.found.Rows, &winnowpb.Findings{}, nil, false
 	s.file = nil
 	if err := s.openStored(ctx, f); err != nil {
-		return s.bad.damaged(err, "it is skipped", s.env.Counters)
+		return s.bad.damaged(err, f.rng.Path, "it is skipped", s.env.Counters)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -32,7 +33,7 @@ func OpenFormat(scan *winnowpb.Scan) (*serde.Table, error) {
 // the beginning of the file. That copy is read first, because its header may define the fields, but its records are dropped.
 func (s *scan) openExcerpt(ctx context.Context, f *openFile) error {
 	e, name := f.rng.Excerpt, textfile.UncompressedName(f.rng.Path) // the text is not compressed any more
-	start, err := s.table.OpenInput(name, bytes.NewReader(e.Start), func(string) {})
+	start, err := s.table.OpenInput(name, bytes.NewReader(e.Start), warning.Discard)
 	if err == nil {
 		f.dropped, err = io.Copy(io.Discard, start) // a format may change its length
 		start.Close()

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textvalue"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -67,7 +68,7 @@ func (s *scan) openNext(ctx context.Context) (bool, error) {
 			return false, err
 		}
 		if err := s.open(ctx, rng); err != nil {
-			if err = s.bad.damaged(err, "it is skipped", s.env.Counters); err != nil {
+			if err = s.bad.damaged(err, rng.Path, "it is skipped", s.env.Counters); err != nil {
 				return false, err
 			}
 			continue
@@ -152,7 +153,7 @@ func (s *scan) openWhole(f *openFile) (err error) {
 	if err == io.EOF {
 		f.input.Close()
 		f.raw.seek(0, f.rng.Size)
-		f.input, err = s.table.OpenInput(f.rng.Path, f.raw, func(string) {})
+		f.input, err = s.table.OpenInput(f.rng.Path, f.raw, warning.Discard)
 	}
 	return err
 }

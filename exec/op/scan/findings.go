@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textvalue"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/sortby"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -22,69 +23,110 @@ func (s *scan) reportFile(f *openFile) {
 	st.RowsRead, st.BytesDecoded = found.Rows, found.TextBytes
 	st.BadRows, st.ExtraFields, st.LongLines = found.BadRows, found.ExtraFields, found.LongLines
 	s.times.count(f.rng, st)
-	st.Warnings = slices.Concat(found.Warnings, st.Warnings)
-	warn := func(format string, args ...any) { st.Warnings = append(st.Warnings, fmt.Sprintf(format, args...)) }
 	if found.BadRows > 0 {
 		st.Bad = slices.Insert(st.Bad, 0, &winnowpb.BadValues{Table: s.spec.Table, File: path, Count: found.BadRows})
 	}
-	for i, name := range s.columns.names {
-		if f.fractions != nil && f.fractions[i] {
-			warn("numbers of %s in %s lose their fractions: declare the column as double or decimal", name, path)
-		}
+	if st.BadUtf8 > 0 {
+		st.BadTexts = map[string]int64{path: st.BadUtf8}
 	}
-	if f.zoned {
-		warn("timestamps with a zone in %s are converted to UTC", path)
+	var all warning.List
+	warn := func(w warning.Warning) { all.Add(w.OnTable(s.spec.Table).InFile(path)) }
+	for _, w := range found.Warnings {
+		warn(w.Decode())
 	}
-	if found.TrailingText {
-		warn("text after the JSON value in records of %s is ignored", path)
-	}
-	if found.Unclosed {
-		warn(s.table.Unclosed(), path)
-	}
+	s.warnOfFields(f, warn)
+	s.warnOfRecords(f, warn)
+	s.warnOfValues(f, warn)
+	st.Warn(all...)
+	s.env.Counters.Add(st)
+}
+
+// warnOfFields warns of records that do not have a field for each column.
+func (s *scan) warnOfFields(f *openFile, warn warning.Func) {
+	found, path := f.found, f.rng.Path
 	examined := found.Rows - f.passedOver
 	if found.NoDelimiter > 0 && found.NoDelimiter == examined && !found.Named {
-		warn("no delimiter found in %d records of %s", found.NoDelimiter, path)
+		warn(warning.WrongDelimiter.Newf("no delimiter found in %d records of %s", found.NoDelimiter, path))
 	}
 	few := found.FewFields
 	if s.table.HasForms() {
 		few += found.NoDelimiter
 	}
 	if few > 0 && (few < examined || found.Named) { // where all have fewer, the table got a column later
-		warn("%d of %d records of %s have fewer fields than the table has columns", few, examined, path)
+		const text = "%d of %d records of %s have fewer fields than the table has columns"
+		warn(warning.FewFields.Newf(text, few, examined, path).Counting(few))
 	}
 	if found.ExtraFields > 0 && s.table.HasForms() {
-		warn("%d of %d records of %s have more fields than the table has columns: their values may be shifted, and their last fields are ignored", found.ExtraFields, examined, path)
-	}
-	if found.StrayQuotes {
-		warn("records of %s have quotes that RFC 4180 does not allow, which are kept as text", path)
-	}
-	if found.Recoded {
-		warn("%s is not UTF-8 and is read as Windows-1252; the option encoding or the property '%s' sets another charset", path, property.Encoding.Key)
+		const text = "%d of %d records of %s have more fields than the table has columns: " +
+			"their values may be shifted, and their last fields are ignored"
+		warn(warning.ExtraFields.Newf(text, found.ExtraFields, examined, path).Counting(found.ExtraFields))
 	}
 	if f.unknownKeys {
-		warn("records of %s have keys that the table has no columns for", path)
-	}
-	if len(found.Unread) > 0 {
-		warn("%s", s.unreadRecords(f))
-	} else if f.skipping.began && found.BadRows > 0 {
-		warn("at least %d records of %s are corrupt", found.BadRows, path)
-	}
-	if found.Blank {
-		warn("%s", serde.BlankLines(path))
-	}
-	if st.BadUtf8 > 0 {
-		st.BadTexts = map[string]int64{path: st.BadUtf8}
+		warn(warning.UnknownColumns.Newf("records of %s have keys that the table has no columns for", path))
 	}
 	if len(found.Misplaced) > 0 {
-		warn("the header of %s has %s: fields are read by position, so declare the columns in the file's order", path, found.Misplaced)
-	} else if !found.Odd {
-		f.bad = slices.DeleteFunc(f.bad, func(b textvalue.Unread) bool { return len(b.Texts) == 0 })
-		sortby.Func(f.bad, func(a, b textvalue.Unread) int {
-			return slices.Index(s.columns.names, a.Column) - slices.Index(s.columns.names, b.Column)
-		})
-		st.Warnings = append(st.Warnings, s.table.Advise(path, f.bad)...)
+		const text = "the header of %s has %s: fields are read by position, so declare the columns in the file's order"
+		warn(warning.HeaderMismatch.Newf(text, path, found.Misplaced))
 	}
-	s.env.Counters.Add(st)
+}
+
+// warnOfRecords warns of records that do not have the table's format.
+func (s *scan) warnOfRecords(f *openFile, warn warning.Func) {
+	found, path := f.found, f.rng.Path
+	if found.TrailingText {
+		warn(warning.TrailingText.Newf("text after the JSON value in records of %s is ignored", path))
+	}
+	if found.Unclosed {
+		warn(warning.UnclosedQuote.Newf(s.table.Unclosed(), path))
+	}
+	if found.StrayQuotes {
+		warn(warning.QuotesKept.Newf("records of %s have quotes that RFC 4180 does not allow, which are kept as text", path))
+	}
+	if found.Recoded {
+		const text = "%s is not UTF-8 and is read as Windows-1252; " +
+			"the option encoding or the property '%s' sets another charset"
+		warn(warning.GuessedEncoding.Newf(text, path, property.Encoding.Key))
+	}
+	switch n := found.BadRows; {
+	case len(found.Unread) > 0:
+		warn(warning.CorruptRows.New(s.unreadRecords(f)).Counting(n))
+	case n > 0 && f.skipping.began:
+		warn(warning.CorruptRows.Newf("at least %d records of %s are corrupt", n, path).Counting(n))
+	case n > 0:
+		warn((&winnowpb.BadValues{File: path, Count: n}).Warning())
+	}
+	if found.Blank {
+		warn(serde.BlankLines(path))
+	}
+}
+
+// warnOfValues warns of values that were not read as they stand in the file.
+func (s *scan) warnOfValues(f *openFile, warn warning.Func) {
+	path := f.rng.Path
+	for i, lost := range f.fractions {
+		if name := s.columns.names[i]; lost {
+			const text = "numbers of %s in %s lose their fractions: declare the column as double or decimal"
+			warn(warning.LostFractions.Newf(text, name, path).OfColumn(name))
+		}
+	}
+	if f.zoned {
+		warn(warning.ConvertedToUTC.Newf("timestamps with a zone in %s are converted to UTC", path))
+	}
+	sortby.Func(f.bad, func(a, b textvalue.Unread) int {
+		return slices.Index(s.columns.names, a.Column) - slices.Index(s.columns.names, b.Column)
+	})
+	causeKnown := len(f.found.Misplaced) > 0 || f.found.Odd // advice about the values would mislead
+	var withExamples []textvalue.Unread
+	for _, b := range f.bad {
+		if causeKnown || len(b.Texts) == 0 {
+			warn((&winnowpb.BadValues{Column: b.Column, File: path, Count: b.Count}).Warning())
+		} else {
+			withExamples = append(withExamples, b)
+		}
+	}
+	for _, w := range s.table.Advise(path, withExamples) {
+		warn(w)
+	}
 }
 
 // headerCheck caches the result of checking the most recent header line, since most files have the same header.
@@ -127,10 +169,10 @@ func (s *scan) unreadRecords(f *openFile) string {
 }
 
 // warn adds a warning about the file as a whole.
-func (f *openFile) warn(text string) {
+func (f *openFile) warn(w warning.Warning) {
 	f.warnings.Lock()
 	defer f.warnings.Unlock()
-	f.found.Warnings = append(f.found.Warnings, text)
+	f.found.Warnings = append(f.found.Warnings, winnowpb.EncodeWarning(w))
 }
 
 // bannerLines is the number of lines that may precede the first entry of a log without a warning.
@@ -141,7 +183,7 @@ const bannerLines = 10
 func (f *openFile) noteStart(framing textfile.Framing, c textfile.Chunk) {
 	entries, ok := framing.(textfile.Entries)
 	if ok && !entries.Events && bytes.IndexByte(c.Data, '\n') < 0 && bytes.Count(c.Data, []byte{'\r'}) > 1 {
-		f.warn(fmt.Sprintf("the lines of %s end with CR alone, so they are one row: set '%s'='%s'",
+		f.warn(warning.MergedLines.Newf("the lines of %s end with CR alone, so they are one row: set '%s'='%s'",
 			f.rng.Path, property.Detect.Key, property.DetectEvents))
 	}
 	if !ok || entries.Begins(c.Data) {
@@ -152,12 +194,14 @@ func (f *openFile) noteStart(framing textfile.Framing, c textfile.Chunk) {
 	const hint = "its format may differ from the table's"
 	switch {
 	case c.Long:
-		f.warn(fmt.Sprintf("%s begins with text that is not a log entry and is too long for a row: %s", f.rng.Path, hint))
+		f.warn(warning.MergedLines.Newf("%s begins with text that is not a log entry and is too long for a row: %s",
+			f.rng.Path, hint))
 	case len(bytes.TrimSpace(rec)) == 0:
 	case c.Single:
-		f.warn(fmt.Sprintf("no log entry begins in %s, so all its text is one row: %s", f.rng.Path, hint))
+		f.warn(warning.MergedLines.Newf("no log entry begins in %s, so all its text is one row: %s", f.rng.Path, hint))
 	case lines > bannerLines:
-		f.warn(fmt.Sprintf("no log entry begins in the first %d lines of %s, so they are one row: %s", lines, f.rng.Path, hint))
+		f.warn(warning.MergedLines.Newf("no log entry begins in the first %d lines of %s, so they are one row: %s",
+			lines, f.rng.Path, hint))
 	}
 }
 
@@ -177,7 +221,7 @@ func (f *openFile) noteChunk(c textfile.Chunk) {
 		around := c.Data[i+1-nulRun : min(len(c.Data), i+nulRun)]
 		if at := bytes.Index(around, make([]byte, nulRun)); at >= 0 {
 			f.nuls = true
-			f.warn(fmt.Sprintf("%s has a block of NUL bytes near byte %d", f.rng.Path, c.Offset+int64(i+1-nulRun+at)))
+			f.warn(warning.NULBytes.Newf("%s has a block of NUL bytes near byte %d", f.rng.Path, c.Offset+int64(i+1-nulRun+at)))
 			return
 		}
 	}

@@ -71,9 +71,10 @@ func (h *handlerScan) countMisfits() {
 		if m.Count == 0 {
 			continue
 		}
-		text := textvalue.Unread{Column: f.Name, Type: f.Type, Texts: []string{m.Example}, Count: m.Count}.In(where)
+		unread := textvalue.Unread{Column: f.Name, Type: f.Type, Texts: []string{m.Example}, Count: m.Count}
+		h.env.Counters.Warn(unread.In(where, ""))
 		h.env.Counters.Add(&winnowpb.Stats{
-			BadValues: m.Count, Bad: []*winnowpb.BadValues{{Column: f.Name, File: where, Count: m.Count}}, Warnings: []string{text},
+			BadValues: m.Count, Bad: []*winnowpb.BadValues{{Column: f.Name, File: where, Count: m.Count}},
 		})
 	}
 }
@@ -93,7 +94,7 @@ func (h *handlerScan) open(ctx context.Context) error {
 	}
 	h.rows = rows
 	if w, ok := rows.(connectors.Warner); ok {
-		h.env.Counters.Add(&winnowpb.Stats{Warnings: w.Warnings()})
+		h.env.Counters.Warn(w.Warnings()...)
 	}
 	have := h.rows.Schema()
 	h.casts = make([]funcs.Kernel, len(h.spec.Columns))

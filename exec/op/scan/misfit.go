@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -45,13 +46,16 @@ func (s *scan) checkHeader(f *openFile, unknown []string) error {
 	switch {
 	case !s.table.MatchesByName():
 	case lacked >= 0 && s.spec.Path != "": // the column may have been renamed
-		f.warn(fmt.Sprintf("%s has no column %s, which is NULL there, but has %s", f.rng.Path, s.columns.names[lacked], strings.Join(unknown, ", ")))
+		f.warn(warning.MissingColumn.Newf("%s has no column %s, which is NULL there, but has %s",
+			f.rng.Path, s.columns.names[lacked], strings.Join(unknown, ", ")).OfColumn(s.columns.names[lacked]))
 	case lacked >= 0:
 		name := s.columns.names[lacked]
-		f.warn(fmt.Sprintf("%s has no column %s, which is NULL there, but has %s: '%s' maps a column to its name in the headers", f.rng.Path, name,
-			strings.Join(unknown, ", "), property.Mapping.For(name).Key))
+		f.warn(warning.MissingColumn.Newf("%s has no column %s, which is NULL there, but has %s: "+
+			"'%s' maps a column to its name in the headers",
+			f.rng.Path, name, strings.Join(unknown, ", "), property.Mapping.For(name).Key).OfColumn(s.columns.names[lacked]))
 	case all:
-		f.warn(fmt.Sprintf("%s has columns that the table lacks: %s", f.rng.Path, strings.Join(unknown, ", ")))
+		f.warn(warning.UnknownColumns.Newf("%s has columns that the table lacks: %s",
+			f.rng.Path, strings.Join(unknown, ", ")))
 	}
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -58,7 +59,7 @@ func newParquetScan(s *scan) (op.Operator, error) {
 	for k, v := range s.spec.Properties {
 		props[strings.ToLower(k)] = v
 	}
-	s.bad = newBadData(s.spec.Strict, props)
+	s.bad = newBadData(s.spec, props)
 	if s.records != nil {
 		return nil, diag.Errorf(diag.Unsupported, "cannot return raw lines or row offsets for %s: its files are Parquet", s.spec.Table)
 	}
@@ -123,7 +124,7 @@ func (p *parquetScan) Next(ctx context.Context) (arrow.Record, error) {
 		case errors.Is(err, io.EOF):
 			err = p.closeRange()
 		case err != nil:
-			err = p.bad.damaged(located(rng, err), "the rows before it are kept", p.env.Counters)
+			err = p.bad.damaged(located(rng, err), rng.Path, "the rows before it are kept", p.env.Counters)
 			if closeErr := p.closeRange(); err == nil {
 				err = closeErr
 			}
@@ -284,7 +285,7 @@ func (p *parquetScan) nextRange(ctx context.Context) (bool, error) {
 		if err == nil {
 			return true, nil
 		}
-		if err = p.bad.damaged(located(rng, err), "it is skipped", p.env.Counters); err != nil {
+		if err = p.bad.damaged(located(rng, err), rng.Path, "it is skipped", p.env.Counters); err != nil {
 			return false, err
 		}
 	}
@@ -365,11 +366,13 @@ func (s slowSource) OpenRange(off, n int64) (io.ReadCloser, error) {
 }
 
 // unfit reports a value in a file that the column's type cannot represent. It returns an error in strict mode, and adds a warning otherwise.
-func (p *parquetScan) unfit(message string) error {
+func (p *parquetScan) unfit(w warning.Warning) error {
 	if p.bad.strict {
-		return diag.Errorf(diag.BadValue, "%s", message).WithHint("without %s such values are NULL", p.bad.cause())
+		return diag.Errorf(diag.BadValue, "%s", w.Text).WithReason(diag.Reason(w.Code)).
+			WithHint("without %s such values are NULL", p.bad.cause())
 	}
-	p.env.Counters.Add(&winnowpb.Stats{Warnings: []string{message + "; such values are NULL"}})
+	w.Text += "; such values are NULL"
+	p.env.Counters.Warn(w.OnTable(p.spec.Table))
 	return nil
 }
 

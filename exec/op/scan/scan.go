@@ -7,7 +7,6 @@ package scan
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -26,6 +25,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -137,7 +137,7 @@ func (s *scan) openTable() error {
 	if err != nil {
 		return err
 	}
-	s.bad = newBadData(s.spec.Strict, spec.Props)
+	s.bad = newBadData(s.spec, spec.Props)
 	s.exact = property.Exact.Get(spec.Props)
 	s.decodeAsPlanned(&spec)
 	if s.acquireBuffers() {
@@ -525,12 +525,13 @@ func (s *scan) endFile(err error) error {
 	s.settle()
 	if errors.Is(err, io.EOF) {
 		if f.total && (f.found.Undivided || f.input != nil && f.input.Compression != "" || f.rng.Offset+f.rng.Length >= f.rng.Size) {
-			f.warn(fmt.Sprintf("the last row of %s is labelled as a total but is read as data: if it sums the other rows, exclude it with WHERE", f.rng.Path))
+			f.warn(warning.TotalRow.Newf("the last row of %s is labelled as a total but is read as data: "+
+				"if it sums the other rows, exclude it with WHERE", f.rng.Path))
 		}
 		s.learned()
 		s.closeFile()
 		return nil
 	}
 	s.closeFile()
-	return s.bad.damaged(f.located(err), "the records before it are kept", s.env.Counters)
+	return s.bad.damaged(f.located(err), f.rng.Path, "the records before it are kept", s.env.Counters)
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
-	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // outFile is a file that is being written. It counts the bytes that are written to the store.
@@ -143,9 +142,7 @@ func (w *write) endFile(p *partition) error {
 	if err := f.writer.Close(); err != nil {
 		return fmt.Errorf("write %s: %w", f.path, err)
 	}
-	for _, text := range f.writer.Warnings() {
-		w.Env.Counters.Add(&winnowpb.Stats{Warnings: []string{text}})
-	}
+	w.Env.Counters.Warn(f.writer.Warnings()...)
 	f.writer = nil
 	return nil
 }

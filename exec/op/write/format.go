@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -27,7 +28,7 @@ type fileWriter interface {
 	// Close writes the end of the file.
 	Close() error
 	// Warnings returns warnings about the rows.
-	Warnings() []string
+	Warnings() warning.List
 }
 
 // format is the format of the files. It is safe for concurrent use.
@@ -89,4 +90,4 @@ func parquetFormat(spec *winnowpb.Write, columns []serde.Column, slot *slots.Slo
 type parquetFile struct{ *parquet.Writer }
 
 // Warnings implements fileWriter.
-func (parquetFile) Warnings() []string { return nil }
+func (parquetFile) Warnings() warning.List { return nil }

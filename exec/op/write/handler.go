@@ -48,9 +48,7 @@ func (h *handlerWrite) Next(ctx context.Context) (arrow.Record, error) {
 	if err = errors.Join(rows.err, err); err != nil {
 		return nil, err
 	}
-	if len(added.Warnings) > 0 {
-		h.Env.Counters.Add(&winnowpb.Stats{Warnings: added.Warnings})
-	}
+	h.Env.Counters.Warn(added.Warnings...)
 	b := array.NewRecordBuilder(h.Env.Mem, h.OutSchema)
 	defer b.Release()
 	b.Field(0).(*array.StringBuilder).Append(h.spec.Handler)

@@ -1,0 +1,57 @@
+package warning
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// AffectsResult reports whether w says that rows are missing or that values are changed.
+func (w Warning) AffectsResult() bool { return w.Class != Advice }
+
+// AffectsResult reports whether any of the warnings does.
+func (l List) AffectsResult() bool { return slices.ContainsFunc(l, Warning.AffectsResult) }
+
+// IsNote reports whether w only describes what happened. Correct statements on clean data have notes.
+func (w Warning) IsNote() bool { return w.Code == Inferred }
+
+// errorKinds has the error code for a warning of each class.
+var errorKinds = map[Class]diag.Kind{RowsMissing: diag.BadFile, ValuesChanged: diag.BadValue, Advice: diag.Config}
+
+// Refusal returns the error with which strict mode ends a statement that has the warnings l, or nil if it accepts them.
+// The reason of the error is the code of the most severe warning.
+func Refusal(l List) error {
+	refused := l.Where(func(w Warning) bool { return w.AffectsResult() || w.Code == IgnoredOption })
+	if len(refused) == 0 {
+		return nil
+	}
+	w := refused.Grouped()[0]
+	return diag.Errorf(cmp.Or(errorKinds[w.Class], diag.BadValue), "%s", w.Text).
+		WithReason(diag.Reason(w.Code)).WithHint("without the setting winnow.strict this is the warning %s", w.Code)
+}
+
+// Refused returns the kind of warning that err stands for, if strict mode has made one an error.
+func Refused(err error) (Kind, bool) {
+	kind, ok := kinds[Code(diag.ReasonOf(err))]
+	return kind, ok
+}
+
+// AboutWritten reports whether warnings with the code c quote only rows that their statement writes.
+func (c Code) AboutWritten() bool { return c == WrittenRows || c == WrittenValues }
+
+// Restricted returns the warnings for a user who may see only a part of the data. They say that the result is affected
+// and how, without values, names, paths or counts.
+func (l List) Restricted() (out List) {
+	for _, w := range l {
+		switch {
+		case w.Code.AboutWritten():
+			out.Add(w)
+		case w.AffectsResult():
+			meaning := cmp.Or(kinds[w.Code].Meaning, "the data has a problem")
+			text := "the result may be incomplete: " + meaning + "; an administrator finds the details in sys.queries"
+			out.AddNew(Warning{Code: w.Code, Class: w.Class, Text: text})
+		}
+	}
+	return out
+}
