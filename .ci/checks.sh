@@ -43,7 +43,7 @@ check web_ui_tools "$browser" 'integration web_ui_tools' "the web UI's tools, wi
 check pictures "$browser venv:pictures" 'use_venv pictures; integration pictures "${PICTURES:-$scratch}"' 'the pictures of the manual can be made from the binary'
 check manual "$hosts" 'integration manual' 'the commands in the README and the manual'
 check deploy "$hosts venv:deploy program:systemd-analyze program:useradd" 'use_venv deploy; integration deploy' 'the files for systemd, Compose and Kubernetes are valid, and their nodes form a cluster'
-check sessions "$bin clients:base program:openssl" 'suite sessions' 'the cases of statements that go test does not run'
+check scenarios "$bin clients:base program:openssl" 'suite scenarios' 'regression cases that need several processes or mocked services'
 check torture_shuffles $torture 'torture broken-shuffles 300' 'shuffles survive killed, frozen and cut-off workers'
 check torture_s3_reads $torture 'torture broken-s3-reads 20' 'broken reads of S3 resume'
 check torture_replaced $torture 'torture replaced-objects 50' 'an object that is replaced during a read is never mixed'
@@ -93,13 +93,11 @@ check torture_schedulers $torture 'torture killed-schedulers 12' 'scheduled repo
 check torture_writes $torture 'torture killed-writes 60' 'killed writers tear and lose nothing'
 check torture_history $torture 'torture history 200' 'random changes to tables, compared with a model'
 check torture_caches $torture 'torture caches 10000' 'random queries with and without caches'
-check inference "$bin" 'suite inference' "schema inference (partly external data)"
 check tpc "$bin bench:tpc" 'python3 .ci/bench/tpc_check.py "$winnow" "$scratch"' 'the results of TPC-H and TPC-DS'
 check dbt "$bin venv:dbt" 'integration dbt_project "$(venv dbt)/dbt"' 'a dbt project with the Trino adapter'
 check adbc_validation "$bin" 'integration adbc_validation' "Arrow's ADBC validation suite"
 check sqlfuzz "$bin venv:peers" 'use_venv peers; integration sqlfuzz --seconds 60' 'random queries, compared with DuckDB and with their variants'
 check trino_clients "$java jars:trino-clients clients:trino" 'integration trino_clients' 'the clients of Trino and Presto'
-check privileges "$bin" 'suite privileges' 'each user sees only what was granted'
 check workbooks "$bin clients:base program:soffice program:pdftoppm" 'use_clients; integration workbooks' 'workbooks stay intact in openpyxl and LibreOffice'
 check flight_jdbc "$java jars:flight-jdbc" 'integration flight_jdbc' 'the Flight SQL JDBC driver'
 check python_clients "$bin program:curl clients:examples" 'integration python_clients' 'the examples of docs/clients.md'

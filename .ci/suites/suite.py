@@ -1,11 +1,9 @@
-"""What the suites share: where their data is, the txtar format, and running statements."""
+"""What the suites share: where their data is, and running statements."""
 
 import json
 import os
-import re
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -30,24 +28,6 @@ def external(name):
 def skip(what, name):
     print(f"skipped {what}: $WINNOW_EXTERNAL_DATA/{name} is missing; see .ci/suites/README.md")
     return SKIPPED
-
-
-def backdate(path):
-    """Makes a file look finished. winnow treats a file that has just changed as one that is still being written."""
-    os.utime(path, (time.time() - 60,) * 2)
-
-
-def extract(txtar, folder):
-    """Writes the files of a txtar archive to a folder, and returns the lines of its section "session"."""
-    parts = re.split(r"(?m)^-- (.+) --\n", txtar.read_bytes().decode())
-    sections = dict(zip(parts[1::2], parts[2::2], strict=True))
-    session = sections.pop("session")
-    for name, text in sections.items():
-        path = Path(folder, name)
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_bytes(text.replace("$DIR", str(folder)).encode())
-        backdate(path)
-    return session.removesuffix("\n").split("\n")
 
 
 def execute(winnow, folder, statements, *options):

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/winnowdb/winnow/cluster/coord"
-	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -18,7 +17,7 @@ import (
 // functionCase is a line of testdata/funcs: an expression or a query, its value and its type, separated by
 // tabs. The value of a query is its rows; ERROR stands for any error, ERROR text for one that holds the text.
 type functionCase struct {
-	file, source, want, typ string
+	source, want, typ string
 }
 
 // functionCases reads testdata/funcs/*.tsv. The files hive_*.tsv hold what Hive 4.0.1 answered, winnow_*.tsv what
@@ -37,34 +36,44 @@ func functionCases(t *testing.T) []functionCase {
 		}
 		for line := range strings.Lines(string(text)) {
 			line = strings.TrimSuffix(line, "\n")
-			if line == "" || strings.HasPrefix(line, "#") {
-				continue
-			}
-			f := strings.Split(line, "\t")
-			if len(f) < 3 {
+			isComment := line == "" || strings.HasPrefix(line, "#") || strings.HasPrefix(line, codesPrefix)
+			if c, ok := parseFunctionCase(line); ok {
+				cases = append(cases, c)
+			} else if !isComment {
 				t.Errorf("%s: %q has no value and type", file, line)
-				continue
 			}
-			n := len(f) - 2
-			cases = append(cases, functionCase{filepath.Base(file), strings.Join(f[:n], "\t"), strings.ReplaceAll(f[n], `\n`, "\n"), f[n+1]})
 		}
 	}
 	return cases
 }
 
-// functionConn returns a connection in the time zone that Hive's answers were recorded in.
+func parseFunctionCase(line string) (functionCase, bool) {
+	f := strings.Split(line, "\t")
+	n := len(f) - 2
+	if n < 1 || strings.HasPrefix(line, "#") {
+		return functionCase{}, false
+	}
+	return functionCase{strings.Join(f[:n], "\t"), strings.ReplaceAll(f[n], `\n`, "\n"), f[n+1]}, true
+}
+
+// queryOf returns the query for source, which is an expression or already a query.
+func queryOf(source string) string {
+	if strings.HasPrefix(source, "select ") || strings.HasPrefix(source, "with ") {
+		return source
+	}
+	return "select " + source
+}
+
+// functionZone is the time zone that Hive's answers were recorded in.
+const functionZone = "America/New_York"
+
 func functionConn(t *testing.T) *coord.Conn {
-	t.Helper()
-	f := instance.Config{Warehouse: filepath.Join(t.TempDir(), "warehouse"), Memory: "64MiB", TimeZone: "America/New_York", Slots: 1}
-	return enginetest.ConnectTo(t, enginetest.Open(t, f, instance.Cluster{}))
+	return suites["funcs"].open(t, t.TempDir(), nil).conns[""]
 }
 
 // valueOf answers source, an expression or a query: its rows and the type of its first column.
 func valueOf(conn *coord.Conn, source string) (value, typ string) {
-	if !strings.HasPrefix(source, "select ") && !strings.HasPrefix(source, "with ") {
-		source = "select " + source
-	}
-	res, err := conn.Query(context.Background(), source)
+	res, err := conn.Query(context.Background(), queryOf(source))
 	if err != nil {
 		return "ERROR " + err.Error(), ""
 	}
@@ -74,22 +83,6 @@ func valueOf(conn *coord.Conn, source string) (value, typ string) {
 		return "ERROR " + err.Error(), ""
 	}
 	return strings.TrimSuffix(rows, "\n"), datatype.Name(res.Schema.Field(0).Type)
-}
-
-func TestFunctions(t *testing.T) {
-	conn := functionConn(t)
-	for _, c := range functionCases(t) {
-		got, typ := valueOf(conn, c.source)
-		if text, fails := strings.CutPrefix(c.want, "ERROR"); fails {
-			if !strings.HasPrefix(got, "ERROR") || !strings.Contains(got, strings.TrimSpace(text)) {
-				t.Errorf("%s: %s = %q, want %q", c.file, c.source, got, c.want)
-			}
-			continue
-		}
-		if got != c.want || c.typ != "" && typ != c.typ {
-			t.Errorf("%s: %s = %q %s, want %q %s", c.file, c.source, got, typ, c.want, c.typ)
-		}
-	}
 }
 
 // TestFunctionExamples runs the example that ends the documentation of a function, "EXPR is VALUE".

@@ -1,8 +1,8 @@
 package main
 
 import (
+	"cmp"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -32,29 +32,33 @@ type metastoreServer interface {
 	AddPartition(db, table string, values ...string)
 }
 
-// onlyFolder has the sessions in which the metastore is the only catalog.
-const onlyFolder = "metastore/only"
-
-// TestMetastore runs testdata/metastore: sessions with a metastore that has the tables of addForeign. Each file runs with the calls of Hive 4,
-// with those of Hive 2, and with Glue. What they do not have in common is in folders of their own.
-func TestMetastore(t *testing.T) {
+// withMetastores adds the suites of testdata/metastore: sessions with a metastore that has the tables of addForeign. Each
+// file runs with the calls of Hive 4, with those of Hive 2, and with Glue. What they do not have in common is in the
+// folders hive and glue. In the folder only, the metastore is the only catalog.
+func withMetastores(all map[string]suite) map[string]suite {
 	for name, start := range map[string]func(*testing.T) metastoreServer{
-		"hive/4": func(t *testing.T) metastoreServer { return metastoretest.Start(t, false) },
-		"hive/2": func(t *testing.T) metastoreServer { return metastoretest.Start(t, true) },
-		"glue":   func(t *testing.T) metastoreServer { return gluetest.Start(t) },
+		"hive4": func(t *testing.T) metastoreServer { return metastoretest.Start(t, false) },
+		"hive2": func(t *testing.T) metastoreServer { return metastoretest.Start(t, true) },
+		"glue":  func(t *testing.T) metastoreServer { return gluetest.Start(t) },
 	} {
-		t.Run(name, func(t *testing.T) {
-			kind, _, _ := strings.Cut(name, "/")
-			for _, folder := range []string{"metastore", "metastore/" + kind, onlyFolder} {
-				sessionFiles(t, folder, func(t *testing.T, dir string) (func(txtar.File), func(string) string) {
-					server := start(t)
-					addForeign(server, dir)
-					session := func(text string) string { return metastoreSession(t, server, dir, folder == onlyFolder, text) }
-					return func(f txtar.File) { enginetest.Write(t, dir, f) }, session
-				})
+		for _, folder := range []string{"", strings.TrimRight(name, "24"), "only"} {
+			prepare := func(t *testing.T, s *stage) {
+				server := start(t)
+				addForeign(server, s.dir)
+				s.config.Metastore = server.URI()
+				s.config.MetastoreOnly = folder == "only"
+				s.names = append(s.names, server.Address(), "HOST:PORT")
+				s.actions = map[string]func(){
+					"-- the metastore ends":    server.Down,
+					"-- the metastore is back": func() { server.Up(t) },
+				}
 			}
-		})
+			all[name+"-"+cmp.Or(folder, "common")] = suite{
+				files: filepath.Join("metastore", folder, "*.txtar"), hints: true, serial: name == "glue", prepare: prepare,
+			}
+		}
 	}
+	return all
 }
 
 // addForeign adds what other engines have made.
@@ -153,55 +157,6 @@ func addSparks(s metastoreServer, dir string) {
 		"view.query.out.col.0": "id", "view.query.out.col.1": "day", "view.query.out.col.2": "(id + 1)",
 	}
 	s.AddTable(v)
-}
-
-// metastoreSession carries out the statements of text and returns it with what they answer.
-func metastoreSession(t *testing.T, server metastoreServer, dir string, only bool, text string) string {
-	t.Helper()
-	f := instance.Config{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2, Metastore: server.URI(), MetastoreOnly: only}
-	e, err := instance.Open(f, "test", instance.Cluster{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	conn := e.Connect()
-	defer instance.Close(conn)
-	var out strings.Builder
-	var warnings []string
-	for line := range strings.Lines(text) {
-		sql, ok := strings.CutPrefix(line, "> ")
-		if !ok {
-			continue
-		}
-		out.WriteString(line)
-		switch strings.TrimSpace(sql) {
-		case "-- the metastore ends":
-			server.Down()
-			continue
-		case "-- the metastore is back":
-			server.Up(t)
-			continue
-		case `\warnings`: // of the statement before
-			for _, w := range warnings {
-				out.WriteString(w + "\n")
-			}
-			continue
-		}
-		rows, summary, err := enginetest.Rows(conn, strings.ReplaceAll(sql, "$DIR", dir))
-		warnings = summary.Stats.GetWarnings()
-		if err != nil {
-			rows = err.Error() + "\n"
-			var d *diag.Error
-			if errors.As(err, &d) {
-				rows = string(d.Kind) + ": " + d.Msg + "\n"
-				if d.Hint != "" {
-					rows += "hint: " + d.Hint + "\n"
-				}
-			}
-		}
-		rows = strings.ReplaceAll(rows, server.Address(), "HOST:PORT")
-		out.WriteString(strings.ReplaceAll(rows, dir, "$DIR"))
-	}
-	return out.String()
 }
 
 // TestMetastoreRights: where users log in, only administrators see the databases of a metastore; others read them by views, and not by paths.

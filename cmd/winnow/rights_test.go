@@ -4,13 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
-
-	"golang.org/x/tools/txtar"
 
 	"github.com/winnowdb/winnow/cluster/admission"
 	"github.com/winnowdb/winnow/cluster/coord"
@@ -19,79 +15,6 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 )
-
-// asked is a line of a session of several users: bob> statement.
-var asked = regexp.MustCompile(`^([a-z]+)> (.+)\n$`)
-
-// moment is when something was granted.
-var moment = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d:\d\d`)
-
-// TestRights runs testdata/rights: what each user of one server sees and may do. A file has rules.json, if there are rules, other files, of
-// which those below open/ may be named in statements, and a session of lines USER> STATEMENT, each with its rows or the first line of its
-// error. root is the administrator.
-func TestRights(t *testing.T) {
-	sessionFiles(t, "rights", func(t *testing.T, dir string) (func(txtar.File), func(string) string) {
-		policy := &privileges.Policy{Admins: []string{"root"}}
-		data := func(f txtar.File) {
-			if f.Name != "rules.json" {
-				f.Data = []byte(strings.ReplaceAll(string(f.Data), "$DIR", dir))
-				enginetest.Write(t, dir, f)
-				return
-			}
-			var err error
-			if policy.Rules, err = privileges.ParseRules(f.Data); err != nil {
-				t.Fatal(err)
-			}
-		}
-		return data, func(text string) string { return usersSession(t, dir, policy, text) }
-	})
-}
-
-// usersSession carries out the statements of text, each on its user's connection, and returns it with what they answer.
-func usersSession(t *testing.T, dir string, policy *privileges.Policy, text string) string {
-	t.Helper()
-	f := enginetest.Config(dir)
-	e := enginetest.Open(t, f, instance.Cluster{Rights: func() *privileges.Policy { return policy }, Paths: []string{filepath.Join(dir, "open")}})
-	conns := map[string]*coord.Conn{}
-	defer e.Coord.Disconnect(context.Background())
-	var out strings.Builder
-	var warnings []string
-	for line := range strings.Lines(text) {
-		m := asked.FindStringSubmatch(line)
-		if m == nil {
-			if strings.HasPrefix(line, "# ") {
-				out.WriteString(line)
-			}
-			continue
-		}
-		conn := conns[m[1]]
-		if conn == nil {
-			conn = e.Coord.Connect(m[1])
-			conns[m[1]] = conn
-		}
-		out.WriteString(line)
-		if strings.TrimSpace(m[2]) == `\warnings` { // of the statement before
-			for _, w := range warnings {
-				out.WriteString(w + "\n")
-			}
-			continue
-		}
-		rows, summary, err := enginetest.Rows(conn, strings.ReplaceAll(m[2], "$DIR", dir))
-		warnings = summary.Stats.GetWarnings()
-		if err != nil {
-			rows = err.Error() + "\n"
-			var d *diag.Error
-			if errors.As(err, &d) {
-				rows = string(d.Kind) + ": " + d.Msg + "\n"
-				if d.Hint != "" {
-					rows += "hint: " + d.Hint + "\n"
-				}
-			}
-		}
-		out.WriteString(moment.ReplaceAllString(strings.ReplaceAll(rows, dir, "$DIR"), "…"))
-	}
-	return out.String()
-}
 
 // TestQuota: who has as many queries under way as one user may, or has read as much, gets no more. Administrators are free, and see who uses what.
 func TestQuota(t *testing.T) {
