@@ -107,7 +107,7 @@ check spreadsheet_text "$bin program:soffice" 'integration spreadsheet_text' 'CS
 check grep "$bin" 'integration grep' 'an outage is found at the shell, and winnow grep finds what GNU grep finds'
 check hive_values "$bin" 'suite hive_values' "Hive's values of expressions and SerDes"
 check athena_values "$bin" 'suite athena_values' "Athena's values of expressions"
-check old_warehouses "$bin" 'bash .ci/suites/old_warehouses.sh "$winnow"' 'warehouses that earlier versions wrote'
+check old_warehouses "$bin" 'bash .ci/suites/old_warehouses.sh "$winnow"' 'warehouses and backups that earlier versions wrote'
 
 stage named
 check vulnerabilities "$bin" 'integration vulnerabilities' 'known vulnerabilities in the binary (downloads the current database)'
