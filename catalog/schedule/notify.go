@@ -80,7 +80,10 @@ func (q *Query) Notifies(outcome string, rows Rows) bool {
 	if len(q.Receivers()) == 0 {
 		return false
 	}
-	if wanted, ok := property.NotifyOn.Lookup(q.Props); ok {
+	// An unknown event does not invalidate the others.
+	wanted := strings.Fields(strings.ReplaceAll(strings.ToLower(q.Props[property.NotifyOn.Key]), ",", " "))
+	wanted = slices.DeleteFunc(wanted, func(event string) bool { return property.NotifyOn.Check("", event) != nil })
+	if len(wanted) > 0 {
 		return slices.Contains(wanted, outcome) || outcome == Recovery && slices.Contains(wanted, Success)
 	}
 	for _, p := range notifying {

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"path"
@@ -46,6 +47,17 @@ func (s *Statement) load(ctx context.Context, st *ast.Load) error {
 	files, err := s.loadable(ctx, st)
 	if err != nil {
 		return err
+	}
+	text, err := s.textFor(ctx, t, files)
+	if err != nil {
+		return err
+	}
+	if keepsFormat := to.Own != "" && !st.Overwrite; text != nil && !keepsFormat {
+		location, where, err := selection(files, st.Pos)
+		if err != nil {
+			return err
+		}
+		return s.insertFiles(ctx, text, st, files, location, where)
 	}
 	tx := s.begin()
 	defer tx.end()
@@ -150,12 +162,26 @@ func (s *Statement) loadRows(ctx context.Context, t *catalog.Table, st *ast.Load
 	if err != nil {
 		return err
 	}
+	text, err := s.textFor(ctx, t, files)
+	if err != nil {
+		return err
+	}
+	return s.insertFiles(ctx, cmp.Or(text, t), st, files, strings.TrimPrefix(st.Path, "file://"), nil)
+}
+
+// insertFiles inserts the rows of files, which have the format of t and are at location. where may be nil.
+func (s *Statement) insertFiles(
+	ctx context.Context, t *catalog.Table, st *ast.Load, files []connectors.Object, location string, where ast.Expr,
+) error {
 	ins := &ast.Insert{Target: ast.InsertTarget{Pos: st.Pos, Overwrite: st.Overwrite, Table: &st.Table, Partition: st.Partition}}
 	src := t.Clone()
 	src.Kind, src.Partition = catalog.External, nil
-	src.Location = strings.TrimPrefix(st.Path, "file://")
+	src.Location = location
 	src.Props = map[string]string{"recursive": "true"} // with the folders below it, as in Hive
 	maps.Copy(src.Props, t.Props)
+	if where != nil {
+		src.Props["recursive"] = "true"
+	}
 	if ddl.EscapedByDefault(t) || ddl.PlainText(t) { // the files are read as they were written
 		escaped, err := InEscapedTable(ctx, s.Source, src.Location)
 		if err != nil {
@@ -178,12 +204,13 @@ func (s *Statement) loadRows(ctx context.Context, t *catalog.Table, st *ast.Load
 		}
 	}
 	src.Name += " files" // no table can have this name
-	if st.Partition == nil {
+	if st.Partition == nil && items != nil {
 		ins.Target.Partition = &ast.PartSpec{Pos: st.Pos, Items: items}
 	}
 	ins.Query = &ast.Query{Pos: st.Pos, Body: &ast.Select{
 		Pos:   st.Pos,
 		Items: []ast.SelectItem{{Pos: st.Pos, Expr: &ast.Star{Pos: st.Pos}}},
+		Where: where,
 		From:  &ast.Table{Pos: st.Pos, Name: ast.QName{Pos: st.Pos, Parts: []ast.Ident{{Name: src.Database}, {Name: src.Name}}}},
 	}}
 	b := *s.env.Bind

@@ -382,14 +382,16 @@ func TestStoredQueryWithIneffectiveProperties(t *testing.T) {
 	o.sql(`alter scheduled query q enable; alter scheduled query q disable; alter scheduled query q cron '0 7 * * *';
 		alter scheduled query q properties ('retries'='1', 'chart'=''); alter scheduled query q defined as insert into t select assert_true(rand() < 0)`)
 	o.want(o.run(2), "subject", "Failed: ${run.nothing}")
-	if _, _, err := enginetest.Rows(o.root, "alter scheduled query q properties ('attach'='csv')"); diag.KindOf(err) != diag.BadValue {
+	o.sql("set winnow.strict=true")
+	if _, _, err := enginetest.Rows(o.root, "alter scheduled query q properties ('attach'='csv')"); diag.KindOf(err) != diag.Config {
 		t.Errorf("attach is set again: %v", err)
 	}
 	o.sql("drop scheduled query q")
 }
 
-func TestIneffectivePropertiesAreRefused(t *testing.T) {
+func TestStrictModeRefusesIneffectiveProperties(t *testing.T) {
 	o := newOffice(t)
+	o.sql("set winnow.strict=true")
 	o.sql(traffic + "create table t (n int); create table p (n int) partitioned by (d string); create view v as select * from p")
 	const ann, hook, slack = "'notify'='ann@example.org', ", "'notify'='https://127.0.0.1/h', ", "'notify'='slack:https://127.0.0.1/h', "
 	const query, sheet, table = "select 'a' url, 1 hits", "insert into traffic select null, 1, 1", "insert into t select 1"
@@ -449,6 +451,14 @@ func TestIneffectivePropertiesAreRefused(t *testing.T) {
 			t.Errorf("%s: %s, want %q", change, explained(err), want)
 		}
 	}
+}
+
+// TestUnknownEventIsIgnored checks that the other events of notify.on keep their effect.
+func TestUnknownEventIsIgnored(t *testing.T) {
+	o := newOffice(t)
+	o.sql(`create table t (n int); create scheduled query q cron '0 6 * * *'
+		properties ('notify'='ann@example.org', 'notify.on'='success,late', 'subject'='Done') as insert into t select 1`)
+	o.want(o.run(1), "subject", "Done")
 }
 
 // explained returns an error with its hint.

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // ReportFile is a file that defines a scheduled query. The file begins with lines of the form "-- key: value", followed by the statement. The key
@@ -116,7 +117,7 @@ func (f *ReportFile) create() string {
 	return text + " as "
 }
 
-// Apply creates or alters scheduled queries so that they match files, and returns one line of text for each change. Scheduled queries that have no file
+// Apply creates or alters scheduled queries so that they match files, and returns one line of text for each change and warning. Scheduled queries that have no file
 // are left alone. If dry is true, it changes nothing.
 func (r *Runner) Apply(ctx context.Context, conn *coord.Conn, files []*ReportFile, dry bool) ([]string, error) {
 	have := map[string]*schedule.Query{}
@@ -134,7 +135,8 @@ func (r *Runner) Apply(ctx context.Context, conn *coord.Conn, files []*ReportFil
 	var errs []error
 	for _, f := range files {
 		head := f.create()
-		made, err := conn.ScheduleDDL().Define(ctx, head+f.Statement())
+		warn := func(w warning.Warning) { lines = append(lines, f.Name+": warning: "+w.Text) }
+		made, err := conn.ScheduleDDL().WarningTo(warn).Define(ctx, head+f.Statement())
 		if err != nil {
 			errs = append(errs, f.explain(err, len(head)))
 			continue

@@ -82,27 +82,28 @@ func (s *Session) resetAll() {
 	s.changed(settings.TimeZone.Key)
 }
 
-// Option sets a connection option, which is a setting whose value also becomes the default that RESET restores. If the value is invalid, every later
+// Option sets a connection option, which is a setting whose value also becomes the default that RESET restores. If Check refuses the value, every later
 // statement fails with the validation error. If the setting has no effect, the next statement gets a warning.
 func (s *Session) Option(key, value string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := checkSetting(key, value); err != nil {
+	if err := Check(key, value); err != nil {
 		s.refused = err
 		return
 	}
-	s.warnNext(warning.NoEffect.New(noEffect(key)))
-	s.assign(key, value)
+	s.warnNext(s.apply(key, value))
 	for _, k := range settings.Spellings(key) {
-		s.options[k] = value
+		if applied, ok := s.settings[k]; ok {
+			s.options[k] = applied
+		}
 	}
 }
 
-// Overlay temporarily overrides settings with the given values, until undo is called. It changes nothing if any value is invalid.
+// Overlay temporarily overrides settings with the given values, until undo is called. It changes nothing if Check refuses a value.
 func (s *Session) Overlay(values map[string]string) (undo func(), err error) {
 	keys := slices.Sorted(maps.Keys(values))
 	for _, key := range keys {
-		if err := checkSetting(key, values[key]); err != nil {
+		if err := Check(key, values[key]); err != nil {
 			return nil, diag.WithoutSecrets(redact.Known{}.WithSettings(values), err)
 		}
 	}
@@ -110,8 +111,7 @@ func (s *Session) Overlay(values map[string]string) (undo func(), err error) {
 	defer s.mu.Unlock()
 	before, zone := maps.Clone(s.settings), s.zone
 	for _, key := range keys {
-		s.warnNext(warning.NoEffect.New(noEffect(key)))
-		s.assign(key, values[key])
+		s.warnNext(s.apply(key, values[key]))
 	}
 	return func() {
 		s.mu.Lock()
@@ -124,31 +124,36 @@ func (s *Session) Overlay(values map[string]string) (undo func(), err error) {
 	}, nil
 }
 
-// SetProperty sets a session property directly, as SET SESSION would. If the property or its value is invalid, every later statement fails with that
-// error.
+// SetProperty sets a session property directly, as SET SESSION would. If that would fail, every later statement fails
+// with its error.
 func (s *Session) SetProperty(name, text string) {
-	p, err := settings.FindProperty(name)
-	value := ""
-	if err == nil {
-		value, err = propertyValue(p, text)
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	w, err := s.setProperty(name, text)
 	if err != nil {
 		s.refused = err
-		return
 	}
-	s.warnNext(warning.NoEffect.New(p.Warning()))
-	s.assign(p.Key, value)
+	s.warnNext(w)
 }
 
-// propertyValue checks a value of p and returns it as the session stores it.
-func propertyValue(p settings.Property, text string) (string, *diag.Error) {
-	value, err := p.Value(text)
-	if err != nil {
-		return "", err
+// setProperty sets a session property and returns its warning, if any. The caller holds s.mu.
+func (s *Session) setProperty(name, text string) (warning.Warning, *diag.Error) {
+	p, unknown := settings.FindProperty(name)
+	if unknown != nil { // each release of Trino adds some, and its clients send them
+		return warning.Ignored(unknown), nil
 	}
-	return value, checkSetting(p.Key, value)
+	value, err := p.Value(text)
+	if err == nil {
+		err = Check(p.Key, value)
+	}
+	if err != nil {
+		return warning.Warning{}, err
+	}
+	w := s.apply(p.Key, value)
+	if p.Idle {
+		w = warning.NoEffect.New(p.Warning())
+	}
+	return w, nil
 }
 
 // Settings returns the values of all settings that are declared or set.
@@ -178,40 +183,32 @@ func (s *Session) set(st *ast.Set) (out Outcome, _ error) {
 		s.SetVar(st.Key, *st.Value)
 		return out, nil
 	}
-	if err := checkSetting(st.Key, *st.Value); err != nil {
+	if err := Check(st.Key, *st.Value); err != nil {
 		err.Span = st.Span()
 		return Outcome{}, err
 	}
-	if w := noEffect(key); w != "" {
-		out.Warning = warning.NoEffect.New(w)
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.assign(key, *st.Value)
-	return out, nil
+	return Outcome{Warning: s.apply(key, *st.Value)}, nil
 }
 
 // setSession runs SET SESSION and RESET SESSION.
-func (s *Session) setSession(st *ast.SetSession) (out Outcome, _ error) {
-	p, err := settings.FindProperty(st.Name)
-	if err == nil && st.Value == nil {
+func (s *Session) setSession(st *ast.SetSession) (Outcome, error) {
+	if st.Value == nil {
+		p, unknown := settings.FindProperty(st.Name)
+		if unknown != nil {
+			return Outcome{Warning: warning.Ignored(unknown)}, nil
+		}
 		return s.reset(&ast.Reset{Pos: st.Pos, Key: p.Key})
 	}
-	value := ""
-	if err == nil {
-		value, err = propertyValue(p, *st.Value)
-	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	w, err := s.setProperty(st.Name, *st.Value)
 	if err != nil {
 		err.Span = st.Span()
 		return Outcome{}, err
 	}
-	if p.Idle {
-		out.Warning = warning.NoEffect.New(p.Warning())
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.assign(p.Key, value)
-	return out, nil
+	return Outcome{Warning: w}, nil
 }
 
 func (s *Session) showSetting(st *ast.Set, key string) (Outcome, error) {
@@ -257,12 +254,11 @@ func (s *Session) setZone(name string, at ast.Node) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// reset runs RESET. Unknown settings of winnow are errors, as in SET.
+// reset runs RESET.
 func (s *Session) reset(st *ast.Reset) (Outcome, error) {
 	if settings.Find(st.Key) == nil {
 		if err := settings.Check(st.Key, ""); err != nil {
-			err.Span = st.Span()
-			return Outcome{}, err
+			return Outcome{Warning: warning.Ignored(err)}, nil
 		}
 	}
 	s.mu.Lock()

@@ -3,6 +3,8 @@ package main
 import (
 	"testing"
 
+	"golang.org/x/tools/txtar"
+
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 )
 
@@ -30,6 +32,26 @@ func TestReportInS3(t *testing.T) {
 2
 `
 	if got := session(t, t.TempDir(), want); got != want {
+		t.Error(firstDifference(want, got))
+	}
+}
+
+// TestLoadConvertsFromAnyPath loads text into a table that is Parquet by default, by paths that are not canonical.
+func TestLoadConvertsFromAnyPath(t *testing.T) {
+	bucket, dir := enginetest.StartBucket(t), t.TempDir()
+	t.Chdir(dir)
+	for _, name := range []string{"in/a", "in/b c"} {
+		bucket.Put(name, []byte("1\n"))
+		enginetest.Write(t, dir, txtar.File{Name: name, Data: []byte("10\n")})
+	}
+	const want = `> set winnow.dialect=athena
+> create table t (n int)
+> load data inpath 's3a://b/in/' into table t
+> load data inpath './in/' into table t
+> select sum(n) from t
+22
+`
+	if got := session(t, dir, want); got != want {
 		t.Error(firstDifference(want, got))
 	}
 }

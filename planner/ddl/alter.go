@@ -102,6 +102,7 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 	}
 	switch a := st.Action.(type) {
 	case *ast.SetProps:
+		next = e.textIfNeeded(next)
 		err = e.checkProperties(next, among(a.Props), st.Span())
 	case *ast.SetSerDe:
 		err = e.checkProperties(next, among(a.Props), st.Span())

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -18,6 +19,28 @@ import (
 // ParquetByDefault reports whether winnow chose Parquet as the format of t because the CREATE statement did not specify a format.
 func ParquetByDefault(t *catalog.Table) bool {
 	return property.DefaultedFormat.Get(t.Props) && serde.IsParquet(t.Format.Reader())
+}
+
+// AsText returns a copy of t, which is Parquet by default, in Hive's default text format.
+func AsText(t *catalog.Table) *catalog.Table {
+	text := t.Clone()
+	text.Format.SerDe, text.Format.InputFormat, text.Format.OutputFormat = lazySimple, textInput, textOutput
+	for _, d := range settings.ListOf(property.DefaultedFormat, property.ParquetTimestamp, property.ParquetByPosition) {
+		delete(text.Props, d.Key)
+	}
+	return text
+}
+
+// textIfNeeded returns t as a text table if it is Parquet by default and has been given a property that needs text.
+// CREATE TABLE would have chosen the same.
+func (e *Env) textIfNeeded(t *catalog.Table) *catalog.Table {
+	if !ParquetByDefault(t) {
+		return t
+	}
+	if _, err := e.Check(t); diag.KindOf(err) == diag.Unsupported {
+		return AsText(t)
+	}
+	return t
 }
 
 // DefaultEscapes returns the SerDe properties that let the text format store all values without loss.

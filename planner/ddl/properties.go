@@ -37,6 +37,16 @@ var promises = []struct{ key, instead string }{
 
 const ofSerDe = "it applies only with ROW FORMAT SERDE 'org.apache.hadoop.hive.serde2.OpenCSVSerde'"
 
+// tolerant lists the properties that earlier versions did not validate. Scripts with an invalid value must keep running,
+// so such a value means the default and causes a warning. A new property does not belong here.
+var tolerant = settings.ListOf(
+	property.AnyCase, property.BadRows, property.Compression, property.CSVMark, property.DotsInKeys,
+	property.ExtendedBooleans, property.MaxLine, property.Multiline, property.NullForInvalid, property.OnBadFile,
+	property.ParquetByPosition, property.PartitionFilter, property.Partitions, property.Projection,
+	property.ReadRestored, property.Recursive, property.RegexAnyCase, property.SkipBlank, property.Strict,
+	property.TakesRest, property.Typed, property.WriteCompression,
+)
+
 // among returns a function that reports whether a key is in list.
 func among(list []ast.Property) func(key string) bool {
 	return func(key string) bool {
@@ -45,7 +55,7 @@ func among(list []ast.Property) func(key string) bool {
 }
 
 // checkProperties validates the properties of t that the current statement sets. The callback reports whether the statement sets a given property. It
-// returns an error for an invalid value or an unknown winnow property, and warns about properties that have no effect. Existing values are not checked,
+// returns an error for an invalid value unless the property is tolerant, and warns about properties that have no effect. Existing values are not checked,
 // so that a table with an invalid value can still be altered.
 func (e *Env) checkProperties(t *catalog.Table, set func(key string) bool, at diag.Span) error {
 	for i, props := range []map[string]string{t.Format.Props, t.Props} {
@@ -71,7 +81,7 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 		if err.Hint = diag.DidYouMean(strings.ToLower(key), property.Tables.Keys()); settings.Find(key) != nil {
 			err.Hint = "it is a session setting: set " + key + "=…"
 		}
-		return err
+		e.Warn(warning.Ignored(err))
 	case t.Kind == catalog.View:
 	case d == property.Formats.Declaration && reads(t, d, inSerDe):
 		return checkFormats(t, value)
@@ -84,7 +94,11 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 		if d == property.Chart.Declaration && value != "" && len(t.Columns) > 0 && !slices.ContainsFunc(t.Columns, numeric) {
 			e.Warn(warning.Workbook.New("the worksheet gets no chart: a chart needs a column of numbers"))
 		}
-		return d.CheckProperty(key, value)
+		err := d.CheckProperty(key, value)
+		if err == nil || !slices.Contains(tolerant, d) {
+			return err
+		}
+		e.Warn(warning.Ignored(err))
 	case inSerDe && d != nil && slices.Contains(property.OfLayout, d):
 		e.Warn(warning.NoEffect.Newf("the SerDe property %q has no effect: it belongs in TBLPROPERTIES", key))
 	case inSerDe && t.Handler == "":

@@ -31,6 +31,15 @@ func Refusal(l List) error {
 		WithReason(diag.Reason(w.Code)).WithHint("without the setting winnow.strict this is the warning %s", w.Code)
 }
 
+// Ignored returns the warning for an option that has the error err, but that earlier versions accepted.
+func Ignored(err *diag.Error) Warning {
+	text := "an option is not applied: " + err.Msg
+	if err.Hint != "" {
+		text += ": " + err.Hint
+	}
+	return IgnoredOption.New(text)
+}
+
 // Refused returns the kind of warning that err stands for, if strict mode has made one an error.
 func Refused(err error) (Kind, bool) {
 	kind, ok := kinds[Code(diag.ReasonOf(err))]

@@ -58,8 +58,8 @@ func (r Runner) check(ctx context.Context, q *schedule.Query, text ast.Definitio
 	return ineffective(q, b, plan, run, now), nil
 }
 
-// Effective returns the properties of q, omitting those that CREATE would reject because they have no effect. An earlier release may have accepted such
-// properties. If the statement of q cannot be bound now, their effect is unknown and all properties are returned.
+// Effective returns the properties of q, omitting those that have no effect.
+// If the statement of q cannot be bound now, their effect is unknown and all properties are returned.
 func (r Runner) Effective(ctx context.Context, q *schedule.Query) map[string]string {
 	r.CheckReceiver = nil // the receivers do not depend on this process
 	props := maps.Clone(q.Props)
@@ -71,7 +71,7 @@ func (r Runner) Effective(ctx context.Context, q *schedule.Query) map[string]str
 	return props
 }
 
-// checkAltered validates q, which is the result of applying the ALTER statement st to the previous definition, old. It rejects an ineffective property
+// checkAltered validates q, which is the result of applying the ALTER statement st to the previous definition, old. It treats a property as CREATE does
 // if st sets it or makes it ineffective. It only warns about properties that were already ineffective, so that a query accepted by an earlier release
 // can still be altered.
 func (r Runner) checkAltered(ctx context.Context, old, q *schedule.Query, st *ast.AlterSchedule, now time.Time) error {
@@ -86,7 +86,10 @@ func (r Runner) checkAltered(ctx context.Context, old, q *schedule.Query, st *as
 			if strings.Contains(p.Err.Hint, "remove "+p.Key) && !set {
 				p.Err.Hint += " with properties ('" + p.Key + "'='')"
 			}
-			return diag.Place(p.Err, st.Span())
+			if err := r.tolerate(p); err != nil {
+				return diag.Place(err, st.Span())
+			}
+			continue
 		}
 		r.Host.Warn(warning.Schedule.New(p.Err.Msg))
 	}

@@ -41,6 +41,8 @@ type Host interface {
 	InSession(ctx context.Context, state sessions.State, f func(*sessions.Session, *bind.Env) error) error
 	// Warn adds a warning for the user.
 	Warn(w warning.Warning)
+	// Refusal returns an error if strict mode does not accept the warnings so far.
+	Refusal() error
 }
 
 // Runner runs one statement about a scheduled query.
@@ -114,6 +116,9 @@ func (r Runner) Run(ctx context.Context, st ast.Statement) error {
 			return err
 		}
 	}
+	if err := r.Host.Refusal(); err != nil {
+		return err
+	}
 	return r.Store.ChangeSchedules(ctx, func(state schedule.State) error {
 		if err := do(state); err != nil || !r.Authenticates {
 			return err
@@ -151,7 +156,7 @@ func (r Runner) newQuery(ctx context.Context, st *ast.CreateSchedule) (*schedule
 	}
 	r.setStatement(q, st.Definition)
 	q.User, q.Local = cmp.Or(st.User, r.Values.User), st.User == "" && !r.Authenticates
-	if err := schedule.CheckProperties(q.Props); err != nil {
+	if err := r.checkProperties(q.Props); err != nil {
 		return nil, diag.Place(err, st.Schedule.Span())
 	}
 	if zone, ok := property.ScheduleZone.Lookup(q.Props); ok {
@@ -163,8 +168,10 @@ func (r Runner) newQuery(ctx context.Context, st *ast.CreateSchedule) (*schedule
 	}
 	q.When = when
 	found, err := r.check(ctx, q, st.Definition, st.Schedule.Span(), now)
-	if len(found) > 0 {
-		return nil, diag.Place(found[0].Err, st.Name.Span())
+	for _, p := range found {
+		if err := r.tolerate(p); err != nil {
+			return nil, diag.Place(err, st.Name.Span())
+		}
 	}
 	return q, err
 }
@@ -219,7 +226,7 @@ func (r Runner) alter(state schedule.State, q *schedule.Query, st *ast.AlterSche
 			return err
 		}
 	case ast.ScheduleProperties:
-		if err := schedule.CheckProperties(props(st.Props)); err != nil {
+		if err := r.checkProperties(props(st.Props)); err != nil {
 			return diag.Place(err, st.Span())
 		}
 		q.Props = maps.Clone(q.Props)

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hiveserver2pb"
-	"github.com/winnowdb/winnow/proto/settings"
 )
 
 // client is the source of a call: a connection, or a request over HTTP.
@@ -122,7 +122,7 @@ func (ss *session) configure(ctx context.Context, given map[string]string) error
 			return diag.Errorf(diag.Denied, "%s may not impersonate %s", ss.user, value).WithHint("connect as the user whose privileges you need")
 		case name == proxySetting, name == fetchSize: // these are about the connection, and drivers send them by themselves
 		default:
-			if err := settings.Check(name, value); err != nil {
+			if err := sessions.Check(name, value); err != nil {
 				return err
 			}
 			ss.conn.Session.Option(name, value)

@@ -32,6 +32,7 @@ import (
 	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -92,10 +93,8 @@ func (q *request) serve(ctx context.Context, r *http.Request) error {
 		return diag.Errorf(diag.BadValue, "an interrupted result cannot be resumed").
 			WithHint("its last line contains the error, if there was one; send the statement again without the Range header")
 	}
-	err := applyParameters(q.conn, r.URL.Query())
-	if err != nil {
-		return err
-	}
+	applyParameters(q.conn, r.URL.Query())
+	var err error
 	switch accept := r.Header.Get("Accept"); {
 	case strings.Contains(accept, "arrow"):
 		q.out.Header().Set("Content-Type", "application/vnd.apache.arrow.stream")
@@ -255,24 +254,23 @@ func (q *request) errorLine(err error) []byte {
 	return append(line, '\n')
 }
 
-// applyParameters applies the database and the settings in a request's URL parameters to conn. An unknown parameter normally causes only a warning. A
-// likely misspelling of "database" is an error, since the statements would run in the wrong database.
-func applyParameters(conn *coord.Conn, query url.Values) error {
+// applyParameters applies the database and the settings in a request's URL parameters to conn. Any other parameter
+// causes a warning.
+func applyParameters(conn *coord.Conn, query url.Values) {
 	const database = "database"
 	for _, key := range slices.Sorted(maps.Keys(query)) {
-		switch hint := diag.DidYouMean(strings.ToLower(key), []string{database}); {
+		misspelt := settings.Own(key) && settings.Find(key) == nil
+		switch {
 		case key == database:
-		case sessions.IsSetting(key):
+		case sessions.IsSetting(key) && !misspelt:
 			conn.Session.Option(key, query[key][len(query[key])-1])
-		case hint != "" || strings.EqualFold(key, database):
-			return diag.Errorf(diag.Config, "unknown parameter %q", key).WithHint("did you mean %q?", database)
 		default:
-			conn.Session.Warn(warning.NoEffect.Newf("the parameter %q has no effect: "+
-				"a request accepts only database and settings", key))
+			similar := diag.DidYouMean(key, append(settings.All.Keys(), database))
+			hint := cmp.Or(similar, "a request accepts only database and settings")
+			conn.Session.Warn(warning.IgnoredOption.Newf("the parameter %q has no effect: %s", key, hint))
 		}
 	}
 	if db := query.Get(database); db != "" {
 		conn.Session.Resume(sessions.State{Database: db})
 	}
-	return nil
 }

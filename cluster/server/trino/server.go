@@ -318,7 +318,7 @@ func (q *query) end(cause error) {
 func (q *query) run(c *coord.Coordinator, sql string) {
 	defer close(q.pages)
 	conn, base := q.session.connect(q.ctx, c)
-	defer conn.Close(context.Background()) // there are no temporary tables
+	defer conn.Close(context.Background())
 	q.conn.Store(conn)
 	send := func(p page) bool {
 		select {

@@ -217,7 +217,11 @@ func (s *session) changedProperties(c change) (set map[string]string, cleared []
 	_, reset := c.statement.(*ast.Reset)
 	nameOfKey := map[string]string{} // of the settings in set
 	if st, ok := c.statement.(*ast.SetSession); ok {
-		if reset = st.Value == nil; !reset {
+		reset = st.Value == nil
+		switch {
+		case reset && keyOf(st.Name) == "":
+			cleared = append(cleared, st.Name)
+		case !reset && sessions.ValidProperty(st.Name, *st.Value): // an ignored one would warn in each later request
 			set[st.Name], nameOfKey[keyOf(st.Name)] = *st.Value, st.Name
 		}
 	}

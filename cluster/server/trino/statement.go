@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/parse"
-	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // submitted is a statement that a client has submitted.
@@ -35,9 +35,7 @@ func start(ctx context.Context, conn *coord.Conn, id, sql string) (a submitted, 
 			text, st = a.text, a.statement
 		}
 	}
-	if err := checkStateless(a.statement); err != nil {
-		return a, nil, conn.Refuse(ctx, a.text, err)
-	}
+	warnOfLostState(conn, a.statement)
 	if zone, ok := st.(*ast.SetTimeZone); ok && strings.EqualFold(zone.Zone, settings.Local) { // the client's zone
 		st = &ast.Reset{Key: settings.TimeZone.Key}
 		a.statement = st
@@ -51,9 +49,9 @@ func start(ctx context.Context, conn *coord.Conn, id, sql string) (a submitted, 
 	return a, res, err
 }
 
-// checkStateless returns an error if st creates session state that no header can carry, such as a temporary table. That state would be lost when the
-// request ends.
-func checkStateless(st ast.Statement) error {
+// warnOfLostState warns if st creates session state that no header can carry, such as a temporary table. That state is
+// lost when the request ends.
+func warnOfLostState(conn *coord.Conn, st ast.Statement) {
 	what, hint := "", ""
 	switch st := st.(type) {
 	case *ast.CreateTable:
@@ -71,10 +69,10 @@ func checkStateless(st ast.Statement) error {
 			what, hint = "the list of added files", "use the full path of the file where it is needed"
 		}
 	}
-	if what == "" {
-		return nil
+	if what != "" {
+		conn.Session.Warn(warning.IgnoredOption.Newf(
+			"%s is lost after this statement, because over Trino's protocol the server keeps no session: %s", what, hint))
 	}
-	return diag.At(st.Span(), diag.Unsupported, "%s would be lost after this statement: over Trino's protocol the server keeps no session", what).WithHint("%s", hint)
 }
 
 // describedTable returns the table of a plain DESCRIBE or SHOW COLUMNS, or nil.
