@@ -93,6 +93,7 @@ check torture_schedulers $torture 'torture killed-schedulers 12' 'scheduled repo
 check torture_writes $torture 'torture killed-writes 60' 'killed writers tear and lose nothing'
 check torture_history $torture 'torture history 200' 'random changes to tables, compared with a model'
 check torture_caches $torture 'torture caches 10000' 'random queries with and without caches'
+check released_cases '' 'released_cases fc78a00 731670b be8371b' 'the SQL cases of each release still hold (git history)'
 check tpc "$bin bench:tpc" 'python3 .ci/bench/tpc_check.py "$winnow" "$scratch"' 'the results of TPC-H and TPC-DS'
 check dbt "$bin venv:dbt" 'integration dbt_project "$(venv dbt)/dbt"' 'a dbt project with the Trino adapter'
 check adbc_validation "$bin" 'integration adbc_validation' "Arrow's ADBC validation suite"

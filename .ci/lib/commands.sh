@@ -62,6 +62,15 @@ upgrade_from() {
   fault rolling_restart "$(earlier "$1")"
 }
 
+# released_cases COMMIT… is skipped in a clone without those commits.
+released_cases() {
+  local commit
+  for commit; do
+    has_commit "$commit" || { echo "the history of this clone does not have commit $commit"; return 77; }
+  done
+  go test ./cmd/winnow -run TestReleases -releases "$*"
+}
+
 # offload ENGINE SERVER starts an engine once, with a script of .ci/servers, for all tests that need it.
 offload() {
   local variables
