@@ -1,6 +1,7 @@
 package connectors
 
 import (
+	"context"
 	"slices"
 	"strconv"
 	"strings"
@@ -59,4 +60,25 @@ func cutRun(id string) (series string, n uint64, ok bool) {
 type Added struct {
 	Rows     int64
 	Warnings warning.List // for the user
+}
+
+// Annotating returns the Run that identifies the writing of the warnings of r.
+func (r Run) Annotating() Run {
+	if r.ID != "" {
+		r.ID += stepMark + "warnings"
+	}
+	return r
+}
+
+// Annotation says why the rows that an INSERT has added are incomplete or changed.
+type Annotation struct {
+	Run      Run // of the INSERT
+	Time     time.Time
+	Table    string
+	Warnings warning.List
+}
+
+// Annotator is a Handler whose documents can show warnings beside the rows of a table.
+type Annotator interface {
+	Annotate(ctx context.Context, props map[string]string, a Annotation) error
 }

@@ -60,8 +60,8 @@ func (l Layout) Has(letter byte) bool {
 	return slices.ContainsFunc(l, func(p part) bool { return p.letter == letter })
 }
 
-// format returns t in the layout.
-func (l Layout) format(t time.Time) string {
+// Format returns t in the layout.
+func (l Layout) Format(t time.Time) string {
 	var b strings.Builder
 	for _, p := range l {
 		switch {
@@ -215,7 +215,7 @@ func (c column) dates() (values, error) {
 			at = later(at, n, unit)
 		}
 		// Truncate to the smallest unit in the pattern.
-		return l.Parse(l.format(at))
+		return l.Parse(l.Format(at))
 	}
 	want := "FROM,TO, both NOW or a date in the format " + c.prop(property.ProjectionFormat) + ", such as NOW-3YEARS,NOW"
 	from, to, err := c.ends(want)
@@ -251,7 +251,7 @@ func (c column) dates() (values, error) {
 				return nil, c.tooMany()
 			}
 			// If the interval is shorter than the smallest unit of the pattern, a value occurs more than once.
-			if text := value.format(t); len(list) == 0 || list[len(list)-1] != text {
+			if text := value.Format(t); len(list) == 0 || list[len(list)-1] != text {
 				list = append(list, text)
 			}
 		}

@@ -100,7 +100,7 @@ func (p *Projection) Location(of []catalog.Value) (string, error) {
 	}
 	for _, r := range p.respelled {
 		if t, ok := r.value.Parse(of[r.index].Text); ok {
-			of[r.index].Text = r.folder.format(t)
+			of[r.index].Text = r.folder.Format(t)
 		}
 	}
 	if p.template == "" {

@@ -15,7 +15,7 @@ import (
 // The result is normally l. If the column is a date or timestamp and a cast cannot parse the folder names, such as 2021/05/01, the result is the ISO
 // layout with the same fields as l.
 func valueLayout(l Layout, t arrow.DataType) Layout {
-	name := l.format(time.Date(2021, 11, 23, 14, 15, 16, 0, time.UTC))
+	name := l.Format(time.Date(2021, 11, 23, 14, 15, 16, 0, time.UTC))
 	meant, _ := l.Parse(name)
 	switch {
 	case t.ID() == arrow.DATE32:

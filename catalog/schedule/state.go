@@ -85,6 +85,9 @@ type Execution struct {
 	Since    time.Time         // when this fingerprint was first seen
 	Saved    string            // file with the rows to send
 	Settings map[string]string `json:",omitempty"` // settings of this run only
+
+	Incomplete bool                `json:",omitempty"` // a warning says that rows are missing or values are changed
+	Deliveries map[uint64]Delivery `json:",omitempty"` // of its notifications, by Message.ID
 }
 
 // Variables returns the values of the run's ${run.…} variables.

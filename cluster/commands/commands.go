@@ -40,6 +40,8 @@ type Host interface {
 	Warn(w warning.Warning)
 	// Refusal returns an error if strict mode does not accept the warnings so far.
 	Refusal() error
+	// VisibleWarnings returns the warnings so far, as the user may see them.
+	VisibleWarnings() warning.List
 }
 
 // Statement is one running command.

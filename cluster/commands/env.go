@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -18,7 +19,8 @@ func NewEnv(b *bind.Env, set *connectors.Set, source catalog.Warehouse, warehous
 	return &ddl.Env{
 		Bind: b, Source: source, Warehouse: warehouse, Now: b.Session.Now, Check: inspect.Check, Allow: allow,
 		Handler: func(name string) error {
-			if strings.EqualFold(name, SavedHandler) || strings.EqualFold(name, offload.Handler) { // winnow's own
+			internal := []string{SavedHandler, offload.Handler, inspect.ErrorsHandler}
+			if slices.Contains(internal, strings.ToLower(name)) {
 				name = ""
 			}
 			_, err := set.Handler(name)

@@ -110,31 +110,17 @@ func (s *Statement) save(ctx context.Context, plan logical.Node, t *catalog.Tabl
 		one.new, one.rows = true, s.Rows-before
 	}
 	kept.Props = map[string]string{"path": one.path}
-	one.scan = scanOf(kept)
+	one.scan = logical.ScanOf(kept)
 	s.saved = append(s.saved, one)
 	return nil
-}
-
-// scanOf returns a scan of all columns of t.
-func scanOf(t *catalog.Table) *logical.Scan {
-	scan := &logical.Scan{Table: t, ID: 1}
-	for i, c := range t.Columns {
-		scan.Columns = append(scan.Columns, logical.ScanColumn{Field: logical.Field{ID: uint32(i + 1), Name: c.Name, T: c.Type}, Index: i})
-	}
-	return scan
 }
 
 // deliver runs the scheduled query's check once for the rows of all targets, and then sends the saved rows to their spreadsheets.
 func (s *Statement) deliver(ctx context.Context) error {
 	all := s.saved
 	s.saved = nil
-	if len(all) == 0 || all[0].new { // else an earlier attempt has checked them
-		if err := s.Scheduled.Check(); err != nil {
-			for _, one := range all {
-				err = errors.Join(err, os.RemoveAll(one.path+".new"))
-			}
-			return err
-		}
+	if err := s.check(all); err != nil {
+		return err
 	}
 	for _, one := range slices.Backward(all) { // the first file says that all are complete
 		if !one.new {
@@ -158,12 +144,29 @@ func (s *Statement) deliver(ctx context.Context) error {
 	return s.Scheduled.Delivered(sheets)
 }
 
+// check runs the check of the scheduled query, unless an earlier attempt has. It removes saved rows that fail it.
+func (s *Statement) check(all []saved) error {
+	if len(all) > 0 && !all[0].new {
+		return s.restoreWarnings()
+	}
+	err := s.Scheduled.Check()
+	if err == nil && len(all) > 0 {
+		err = s.saveWarnings()
+	}
+	if err != nil {
+		for _, one := range all {
+			err = errors.Join(err, os.RemoveAll(one.path+".new"))
+		}
+	}
+	return err
+}
+
 func (s *Statement) sheetOf(ctx context.Context, one saved) Sheet {
 	env := s.env.Bind
 	unlimited := env.Rights == nil || env.Rights.Admin()
 	return Sheet{
 		Table: one.to.table, Saved: one.path, Settings: s.Session.Settings,
-		ReadNew:     func(each func(arrow.Record)) error { return s.Execute(ctx, scanOf(one.scan.Table), each) },
+		ReadNew:     func(each func(arrow.Record)) error { return s.Execute(ctx, logical.ScanOf(one.scan.Table), each) },
 		SeesAll:     env.Rights == nil || env.Rights.SeesAll(one.to.seen),
 		MayReadFile: func(path string) bool { return unlimited || env.Place(env.Rights, path) == nil },
 	}

@@ -260,6 +260,9 @@ func (s *Statement) runWrite(ctx context.Context, node *logical.Write) ([]writte
 			s.Handed = s.Handed || node.Table.Handler != ""
 		}
 	})
+	if err == nil {
+		err = s.annotate(ctx, node)
+	}
 	if err != nil {
 		return files, err
 	}

@@ -24,9 +24,11 @@ func (s *statement) commands() *commands.Statement {
 	if run := s.scheduled; run != nil {
 		s.writes.Scheduled = &commands.Scheduled{
 			Saved: run.Saved, Commit: run.Commit,
-			Check: func() error { return run.Check(Summary{Changed: s.writes.Rows, Stats: s.AddStats(&winnowpb.Stats{})}) },
+			Check: func() error {
+				return run.Check(Evidence{Rows: s.writes.Rows, Stats: s.AddStats(&winnowpb.Stats{}), Hidden: s.Hidden()})
+			},
 			Delivered: func(sheets []commands.Sheet) error {
-				return run.Delivered(sheets, s.AddStats(&winnowpb.Stats{}).WarningList())
+				return run.Delivered(sheets, s.VisibleWarnings())
 			},
 		}
 	}

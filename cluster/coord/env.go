@@ -24,7 +24,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 	env.Params, env.Parse = s.params, s.conn.Session.StoredParser(s.Session.Database)
 	s.checker().Restrict(ctx, env)
 	user := *env // these two always use the privileges of the user, also inside a view
-	env.Virtual = func(db, table string) (*logical.Values, error) {
+	env.Virtual = func(db, table string) (logical.Node, error) {
 		rows, err := s.systemTables().Table(ctx, &user, db, table)
 		if rows != nil {
 			s.LocalOnly = db + "." + table

@@ -3,6 +3,7 @@ package coord
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/commands"
@@ -12,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/warning"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // Scheduled holds the settings and callbacks for a statement that is executed as a run of a scheduled query.
@@ -19,12 +21,33 @@ type Scheduled struct {
 	Saved string // file that stores rows for a spreadsheet until they are delivered
 	Keep  bool   // the rows of a SELECT go to that file too
 	// Check is called before the rows take effect. An error fails the run.
-	Check func(Summary) error
+	Check func(Evidence) error
 	// Delivered is called before Commit, with the spreadsheets that received rows. It gets all warnings of the write, including those raised after
 	// Check.
 	Delivered func(sheets []commands.Sheet, warnings warning.List) error
 	// Commit is a change that is committed together with the rows.
 	Commit catalog.Change
+}
+
+// Evidence is what the guards of a scheduled query judge. It is complete, whichever user the query runs as.
+type Evidence struct {
+	Rows   int64 // returned or written
+	Stats  *winnowpb.Stats
+	Hidden bool // the user may not see Stats
+}
+
+// Warnings returns the warnings as the user may see them.
+func (e Evidence) Warnings() warning.List {
+	if e.Hidden {
+		return e.Stats.WarningList().Restricted()
+	}
+	return e.Stats.WarningList()
+}
+
+// Evidence describes the rows that were read from r.
+func (r *Result) Evidence() Evidence {
+	stats, hidden := r.out.AllStats()
+	return Evidence{Rows: r.summary.Rows, Stats: stats, Hidden: hidden}
 }
 
 // RunScheduled runs a statement as a run of a scheduled query. The caller calls Session.BeginRun first.
@@ -40,13 +63,13 @@ func (n *Conn) RunScheduled(ctx context.Context, sql string, run *Scheduled) (*R
 }
 
 // Inputs describes the files that a query, or the query of an INSERT, would read now.
-func (n *Conn) Inputs(ctx context.Context, st ast.Statement) (execution.Inputs, error) {
+func (n *Conn) Inputs(ctx context.Context, st ast.Statement, planned time.Time) (execution.Inputs, error) {
 	s := n.newStatement(nil, nil)
 	query, err := s.bindQueryOf(ctx, st)
 	if err != nil {
 		return execution.Inputs{}, err
 	}
-	return s.Inputs(ctx, query)
+	return s.Inputs(ctx, query, planned)
 }
 
 // ScheduleDDL returns the runner that checks the definitions of scheduled queries in this connection.

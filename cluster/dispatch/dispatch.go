@@ -61,6 +61,8 @@ type Config struct {
 	Fragments bool
 	// Hidden means that the user may not see all data in the files, so their statistics must not influence what the query reads.
 	Hidden bool
+	// Strict is the setting winnow.strict.
+	Strict bool
 	// Analyze means that the query runs only to build the statistics of the columns that it reads.
 	Analyze bool
 	// Listed holds, by ID, the listings of the scans that were listed before the query. The others are listed while they are read.
@@ -204,6 +206,11 @@ func (q *Query) root(ctx context.Context, s *winnowpb.Stage, emit worker.Emit) e
 		return diag.Errorf(diag.Internal, "invalid plan: the root stage must not read files")
 	}
 	local := &Local{Inputs: q.x, Shared: q.shared, Budget: q.budget, Counters: op.NewCounters(), Root: true}
+	if q.cfg.Strict {
+		local.Refusal = func() error {
+			return warning.Refusal(slices.Concat(q.Progress().Stats.WarningList(), local.Counters.Snapshot().WarningList()))
+		}
+	}
 	err := q.cfg.Runner.Run(ctx, worker.NewTask(q.common, s, &winnowpb.Assignment{}), local, emit)
 	q.note(func(p *Progress) { op.MergeStats(p.Stats, local.Counters.Snapshot()) })
 	return err

@@ -23,7 +23,8 @@ type Local struct {
 	Budget   *op.Budget
 	Counters *op.Counters
 	// Root marks the root task, which takes no slot because it waits for all other tasks.
-	Root bool
+	Root    bool
+	Refusal func() error // see op.Env
 }
 
 // InProcess is the Runner that an engine uses for tasks in its own process. It marshals and unmarshals each task message, so that a single node
@@ -51,6 +52,7 @@ func (r InProcess) Run(ctx context.Context, t *winnowpb.Task, l *Local, emit wor
 	if l.Root {
 		env.Slot = pool.Exempt(task.Session.User, task.QueryId)
 		env.Funcs.Slot = env.Slot
+		env.Refusal = l.Refusal
 	}
 	return worker.Run(ctx, env, emit)
 }

@@ -48,6 +48,7 @@ func (q *Query) toRead(skip *skipping.Scan, split *winnowpb.Split) (*winnowpb.Sp
 	q.note(func(p *Progress) {
 		p.Stats.FilesSkipped += skipped.Files
 		p.Stats.BytesSkipped += skipped.Bytes
+		p.Stats.Warn(skipped.Warnings...)
 		if split != nil {
 			p.SplitsTotal++
 		}

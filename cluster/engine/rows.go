@@ -12,8 +12,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/cluster/client"
-	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/exec/stdarrow"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Rows streams the result of a statement as Arrow batches. It implements array.RecordReader. One goroutine at a time may use it.
@@ -40,6 +40,30 @@ type Summary struct {
 	RowsWritten int64
 	// Warnings has one line for each kind of problem, such as values that do not fit their column and were read as NULL.
 	Warnings []string
+	// Details has the same warnings with their codes and places.
+	Details []Warning
+	// Incomplete is set if a warning says that rows are missing or that values are changed.
+	Incomplete bool
+}
+
+// Warning is one kind of problem that a statement has met. The manual lists the codes.
+type Warning struct {
+	Code                string // such as BAD_VALUES
+	Class               string // ROWS_MISSING, VALUES_CHANGED or ADVICE
+	Table, File, Column string // where it was found, as far as that is known
+	Count               int64  // of the affected values, rows or files; 0: not known
+	Message             string
+}
+
+func summaryOf(written int64, warnings warning.List) Summary {
+	sum := Summary{RowsWritten: written, Warnings: warnings.Texts(), Incomplete: warnings.AffectsResult()}
+	for _, w := range warnings {
+		sum.Details = append(sum.Details, Warning{
+			Code: string(w.Code), Class: string(w.Class), Table: w.Table, File: w.File, Column: w.Column,
+			Count: w.Count, Message: w.Text,
+		})
+	}
+	return sum
 }
 
 // Schema returns the result's Arrow schema. The metadata of each field contains its SQL type under the key winnow.type. The schema has no fields if the
@@ -143,7 +167,7 @@ func (r *Rows) end(cause error) error {
 		return nil
 	}
 	sum := r.source.Summary()
-	r.summary, r.err = Summary{RowsWritten: sum.Changed, Warnings: render.Warnings(sum.Stats)}, cause
+	r.summary, r.err = summaryOf(sum.Changed, sum.Stats.WarningList().Grouped()), cause
 	err := r.source.Close()
 	r.cancel()
 	r.source, r.conn.rows = nil, nil

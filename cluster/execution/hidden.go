@@ -39,6 +39,14 @@ func (s *Statement) VisibleError(err error) error {
 // HideStatistics removes the metrics, warnings and errors from o that could reveal data.
 func (o *Output) HideStatistics() { o.Rows, o.Plan, o.Cached = hiddenRows{o.Rows}, nil, false }
 
+// AllStats returns the metrics and warnings of o, and whether they are hidden from its user.
+func (o *Output) AllStats() (stats *winnowpb.Stats, hidden bool) {
+	if h, ok := o.Rows.(hiddenRows); ok {
+		return h.of.Progress().Stats, true
+	}
+	return o.Progress().Stats, false
+}
+
 // hiddenRows wraps Rows and removes the metrics, warnings and error details that could reveal hidden data; see HideStatistics.
 type hiddenRows struct{ of Rows }
 

@@ -3,6 +3,7 @@ package execution
 import (
 	"context"
 	"encoding/hex"
+	"time"
 
 	"github.com/winnowdb/winnow/cluster/resultcache"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -15,14 +16,15 @@ type Inputs struct {
 	Missing     string // a partition that the statement asks for and that does not exist, or ""
 }
 
-// Inputs plans n and lists the files that it would read.
-func (s *Statement) Inputs(ctx context.Context, n logical.Node) (files Inputs, err error) {
+// Inputs plans n and lists the files that it would read. Partitions of periods that end after now are not expected.
+func (s *Statement) Inputs(ctx context.Context, n logical.Node, now time.Time) (files Inputs, err error) {
 	p, err := s.Plan(ctx, n, nil)
 	if err != nil {
 		return files, err
 	}
 	for _, scan := range optimize.Partitions(p.Logical) {
-		if files.Missing, err = optimize.Missing(ctx, &optimize.Env{Session: s.Session, Source: s.Source}, scan); err != nil || files.Missing != "" {
+		files.Missing, err = optimize.Missing(ctx, &optimize.Env{Session: s.Session, Source: s.Source}, scan, now)
+		if err != nil || files.Missing != "" {
 			return files, err
 		}
 	}

@@ -20,6 +20,14 @@ func (s *Statement) warningsWith(run *winnowpb.Stats) warning.List {
 	return s.Tracked.RedactWarnings(all)
 }
 
+// VisibleWarnings returns the warnings so far, as the user may see them.
+func (s *Statement) VisibleWarnings() warning.List {
+	if s.hidden {
+		return s.warningsWith(nil).Restricted()
+	}
+	return s.warningsWith(nil)
+}
+
 // AddStats adds the metrics and warnings of the statement so far to stats, and returns it.
 func (s *Statement) AddStats(stats *winnowpb.Stats) *winnowpb.Stats {
 	all := s.warningsWith(stats)

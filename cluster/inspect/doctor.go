@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/sortby"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Finding describes a problem with a table. Mend is the SQL statement that fixes it, or "" if there is none.
@@ -202,10 +203,11 @@ func (d *doctor) faults(ctx context.Context) error {
 			return
 		case e.Column != "" && strings.EqualFold(strings.TrimSpace(e.Text), e.Column):
 			k, header = repeated, cmp.Or(header, e.Record)
-		case e.Line == 0 || strings.HasPrefix(e.Reason, "the file cannot"):
-			k.reason = e.Reason
+		case e.Code == warning.BlankLines:
+			mend = d.set("tblproperties", property.SkipBlank.Key, "true")
+		case e.Code == warning.DamagedFile:
 			if how := property.OnBadFile.Get(d.t.Properties()); how != "skip" && how != "salvage" {
-				mend = d.set("tblproperties", "on_bad_file", "skip")
+				mend = d.set("tblproperties", "on_bad_file", "salvage")
 			}
 		}
 		if groups[k] == nil {

@@ -21,9 +21,10 @@ import (
 
 // Fault describes a record, or a value of one, that does not fit the table.
 type Fault struct {
-	Line   int64  // number of the line in the decompressed text, from 1; 0: the fault is about the whole file
-	Offset int64  // offset of the record in the decompressed text, in bytes
-	Column string // "": the fault is about the whole record
+	Line   int64        // number of the line in the decompressed text, from 1; 0: the fault is about the whole file
+	Offset int64        // offset of the record in the decompressed text, in bytes
+	Column string       // "": the fault is about the whole record
+	Code   warning.Code // of the warning that a query gives
 	Reason string
 	Text   string // text of the value or record, cut to faultText bytes
 	Record string // text of the record, cut to faultText bytes
@@ -40,7 +41,7 @@ func eachFault(spec serde.Spec, t *serde.Table, path string, raw io.Reader, each
 	}
 	in, err := t.OpenInput(path, raw, warning.Discard)
 	if err != nil {
-		each(Fault{Reason: err.Error()})
+		each(Fault{Code: warning.DamagedFile, Reason: err.Error()})
 		return nil
 	}
 	defer in.Close()
@@ -57,10 +58,17 @@ func eachFault(spec serde.Spec, t *serde.Table, path string, raw io.Reader, each
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
-			each(Fault{Line: lines.at(r.Offset()), Offset: r.Offset(), Reason: "the file cannot be read further: " + err.Error()})
+			each(Fault{
+				Line: lines.at(r.Offset()), Offset: r.Offset(),
+				Code: warning.DamagedFile, Reason: "the file cannot be read further: " + err.Error(),
+			})
 			return nil
 		case c.Long:
-			if !each(Fault{Line: lines.at(c.Offset), Offset: c.Offset, Reason: fmt.Sprintf("the record is longer than %d bytes", t.MaxLine), Text: shownText(c.Data)}) {
+			long := Fault{
+				Line: lines.at(c.Offset), Offset: c.Offset, Text: shownText(c.Data),
+				Code: warning.CorruptRows, Reason: fmt.Sprintf("the record is longer than %d bytes", t.MaxLine),
+			}
+			if !each(long) {
 				return nil
 			}
 			continue
@@ -130,6 +138,9 @@ func (f *faultFinder) faults(rec []byte) (out []Fault, err error) {
 	if err := f.decoder.Decode(rec, f.cols); err != nil {
 		return nil, err
 	}
+	if len(bytes.TrimSpace(rec)) == 0 && len(f.names) > 1 {
+		return []Fault{{Code: warning.BlankLines, Reason: "the line is blank"}}, nil
+	}
 	few := f.cols.Counts.FewFields
 	f.whole = f.whole || few == 0 && f.cols.Counts.NoDelimiter == 0
 	if !f.whole {
@@ -137,29 +148,38 @@ func (f *faultFinder) faults(rec []byte) (out []Fault, err error) {
 	}
 	for _, of := range []struct {
 		n      int64
+		code   warning.Code
 		reason string
 	}{
-		{few, "the record has fewer fields than the table has columns"},
-		{f.cols.Counts.BadRows, "the record does not match the table's format"},
-		{f.cols.Counts.NoDelimiter, "the record has no field separator"},
-		{f.cols.Counts.ExtraFields, "the record has more fields than the table has columns"},
-		{f.cols.Counts.BadUTF8, "the text is not UTF-8"},
-		{f.cols.Counts.Unclosed, "the record ends within quotes or after an escape character"},
-		{f.cols.Counts.StrayQuotes, "the record has quotes that RFC 4180 does not allow"},
-		{f.cols.Counts.TrailingText, "there is text after the JSON value"},
+		{few, warning.FewFields, "the record has fewer fields than the table has columns"},
+		{f.cols.Counts.BadRows, warning.CorruptRows, "the record does not match the table's format"},
+		{f.cols.Counts.NoDelimiter, warning.FewFields, "the record has no field separator"},
+		{f.cols.Counts.ExtraFields, warning.ExtraFields, "the record has more fields than the table has columns"},
+		{f.cols.Counts.BadUTF8, warning.NotUTF8, "the text is not UTF-8"},
+		{f.cols.Counts.Unclosed, warning.UnclosedQuote, "the record ends within quotes or after an escape character"},
+		{f.cols.Counts.StrayQuotes, warning.QuotesKept, "the record has quotes that RFC 4180 does not allow"},
+		{f.cols.Counts.TrailingText, warning.TrailingText, "there is text after the JSON value"},
 	} {
 		if of.n > 0 {
-			out = append(out, Fault{Reason: of.reason, Text: shownText(rec)})
+			out = append(out, Fault{Code: of.code, Reason: of.reason, Text: shownText(rec)})
 		}
 	}
 	for i, name := range f.names {
-		if f.cols.BadValues(i) > 0 {
-			text, err := f.text(rec, i)
-			if err != nil {
-				return nil, err
-			}
-			out = append(out, Fault{Column: name, Reason: "the value is not a valid " + datatype.Name(f.types[i]), Text: text})
+		fault := Fault{Column: name}
+		switch col := f.cols.Cols[i]; {
+		case f.cols.BadValues(i) > 0:
+			fault.Code, fault.Reason = warning.BadValues, "the value is not a valid "+datatype.Name(f.types[i])
+		case !col.LostFractions():
+			continue
+		case col.Kind == colbuf.KindDate:
+			fault.Code, fault.Reason = warning.TruncatedDates, "there is text after the date"
+		default:
+			fault.Code, fault.Reason = warning.LostFractions, "the number loses its fraction"
 		}
+		if fault.Text, err = f.text(rec, i); err != nil {
+			return nil, err
+		}
+		out = append(out, fault)
 	}
 	return out, nil
 }
@@ -208,6 +228,6 @@ func (l *lineCounter) Read(b []byte) (int, error) {
 func (l *lineCounter) at(off int64) int64 {
 	n := max(0, min(int(off-l.off), len(l.kept)))
 	l.line += int64(bytes.Count(l.kept[:n], []byte{'\n'}))
-	l.kept, l.off = l.kept[:copy(l.kept, l.kept[n:])], l.off+int64(n)
+	l.kept, l.off = l.kept[n:], l.off+int64(n)
 	return l.line
 }

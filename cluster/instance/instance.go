@@ -22,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/history"
+	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/offload"
 	"github.com/winnowdb/winnow/cluster/scheduler"
@@ -60,7 +61,7 @@ func connectorSet(m *sys.Machine, copies *diskcache.Cache, guard *egress.Guard, 
 	}}
 	set.Handlers = map[string]connectors.Handler{
 		"xlsx": xlsx.New(set, m), "csv": textsheet.CSV(set, m), "html": textsheet.HTML(set, m), "gsheet": sheets, "sheets": sheets,
-		"saved": saved.Handler{Fault: m.Fault},
+		"saved": saved.Handler{Fault: m.Fault}, inspect.ErrorsHandler: &inspect.ErrorTables{},
 		"com.bizo.hive.gdata.gdatastoragehandler": sheets,
 	}
 	return set

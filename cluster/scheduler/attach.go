@@ -130,5 +130,11 @@ func (r *report) attachRows(ctx context.Context, p *part, kind string) (err erro
 	if _, err := handler.Append(ctx, props, connectors.Run{}, rows); err != nil {
 		return err
 	}
+	if book, ok := handler.(connectors.Annotator); ok && len(r.warnings) > 0 {
+		note := connectors.Annotation{Time: r.e.Clock, Table: r.q.Name, Warnings: r.warnings}
+		if err := book.Annotate(ctx, props, note); err != nil {
+			return err
+		}
+	}
 	return r.attachFile(ctx, p, props["location"], name)
 }

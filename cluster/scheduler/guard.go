@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // guardFiles postpones a run, by returning a notYet error, until its input files exist and have been unchanged for a while. It records when the run
@@ -25,7 +26,7 @@ func (r *Runner) guardFiles(ctx context.Context, conn *coord.Conn, q *schedule.Q
 	if err != nil {
 		return err
 	}
-	files, err := conn.Inputs(ctx, st)
+	files, err := conn.Inputs(ctx, st, e.Clock)
 	if err != nil {
 		return err
 	}
@@ -42,14 +43,38 @@ func (r *Runner) guardFiles(ctx context.Context, conn *coord.Conn, q *schedule.Q
 	return nil
 }
 
-// guardRows rejects a result that is probably wrong, before the result takes effect. It also records in e how many rows the run has read and written.
-func (r *Runner) guardRows(ctx context.Context, q *schedule.Query, e *schedule.Execution, sum coord.Summary) error {
-	e.Rows = max(sum.Changed, sum.Rows)
-	if sum.Stats != nil {
-		e.Read, e.Bad, e.Warnings = sum.Stats.RowsRead, sum.Stats.BadRows, sum.Stats.WarningList().Grouped().Texts()
+// guardBadRows applies max.bad.rows. Missing rows cannot be counted, so they exceed every share below 100 %.
+func guardBadRows(q *schedule.Query, found coord.Evidence) error {
+	share, ok := property.MaxBadRows.Lookup(q.Props)
+	if !ok || share >= 1 {
+		return nil
 	}
-	if share, ok := property.MaxBadRows.Lookup(q.Props); ok && float64(e.Bad) > share*float64(e.Read) {
-		return diag.Errorf(diag.BadValue, "%d of %d rows could not be read, more than max.bad.rows = %s", e.Bad, e.Read, q.Props[property.MaxBadRows.Key])
+	limit := "max.bad.rows = " + q.Props[property.MaxBadRows.Key]
+	for _, w := range found.Warnings().Grouped() {
+		if w.Class == warning.RowsMissing {
+			return diag.Errorf(diag.BadFile, "an unknown number of rows is missing, and %s: %s", limit, w.Text)
+		}
+	}
+	switch bad, read := found.Stats.BadRows, found.Stats.RowsRead; {
+	case float64(bad) <= share*float64(read):
+		return nil
+	case found.Hidden:
+		return diag.Errorf(diag.BadValue, "more rows could not be read than %s", limit)
+	default:
+		return diag.Errorf(diag.BadValue, "%d of %d rows could not be read, more than %s", bad, read, limit)
+	}
+}
+
+// guardRows rejects a result that is probably wrong, before the result takes effect. It also records how many rows the run has read and written.
+func (r *report) guardRows(ctx context.Context, found coord.Evidence) error {
+	q, e := r.q, r.e
+	e.Rows = found.Rows
+	if !found.Hidden {
+		e.Read, e.Bad = found.Stats.RowsRead, found.Stats.BadRows
+	}
+	r.setWarnings(found.Warnings())
+	if err := guardBadRows(q, found); err != nil {
+		return err
 	}
 	if e.Rows == 0 {
 		switch property.Empty.Get(q.Props) {

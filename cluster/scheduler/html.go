@@ -51,6 +51,7 @@ func (n *Notice) html() string {
 		footer = ""
 	}
 	p.element("p", reasonStyle, n.Reason)
+	p.element("p", reasonStyle, n.caveat())
 	for i, t := range n.tables() {
 		if t.Chart != nil {
 			fmt.Fprintf(p, `<div style="margin:16px 0 8px"><img src="cid:%s" alt="%s" width="%d" style="display:block;max-width:100%%;height:auto;border:0"></div>`+"\n",

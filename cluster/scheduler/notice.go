@@ -24,8 +24,10 @@ import (
 
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/connectors/client/egress"
+	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Notice reports the outcome of a run to people or programs. It is sent at least once. A receiver recognizes a duplicate by its ID.
@@ -41,6 +43,24 @@ type Notice struct {
 	Table   *Table   // nil: the run has none to show
 	Others  []*Table // the rows of further spreadsheets
 	File    *File    // in notices that earlier releases have queued; now it is part of a Table
+
+	Warnings warning.List `json:",omitempty"` // why the rows are incomplete or changed
+}
+
+// caveat returns the paragraph that tells people of the warnings, or "".
+func (n *Notice) caveat() string {
+	const shown = 10
+	if len(n.Warnings) == 0 {
+		return ""
+	}
+	text := "Warning: this result is incomplete or has changed values."
+	for _, w := range n.Warnings[:min(len(n.Warnings), shown)] {
+		text += fmt.Sprintf("\n- %s [%s]", render.OneLine(w.Text), w.Code)
+	}
+	if more := len(n.Warnings) - shown; more > 0 {
+		text += "\n- and " + counted(int64(more), "more warning")
+	}
+	return text
 }
 
 // tables returns all tables of the notice.
@@ -150,6 +170,9 @@ func (s *Senders) Send(ctx context.Context, to string, n *Notice, now time.Time)
 		return s.post(ctx, address, n.ID, map[string]any{"text": n.slack()}, now)
 	}
 	data := map[string]any{"report": n.Report, "run": n.ID, "planned": n.Planned, "rows": n.Written, "reason": n.Reason, "table": n.Table}
+	if len(n.Warnings) > 0 {
+		data["incomplete"], data["warnings"] = true, n.Warnings
+	}
 	if len(n.Others) > 0 {
 		data["tables"] = n.tables()
 	}
@@ -256,7 +279,7 @@ func (f *File) contentType() mail.ContentType {
 
 // text returns the plain-text part of the email.
 func (n *Notice) text() string {
-	paragraphs := []string{n.Message, n.summary(), n.Reason}
+	paragraphs := []string{n.Message, n.summary(), n.Reason, n.caveat()}
 	for _, t := range n.tables() {
 		paragraphs = append(paragraphs, t.caption(), strings.TrimSuffix(t.Text(), "\n"), strings.Join(t.notes(), "\n"), t.Link)
 	}
@@ -265,6 +288,10 @@ func (n *Notice) text() string {
 
 func (n *Notice) subject() string {
 	switch {
+	case len(n.Warnings) > 0 && n.Subject == "":
+		return n.Report + ": incomplete (" + n.Planned + ")"
+	case len(n.Warnings) > 0:
+		return "Incomplete: " + n.Subject
 	case n.Subject == "":
 		return n.Report + ": " + n.Status + " (" + n.Planned + ")"
 	case n.Status == schedule.Failure:

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog/schedule"
@@ -21,8 +20,13 @@ import (
 func (r *report) queue(s schedule.State) error {
 	q, e := r.q, r.e
 	status, err := outcome(s, q, e)
-	if err != nil || status == "" || !q.Notifies(status, r.rows) {
+	if err != nil || status == "" {
 		return err
+	}
+	// By default, receivers hear of whatever went wrong.
+	alarming := e.Incomplete && !q.Sets(property.NotifyOn.Declaration) && q.Notifies(schedule.Failure, r.rows)
+	if !alarming && !q.Notifies(status, r.rows) {
+		return nil
 	}
 	n := Notice{
 		ID: e.Run, Report: q.Name, Planned: e.Clock.Format("2006-01-02 15:04"), Status: status, Reason: e.Reason, Written: e.Rows,
@@ -43,7 +47,7 @@ func (r *report) queue(s schedule.State) error {
 			e.Warnings = append(e.Warnings, text)
 			return err
 		}
-		n.Message = r.expand(property.Message)
+		n.Message, n.Warnings = r.expand(property.Message), r.warnings
 	}
 	for _, to := range q.Receivers() {
 		if tables := r.tables(schedule.ChannelOf(to)); len(tables) > 0 {
@@ -53,9 +57,11 @@ func (r *report) queue(s schedule.State) error {
 		if err != nil {
 			return err
 		}
-		if err := s.PutMessage(&schedule.Message{To: to, Notice: b, Query: e.Query, Planned: e.Planned, Repeat: e.Repeat}); err != nil {
+		m := &schedule.Message{To: to, Notice: b, Query: e.Query, Planned: e.Planned, Repeat: e.Repeat}
+		if err := s.PutMessage(m); err != nil {
 			return err
 		}
+		e.SetDelivery(m, schedule.Delivery{State: schedule.Queued})
 	}
 	return nil
 }
@@ -163,22 +169,25 @@ func (r *Runner) deliver(ctx context.Context) error {
 	return nil
 }
 
-// recordAttempt records the delivery state of the notification m in the warnings of its run. It does nothing if the first attempt succeeded.
+// recordAttempt records the delivery state of the notification m with its run.
 func recordAttempt(s schedule.State, m *schedule.Message, failure error, last bool) error {
-	if failure == nil && m.Attempts == 1 {
-		return nil
-	}
 	e, err := s.Find(m.Query, m.Planned, m.Repeat)
 	if err != nil || e == nil {
 		return err
 	}
-	about := fmt.Sprintf("notification %d to %s ", m.ID, redact.Receivers(m.To))
-	state := fmt.Sprintf("was delivered at attempt %d", m.Attempts)
-	if failure != nil && last {
-		state = fmt.Sprintf("was abandoned after attempt %d: %v", m.Attempts, failure)
-	} else if failure != nil {
-		state = fmt.Sprintf("failed at attempt %d and will be retried: %v", m.Attempts, failure)
+	d := schedule.Delivery{State: schedule.Sent}
+	switch {
+	case failure != nil && last:
+		d.State, d.Trouble = schedule.Abandoned, fmt.Sprintf("was abandoned after attempt %d: %v", m.Attempts, failure)
+	case failure != nil:
+		d.State = schedule.Retrying
+		d.Trouble = fmt.Sprintf("failed at attempt %d and will be retried: %v", m.Attempts, failure)
+	case m.Attempts > 1:
+		d.Trouble = fmt.Sprintf("was delivered at attempt %d", m.Attempts)
 	}
-	e.Warnings = append(slices.DeleteFunc(e.Warnings, func(w string) bool { return strings.HasPrefix(w, about) }), about+oneLine(state))
+	if d.Trouble != "" {
+		d.Trouble = fmt.Sprintf("notification %d to %s %s", m.ID, redact.Receivers(m.To), oneLine(d.Trouble))
+	}
+	e.SetDelivery(m, d)
 	return s.Put(e)
 }

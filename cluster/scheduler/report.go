@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/numformat"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // report collects the content of the notifications for one run. It is completed before the run's outcome is committed, so that the notifications are
@@ -28,8 +29,9 @@ type report struct {
 	parts []*part
 	rows  schedule.Rows // what kind of rows parts has
 
-	attached []string // the paths of the documents that are attached
-	room     int      // bytes that are left for attachments
+	warnings warning.List // why the rows are incomplete or changed
+	attached []string     // the paths of the documents that are attached
+	room     int          // bytes that are left for attachments
 }
 
 // part is one set of rows in a report: the result of a query, or the rows added to one spreadsheet.
@@ -58,6 +60,12 @@ func (r *report) newPart(saved string) *part {
 		p.sum = new([2]uint64)
 	}
 	return p
+}
+
+// setWarnings records the warnings of the statement with the run, and keeps those that its readers must know.
+func (r *report) setWarnings(all warning.List) {
+	r.warnings = all.Affecting()
+	r.e.Warnings, r.e.Incomplete = all.Grouped().Texts(), all.AffectsResult()
 }
 
 // addResult adds the result of a query to the report. If the rows will be attached to an email, the last argument is the path of a file that holds a
@@ -142,7 +150,7 @@ func (r *report) note(p *part, text string, cause error) {
 	}
 }
 
-// digest returns a hash of the rows and their receivers, which the property only.if.changed compares between runs. It returns "" if that property is not
+// digest returns a hash of the rows, their warnings and their receivers, which the property only.if.changed compares between runs. It returns "" if that property is not
 // set.
 func (r *report) digest() string {
 	if len(r.parts) == 0 || r.parts[0].sum == nil {
@@ -150,6 +158,9 @@ func (r *report) digest() string {
 	}
 	h := sha256.New()
 	fmt.Fprintf(h, "%q", r.q.Receivers())
+	for _, code := range slices.Compact(slices.Sorted(slices.Values(r.warnings.Codes()))) {
+		fmt.Fprint(h, code)
+	}
 	for _, p := range r.parts {
 		fmt.Fprintf(h, "%q %d %x", p.shown.Columns, p.count, *p.sum)
 	}

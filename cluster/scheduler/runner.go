@@ -271,9 +271,9 @@ func (r *Runner) statement(ctx context.Context, shown *report) (committed bool, 
 	conn.Session.BeginRun(connectors.Run{ID: e.Run, Open: open, Time: e.Clock})
 	res, err := conn.RunScheduled(ctx, text, &coord.Scheduled{
 		Saved: saved, Keep: property.Attach.Get(q.Props) != "",
-		Check: func(sum coord.Summary) error { return r.guardRows(ctx, q, e, sum) },
+		Check: func(found coord.Evidence) error { return shown.guardRows(ctx, found) },
 		Delivered: func(sheets []commands.Sheet, warnings warning.List) error {
-			e.Warnings = warnings.Grouped().Texts()
+			shown.setWarnings(warnings)
 			return shown.addSheets(ctx, sheets)
 		},
 		Commit: catalog.Schedules{Do: func(s schedule.State) error {
@@ -293,13 +293,17 @@ func (r *Runner) statement(ctx context.Context, shown *report) (committed bool, 
 			r.Log.Warn("cannot remove the saved rows after their delivery", "file", saved, "err", err)
 		}
 	}()
-	if committed || len(res.Schema.Fields()) == 0 {
-		return committed, nil
+	if committed {
+		return true, nil
+	}
+	if len(res.Schema.Fields()) == 0 {
+		shown.setWarnings(res.Evidence().Warnings())
+		return false, nil
 	}
 	if err := shown.addResult(ctx, res, saved); err != nil {
 		return false, err
 	}
-	if err := r.guardRows(ctx, q, e, res.Summary()); err != nil {
+	if err := shown.guardRows(ctx, res.Evidence()); err != nil {
 		return false, err
 	}
 	return false, shown.illustrate(ctx)

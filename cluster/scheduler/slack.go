@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"unicode/utf16"
@@ -23,12 +24,12 @@ func (n *Notice) slack() string {
 		text += slackText(slackCut(n.Message, slackReason)) + "\n"
 	}
 	text += slackText(slackCut(n.summary(), slackLine))
-	if n.Reason != "" {
+	if reason := cmp.Or(n.Reason, n.caveat()); reason != "" {
 		room := slackMessage - units(text) - 1
 		if n.Table != nil {
 			room = slackReason
 		}
-		text += "\n" + slackText(slackCut(n.Reason, room))
+		text += "\n" + slackText(slackCut(reason, room))
 	}
 	tables := n.tables()
 	shown := min(len(tables), slackTables)

@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/sortby"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -131,7 +132,10 @@ func (s *Scan) addFilter(index int, cond expr.Expr, statistics bool) {
 }
 
 // Skipped counts the files and bytes that are not read. A file that is divided into ranges is counted in Files only if its first range is skipped.
-type Skipped struct{ Files, Bytes int64 }
+type Skipped struct {
+	Files, Bytes int64
+	Warnings     warning.List // that reading them would have given
+}
 
 func (k *Skipped) add(f *winnowpb.FileRange) {
 	if k.Bytes += f.Length; f.Offset == 0 {
@@ -158,6 +162,9 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 		switch {
 		case z.excluded[i]:
 			skipped.add(f)
+			for _, known := range z.flaws[i] {
+				skipped.Warnings.AddNew(known.warning(s.spec.Table, f.Path))
+			}
 		case z.request(i, caching):
 			out.Files = append(out.Files, marked(f))
 		case s.analyze:

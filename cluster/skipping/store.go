@@ -40,7 +40,7 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 		w := s.cache.Update(s.cacheKey(k))
 		for _, sum := range members {
 			w.Begin(scan.Member(asked[place{sum.Path, sum.Offset}]))
-			w.Block(sum.Data)
+			w.Block(withFlaws(sum))
 			w.End()
 		}
 		w.Commit()

@@ -21,6 +21,7 @@ type zones struct {
 	onlyRanges bool   // Bloom filters are not read
 
 	entries map[entryKey]*diskcache.Entry // nil: the cache has none
+	flaws   map[int][]flaw                // of the summaries that were read, by file range
 	known   map[*column]*bounds.Column
 }
 
@@ -39,7 +40,7 @@ func (s *Scan) cacheKey(k entryKey) diskcache.Key {
 func (s *Scan) zones(files []*winnowpb.FileRange) *zones {
 	return &zones{
 		s: s, files: files, excluded: make([]bool, len(files)), readable: make([]bool, len(files)),
-		entries: map[entryKey]*diskcache.Entry{}, known: map[*column]*bounds.Column{},
+		entries: map[entryKey]*diskcache.Entry{}, known: map[*column]*bounds.Column{}, flaws: map[int][]flaw{},
 	}
 }
 
@@ -135,7 +136,7 @@ func (z *zones) load(c *column, need bounds.Need, i int) []byte {
 	if need != bounds.Range {
 		z.s.filterBytes += int64(len(data))
 	}
-	return data
+	return z.takeFlaws(i, data)
 }
 
 // request adds a request to the caching argument for each summary that the scan wants but file range i does not have. It reports whether any summary was

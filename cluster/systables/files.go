@@ -10,7 +10,6 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // partitionsTable returns the rows of "t$partitions", as in Trino and Athena: one row per partition and one column per partition key.
@@ -61,27 +60,12 @@ func (r Reader) filesTable(ctx context.Context, t *catalog.Table) (*logical.Valu
 	return v, nil
 }
 
-// errorsTable returns the rows of "t$errors": one for each record or value that does not fit the table. It reads all files.
-func (r Reader) errorsTable(ctx context.Context, t *catalog.Table) (*logical.Values, error) {
-	v := &logical.Values{Out: []logical.Field{{Name: "path", T: datatype.String}, {Name: "line", T: datatype.BigInt}, {Name: "offset", T: datatype.BigInt},
-		{Name: "column_name", T: datatype.String}, {Name: "reason", T: datatype.String}, {Name: "text", T: datatype.String}}}
-	all, err := r.Host.Inspect(t).Faults(ctx, func(f inspect.File, e inspect.Fault, alike int) {
-		if alike == inspect.MaxAlike+1 {
-			r.Host.Warn(warning.Statistics.Newf("%s has more than %d errors of one kind: only the first are shown",
-				f.Path, inspect.MaxAlike))
-		}
-		if alike > inspect.MaxAlike {
-			return
-		}
-		column := expr.String(e.Column)
-		if e.Column == "" {
-			column = expr.Null(datatype.String)
-		}
-		v.Rows = append(v.Rows, []expr.Expr{expr.String(f.Path), expr.BigInt(e.Line), expr.BigInt(e.Offset), column, expr.String(e.Reason), expr.String(e.Text)})
-	})
-	if err == nil && !all {
-		r.Host.Warn(warning.Statistics.Newf("%s has more than %d errors: only the first are shown",
-			t.FullName(), inspect.MaxFaults))
+// errorsTable returns a scan of "t$errors", which has a row for each record or value that does not fit the table.
+func (r Reader) errorsTable(ctx context.Context, t *catalog.Table) (logical.Node, error) {
+	files := r.Host.Inspect(t)
+	handler, err := files.Set.Handler(inspect.ErrorsHandler)
+	if err != nil {
+		return nil, err
 	}
-	return v, err
+	return logical.ScanOf(handler.(*inspect.ErrorTables).Of(ctx, files)), nil
 }

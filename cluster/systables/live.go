@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // liveSys returns the rows of a table in sys that shows live server state, such as statements, tasks, nodes or settings. It returns nil if there is no
@@ -50,7 +51,8 @@ func (r Reader) queriesTable(who *privileges.Set) (*logical.Values, error) {
 		"spilled_bytes", int64(0), "peak_memory_bytes", int64(0), "bad_rows", int64(0), "bad_values", int64(0), "bad_texts", int64(0),
 		"warnings", "", "error_kind", "", "error", "", "plan", "", "engine", "", "engine_id", "",
 		"files_skipped", int64(0), "bytes_skipped", int64(0), "files_cached", int64(0), "bytes_cached", int64(0),
-		"files_reused", int64(0), "bytes_reused", int64(0), "listed", int64(0), "partitions_sent", int64(0), "progress", 0.0).only(read)
+		"files_reused", int64(0), "bytes_reused", int64(0), "listed", int64(0), "partitions_sent", int64(0), "progress", 0.0,
+		"incomplete", false, "warning_codes", "", "error_reason", "").only(read)
 	for _, q := range all {
 		fraction := q.Fraction
 		if q.State == history.Finished { // also if its metrics are hidden, or an earlier version has recorded it
@@ -59,7 +61,8 @@ func (r Reader) queriesTable(who *privileges.Set) (*logical.Values, error) {
 		t.add(q.ID, q.User, q.Client, q.State, q.SQL, r.local(q.Started), q.Wall.Seconds(), q.CPU.Seconds(),
 			q.Rows, q.RowsRead, q.Bytes, q.Files, int64(q.Partitions), q.Spilled, q.Peak,
 			q.BadRows, q.BadValues, q.BadTexts, strings.Join(q.Warnings, "\n"), string(q.Kind), q.Error, q.Plan, cmp.Or(q.Engine, "winnow"), q.EngineID,
-			q.FilesSkipped, q.BytesSkipped, q.FilesCached, q.BytesCached, q.FilesReused, q.BytesReused, q.Listed, q.PartitionsSent, fraction)
+			q.FilesSkipped, q.BytesSkipped, q.FilesCached, q.BytesCached, q.FilesReused, q.BytesReused, q.Listed, q.PartitionsSent, fraction,
+			q.Incomplete, warning.Join(q.Codes), string(q.Reason))
 	}
 	return t.rows, nil
 }

@@ -60,7 +60,7 @@ type Reader struct {
 }
 
 // Table returns the rows of a system table, or nil if there is no such table. env is the environment of the calling binder.
-func (r Reader) Table(ctx context.Context, env *bind.Env, db, table string) (*logical.Values, error) {
+func (r Reader) Table(ctx context.Context, env *bind.Env, db, table string) (logical.Node, error) {
 	snap, who := env.Snapshot, env.Rights
 	if err := checkVisible(who, snap, db, table); err != nil {
 		return nil, err
@@ -70,14 +70,24 @@ func (r Reader) Table(ctx context.Context, env *bind.Env, db, table string) (*lo
 			return nil, err
 		}
 	}
+	if name, ok := strings.CutSuffix(table, "$errors"); ok && snap.Table(db, name) != nil {
+		return r.errorsTable(ctx, snap.Table(db, name))
+	}
+	rows, err := r.rowsOf(ctx, env, db, table)
+	if rows == nil {
+		return nil, err
+	}
+	return rows, err
+}
+
+// rowsOf is Table for the tables whose rows are held in memory.
+func (r Reader) rowsOf(ctx context.Context, env *bind.Env, db, table string) (*logical.Values, error) {
+	snap, who := env.Snapshot, env.Rights
 	if name, ok := strings.CutSuffix(table, "$partitions"); ok && snap.Table(db, name) != nil {
 		return r.partitionsTable(ctx, snap.Table(db, name))
 	}
 	if name, ok := strings.CutSuffix(table, "$files"); ok && snap.Table(db, name) != nil {
 		return r.filesTable(ctx, snap.Table(db, name))
-	}
-	if name, ok := strings.CutSuffix(table, "$errors"); ok && snap.Table(db, name) != nil {
-		return r.errorsTable(ctx, snap.Table(db, name))
 	}
 	if db == Sys {
 		if rows, err := r.liveSys(ctx, who, table); rows != nil || err != nil {

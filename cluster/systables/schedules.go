@@ -28,7 +28,8 @@ var (
 		{Name: "state", T: datatype.String}, {Name: "planned_time", T: datatype.Timestamp}, {Name: "start_time", T: datatype.Timestamp},
 		{Name: "end_time", T: datatype.Timestamp}, {Name: "error_message", T: datatype.String}, {Name: "attempts", T: datatype.Int},
 		{Name: "rows_written", T: datatype.BigInt}, {Name: "rows_read", T: datatype.BigInt}, {Name: "bad_rows", T: datatype.BigInt},
-		{Name: "warnings", T: datatype.String},
+		{Name: "warnings", T: datatype.String}, {Name: "incomplete", T: datatype.Bool},
+		{Name: "notification", T: datatype.String},
 	}
 )
 
@@ -97,7 +98,8 @@ func (s Schedules) addExecutions(v *logical.Values, state schedule.State, q *sch
 	slices.Reverse(open)
 	for _, e := range append(open, ended...) {
 		err := AddRow(v, int64(e.ID), e.Name, e.Run, string(e.Status), s.shown(e.Planned), s.shown(e.Started), s.shown(e.Ended), Optional(redact.Text(e.Reason)),
-			int32(e.Attempts), e.Rows, e.Read, e.Bad, Optional(redact.Text(strings.Join(e.Warnings, "\n"))))
+			int32(e.Attempts), e.Rows, e.Read, e.Bad, Optional(redact.Text(strings.Join(e.AllWarnings(), "\n"))),
+			e.Incomplete, Optional(e.Notification()))
 		if err != nil {
 			return err
 		}

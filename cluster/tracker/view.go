@@ -7,6 +7,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // View gives access to the statements that one user may see. Users see their own statements, and an administrator sees all.
@@ -82,5 +83,14 @@ func (v View) visible(q *history.Statement) *history.Statement {
 	if !q.Closed || v.rights == nil || v.rights.Admin() {
 		return q
 	}
-	return &history.Statement{ID: q.ID, User: q.User, Client: q.Client, State: q.State, SQL: q.SQL, Started: q.Started, Wall: q.Wall, Rows: q.Rows, Kind: q.Kind}
+	visible := &history.Statement{
+		ID: q.ID, User: q.User, Client: q.Client, State: q.State, SQL: q.SQL, Started: q.Started, Wall: q.Wall,
+		Rows: q.Rows, Kind: q.Kind,
+	}
+	var kinds warning.List
+	for i, code := range q.Codes {
+		kinds = append(kinds, code.New(q.Warnings[i]))
+	}
+	visible.SetWarnings(kinds.Restricted())
+	return visible
 }

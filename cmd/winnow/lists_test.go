@@ -23,6 +23,7 @@ import (
 func TestLists(t *testing.T) {
 	for name, list := range map[string]func(*testing.T) string{"statements.md forms": formsList, "functions.md functions": functionsList, "settings.md settings": settingsList,
 		"flags.md flags": flagsList, "errors.md errors": errorsList, "limits.md limits": limitsList, "system-tables.md tables": systemTablesList,
+		"warnings.md codes":              warningsList,
 		"table-properties.md properties": tablePropertiesList, "reports.md properties": propertiesList, "engine-functions.md functions": engineFunctions} {
 		page, block, _ := strings.Cut(name, " ")
 		path := filepath.Join("..", "..", "docs", page)

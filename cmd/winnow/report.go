@@ -32,7 +32,8 @@ func reportCommand() *cobra.Command {
 		reportShowCommand("list", "list the scheduled queries", 0, `select schedule_name as name, schedule, zone, enabled, last_state, last_execution, next_execution
 			from information_schema.scheduled_queries order by name`),
 		reportShowCommand("show NAME", "show one scheduled query", 1, "select * from information_schema.scheduled_queries where schedule_name = lower(%s)"),
-		reportShowCommand("history [NAME]", "list the runs, newest first", -1, `select schedule_name as name, planned_time, state, start_time, end_time, rows_written, bad_rows, error_message
+		reportShowCommand("history [NAME]", "list the runs, newest first", -1, `select schedule_name as name, planned_time, state, start_time, end_time, rows_written, bad_rows, error_message,
+			incomplete, notification
 			from information_schema.scheduled_executions where %s in ('', schedule_name) order by planned_time desc, scheduled_execution_id desc limit 100`),
 		reportShowCommand("logs NAME", "show errors and warnings of the runs", 1, `select planned_time, run_id, state, attempts, error_message, warnings
 			from information_schema.scheduled_executions where schedule_name = lower(%s) and (error_message is not null or warnings is not null)

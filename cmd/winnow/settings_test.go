@@ -231,7 +231,9 @@ func probeBucket(t *testing.T) {
 const optionWays = 5
 
 // startWays starts a node with all its servers, and returns the ways into it. The first is the shell.
-func startWays(t *testing.T, dir string) []way {
+func startWays(t *testing.T, dir string) []way { return waysInto(startAllServers(t, dir)) }
+
+func startAllServers(t *testing.T, dir string) *server.Node {
 	cfg := server.Loopback(enginetest.Config(dir))
 	cfg.Listen.Hive, cfg.Engine.Cache.DefaultDir, cfg.Engine.Memory = "127.0.0.1:0", filepath.Join(dir, "cache"), "1GiB"
 	n, err := server.Start(cfg)
@@ -243,6 +245,10 @@ func startWays(t *testing.T, dir string) []way {
 		n.Drain()
 		n.Close()
 	})
+	return n
+}
+
+func waysInto(n *server.Node) []way {
 	embedded := func(ctx context.Context, _ map[string]string, script []string, out *seen) error {
 		conn := n.Engine().Coord.Connect("ann")
 		return errors.Join(byShell(ctx, client.Embedded{Conn: conn}, script, out), instance.Close(conn))

@@ -19,7 +19,7 @@ import (
 // valueCounts counts the values of one column or nested child column that could not be parsed or were altered by parsing.
 type valueCounts struct {
 	bad       uint32 // strings that did not parse and became NULL
-	fractions uint32 // numbers that have lost their fraction
+	fractions uint32 // numbers that have lost their fraction, and dates that have lost the text after them
 	zoned     uint32 // timestamps with a time zone, converted to UTC
 	examples  uint32 // length of Column.unread
 }
@@ -67,10 +67,18 @@ func (c *Column) note(kind oddKind, i int, text []byte) {
 // truncates it.
 func (c *Column) NoteFraction(b []byte) {
 	if v, ok := datatype.ParseDouble(b); ok && v != math.Trunc(v) {
-		c.fractions++
-		c.note(oddFraction, c.N, nil)
+		c.NoteTruncated()
 	}
 }
+
+// NoteTruncated records that the end of the source text of the next value is ignored.
+func (c *Column) NoteTruncated() {
+	c.fractions++
+	c.note(oddFraction, c.N, nil)
+}
+
+// IsBad reports whether the value became NULL.
+func (o Oddity) IsBad() bool { return o.kind == oddBad }
 
 // NoteZoned records that the source text of the next value of a timestamp column has a time zone.
 func (c *Column) NoteZoned() {
@@ -103,7 +111,7 @@ func (c *Column) badValues() int64 {
 	return n
 }
 
-// LostFractions reports whether NoteFraction has recorded a truncated value in c or any of its nested columns since the counts were reset.
+// LostFractions reports whether NoteTruncated has recorded a truncated value in c or any of its nested columns since the counts were reset.
 func (c *Column) LostFractions() bool {
 	return c.fractions > 0 || slices.ContainsFunc(c.Children, (*Column).LostFractions)
 }

@@ -13,6 +13,17 @@ func ParseDate(b []byte) (days int32, ok bool) {
 	return days, ok
 }
 
+// HasTextAfterDate reports whether ParseDate ignores a part of b that is not a time of day or a zone.
+func HasTextAfterDate(b []byte) bool {
+	_, rest, ok := scanDate(b)
+	if !ok || len(TrimBlanks(rest)) == 0 {
+		return false
+	}
+	_, isZone := zoneOffset(rest)
+	_, isClock := scanClock(trimLeft(rest[1:]))
+	return !isZone && !isClock
+}
+
 // scanDate reads a date and returns what follows it.
 func scanDate(b []byte) (days int32, rest []byte, ok bool) {
 	for len(b) > 0 && b[0] <= ' ' {

@@ -61,6 +61,9 @@ type Env struct {
 	Slots *slots.Pool
 	// Slot is the task's claim on Slots. Operators yield it in long loops, and release it while they wait.
 	Slot *slots.Slot
+	// Refusal applies strict mode to the warnings of the whole statement. It is set only in the root task, which asks
+	// before it commits rows outside the transaction.
+	Refusal func() error
 	// BatchRows is the number of rows that a batch should have.
 	BatchRows int
 	// AllowTransform lists the commands that TRANSFORM may run. "*" allows any, nil none.

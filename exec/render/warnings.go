@@ -3,6 +3,7 @@ package render
 import (
 	"fmt"
 
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -12,17 +13,26 @@ const MaxWarnings = 5
 // Warnings returns the warnings of a statement, one line for each kind.
 func Warnings(stats *winnowpb.Stats) []string { return stats.WarningList().Grouped().Texts() }
 
-// WarningHeader is the name of the HTTP headers and gRPC trailers that carry the warnings of a statement.
-const WarningHeader = "winnow-warning"
+// The HTTP headers and gRPC trailers that carry warnings. Each has one value for each warning, in the same order.
+const (
+	WarningHeader     = "winnow-warning"
+	WarningCodeHeader = "winnow-warning-code" // such as BAD_VALUES;class=VALUES_CHANGED
+)
 
-// HeaderWarnings returns up to MaxWarnings warnings as values for WarningHeader.
-func HeaderWarnings(stats *winnowpb.Stats) []string {
-	all := Warnings(stats)
-	out := all[:min(len(all), MaxWarnings)]
-	for i, text := range out {
-		out[i] = HeaderText(text)
+// InHeaders returns the warnings of a statement for which headers have room: the most severe ones.
+func InHeaders(stats *winnowpb.Stats) warning.List {
+	all := stats.WarningList().Grouped()
+	return all[:min(len(all), MaxWarnings)]
+}
+
+// Headers returns the headers that carry the warnings.
+func Headers(warnings warning.List) map[string][]string {
+	h := map[string][]string{}
+	for _, w := range warnings {
+		h[WarningHeader] = append(h[WarningHeader], HeaderText(w.Text))
+		h[WarningCodeHeader] = append(h[WarningCodeHeader], HeaderText(fmt.Sprintf("%s;class=%s", w.Code, w.Class)))
 	}
-	return out
+	return h
 }
 
 // HeaderText escapes text to printable ASCII, and truncates it to stay within the header limits of clients and proxies.

@@ -173,6 +173,9 @@ func (t *Parser) date(c *colbuf.Column, b []byte) (int32, bool) {
 			return days, true
 		}
 	}
+	if datatype.HasTextAfterDate(b) {
+		c.NoteTruncated()
+	}
 	return lazyDate(b)
 }
 

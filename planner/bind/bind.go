@@ -37,8 +37,8 @@ type Env struct {
 	// Parse parses the text of a view, or of a macro's body as "select body", in the dialect in which it was written.
 	Parse func(d dialect.Dialect, sql string) (ast.Statement, error)
 	// Virtual returns the rows of a table that is in no catalog, such as information_schema.tables, or nil if there is no such table. The
-	// IDs in Out are ignored. Names are in lower case. Virtual may be nil.
-	Virtual func(database, table string) (*logical.Values, error)
+	// IDs are ignored. The rows are Values, or a new Scan. Names are in lower case. Virtual may be nil.
+	Virtual func(database, table string) (logical.Node, error)
 	// File returns the table of the files at the path of t, or rows for files(…) and read_text(…). It may be nil.
 	File func(t *ast.Table) (*catalog.Table, *logical.Values, error)
 	// Place returns an error if a user with the privileges r may not read a file named by in_file. Inside a view, r are the privileges of the view's

@@ -91,7 +91,7 @@ func newEnv(t testing.TB) *bind.Env {
 			Now: time.Date(2012, 1, 2, 3, 4, 5, 0, time.UTC), Zone: time.UTC, User: "ann", Database: "default", Settings: map[string]string{},
 		},
 		Parse: parseOne,
-		Virtual: func(db, name string) (*logical.Values, error) {
+		Virtual: func(db, name string) (logical.Node, error) {
 			if db != "information_schema" || name != "schemata" {
 				return nil, nil
 			}

@@ -268,7 +268,15 @@ func bucketColumns(t *catalog.Table, cols []column) []expr.Expr {
 }
 
 // virtual returns a relation with the rows of a virtual table, assigning new column IDs.
-func (b *binder) virtual(v *logical.Values, alias string) relation {
+func (b *binder) virtual(rows logical.Node, alias string) relation {
+	if scan, ok := rows.(*logical.Scan); ok {
+		scan.ID, scan.Alias = b.id(), alias
+		for i := range scan.Columns {
+			scan.Columns[i].Field.ID, scan.Columns[i].Field.Qualifier = b.id(), alias
+		}
+		return relation{node: scan, cols: columnsOf(scan, alias)}
+	}
+	v := rows.(*logical.Values)
 	n := &logical.Values{Rows: v.Rows, Out: make([]logical.Field, len(v.Out))}
 	for i, f := range v.Out {
 		f.ID, f.Qualifier = b.id(), alias

@@ -47,7 +47,7 @@ func (e *Env) described(n ast.QName) (*catalog.Table, error) {
 		return nil, err
 	}
 	t = &catalog.Table{Database: e.database(n), Name: n.Name(), Kind: catalog.View}
-	for _, f := range rows.Out {
+	for _, f := range rows.Fields() {
 		t.Columns = append(t.Columns, catalog.Column{Name: f.Name, Type: f.T})
 	}
 	return t, nil

@@ -12,3 +12,12 @@ func TableOf(n Node, name string) *catalog.Table {
 	}
 	return t
 }
+
+// ScanOf returns a scan of all columns of t.
+func ScanOf(t *catalog.Table) *Scan {
+	scan := &Scan{Table: t, ID: 1}
+	for i, c := range t.Columns {
+		scan.Columns = append(scan.Columns, ScanColumn{Field: Field{ID: uint32(i + 1), Name: c.Name, T: c.Type}, Index: i})
+	}
+	return scan
+}

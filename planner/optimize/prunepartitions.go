@@ -327,37 +327,6 @@ func (k *keyFilter) constants(ctx context.Context, call *expr.Call, name string)
 	return out, nil
 }
 
-// Missing checks whether the partitions that s selects exist. If s selects a value with = or IN and no partition has that value, Missing returns it in
-// the form day=2011-12-07. Otherwise, if s matches no partition at all, it returns "of " followed by the table's name. It returns "" if nothing is
-// missing.
-func Missing(ctx context.Context, env *Env, s *logical.Scan) (string, error) {
-	if s.Pruned == nil || !s.Table.IsPartitioned() {
-		return "", nil
-	}
-	k := &keyFilter{env: env, scan: &logical.Scan{Table: s.Table, Columns: s.Pruned.Columns}}
-	for _, cond := range expr.Conjuncts(s.Pruned.Conditions...) {
-		call, ok := cond.(*expr.Call)
-		if !ok || call.Name != "=" && call.Name != "in" {
-			continue
-		}
-		for i, column := range s.Table.Partition {
-			values, err := k.constants(ctx, call, column.Name)
-			if err != nil {
-				return "", err
-			}
-			for _, v := range values {
-				if !slices.ContainsFunc(s.Pruned.Partitions, func(p logical.Partition) bool { return sameKey(p.Values[i].Text, v) }) {
-					return column.Name + "=" + v, nil
-				}
-			}
-		}
-	}
-	if len(s.Pruned.Partitions) == 0 {
-		return "of " + s.Table.FullName(), nil
-	}
-	return "", nil
-}
-
 // sameKey reports whether two strings are the same partition value, such as 7 and 07.
 func sameKey(a, b string) bool {
 	if a == b {

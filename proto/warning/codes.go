@@ -29,6 +29,7 @@ var (
 	BadValues      = Define("BAD_VALUES", ValuesChanged, "values that do not fit their column were read as NULL")
 	CorruptRows    = Define("CORRUPT_ROWS", ValuesChanged, "records that do not have the table's format were read as NULL")
 	LostFractions  = Define("LOST_FRACTIONS", ValuesChanged, "numbers lost their fractions in an integer column")
+	TruncatedDates = Define("TRUNCATED_DATES", ValuesChanged, "text after a date was ignored")
 	NotUTF8        = Define("NOT_UTF8", ValuesChanged, "text is not valid UTF-8")
 	NULBytes       = Define("NUL_BYTES", ValuesChanged, "a text file contains NUL bytes")
 	FewFields      = Define("FEW_FIELDS", ValuesChanged, "some records have fewer fields than the table has columns")
@@ -101,6 +102,9 @@ func Define(code Code, class Class, meaning string) Code {
 	kinds[code] = Kind{code, class, meaning}
 	return code
 }
+
+// Meaning describes c without revealing any data.
+func (c Code) Meaning() string { return cmp.Or(kinds[c].Meaning, "the data has a problem") }
 
 // Kinds returns all codes, the most severe first.
 func Kinds() []Kind {

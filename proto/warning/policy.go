@@ -13,6 +13,9 @@ func (w Warning) AffectsResult() bool { return w.Class != Advice }
 // AffectsResult reports whether any of the warnings does.
 func (l List) AffectsResult() bool { return slices.ContainsFunc(l, Warning.AffectsResult) }
 
+// Affecting returns the warnings that affect the result, grouped. They are what the reader of a report is told.
+func (l List) Affecting() List { return l.Where(Warning.AffectsResult).Grouped() }
+
 // IsNote reports whether w only describes what happened. Correct statements on clean data have notes.
 func (w Warning) IsNote() bool { return w.Code == Inferred }
 
@@ -21,14 +24,17 @@ var errorKinds = map[Class]diag.Kind{RowsMissing: diag.BadFile, ValuesChanged: d
 
 // Refusal returns the error with which strict mode ends a statement that has the warnings l, or nil if it accepts them.
 // The reason of the error is the code of the most severe warning.
-func Refusal(l List) error {
+func Refusal(l List) error { return RefusalBy("the setting winnow.strict", l) }
+
+// RefusalBy is like Refusal, but names what has asked for strictness.
+func RefusalBy(cause string, l List) error {
 	refused := l.Where(func(w Warning) bool { return w.AffectsResult() || w.Code == IgnoredOption })
 	if len(refused) == 0 {
 		return nil
 	}
 	w := refused.Grouped()[0]
 	return diag.Errorf(cmp.Or(errorKinds[w.Class], diag.BadValue), "%s", w.Text).
-		WithReason(diag.Reason(w.Code)).WithHint("without the setting winnow.strict this is the warning %s", w.Code)
+		WithReason(diag.Reason(w.Code)).WithHint("without %s this is the warning %s", cause, w.Code)
 }
 
 // Ignored returns the warning for an option that has the error err, but that earlier versions accepted.
@@ -57,8 +63,8 @@ func (l List) Restricted() (out List) {
 		case w.Code.AboutWritten():
 			out.Add(w)
 		case w.AffectsResult():
-			meaning := cmp.Or(kinds[w.Code].Meaning, "the data has a problem")
-			text := "the result may be incomplete: " + meaning + "; an administrator finds the details in sys.queries"
+			text := "the result may be incomplete: " + w.Code.Meaning() +
+				"; an administrator finds the details in sys.queries"
 			out.AddNew(Warning{Code: w.Code, Class: w.Class, Text: text})
 		}
 	}

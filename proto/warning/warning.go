@@ -89,3 +89,11 @@ func (w Warning) String() string {
 	}
 	return "warning: " + w.Text
 }
+
+// Join returns the codes with commas between them.
+func Join(codes []Code) (text string) {
+	for _, c := range codes {
+		text += "," + string(c)
+	}
+	return strings.TrimPrefix(text, ",")
+}

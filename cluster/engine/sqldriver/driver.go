@@ -87,16 +87,24 @@ type warningsKey struct{}
 // WithWarnings returns a context that makes statements pass their warnings to f when they end. database/sql has no API for warnings, so by default they
 // go to the default logger of log/slog.
 func WithWarnings(ctx context.Context, f func(text string)) context.Context {
+	if f == nil {
+		return WithWarningDetails(ctx, nil)
+	}
+	return WithWarningDetails(ctx, func(w engine.Warning) { f(w.Message) })
+}
+
+// WithWarningDetails is like WithWarnings, but f also gets the code, the class and the place of each warning.
+func WithWarningDetails(ctx context.Context, f func(engine.Warning)) context.Context {
 	return context.WithValue(ctx, warningsKey{}, f)
 }
 
 func reportWarnings(ctx context.Context, sum engine.Summary) {
-	f, _ := ctx.Value(warningsKey{}).(func(string))
-	for _, text := range sum.Warnings {
+	f, _ := ctx.Value(warningsKey{}).(func(engine.Warning))
+	for _, w := range sum.Details {
 		if f != nil {
-			f(text)
+			f(w)
 		} else {
-			slog.WarnContext(ctx, "winnow: "+text)
+			slog.WarnContext(ctx, "winnow: "+w.Message, "code", w.Code)
 		}
 	}
 }

@@ -178,7 +178,7 @@ func warn(ctx context.Context, sum coord.Summary) {
 func (c *call) trailers() metadata.MD {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return metadata.MD{render.WarningHeader: render.HeaderWarnings(&c.stats)}
+	return render.Headers(render.InHeaders(&c.stats))
 }
 
 // begin authenticates a call and finds its session.

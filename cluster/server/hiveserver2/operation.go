@@ -3,6 +3,7 @@ package hiveserver2
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"sync"
@@ -129,8 +130,8 @@ func (o *operation) query(timeout time.Duration) error {
 
 // warn appends to the operation's log the warnings that are not in it yet. The caller holds o.mu.
 func (o *operation) warn(sum coord.Summary) {
-	for _, text := range render.Warnings(sum.Stats) {
-		if !slices.Contains(o.warned, text) {
+	for _, w := range sum.Stats.WarningList().Grouped() {
+		if text := fmt.Sprintf("%s [%s]", render.OneLine(w.Text), w.Code); !slices.Contains(o.warned, text) {
 			o.warned, o.log = append(o.warned, text), append(o.log, "WARN  : "+text)
 		}
 	}

@@ -167,14 +167,10 @@ func (q *request) run(ctx context.Context, sql string, write func(*arrow.Schema,
 		return res.Close()
 	}
 	defer func() { err = cmp.Or(err, closeResult()) }()
-	var sent []string
+	var sent warning.List
 	warn := func() error {
 		before := len(sent)
-		for _, text := range render.HeaderWarnings(res.Summary().Stats) {
-			if !slices.Contains(sent, text) {
-				sent = append(sent, text)
-			}
-		}
+		sent.AddNew(render.InHeaders(res.Summary().Stats)...)
 		return q.out.warn(sent[before:])
 	}
 	if err := warn(); err != nil {
@@ -243,6 +239,9 @@ func (q *request) errorLine(err error) []byte {
 	body := map[string]any{"error": err.Error(), "kind": diag.KindOf(err)}
 	if errors.As(err, &d) {
 		body["error"], body["hint"] = d.Msg, d.Hint
+		if d.Reason != "" {
+			body["reason"] = d.Reason
+		}
 		if d.Span != (diag.Span{}) && q.from+d.Span.Start <= q.to && q.from < q.to {
 			body["line"], body["column"] = diag.Position(q.body, q.from+d.Span.Start)
 		}

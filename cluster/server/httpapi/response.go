@@ -5,6 +5,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/exec/render"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // maxBuffered is the number of bytes of a response that are held back, so that an error can still replace them.
@@ -47,13 +48,14 @@ func (r *response) flush() error {
 }
 
 // warn adds warnings to the headers, or to the trailers if the response has started.
-func (r *response) warn(warnings []string) error {
-	name := render.WarningHeader
-	if r.started {
-		name = http.TrailerPrefix + name
-	}
-	for _, text := range warnings {
-		r.Header().Add(name, text)
+func (r *response) warn(warnings warning.List) error {
+	for name, values := range render.Headers(warnings) {
+		if r.started {
+			name = http.TrailerPrefix + name
+		}
+		for _, value := range values {
+			r.Header().Add(name, value)
+		}
 	}
 	if r.started && len(warnings) > 0 { // a short response that is not flushed is sent without trailers
 		return r.flush()

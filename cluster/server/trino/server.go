@@ -26,7 +26,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -396,8 +395,8 @@ func (q *query) response(r *http.Request, p page, number int) *response {
 		a.Stats.State, a.Error, a.rows, a.Columns = "FAILED", queryErrorOf(p.text, p.err), nil, nil
 	case p.done:
 		a.Stats.State, a.Stats.ProgressPercentage = "FINISHED", 100
-		for i, text := range render.Warnings(p.summary.Stats) { // JDBC keeps one warning for each code
-			a.Warnings = append(a.Warnings, queryWarning{warningCode{i + 1, "WINNOW_WARNING"}, text})
+		for i, w := range p.summary.Stats.WarningList().Grouped() { // JDBC keeps one warning for each code
+			a.Warnings = append(a.Warnings, queryWarning{warningCode{i + 1, string(w.Code)}, w.Text})
 		}
 		if p.update != "" && p.update != "EMPTY" {
 			a.UpdateCount = &p.changed

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/progress"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -73,15 +75,16 @@ type status struct {
 	Listing  bool     `json:"listing,omitempty"`
 	Fraction float64  `json:"progress"` // of the statement that is done
 	progress.Counts
-	Bytes   int64          `json:"bytes"` // read, as stored
-	Records int64          `json:"records"`
-	Files   int64          `json:"files"`
-	Changed int64          `json:"changed,omitempty"` // rows written
-	Error   *errorInfo     `json:"error,omitempty"`
-	Summary string         `json:"summary,omitempty"`
-	Notes   []string       `json:"notes,omitempty"` // warnings
-	Bad     []badValues    `json:"bad,omitempty"`
-	Session sessions.State `json:"session"`
+	Bytes    int64          `json:"bytes"` // read, as stored
+	Records  int64          `json:"records"`
+	Files    int64          `json:"files"`
+	Changed  int64          `json:"changed,omitempty"` // rows written
+	Error    *errorInfo     `json:"error,omitempty"`
+	Summary  string         `json:"summary,omitempty"`
+	Notes    []string       `json:"notes,omitempty"` // the texts of Warnings
+	Warnings warning.List   `json:"warnings,omitempty"`
+	Bad      []badValues    `json:"bad,omitempty"`
+	Session  sessions.State `json:"session"`
 	history.Avoided
 }
 
@@ -239,6 +242,8 @@ func (u *run) incomplete() string {
 		return u.err.Error()
 	case u.cut:
 		return "the result is larger than the web UI can store"
+	case u.summary != nil:
+		return strings.Join(u.summary.Stats.WarningList().Affecting().Texts(), "; ")
 	}
 	return ""
 }
@@ -339,7 +344,9 @@ func (u *run) status(now time.Time) status {
 		st.Seconds, st.Changed, st.Summary = u.summary.Elapsed.Seconds(), u.summary.Changed, coord.Describe(*u.summary)
 	}
 	st.Bytes, st.Records, st.Files = progress.BytesRead, progress.RowsRead, progress.Files
-	st.Notes, st.Avoided = progress.WarningList().Texts(), history.AvoidedOf(progress)
+	all := progress.WarningList()
+	st.Warnings = append(all.Grouped(), all.Where(warning.Warning.IsNote)...)
+	st.Notes, st.Avoided = st.Warnings.Texts(), history.AvoidedOf(progress)
 	for _, b := range progress.Bad {
 		st.Bad = append(st.Bad, badValues{b.Table, b.Column, b.File, b.Count})
 	}

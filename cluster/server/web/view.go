@@ -28,7 +28,8 @@ var views = map[string]string{
 	"reports": "select schedule_name, enabled, schedule, user, query, next_execution, zone, last_state, last_execution, last_error, properties " +
 		"from information_schema.scheduled_queries order by schedule_name",
 	"executions": "select schedule_name, state, planned_time, start_time, end_time, error_message, attempts, rows_written, rows_read, bad_rows, " +
-		"warnings, run_id from information_schema.scheduled_executions order by planned_time desc limit 5000",
+		"warnings, run_id, incomplete, notification from information_schema.scheduled_executions " +
+		"order by planned_time desc limit 5000",
 }
 
 // maxBadRecords limits how many unreadable records of a file are listed. sampleRows is how many rows of a table are shown.

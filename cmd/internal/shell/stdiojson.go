@@ -112,20 +112,15 @@ func appendResult(ctx context.Context, dst []byte, c client.Client, sql string) 
 	}
 }
 
-// appendWarnings appends the member "warnings" if the statement has any.
+// appendWarnings appends the members "warnings" and "warning_details" if the statement has any.
 func appendWarnings(dst []byte, rows client.Rows) []byte {
-	warnings := render.Warnings(rows.Summary().Stats)
+	warnings := rows.Summary().Stats.WarningList().Grouped()
 	if len(warnings) == 0 {
 		return dst
 	}
-	dst = append(dst, `,"warnings":[`...)
-	for i, text := range warnings {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = render.AppendJSONString(dst, []byte(text))
-	}
-	return append(dst, ']')
+	texts, _ := json.Marshal(warnings.Texts()) // strings and numbers cannot fail
+	details, _ := json.Marshal(warnings)
+	return fmt.Appendf(dst, `,"warnings":%s,"warning_details":%s`, texts, details)
 }
 
 // appendRow appends row i of cols to dst as a JSON array of strings and nulls.

@@ -92,7 +92,7 @@ func (h *Handler) open(ctx context.Context, props map[string]string, at time.Tim
 	}
 	t := &tab{c: c, spreadsheet: id, columns: columns}
 	title := trimmed(props, property.Worksheet)
-	if !period.Always() {
+	if madeOnDemand := !period.Always() || (title == sheet.WarningsSheet && !reading); madeOnDemand {
 		return t, t.findPeriod(ctx, period, title, at, reading)
 	}
 	return t, t.find(ctx, title, reading)
@@ -258,4 +258,13 @@ func (h *Handler) Read(ctx context.Context, props map[string]string) (array.Reco
 func (h *Handler) Document(ctx context.Context, props map[string]string) (connectors.Document, error) {
 	_, id, err := h.spreadsheet(ctx, props)
 	return connectors.Document{URL: "https://docs.google.com/spreadsheets/d/" + escape(id) + "/edit"}, err
+}
+
+// Annotate implements connectors.Annotator.
+func (h *Handler) Annotate(ctx context.Context, props map[string]string, a connectors.Annotation) error {
+	own := map[string]string{property.Worksheet.Key: sheet.WarningsSheet}
+	for _, p := range []settings.Setting[string]{property.SpreadsheetID, property.SpreadsheetName, property.Credentials} {
+		own[p.Key] = p.Get(props)
+	}
+	return sheet.AppendWarnings(ctx, h, own, a)
 }

@@ -219,3 +219,9 @@ func (h *Handler) lock(ctx context.Context, t *target) (unlock func(), err error
 	l.Lock()
 	return l.Unlock, nil
 }
+
+// Annotate implements connectors.Annotator.
+func (h *Handler) Annotate(ctx context.Context, props map[string]string, a connectors.Annotation) error {
+	own := map[string]string{"location": props["location"], property.XLSXSheet.Key: sheet.WarningsSheet}
+	return sheet.AppendWarnings(ctx, h, own, a)
+}

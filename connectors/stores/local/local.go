@@ -25,6 +25,7 @@ import (
 // Its fault points are "local.list", "local.read", "local.write" and "local.move".
 type Store struct {
 	machine *sys.Machine
+	seen    fingerprints
 	// Roots are the folders, besides the listed one, that symbolic links may point into. If Roots is nil, they may point anywhere.
 	Roots []string
 	// Pipes holds the copies of standard input and of named pipes. If it is nil, reading them is refused.

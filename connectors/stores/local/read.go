@@ -35,8 +35,11 @@ func (s *Store) openRange(ctx context.Context, o connectors.Object, off, n int64
 	if err != nil {
 		return nil, err
 	}
-	r := &reader{ctx: ctx, machine: s.machine, f: f, o: o, off: off, end: off + n}
-	if err := r.check(); err != nil {
+	r := &reader{ctx: ctx, machine: s.machine, f: f, o: o, off: off, end: off + n, seen: &s.seen}
+	if err = r.check(); err == nil {
+		err = r.remember()
+	}
+	if err != nil {
 		f.Close()
 		return nil, err
 	}
@@ -66,6 +69,7 @@ type reader struct {
 	f        *file
 	o        connectors.Object
 	off, end int64
+	seen     *fingerprints
 	known    version // the last version of the open file that matched the listed one
 }
 
@@ -112,9 +116,16 @@ func (r *reader) check() error {
 		return fault(err)
 	case v == r.known:
 		return nil
-	case v.regular && (r.o.ETag == "" || v.sameContent(r.o.ETag) || v.size > r.o.Size && v.sameInode(r.o.ETag)):
-		r.known = v
-		return nil
 	}
-	return fmt.Errorf("%s: %w", r.o.Path, connectors.ErrChanged)
+	same := r.o.ETag == "" || v.sameContent(r.o.ETag)
+	if !same {
+		if same, err = r.onlyGrown(v); err != nil {
+			return err
+		}
+	}
+	if !same || !v.regular {
+		return fmt.Errorf("%s: %w", r.o.Path, connectors.ErrChanged)
+	}
+	r.known = v
+	return nil
 }

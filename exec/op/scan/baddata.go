@@ -1,7 +1,7 @@
 package scan
 
 import (
-	"fmt"
+	"errors"
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
@@ -44,33 +44,36 @@ func (b badData) cause() string {
 // isError reports whether a bad record or value is an error.
 func (b badData) isError() bool { return b.strict || b.badRecords }
 
-// fault returns a description of the first decoding problem counted in cols that the policy treats as an error, or "" if there is none. names holds the
-// column names.
-func (b badData) fault(cols *colbuf.Columns, names []string) string {
-	if !b.strict {
-		if cols.Counts.BadRows > 0 {
-			return "record does not match the table's format"
-		}
-		return ""
-	}
+// fault returns the first decoding problem counted in cols that the policy treats as an error. Its code is "" if there
+// is none. names holds the column names.
+func (b badData) fault(cols *colbuf.Columns, names []string) warning.Warning {
 	for i, name := range names {
-		if cols.BadValues(i) > 0 {
-			return fmt.Sprintf("the value of column %s is not valid", name)
+		if b.strict && cols.BadValues(i) > 0 {
+			return warning.BadValues.Newf("the value of column %s is not valid", name)
 		}
 	}
 	switch c := cols.Counts; {
-	case c.LongLines > 0:
-		return "record is too long"
+	case b.strict && c.LongLines > 0:
+		return warning.CorruptRows.New("record is too long")
 	case c.BadRows > 0:
-		return "record does not match the table's format"
+		return warning.CorruptRows.New("record does not match the table's format")
+	case !b.strict:
 	case c.BadUTF8 > 0:
-		return "text is not UTF-8"
+		return warning.NotUTF8.New("text is not UTF-8")
 	case c.Unclosed > 0:
-		return "record ends within quotes or after an escape character"
+		return warning.UnclosedQuote.New("record ends within quotes or after an escape character")
 	case c.TrailingText > 0:
-		return "text after the JSON value"
+		return warning.TrailingText.New("text after the JSON value")
 	}
-	return ""
+	return warning.Warning{}
+}
+
+// refusal applies the table property strict to the warnings about a file. The setting is applied by the coordinator.
+func (b badData) refusal(warnings warning.List) error {
+	if !b.byProperty {
+		return nil
+	}
+	return warning.RefusalBy(b.cause(), warnings)
 }
 
 // damaged applies the table's on_bad_file policy to err. If err reports a damaged file and the table tolerates such files, it adds a warning and returns
@@ -79,7 +82,8 @@ func (b badData) damaged(err error, path, kept string, counters *op.Counters) er
 	if diag.KindOf(err) != diag.BadFile || b.onBadFile != "salvage" && b.onBadFile != "skip" {
 		return err
 	}
-	why := strings.TrimPrefix(err.Error(), string(diag.BadFile)+": ")
+	d, _ := errors.AsType[*diag.Error](err)
+	why := strings.Replace(err.Error(), d.Error(), d.Msg, 1) // the hint is for tables that do not tolerate damage
 	counters.Warn(warning.DamagedFile.Newf("%s; %s", why, kept).OnTable(b.table).InFile(path))
 	return nil
 }
@@ -87,7 +91,7 @@ func (b badData) damaged(err error, path, kept string, counters *op.Counters) er
 // checkStrict returns an error for the first bad row or value of a chunk, with its location.
 func (s *scan) checkStrict(c textfile.Chunk) error {
 	what := s.bad.fault(s.cols, s.columns.names)
-	if what == "" {
+	if what.Code == "" {
 		return nil
 	}
 	if c.Single {
@@ -98,7 +102,7 @@ func (s *scan) checkStrict(c textfile.Chunk) error {
 		if err := s.decoder.Decode(rec, again); err != nil {
 			return err
 		}
-		if what := s.bad.fault(again, s.columns.names); what != "" {
+		if what := s.bad.fault(again, s.columns.names); what.Code != "" {
 			return s.strictError(off, rec, what)
 		}
 		return nil
@@ -109,7 +113,7 @@ func (s *scan) checkStrict(c textfile.Chunk) error {
 	return s.strictError(c.Offset, c.Data, what)
 }
 
-func (s *scan) strictError(off int64, rec []byte, what string) error {
-	return diag.Errorf(diag.BadValue, "%s at byte %d: %s: %q", s.file.rng.Path, off, what, rec[:min(len(rec), 80)]).
-		WithHint("without %s such values are NULL and counted", s.bad.cause())
+func (s *scan) strictError(off int64, rec []byte, what warning.Warning) error {
+	return diag.Errorf(diag.BadValue, "%s at byte %d: %s: %q", s.file.rng.Path, off, what.Text, rec[:min(len(rec), 80)]).
+		WithReason(diag.Reason(what.Code)).WithHint("without %s such values are NULL and counted", s.bad.cause())
 }

@@ -45,6 +45,7 @@ type openFile struct {
 	stats     *winnowpb.Stats
 	matches   int64              // rows that have met the predicates
 	bad       []textvalue.Unread // examples of values that became NULL
+	unreadIn  []string           // summarized columns with a bad value in any row, even a rejected one
 	fractions []bool             // by decoded column: numbers have lost their fractions; nil: none
 	zoned     bool               // timestamps were converted to UTC
 

@@ -2,6 +2,7 @@ package scan
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -38,6 +39,8 @@ func (s *scan) reportFile(f *openFile) {
 	s.warnOfRecords(f, warn)
 	s.warnOfValues(f, warn)
 	st.Warn(all...)
+	s.addFlaws(f, all)
+	s.refused = cmp.Or(s.refused, s.bad.refusal(all))
 	s.env.Counters.Add(st)
 }
 
@@ -49,14 +52,15 @@ func (s *scan) warnOfFields(f *openFile, warn warning.Func) {
 		warn(warning.WrongDelimiter.Newf("no delimiter found in %d records of %s", found.NoDelimiter, path))
 	}
 	few := found.FewFields
-	if s.table.HasForms() {
+	if s.table.HasForms() || !found.Blank { // blank lines have their own warning
 		few += found.NoDelimiter
 	}
 	if few > 0 && (few < examined || found.Named) { // where all have fewer, the table got a column later
 		const text = "%d of %d records of %s have fewer fields than the table has columns"
 		warn(warning.FewFields.Newf(text, few, examined, path).Counting(few))
 	}
-	if found.ExtraFields > 0 && s.table.HasForms() {
+	declaresFirstFields := found.ExtraFields >= examined && !s.table.HasForms()
+	if found.ExtraFields > 0 && !declaresFirstFields {
 		const text = "%d of %d records of %s have more fields than the table has columns: " +
 			"their values may be shifted, and their last fields are ignored"
 		warn(warning.ExtraFields.Newf(text, found.ExtraFields, examined, path).Counting(found.ExtraFields))
@@ -104,7 +108,12 @@ func (s *scan) warnOfRecords(f *openFile, warn warning.Func) {
 func (s *scan) warnOfValues(f *openFile, warn warning.Func) {
 	path := f.rng.Path
 	for i, lost := range f.fractions {
-		if name := s.columns.names[i]; lost {
+		switch name := s.columns.names[i]; {
+		case !lost:
+		case s.cols.Cols[i].Kind == colbuf.KindDate:
+			const text = "dates of %s in %s are followed by text, which is ignored"
+			warn(warning.TruncatedDates.Newf(text, name, path).OfColumn(name))
+		default:
 			const text = "numbers of %s in %s lose their fractions: declare the column as double or decimal"
 			warn(warning.LostFractions.Newf(text, name, path).OfColumn(name))
 		}

@@ -5,6 +5,7 @@
 package scan
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -38,6 +39,7 @@ type scan struct {
 	files   fileQueue
 	limits  limits
 	bad     badData
+	refused error       // why a strict table does not accept a file that was read
 	filters []expr.Expr // conditions that the decoder does not check
 	times   timeCheck
 	exact   bool // the table has winnow.exact
@@ -233,7 +235,7 @@ func (s *scan) Next(ctx context.Context) (arrow.Record, error) {
 			return nil, err
 		}
 	}
-	for !s.done {
+	for !s.done && s.refused == nil {
 		if err := s.fill(ctx); err != nil {
 			return nil, s.alsoDamaged(ctx, err)
 		}
@@ -249,7 +251,7 @@ func (s *scan) Next(ctx context.Context) (arrow.Record, error) {
 			return rec, err
 		}
 	}
-	return nil, io.EOF
+	return nil, cmp.Or(s.refused, io.EOF)
 }
 
 // full returns the number of rows in a full batch, taking the scan's row limit into account.

@@ -7,6 +7,7 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/summary"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -41,6 +42,13 @@ func (m *summaries) add(s *scan, from, to int) {
 	for i, w := range m.wanted {
 		m.builders[i].Add(s.buffered(int(w.Column)), from, to)
 	}
+	for _, d := range m.decoded {
+		name := s.columns.names[d]
+		hasBad := slices.ContainsFunc(s.unfiltered.parts[d].oddities, colbuf.Oddity.IsBad)
+		if hasBad && !slices.Contains(s.file.unreadIn, name) {
+			s.file.unreadIn = append(s.file.unreadIn, name)
+		}
+	}
 }
 
 // buffered returns the values in the current batch for an output column that is either decoded or holds the text of the record.
@@ -67,5 +75,26 @@ func (m *summaries) finish(scanID uint32, f *winnowpb.FileRange) (out []*winnowp
 func (m *summaries) reset() {
 	for _, b := range m.builders {
 		b.Reset()
+	}
+}
+
+// addFlaws tells the finished summaries of f what is wrong with its records, and with the values of their columns.
+func (s *scan) addFlaws(f *openFile, warnings warning.List) {
+	for _, sum := range f.stats.Summaries {
+		add := func(code warning.Code, column string) {
+			sum.Flaws = append(sum.Flaws, &winnowpb.Warning{Code: string(code), Column: column})
+		}
+		name := ""
+		if d := s.columns.from[sum.Of.Column].decoded; d >= 0 {
+			name = s.columns.names[d]
+		}
+		for _, w := range warnings {
+			if concerns := w.Column == "" || w.Column == name; concerns && w.AffectsResult() {
+				add(w.Code, w.Column)
+			}
+		}
+		if slices.Contains(f.unreadIn, name) {
+			add(warning.BadValues, name)
+		}
 	}
 }

@@ -144,6 +144,9 @@ func (w *write) endFile(p *partition) error {
 	}
 	w.Env.Counters.Warn(f.writer.Warnings()...)
 	f.writer = nil
+	if w.spec.File && w.Env.Refusal != nil {
+		return w.Env.Refusal()
+	}
 	return nil
 }
 

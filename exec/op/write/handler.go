@@ -1,6 +1,7 @@
 package write
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -45,7 +46,7 @@ func (h *handlerWrite) Next(ctx context.Context) (arrow.Record, error) {
 	} else {
 		added, err = handler.Append(ctx, h.spec.HandlerProperties, runOf(h.spec.Run), rows)
 	}
-	if err = errors.Join(rows.err, err); err != nil {
+	if err = cmp.Or(rows.err, err); err != nil {
 		return nil, err
 	}
 	h.Env.Counters.Warn(added.Warnings...)
@@ -162,6 +163,8 @@ func (r *recordReader) Next() bool {
 	if err != nil {
 		if !errors.Is(err, io.EOF) {
 			r.err = err
+		} else if r.env.Refusal != nil {
+			r.err = r.env.Refusal()
 		}
 		return false
 	}

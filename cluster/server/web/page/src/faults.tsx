@@ -10,12 +10,15 @@ export function unread(list: Bad[]): string {
   return [[sum(false), "corrupt row"], [sum(true), "bad value"]].flatMap(([n, what]) => (n ? [plural(n as number, what as string)] : [])).join(", ");
 }
 
+const mostFiles = 5; // the warnings count the others
+
 export function Faults({ status: s }: { status: Status }) {
-  if (!s.bad?.length && !s.notes?.length) return null;
+  if (!s.bad?.length && !s.warnings?.length) return null;
   return (
     <section class="note" aria-label="Warnings">
-      {s.bad?.map((b) => <BadFile key={`${b.table} ${b.column} ${b.file}`} of={b} />)}
-      {s.notes?.map((n, i) => <p key={i}><Icon name="warn" /> {n}</p>)}
+      {s.warnings?.some((w) => w.class !== "ADVICE") && <p><b>This result is incomplete or has changed values.</b></p>}
+      {s.bad?.slice(0, mostFiles).map((b) => <BadFile key={`${b.table} ${b.column} ${b.file}`} of={b} />)}
+      {s.warnings?.map((w, i) => <p key={i} title={w.code}>{w.code !== "INFERRED" && <Icon name="warn" />} {w.message}</p>)}
     </section>
   );
 }

@@ -238,6 +238,8 @@ export function Reports({ onOpen }: { onOpen: OpenText }) {
       {list.map((r) => {
         const name = r.schedule_name ?? "";
         const on = r.enabled === "true";
+        const last = runs.value?.find((x) => x.schedule_name === name && x.end_time);
+        const doubtful = last?.incomplete === "true" || /RETRYING|ABANDONED/.test(last?.notification ?? "");
         return (
           <section key={name} class="report" aria-label={name}>
             <div><b><bdi>{name}</bdi></b><div class="small soft">{r.schedule}, {r.zone}</div></div>
@@ -249,6 +251,7 @@ export function Reports({ onOpen }: { onOpen: OpenText }) {
               <button type="button" onClick={() => void act(name, on ? "disabled" : "enabled", on ? "is paused" : "was resumed")}>{on ? "Pause" : "Resume"}</button>
               <button type="button" class="plain" onClick={() => onOpen({ sql: r.query ?? "", name })}>Open the query</button>
             </div>
+            {doubtful && <p class="note"><Icon name="warn" /> {last?.warnings}</p>}
             {bad(r) && r.last_error && (
               <Failure error={r.last_error} run={runs.value?.find((x) => x.schedule_name === name && bad({ last_state: x.state ?? "" }))?.run_id} onRun={(said) => { setSaid(`${name} ${said}`); runs.again(); }} />
             )}
