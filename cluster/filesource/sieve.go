@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -65,11 +66,12 @@ func (w *walk) hasData(o connectors.Object) bool {
 func (w *walk) tell() {
 	const remedy = "are not read: set the table property 'recursive'='true' to read them"
 	w.left.archived.tell(w.warn)
-	if w.left.deeper > 0 {
+	intended := w.Table != nil && w.Table.Properties()[property.Recursive.Key] != ""
+	if w.left.deeper > 0 && !intended {
 		w.warn(warning.SubfoldersSkipped.Newf("%d files in subfolders of %s %s", w.left.deeper, w.top, remedy).
 			InFile(w.top).Counting(int64(w.left.deeper)))
 	}
-	if w.left.folders.Swap(0) > 0 {
+	if w.left.folders.Swap(0) > 0 && !intended {
 		w.warn(warning.SubfoldersSkipped.Newf("the files in subfolders of %s %s", w.top, remedy).InFile(w.top))
 	}
 	w.left.archived, w.left.deeper = archived{table: w.Table}, 0

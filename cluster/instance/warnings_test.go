@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // TestWriteThroughView: a user who reads through a view learns nothing about its files, but gets warnings about the rows that they write.
@@ -46,7 +47,7 @@ func TestWarningsOfScheduledRuns(t *testing.T) {
 	enginetest.SortedRows(t, conn, "create table sheet (a int, b int) stored by 'csv' location '"+dir+"/sheet.csv'")
 	var got []string
 	res, err := conn.RunScheduled(t.Context(), "from (select 1) x insert into commas select 'a,b' insert into sheet select null, null", &coord.Scheduled{
-		Saved: dir + "/saved", Check: func(coord.Summary) error { return nil }, Delivered: func(_ []commands.Sheet, all []string) error { got = all; return nil },
+		Saved: dir + "/saved", Check: func(coord.Evidence) error { return nil }, Delivered: func(_ []commands.Sheet, all warning.List) error { got = all.Texts(); return nil },
 		Commit: catalog.Schedules{Do: func(schedule.State) error { return nil }},
 	})
 	if err != nil {

@@ -465,7 +465,8 @@ func byHive(address string, overlay bool) func(context.Context, map[string]strin
 				}
 				texts := fetched.Results.Columns[0].StringVal
 				if texts == nil {
-					return fmt.Errorf("%s: a probe returns a string", sql)
+					out.value("no string")
+					continue
 				}
 				for i, text := range texts.Values {
 					switch {
