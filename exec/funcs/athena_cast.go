@@ -120,15 +120,25 @@ func textTo(to arrow.DataType) Kernel {
 			return datatype.ParseDate(b)
 		})
 	case isTimestamp(to):
-		digits := digitsOr(to)
-		return textToFixed(to, func(b []byte) (decimal128.Num, bool) {
-			b = bytes.TrimSpace(b)
-			v, _, ok := datatype.ParseAnyZone(b) // the zone is dropped
-			afterDate := bytes.TrimLeft(b, "0123456789-")
-			return datatype.RoundDigits(v, digits), ok && (len(afterDate) == 0 || afterDate[0] == ' ')
-		})
+		return textToLocalTime(to)
 	}
 	return nil
+}
+
+// textToLocalTime returns a kernel that parses timestamps. A zone is dropped, but must exist.
+func textToLocalTime(to arrow.DataType) Kernel {
+	digits := digitsOr(to)
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		var zones zoneCache
+		return textToFixed(to, func(b []byte) (decimal128.Num, bool) {
+			b = bytes.TrimSpace(b)
+			v, zone, ok := datatype.ParseAnyZone(b)
+			afterDate := bytes.TrimLeft(b, "0123456789-")
+			spaced := len(afterDate) == 0 || afterDate[0] == ' '
+			known := len(zone) == 0 || zones.get(zone) != nil
+			return datatype.RoundDigits(v, digits), ok && spaced && known
+		})(c, args, n)
+	}
 }
 
 // parseTruth reads a boolean as Trino does.
