@@ -22,6 +22,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 		return nil, err
 	}
 	env.Params, env.Parse = s.params, s.conn.Session.StoredParser(s.Session.Database)
+	env.ServerZone = s.conn.coord.cfg.Zone
 	s.checker().Restrict(ctx, env)
 	user := *env // these two always use the privileges of the user, also inside a view
 	env.Virtual = func(db, table string) (logical.Node, error) {

@@ -10,6 +10,7 @@ package bind
 
 import (
 	"strings"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -30,6 +31,8 @@ import (
 type Env struct {
 	Snapshot *catalog.Snapshot
 	Session  *funcs.Session
+	// ServerZone is the time zone of row filters and masks; nil: that of the session.
+	ServerZone *time.Location
 	// Params holds the values of the ? marks, in order. A nil value is not known yet and is treated as NULL.
 	Params []expr.Expr
 	// WantParam is called with the type that an expression expects of a ? without a known value. It may be nil.
@@ -127,6 +130,8 @@ type binder struct {
 	macros int             // number of macros that are being expanded
 	closed int             // tables read so far that the user may not read as they are stored
 	timed  bool            // the statement names the event time, so tables get that column
+	// session is that of the statement, also while env is that of a view or rule.
+	session *funcs.Session
 	// partial are the full names of the tables that were read through a filter or mask.
 	partial []string
 	// foreignText is set while a row filter, a mask or a view of another user is being bound.
@@ -141,7 +146,7 @@ type binder struct {
 func newBinder(env *Env) *binder {
 	return &binder{env: env, d: dialect.Of(env.Session.Settings), db: strings.ToLower(env.Session.Database),
 		compared: map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{}, partitionKeys: map[uint32]bool{},
-		textTimes: map[uint32]bool{}}
+		textTimes: map[uint32]bool{}, session: env.Session}
 }
 
 // id returns a new ID for a column, a scan or a shared subtree.

@@ -121,7 +121,10 @@ func (b *binder) close() {
 
 // behindLimits applies the row filters and column masks of g to rel.
 func (b *binder) behindLimits(g *privileges.Reading, rel relation, alias string, hidden func(logical.Field) bool) (relation, error) {
-	defer b.within(*b.env, privileges.Dialect, g.Table.Database, nil)()
+	server, differs := b.ruleSession()
+	env := *b.env
+	env.Session = server
+	defer b.within(env, privileges.Dialect, g.Table.Database, nil)()
 	// Conditions are bound against the stored, unmasked values.
 	s := &block{binder: b, sel: &ast.Select{}, order: &ast.Query{}, node: rel.node, scope: &scope{cols: rel.cols}}
 	for _, text := range g.Filters {
@@ -168,7 +171,11 @@ func (b *binder) behindLimits(g *privileges.Reading, rel relation, alias string,
 		out.Input = s.node
 		s.node, cols = out, columnsOf(out, alias)
 	}
-	return relation{node: s.node, cols: cols}, nil
+	if !differs {
+		return relation{node: s.node, cols: cols}, nil
+	}
+	n, err := inSession(s.node, server)
+	return relation{node: n, cols: cols}, err
 }
 
 // within switches the binder to the context for SQL text that another user wrote. The text is bound in the given dialect and database. It can use the

@@ -269,7 +269,7 @@ func (b *bounder) constant(n logical.Node) *logical.Values {
 		}
 		rows = in.Rows
 		if p, ok := n.(*logical.Project); ok && len(rows) == 1 {
-			rows = [][]expr.Expr{mapList(p.Exprs, func(e expr.Expr) expr.Expr { return expr.Fold(substitute(e, in.Out, in.Rows[0]), b.env.Session) })}
+			rows = [][]expr.Expr{logical.MapList(p.Exprs, func(e expr.Expr) expr.Expr { return expr.Fold(substitute(e, in.Out, in.Rows[0]), b.env.Session) })}
 		} else if _, ok := n.(*logical.EnforceSingleRow); ok && len(rows) == 0 {
 			rows = [][]expr.Expr{nulls(in.Out)}
 		}
@@ -376,7 +376,7 @@ func repeatable(n logical.Node) bool {
 
 // volatileIn reports whether an expression of n itself is volatile.
 func volatileIn(n logical.Node) (found bool) {
-	mapExprs(n, func(e expr.Expr) expr.Expr {
+	logical.MapExprs(n, func(e expr.Expr) expr.Expr {
 		found = found || expr.IsVolatile(e)
 		return e
 	})

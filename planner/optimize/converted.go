@@ -103,7 +103,7 @@ func (c *conversions) visit(n logical.Node) {
 			c.call(call.Name, call.Args, call.Out.T)
 		}
 	}
-	mapExprs(n, func(e expr.Expr) expr.Expr {
+	logical.MapExprs(n, func(e expr.Expr) expr.Expr {
 		expr.Walk(e, func(e expr.Expr) bool {
 			if call, ok := e.(*expr.Call); ok {
 				c.call(call.Name, call.Args, call.T)

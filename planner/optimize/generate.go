@@ -39,7 +39,7 @@ func zipArrays(_ context.Context, env *Env, n logical.Node) (logical.Node, error
 		if b.Err != nil {
 			return nil, b.Err
 		}
-		return mapExprs(p.With(&zipped), func(e expr.Expr) expr.Expr {
+		return logical.MapExprs(p.With(&zipped), func(e expr.Expr) expr.Expr {
 			return expr.Rewrite(e, func(e expr.Expr) expr.Expr {
 				if k := slices.IndexFunc(lookups, func(l expr.Expr) bool { return expr.Equal(l, e) }); k >= 0 {
 					return zipped.Out[1+k].Column(g.At)

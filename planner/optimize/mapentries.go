@@ -28,7 +28,7 @@ func readEntries(_ context.Context, env *Env, n logical.Node) (logical.Node, err
 		if len(made) == 0 {
 			return n, nil
 		}
-		return mapExprs(n, func(e expr.Expr) expr.Expr {
+		return logical.MapExprs(n, func(e expr.Expr) expr.Expr {
 			return expr.Rewrite(e, func(e expr.Expr) expr.Expr {
 				col, key, ok := entry(e)
 				if !ok || made[col.ID] == nil {

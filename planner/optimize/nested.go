@@ -20,7 +20,7 @@ func shortenNested(_ context.Context, _ *Env, n logical.Node) (logical.Node, err
 		for merged := n; merged != nil; merged = withNestedInput(n) {
 			n = merged
 		}
-		return mapExprs(n, func(e expr.Expr) expr.Expr { return expr.Rewrite(e, readJSONOnce) }), nil
+		return logical.MapExprs(n, func(e expr.Expr) expr.Expr { return expr.Rewrite(e, readJSONOnce) }), nil
 	})
 }
 
@@ -51,7 +51,7 @@ func withNestedInput(n logical.Node) logical.Node {
 	}
 	isBuilt := func(e expr.Expr) bool { c, ok := e.(*expr.Column); return ok && built[c.ID] }
 	uses, elements, parts := 0, 0, 0
-	merged := mapExprs(n.With(p.Input), func(e expr.Expr) expr.Expr {
+	merged := logical.MapExprs(n.With(p.Input), func(e expr.Expr) expr.Expr {
 		expr.Walk(e, func(e expr.Expr) bool {
 			if isBuilt(e) {
 				uses++

@@ -22,7 +22,7 @@ import (
 func mergePatterns(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		var extracts []*expr.Call
-		n = mapExprs(n, func(e expr.Expr) expr.Expr {
+		n = logical.MapExprs(n, func(e expr.Expr) expr.Expr {
 			return expr.Rewrite(e, func(e expr.Expr) expr.Expr {
 				call, ok := e.(*expr.Call)
 				switch {
@@ -50,7 +50,7 @@ func mergePatterns(_ context.Context, _ *Env, n logical.Node) (logical.Node, err
 		if len(extracts) < 2 {
 			return n, nil
 		}
-		return mapExprs(n, func(e expr.Expr) expr.Expr {
+		return logical.MapExprs(n, func(e expr.Expr) expr.Expr {
 			return expr.Rewrite(e, func(e expr.Expr) expr.Expr { return shareMatch(e, extracts) })
 		}), nil
 	})

@@ -104,7 +104,7 @@ func (p *propagator) join(n *logical.Join) (logical.Node, constants) {
 
 // put returns exprs with the known columns replaced by their values.
 func (p *propagator) put(exprs []expr.Expr, known constants) []expr.Expr {
-	return mapList(exprs, func(e expr.Expr) expr.Expr {
+	return logical.MapList(exprs, func(e expr.Expr) expr.Expr {
 		if !slices.ContainsFunc(expr.Columns(e), func(id uint32) bool { return known[id] != nil }) {
 			return e
 		}
