@@ -48,7 +48,7 @@ const (
 	defaultPort     = "8020"
 )
 
-// Store reads and writes HDFS files. It is also a connectors.DirLister, Expecter, Mover, Remover and DirMaker. Tests can inject errors at the fault
+// Store reads and writes HDFS files. It is also a connectors.DirLister, Expecter, Locker, Mover, Remover and DirMaker. Tests can inject errors at the fault
 // points "hdfs.call" (a call to a name node), "hdfs.read" and "hdfs.write".
 type Store struct {
 	cfg     Config

@@ -351,3 +351,30 @@ func TestRealLargeFolder(t *testing.T) {
 		}
 	}
 }
+
+// TestRealLock: writers of one client and of several exclude each other, also after a lock file was left behind.
+func TestRealLock(t *testing.T) {
+	realAddr(t)
+	stores := []*Store{New(Config{}, sys.Host("")), New(Config{}, sys.Host(""))}
+	root := realRoot(t, stores[0])
+	put(t, stores[0], root+".count.lock", nil)
+	put(t, stores[0], root+"count", nil)
+	const writers = 6
+	var wg sync.WaitGroup
+	for i := range writers {
+		wg.Go(func() {
+			s := stores[i%len(stores)]
+			unlock, err := s.Lock(t.Context(), root+"count")
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			defer unlock()
+			put(t, s, root+"count", make([]byte, only(t, s, root+"count").Size+1))
+		})
+	}
+	wg.Wait()
+	if got := only(t, stores[0], root).Size; got != writers {
+		t.Errorf("%d of %d writes are left", got, writers)
+	}
+}
