@@ -13,20 +13,24 @@ import (
 )
 
 // separated returns the Writer constructor for CSV or TSV with the separator sep. Values are quoted as in RFC 4180, but only if they contain the
-// separator, a quote or a line break.
+// separator, a quote or a line break. CSV also quotes the empty string if NULL is an empty field.
 func separated(sep byte) func(*bufio.Writer, *arrow.Schema, Options) Writer {
 	return func(w *bufio.Writer, schema *arrow.Schema, o Options) Writer {
 		c := o.Cells
 		marks := "\"\n\r" + string(sep)
+		quoteEmpty := c.Null == "" && sep == ','
 		field := func(dst, text []byte) []byte {
-			if bytes.ContainsAny(text, marks) || o.Guard && sheet.Splits(string(text)) {
+			likeNull := len(text) == 0 && quoteEmpty
+			if likeNull || bytes.ContainsAny(text, marks) || o.Guard && sheet.Splits(string(text)) {
 				return appendQuotedField(dst, text)
 			}
 			return append(dst, text...)
 		}
 		r := &rowtext.Format{}
 		r.Before, r.After = rowtext.Separated("", string(sep), schema.NumFields()), "\n"
-		r.Null = string(field(nil, []byte(c.Null)))
+		if c.Null != "" {
+			r.Null = string(field(nil, []byte(c.Null)))
+		}
 		r.Cell = func(a arrow.Array) rowtext.Cell {
 			switch {
 			case datatype.IsNumeric(a.DataType()):

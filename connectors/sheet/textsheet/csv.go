@@ -2,11 +2,13 @@ package textsheet
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/csv"
 	"errors"
 	"io"
 	"math"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -67,7 +69,8 @@ func (f *csvFormat) appendRow(dst []byte, cells []sheet.Cell) []byte {
 		if c.Kind == sheet.Text {
 			text = sheet.Guard(text)
 		}
-		if strings.ContainsAny(text, delimiter+"\"\r\n") || text == "" && len(cells) == 1 || strings.TrimSpace(text) != text {
+		needsMark := text == "" && (c.Kind == sheet.Text || len(cells) == 1)
+		if needsMark || strings.ContainsAny(text, delimiter+"\"\r\n") || strings.TrimSpace(text) != text {
 			text = `"` + strings.ReplaceAll(text, `"`, `""`) + `"`
 		}
 		dst = append(dst, text...)
@@ -83,7 +86,7 @@ func plain(c sheet.Cell) string {
 	return c.String()
 }
 
-func (f *csvFormat) rows(r io.Reader, yield func([]string) bool) error {
+func (f *csvFormat) rows(r io.Reader, yield rowFunc) error {
 	in := bufio.NewReaderSize(r, 1<<16)
 	if mark, _ := in.Peek(2); string(mark) == "\xff\xfe" || string(mark) == "\xfe\xff" {
 		return errors.New("it is UTF-16: save it as UTF-8")
@@ -98,10 +101,12 @@ func (f *csvFormat) rows(r io.Reader, yield func([]string) bool) error {
 	return eachRow(in, f.delimiter, yield)
 }
 
-func eachRow(in io.Reader, delimiter rune, yield func([]string) bool) error {
-	c := csv.NewReader(in)
+func eachRow(in io.Reader, delimiter rune, yield rowFunc) error {
+	var read bytes.Buffer
+	c := csv.NewReader(io.TeeReader(in, &read))
 	c.Comma, c.FieldsPerRecord, c.LazyQuotes, c.ReuseRecord = delimiter, -1, true, true
 	for {
+		start := c.InputOffset()
 		row, err := c.Read()
 		if err == io.EOF {
 			return nil
@@ -109,13 +114,30 @@ func eachRow(in io.Reader, delimiter rune, yield func([]string) bool) error {
 		if err != nil {
 			return err
 		}
+		source := read.Next(int(c.InputOffset() - start))
 		for i, text := range row {
 			row[i] = sheet.Unguard(text)
 		}
-		if !yield(row) {
+		if !yield(row, quotedEmpty(c, row, source)) {
 			return nil
 		}
 	}
+}
+
+// quotedEmpty returns the positions of the fields that are written as "" in the row that c has just read from source.
+func quotedEmpty(c *csv.Reader, row []string, source []byte) (positions []int) {
+	last := len(row) - 1
+	for i, text := range row[:last] {
+		_, from := c.FieldPos(i)
+		_, next := c.FieldPos(i + 1)
+		if text == "" && next-from > utf8.RuneLen(c.Comma) {
+			positions = append(positions, i)
+		}
+	}
+	if row[last] == "" && bytes.HasSuffix(bytes.TrimRight(source, "\r\n"), []byte(`"`)) {
+		positions = append(positions, last)
+	}
+	return positions
 }
 
 // delimiterOf detects the delimiter of a CSV file, given the beginning of the file. It tries each candidate delimiter and picks the one that yields a
@@ -125,7 +147,7 @@ func delimiterOf(start string, columns []sheet.Column) rune {
 	const candidates = ",;\t|"
 	best, first := ',', math.MaxInt
 	for _, d := range candidates {
-		rows, err := headRows(func(yield func([]string) bool) error { return eachRow(strings.NewReader(start), d, yield) })
+		rows, err := headRows(func(yield rowFunc) error { return eachRow(strings.NewReader(start), d, yield) })
 		if err != nil || len(columns) == 0 {
 			continue
 		}

@@ -54,7 +54,7 @@ func (page) appendRow(dst []byte, cells []sheet.Cell) []byte {
 }
 
 // rows calls yield for each row of the first table in an HTML page. The page may have been written by another program.
-func (page) rows(r io.Reader, yield func([]string) bool) error {
+func (page) rows(r io.Reader, yield rowFunc) error {
 	d := xml.NewDecoder(r)
 	d.Strict, d.AutoClose, d.Entity = false, xml.HTMLAutoClose, xml.HTMLEntity
 	var row []string
@@ -97,7 +97,7 @@ func (page) rows(r io.Reader, yield func([]string) bool) error {
 			endCell()
 			if len(row) > 0 {
 				found = true
-				if !yield(row) {
+				if !yield(row, nil) {
 					return nil
 				}
 			}

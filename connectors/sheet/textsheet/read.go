@@ -19,6 +19,10 @@ import (
 // batchRows is the maximum number of rows in one Arrow record.
 const batchRows = 4096
 
+// rowFunc receives the cells of a row, and returns whether to go on. An empty cell is NULL, unless its position is in
+// emptyStrings.
+type rowFunc = func(texts []string, emptyStrings []int) bool
+
 // reader returns the rows of a file as records.
 type reader struct {
 	array.RecordReader
@@ -74,7 +78,7 @@ func (t *target) readAll(ctx context.Context, file io.Reader, head *sheet.Head) 
 		}
 	}()
 	row, n := 0, 0
-	err := t.format.rows(file, func(texts []string) bool {
+	err := t.format.rows(file, func(texts []string, emptyStrings []int) bool {
 		// Blank rows separate the parts of a sheet. With one column, an empty cell is the only way to write NULL.
 		single := len(head.Texts) == 1 && len(texts) == 1
 		if row++; row <= head.Rows || !single && !slices.ContainsFunc(texts, func(s string) bool { return !isBlank(s) }) {
@@ -82,7 +86,9 @@ func (t *target) readAll(ctx context.Context, file io.Reader, head *sheet.Head) 
 		}
 		for i, p := range head.Positions {
 			cell := sheet.Cell{}
-			if p >= 0 && p < len(texts) && texts[p] != "" {
+			filled := p >= 0 && p < len(texts) && texts[p] != ""
+			emptyString := !single && slices.Contains(emptyStrings, p)
+			if filled || emptyString {
 				cell = sheet.Cell{Kind: sheet.Text, Text: strings.Clone(texts[p])}
 			}
 			if !sheet.Append(b.Field(i), cell) {

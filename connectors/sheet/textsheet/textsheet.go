@@ -37,7 +37,7 @@ type format interface {
 	// appendRow appends a row to dst.
 	appendRow(dst []byte, cells []sheet.Cell) []byte
 	// rows calls yield with the cell strings of each row, including the header, until yield returns false.
-	rows(r io.Reader, yield func([]string) bool) error
+	rows(r io.Reader, yield rowFunc) error
 	// insertAt returns the offset at which new rows are inserted into a file, and the text that must precede them.
 	insertAt(text io.ReaderAt, size int64) (at int64, before string, err error)
 }
@@ -97,7 +97,7 @@ func (t *target) head(ctx context.Context, o connectors.Object, reading bool) (*
 		return nil, err
 	}
 	defer r.Close()
-	rows, err := headRows(func(yield func([]string) bool) error { return t.format.rows(r, yield) })
+	rows, err := headRows(func(yield rowFunc) error { return t.format.rows(r, yield) })
 	if err != nil {
 		return nil, diag.Errorf(diag.BadFile, "%s: %w", t.path, err)
 	}
@@ -105,8 +105,8 @@ func (t *target) head(ctx context.Context, o connectors.Object, reading bool) (*
 }
 
 // headRows returns the first sheet.HeadRows rows from the given iterator. These are the rows that are searched for the header.
-func headRows(each func(yield func([]string) bool) error) (rows [][]string, err error) {
-	err = each(func(row []string) bool {
+func headRows(each func(yield rowFunc) error) (rows [][]string, err error) {
+	err = each(func(row []string, _ []int) bool {
 		rows = append(rows, slices.Clone(row))
 		return len(rows) < sheet.HeadRows
 	})
