@@ -184,6 +184,10 @@ func (c Config) Exposure() string {
 	add(clients, s.UsersFile == "", "anyone who can connect can read and write everything", "--users-file")
 	add(clients, s.TLSCert == "", "passwords and rows are sent unencrypted", "--tls-cert and --tls-key")
 	add(nodes, s.ClusterKeyFile == "" && s.UsersFile == "", "any machine can join the cluster", "--cluster-key-file")
+	if s.JWT.Name != "" && s.JWT.Audience == "" { // also on loopback, where a proxy can pass tokens on
+		what = append(what, "tokens that were issued for other applications are accepted")
+		flags = append(flags, "--jwt-audience")
+	}
 	if len(what) == 0 {
 		return ""
 	}

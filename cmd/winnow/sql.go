@@ -187,8 +187,11 @@ func stdinData(hasStatements bool) func() (io.Reader, error) {
 func (f *sqlFlags) dial(ctx context.Context) (_ *engine.DB, _ *engine.Conn, err error) {
 	address, secure := strings.CutPrefix(f.server, "grpc+tls://")
 	server := engine.Server{Address: strings.TrimPrefix(address, "grpc://"), User: f.user}
-	if server.Password, err = givenPassword(f.password); err != nil {
-		return nil, nil, err
+	byCertificate := f.cert != "" && f.user == "" && f.password == ""
+	if !byCertificate { // the server would prefer a password from the environment
+		if server.Password, err = givenPassword(f.password); err != nil {
+			return nil, nil, err
+		}
 	}
 	if secure {
 		if server.TLS, err = auth.ClientTLS(f.ca, f.cert, f.key); err != nil {

@@ -119,7 +119,19 @@ func (u *Users) tokenIdentity(token string) (identity, error) {
 			return identity{name: name}, nil
 		}
 	case u.Issuer != nil && strings.Count(token, ".") == 2:
-		return u.Issuer.user(token)
+		who, err := u.Issuer.user(token)
+		if err == nil && u.inFile(who.name) { // some providers let people choose their names
+			return identity{}, u.Issuer.mismatch("its user name %q is reserved by the users file", who.name)
+		}
+		return who, err
 	}
 	return identity{}, ErrRefused
+}
+
+// inFile reports whether the users file has a user with this name.
+func (u *Users) inFile(name string) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.read() // after an error the previous users stay in force
+	return u.hashes[name] != ""
 }

@@ -155,6 +155,7 @@ func TestIssuer(t *testing.T) {
 		{"not yet", p.sign(jose.ES256, p.key, map[string]any{"nbf": now.Add(time.Hour).Unix()}), ""},
 		{"another issuer", p.sign(jose.ES256, p.key, map[string]any{"iss": "https://other.example"}), ""},
 		{"for another program", p.sign(jose.ES256, p.key, map[string]any{"aud": "other"}), ""},
+		{"a name of the users file", p.sign(jose.ES256, p.key, map[string]any{"sub": "Root"}), ""},
 		{"no name", p.sign(jose.ES256, p.key, map[string]any{"sub": nil}), ""},
 		{"a name that is none", p.sign(jose.ES256, p.key, map[string]any{"sub": "a:b"}), ""},
 		{"another key", p.sign(jose.RS256, other, nil), ""},
