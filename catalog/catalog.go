@@ -81,6 +81,12 @@ type Table struct {
 	Claimed   bool // Owner was authenticated; otherwise the name is unverified
 	Grants    []Grant
 
+	// AddedBy has the ordinary users who added a partition over the files of another table, by its canonical location.
+	// Copies of the table share the map.
+	AddedBy map[string]string
+	// LakeFormation is set if AWS Lake Formation manages the access to the table's location.
+	LakeFormation bool `json:"-"`
+
 	// Enriched is the definition that was inferred for a temporary table, if its files also have a plain form.
 	Enriched *Table `json:"-"`
 

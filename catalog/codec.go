@@ -29,6 +29,8 @@ type storedTable struct {
 	Grants         []Grant `json:",omitempty"`
 	Created        time.Time
 	Found          bool `json:",omitempty"`
+
+	AddedBy map[string]string `json:",omitempty"`
 }
 
 type storedColumn struct {
@@ -43,6 +45,7 @@ func EncodeTable(t *Table) ([]byte, error) {
 		Columns: encodeColumns(t.Columns), Partition: encodeColumns(t.Partition),
 		Format: t.Format, Location: t.Location, Wanted: t.Wanted, Handler: t.Handler, Props: t.Props,
 		Bucketing: t.Bucketing, View: t.View, Owner: t.Owner, Claimed: t.Claimed, Grants: t.Grants, Created: t.Created, Found: t.Found,
+		AddedBy: t.AddedBy,
 	})
 	if err != nil || t.unknown == nil {
 		return b, err
@@ -137,6 +140,7 @@ func DecodeTable(b []byte) (*Table, error) {
 		Database: s.Database, Name: s.Name, Kind: s.Kind, Comment: s.Comment,
 		Format: s.Format, Location: s.Location, Wanted: s.Wanted, Handler: s.Handler, Props: s.Props,
 		Bucketing: s.Bucketing, View: s.View, Owner: s.Owner, Claimed: s.Claimed, Grants: s.Grants, Created: s.Created, Found: s.Found,
+		AddedBy: s.AddedBy,
 	}
 	var err error
 	if t.Columns, err = decodeColumns(s.Columns); err != nil {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/winnowdb/winnow/catalog/metastore"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
@@ -52,6 +53,9 @@ func fromTable(t *table, db, name string) *hmspb.Table {
 	}
 	if out.Parameters == nil {
 		out.Parameters = map[string]string{}
+	}
+	if t.IsRegisteredWithLakeFormation {
+		out.Parameters[metastore.LakeFormation] = "true"
 	}
 	if t.Description != "" {
 		out.Parameters["comment"] = t.Description

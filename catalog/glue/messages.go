@@ -21,6 +21,8 @@ type table struct {
 	ViewOriginalText  *string `json:",omitempty"`
 	ViewExpandedText  *string `json:",omitempty"`
 	TargetTable       *target `json:",omitempty"` // only of links that Lake Formation does not follow for these credentials
+
+	IsRegisteredWithLakeFormation bool `json:",omitempty"` // only in responses
 }
 
 type target struct{ CatalogId, DatabaseName, Name string }

@@ -97,8 +97,13 @@ func messageOf(err error) string {
 	return err.Error()
 }
 
+// LakeFormation is the table parameter with which a Service sets catalog.Table.LakeFormation.
+const LakeFormation = "winnow:lake_formation"
+
 // define sets the fields of out that depend on the storage descriptor of t.
 func define(prefix string, out *catalog.Table, t *hmspb.Table, check func(*catalog.Table) error) (err error) {
+	out.LakeFormation = t.Parameters[LakeFormation] != ""
+	delete(out.Props, LakeFormation)
 	if t.Sd == nil || t.Sd.SerdeInfo == nil {
 		return diag.Errorf(diag.Protocol, "it is incomplete")
 	}

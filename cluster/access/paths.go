@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/projection"
+	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/privileges"
@@ -184,6 +185,9 @@ func (c *Checker) checkNamedPath(ctx context.Context, r *privileges.Set, p named
 	}
 	if r == nil || r.Admin() {
 		return nil
+	}
+	if err := visibility.CheckBackup(ctx, c.Set, at); err != nil {
+		return diag.Place(err, p.at.Span())
 	}
 	partlyHidden := denied(p.at, "the path is refused, because it contains a table that you may not read in full")
 	if catalog.Overlaps(at, resolver.Folder(c.Warehouse)) {

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -20,10 +21,10 @@ import (
 // The names of the files and folders in a backup. None of them is the name of a warehouse's catalog file, so a backup cannot be used as a warehouse by
 // mistake.
 const (
-	manifestFile = "manifest.json"
-	dataFolder   = "data"
-	catalogFile  = "catalog.db" // in dataFolder
-	filesFolder  = "files"      // in dataFolder: the folder of the restored warehouse
+	manifestFile = visibility.BackupManifest
+	dataFolder   = visibility.BackupData
+	catalogFile  = visibility.BackupCatalog // in dataFolder
+	filesFolder  = visibility.BackupFiles   // in dataFolder: the folder of the restored warehouse
 )
 
 // format is the version of the layout and of the manifest.

@@ -152,7 +152,11 @@ func (s *Statement) addPartitions(ctx context.Context, t *catalog.Table, a *ast.
 	if t.Found {
 		s.warnUnlisted(ctx, t, change)
 	}
-	err = s.Apply(ctx, append(listed(t), change)...)
+	changes, err := s.withAddedBy(ctx, t, change, append(listed(t), change))
+	if err != nil {
+		return err
+	}
+	err = s.Apply(ctx, changes...)
 	if err != nil || t.Kind != catalog.Managed {
 		return err
 	}

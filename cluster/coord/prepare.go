@@ -80,6 +80,7 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 	switch st := st.(type) {
 	case *ast.Query, *ast.Insert, *ast.MultiInsert:
 		s := n.newStatement(nil, values)
+		ctx := s.Context(ctx)
 		env, err := s.bindEnv(ctx)
 		if err != nil {
 			return err

@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/cluster/trash"
+	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/connectors/sys"
@@ -163,9 +164,17 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 	return env, nil
 }
 
-// Context returns a copy of ctx that carries the statement's settings, for use by stores and storage handlers.
+// Context returns a copy of ctx that carries the statement's settings, for use by stores and storage handlers. Its listings
+// refuse backups, unless the user is an administrator.
 func (s *Statement) Context(ctx context.Context) context.Context {
-	return settings.NewContext(ctx, s.Session.Settings)
+	ctx = settings.NewContext(ctx, s.Session.Settings)
+	if s.Policy == nil {
+		return ctx
+	}
+	return visibility.GuardBackups(ctx, func() (bool, error) {
+		snap, err := s.Source.Load(ctx) // listings run in goroutines that must not touch the statement's snapshot
+		return err == nil && s.Policy().Of(s.Session.User, snap).Admin(), err
+	})
 }
 
 // Reset prepares the statement to be bound and planned again on the newest snapshot. It replaces the statement's warnings with the given ones.

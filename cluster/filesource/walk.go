@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 )
 
@@ -271,7 +272,7 @@ func (w *walk) visibleAmong(
 	if w.visible != nil {
 		return w.visible.Among(ctx, w.set, w.Table, w.top, markers, listed, w.warn, each)
 	}
-	for o, err := range listed {
+	for o, err := range visibility.Guarded(ctx, w.set, listed) {
 		if err == nil {
 			err = each([]connectors.Object{o})
 		}

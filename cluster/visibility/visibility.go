@@ -81,7 +81,7 @@ func (f *Filter) Among(
 	for _, o := range markers {
 		l.add(o)
 	}
-	for o, err := range listed {
+	for o, err := range Guarded(ctx, set, listed) {
 		if err != nil {
 			return listError(location, err)
 		}

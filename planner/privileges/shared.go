@@ -2,6 +2,7 @@ package privileges
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -23,14 +24,16 @@ func (r *Set) ownerOf(t *catalog.Table) *Set {
 // operation deletes files.
 func (r *Set) MayShare(t *catalog.Table, removes bool) bool {
 	t = r.Original(t)
-	return t.Kind != catalog.View && !r.admin && (removes || r.ownerOf(t) != nil)
+	placedByUser := r.ownerOf(t) != nil || len(t.AddedBy) > 0
+	return t.Kind != catalog.View && !r.admin && (removes || placedByUser)
 }
 
 // CheckShared returns an error if t shares files with a table on which neither the user nor the owner of t has the needed privileges. owners are the
 // tables that use the locations of t, and warehouse is the resolved folder of the warehouse.
 //
 // Only tables that take precedence count, so that a user cannot lock others out by creating a table over their files. An administrator's table takes
-// precedence over a user's. Otherwise the table that had the location first does.
+// precedence over a user's. Otherwise the table that had the location first does. A partition that a user has added
+// counts as a table of that user.
 func (r *Set) CheckShared(t *catalog.Table, owners []catalog.Owner, warehouse string, removes bool) error {
 	t = r.Original(t)
 	owner := r.ownerOf(t)
@@ -44,7 +47,7 @@ func (r *Set) CheckShared(t *catalog.Table, owners []catalog.Owner, warehouse st
 			own = append(own, o)
 		default:
 			if _, known := open[o.Table]; !known {
-				open[o.Table] = r.mayShare(o.Table, removes) || owner != nil && owner.mayShare(o.Table, removes)
+				open[o.Table] = r.mayUseAs(r, o.Table, removes) || r.mayUseAs(owner, o.Table, removes)
 			}
 			if !open[o.Table] {
 				closed = append(closed, o)
@@ -56,6 +59,9 @@ func (r *Set) CheckShared(t *catalog.Table, owners []catalog.Owner, warehouse st
 		for _, o := range own {
 			older := cmp.Or(cmp.Compare(other.Since, o.Since), cmp.Compare(other.Table.ID, t.ID)) < 0
 			precedes := older && byUser == (owner != nil) || !byUser && owner != nil
+			if user := t.AddedBy[catalog.Canonical(o.Location)]; user != "" && !precedes {
+				precedes = (older || !byUser) && !r.mayUseAs(r.policy.Of(user, r.whole), other.Table, removes)
+			}
 			if precedes && catalog.Overlaps(o.Folder, other.Folder) {
 				return errShared(t, removes)
 			}
@@ -64,8 +70,17 @@ func (r *Set) CheckShared(t *catalog.Table, owners []catalog.Owner, warehouse st
 	return nil
 }
 
-func (r *Set) mayShare(t *catalog.Table, removes bool) bool {
-	return r.MayUseFiles(t) && (!removes || r.May(Delete, t))
+// mayUseAs reports whether the privileges of user, which may be nil, let r use the files of t. As with a view, it takes
+// the grant option to show them to somebody who may not read t.
+func (r *Set) mayUseAs(user *Set, t *catalog.Table, removes bool) bool {
+	if user == nil || !user.MayUseFiles(t) {
+		return false
+	}
+	if removes && !user.May(Delete, t) {
+		return false
+	}
+	allMayRead := r.SeesAll(t) && !slices.ContainsFunc(r.through, func(reader *Set) bool { return !reader.SeesAll(t) })
+	return allMayRead || user.MayPass(Select, nil, t)
 }
 
 func errShared(t *catalog.Table, removes bool) error {
