@@ -36,6 +36,7 @@ type Config struct {
 	Row            func(ctx context.Context, n logical.Node) ([]expr.Expr, bool, error) // optimize.Env.Row
 	Files          optimize.Files
 	Warn           warning.Func        // optimize.Env.Warn
+	WarnValues     warning.Func        // optimize.Env.WarnValues
 	EachRule       func(optimize.Step) // for EXPLAIN RULES; may be nil
 }
 
@@ -74,7 +75,7 @@ func Plan(ctx context.Context, n logical.Node, session *funcs.Session, cfg Confi
 	last := maxID(n)
 	env := &optimize.Env{
 		Source: cfg.Source, Session: session, Size: cfg.Size, Sizes: cfg.Sizes, Slots: cfg.Slots, BroadcastBytes: cfg.BroadcastBytes, Workers: cfg.Workers,
-		Statistics: cfg.Statistics, Row: cfg.Row, Files: cfg.Files, Warn: cfg.Warn,
+		Statistics: cfg.Statistics, Row: cfg.Row, Files: cfg.Files, Warn: cfg.Warn, WarnValues: cfg.WarnValues,
 		NewID: func() uint32 { last++; return last },
 	}
 	n, err := optimize.Run(ctx, env, n, cfg.RulesOff, cfg.EachRule)

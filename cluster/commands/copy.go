@@ -22,7 +22,7 @@ func (s *Statement) copyTo(ctx context.Context, st *ast.Unload) error {
 	if err != nil {
 		return err
 	}
-	if n, err = inOrder(n, to.Table, nil); err != nil {
+	if n, err = s.inOrder(n, to.Table, nil); err != nil {
 		return err
 	}
 	tx := s.begin()

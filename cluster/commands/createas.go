@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
@@ -34,7 +33,7 @@ func (s *Statement) createAs(ctx context.Context, st *ast.CreateTable) error {
 		if n, err = s.Offload(ctx, n); err != nil {
 			return err
 		}
-		if n, err = inOrder(n, t, st.Columns); err != nil {
+		if n, err = s.inOrder(n, t, st.Columns); err != nil {
 			return err
 		}
 		to := target{table: t, dynamic: len(t.Partition), location: strings.TrimSuffix(t.Location, "/")}
@@ -57,7 +56,7 @@ func (s *Statement) createAs(ctx context.Context, st *ast.CreateTable) error {
 
 // inOrder returns a projection of n that matches the columns of t in order and type: data columns first, then partition columns. The last argument holds
 // the names that the statement assigns to the leading columns of n.
-func inOrder(n logical.Node, t *catalog.Table, names []ast.ColumnDef) (logical.Node, error) {
+func (s *Statement) inOrder(n logical.Node, t *catalog.Table, names []ast.ColumnDef) (logical.Node, error) {
 	fields := slices.Clone(n.Fields())
 	for i, c := range names {
 		fields[i].Name = c.Name.Name
@@ -78,7 +77,7 @@ func inOrder(n logical.Node, t *catalog.Table, names []ast.ColumnDef) (logical.N
 		}
 		used[at] = true
 		f := fields[at]
-		e, err := expr.NewCast(f.Column(diag.Span{}), c.Type, diag.Span{})
+		e, err := s.assign(f.Column(diag.Span{}), t, c)
 		if err != nil {
 			return nil, err
 		}

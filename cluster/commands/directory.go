@@ -124,7 +124,7 @@ func (s *Statement) unload(ctx context.Context, st *ast.Unload) error {
 	if err != nil {
 		return err
 	}
-	if n, err = inOrder(n, t, nil); err != nil {
+	if n, err = s.inOrder(n, t, nil); err != nil {
 		return err
 	}
 	tx := s.begin()

@@ -92,6 +92,9 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target,
 	if err := t.refuseExisting(); err != nil {
 		return err
 	}
+	if err := s.checkStatic(ctx, t); err != nil {
+		return err
+	}
 	changes, rows := len(tx.changes), s.Rows
 	t.location = strings.TrimSuffix(b.Table.PartitionLocation(t.static), "/")
 	if t.dynamic == 0 && b.Table.Handler == "" {
@@ -120,6 +123,9 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target,
 	}
 	plan, err := s.Offload(ctx, b.Plan)
 	if err != nil {
+		return err
+	}
+	if plan, err = s.assignAll(plan, t); err != nil {
 		return err
 	}
 	if err := s.write(ctx, tx, plan, t); err != nil {

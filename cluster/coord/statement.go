@@ -47,6 +47,7 @@ func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Re
 	if err := refuseStoredParams(st); err != nil {
 		return nil, err
 	}
+	s.Warnings.AddNew(s.conn.Session.CheckStrings(text)...)
 	if sessions.Handles(st) {
 		return s.changeSession(ctx, st)
 	}

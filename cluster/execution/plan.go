@@ -56,6 +56,7 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 		Local: s.executor.Remote.AllHere(workers), SplitBytes: s.Splits().TargetBytes,
 		Upgrading: slices.ContainsFunc(workers, func(w member.Worker) bool { return w.Earlier }),
 	}
+	cfg.WarnValues = s.Warn
 	if !s.hidden {
 		cfg.Warn = s.Warn
 	}

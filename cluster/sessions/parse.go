@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Parse parses one statement in the dialect of the session. It also returns sql with its variables substituted. The statement is nil if sql is empty.
@@ -29,6 +30,11 @@ func (s *Session) Parse(sql string) (string, ast.Statement, error) {
 		return text, nil, diag.At(list[1].Span(), diag.Syntax, "expected one statement, found %d", len(list))
 	}
 	return text, list[0], nil
+}
+
+// CheckStrings returns the warnings about the string literals in a text that Parse has returned.
+func (s *Session) CheckStrings(text string) warning.List {
+	return parse.CheckStrings(s.Dialect(), text)
 }
 
 // StoredParser returns a function that parses the text of a view or macro in the dialect that it was written in. The given database is the default if

@@ -294,6 +294,8 @@ func TestGlueInBucket(t *testing.T) {
 	table("tiers", "s3://b/tiers", nil)
 	table("delta", "s3://b/t", map[string]string{"table_type": "DELTA"})
 	table("nowhere", "", nil)
+	table("governed", "s3://b/days/day=1", nil)
+	server.Register("default", "governed")
 	links := table("links", "s3://b/links", nil)
 	links.Sd.InputFormat = new("org.apache.hadoop.hive.ql.io.SymlinkTextInputFormat")
 	server.AddTable(links)
@@ -317,6 +319,7 @@ func TestGlueInBucket(t *testing.T) {
 		{"select sum(n) from restored", "3\n[1 archived objects were skipped"},
 		{"select sum(n) from tiers", "listings do not show the archive tiers"},
 		{"select sum(n) from delta", "is a Delta table"},
+		{"select sum(n) from governed", "1\n[default.governed is registered with Lake Formation"},
 		{"select sum(n) from nowhere", "has no location"},
 		{"select sum(n) from days where day >= '1' and day <> '2'", "1\n[]"},
 		{"select sum(n) from days", "partition day=2 of default.days has no location"},

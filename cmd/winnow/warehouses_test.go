@@ -218,6 +218,13 @@ func TestDumpOfEarlyViews(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	conn := enginetest.ConnectTo(t, enginetest.Open(t, enginetest.Config(dir), instance.Cluster{}))
+	for view, want := range map[string]int{"plain": 0, "unit": 1, "nested": 1} {
+		_, summary, err := enginetest.Rows(conn, "select * from "+view)
+		if got := summary.Stats.WarningList(); err != nil || len(got) != want {
+			t.Errorf("%s: warnings %v, %v", view, got, err)
+		}
+	}
 	script, errs, err := attempt(t, "export", "ddl", "--for", "winnow", "--warehouse", dir+"/warehouse")
 	if err == nil || strings.Count(errs, "is left out: its query was stored by an earlier version") != 2 || !strings.Contains(script, `CREATE VIEW "default"."plain"`) {
 		t.Errorf("%v\n%s\n%s", err, errs, script)

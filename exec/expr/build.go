@@ -105,7 +105,7 @@ func NewCast(e Expr, t arrow.DataType, at diag.Span) (Expr, error) {
 		lit.OnCast(t)
 	}
 	if ok && !datatype.IsZoned(e.Type()) && !datatype.IsZoned(t) {
-		return foldCall(call, timeless()), nil
+		return foldCall(call, timeless(), nil), nil
 	}
 	return call, nil
 }
@@ -121,7 +121,7 @@ func foldSigns(args []Expr) []Expr {
 		if out == nil {
 			out = append(out, args...)
 		}
-		out[i] = foldCall(c, timeless())
+		out[i] = foldCall(c, timeless(), nil)
 	}
 	if out == nil {
 		return args

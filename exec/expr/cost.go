@@ -91,7 +91,7 @@ func (in *input) harmless(e Expr) bool {
 			return false
 		}
 	case "+", "-", "*":
-		if !datatype.IsInteger(call.T) && !datatype.IsFloating(call.T) {
+		if !datatype.IsFloating(call.T) { // the others warn of overflow
 			return false
 		}
 	default:

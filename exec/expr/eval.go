@@ -188,7 +188,7 @@ func computeCall(c *funcs.Ctx, e *Call, in *input) (funcs.Vec, error) {
 			a.Release()
 		}
 	}()
-	constant := !e.Volatile
+	constant := !e.Volatile && !e.countsRows()
 	for _, x := range e.Args {
 		v, err := eval(c, x, in)
 		if err != nil {

@@ -55,6 +55,9 @@ type Call struct {
 	notes *notes
 }
 
+// countsRows reports whether the kernel must get every row, even if the arguments repeat.
+func (c *Call) countsRows() bool { return c.Name == funcs.Assign }
+
 // JSONKeys returns the keys that lead to the only part of its first argument, a JSON text, that the call reads. It
 // returns nil for other calls.
 func (c *Call) JSONKeys() []string {

@@ -13,12 +13,16 @@ import (
 
 // Fold performs constant folding: it replaces calls on literals with their values, and CASE expressions with literal conditions with the chosen branch.
 // Volatile calls are not folded. Neither are calls that fail, because the error must only be raised if a row reaches the call.
-func Fold(e Expr, s *funcs.Session) Expr {
+// The same holds for calls that warn that their value is changed.
+func Fold(e Expr, s *funcs.Session) Expr { return FoldAndWarn(e, s, nil) }
+
+// FoldAndWarn is like Fold, but if warn is not nil, it also folds the calls that warn, and passes their warnings on.
+func FoldAndWarn(e Expr, s *funcs.Session, warn warning.Func) Expr {
 	c := sessionCtx(s)
 	return Rewrite(e, func(x Expr) Expr {
 		switch x := x.(type) {
 		case *Call:
-			return foldCall(x, c)
+			return foldCall(x, c, warn)
 		case *Case:
 			return foldCase(x)
 		}
@@ -37,7 +41,7 @@ func sessionCtx(s *funcs.Session) *funcs.Ctx {
 // timeless returns a context for calls whose result does not depend on the session.
 func timeless() *funcs.Ctx { return sessionCtx(&funcs.Session{Zone: time.UTC}) }
 
-func foldCall(x *Call, c *funcs.Ctx) Expr {
+func foldCall(x *Call, c *funcs.Ctx, warn warning.Func) Expr {
 	if x.Volatile {
 		return x
 	}
@@ -46,9 +50,18 @@ func foldCall(x *Call, c *funcs.Ctx) Expr {
 			return x
 		}
 	}
+	var all warning.List
+	c.Warn = all.Add
 	a, err := EvalConst(c, x)
 	if err != nil {
 		return x
+	}
+	for _, w := range all.Where(warning.Warning.AffectsResult) {
+		if warn == nil || x.countsRows() {
+			a.Release()
+			return x
+		}
+		warn(w)
 	}
 	return &Literal{Value: a, At: x.At}
 }

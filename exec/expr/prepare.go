@@ -15,7 +15,7 @@ import (
 type notes struct {
 	of         Expr // a changed copy of this expression has the same pointer to the notes, but they are not valid for it
 	shared     bool // the value is needed more than once
-	volatile   bool // as IsVolatile
+	volatile   bool // as IsVolatile, or it counts its rows
 	connective bool // AND or OR, whose operands need not all be computed to know whether it is true
 	// source is the only subexpression through which the value depends on the row: a column, a part of a column, or a function of several columns. It is
 	// the expression itself if no smaller one qualifies, and nil for a constant. cost is the cost of computing the value from source.
@@ -94,7 +94,7 @@ func (p *preparer) unify(e Expr) Expr {
 	switch x := e.(type) {
 	case *Call:
 		call := *x
-		e, call.notes = &call, &notes{of: &call, volatile: call.Volatile, cost: callCost(x)}
+		e, call.notes = &call, &notes{of: &call, volatile: call.Volatile || call.countsRows(), cost: callCost(x)}
 		p.annotate(call.notes)
 		call.notes.connective = (call.Name == "and" || call.Name == "or") && !call.notes.volatile
 		if call.json != nil {

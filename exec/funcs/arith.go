@@ -81,7 +81,11 @@ func bindDecimal(op string, args []Arg) Bound {
 	} else {
 		t = DecimalResult(op, a, b)
 	}
-	return Bound{Casts: []arrow.DataType{a, b}, Type: t, Kernel: decimalArith(op, a, b, t)}
+	k := decimalArith(op, a, b, t)
+	if op == "+" || op == "-" || op == "*" { // the others also return NULL for a divisor of 0
+		k = nullOnOverflow(op, t, k)
+	}
+	return Bound{Casts: []arrow.DataType{a, b}, Type: t, Kernel: k}
 }
 
 func arithKernel(op string, t arrow.DataType) Kernel {
@@ -107,7 +111,7 @@ func integerArith[T integer](op string, t arrow.DataType) Kernel {
 	case "pmod":
 		return dividing(t, positiveRemainders[T], func(a, b T) (T, bool) { return (a%b + b) % b, true })
 	}
-	return loopKernel[T](op, t)
+	return wrapping[T](op, t)
 }
 
 // dividing returns the kernel of an integer division operator. The result is NULL if the divisor is 0. The first callback is the fast path, which
@@ -315,15 +319,15 @@ func bindSign(name string) func([]Arg) (Bound, error) {
 func negateKernel(t arrow.DataType) Kernel {
 	switch t.ID() {
 	case arrow.INT8:
-		return mapFixed(t, func(v int8) int8 { return -v })
+		return signChange("-", t, func(v int8) int8 { return -v })
 	case arrow.INT16:
-		return mapFixed(t, func(v int16) int16 { return -v })
+		return signChange("-", t, func(v int16) int16 { return -v })
 	case arrow.INT32:
-		return mapFixed(t, func(v int32) int32 { return -v })
+		return signChange("-", t, func(v int32) int32 { return -v })
 	case arrow.INTERVAL_MONTHS:
 		return mapFixed(t, func(v int32) int32 { return -v })
 	case arrow.INT64:
-		return mapFixed(t, func(v int64) int64 { return -v })
+		return signChange("-", t, func(v int64) int64 { return -v })
 	case arrow.FLOAT32:
 		return mapFixed(t, func(v float32) float32 { return -v })
 	case arrow.FLOAT64:

@@ -1,7 +1,9 @@
 package funcs
 
 import (
+	"math/bits"
 	"slices"
+	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
@@ -92,6 +94,7 @@ func shiftLoop[T int32 | int64, U uint32 | uint64](name string, mask U) pairLoop
 // addExactly is the pairLoop for checked addition. It returns false if a sum overflows, which it detects by a sign that differs from the signs of both
 // operands.
 func addExactly[T integer](out, a, b []T) bool {
+	a, b = a[:len(out)], b[:len(out)]
 	var overflow T
 	for i := range out {
 		r := a[i] + b[i]
@@ -102,6 +105,7 @@ func addExactly[T integer](out, a, b []T) bool {
 }
 
 func subExactly[T integer](out, a, b []T) bool {
+	a, b = a[:len(out)], b[:len(out)]
 	var overflow T
 	for i := range out {
 		r := a[i] - b[i]
@@ -111,15 +115,23 @@ func subExactly[T integer](out, a, b []T) bool {
 	return overflow >= 0
 }
 
-// mulExactly is the pairLoop for checked multiplication. It returns false if a product overflows or comes close to the 64-bit limit.
+// mulExactly is the pairLoop for checked multiplication. It returns false if a product overflows.
 func mulExactly[T integer](out, a, b []T) bool {
+	a, b = a[:len(out)], b[:len(out)]
+	var overflow int64
 	for i := range out {
-		wide, estimate := int64(a[i])*int64(b[i]), float64(a[i])*float64(b[i])
-		if out[i] = T(wide); int64(out[i]) != wide || estimate > 1<<62 || estimate < -1<<62 {
-			return false
+		x, y := int64(a[i]), int64(b[i])
+		if unsafe.Sizeof(T(0)) < 8 {
+			out[i] = T(x * y)
+			overflow |= x*y ^ int64(T(x*y))
+			continue
 		}
+		high, low := bits.Mul64(uint64(x), uint64(y))
+		out[i] = T(low)
+		signedHigh := int64(high) - x>>63&y - y>>63&x
+		overflow |= signedHigh ^ int64(low)>>63
 	}
-	return true
+	return overflow == 0
 }
 
 func divideLoop[T floating](out, a, b []T) bool {

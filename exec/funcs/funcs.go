@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -47,6 +48,9 @@ type Session struct {
 
 // Athena reports whether tables follow Athena's rules and not Hive's.
 func (s *Session) Athena() bool { return dialect.Of(s.Settings) == dialect.Athena }
+
+// Strict reports whether the statement runs in strict mode.
+func (s *Session) Strict() bool { return settings.Strict.Get(s.Settings) }
 
 // Period returns a number that identifies the current year and UTC offset. These are the only parts of Now that affect functions with arguments: casts
 // of two-digit years use the year, and times without a zone use the offset. Results of those functions can be cached as long as Period does not change.

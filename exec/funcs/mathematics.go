@@ -145,9 +145,9 @@ func bindAbs(args []Arg) (Bound, error) {
 func absKernel(t arrow.DataType) Kernel {
 	switch t.ID() {
 	case arrow.INT32:
-		return mapFixed(t, absInt[int32])
+		return signChange("abs", t, absInt[int32])
 	case arrow.INT64:
-		return mapFixed(t, absInt[int64])
+		return signChange("abs", t, absInt[int64])
 	case arrow.FLOAT64:
 		return mapFixed(t, math.Abs)
 	case arrow.DECIMAL128:

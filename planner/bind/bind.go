@@ -103,7 +103,7 @@ func Expr(env *Env, e ast.Expr) (expr.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return expr.Fold(x, env.Session), nil
+	return expr.FoldAndWarn(x, env.Session, b.warn), nil
 }
 
 // Predicate binds a condition over partition columns, such as the one of SHOW PARTITIONS … WHERE. Column i has the ID i+1.
@@ -137,6 +137,7 @@ type binder struct {
 	// foreignText is set while a row filter, a mask or a view of another user is being bound.
 	foreignText   bool
 	compared      map[*ast.Literal]bool    // the constants of the comparisons that are being bound
+	decimalParams map[*ast.Param]bool      // see inferDecimals
 	warned        map[warning.Warning]bool // the warnings so far
 	withheld      []withheldColumn         // of the tables of the queries that are being bound
 	partitionKeys map[uint32]bool          // the IDs of partition columns
@@ -146,7 +147,7 @@ type binder struct {
 func newBinder(env *Env) *binder {
 	return &binder{env: env, d: dialect.Of(env.Session.Settings), db: strings.ToLower(env.Session.Database),
 		compared: map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{}, partitionKeys: map[uint32]bool{},
-		textTimes: map[uint32]bool{}, session: env.Session}
+		textTimes: map[uint32]bool{}, session: env.Session, decimalParams: map[*ast.Param]bool{}}
 }
 
 // id returns a new ID for a column, a scan or a shared subtree.

@@ -303,6 +303,6 @@ func literalInt(e ast.Expr) (int64, bool) {
 
 // constant evaluates x. ok is false if x is not constant.
 func (b *binder) constant(x expr.Expr) (*expr.Literal, bool) {
-	l, ok := expr.Fold(x, b.env.Session).(*expr.Literal)
+	l, ok := expr.FoldAndWarn(x, b.env.Session, b.warn).(*expr.Literal)
 	return l, ok
 }

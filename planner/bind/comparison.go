@@ -16,8 +16,19 @@ import (
 // This file finds comparisons that are valid but cannot be what the user intended. They keep Hive's meaning and get a warning.
 
 // comparedIn returns the values that e compares, or nil if it is not a comparison.
-func comparedIn(e ast.Expr) []ast.Expr {
-	var sides []ast.Expr
+func comparedIn(e ast.Expr) (values []ast.Expr) {
+	for _, side := range sidesOf(e) {
+		if row, ok := side.(*ast.Tuple); ok {
+			values = append(values, row.Items...)
+		} else {
+			values = append(values, side)
+		}
+	}
+	return values
+}
+
+// sidesOf returns the operands of the comparison e, except for a query. The first is compared with the others.
+func sidesOf(e ast.Expr) (sides []ast.Expr) {
 	switch e := e.(type) {
 	case *ast.Binary:
 		if slices.Contains([]ast.Op{ast.OpEq, ast.OpNe, ast.OpLt, ast.OpLe, ast.OpGt, ast.OpGe, ast.OpNullEq, ast.OpSame, ast.OpDistinct}, e.Op) {
@@ -43,15 +54,7 @@ func comparedIn(e ast.Expr) []ast.Expr {
 			}
 		}
 	}
-	var values []ast.Expr
-	for _, side := range sides {
-		if row, ok := side.(*ast.Tuple); ok {
-			values = append(values, row.Items...)
-		} else {
-			values = append(values, side)
-		}
-	}
-	return values
+	return sides
 }
 
 // checkComparison warns about suspicious operands, such as an unquoted date, if e is a comparison. The caller must call done after e has been bound.
@@ -60,6 +63,7 @@ func (p *exprContext) checkComparison(e ast.Expr) (done func()) {
 	if values == nil || !p.b.ownText() {
 		return func() {}
 	}
+	p.inferDecimals(e)
 	var watched []*ast.Literal
 	for _, v := range values {
 		if namesDefault(v) {
@@ -131,7 +135,7 @@ func (p *exprContext) warnQuotedName(e ast.Expr) bool {
 	case *ast.Unary:
 		return p.warnQuotedName(e.X)
 	case *ast.Binary:
-		if e.Op == ast.OpConcat || comparedIn(e) != nil {
+		if comparedIn(e) != nil {
 			return false
 		}
 		left, right := p.warnQuotedName(e.L), p.warnQuotedName(e.R)

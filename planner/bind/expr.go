@@ -288,6 +288,7 @@ func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, e
 	m := build(at)
 	if slices.Contains([]ast.Op{ast.OpEq, ast.OpNe, ast.OpLt, ast.OpLe, ast.OpGt, ast.OpGe}, op) {
 		x, y = b.comparedWith(m, x, y), b.comparedWith(m, y, x)
+		b.warnRoundedParam(x, y)
 	}
 	var e expr.Expr
 	switch op {
@@ -314,7 +315,7 @@ func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, e
 			e = m.Call("not", m.Call(equal, x, y))
 		}
 	default:
-		e = m.Call(b.own(string(op)), x, y)
+		e = m.Call(b.own(string(op)), exactOperands(op, x, y)...)
 	}
 	return e, m.Err
 }

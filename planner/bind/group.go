@@ -126,7 +126,7 @@ func (p *exprContext) aggregateArgs(f *funcs.Aggregate, e *ast.Call) ([]expr.Exp
 		}
 	}
 	for i, a := range args {
-		args[i] = expr.Fold(a, p.b.env.Session)
+		args[i] = expr.FoldAndWarn(a, p.b.env.Session, p.b.warn)
 	}
 	return args, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -24,7 +25,8 @@ type Target struct {
 	Target *ast.InsertTarget // as written, with OVERWRITE, IF NOT EXISTS and the directory
 	Table  *catalog.Table    // nil when a directory is written
 	// Plan returns the rows. For a table it has the data columns, cast to their types, and then Dynamic partition columns. For a directory
-	// it has the columns of the query.
+	// it has the columns of the query. A column whose values may not fit keeps its type: the writer converts and checks
+	// it, also if another engine computes the rows.
 	Plan    logical.Node
 	Static  []catalog.Value // values of the leading partition columns
 	Dynamic int             // number of trailing partition columns whose values are in the rows
@@ -373,6 +375,9 @@ func (b *binder) toColumns(t *ast.InsertTarget, out *Target, n logical.Node) (*l
 			if err != nil {
 				return nil, diag.At(at, diag.Type, "column %q of %s is %s, but the query returns %s", c.Name, out.Table.FullName(),
 					datatype.Name(c.Type), datatype.Name(src.T))
+			}
+			if !funcs.AlwaysFits(src.T, c.Type) {
+				e, f.T = src.Column(at), src.T
 			}
 			if col, ok := e.(*expr.Column); ok && !used[col.ID] {
 				f.ID = col.ID

@@ -95,7 +95,9 @@ func (s *block) selectFunction(e *ast.Call, it *ast.SelectItem) error {
 // bindItems binds the select items that are not bound yet. Items that come from a star or a table function are already bound.
 func (s *block) bindItems() error {
 	for _, it := range s.items {
-		x, err := s.itemExpr(it, s.listPlace("the select list", s.windows))
+		p := s.listPlace("the select list", s.windows)
+		p.warnQuotedName(it.e)
+		x, err := s.itemExpr(it, p)
 		if err != nil {
 			return err
 		}

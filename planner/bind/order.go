@@ -99,6 +99,7 @@ func (s *block) bindOrder() ([]orderKey, error) {
 			}
 			continue
 		}
+		s.orderPlace().warnQuotedName(o.Expr)
 		x, err := s.orderPlace().expr(o.Expr)
 		if err == nil {
 			err = mustOrder(x, "ORDER BY")

@@ -23,6 +23,11 @@ func (p *exprContext) param(e *ast.Param) (expr.Expr, error) {
 	case *expr.Literal:
 		value := *x
 		value.Param = true
+		if p.b.decimalParams[e] {
+			if number, ok := numberParam(&value); ok {
+				return number, nil
+			}
+		}
 		return &value, nil
 	default:
 		return x, nil

@@ -75,6 +75,9 @@ func (b *binder) values(v *ast.Values, c queryCtx) (logical.Node, error) {
 		if n.Rows[i], err = p.exprs(row); err != nil {
 			return nil, err
 		}
+		if len(row) == 1 && n.Rows[i][0].Type().ID() == arrow.STRUCT {
+			b.warnOldForm("a row in VALUES")
+		}
 		if _, written := rowItems(v.Rows[i][0]); b.d.TrinoForms && len(v.Rows[i]) == 1 && !written && !c.oneStruct {
 			if n.Rows[i], err = spread(n.Rows[i][0], len(n.Rows[0])); err != nil {
 				return nil, err

@@ -142,7 +142,9 @@ func (p *exprContext) directIn(e *ast.InQuery, x []expr.Expr, sub decorrelate.Su
 	fields := sub.Node.Fields()
 	eqs := make([]expr.Expr, len(x))
 	for i := range x {
-		eqs[i] = m.Call(p.b.equality(x[i]), x[i], readField(fields[i], e.Span()))
+		y := readField(fields[i], e.Span())
+		p.b.warnRoundedParam(x[i], y)
+		eqs[i] = m.Call(p.b.equality(x[i]), x[i], y)
 	}
 	switch {
 	case m.Err != nil:

@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // table binds a name in FROM: a CTE, a virtual table, a view or a table.
@@ -93,6 +94,10 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		if err := b.env.Files(b.env.Rights, tab); err != nil {
 			return relation{}, false, diag.Place(err, t.Name.Span())
 		}
+	}
+	if tab.LakeFormation {
+		b.warn(warning.LakeFormation.Newf("%s is registered with Lake Formation, whose row and column filters do not apply "+
+			"when winnow reads the files", tab.FullName()).OnTable(tab.FullName()))
 	}
 	if b.env.Form != nil {
 		if tab, err = b.env.Form(tab); err != nil {
@@ -378,6 +383,7 @@ func (b *binder) viewQuery(t *catalog.Table) (logical.Node, error) {
 	b.d = written
 	b.views = append(slices.Clip(views), t.FullName())
 	b.db = written.Database
+	b.checkOldSyntax(q, t.View.Text)
 	if b.env.Rights != nil {
 		leave, err := b.asOwner(t)
 		if err != nil {

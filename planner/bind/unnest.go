@@ -65,6 +65,9 @@ func (g *unnesting) wholeRows(a expr.Expr) bool {
 // keeps reports whether an array element of struct type s remains a single column instead of being expanded into its fields. In Hive's dialect, a struct
 // with only one field is expanded, so that its alias names that field.
 func (g *unnesting) keeps(s *arrow.StructType) bool {
+	if g.whole && s.NumFields() == 1 {
+		g.b.warnOldForm("UNNEST of rows with one field")
+	}
 	return g.whole && (s.NumFields() > 1 || g.b.d.TrinoForms)
 }
 

@@ -63,6 +63,7 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 	}
 	c := windowCall{}
 	for _, x := range def.PartitionBy {
+		p.warnQuotedName(x)
 		k, err := p.expr(x)
 		if err != nil {
 			return nil, err
@@ -72,6 +73,7 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 		}
 	}
 	for _, o := range def.OrderBy {
+		p.warnQuotedName(o.Expr)
 		k, err := p.expr(o.Expr)
 		if err == nil {
 			err = mustOrder(k, "ORDER BY")
@@ -185,7 +187,7 @@ func (p *exprContext) windowFunction(e *ast.Call, call *logical.WindowCall) erro
 		return err
 	}
 	for i := range args {
-		args[i] = expr.Fold(args[i], p.b.env.Session)
+		args[i] = expr.FoldAndWarn(args[i], p.b.env.Session, p.b.warn)
 	}
 	if isFrameFunction(name) {
 		return p.frameFunction(e, name, args, call)

@@ -11,7 +11,7 @@ import (
 // relation.
 func fold(_ context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
-		n = logical.MapExprs(n, func(e expr.Expr) expr.Expr { return expr.Fold(e, env.Session) })
+		n = logical.MapExprs(n, func(e expr.Expr) expr.Expr { return expr.FoldAndWarn(e, env.Session, env.WarnValues) })
 		f, ok := n.(*logical.Filter)
 		if !ok {
 			return n, nil

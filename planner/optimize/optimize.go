@@ -43,6 +43,8 @@ type Env struct {
 	Files Files
 	// Warn adds a warning to the result. It is nil if the user sees none; Files then infers no times.
 	Warn warning.Func
+	// WarnValues receives the warnings of expressions that are computed in planning, for every user. It may be nil.
+	WarnValues warning.Func
 }
 
 // Files lists the files of scans as far as a rule reads on. The scans have a logical.FileFilter.

@@ -200,6 +200,11 @@ func (k *keyFilter) keep(ctx context.Context, keys arrow.Record) ([]bool, error)
 	}
 	defer typed.Release()
 	c := k.context(ctx)
+	c.Warn = func(w warning.Warning) {
+		if w.AffectsResult() && k.env.WarnValues != nil {
+			k.env.WarnValues(w)
+		}
+	}
 	for _, cond := range k.conds {
 		placed, ok := k.place(cond, func(i int) bool { return i < have && keys.Column(i).DataType().ID() != arrow.NULL })
 		if !ok {

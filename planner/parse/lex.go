@@ -310,6 +310,7 @@ func (l *lexer) str(start, tkEnd int) bool {
 		text = unescape(text)
 	}
 	l.push(kString, start, end, text)
+	l.out[len(l.out)-1].escapes = !l.read.PlainTexts
 	l.out[len(l.out)-1].double = l.src[start] == '"'
 	l.take(end, tkEnd)
 	return true

@@ -104,8 +104,7 @@ func unescape(s string) string {
 			continue
 		}
 		i++
-		// Three octal digits, up to \177: Hive reads \200 as 200.
-		if i+2 < len(s) && (s[i] == '0' || s[i] == '1') && isOctal(s[i+1]) && isOctal(s[i+2]) {
+		if isOctalEscape(s[i:]) {
 			b = append(b, (s[i]-'0')<<6|(s[i+1]-'0')<<3|(s[i+2]-'0'))
 			i += 2
 			continue
@@ -118,6 +117,11 @@ func unescape(s string) string {
 		b = append(b, escaped(s[i])...)
 	}
 	return string(b)
+}
+
+// isOctalEscape reports whether s begins with three octal digits up to 177. Hive reads \200 as 200.
+func isOctalEscape(s string) bool {
+	return len(s) > 2 && (s[0] == '0' || s[0] == '1') && isOctal(s[1]) && isOctal(s[2])
 }
 
 func isOctal(c byte) bool { return '0' <= c && c <= '7' }

@@ -24,6 +24,7 @@ const (
 type token struct {
 	kind       kind
 	double     bool // a string in double quotes
+	escapes    bool // a string in which a backslash escapes the next character
 	free       bool // a word that Hive reserves, and the dialect of its statement does not
 	start, end int
 	text       string

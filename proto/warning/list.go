@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // List holds the warnings of a statement, or of a part of it, in the order of their arrival.
@@ -145,6 +146,10 @@ func (l List) sum() Warning {
 	}
 	others, otherFiles := int64(len(l)-1)+folded, int64(len(files)-1)+folded
 	switch {
+	case sum.Code == LossyCast && sum.Count > 0: // its text is made before the count is known
+		if count := fmt.Sprintf(" (%d in all)", sum.Count); !strings.HasSuffix(sum.Text, count) {
+			sum.Text += count
+		}
 	case others == 0:
 	case sum.File == "":
 		sum.Text += fmt.Sprintf(" (and %d more of this kind)", others)

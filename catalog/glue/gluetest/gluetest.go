@@ -121,6 +121,13 @@ func (s *Server) AddTable(t *hmspb.Table) {
 	s.check(s.service.CreateTable(s.t.Context(), t))
 }
 
+// Register marks a table as registered with Lake Formation.
+func (s *Server) Register(db, table string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.things[db+"|"+table]["IsRegisteredWithLakeFormation"] = true
+}
+
 // AddPartition adds a partition in its default folder.
 func (s *Server) AddPartition(db, table string, values ...string) {
 	s.t.Helper()

@@ -68,6 +68,7 @@ type target struct {
 	path    string
 	columns []sheet.Column
 	blank   int64 // blank rows that were written and will not be read back
+	nulled  int64 // empty strings that were written as NULL is
 }
 
 func (h *Handler) target(props map[string]string) (*target, error) {
@@ -172,6 +173,10 @@ func (h *Handler) write(ctx context.Context, props map[string]string, run connec
 		added.Rows, err = h.writeOnce(ctx, t, run, rows, replace)
 		return err
 	})
+	if t.nulled > 0 {
+		added.Warnings = append(added.Warnings, warning.WrittenValues.Newf("%d empty strings are read back from %s as "+
+			"NULL, because it has only one column", t.nulled, t.path).Counting(t.nulled))
+	}
 	if t.blank > 0 {
 		added.Warnings = append(added.Warnings, warning.WrittenRows.Newf("%d rows without any value are written to %s as "+
 			"blank rows, which are not read back", t.blank, t.path).Counting(int64(t.blank)))
@@ -181,7 +186,7 @@ func (h *Handler) write(ctx context.Context, props map[string]string, run connec
 
 // writeOnce is one attempt of write. It returns the number of rows.
 func (h *Handler) writeOnce(ctx context.Context, t *target, run connectors.Run, rows array.RecordReader, replace bool) (int64, error) {
-	t.blank = 0
+	t.blank, t.nulled = 0, 0
 	old, err := connectors.Find(ctx, t.store, t.path)
 	if err != nil {
 		return 0, err
@@ -287,6 +292,9 @@ func (t *target) writeRows(ctx context.Context, out *bufio.Writer, rows array.Re
 			}
 			if width > 1 && !slices.ContainsFunc(cells, func(c sheet.Cell) bool { return c.Kind != sheet.Empty && (c.Kind != sheet.Text || !isBlank(c.Text)) }) {
 				t.blank++
+			}
+			if _, isCSV := t.format.(*csvFormat); isCSV && width == 1 && cells[0] == (sheet.Cell{Kind: sheet.Text}) {
+				t.nulled++
 			}
 			buf = t.format.appendRow(buf[:0], cells)
 			if _, err := out.Write(buf); err != nil {
