@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/tracker"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Result holds the rows of a statement, and metrics of the run. It must be closed.
@@ -25,6 +26,10 @@ type Result struct {
 	summary Summary
 	now     func() time.Time
 	once    sync.Once
+
+	strict   bool
+	lossesOf func(arrow.Record, *arrow.Schema) warning.List // see ReportLosses
+	losses   warning.List
 }
 
 // newResult returns a Result that contains the rows of out. tracked may be nil if the rows were not computed by a plan.
@@ -42,7 +47,9 @@ func (c *Coordinator) newResult(out *execution.Output, tracked *tracker.Statemen
 }
 
 func (s *statement) result(out *execution.Output) *Result {
-	return s.conn.coord.newResult(out, s.Tracked)
+	r := s.conn.coord.newResult(out, s.Tracked)
+	r.strict = s.Session.Strict()
+	return r
 }
 
 // lines returns a result with one column and a row per line.
@@ -62,6 +69,9 @@ func (s *statement) noRows(err error) (*Result, error) {
 func (r *Result) Next(ctx context.Context) (arrow.Record, error) {
 	for {
 		rec, err := r.out.Next(ctx)
+		if err == nil && r.lossesOf != nil {
+			err = r.noteLosses(rec)
+		}
 		if err != nil {
 			r.stop()
 			return nil, r.clean(err)
@@ -72,6 +82,19 @@ func (r *Result) Next(ctx context.Context) (arrow.Record, error) {
 		}
 		rec.Release()
 	}
+}
+
+// ReportLosses is for callers that convert the batches. What f returns for a batch becomes warnings of the result.
+func (r *Result) ReportLosses(f func(arrow.Record, *arrow.Schema) warning.List) { r.lossesOf = f }
+
+// noteLosses adds the warnings about the conversion of rec. It releases rec if strict mode refuses them.
+func (r *Result) noteLosses(rec arrow.Record) error {
+	r.losses.AddNew(r.lossesOf(rec, r.Schema)...)
+	if !r.strict || len(r.losses) == 0 {
+		return nil
+	}
+	rec.Release()
+	return warning.Refusal(r.losses)
 }
 
 func (r *Result) stop() {
@@ -109,8 +132,9 @@ func (r *Result) Summary() Summary {
 	}
 	s.Elapsed = end.Sub(s.started)
 	s.Stats = r.out.Progress().Stats
-	if len(s.Stats.GetCodedWarnings()) > 0 {
+	if len(s.Stats.GetCodedWarnings())+len(r.losses) > 0 {
 		s.Stats = proto.CloneOf(s.Stats) // those of a result in memory are shared
+		s.Stats.Warn(r.losses...)
 		s.Stats.AddWarningTexts()
 	}
 	s.Engine, s.EngineID = r.out.Remote.Identity()

@@ -27,7 +27,8 @@ type Rows struct {
 	standard   arrow.Record // the same with standard types; nil until Record is called
 
 	// These are guarded by conn.mu.
-	source  client.Rows // nil once the statement has ended
+	losses  warning.List // of the conversions to standard types
+	source  client.Rows  // nil once the statement has ended
 	summary Summary
 	err     error
 }
@@ -109,6 +110,9 @@ func (r *Rows) explain(err error) error {
 func (r *Rows) Record() arrow.Record {
 	if r.standard == nil && r.native != nil {
 		r.standard = stdarrow.Record(r.native, r.schema)
+		r.conn.mu.Lock()
+		defer r.conn.mu.Unlock()
+		r.losses.AddNew(stdarrow.Losses(r.native, r.schema)...)
 	}
 	return r.standard
 }
@@ -167,7 +171,7 @@ func (r *Rows) end(cause error) error {
 		return nil
 	}
 	sum := r.source.Summary()
-	r.summary, r.err = summaryOf(sum.Changed, sum.Stats.WarningList().Grouped()), cause
+	r.summary, r.err = summaryOf(sum.Changed, append(sum.Stats.WarningList(), r.losses...).Grouped()), cause
 	err := r.source.Close()
 	r.cancel()
 	r.source, r.conn.rows = nil, nil

@@ -90,3 +90,12 @@ func TestPrintConfig(t *testing.T) {
 		t.Errorf("read again:\n%s", again)
 	}
 }
+
+func TestCertificateBeforeEnvironment(t *testing.T) {
+	t.Setenv("WINNOW_PASSWORD", "secret")
+	for f, want := range map[*sqlFlags]string{{}: "secret", {cert: "a.crt"}: "", {cert: "a.crt", user: "ann"}: "secret"} {
+		if got, err := f.credential(); got != want || err != nil {
+			t.Errorf("certificate %q, user %q: %q, %v", f.cert, f.user, got, err)
+		}
+	}
+}

@@ -183,15 +183,21 @@ func stdinData(hasStatements bool) func() (io.Reader, error) {
 	}
 }
 
+// credential returns the password or token to send. The environment does not override a certificate, to which the server
+// would prefer a password.
+func (f *sqlFlags) credential() (string, error) {
+	if f.cert != "" && f.user == "" && f.password == "" {
+		return "", nil
+	}
+	return givenPassword(f.password)
+}
+
 // dial opens a session on the server. It only asks for a password if the server needs one.
 func (f *sqlFlags) dial(ctx context.Context) (_ *engine.DB, _ *engine.Conn, err error) {
 	address, secure := strings.CutPrefix(f.server, "grpc+tls://")
 	server := engine.Server{Address: strings.TrimPrefix(address, "grpc://"), User: f.user}
-	byCertificate := f.cert != "" && f.user == "" && f.password == ""
-	if !byCertificate { // the server would prefer a password from the environment
-		if server.Password, err = givenPassword(f.password); err != nil {
-			return nil, nil, err
-		}
+	if server.Password, err = f.credential(); err != nil {
+		return nil, nil, err
 	}
 	if secure {
 		if server.TLS, err = auth.ClientTLS(f.ca, f.cert, f.key); err != nil {

@@ -110,6 +110,15 @@ func TestLogins(t *testing.T) {
 			t.Errorf("%s: %s", c.what, c.got)
 		}
 	}
+	for cookie, warns := range map[string]bool{"other=1": true, ofToken: false} {
+		ctx := metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+token, "cookie", cookie)
+		var trailer metadata.MD
+		_, err := c.Execute(ctx, "set time zone 'Asia/Tokyo'", grpc.Trailer(&trailer))
+		got := strings.Join(trailer.Get("winnow-warning"), "")
+		if err != nil || strings.Contains(got, "returns no cookies") != warns {
+			t.Errorf("a change with the cookie %.10s: warning %q, %v", cookie, got, err)
+		}
+	}
 }
 
 func answered(text string, _ metadata.MD) string { return text }

@@ -456,7 +456,14 @@ func TestWarningsOfQueries(t *testing.T) {
 	if _, err := c.Execute(t.Context(), "create external table bad (n int) location '"+dir+"'"); err != nil {
 		t.Fatal(err)
 	}
-	info, err := c.Execute(t.Context(), "select n from bad")
+	wantWarning(t, c, "select n from bad", "not a valid int")
+	wantWarning(t, c, "select timestamp '2024-01-01 00:00:00.123456789'", "cut to microseconds")
+}
+
+// wantWarning checks that the rows of a query are followed by one warning.
+func wantWarning(t *testing.T, c *flightsql.Client, sql, want string) {
+	t.Helper()
+	info, err := c.Execute(t.Context(), sql)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -467,7 +474,7 @@ func TestWarningsOfQueries(t *testing.T) {
 	for err == nil {
 		_, err = stream.Recv()
 	}
-	if got := stream.Trailer().Get("winnow-warning"); !errors.Is(err, io.EOF) || len(got) != 1 || !strings.Contains(got[0], "not a valid int") {
+	if got := stream.Trailer().Get("winnow-warning"); !errors.Is(err, io.EOF) || len(got) != 1 || !strings.Contains(got[0], want) {
 		t.Errorf("warnings %q, error %v", got, err)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/render"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -41,6 +42,7 @@ type session struct {
 	prepared    map[string]*prepared
 	last        *coord.Summary // of the last statement, for our own shell
 	connections int            // the number of connections that use it
+	reported    sessions.State // the state that the client gets again when it reconnects, or has been warned about
 }
 
 // newSession creates the session for the token t. Headers named after settings are applied as connection options, because JDBC and ADBC drivers send
@@ -55,6 +57,7 @@ func (s *server) newSession(t token, md metadata.MD) *session {
 		}
 	}
 	ss.conn.Session.Resume(t.State)
+	ss.reported = ss.conn.Session.State()
 	return ss
 }
 
@@ -68,6 +71,16 @@ func (ss *session) current() token {
 		ss.token.Changes++
 	}
 	return ss.token
+}
+
+// takeChange reports whether the state of the session has changed since the last call.
+func (ss *session) takeChange() bool {
+	state := ss.conn.Session.State()
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	changed := !reflect.DeepEqual(state, ss.reported)
+	ss.reported = state
+	return changed
 }
 
 // resume returns the session for the token t. It restores the session from the token if this server does not have it, or has an older state than the
@@ -160,6 +173,7 @@ type call struct {
 	sent          string          // the token that the client sent, or ""
 	ownCredential bool            // the client sends its own credential with each call, which our token must not replace
 	access        string          // that credential, if it is a token
+	dropsCookies  bool            // its session can only be in a cookie, and it has not returned the one that it got
 	headersSent   bool            // the response needs no further session headers
 
 	mu    sync.Mutex
@@ -176,8 +190,13 @@ func warn(ctx context.Context, sum coord.Summary) {
 
 // trailers returns the warnings of the call as gRPC trailers, because Flight SQL has no message for warnings.
 func (c *call) trailers() metadata.MD {
+	fragile := c.dropsCookies && c.session.takeChange()
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if fragile {
+		c.stats.Warn(warning.FragileSession.New("the client returns no cookies, so it loses its database, time zone " +
+			"and settings when it reconnects: in ADBC, set adbc.flight.sql.rpc.with_cookie_middleware"))
+	}
 	return render.Headers(render.InHeaders(&c.stats))
 }
 
@@ -208,6 +227,8 @@ func (s *server) begin(ctx context.Context) (*call, error) {
 	if c.session = l.tokenless[key]; c.session == nil {
 		c.session = s.newSession(caller.token, md)
 		l.tokenless[key] = c.session
+	} else {
+		c.dropsCookies = c.ownCredential
 	}
 	return c, nil
 }

@@ -168,6 +168,9 @@ func (a *queryRows) run(ctx context.Context) (err error) {
 	}
 	a.next++
 	a.res, err = a.ss.conn.Query(ctx, a.sql, values...)
+	if err == nil && !wantsRaw(ctx) {
+		a.res.ReportLosses(stdarrow.Losses)
+	}
 	return err
 }
 

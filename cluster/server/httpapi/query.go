@@ -83,6 +83,8 @@ type request struct {
 	body     string
 	arrow    bool // the response is an Arrow stream
 	from, to int  // the running statement in body; the range is empty if body does not have it verbatim
+
+	hasStatement bool // the body has more than comments
 }
 
 // serve runs the statements and sends their results.
@@ -112,6 +114,12 @@ func (q *request) serve(ctx context.Context, r *http.Request) error {
 	}
 	if err != nil {
 		return err
+	}
+	if !q.hasStatement {
+		empty := warning.NoEffect.New("the request contains no statement: send SQL in its body")
+		if err := q.out.warn(warning.List{empty}); err != nil {
+			return err
+		}
 	}
 	return q.out.start()
 }
@@ -146,6 +154,7 @@ func (q *request) runScript(ctx context.Context, format string) (err error) {
 // run runs one statement and passes its result to write. It sends the warnings that are known when the statement starts, and the remaining warnings
 // after the last row.
 func (q *request) run(ctx context.Context, sql string, write func(*arrow.Schema, batches) error) (err error) {
+	q.hasStatement = q.hasStatement || !parse.Blank(sql)
 	q.from = q.to
 	if i := strings.Index(q.body[q.to:], sql); i >= 0 {
 		q.from, q.to = q.to+i, q.to+i+len(sql)
@@ -156,6 +165,9 @@ func (q *request) run(ctx context.Context, sql string, write func(*arrow.Schema,
 	res, err := q.conn.Query(ctx, sql)
 	if err != nil {
 		return err
+	}
+	if q.arrow {
+		res.ReportLosses(stdarrow.Losses)
 	}
 	// A cancelled statement ends immediately, even while a write to the client blocks.
 	var mu sync.Mutex // guards res and closed
