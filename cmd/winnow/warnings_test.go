@@ -42,7 +42,9 @@ func TestEveryWarning(t *testing.T) {
 	probeBucket(t)
 	post := startPost(t)
 	for _, kind := range warning.Kinds() {
-		if onlyOldNodes := kind.Code == warning.Unclassified; kind.Class == warning.Advice || onlyOldNodes {
+		onlyOldNodes := kind.Code == warning.Unclassified
+		onlyArrow := kind.Code == warning.LostNanos // the tests of the servers cause it
+		if kind.Class == warning.Advice || onlyOldNodes || onlyArrow {
 			continue
 		}
 		t.Run(string(kind.Code), func(t *testing.T) {
