@@ -243,3 +243,18 @@ func TestNothingGlobal(t *testing.T) {
 		t.Errorf("GOGC is %d and GOMEMLIMIT is %d", percent[0].Value.Uint64(), debug.SetMemoryLimit(-1))
 	}
 }
+
+func TestLostNanoseconds(t *testing.T) {
+	bothWays(t, func(t *testing.T, db *engine.DB) {
+		rows, err := db.Query(t.Context(), "select timestamp '2024-01-01 00:00:00.123456789' as at")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for rows.Next() {
+			rows.Record()
+		}
+		if got := rows.Summary().Warnings; len(got) != 1 || !strings.Contains(got[0], "cut to microseconds") {
+			t.Errorf("warnings %q, error %v", got, rows.Err())
+		}
+	})
+}
