@@ -39,7 +39,7 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 	if s.remoteOnly != nil && s.remote == nil {
 		return nil, s.remoteOnly
 	}
-	if err := s.Guesses.Check(ctx, n); err != nil {
+	if err := s.Guesses.Check(ctx); err != nil {
 		return nil, err
 	}
 	s.planned = true

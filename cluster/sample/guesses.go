@@ -11,8 +11,6 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/infer"
-	"github.com/winnowdb/winnow/planner/logical"
-	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -39,12 +37,11 @@ type guessed struct {
 	path    string
 	options infer.Options
 	*Table
-	plain    *Table           // the plain form; nil until it is needed
-	enriched *Table           // what the plain form has replaced, or nil
-	bound    *catalog.Table   // as the statement reads it
-	all      []*catalog.Table // of each time that it was bound
-	narrower *infer.Guess     // before the last misfit; nil once the statement is bound again
-	final    bool             // correcting it does not help, so values that do not fit are NULL and get a warning
+	plain    *Table         // the plain form; nil until it is needed
+	enriched *Table         // what the plain form has replaced, or nil
+	bound    *catalog.Table // as the statement reads it
+	narrower *infer.Guess   // before the last misfit; nil once the statement is bound again
+	final    bool           // correcting it does not help, so values that do not fit are NULL and get a warning
 }
 
 // maxRounds is the maximum number of times that a statement is restarted.
@@ -73,7 +70,6 @@ func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o
 		return nil, err
 	}
 	bound.ByPath, bound.Guessed, t.bound = true, guessed, bound
-	t.all = append(t.all, bound)
 	return bound, nil
 }
 
@@ -112,12 +108,8 @@ var errCorrected = errors.New("an inferred table has changed")
 // Check verifies the inferred tables after the statement has been bound. If it changes a table, it returns an error, which the caller should pass to
 // Correct.
 //
-// A table changes in two cases. Its files may contain a value or name recorded by Compared or Passed. Or the plan may compute with a column that was
-// inferred as a string only because of a few stray words.
-func (g *Guesses) Check(ctx context.Context, plan logical.Node) error {
-	if len(g.list) > 0 && g.convert(plan) {
-		return errCorrected
-	}
+// A table changes if its files contain a value or name recorded by Compared or Passed.
+func (g *Guesses) Check(ctx context.Context) error {
 	g.unbound = nil
 	for _, t := range g.list {
 		if t.narrower = nil; t.bound != nil {
@@ -137,18 +129,6 @@ func (g *Guesses) Check(ctx context.Context, plan logical.Node) error {
 		}
 	}
 	return nil
-}
-
-// convert applies Guess.Convert to the columns that a plan casts, and reports whether it has changed one.
-func (g *Guesses) convert(plan logical.Node) (changed bool) {
-	optimize.ConvertedColumns(plan, func(bound *catalog.Table, column string) {
-		for _, t := range g.list {
-			if slices.Contains(t.all, bound) && !t.options.AllText && t.Convert(column) {
-				t.converted, changed = append(t.converted, column), true
-			}
-		}
-	})
-	return changed
 }
 
 // refine implements Correct for failures that a larger sample can prevent.

@@ -14,10 +14,6 @@ func (g *Guesses) resample(ctx context.Context) (changed bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		whole.converted = t.converted
-		for _, name := range t.converted {
-			whole.Convert(name)
-		}
 		changed = changed || whole.definition() != t.definition()
 		t.Table, t.final = whole, whole.samples == nil
 	}

@@ -50,13 +50,12 @@ type Table struct {
 	Name  string // a name for the table, after the folder or file
 	Files []File // those that were sampled; nil if the table comes from a Cache
 
-	set       *connectors.Set
-	store     connectors.Store
-	options   infer.Options
-	samples   []infer.Sample // nil: the files are not text
-	below     []string       // paths of the listed files, relative to the folder
-	converted []string       // columns for Guess.Convert
-	notes     []string       // about the files, whatever the samples show
+	set     *connectors.Set
+	store   connectors.Store
+	options infer.Options
+	samples []infer.Sample // nil: the files are not text
+	below   []string       // paths of the listed files, relative to the folder
+	notes   []string       // about the files, whatever the samples show
 
 	partial bool // the samples do not cover all text
 	unread  bool // some files could not be read
@@ -279,11 +278,7 @@ func (t *Table) setGuess(g *infer.Guess) error {
 		folder, _ := connectors.Glob(t.Location)
 		g.Levels(folder, t.below)
 	}
-	err := g.State(t.options, t.Location)
-	for _, name := range t.converted {
-		g.Convert(name)
-	}
-	return err
+	return g.State(t.options, t.Location)
 }
 
 // add adds the records in found to the samples and infers the table again. It reports whether the definition has changed.

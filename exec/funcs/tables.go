@@ -44,7 +44,7 @@ func hiveFamilies() []family[Scalar] {
 		{"Other languages", userCode},
 		{"Session", sessionInfo},
 		{internal, slices.Concat(subqueryChecks, partOrders, computedIntervals, regexGroups, sortElements, parseJSONAs, jsonMembers, eventTimes)},
-		{internal, slices.Concat(serverSettings, assignments)},
+		{internal, slices.Concat(serverSettings, assignments, writtenValues)},
 	}
 }
 

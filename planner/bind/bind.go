@@ -142,12 +142,14 @@ type binder struct {
 	withheld      []withheldColumn         // of the tables of the queries that are being bound
 	partitionKeys map[uint32]bool          // the IDs of partition columns
 	textTimes     map[uint32]bool          // the IDs of the columns for which isTextTime holds
+	mostly        map[uint32]*mostly       // by the IDs of columns
 }
 
 func newBinder(env *Env) *binder {
 	return &binder{env: env, d: dialect.Of(env.Session.Settings), db: strings.ToLower(env.Session.Database),
 		compared: map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{}, partitionKeys: map[uint32]bool{},
-		textTimes: map[uint32]bool{}, session: env.Session, decimalParams: map[*ast.Param]bool{}}
+		textTimes: map[uint32]bool{}, session: env.Session, decimalParams: map[*ast.Param]bool{},
+		mostly: map[uint32]*mostly{}}
 }
 
 // id returns a new ID for a column, a scan or a shared subtree.

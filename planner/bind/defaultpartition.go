@@ -16,6 +16,9 @@ func (b *binder) inherit(to, from uint32) {
 	if b.textTimes[from] {
 		b.textTimes[to] = true
 	}
+	if m := b.mostly[from]; m != nil {
+		b.mostly[to] = m
+	}
 }
 
 // nullExtended clears the partition column mark from the columns that the outer join j fills with NULL in unmatched rows, because such a NULL does not

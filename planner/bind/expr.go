@@ -34,6 +34,14 @@ type exprContext struct {
 
 // expr binds e.
 func (p *exprContext) expr(e ast.Expr) (expr.Expr, error) {
+	x, err := p.exprByKind(e)
+	if err != nil {
+		return nil, err
+	}
+	return p.b.withValues(x)
+}
+
+func (p *exprContext) exprByKind(e ast.Expr) (expr.Expr, error) {
 	e = p.defaultPartition(e)
 	defer p.checkComparison(e)()
 	switch e := e.(type) {
@@ -147,7 +155,7 @@ func (p *exprContext) boolean(x expr.Expr) (expr.Expr, error) {
 	if datatype.IsNested(x.Type()) || datatype.Equal(x.Type(), datatype.Date) || datatype.IsTimestamp(x.Type()) {
 		return nil, diag.At(x.Span(), diag.Type, "%s takes a boolean, not %s", p.clause, datatype.Name(x.Type()))
 	}
-	return expr.NewCast(x, datatype.Bool, x.Span())
+	return expr.NewCast(p.b.castOperand(x, datatype.Bool, warnOfWords), datatype.Bool, x.Span())
 }
 
 // conjuncts binds the conjuncts of a condition.
@@ -287,7 +295,8 @@ func (p *exprContext) binary(e *ast.Binary) (expr.Expr, error) {
 func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, error) {
 	m := build(at)
 	if slices.Contains([]ast.Op{ast.OpEq, ast.OpNe, ast.OpLt, ast.OpLe, ast.OpGt, ast.OpGe}, op) {
-		x, y = b.comparedWith(m, x, y), b.comparedWith(m, y, x)
+		both := b.comparedValues(op, x, y)
+		x, y = b.comparedWith(m, both[0], both[1]), b.comparedWith(m, both[1], both[0])
 		b.warnRoundedParam(x, y)
 	}
 	var e expr.Expr
@@ -432,6 +441,9 @@ func (p *exprContext) cast(e *ast.Cast) (expr.Expr, error) {
 	x, err := p.expr(e.X)
 	if err != nil {
 		return nil, err
+	}
+	if e.Format == nil {
+		x = p.b.castOperand(x, t, wordRule(!e.Try))
 	}
 	if x, err = p.b.beforeCast(x, e.Type, t, e.Span()); err != nil {
 		return nil, err

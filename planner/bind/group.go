@@ -56,11 +56,13 @@ func sameCall(a, b logical.AggCall) bool {
 
 // aggregateCall binds a call of aggregate f. p is the context of its arguments.
 func (b *binder) aggregateCall(f *funcs.Aggregate, e *ast.Call, p *exprContext) (logical.AggCall, error) {
-	call := logical.AggCall{Name: f.Name, Distinct: e.Distinct && !f.IgnoresDistinct, At: e.Span()}
+	call := logical.AggCall{Distinct: e.Distinct && !f.IgnoresDistinct, At: e.Span()}
 	args, err := p.aggregateArgs(f, e)
 	if err != nil {
 		return call, err
 	}
+	f, args = b.aggregateValues(f, args)
+	call.Name = f.Name
 	bound, err := f.Bind(expr.Args(args))
 	if err != nil {
 		return call, diag.Place(err, e.Span())
@@ -68,12 +70,18 @@ func (b *binder) aggregateCall(f *funcs.Aggregate, e *ast.Call, p *exprContext) 
 	if call.Args, err = expr.CastArgs(args, bound.Casts, e.Span()); err != nil {
 		return call, err
 	}
+	for i, arg := range call.Args {
+		if call.Args[i], err = b.withValues(arg); err != nil {
+			return call, err
+		}
+	}
 	if e.Filter != nil {
 		if call.Filter, err = p.condition(e.Filter); err != nil {
 			return call, err
 		}
 	}
 	call.Out = b.field("", callText(call), bound.Type)
+	b.carryPicked(call.Out, call.Name, call.Args)
 	return call, nil
 }
 

@@ -78,6 +78,7 @@ func (g *grouping) addKey(x expr.Expr) int {
 		name = t
 	}
 	g.keys = append(g.keys, groupKey{raw: x, out: g.s.field("", name, x.Type())})
+	g.s.carry(g.s.last, x)
 	return len(g.keys) - 1
 }
 

@@ -37,6 +37,11 @@ func (p *exprContext) inList(e *ast.InList) (expr.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
+		op := ast.OpEq
+		if e.Not {
+			op = ast.OpNe
+		}
+		args = p.b.comparedValues(op, args...)
 		for i, item := range args[1:] {
 			if args[0].Type().ID() == arrow.INT64 && datatype.IsText(item.Type()) {
 				args[i+1] = p.textForBigint(item)

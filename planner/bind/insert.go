@@ -371,13 +371,14 @@ func (b *binder) toColumns(t *ast.InsertTarget, out *Target, n logical.Node) (*l
 		f := logical.Field{Name: c.Name, T: c.Type}
 		if from[i] >= 0 {
 			src := fields[from[i]]
-			e, err = expr.NewCast(src.Column(at), c.Type, at)
+			value := b.storedValue(src.Column(at), c.Type)
+			e, err = expr.NewCast(value, c.Type, at)
 			if err != nil {
 				return nil, diag.At(at, diag.Type, "column %q of %s is %s, but the query returns %s", c.Name, out.Table.FullName(),
 					datatype.Name(c.Type), datatype.Name(src.T))
 			}
-			if !funcs.AlwaysFits(src.T, c.Type) {
-				e, f.T = src.Column(at), src.T
+			if !funcs.AlwaysFits(value.Type(), c.Type) {
+				e, f.T = value, value.Type()
 			}
 			if col, ok := e.(*expr.Column); ok && !used[col.ID] {
 				f.ID = col.ID

@@ -150,7 +150,7 @@ func (b *binder) ordered(n logical.Node, q *ast.Query, c queryCtx) (logical.Node
 		keys = append(keys, b.sortKey(x, o))
 	}
 	if len(keys) > 0 {
-		n = &logical.Sort{Input: n, Keys: keys}
+		n = &logical.Sort{Input: n, Keys: b.byValues(keys)}
 	}
 	return b.limited(n, q, c)
 }

@@ -36,7 +36,7 @@ func (s *block) project(order []orderKey) (logical.Node, error) {
 		return nil, err
 	}
 	if len(keys) > 0 {
-		out = &logical.Sort{Input: out, Keys: keys}
+		out = &logical.Sort{Input: out, Keys: s.byValues(keys)}
 	}
 	if out, err = s.limited(out, s.order, s.ctx); err != nil {
 		return nil, err
@@ -54,6 +54,7 @@ func (s *block) outField(e expr.Expr, table, name string, used map[uint32]bool) 
 		f.ID = c.ID
 	} else {
 		f.ID = s.id()
+		s.carry(f.ID, e)
 	}
 	used[f.ID] = true
 	return f
@@ -74,6 +75,7 @@ func (b *binder) distinct(in logical.Node) logical.Node {
 	for _, f := range in.Fields() {
 		key := f.Column(diag.Span{})
 		f.ID = b.id()
+		b.carry(f.ID, key)
 		n.Keys, n.Out = append(n.Keys, key), append(n.Out, f)
 	}
 	return n

@@ -20,6 +20,7 @@ func (p *exprContext) between(e *ast.Between) (expr.Expr, error) {
 		return nil, err
 	}
 	m := build(e.Span())
+	args = p.b.comparedValues(ast.OpLe, args...)
 	args[0] = p.b.comparedWith(m, args[0], args[1])
 	in := m.within(args)
 	if _, constant := args[1].(*expr.Literal); !constant || expr.IsNull(args[1]) {
@@ -39,6 +40,7 @@ func (p *exprContext) inRange(e *ast.Between) (expr.Expr, error) {
 		return nil, err
 	}
 	m := build(e.Span())
+	args = p.b.comparedValues(ast.OpLe, args...)
 	args[0] = p.b.comparedWith(m, args[0], args[1])
 	in := m.within(args)
 	return in, m.Err

@@ -283,6 +283,7 @@ func (b *binder) alignByName(in []logical.Node, at diag.Span) error {
 				value = fields[k].Column(at)
 			}
 			f.ID, f.T = b.id(), value.Type()
+			b.carry(f.ID, value)
 			p.Exprs, p.Out = append(p.Exprs, value), append(p.Out, f)
 		}
 		in[i] = p
@@ -312,6 +313,9 @@ func (b *binder) unify(in []logical.Node, e *ast.SetOp) ([]logical.Field, error)
 	for k, f := range first {
 		out[k] = b.field("", f.Name, types[k])
 		out[k].Title = f.Title
+		for _, n := range in {
+			b.carry(out[k].ID, n.Fields()[k].Column(e.Span()))
+		}
 	}
 	for i, n := range in {
 		var err error
@@ -327,7 +331,7 @@ func (b *binder) castTo(n logical.Node, types []arrow.DataType, at diag.Span) (l
 	p := &logical.Project{Input: n}
 	changed := false
 	for k, f := range n.Fields() {
-		e, err := expr.NewCast(f.Column(at), types[k], at)
+		e, err := expr.NewCast(b.castOperand(f.Column(at), types[k], warnOfWords), types[k], at)
 		if err != nil {
 			return nil, err
 		}

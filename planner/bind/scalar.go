@@ -108,6 +108,7 @@ func (p *exprContext) correlated(sub decorrelate.Subquery, at diag.Span) (expr.E
 	}
 	rows := logical.AggCall{Name: "count", Out: p.b.field("", "rows", datatype.BigInt), At: at}
 	value := logical.AggCall{Name: pick.Name, Args: []expr.Expr{f.Column(at)}, Out: p.b.field("", f.Name, bound.Type), At: at}
+	p.b.carryPicked(value.Out, value.Name, value.Args)
 	n.Calls = []logical.AggCall{rows, value}
 	p.attach(subqueryJoin{kind: logical.Left, right: n, on: on, at: at})
 	m := build(at)

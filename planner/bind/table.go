@@ -215,6 +215,7 @@ func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
 			}
 		}
 	}
+	b.noteMostly(n)
 	b.addTime(n)
 	return relation{node: n, cols: columnsOf(n, alias)}
 }

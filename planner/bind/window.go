@@ -81,8 +81,12 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
+		if def.Frame != nil { // a range needs a single key
+			k = p.b.asValue(k, allowWords)
+		}
 		c.orderBy = append(c.orderBy, w.s.sortKey(k, o))
 	}
+	c.orderBy = p.b.byValues(c.orderBy)
 	p.neighbour = func(e *ast.Call) (expr.Expr, error) {
 		inner, call := *p, *e
 		inner.windows, inner.neighbour = w, nil
@@ -100,6 +104,7 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 			return known.call.Out.Column(e.Span()), nil
 		}
 	}
+	p.b.carryPicked(c.call.Out, c.call.Name, c.call.Args)
 	w.calls = append(w.calls, c)
 	return c.call.Out.Column(e.Span()), nil
 }

@@ -126,7 +126,7 @@ func renameInProperties(t *catalog.Table, from, to string) {
 		return
 	}
 	t.Props, t.Format.Props = maps.Clone(t.Props), maps.Clone(t.Format.Props)
-	own := []settings.Setting[string]{property.ColumnFormats, property.Currency}
+	own := []settings.Setting[string]{property.ColumnFormats, property.Currency, property.Mostly}
 	if slices.Contains(property.Detect.Get(t.Properties()), property.DetectHeader) {
 		own = append(own, property.Mapping)
 		if _, mapped := property.Mapping.For(from).Text(t.Properties()); !mapped {

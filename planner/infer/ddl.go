@@ -35,8 +35,8 @@ func (g *Guess) DDL(name, location string, notes bool) string {
 	}
 	b.WriteString(g.format(slices.Concat(g.Props, g.columnProps())))
 	b.WriteString("location " + ast.Quote(location))
-	if len(g.Table) > 0 {
-		b.WriteString("\ntblproperties " + propList(g.Table))
+	if props := slices.Concat(g.Table, g.mostlyProps()); len(props) > 0 {
+		b.WriteString("\ntblproperties " + propList(props))
 	}
 	b.WriteString(";\n")
 	return b.String()
@@ -82,7 +82,7 @@ func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 func (g *Guess) columnProps() (props []Prop) {
 	var stated []string
 	for _, c := range g.Columns {
-		if c.mostly != nil && !c.Stated { // for users who change the type in the statement
+		if c.mostly != nil && !c.Stated {
 			c.Formats, c.Currency = c.mostly.Formats, c.mostly.Currency
 		}
 		if len(c.Formats) > 0 {

@@ -83,6 +83,7 @@ type jsonTyper struct {
 	renamed map[string]string // the made-up names by their keys
 	top     *jsonPlace
 	unseen  []unseenKey // of the current column
+	mostly  []Prop      // likewise
 }
 
 // unseenKey is a JSON path for which the sample has only null, [] or {}.
@@ -193,13 +194,10 @@ func (t *jsonTyper) column(name, key string, p *jsonPlace) Column {
 			c.values = values
 		}
 	}
-	t.unseen = nil
+	t.unseen, t.mostly = nil, nil
 	c.Type, c.Note = t.typeOf(p, unseenKey{key: key})
-	c.unseen = t.unseen
-	if c.Type == "string" && p.kinds&jsonBoolean != 0 && p.kinds&(jsonArray|jsonObject) == 0 {
-		c.mostly = &Column{Type: "boolean", Sure: 100}
-	}
-	c.Tell = c.Type == "string" && p.kinds&(jsonNumber|jsonBoolean) != 0 // sums and comparisons would treat its values as strings
+	c.unseen, c.Mostly = t.unseen, t.mostly
+	c.Tell = c.Type == "string" && p.kinds&(jsonNumber|jsonBoolean) != 0
 	return c
 }
 
@@ -221,7 +219,26 @@ func (t *jsonTyper) typeOf(p *jsonPlace, at unseenKey) (typ, note string) {
 	case jsonObject:
 		return t.object(p, at)
 	}
+	if typ := p.mostlyName(); typ != "" {
+		t.mostly = append(t.mostly, Prop{at.path, typ})
+	}
 	return "string", "unsure: values of several types"
+}
+
+// mostlyName returns the value of property.Mostly for a path with values of several types, or "".
+func (p *jsonPlace) mostlyName() string {
+	numeric := 2*p.numerals > p.scalars && (p.kinds&jsonBoolean == 0 || p.numbers.before > 1 || p.numbers.fraction)
+	switch {
+	case p.kinds&(jsonArray|jsonObject) != 0:
+		return ""
+	case numeric && p.numbers.before > safeDigits:
+		return "decimal"
+	case numeric:
+		return "double"
+	case p.kinds&jsonBoolean != 0:
+		return "boolean"
+	}
+	return ""
 }
 
 const noValue = "unsure: the sample has no value"

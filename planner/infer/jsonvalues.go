@@ -47,6 +47,7 @@ type jsonPlace struct {
 	byKey   map[string]*jsonField // nil while there are few fields
 	more    *jsonPlace            // the values of the keys beyond the limit
 
+	numerals int      // the numbers
 	scalars  int      // the strings and numbers
 	examples []string // the first of them
 }
@@ -114,6 +115,7 @@ func (s *jsonSurvey) value(p *jsonPlace, depth int) bool {
 		p.kinds |= jsonNumber
 		text, standard, ok := s.w.Number()
 		p.note(text)
+		p.numerals++
 		p.numbers.add(text, standard)
 		return ok
 	case depth == maxJSONDepth:
@@ -224,6 +226,7 @@ func (p *jsonPlace) merge(o *jsonPlace) {
 	p.objects, p.members, p.sampled = p.objects+o.objects, p.members+o.members, p.sampled || o.sampled
 	p.numbers.merge(o.numbers)
 	p.scalars += o.scalars
+	p.numerals += o.numerals
 	if p.examples == nil {
 		p.examples = slices.Clip(o.examples)
 	}

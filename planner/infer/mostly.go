@@ -6,13 +6,13 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/textvalue"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// This file infers the type of the remaining values in a column that is a string only because of a few words. A cast from string accepts only plain
-// numbers and ISO times, so a query that computes with $1,200.50 or 05/17/2024 needs the table's reader to convert them.
+// This file infers the type of the remaining values in a column that is a string only because of a few words. Queries
+// compute with the column by that type; see property.Mostly.
 
-// mostlyTyped returns a column with the type that the majority of values have. It returns nil if there is no such type, or if the values are plain
-// numbers, which a cast can parse.
+// mostlyTyped returns a column with the type that the majority of values have, or nil.
 func mostlyTyped(name string, parts []part, values []cell) *Column {
 	for _, fits := range []func(text string, point byte) bool{isTrueOrFalse, isWrittenNumber, isOtherTime} {
 		some := slices.DeleteFunc(slices.Clone(values[:min(len(values), 8)]), func(v cell) bool { return !fits(v.text, parts[0].point) })
@@ -29,20 +29,39 @@ func mostlyTyped(name string, parts []part, values []cell) *Column {
 			continue
 		}
 		c := typedParts(name, kept)
-		plain := func(s string) bool {
-			_, ok := textvalue.ScanNumber([]byte(s))
-			return ok && (parts[0].point != ',' || !strings.Contains(s, "."))
-		}
-		if c.Type == "boolean" || isTime(c.Type) || c.Type != "string" && !all(c.values, plain) {
+		if c.Type == "boolean" || isTime(c.Type) || (c.Type != "string" && areQuantities(parts, len(values))) {
 			return &c
 		}
 	}
 	return nil
 }
 
-// mostlyNote returns the note for a column that is a string although most of its values have another type. The note gives the reason, the consequences,
-// and the way to get the other type.
-func mostlyNote(c Column) string {
+// areQuantities reports whether the n values of a column, most of which are numbers, can be ordered as such. Codes such
+// as 007 and A7 speak against that, and so do files with different decimal marks.
+func areQuantities(parts []part, n int) bool {
+	codes := 0
+	for _, p := range parts {
+		otherMark := (p.point == ',') != (parts[0].point == ',')
+		for _, v := range p.cells {
+			switch isNumber := isWrittenNumber(v.text, p.point); {
+			case isNumber && otherMark && strings.ContainsAny(v.text, ".,"):
+				return false
+			case isNumber:
+				if p.point != 0 && !isCounter(v.text) {
+					codes-- // amounts are no codes, whatever stands among them
+				}
+			case wholeNumber().MatchString(v.text):
+				return false
+			case strings.ContainsAny(v.text, "0123456789"):
+				codes++
+			}
+		}
+	}
+	return codes*20 <= n
+}
+
+// firstOdd returns the first value of c that does not have the type of most.
+func firstOdd(c Column) string {
 	odd := len(c.mostly.values) // these are the values in their order, without the odd ones
 	for i, v := range c.mostly.values {
 		if v != c.values[i] {
@@ -50,8 +69,14 @@ func mostlyNote(c Column) string {
 			break
 		}
 	}
-	return fmt.Sprintf("is a string, since one value is %q: it sorts as a string, and in a table its sums and comparisons as %[3]s are wrong; "+
-		"declare it as %[3]s, in read_csv by types => '%[2]s %[3]s'", shorten(c.values[odd].text), c.Name, c.mostly.Type)
+	return c.values[odd].text
+}
+
+// setMostly records that c is a string only because of values such as odd, and that the others have the type typ.
+func (c *Column) setMostly(typ, odd string) {
+	c.Mostly, c.Tell = []Prop{{Value: typ}}, true
+	c.Note = fmt.Sprintf("unsure: is a string, since one value is %q, but is computed with and sorted as %s",
+		shorten(odd), typ)
 }
 
 func isTrueOrFalse(text string, _ byte) bool {
@@ -59,10 +84,11 @@ func isTrueOrFalse(text string, _ byte) bool {
 }
 
 func isWrittenNumber(text string, point byte) bool {
-	if point == 0 {
-		return false
+	plain := []byte(text)
+	if point != 0 {
+		plain = new(textvalue.Parser).PlainNumber(plain, point)
 	}
-	_, ok := textvalue.ScanNumber(new(textvalue.Parser).PlainNumber([]byte(text), point))
+	_, ok := textvalue.ScanNumber(plain)
 	return ok
 }
 
@@ -80,16 +106,39 @@ func isOtherTime(text string, _ byte) bool {
 	return numbers == 2
 }
 
-// Convert changes the named string column to the type that most of its values have. It is called when a query computes with the column. The remaining
-// values become NULL, with a warning. Convert returns false if the column has no such majority type.
-func (g *Guess) Convert(name string) bool {
-	i := slices.IndexFunc(g.Columns, func(c Column) bool { return c.Name == name })
-	if i < 0 || g.Columns[i].mostly == nil || g.Columns[i].Stated {
-		return false
+// mostlyName returns the value of property.Mostly for a column most of whose values are those of c. Numbers are doubles
+// if these can hold them, because the sample does not show that no fraction follows.
+func mostlyName(c *Column) string {
+	isShort := func(s string) bool { return len(s) <= textvalue.SafeDigits }
+	switch {
+	case c.Type == "boolean" || c.Type == "double" || isTime(c.Type):
+		return c.Type
+	case all(c.values, isShort):
+		return "double"
 	}
-	was, c := g.Columns[i], *g.Columns[i].mostly
-	c.Name, c.Header, c.Stated, c.Tell = was.Name, was.Header, true, true
-	c.Note = fmt.Sprintf("is read as %s, since the query computes with it, though not all of its values are that", c.Type)
-	g.Columns[i] = c
-	return true
+	return "decimal"
+}
+
+// mostlyProps returns the properties by which queries compute with such columns.
+func (g *Guess) mostlyProps() (props []Prop) {
+	for _, c := range g.Columns {
+		for _, m := range c.Mostly {
+			if !c.Stated && !isTime(c.Type) {
+				props = append(props, Prop{property.Mostly.For(c.Name + m.Key).Key, m.Value})
+			}
+		}
+	}
+	return props
+}
+
+// castPlainNumbers leaves plain numbers among words to casts, for workers that lack the function that reads them.
+func (g *Guess) castPlainNumbers() {
+	if propOf(g.Props, property.DecimalSeparator.Key) != "" {
+		return
+	}
+	for i := range g.Columns {
+		if c := &g.Columns[i]; len(c.Mostly) > 0 && c.Mostly[0].Value == "double" {
+			c.Mostly, c.Note = nil, "has numbers and words, and sorts as a string until the workers are upgraded"
+		}
+	}
 }

@@ -276,6 +276,9 @@ func (c *sheetColumn) column(name string) Column {
 		out.Note, out.Tell = "is a string, since no other type can hold all of its values", true
 	case 2*c.texts <= c.values:
 		out.Note, out.Tell = fmt.Sprintf("is a string, since row %d has %q", c.odd.Line, shorten(c.odd.Text)), true
+		if only(wholeCells|realCells|textCells) && areQuantities([]part{{cells: c.some}}, c.values) {
+			out.Mostly = []Prop{{Value: "double"}}
+		}
 	case resembleValues(c.some):
 		out.Note, out.Tell = fmt.Sprintf("is a string, since its cells are text, such as %q", shorten(c.odd.Text)), true
 	}

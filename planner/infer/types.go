@@ -76,7 +76,7 @@ func typedParts(name string, parts []part) Column {
 		c.mostly = mostlyTyped(name, parts, values)
 	}
 	if c.mostly != nil {
-		c.Note, c.Tell = mostlyNote(c), true
+		c.setMostly(mostlyName(c.mostly), firstOdd(c))
 	}
 	return c
 }

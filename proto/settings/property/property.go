@@ -22,7 +22,7 @@ var (
 	// OfLayout lists the properties that determine which files belong to a table. They cannot be SerDe properties.
 	OfLayout = settings.ListOf(Recursive, Partitions, PartitionFilter,
 		Projection, Template, ProjectionType, ProjectionValues, ProjectionRange, ProjectionFormat, ProjectionInterval, ProjectionUnit, ProjectionDigits,
-		Exclude, Layout,
+		Exclude, Layout, Mostly,
 		EventTime, TimeColumn, TimePattern, TimeZone, TimeSlack, TimeExample, DefaultedFormat, DroppedColumns, RenamedColumns)
 	// OfFiles lists the properties that apply to files of all formats. They and the following groups may be SerDe properties too.
 	OfFiles = settings.ListOf(Cache, OnBadFile, ReadRestored, Compression, WriteCompression, Export)
@@ -146,10 +146,12 @@ var (
 	DecimalSeparator = settings.Checked(settings.Text("decimal.separator", ".", ",", "the decimal separator of numbers in the files"), "a point or a comma", "x")
 	TimestampFormats = settings.Text("timestamp.formats", "", "dd.MM.yyyy", "additional patterns for parsing timestamps, separated by commas")
 	ColumnFormats    = settings.Text("timestamp.formats.*", "", "dd.MM.yyyy", "the timestamp patterns of the column *; overrides timestamp.formats")
-	Currency         = settings.Text("winnow.currency.*", "", "$", "with winnow.exact: the currency symbol that numbers in the column * may have")
-	Exact            = settings.Bool("winnow.exact", "false", "parse a field as a number or time only if no information is lost, read n/a as NULL, and follow RFC 4180 for quotes")
-	Stated           = settings.Names("winnow.stated.columns", "", "n", nil, "the columns, separated by commas, that accept every valid value of their type even though winnow.exact is set")
-	Detect           = settings.Names("winnow.detect", "", DetectDelimiter+","+DetectHeader+","+DetectEncoding, []string{DetectDelimiter, DetectHeader, DetectEncoding, DetectEvents},
+	Mostly           = settings.Enum("winnow.mostly.*", "", []string{"double", "decimal", "date", "timestamp", "boolean"},
+		"the type by which the string column * is computed with and sorted")
+	Currency = settings.Text("winnow.currency.*", "", "$", "with winnow.exact: the currency symbol that numbers in the column * may have")
+	Exact    = settings.Bool("winnow.exact", "false", "parse a field as a number or time only if no information is lost, read n/a as NULL, and follow RFC 4180 for quotes")
+	Stated   = settings.Names("winnow.stated.columns", "", "n", nil, "the columns, separated by commas, that accept every valid value of their type even though winnow.exact is set")
+	Detect   = settings.Names("winnow.detect", "", DetectDelimiter+","+DetectHeader+","+DetectEncoding, []string{DetectDelimiter, DetectHeader, DetectEncoding, DetectEvents},
 		"what is detected separately for each file, as a comma-separated list; with header, columns are matched by name; "+
 			"with events, each line of a log that has its own time is a row")
 	Header              = settings.Int("skip.header.line.count", 0, 0, maxSkip, "the number of lines to skip at the start of each file")
