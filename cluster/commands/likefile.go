@@ -62,6 +62,6 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 	if st.PartitionedBy != nil {
 		out.PartitionedBy = st.PartitionedBy
 	}
-	s.Warn(warning.Inferred.New(found.Summary(location)))
+	found.Report(location, s.Warn)
 	return out, nil
 }

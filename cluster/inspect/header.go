@@ -1,15 +1,16 @@
 package inspect
 
 import (
-	"bufio"
+	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 
+	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -18,36 +19,41 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// header reports a header that the table reads as data. Users run doctor's output as a script, and a wrong guess would hide a row of each file. The
-// finding therefore has a statement only if the line contains a column name of the table and all files have it.
+// header reports a header that the table reads as data, and data that it skips as a header. Users run doctor's output
+// as a script, and a wrong guess would hide a row of each file. A line is therefore skipped only if it contains a
+// column name of the table and all files have it.
 func (d *doctor) header(ctx context.Context, g *infer.Guess, files []File) error {
 	guessed, have := guessedProperties(g), d.t.Properties()
-	n := property.Header.Get(guessed)
-	if n == 0 || property.Header.Get(have) > 0 || slices.Contains(property.Detect.Get(have), property.DetectHeader) {
+	if slices.Contains(property.Detect.Get(have), property.DetectHeader) {
 		return nil
 	}
-	prefix, guessedPrefix := have[property.CommentPrefix.Key], guessed[property.CommentPrefix.Key]
-	var longest []string // the words of the longest header; later files may have more columns
-	differ := false
-	for _, f := range files {
-		line, err := d.t.line(ctx, f, n, guessedPrefix)
-		if err != nil {
-			return err
-		}
-		if prefix != "" && strings.HasPrefix(line, prefix) { // the table skips it already
-			return nil
-		}
-		words := strings.FieldsFunc(strings.ToLower(line), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
-		if len(words) > len(longest) {
-			words, longest = longest, words
-		}
-		differ = differ || !slices.Equal(words, longest[:len(words)])
+	dialect := csvform.Dialect{Sep: 1, Quote: '"'}
+	if sep := guessed[property.FieldDelimiter.Key] + guessed[property.SeparatorChar.Key]; sep != "" {
+		dialect.Sep = sep[0]
 	}
+	prefix, guessedPrefix := have[property.CommentPrefix.Key], guessed[property.CommentPrefix.Key]
+	if n := property.Header.Get(have); n > 0 {
+		heads, err := d.t.heads(ctx, files, dialect, prefix, int(n))
+		d.missingHeaders(heads)
+		return err
+	}
+	n := property.Header.Get(guessed)
+	if n == 0 {
+		return nil
+	}
+	heads, err := d.t.heads(ctx, files, dialect, guessedPrefix, int(n))
+	isComment := func(h head) bool {
+		return prefix != "" && strings.HasPrefix(strings.Join(h.fields, string(rune(dialect.Sep))), prefix)
+	}
+	if err != nil || len(heads) == 0 || slices.ContainsFunc(heads, isComment) {
+		return err
+	}
+	advice := fmt.Sprintf("set the table property '%s'='%d'", property.Header.Key, n)
 	switch {
-	case differ:
-		d.find("", "some files might have a header, but the files start with different lines: if all have one, set the table property '%s'='%d'", property.Header.Key, n)
-	case !d.sharesName(g), prefix != "" && prefix != guessedPrefix:
-		d.find("", "the files start with a line that might be a header: if it is one, set the table property '%s'='%d'", property.Header.Key, n)
+	case differ(heads):
+		d.find("", "some files might have a header, but the files start with different lines: if all have one, %s", advice)
+	case !slices.ContainsFunc(heads, head.namesColumns), prefix != "" && prefix != guessedPrefix:
+		d.find("", "the files start with a line that might be a header, since %s: if it is one, %s", heads[0].Reason(), advice)
 	default:
 		d.headerLines, d.headerFinding = n, len(d.found)
 		d.find(d.set("tblproperties", property.Header.Key, strconv.FormatInt(n, 10)), "the files have a header, which is read as data")
@@ -55,14 +61,39 @@ func (d *doctor) header(ctx context.Context, g *infer.Guess, files []File) error
 	return nil
 }
 
-// sharesName reports whether a column of the table has the same name and position in g.
-func (d *doctor) sharesName(g *infer.Guess) bool {
-	for i := range min(len(g.Columns), len(d.t.Columns)) {
-		if strings.EqualFold(g.Columns[i].Name, d.t.Columns[i].Name) {
-			return true
-		}
+// missingHeaders reports the files that lose a row to the table's count of header lines. Unlike a scan, it can tell
+// that in a table of strings too, because it compares the files.
+func (d *doctor) missingHeaders(heads []head) {
+	othersName := slices.ContainsFunc(heads, head.namesColumns)
+	lacking := slices.DeleteFunc(heads, func(h head) bool {
+		mayBeData := h.Named == 0 && !(h.Header && h.Sure) && !h.afterBlank
+		return !h.skipsRow && !(othersName && mayBeData)
+	})
+	if len(lacking) > 0 {
+		h := lacking[0]
+		d.find("", "a row is skipped as a header, %d×, first in %s, where the line names no column and %s: "+
+			"unset '%s' if no file has a header, or else set '%s'='%s'",
+			len(lacking), h.path, h.Reason(), property.Header.Key, property.Detect.Key, property.DetectHeader)
 	}
-	return false
+}
+
+// head is the row of a file that should be its header.
+type head struct {
+	csvform.Verdict
+	path       string
+	fields     []string
+	skipsRow   bool // scans warn that the table skips data
+	afterBlank bool // blank lines precede it, so that the table may count to another line
+}
+
+func (h head) namesColumns() bool { return h.Header && h.Named > 0 }
+
+// differ reports whether heads differ by more than the columns that later files have added.
+func differ(heads []head) bool {
+	longest := slices.MaxFunc(heads, func(a, b head) int { return len(a.fields) - len(b.fields) })
+	return slices.ContainsFunc(heads, func(h head) bool {
+		return !slices.Equal(csvform.Names(h.fields), csvform.Names(longest.fields[:len(h.fields)]))
+	})
 }
 
 // skipRepeatedHeader returns the statement that skips a header wherever it occurs. It returns "" if the table already has a comment prefix, or if the
@@ -93,33 +124,42 @@ func (d *doctor) skipRepeatedHeader(ctx context.Context, header string) (string,
 	return "alter table " + d.name + " set tblproperties (" + set + ")", nil
 }
 
-// line returns line n of a file, counting from 1. Like inference, it ignores blank lines and lines that begin with comment. It returns "" if the file
-// is shorter or damaged.
-func (t Table) line(ctx context.Context, f File, n int64, comment string) (line string, err error) {
-	if f.Size == 0 {
-		return "", nil
-	}
-	err = t.open(ctx, f.Object, func(_ serde.Spec, table *serde.Table, raw io.Reader) error {
-		in, err := table.OpenInput(f.Path, raw, warning.Discard)
+// heads judges row n of each file, counting from 1. Like inference, it ignores blank lines and lines that begin with
+// comment. It leaves out the files that are shorter or damaged.
+func (t Table) heads(ctx context.Context, files []File, d csvform.Dialect, comment string, n int) ([]head, error) {
+	const compared = 20 // rows below it
+	var heads []head
+	for _, f := range files {
+		if f.Size == 0 {
+			continue
+		}
+		err := t.open(ctx, f.Object, func(_ serde.Spec, table *serde.Table, raw io.Reader) error {
+			h := head{path: f.Path}
+			in, err := table.OpenInput(f.Path, raw, func(w warning.Warning) {
+				if w.Code == serde.RowAsHeader {
+					h.skipsRow = true
+				}
+			})
+			if err != nil {
+				return nil // faults reports it
+			}
+			defer in.Close()
+			text, err := csvform.ReadHead(in, nil)
+			whole := errors.Is(err, io.EOF)
+			if err != nil && !whole && !errors.As(err, new(*textfile.DamagedError)) { // faults reports damage
+				return err
+			}
+			text = bytes.TrimPrefix(text, []byte("\ufeff"))
+			if rows := d.Rows(csvform.Text{Bytes: text, Whole: whole, Comment: comment}, n+compared); len(rows) >= n {
+				h.Verdict = table.Known().Judge(rows[n-1], rows[n:])
+				h.fields, h.afterBlank = rows[n-1].Fields, rows[n-1].Line > n
+				heads = append(heads, h)
+			}
+			return nil
+		})
 		if err != nil {
-			return nil // faults reports it
+			return nil, err
 		}
-		defer in.Close()
-		lines := bufio.NewScanner(in)
-		lines.Buffer(nil, int(table.MaxLine))
-		for lines.Scan() {
-			if lines.Text() == "" || comment != "" && strings.HasPrefix(lines.Text(), comment) {
-				continue
-			}
-			if n--; n == 0 {
-				line = lines.Text()
-				return nil
-			}
-		}
-		if err = lines.Err(); errors.As(err, new(*textfile.DamagedError)) || errors.Is(err, bufio.ErrTooLong) {
-			return nil // faults reports it
-		}
-		return err
-	})
-	return line, err
+	}
+	return heads, nil
 }

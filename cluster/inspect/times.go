@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -106,7 +105,7 @@ type candidate struct {
 // with them. Queries no longer warn about a declaration, so it is for a definition that a person reviews.
 func ProposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) error {
 	if err := proposeTime(ctx, set, found); err != nil { // the rest of the definition is still of use
-		found.Notes = append(found.Notes, "no time column is proposed: "+err.Error())
+		found.Notes = append(found.Notes, warning.Inferred.New("no time column is proposed: "+err.Error()))
 	}
 	return context.Cause(ctx)
 }
@@ -141,9 +140,9 @@ func proposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) 
 		}
 	}
 	found.Notes = append(found.Notes,
-		fmt.Sprintf("%s agrees with the folders in the sample, so setting %s lets filters on it prune partitions",
+		warning.Inferred.Newf("%s agrees with the folders in the sample, so setting %s lets filters on it prune partitions",
 			ast.HiveName(props[property.TimeColumn.Key]), property.TimeColumn.Key),
-		fmt.Sprintf("such filters may miss rows that are more than %s off; winnow doctor finds these rows",
+		warning.Inferred.Newf("such filters may miss rows that are more than %s off; winnow doctor finds these rows",
 			cmp.Or(props[property.TimeSlack.Key], "an hour")))
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 // TestDoctorFormat runs the statements that doctor suggests, and checks that they skip a header but never a row of data.
 func TestDoctorFormat(t *testing.T) {
 	const commas = " row format delimited fields terminated by ','"
+	const skipsOne = " @ tblproperties ('skip.header.line.count'='1')"
 	for _, c := range []struct {
 		name        string
 		definition  string // @ marks the place of LOCATION, if that is not the end
@@ -40,6 +41,8 @@ func TestDoctorFormat(t *testing.T) {
 		{"a row that begins with a column name", "(name string, price double)" + commas, "name,price\na,1.5\nb,2.5\nc,3.5\n|name,7.5\nd,4.5\n", 1, 5, "different lines"},
 		{"a column that was added later", "(id int, n int, m int)" + commas, "id,n\n1,2\n|id,n,m\n3,4,5\n", 1, 2, "have a header"},
 		{"a repeated header and comments", "(id int, n int)" + commas + " @ tblproperties ('comment.prefix'='#')", "1,2\n#x\nid,n\n3,4\n", 0, 3, "repeated"},
+		{"numbers without the declared header", "(id int, n int)" + commas + skipsOne, "1,2\n3,4\n", 0, 1, "a row is skipped as a header"},
+		{"strings without the declared header", "(who string, town string)" + commas + skipsOne, "who,town\nann,Oslo\n|bo,Rome\ncy,Bern\n", 0, 2, "1.csv, where"},
 		{"a header and another delimiter", "(a int, b int)", "a;b\n1;2\n3;4\n", 2, 2, "field delimiter"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -73,7 +73,7 @@ func (r Resolver) define(ctx context.Context, found *sample.Table, name string) 
 	if err != nil {
 		return nil, err
 	}
-	r.Warn(warning.Inferred.New(found.Summary(name)))
+	found.Report(name, r.Warn)
 	return env.CreateTable(st, nil)
 }
 

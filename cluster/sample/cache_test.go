@@ -34,8 +34,8 @@ func TestCacheFollowsFilesAndOptions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !strings.Contains(got.Summary(""), columns) || got.cached != cached {
-			t.Errorf("got %s, cached %t; want %s, %t", got.Summary(""), got.cached, columns, cached)
+		if !strings.Contains(got.summary(""), columns) || got.cached != cached {
+			t.Errorf("got %s, cached %t; want %s, %t", got.summary(""), got.cached, columns, cached)
 		}
 	}
 	write(`{"n":1}`)

@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/sortby"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file classifies files into kinds, each of which can be one table. Paths of one shape form a group. A few files of each group are inspected,
@@ -435,10 +436,10 @@ func lookOf(g *infer.Guess, class string) look {
 const OtherKinds = "files of other kinds are left out: "
 
 // firstKind returns what a single table over t reads, and the listed files of it. The notes say what is left out.
-func (t *tree) firstKind() (sel filesource.Selection, files []connectors.Object, notes []string) {
+func (t *tree) firstKind() (sel filesource.Selection, files []connectors.Object, notes []warning.Warning) {
 	first := t.first()
 	if first.mixed != "" {
-		notes = append(notes, "unsure: "+first.mixed)
+		notes = append(notes, infer.MixedFormats.New("unsure: "+first.mixed))
 	}
 	if t.uniform() {
 		return t.Selection, t.files, notes
@@ -448,7 +449,7 @@ func (t *tree) firstKind() (sel filesource.Selection, files []connectors.Object,
 	}
 	sel, ok := t.selection(first)
 	if !ok {
-		return t.Selection, t.files, []string{"unsure: there are " + inseparable}
+		return t.Selection, t.files, []warning.Warning{infer.MixedFormats.New("unsure: there are " + inseparable)}
 	}
 	var left []string
 	for _, k := range t.kinds {
@@ -467,7 +468,12 @@ func (t *tree) firstKind() (sel filesource.Selection, files []connectors.Object,
 	if sel.Location != t.Location {
 		note = fmt.Sprintf("only '%s' is read, and %s", sel.Location, note)
 	}
-	return sel, first.files, append(notes, note)
+	code := warning.OtherKinds
+	mayBeDamaged := func(o connectors.Object) bool { return !namedAsNoData(o) }
+	if len(t.kinds) == 1 && !slices.ContainsFunc(t.strays.files, mayBeDamaged) { // images and documents have no rows
+		code = warning.Inferred
+	}
+	return sel, first.files, append(notes, code.New(note))
 }
 
 const inseparable = "several kinds of files, and no file name pattern separates them"

@@ -121,7 +121,11 @@ func TestKindsOfFiles(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			told := strings.ReplaceAll(strings.Join(found.Notes, "; "), dir, "")
+			var texts []string
+			for _, n := range found.Notes {
+				texts = append(texts, n.Text)
+			}
+			told := strings.ReplaceAll(strings.Join(texts, "; "), dir, "")
 			read := Named{Location: found.Location, Exclude: strings.Join(found.Exclude, ",")}.Files()
 			if read != dir+c.read || !strings.Contains(told, c.note) {
 				t.Errorf("a query reads %s and tells %q, want %s and %q", read, told, dir+c.read, c.note)

@@ -113,8 +113,8 @@ func (t *guessed) inferPlain(ctx context.Context) (*Table, error) {
 	if slices.ContainsFunc(t.Props, isBatched) {
 		note += ": each row is a batch of events"
 	}
-	plain.notes = slices.Insert(plain.notes, 0, note)
-	plain.Notes = slices.Insert(plain.Notes, 0, note)
+	plain.notes = slices.Insert(plain.notes, 0, infer.Unsure.New(note))
+	plain.Notes = slices.Insert(plain.Notes, 0, plain.notes[0])
 	return plain, nil
 }
 

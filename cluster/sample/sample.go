@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 const (
@@ -53,9 +54,9 @@ type Table struct {
 	set     *connectors.Set
 	store   connectors.Store
 	options infer.Options
-	samples []infer.Sample // nil: the files are not text
-	below   []string       // paths of the listed files, relative to the folder
-	notes   []string       // about the files, whatever the samples show
+	samples []infer.Sample    // nil: the files are not text
+	below   []string          // paths of the listed files, relative to the folder
+	notes   []warning.Warning // about the files, whatever the samples show
 
 	partial bool // the samples do not cover all text
 	unread  bool // some files could not be read
@@ -166,30 +167,67 @@ func (t *Table) Create() (*ast.CreateTable, error) {
 	return list[0].(*ast.CreateTable), nil
 }
 
-// Summary returns one line about the inferred table.
-func (t *Table) Summary(location string) string {
-	names := make([]string, 0, len(t.Columns)+len(t.Partition))
-	for _, c := range append(t.Columns[:len(t.Columns):len(t.Columns)], t.Partition...) {
+// Report tells how the files at location are read: in a note, and in a warning for each doubt and for whatever is left
+// out or changed.
+func (t *Table) Report(location string, warn warning.Func) {
+	var remarks, doubts []string
+	var others []warning.Warning
+	for _, n := range t.allNotes() {
+		switch n.Code {
+		case warning.Inferred:
+			remarks = append(remarks, n.Text)
+		case infer.Unsure:
+			doubts = append(doubts, n.Text)
+		default:
+			others = append(others, n.Code.New(location+": "+n.Text))
+		}
+	}
+	warn(warning.Inferred.New(strings.Join(append([]string{t.summary(location)}, firstNotes(remarks)...), "; ")))
+	for _, w := range others {
+		warn(w)
+	}
+	if len(doubts) > 0 {
+		warn(infer.Unsure.New(location + ": " + strings.Join(firstNotes(doubts), "; ")))
+	}
+}
+
+func firstNotes(notes []string) []string {
+	if len(notes) > maxNotes {
+		return append(notes[:maxNotes], "winnow infer shows more details")
+	}
+	return notes
+}
+
+// summary returns the format and the columns in one line.
+func (t *Table) summary(location string) string {
+	var names []string
+	for _, c := range slices.Concat(t.Columns, t.Partition) {
 		if len(names) == 12 {
 			names = append(names, "…")
 			break
 		}
 		names = append(names, c.Name+" "+c.Type)
 	}
-	text := fmt.Sprintf("%s is read as %s (%s)", location, t.What, strings.Join(names, ", "))
+	return fmt.Sprintf("%s is read as %s (%s)", location, t.What, strings.Join(names, ", "))
+}
+
+// allNotes returns the notes about the table and its columns. Values that do not fit are left to the scan, which knows
+// whether the statement reads them.
+func (t *Table) allNotes() []warning.Warning {
 	notes := slices.Clone(t.Notes)
 	for _, c := range t.Columns {
+		code := infer.Unsure
+		if c.Harmless {
+			code = warning.Inferred
+		}
 		if c.Tell {
-			notes = append(notes, c.Name+" "+c.Note)
+			notes = append(notes, code.New(c.Name+" "+c.Note))
 		}
 	}
-	if empty := t.withoutValues(); len(empty) > 0 {
-		notes = append(notes, "unsure: columns without a value in the sample are strings: "+strings.Join(empty, ", "))
+	if empty := strings.Join(t.withoutValues(), ", "); empty != "" {
+		notes = append(notes, warning.Inferred.New("unsure: columns without a value in the sample are strings: "+empty))
 	}
-	if len(notes) > maxNotes {
-		notes = append(notes[:maxNotes], "winnow infer shows more details")
-	}
-	return strings.Join(append([]string{text}, notes...), "; ")
+	return notes
 }
 
 // withoutValues returns the names of up to maxNamed columns that have no value in the sample. It returns nil if the sample covers all of the data.
@@ -232,7 +270,7 @@ func (t *Table) guess(ctx context.Context, files []connectors.Object, head []byt
 		return nil, refused
 	}
 	if refused != nil {
-		t.notes = append(t.notes, "unsure: not all files can be read: "+refused.Error())
+		t.notes = append(t.notes, infer.Unsure.Newf("unsure: not all files can be read: %v", refused))
 		t.unread = true
 	}
 	if e == brief {

@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Magic numbers at the start of spreadsheet files.
@@ -144,7 +145,7 @@ func guessWorkbook(ctx context.Context, set *connectors.Set, store connectors.St
 		}
 		others := slices.DeleteFunc(slices.Concat(visible, hidden), func(other string) bool { return other == name })
 		if len(others) > 0 && o.Sheet == "" {
-			g.Notes = slices.Insert(g.Notes, 0, "it also has the sheets "+quoted(others)+", which read_xlsx(…, sheet => 'name') reads")
+			g.Notes = slices.Insert(g.Notes, 0, warning.Inferred.New("it also has the sheets "+quoted(others)+", which read_xlsx(…, sheet => 'name') reads"))
 		}
 		return g, nil
 	}
@@ -167,7 +168,7 @@ func quoted(names []string) string {
 func guessSheet(ctx context.Context, book *xlsx.Workbook, name string, o infer.Options) (*infer.Guess, error) {
 	var sheet infer.Sheet
 	var failed, unsaved, zero, computed cellCount
-	var notes []string
+	var notes []warning.Warning
 	for r, err := range book.Rows(ctx, name) {
 		switch {
 		case err != nil:
@@ -175,7 +176,7 @@ func guessSheet(ctx context.Context, book *xlsx.Workbook, name string, o infer.O
 		case o.Skip != nil && r.Number <= *o.Skip:
 			continue
 		case r.Totals:
-			notes = append(notes, fmt.Sprintf("row %d contains the totals of a table and is skipped", r.Number))
+			notes = append(notes, warning.Inferred.Newf("row %d contains the totals of a table and is skipped", r.Number))
 			continue
 		}
 		row := infer.SheetRow{Number: r.Number, Cells: make([]infer.SheetCell, len(r.Cells))}
@@ -193,13 +194,13 @@ func guessSheet(ctx context.Context, book *xlsx.Workbook, name string, o infer.O
 	}
 	const calculate = "open the workbook in a spreadsheet program, and save it"
 	if unsaved.n > 0 {
-		notes = append(notes, fmt.Sprintf("formulas whose results are not in the file are NULL (%s): %s", unsaved, calculate))
+		notes = append(notes, warning.BadValues.Newf("formulas whose results are not in the file are NULL (%s): %s", unsaved, calculate))
 	}
 	if zero.n > 0 && zero.n == computed.n {
-		notes = append(notes, fmt.Sprintf("unsure: all formulas have the result 0 (%s), so they may not have been calculated: %s", zero, calculate))
+		notes = append(notes, infer.Unsure.Newf("unsure: all formulas have the result 0 (%s), so they may not have been calculated: %s", zero, calculate))
 	}
 	if failed.n > 0 {
-		notes = append(notes, fmt.Sprintf("cells that show an error are NULL (%s)", failed))
+		notes = append(notes, warning.BadValues.Newf("cells that show an error are NULL (%s)", failed))
 	}
 	g, place := sheet.Guess(o)
 	g.Handler, g.What, g.Notes = infer.FormatXLSX, "the sheet "+ast.Quote(name)+" of a workbook"+g.What, append(notes, g.Notes...)

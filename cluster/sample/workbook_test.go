@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // cellXML returns a cell of a test. 'text is a text, #… an error, =v a formula with the result v, and v@n a number with cell style n.
@@ -119,7 +120,7 @@ func readFolder(t *testing.T, files map[string][]byte, o infer.Options) (table, 
 	if rows.Err() != nil || len(lines) != found.Records {
 		t.Errorf("%d rows were read (%v), and %d were sampled", len(lines), rows.Err(), found.Records)
 	}
-	return props["columns"] + " " + props["columns.types"] + "\n" + strings.Join(lines[max(0, len(lines)-3):], "\n"), found.Summary("")
+	return props["columns"] + " " + props["columns.types"] + "\n" + strings.Join(lines[max(0, len(lines)-3):], "\n"), reportOf(found)
 }
 
 func TestWorkbook(t *testing.T) {
@@ -179,4 +180,9 @@ func TestWorkbookChoice(t *testing.T) {
 			t.Errorf("got %q, want %q in it", summary, c.says)
 		}
 	}
+}
+
+func reportOf(t *Table) (text string) {
+	t.Report("", func(w warning.Warning) { text += w.Text + "\n" })
+	return text
 }

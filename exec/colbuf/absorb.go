@@ -28,6 +28,7 @@ func (c *Counts) add(o *Counts) {
 	c.FewFields += o.FewFields
 	c.Unclosed += o.Unclosed
 	c.StrayQuotes += o.StrayQuotes
+	c.LostEscapes += o.LostEscapes
 	c.UnknownKeys += o.UnknownKeys
 	c.Recoded += o.Recoded
 	c.LeftOut += o.LeftOut

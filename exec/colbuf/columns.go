@@ -33,10 +33,11 @@ type Counts struct {
 	FewFields    int64 // records with several fields, but fewer than the table has columns
 	Unclosed     int64 // CSV records that end within quotes, delimited records that end with the escape character
 	StrayQuotes  int64 // CSV records with quotes that RFC 4180 does not allow, which are kept as text
+	LostEscapes  int64 // escape characters that CSV values have lost although they escape nothing
 	UnknownKeys  int64 // keys of records that are read whole, for which the table has no column or field
 	Recoded      int64 // records that are not UTF-8, and were read as Windows-1252
 	LeftOut      int64 // records that the filters reject
-	// InValues is the part of BadUTF8 and Unclosed that depends on which values were decoded and is not recorded in any column's log of oddities.
+	// InValues is the part of BadUTF8, Unclosed and LostEscapes that depends on which values were decoded and is not recorded in any column's log of oddities.
 	InValues int64
 
 	// Unread is the start of the first record that BadRows counts, if the format keeps it. UnreadAt is the number of records before it

@@ -25,7 +25,7 @@ func TestAgreesWithStandardLibrary(t *testing.T) {
 		if err := csv.NewWriter(&text).WriteAll(want); err != nil {
 			t.Fatal(err)
 		}
-		rows, _ := Dialect{Sep: ',', Quote: '"'}.Rows(Text{Bytes: []byte(text.String()), Whole: true}, math.MaxInt)
+		rows := Dialect{Sep: ',', Quote: '"'}.Rows(Text{Bytes: []byte(text.String()), Whole: true}, math.MaxInt)
 		if !slices.EqualFunc(rows, want, func(r Row, fields []string) bool { return r.Flaws == 0 && slices.Equal(r.Fields, fields) }) {
 			t.Fatalf("%q is read as %+v", text.String(), rows)
 		}

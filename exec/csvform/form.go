@@ -40,7 +40,7 @@ const fittedRows = 6
 func (d *Detector) Form(file string, head []byte, whole bool) Form {
 	t := Text{Bytes: head, Whole: whole, Comment: d.Comment}
 	f := Form{Dialect: d.Dialect, Point: d.Point}
-	rows, _ := f.Rows(t, d.Skip+fittedRows)
+	rows := f.Rows(t, d.Skip+fittedRows)
 	if len(rows) == 0 {
 		return f
 	}
@@ -54,7 +54,7 @@ func (d *Detector) Form(file string, head []byte, whole bool) Form {
 			f.Dialect = found.Dialect
 		}
 	}
-	rows, _ = f.Rows(t, sniffedRows)
+	rows = f.Rows(t, sniffedRows)
 	if len(rows) == 0 {
 		return f
 	}

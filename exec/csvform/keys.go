@@ -84,3 +84,33 @@ func (d *Detector) has(name string) bool {
 	_, ok := d.index.spelt[name]
 	return ok
 }
+
+// SameName reports whether field is name, apart from case, spaces and punctuation.
+func SameName(field, name string) bool {
+	i := 0
+	for _, c := range []byte(field) {
+		if isPunctuation(c) {
+			continue
+		}
+		for i < len(name) && isPunctuation(name[i]) {
+			i++
+		}
+		if i == len(name) || c != name[i] && (c|0x20 != name[i]|0x20 || c|0x20 < 'a' || c|0x20 > 'z') {
+			return false
+		}
+		i++
+	}
+	for i < len(name) && isPunctuation(name[i]) {
+		i++
+	}
+	return i == len(name) && i > 0
+}
+
+// isPunctuation reports whether SameName ignores a byte.
+func isPunctuation(c byte) bool {
+	switch c {
+	case ' ', '\t', '"', '\'', '_', '-', '.', '(', ')', '[', ']', 0xc2, 0xa0:
+		return true
+	}
+	return false
+}

@@ -63,6 +63,22 @@ func FindLayout(rows []Row, tabular bool) Layout {
 	return first
 }
 
+// FindSheetLayout is FindLayout for a worksheet. Notes in scattered cells above its table can look like a header with
+// gaps, so the first row without a gap is judged too.
+func FindSheetLayout(rows []Row) Layout {
+	l := FindLayout(rows, true)
+	isFull := func(r Row) bool { return len(r.Fields) > 0 && !slices.Contains(r.Fields, "") }
+	hasValue := func(r Row) bool { return slices.ContainsFunc(r.Fields, isValue) }
+	at := slices.IndexFunc(rows, isFull)
+	if isFull(Row{Fields: l.Header}) || at <= l.Titles || slices.IndexFunc(rows, hasValue) != at+1 {
+		return l
+	}
+	if lower := LayoutAt(rows, at, true); lower.Header != nil && lower.Sure {
+		return lower
+	}
+	return l
+}
+
 // firstAfterComments returns the index of the first row that is not a comment. If the last comment line names the columns, as in "# id,name", it returns
 // the index of that line instead.
 func firstAfterComments(rows []Row, width int) int {
@@ -75,7 +91,7 @@ func firstAfterComments(rows []Row, width int) int {
 		at > 1 && wide(rows[at-2]) && wide(rows[at-1]) && width > 2 {
 		return slices.IndexFunc(rows, func(r Row) bool { return !r.isComment() || wide(r) }) // values such as #ff0000
 	}
-	if header, sure := isHeader(rows[at], rows[at+1:], false); wide(rows[at-1]) && !(header && sure) {
+	if v := (Known{}).Judge(rows[at], rows[at+1:]); wide(rows[at-1]) && !(v.Header && v.Sure) {
 		return at - 1
 	}
 	return at
@@ -131,11 +147,11 @@ func LayoutAt(rows []Row, at int, tabular bool) Layout {
 	if hasRowNames(first, data) {
 		first.Fields = slices.Insert(slices.Clone(first.Fields), 0, "")
 	}
-	var header bool
-	if header, l.Sure = isHeader(first, data, tabular); header {
+	v := Known{Tabular: tabular}.Judge(first, data)
+	if v.Header {
 		l.Header = first.Fields
 	}
-	l.Units = l.Units && header
+	l.Sure, l.Units = v.Sure, l.Units && v.Header
 	return l
 }
 

@@ -25,9 +25,8 @@ type Text struct {
 	Comment string // lines that begin with it are not rows; "": none
 }
 
-// Rows parses the records of t and skips blank records. The parameter most limits the number of rows. The result blank is the number of skipped records
-// that contain separators.
-func (d Dialect) Rows(t Text, most int) (rows []Row, blank int) {
+// Rows parses the records of t and skips blank records. The parameter most limits the number of rows.
+func (d Dialect) Rows(t Text, most int) (rows []Row) {
 	ignored, cutter := textfile.Ignored{Blank: true, Separator: d.Sep, Comment: []byte(t.Comment)}, Cutter{Dialect: d}
 	var values []byte
 	var ends []int
@@ -56,12 +55,10 @@ func (d Dialect) Rows(t Text, most int) (rows []Row, blank int) {
 			r.Quoted, r.Flaws = cutter.Quoted, cutter.Stray+cutter.Unclosed
 			r.Open = cutter.Unclosed > 0
 			rows = append(rows, r)
-		} else if d.Sep != ' ' && ignored.IsBlank(rec) && bytes.IndexByte(rec, d.Sep) >= 0 {
-			blank++
 		}
 		b, line = b[n:], line+1+inner
 	}
-	return rows, blank
+	return rows
 }
 
 // filled returns the number of non-blank fields.
@@ -78,6 +75,9 @@ func (r Row) filled() (n int) {
 func (r Row) hasOnlyValues() bool {
 	return !slices.ContainsFunc(r.Fields, func(f string) bool { return kindOf(f) == word })
 }
+
+// MayBeData reports whether r lacks the marks of a line that is not data.
+func (r Row) MayBeData() bool { return !r.isComment() && !r.namesSeparator() }
 
 // isComment reports whether a row begins with a comment marker that is usual in data files.
 func (r Row) isComment() bool {

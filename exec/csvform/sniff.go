@@ -253,7 +253,7 @@ func (f Found) quotes() (quoted, flaws int) {
 // the last fields of the header. Fields that contain another separator or stray quotes lower the score.
 func try(t Text, d Dialect) Found {
 	f := Found{Dialect: d}
-	f.rows, _ = d.Rows(t, sniffedRows)
+	f.rows = d.Rows(t, sniffedRows)
 	rows := slices.DeleteFunc(slices.Clone(f.rows), Row.isComment)
 	if len(rows) == 0 {
 		rows = f.rows

@@ -18,7 +18,7 @@ const triedStarts = 20
 func (d Dialect) RowsWithin(lines []byte, comment string, width int) []Row {
 	best, least := lines, math.MaxInt
 	for rest, tried := lines, 0; len(rest) > 0 && tried < triedStarts && least > 0 && d.Quote != 0 && bytes.IndexByte(lines, d.Quote) >= 0; tried++ {
-		rows, _ := d.Rows(Text{Bytes: rest, Comment: comment}, triedStarts)
+		rows := d.Rows(Text{Bytes: rest, Comment: comment}, triedStarts)
 		bad := 0
 		for _, r := range rows {
 			if r.Flaws > 0 || len(r.Fields) != width {
@@ -31,7 +31,7 @@ func (d Dialect) RowsWithin(lines []byte, comment string, width int) []Row {
 		_, n := textfile.AnyLine{}.Next(rest, true)
 		rest = rest[n:]
 	}
-	rows, _ := d.Rows(Text{Bytes: best, Whole: true, Comment: comment}, math.MaxInt)
+	rows := d.Rows(Text{Bytes: best, Whole: true, Comment: comment}, math.MaxInt)
 	if len(best) < len(lines) && len(rows) > 0 {
 		rows[0].Long = true // the file has such records
 	}
@@ -81,8 +81,8 @@ func (d Dialect) needsQuotes(parts [][]byte) (needs bool) {
 		if !bytes.Contains(text, []byte{d.Sep, '"'}) && !bytes.Contains(text, []byte("\n\"")) {
 			continue
 		}
-		plain, _ := d.Rows(Text{Bytes: text, Whole: true}, math.MaxInt)
-		rows, _ := quoting.Rows(Text{Bytes: text, Whole: true}, math.MaxInt)
+		plain := d.Rows(Text{Bytes: text, Whole: true}, math.MaxInt)
+		rows := quoting.Rows(Text{Bytes: text, Whole: true}, math.MaxInt)
 		width := UsualWidth(plain)
 		even := !slices.ContainsFunc(plain, func(r Row) bool { return len(r.Fields) != width })
 		if slices.ContainsFunc(rows, func(r Row) bool { return r.Flaws > 0 || r.Long && even }) {
@@ -94,7 +94,7 @@ func (d Dialect) needsQuotes(parts [][]byte) (needs bool) {
 }
 
 func (d Dialect) flaws(text []byte) (n int) {
-	rows, _ := d.Rows(Text{Bytes: text}, math.MaxInt)
+	rows := d.Rows(Text{Bytes: text}, math.MaxInt)
 	for _, r := range rows {
 		n += r.Flaws
 	}

@@ -204,6 +204,7 @@ func bindParseUnix(name string, args []Arg) (Bound, error) {
 	p := newPatternArg(name, args, 1)
 	return Bound{Casts: casts, Type: datatype.BigInt, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		texts, pattern := bytesOf(args[0]), p.of(c, args[1])
+		var century centuryCheck
 		o := newFixed[int64](c, datatype.BigInt, n, args...)
 		for i := range o.vals {
 			if o.null(i) {
@@ -214,7 +215,9 @@ func bindParseUnix(name string, args []Arg) (Bound, error) {
 			if ok {
 				o.vals[i], _, ok = f.Parse(texts.at(i), c.Session.Zone)
 			}
-			if !ok {
+			if ok {
+				century.note(c, f, o.vals[i])
+			} else {
 				o.setNull(i)
 			}
 		}
@@ -356,6 +359,7 @@ func bindPercentParse(name string, compile func(string) (*javatime.Format, error
 func parseRows(c *Ctx, args []Vec, n int, formats func(i int) ([]*javatime.Format, error)) (arrow.Array, error) {
 	o := newFixed[decimal128.Num](c, datatype.Timestamp, n, args...)
 	texts := bytesOf(args[0])
+	var century centuryCheck
 	for i := range o.vals {
 		if o.null(i) {
 			continue
@@ -369,6 +373,7 @@ func parseRows(c *Ctx, args []Vec, n int, formats func(i int) ([]*javatime.Forma
 		for _, f := range list {
 			if sec, nano, ok := f.Parse(texts.at(i), c.Session.Zone); ok {
 				o.vals[i] = toLocal(datatype.TimestampOf(sec, nano), c.Session.Zone)
+				century.note(c, f, sec)
 				found = true
 				break
 			}

@@ -2,6 +2,7 @@ package javatime
 
 import (
 	"math/bits"
+	"slices"
 	"time"
 
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -364,4 +365,11 @@ func (p *parsed) time() (sec int64, nano int32, ok bool) {
 		}
 	}
 	return sec, nano, true
+}
+
+// HasShortYear reports whether the pattern reads a year from two digits.
+func (f *Format) HasShortYear() bool {
+	return slices.ContainsFunc(f.items, func(it item) bool {
+		return it.kind == reduced || (f.simple && it.field == yearOfEra && it.least == 2)
+	})
 }

@@ -2,6 +2,7 @@ package serde
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
@@ -119,6 +120,8 @@ type csv struct {
 	spark    bool            // see csvSpark
 	null     string          // with spark: the text of NULL
 	cutter   *csvform.Cutter // cuts the records of a fileForm; nil: opencsv's or Spark's rules do
+	opencsv  bool            // with cutter: escapes, and spaces before quotes, follow the rules of opencsv
+	lost     []int           // the fields of the current record, once for each escape that they have lost
 	width    int             // fields of a record; the columns after them are NULL
 	trailing bool            // see fileForm
 	place    []int
@@ -158,7 +161,13 @@ func (d *csv) decode(rec []byte, out *colbuf.Columns) {
 	d.texts.Counts = &out.Counts
 	d.saved.Save(out)
 	col := 0
+	d.lost = d.lost[:0]
 	switch {
+	case d.opencsv && d.differsInOpenCSV(rec):
+		if d.trailing {
+			rec = bytes.TrimSuffix(rec, []byte{d.sep})
+		}
+		col = d.fields(rec, out)
 	case d.cutter != nil:
 		col = d.cutFields(rec, out)
 	case d.spark && len(bytes.TrimLeft(rec, " \t")) == 0:
@@ -174,8 +183,38 @@ func (d *csv) decode(rec []byte, out *colbuf.Columns) {
 			out.Cols[o].AppendNull()
 		}
 	}
+	if len(d.lost) > 0 {
+		d.countLost(d.lostInValues(out), out)
+	}
 	if d.saved.Meets(d.where, out) {
 		out.AddRows(1)
+	}
+}
+
+// lostInValues counts the lost escapes in the values that matter, as csvChunk does: in all that are needed, or in those
+// that are tested until a condition rejects the row.
+func (d *csv) lostInValues(out *colbuf.Columns) (n int) {
+	rejects := slices.IndexFunc(d.where, func(c colbuf.Condition) bool { return !c.Holds(out.Cols[c.Output]) })
+	for _, field := range d.lost {
+		needed := field < d.width && d.place[field] >= 0
+		tested := slices.ContainsFunc(d.where[:rejects+1], func(c colbuf.Condition) bool { return c.Column == field })
+		if needed && (rejects < 0 || tested) {
+			n++
+		}
+	}
+	return n
+}
+
+// differsInOpenCSV reports whether rec has an escape, or a quote after a separator and a space.
+func (d *csv) differsInOpenCSV(rec []byte) bool {
+	return bytes.IndexByte(rec, d.escape) >= 0 || bytes.Contains(rec, []byte{d.sep, ' ', d.quote})
+}
+
+// countLost counts n escapes that escaped nothing.
+func (d *csv) countLost(n int, out *colbuf.Columns) {
+	if d.escape != 0 {
+		out.Counts.LostEscapes += int64(n)
+		out.Counts.InValues += int64(n)
 	}
 }
 
@@ -216,6 +255,8 @@ func (d *csv) fields(rec []byte, out *colbuf.Columns) (col int) {
 			if (quoted || d.inField) && i+1 < len(rec) && (rec[i+1] == d.quote || rec[i+1] == d.escape) {
 				i++
 				d.field = append(d.field, rec[i])
+			} else {
+				d.lost = append(d.lost, col)
 			}
 		case c == d.quote:
 			if (quoted || d.inField) && i+1 < len(rec) && rec[i+1] == d.quote {

@@ -23,7 +23,7 @@ func newCSVChunk(framing textfile.Framing, d *csv) Decoder {
 	_, c.multiline = framing.(textfile.Quoted)
 	q := textscan.Quoting{
 		Sep: d.sep, Quote: d.quote, Escape: d.escape,
-		Doubled: !d.spark, FoldsBreaks: !d.spark, DropsEscapes: d.cutter == nil && !d.spark,
+		Doubled: !d.spark, FoldsBreaks: !d.spark, DropsEscapes: (d.cutter == nil || d.opencsv) && !d.spark,
 	}
 	if d.escape == d.quote {
 		q.Escape, q.Doubled = 0, true
@@ -56,6 +56,8 @@ func (d *csvChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 		}
 		from = next
 	}
+	d.countLost(d.scanner.Dropped, out)
+	d.scanner.Dropped = 0
 	out.CountBadUTF8(row)
 	return nil
 }

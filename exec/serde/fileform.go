@@ -2,6 +2,7 @@ package serde
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"slices"
@@ -127,6 +128,9 @@ func (t *Table) readForm(path string, text io.Reader) (all io.Reader, notes file
 	}
 	found := t.detector.Form(path, head, errors.Is(err, io.EOF))
 	form := &fileForm{Dialect: found.Dialect, trailing: found.Trailing, lines: t.declared.lines || found.Multiline, point: found.Point}
+	if t.followsOpenCSV() && form.Sep != t.declared.Sep { // another delimiter is no evidence against the other rules
+		form.Quote, form.Escape = cmp.Or(form.Quote, t.declared.Quote), cmp.Or(form.Escape, t.declared.Escape)
+	}
 	form.columns, notes = t.match(path, found)
 	if !errors.Is(err, io.EOF) {
 		notes.err = err
@@ -136,6 +140,11 @@ func (t *Table) readForm(path string, text io.Reader) (all io.Reader, notes file
 	}
 	notes.undivided = form.lines || t.Header > 1 || t.Header == 1 && t.ignored().Has(firstLineOf(head))
 	return io.MultiReader(bytes.NewReader(t.head), text), notes
+}
+
+// followsOpenCSV reports whether the table has the rules of Hive's OpenCSVSerde, which detection must not change.
+func (t *Table) followsOpenCSV() bool {
+	return t.Format.Name == "csv" && !property.Exact.Get(t.spec.props) && !csvSpark(t.spec.props)
 }
 
 func firstLineOf(text []byte) []byte {
@@ -167,9 +176,9 @@ func (t *Table) match(path string, found csvform.Form) (columns []int, notes fil
 		return t.declared.columns, notes
 	case found.Names == nil:
 		if found.Titles == 1 && usual != 1 {
-			notes.warning = warning.GuessedHeader.Newf("the first line of %s is skipped as a title", path)
+			notes.warning = SkippedLines.Newf("the first line of %s is skipped as a title", path)
 		} else if found.Titles > 0 && found.Titles != usual {
-			notes.warning = warning.GuessedHeader.Newf("the first %d lines of %s are skipped as titles", found.Titles, path)
+			notes.warning = SkippedLines.Newf("the first %d lines of %s are skipped as titles", found.Titles, path)
 		} else if found.Titles != usual && found.Width > 0 {
 			notes.warning = warning.GuessedHeader.Newf("%s has no header, "+
 				"so its fields are read in the order of the columns: %s", path, someNames(names))
@@ -187,7 +196,7 @@ func (t *Table) match(path string, found csvform.Form) (columns []int, notes fil
 			"so its rows are NULL: %s", path, someNames(notes.unknown))
 		return columns, notes
 	case found.Skip() > 1 && found.Skip() != usual:
-		notes.warning = warning.GuessedHeader.Newf("the first %d lines of %s are skipped as titles and a header",
+		notes.warning = SkippedLines.Newf("the first %d lines of %s are skipped as titles and a header",
 			found.Skip(), path)
 	case !found.Sure:
 		notes.warning = warning.GuessedHeader.Newf("the first line of %s is skipped as a header, but might be data: %s",
@@ -244,13 +253,4 @@ func (t *Table) IsStated(column int) bool {
 // Lacks reports whether the file that was opened last has no field for a column.
 func (t *Table) Lacks(column int) bool {
 	return t.form != nil && !slices.Contains(t.form.columns, column)
-}
-
-// EndsWithTotal reports whether the last record of b, which holds whole records, is labelled as a total.
-func (t *Table) EndsWithTotal(b []byte) bool {
-	if t.detector == nil || t.Footer > 0 {
-		return false
-	}
-	b = bytes.TrimRight(b, "\r\n")
-	return t.form.IsCalledTotal(b[bytes.LastIndexAny(b, "\r\n")+1:])
 }

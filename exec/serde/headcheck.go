@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/textfile"
@@ -21,6 +22,7 @@ func (t *Table) checkHead(path string, head []byte, warn warning.Func) bool {
 	}
 	l := headCheck{t: t, csv: t.Format.Name == "csv", sep: t.sep, columns: len(t.spec.Columns)}
 	l.sample(head)
+	l.checkSkipped(path, warn)
 	if len(l.lines) == 0 {
 		return false
 	}
@@ -168,6 +170,7 @@ type headCheck struct {
 	sep        byte
 	columns    int
 	lines      []firstLine // the first lines with text that are no comments
+	skipped    []byte      // the last of the lines that the table skips as its header
 	blanks     int         // number of lines without text
 	hashes     int         // number of the table's header lines that begin with #
 	comments   int         // number of comment lines
@@ -181,18 +184,7 @@ type firstLine struct {
 	text   []byte
 	number int // its number among the lines with text, from 1
 	blanks int // number of blank lines before it
-	form   lineForm
-	full   bool // no column is empty
 }
-
-// lineForm classifies a line by the contents of its numeric and time columns.
-type lineForm uint8
-
-const (
-	mixedLine lineForm = iota // words and values, or there are no such columns
-	wordsLine                 // words only, as in a header
-	dataLine                  // values only
-)
 
 // sampled is the number of lines that headCheck examines.
 const sampled = 12
@@ -217,6 +209,7 @@ func (l *headCheck) sample(head []byte) {
 		case skip.Has(line):
 		case header > 0:
 			header--
+			l.skipped = line
 			if len(line) > 0 && line[0] == '#' {
 				l.hashes++
 			} else {
@@ -313,17 +306,17 @@ func (l *headCheck) cutField(line []byte) (field, rest []byte, more bool) {
 	return line, nil, false
 }
 
-// readFields classifies each line up to and including the first data line, and detects quotes and spaces around fields. It examines later lines only if
-// they can still change the outcome, because this check runs for every file.
+// readFields detects quotes and spaces around fields. It examines later lines only if they can still change the
+// outcome, because this check runs for every file.
 func (l *headCheck) readFields() {
-	data, null := false, property.NullFormat.Get(l.t.spec.props)
-	for i := range l.lines {
-		if data && l.spaced != l.separators && bytes.IndexByte(l.lines[i].text, '"') < 0 {
+	for _, line := range l.lines {
+		if l.spaced != l.separators && (l.csv || bytes.IndexByte(line.text, '"') < 0) {
 			continue
 		}
-		words, values, filled, opened := 0, 0, 0, false
-		field, rest, more := l.cutField(l.lines[i].text)
-		for n := 0; ; n++ {
+		opened := false
+		for rest, more := line.text, true; more; {
+			var field []byte
+			field, rest, more = l.cutField(rest)
 			if len(rest) > 1 && rest[0] != '"' {
 				l.separators++
 				if rest[0] == ' ' {
@@ -332,92 +325,52 @@ func (l *headCheck) readFields() {
 			}
 			if len(field) > 1 {
 				opened = opened || field[0] == '"'
-				l.quoted = l.quoted || opened && field[len(field)-1] == '"'
+				l.quoted = l.quoted || (opened && field[len(field)-1] == '"')
 			}
-			if n < l.columns && len(field) > 0 {
-				filled++
-			}
-			if n < l.columns && l.t.isTyped(n) && string(field) != null {
-				switch word, value := wordOrValue(field); {
-				case word:
-					words++
-				case value:
-					values++
-				}
-			}
-			if !more {
-				break
-			}
-			field, rest, more = l.cutField(rest)
-		}
-		l.lines[i].full = filled == l.columns
-		switch {
-		case words > 0 && values == 0:
-			l.lines[i].form = wordsLine
-		case values > 0 && words == 0:
-			l.lines[i].form = dataLine
-			data = true
 		}
 	}
 }
 
-// isTyped reports whether a column has numbers or times.
-func (t *Table) isTyped(column int) bool {
-	switch typ := t.Types[column].(type) {
-	case *arrow.Date32Type, *datatype.TimestampType, *datatype.TimestampLTZType:
-		return true
-	default:
-		return datatype.IsNumeric(typ)
+// row returns the fields of line, which share its memory.
+func (l *headCheck) row(line []byte) csvform.Row {
+	r := csvform.Row{Fields: make([]string, 0, l.columns)}
+	for more := true; more; {
+		var field []byte
+		field, line, more = l.cutField(line)
+		r.Fields = append(r.Fields, colbuf.String(bytes.Trim(field, `"`)))
 	}
+	return r
 }
 
-// wordOrValue classifies a field as a word, such as a name in a header, or as a value, meaning a number or time. A value may contain a few letters, such
-// as a month name or a currency. A placeholder for a missing value is neither a word nor a value.
-func wordOrValue(b []byte) (word, value bool) {
-	letters, digits := 0, 0
-	for _, c := range b {
-		switch {
-		case c >= '0' && c <= '9':
-			digits++
-		case c|0x20 >= 'a' && c|0x20 <= 'z' || c >= 0x80:
-			letters++
+// rows yields the sampled lines.
+func (l *headCheck) rows(yield func(csvform.Row) bool) {
+	for _, line := range l.lines {
+		if !yield(l.row(line.text)) {
+			return
 		}
 	}
-	if digits > 0 && letters < 4 {
-		return false, true
-	}
-	if letters == 0 {
-		return false, false
-	}
-	for _, none := range []string{"null", "na", "n/a", "nan", "none", "nil", "unknown", "inf", "infinity", "true", "false", "#n/a"} {
-		if bytes.EqualFold(bytes.TrimSpace(b), []byte(none)) {
-			return false, false
-		}
-	}
-	return true, false
 }
 
 // header returns the number of lines above the data, and whether the last of them has the names of the columns.
 func (l *headCheck) header() (n int, names bool) {
-	if l.columns < 2 {
+	if l.columns < 2 { // a word is as likely a bad value
 		return 0, false
 	}
-	for i, line := range l.lines {
-		if line.form == dataLine {
-			return n, names
-		}
-		if l.isHeader(line.text) {
-			n, names = i+1, true
-		} else if line.full && line.form == mixedLine {
-			break // probably data
-		} else if line.form == wordsLine || !bytes.ContainsFunc(line.text, func(r rune) bool { return r >= '0' && r <= '9' || r >= 'A' }) {
-			n, names = i+1, false // words, or a line of dashes
+	n, last := l.t.Known().AboveData(l.rows)
+	return n, last.Named == l.columns
+}
+
+// Known returns what the definition of t tells the header detector.
+func (t *Table) Known() csvform.Known {
+	if t.known.Columns == nil {
+		t.known.Null = property.NullFormat.Get(t.spec.props)
+		for _, c := range t.spec.Columns {
+			isTime := c.Type.ID() == arrow.DATE32 || datatype.IsTimestamp(c.Type)
+			typed := isTime || datatype.IsNumeric(c.Type)
+			t.known.Columns = append(t.known.Columns, csvform.Declared{Name: c.Name, Typed: typed})
 		}
 	}
-	if names {
-		return n, true
-	}
-	return 0, false // there is no data below: all lines are like that
+	return t.known
 }
 
 // headerLines returns the value of 'skip.header.line.count' that skips the first n entries of l.lines. Blank lines are included in the count only if
@@ -444,21 +397,6 @@ func (l *headCheck) blanksAbove(n int) int {
 	return l.lines[n-1].blanks
 }
 
-// isHeader reports whether line has the names of the columns, in any spelling that sameName accepts.
-func (l *headCheck) isHeader(line []byte) bool {
-	if l.columns < 2 {
-		return false
-	}
-	field, rest, more := l.cutField(line)
-	for i := range l.columns {
-		if !sameName(field, l.t.spec.Columns[i].Name) || more != (i+1 < l.columns) {
-			return false
-		}
-		field, rest, more = l.cutField(rest)
-	}
-	return true
-}
-
 // Misplaced looks for a column whose position in the header line differs from its position in the table. It returns a message fragment that names the
 // column and both positions, or "" if there is no such column.
 func (t *Table) Misplaced(header []byte) string {
@@ -466,54 +404,19 @@ func (t *Table) Misplaced(header []byte) string {
 	if l.sep == 0 || len(header) == 0 || t.detector != nil && t.detector.Header {
 		return ""
 	}
-	var fields [][]byte
-	for rest, more := bytes.TrimRight(header, "\r\n"), true; more; {
-		var field []byte
-		field, rest, more = l.cutField(rest)
-		fields = append(fields, field)
-	}
+	fields := l.row(bytes.TrimRight(header, "\r\n")).Fields
 	inPlace := func(i int) bool {
-		return i < min(len(fields), l.columns) && sameName(fields[i], t.spec.Columns[i].Name)
+		return i < min(len(fields), l.columns) && csvform.SameName(fields[i], t.spec.Columns[i].Name)
 	}
 	for at, field := range fields {
 		if inPlace(at) {
 			continue
 		}
 		for i, c := range t.spec.Columns {
-			if sameName(field, c.Name) && !inPlace(i) {
+			if csvform.SameName(field, c.Name) && !inPlace(i) {
 				return fmt.Sprintf("%s at position %d, the table at position %d", c.Name, at+1, i+1)
 			}
 		}
 	}
 	return ""
-}
-
-// sameName reports whether field is name, apart from case, spaces and punctuation.
-func sameName(field []byte, name string) bool {
-	i := 0
-	for _, c := range field {
-		if aside(c) {
-			continue
-		}
-		for i < len(name) && aside(name[i]) {
-			i++
-		}
-		if i == len(name) || c != name[i] && (c|0x20 != name[i]|0x20 || c|0x20 < 'a' || c|0x20 > 'z') {
-			return false
-		}
-		i++
-	}
-	for i < len(name) && aside(name[i]) {
-		i++
-	}
-	return i == len(name) && i > 0
-}
-
-// aside reports whether sameName ignores a byte.
-func aside(c byte) bool {
-	switch c {
-	case ' ', '\t', '"', '\'', '_', '-', '.', '(', ')', '[', ']', 0xc2, 0xa0:
-		return true
-	}
-	return false
 }

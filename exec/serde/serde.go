@@ -198,6 +198,9 @@ type Table struct {
 	sep        byte // see separator
 	files      textfile.Opener
 	skipsBlank bool
+	known      csvform.Known // see Known
+	lastHeader string        // a skipped line that was found not to be data
+	probe      *probe        // nil until it is needed
 
 	declared, form *fileForm         // by the definition, and of the file opened last; nil unless props.hasForms
 	lineFraming    textfile.Framing  // of a form without line breaks in fields

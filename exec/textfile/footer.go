@@ -6,6 +6,7 @@ type footer struct {
 	records int    // in held
 	spare   []byte // of the chunk that was returned last
 	err     error  // comes after held
+	last    Chunk  // the newest of held; its bytes stay until the next is held
 }
 
 type heldChunk struct {
@@ -58,6 +59,7 @@ func (f *footer) hold(c Chunk, framing Framing) {
 	}
 	f.held = append(f.held, h)
 	f.records += h.records
+	f.last = h.Chunk
 }
 
 func (f *footer) pop() heldChunk {
@@ -67,4 +69,24 @@ func (f *footer) pop() heldChunk {
 	f.records -= first.records
 	f.spare = first.Data
 	return first
+}
+
+// FooterAboveBlank returns the last record of the footer if an ignored blank line follows it, and else nil. It is
+// called after io.EOF.
+func (r *Reader) FooterAboveBlank() (rec []byte) {
+	last := r.footer.last
+	if r.blankAt <= last.Offset {
+		return nil
+	}
+	_, rec = lastRecord(r.framing, last.Data)
+	return rec
+}
+
+// lastRecord returns the last of the whole records in b, and where it begins.
+func lastRecord(f Framing, b []byte) (start int, rec []byte) {
+	for at, n := 0, 0; at < len(b); at += n {
+		start = at
+		rec, n = f.Next(b[at:], true)
+	}
+	return start, rec
 }

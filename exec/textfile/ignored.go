@@ -81,6 +81,8 @@ func (r *Reader) nextData() (Chunk, error) {
 				r.rest = c
 			case !r.Ignored.Has(c.Data):
 				return c, nil
+			default:
+				r.noteIgnored(c.Data, c.Offset)
 			}
 			continue
 		}
@@ -88,6 +90,7 @@ func (r *Reader) nextData() (Chunk, error) {
 		for n < len(c.Data) {
 			rec, adv := r.nextOfRest(c.Data[n:])
 			if r.Ignored.Has(rec) {
+				r.noteIgnored(rec, c.Offset+int64(n))
 				r.rest.Data, r.rest.Offset = c.Data[n+adv:], c.Offset+int64(n+adv)
 				break
 			}
@@ -111,3 +114,16 @@ func (r *Reader) nextOfRest(b []byte) (rec []byte, advance int) {
 	r.sizes = r.sizes[1:]
 	return b[:advance], advance
 }
+
+func (r *Reader) noteIgnored(rec []byte, offset int64) {
+	if !r.Ignored.IsBlank(rec) {
+		return
+	}
+	r.blankAt = offset
+	if sep := r.Ignored.Separator; sep != ' ' && bytes.IndexByte(rec, sep) >= 0 {
+		r.emptyRows++
+	}
+}
+
+// EmptyRows returns how many records below the header were ignored that have fields, all of them empty.
+func (r *Reader) EmptyRows() int64 { return r.emptyRows }

@@ -23,6 +23,9 @@ type Range struct {
 	Footer int // records to drop at its end, which the range must reach
 	// First holds the bytes, starting at Offset, that precede those of the source. They are read in place and never modified.
 	First []byte
+	// Withholds reports whether a record may be a summary of its file. If the last record of the range is such a one,
+	// it is left to Reader.Withheld. It may be nil, and needs records that are lines.
+	Withholds func(rec []byte) bool
 }
 
 // Chunk is a run of records.
@@ -51,6 +54,9 @@ type Reader struct {
 	header     int
 	names      []byte // the last record of the header
 	footer     footer
+	withheld   withheld
+	emptyRows  int64 // ignored records that have separators
+	blankAt    int64 // offset of the last ignored blank record
 	rest       Chunk // the part of a chunk with ignored records that Next has not returned yet
 	quoted     QuotedCutter
 	sizes      []int // of the records of the last chunk or its rest, if they had to be found
@@ -70,6 +76,7 @@ func (r *Reader) Reset(src io.Reader, rng Range) {
 		r.header = rng.Header
 	}
 	r.names, r.rest, r.footer = r.names[:0], Chunk{}, footer{}
+	r.withheld, r.emptyRows, r.blankAt = withheld{}, 0, 0
 	if len(r.own) > 4*bodySize {
 		r.own = nil
 	}
@@ -89,6 +96,9 @@ func (r *Reader) HeaderLine() []byte { return r.names }
 func (r *Reader) Next() (Chunk, error) {
 	if r.rng.Footer > 0 {
 		return r.nextBeforeFooter()
+	}
+	if r.rng.Withholds != nil {
+		return r.nextWithholding()
 	}
 	return r.nextData()
 }

@@ -22,6 +22,7 @@ const (
 // enclosed in them, and the quotes within it are doubled or escaped. All dialects agree on where these fields end.
 type QuotedScanner struct {
 	Quoting
+	Dropped   int      // escapes that Value has removed by DropsEscapes
 	classes   *Classes // only for markPortable
 	text      []byte
 	blocks    []Block // of text[base:top]
@@ -160,6 +161,7 @@ func (s *QuotedScanner) Value(field int) []byte {
 	}
 	for !quoted && from < to && s.text[from] == s.Escape { // opencsv heeds no escape before the text of a field
 		from++
+		s.Dropped++
 	}
 	first, end := from-s.base, to-s.base
 	if Find(s.blocks, specialMarks, first, end) == end {
@@ -193,6 +195,7 @@ func (s *QuotedScanner) unescape(from, to uint) []byte {
 			case c == s.Escape && more && (text[from] == s.Quote || text[from] == c):
 				next = from + 1
 			case c == s.Escape && s.DropsEscapes:
+				s.Dropped++
 			case c == s.Escape || !s.FoldsBreaks:
 				from = at
 			case !more || text[from] != '\n':

@@ -19,7 +19,7 @@ func (g *Guess) DDL(name, location string, notes bool) string {
 	if notes {
 		fmt.Fprintf(&b, "-- %s: %d records sampled\n", g.What, g.Records)
 		for _, n := range g.Notes {
-			b.WriteString("-- " + oneLine(n) + "\n")
+			b.WriteString("-- " + oneLine(n.Text) + "\n")
 		}
 		for _, m := range g.misfits {
 			fmt.Fprintf(&b, "-- line %d does not match: %s\n", m.Line, oneLine(m.Text))

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/logtime"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file is the last resort for a log whose lines have times that its table has missed or cut into pieces.
@@ -186,7 +187,7 @@ func timedLines(s Sample) *Guess {
 		g.set(property.RegexOthers.Key, fmt.Sprintf(`+%d,0 %s\b(%s)\b(.*)`, at+1, prefix, anyLevels))
 	}
 	g.Records = len(entries)
-	g.Notes = append(g.Notes, "unsure: only the time of the entries has a known format")
+	g.Notes = append(g.Notes, warning.Inferred.New("unsure: only the time of the entries has a known format"))
 	g.withLogTimes(s)
 	g.detectEvents()
 	return g

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/sortby"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Sample holds parts of one file's text.
@@ -42,18 +43,18 @@ type Guess struct {
 	Table     []Prop // TBLPROPERTIES
 	Columns   []Column
 	Partition []Column
-	Notes     []string    // uncertainties about the table as a whole
-	Recoded   bool        // some text is not UTF-8, and is read as Windows-1252
-	Enriched  bool        // Options.Plain would give other columns or rows, for example because an envelope is removed
-	Records   int         // in the sample
-	misfits   []Misfit    // records that do not have the table's form
-	detect    []string    // the settings that are detected per file, besides the encoding
-	nested    bool        // the last columns are read from JSON in an envelope
-	log       *Log        // the known format of lines, or nil
-	matched   []line      // the entries, if all have the usual form of that format
-	formats   LineFormats // of a log in which several mix
-	voted     bool        // the layout of a log is that of most entries only
-	delimited bool        // the records are fields between delimiters
+	Notes     []warning.Warning // about the table as a whole; those that only describe it have the code warning.Inferred
+	Recoded   bool              // some text is not UTF-8, and is read as Windows-1252
+	Enriched  bool              // Options.Plain would give other columns or rows, for example because an envelope is removed
+	Records   int               // in the sample
+	misfits   []Misfit          // records that do not have the table's form
+	detect    []string          // the settings that are detected per file, besides the encoding
+	nested    bool              // the last columns are read from JSON in an envelope
+	log       *Log              // the known format of lines, or nil
+	matched   []line            // the entries, if all have the usual form of that format
+	formats   LineFormats       // of a log in which several mix
+	voted     bool              // the layout of a log is that of most entries only
+	delimited bool              // the records are fields between delimiters
 }
 
 // Prop is one property.
@@ -67,6 +68,7 @@ type Column struct {
 	Header     string   // the column's name in the files, if it differs from Name
 	Stated     bool     // the user has chosen the type
 	Tell       bool     // a query by path shows Note too
+	Harmless   bool     // that Note is no warning, since the strings behave as expected
 	Sure       int      // percent of the values in the sample that are of the type
 	Note       string   // why it may have another type; "" if nothing suggests that
 	Misfits    []Misfit
@@ -103,12 +105,12 @@ func Infer(samples []Sample, o Options) *Guess {
 	samples, recoded := clean(samples, o.Encoding)
 	if len(samples) == 0 {
 		g := lines(nil)
-		g.Notes = []string{"the files contain no text to sample"}
+		g.Notes = []warning.Warning{warning.Inferred.New("the files contain no text to sample")}
 		return g
 	}
 	g, note := judgeAll(samples, o)
 	if g.Recoded = recoded; note != "" {
-		g.Notes = append(g.Notes, note)
+		g.Notes = append(g.Notes, MixedFormats.New(note))
 	}
 	return g
 }
@@ -252,7 +254,7 @@ func (g *Guess) finish(o Options) *Guess {
 		g.detect = append(g.detect, property.DetectEncoding)
 	}
 	if o.Escaped && !g.delimited {
-		g.Notes = slices.Insert(g.Notes, 0, "the files belong to a table with escapes, which only that table decodes")
+		g.Notes = slices.Insert(g.Notes, 0, MixedFormats.New("the files belong to a table with escapes, which only that table decodes"))
 	}
 	g.setTable(property.Exact.Key, "true")
 	if len(g.detect) > 0 {
@@ -306,7 +308,7 @@ func withNewlines(text []byte) []byte {
 func lines(text []byte) *Guess {
 	g := &Guess{What: LinesKind, SerDe: "lines", Columns: []Column{{Name: "line", Type: "string", Sure: 100}}}
 	g.Records = bytes.Count(text, []byte{'\n'})
-	g.Notes = append(g.Notes, "unsure: these lines fit no known format; each becomes one string")
+	g.Notes = append(g.Notes, warning.Inferred.New("unsure: these lines fit no known format; each becomes one string"))
 	return g
 }
 

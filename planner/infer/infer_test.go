@@ -35,7 +35,7 @@ func TestInfer(t *testing.T) {
 					b.WriteString(strings.TrimSpace(c.Name+" "+c.Type+" "+c.Note) + "\n")
 				}
 				for _, note := range g.Notes {
-					b.WriteString("-- " + note + "\n")
+					b.WriteString("-- " + note.Text + "\n")
 				}
 				if *update {
 					want.Data = []byte(b.String())

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file infers a table from JSON records. Every sampled value fits its column, and every key is covered by the table.
@@ -43,7 +44,7 @@ func malformedJSON(s Sample) *Guess {
 		return nil
 	}
 	g := lines(s.Text)
-	g.Notes = []string{"unsure: the text begins like JSON but is malformed; each line becomes one string"}
+	g.Notes = []warning.Warning{Unsure.New("unsure: the text begins like JSON but is malformed; each line becomes one string")}
 	return g
 }
 
@@ -68,10 +69,10 @@ func (g *Guess) jsonForm(files []jsonFile) {
 	}
 	if comment != "" {
 		g.setTable(property.CommentPrefix.Key, comment)
-		g.Notes = append(g.Notes, "lines that begin with "+comment+" are skipped")
+		g.Notes = append(g.Notes, warning.Inferred.New("lines that begin with "+comment+" are skipped"))
 	}
 	if bad > 0 {
-		g.Notes = append(g.Notes, fmt.Sprintf("unsure: not all of the text is JSON: each malformed record is a row of NULLs, and the sample has %d", bad))
+		g.Notes = append(g.Notes, Unsure.Newf("unsure: not all of the text is JSON: each malformed record is a row of NULLs, and the sample has %d", bad))
 	}
 }
 
@@ -174,6 +175,7 @@ func (t *jsonTyper) columns(top *jsonPlace) {
 	c := t.column(name, "", &rest)
 	if len(fields) > 0 {
 		c.Note, c.Tell = "holds the keys without a column, and records that are not objects", true
+		c.Harmless = true
 	}
 	t.g.Columns = append(t.g.Columns, c)
 	t.g.set(property.JSONRest.Key, name)
@@ -364,7 +366,7 @@ func (t *jsonTyper) name(f *jsonField, longest int) string {
 	name := t.unused(base)
 	t.renamed[f.key] = name
 	t.g.set(property.Mapping.For(name).Key, f.key)
-	t.g.Notes = append(t.g.Notes, fmt.Sprintf("the key %q is renamed to %s", shorten(f.key), name))
+	t.g.Notes = append(t.g.Notes, warning.Inferred.Newf("the key %q is renamed to %s", shorten(f.key), name))
 	return name
 }
 

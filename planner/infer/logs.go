@@ -467,6 +467,7 @@ func (l *Log) checked(c LogColumn, values []cell) Column {
 				return found
 			}
 			column.Note, column.Tell = "unsure: a time that may have no year", true
+			column.Harmless = true
 		}
 		return column
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/logfields"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file detects application logs. An entry has a time or a level, perhaps a thread, a logger and similar elements, and a message that can continue
@@ -492,7 +493,7 @@ func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 		g.set(property.RegexFurther.Key, property.FurtherPairs)
 		g.typeColumns(k.Names, k.values)
 	} else if len(elements) == 1 && l.anchor == timeKind {
-		g.Notes = append(g.Notes, "unsure: only the time of the entries has a known format")
+		g.Notes = append(g.Notes, warning.Inferred.New("unsure: only the time of the entries has a known format"))
 	}
 	return g
 }

@@ -41,7 +41,7 @@ func (g *Guess) Partitions(paths []string) {
 			keys = have
 		} else if !slices.Equal(keys, have) {
 			deeper = true
-			g.Notes = append(g.Notes, "unsure: the folders have different keys, so they are not partitions: "+paths[0]+" and "+p)
+			g.Notes = append(g.Notes, Unsure.New("unsure: the folders have different keys, so they are not partitions: "+paths[0]+" and "+p))
 			return
 		}
 	}

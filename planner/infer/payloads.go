@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/envelope"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file infers the columns that are decoded from the payload of an envelope.
@@ -129,7 +130,7 @@ func payloadTable(samples []Sample, column string) *Guess {
 	}
 	g := objectTable(inJSON)
 	if g != nil && objects < all {
-		g.Notes = append(g.Notes, "text that is not JSON is only in the column "+column)
+		g.Notes = append(g.Notes, warning.Inferred.New("text that is not JSON is only in the column "+column))
 	}
 	return g
 }

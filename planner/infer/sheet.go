@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/exec/csvform"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textvalue"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // SheetRow is a non-empty row of a worksheet.
@@ -92,12 +94,12 @@ func (s *Sheet) Guess(o Options) (*Guess, SheetPlace) {
 		s.countBefore(top[i], top[i+1])
 	}
 	if place.Totals = skip < len(top) && s.hasTotals(s.last); place.Totals {
-		g.Notes = append(g.Notes, fmt.Sprintf("row %d has totals and is skipped", s.last.Number))
+		g.Notes = append(g.Notes, serde.SkippedLines.Newf("row %d has totals and is skipped", s.last.Number))
 	} else if skip < len(top) {
 		s.count(s.last)
 	}
 	if s.inner > 0 {
-		g.Notes = append(g.Notes, fmt.Sprintf("row %d has totals, but is read as data, since rows follow it: leave it out with WHERE", s.inner))
+		g.Notes = append(g.Notes, warning.TotalRow.Newf("row %d has totals, but is read as data, since rows follow it: leave it out with WHERE", s.inner))
 	}
 	// The table has the columns from the first to the last that has a name or a value.
 	used := func(i int) bool {
@@ -123,15 +125,15 @@ func (s *Sheet) Guess(o Options) (*Guess, SheetPlace) {
 	switch {
 	case l.Sure || o.Header != nil:
 	case l.Header != nil:
-		g.Notes = append(g.Notes, "unsure: the first row might be data, not a header: read_xlsx(…, header => false) reads it")
+		g.Notes = append(g.Notes, Unsure.New("unsure: the first row might be data, not a header: read_xlsx(…, header => false) reads it"))
 	default:
-		g.Notes = append(g.Notes, "unsure: the first row might be a header: read_xlsx(…, header => true) reads it as one")
+		g.Notes = append(g.Notes, Unsure.New("unsure: the first row might be a header: read_xlsx(…, header => true) reads it as one"))
 	}
 	if l.Units {
-		g.Notes = append(g.Notes, fmt.Sprintf("row %d has no values and is left out with the header", place.Row-1))
+		g.Notes = append(g.Notes, serde.SkippedLines.Newf("row %d has no values and is left out with the header", place.Row-1))
 	}
 	if l.Titles > 0 {
-		g.Notes = append(g.Notes, fmt.Sprintf("the rows above row %d are treated as titles and skipped", top[l.Titles].Number))
+		g.Notes = append(g.Notes, serde.SkippedLines.Newf("the rows above row %d are treated as titles and skipped", top[l.Titles].Number))
 	}
 	return g, place
 }
@@ -298,14 +300,7 @@ func sheetLayout(top []SheetRow, o Options) csvform.Layout {
 	}
 	var l csvform.Layout
 	if o.Skip == nil {
-		rows := packed(top)
-		if l = csvform.FindLayout(rows, true); l.Header == nil || slices.Contains(l.Header, "") {
-			if at := fullHeader(rows); at > l.Titles {
-				if below := csvform.LayoutAt(rows, at, true); below.Header != nil && below.Sure {
-					l = below
-				}
-			}
-		}
+		l = csvform.FindSheetLayout(packed(top))
 	} else {
 		l = csvform.LayoutAt(packed(top), 0, true)
 	}
@@ -313,20 +308,6 @@ func sheetLayout(top []SheetRow, o Options) csvform.Layout {
 		l.Header = top[l.Titles].texts()
 	}
 	return l
-}
-
-// fullHeader looks for a header row in a worksheet that begins with notes in scattered cells. The candidate is the first row without an empty cell. It
-// is a header if it and all rows above it contain only strings, and the next row contains a non-string value. fullHeader returns the index of the
-// header, or 0 if there is none.
-func fullHeader(rows []csvform.Row) int {
-	hasValue := func(r csvform.Row) bool {
-		return slices.ContainsFunc(r.Fields, func(text string) bool { kind, _ := kindOfCell(text); return kind != textCells })
-	}
-	at := slices.IndexFunc(rows, func(r csvform.Row) bool { return !slices.Contains(r.Fields, "") })
-	if at < 0 || slices.IndexFunc(rows, hasValue) != at+1 {
-		return 0
-	}
-	return at
 }
 
 // packed converts worksheet rows to the rows that a delimited text file would have, without the worksheet's margins. It omits the columns that are

@@ -2,7 +2,6 @@ package infer
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textvalue"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Format returns the value of Options.Format that corresponds to the files of g.
@@ -203,7 +203,7 @@ func (g *Guess) stateTimes(option, pattern string, t arrow.DataType) {
 		c.Formats, c.patterned = append([]string{pattern}, c.Formats...), true
 	}
 	if !used {
-		g.Notes = slices.Insert(g.Notes, 0, fmt.Sprintf("%s has no effect: no column has only values of the form %s", option, pattern))
+		g.Notes = slices.Insert(g.Notes, 0, warning.NoEffect.Newf("%s has no effect: no column has only values of the form %s", option, pattern))
 	}
 }
 

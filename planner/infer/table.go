@@ -97,13 +97,13 @@ func sniff(s Sample, o Options) delimitedFile {
 	text := csvform.Text{Bytes: s.Text, Whole: s.Whole, Comment: o.Comment}
 	f.found = csvform.Sniff(text, f.hints)
 	f.found.Dialect = csvform.Revised(f.found.Dialect, append([][]byte{s.Text}, s.More...), f.hints)
-	f.rows, _ = f.found.Rows(text, layoutRows)
+	f.rows = f.found.Rows(text, layoutRows)
 	if o.Skip == nil {
 		f.layout = csvform.FindLayout(f.rows, f.hints.Tabular)
 	} else {
 		titles := slices.IndexFunc(f.rows, func(r csvform.Row) bool { return r.Line > *o.Skip })
 		if titles < 0 {
-			f.rows, _ = f.found.Rows(text, math.MaxInt)
+			f.rows = f.found.Rows(text, math.MaxInt)
 			titles = len(slices.DeleteFunc(slices.Clone(f.rows), func(r csvform.Row) bool { return r.Line > *o.Skip }))
 		}
 		f.layout = csvform.LayoutAt(f.rows, titles, f.hints.Tabular)

@@ -6,8 +6,10 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/csvform"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // guess returns the table definition for the collected columns and values. usual is the file on which the definition is based.
@@ -50,10 +52,10 @@ func (t *delimitedTable) guess(usual delimitedFile) *Guess {
 	t.setProperties()
 	t.addNotes(usual)
 	if len(numbered) > 0 {
-		t.Notes = append(t.Notes, "of similar names in the header, "+someOfList(numbered))
+		t.Notes = append(t.Notes, warning.Inferred.New("of similar names in the header, "+someOfList(numbered)))
 	}
 	if len(partly) > 0 {
-		t.Notes = append(t.Notes, "not all files have these columns, which are NULL in the others: "+someOfList(partly))
+		t.Notes = append(t.Notes, Unsure.New("not all files have these columns, which are NULL in the others: "+someOfList(partly)))
 	}
 	return g
 }
@@ -139,9 +141,9 @@ func propertyByte(c byte) string {
 
 // addNotes adds notes on which lines are skipped, and on which interpretation was chosen in ambiguous cases.
 func (t *delimitedTable) addNotes(usual delimitedFile) {
-	note := func(when bool, format string, args ...any) {
+	note := func(when bool, code warning.Code, format string, args ...any) {
 		if when {
-			t.Notes = append(t.Notes, fmt.Sprintf(format, args...))
+			t.Notes = append(t.Notes, code.Newf(format, args...))
 		}
 	}
 	l, rows := usual.layout, usual.rows
@@ -149,22 +151,32 @@ func (t *delimitedTable) addNotes(usual delimitedFile) {
 	if len(rows) == 0 {
 		return
 	}
-	note(!l.Sure && l.Header != nil, "unsure: line %d might be data, not a header: header => false in read_csv reads it as a row", line(l.Titles))
-	note(!l.Sure && l.Header == nil, "unsure: line %d might be a header: header => true in read_csv reads it as one", line(l.Titles))
-	note(l.Titles > 0 && t.options.Skip == nil, "the lines above line %d are skipped as titles or comments: skip => 0 in read_csv keeps them", line(l.Titles))
-	note(l.Units, "line %d looks like units and is left out with the header: skip => %d in read_csv keeps it", line(l.Titles+1), line(l.Titles)-1)
-	note(l.Header != nil && len(l.Header) > len(rows[l.Titles%len(rows)].Fields), "the rows have one more field than the header, so the first field is treated as a row name")
-	note(t.longer, "unsure: some rows have more fields than others or than the header; these get columns of their own, but the values may be shifted")
-	note(t.doubt != "", "%s", t.doubt)
+	note(!l.Sure && l.Header != nil, Unsure,
+		"unsure: line %d might be data, not a header: header => false in read_csv reads it as a row", line(l.Titles))
+	note(!l.Sure && l.Header == nil, Unsure,
+		"unsure: line %d might be a header: header => true in read_csv reads it as one", line(l.Titles))
+	titles := warning.Inferred
+	if slices.ContainsFunc(rows[:min(l.Titles, len(rows))], csvform.Row.MayBeData) {
+		titles = serde.SkippedLines
+	}
+	note(l.Titles > 0 && t.options.Skip == nil, titles,
+		"the lines above line %d are skipped as titles or comments: skip => 0 in read_csv keeps them", line(l.Titles))
+	note(l.Units, serde.SkippedLines,
+		"line %d looks like units and is left out with the header: skip => %d in read_csv keeps it", line(l.Titles+1), line(l.Titles)-1)
+	note(l.Header != nil && len(l.Header) > len(rows[l.Titles%len(rows)].Fields), warning.Inferred,
+		"the rows have one more field than the header, so the first field is treated as a row name")
+	note(t.longer, Unsure,
+		"unsure: some rows have more fields than others or than the header; these get columns of their own, but the values may be shifted")
+	note(t.doubt != "", Unsure,
+		"%s", t.doubt)
 	if last := len(l.Header) - 1; last > 0 && l.Header[last] == "" && csvform.EndsEmpty(rows[min(l.Skip(), len(rows)):], last+1) {
-		note(true, "the header and the first rows end with a separator, which adds the column %s", csvform.Unnamed(last))
+		note(true, warning.Inferred,
+			"the header and the first rows end with a separator, which adds the column %s", csvform.Unnamed(last))
 	}
-	note(t.repeated > 0, "unsure: %d rows repeat the header", t.repeated)
-	blank := 0
-	for _, n := range t.blank {
-		blank += n
-	}
-	note(blank > 0, "%d rows without any value are skipped", blank)
-	note(t.detector.Comment != t.options.Comment, "lines that begin with # are skipped")
-	note(t.totals, "the last line has totals and is skipped")
+	note(t.repeated > 0, warning.HeaderAsData,
+		"unsure: %d rows repeat the header", t.repeated)
+	note(t.detector.Comment != t.options.Comment, warning.Inferred,
+		"lines that begin with # are skipped")
+	note(t.totals, serde.SkippedLines,
+		"the last line has totals and is skipped")
 }

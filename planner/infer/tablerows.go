@@ -20,12 +20,11 @@ type delimitedTable struct {
 	rows      map[reading][][]csvform.Row // results of rowsOf
 	forms     map[detection]csvform.Form  // results of form
 	multiline bool
-	totals    bool
+	totals    bool   // the table skips a footer
 	alone     bool   // there is one file
 	nulls     bool   // a field is \N
 	doubt     string // a note on numbers such as 1.234
 	// Counts of rows that are not ordinary data.
-	blank    map[string]int // by file
 	repeated int
 	filled   int  // number of files with rows
 	longer   bool // some have more fields than the header, or than most
@@ -39,7 +38,7 @@ type reading struct {
 }
 
 func newDelimitedTable(usual delimitedFile, files []delimitedFile, o Options) *delimitedTable {
-	t := &delimitedTable{options: o, alone: len(files) == 1, parts: map[string][]part{}, rows: map[reading][][]csvform.Row{}, blank: map[string]int{}}
+	t := &delimitedTable{options: o, alone: len(files) == 1, parts: map[string][]part{}, rows: map[reading][][]csvform.Row{}}
 	t.forms = map[detection]csvform.Form{}
 	t.detector = csvform.Detector{
 		Dialect: usual.found.Dialect, Skip: usual.layout.Skip(), Point: o.Point, Comment: cmp.Or(o.Comment, usual.comment()),
@@ -73,7 +72,7 @@ func (f delimitedFile) comment() string {
 	if !bytes.Contains(f.Text, []byte("\n#")) {
 		return ""
 	}
-	rows, _ := f.found.Rows(csvform.Text{Bytes: f.Text, Whole: f.Whole}, 20*layoutRows)
+	rows := f.found.Rows(csvform.Text{Bytes: f.Text, Whole: f.Whole}, 20*layoutRows)
 	isComment := func(r csvform.Row) bool { return strings.HasPrefix(r.Fields[0], "#") }
 	data := rows[min(len(rows), f.layout.Skip()):]
 	if f.found.Width < 2 || !slices.ContainsFunc(data, isComment) || f.layout.Header != nil && isComment(rows[f.layout.Titles]) ||
@@ -91,12 +90,12 @@ func (t *delimitedTable) rowsOf(f delimitedFile, d csvform.Dialect, skip int) []
 	if parts, ok := t.rows[key]; ok {
 		return parts
 	}
-	start, blank := d.Rows(csvform.Text{Bytes: f.Text, Whole: f.Whole, Comment: t.detector.Comment}, math.MaxInt)
+	start := d.Rows(csvform.Text{Bytes: f.Text, Whole: f.Whole, Comment: t.detector.Comment}, math.MaxInt)
 	parts := [][]csvform.Row{start[min(skip, len(start)):]}
 	for _, text := range f.More {
 		parts = append(parts, d.RowsWithin(text, t.detector.Comment, csvform.UsualWidth(parts[0])))
 	}
-	t.rows[key], t.blank[f.Path] = parts, blank
+	t.rows[key] = parts
 	return parts
 }
 
@@ -166,7 +165,7 @@ func (t *delimitedTable) addUnnamed(from, to int) int {
 	return to
 }
 
-// read adds the values of a file to their columns. A last row of totals is skipped only if there is a single file, since other files may lack it.
+// read adds the values of a file to their columns.
 func (t *delimitedTable) read(f delimitedFile) {
 	form := t.form(f)
 	names := form.Names
@@ -174,9 +173,7 @@ func (t *delimitedTable) read(f delimitedFile) {
 		names = t.detector.Columns
 	}
 	parts := slices.Clone(t.rowsOf(f, form.Dialect, form.Skip()))
-	if t.totals = t.alone && f.Whole && csvform.EndsWithTotals(parts[0]); t.totals {
-		parts[0] = parts[0][:len(parts[0])-1]
-	}
+	t.dropTotals(f, parts)
 	rows := slices.Concat(parts...)
 	t.Records += len(rows)
 	if t.doubt == "" && t.options.Point == 0 {
@@ -210,4 +207,18 @@ func (t *delimitedTable) read(f delimitedFile) {
 		t.parts[name] = append(t.parts[name], part{cells: columns[i], point: form.Point})
 	}
 	t.multiline = t.multiline || form.Multiline
+}
+
+// dropTotals removes a last row of totals from the parts of a file, so that its label does not decide a type. Scans
+// decide about that row for each file. Where they cannot, a single file gets a footer.
+func (t *delimitedTable) dropTotals(f delimitedFile, parts [][]csvform.Row) {
+	at := max(0, len(parts)-1-f.Misfits)
+	rows := parts[at]
+	sums := f.Whole && csvform.EndsWithTotals(rows)
+	maySum := at > 0 && len(rows) > 0 && rows[len(rows)-1].IsCalledTotal()
+	scansDecide := (t.detector.Delimiter || t.detector.Header) && !t.options.KeepParts
+	t.totals = sums && t.alone && !scansDecide
+	if t.totals || (scansDecide && (sums || maySum)) {
+		parts[at] = rows[:len(rows)-1]
+	}
 }

@@ -67,6 +67,7 @@ func typedParts(name string, parts []part) Column {
 	}
 	if !ok {
 		c = Column{Type: "string", Note: textNote(parts, values)}
+		c.Harmless = all(values, isYesNo) || yearlessTime().MatchString(values[0].text)
 	}
 	if c.Name, c.Sure = name, 100; c.Type != "string" && word != "" {
 		c.Note, c.Tell = joinNotes(fmt.Sprintf("unsure: %q is read as NULL", word), c.Note), true

@@ -39,7 +39,7 @@ type openFile struct {
 	partial     bool // it has names or keys without columns. Which warnings they cause depends on the query, so its columns are not stored.
 	unknownKeys bool
 	misread     bool // values of an exact table do not fit. Nothing is cached, since statistics would hide the file and its warning from later queries.
-	total       bool // the last record so far is called a total
+	lostEscapes bool
 
 	// These depend on the columns and the predicates of the scan.
 	stats     *winnowpb.Stats
@@ -163,6 +163,9 @@ func (s *scan) begin(f *openFile, src io.Reader, rng textfile.Range) error {
 	s.file, f.found.Named = f, s.table.MatchesByName()
 	if err := s.followForm(); err != nil {
 		return err
+	}
+	if s.table.MayEndWithTotals() && f.rng.Excerpt == nil {
+		rng.Withholds = s.table.MayBeTotals
 	}
 	s.reader.Reset(src, rng)
 	if err := s.beginShortlist(); err != nil || f.shortlisted {

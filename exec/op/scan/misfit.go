@@ -74,6 +74,13 @@ func (s *scan) checkFit(records []byte, before colbuf.Counts, rows int64) error 
 		}
 		return s.misfit(f, records, what, s.withOption("types => '"+name+" string'"))
 	}
+	if len(s.columns.names) == 0 {
+		if hides, err := s.table.HidesRecords(records, int(rows)); err != nil {
+			return err
+		} else if hides {
+			return s.misfit(f, records, "has records that are not one to a line, which the sample lacked", beginsAgain)
+		}
+	}
 	switch {
 	case now.UnknownKeys > before.UnknownKeys:
 		return s.misfit(f, records, "has a key that the sample lacked", "name the columns and the fields of structs that you need, or "+beginsAgain)

@@ -26,7 +26,6 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
-	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -329,6 +328,11 @@ func (s *scan) decodeNext() (ended, err error) {
 		next = s.nextPiece
 	}
 	chunk, ended := next()
+	if errors.Is(ended, io.EOF) {
+		if err := s.endRecords(); err != nil {
+			return nil, err
+		}
+	}
 	if ended != nil {
 		return ended, nil
 	}
@@ -353,6 +357,9 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 	c := &s.cols.Counts
 	if s.spec.Guessed {
 		if err := s.checkFit(chunk.Data, counts, int64(s.cols.Rows()-before)+c.LeftOut-counts.LeftOut); err != nil {
+			if s.takeBack(before, counts) { // rows that only the caches need must not change a type
+				return s.addChunk(chunk)
+			}
 			return err
 		}
 	}
@@ -374,7 +381,9 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 		return err
 	}
 	f.noteChunk(chunk)
-	f.total = s.table.EndsWithTotal(chunk.Data)
+	if c.LostEscapes > counts.LostEscapes {
+		f.noteLostEscapes()
+	}
 	f.found.Blank = f.found.Blank || s.table.EndsBlank(chunk.Data)
 	if s.bad.isError() {
 		if err := s.checkStrict(chunk); err != nil {
@@ -526,10 +535,6 @@ func (s *scan) endFile(err error) error {
 	f := s.file
 	s.settle()
 	if errors.Is(err, io.EOF) {
-		if f.total && (f.found.Undivided || f.input != nil && f.input.Compression != "" || f.rng.Offset+f.rng.Length >= f.rng.Size) {
-			f.warn(warning.TotalRow.Newf("the last row of %s is labelled as a total but is read as data: "+
-				"if it sums the other rows, exclude it with WHERE", f.rng.Path))
-		}
 		s.learned()
 		s.closeFile()
 		return nil

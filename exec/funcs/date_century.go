@@ -1,0 +1,34 @@
+package funcs
+
+import (
+	"time"
+
+	"github.com/winnowdb/winnow/exec/javatime"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// TwoDigitYear says that a function and a table would read a year differently.
+var TwoDigitYear = warning.Define("TWO_DIGIT_YEAR", warning.Advice, "a two-digit year was read with another century than in a table")
+
+// centuryCheck warns, once for a batch, if a two-digit year is not one from 1970 to 2069, as it is in a table.
+// Functions keep the rules of the engines that they come from.
+type centuryCheck struct{ done *javatime.Format }
+
+// note checks a time that f has read.
+func (k *centuryCheck) note(c *Ctx, f *javatime.Format, sec int64) {
+	const day, year2070 = 24 * 60 * 60, 3155760000
+	if (sec < day || sec > year2070-day) && f != k.done { // the day allows for any zone
+		k.check(c, f, sec)
+	}
+}
+
+func (k *centuryCheck) check(c *Ctx, f *javatime.Format, sec int64) {
+	if year := time.Unix(sec, 0).In(c.Session.Zone).Year(); year >= 1970 && year < 2070 {
+		return
+	}
+	k.done = f
+	if f.HasShortYear() {
+		c.Warn(TwoDigitYear.New("a function reads a two-digit year as one before 1970 or after 2069, " +
+			"unlike a table: date_parse with %y follows the rule of tables"))
+	}
+}

@@ -1,0 +1,73 @@
+package scan
+
+import (
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// This file handles the records at the end of a range that may not be rows, and reports those that were skipped.
+
+// endRecords is called when the reader has reached the end of the range.
+func (s *scan) endRecords() error {
+	f := s.file
+	s.table.CheckFooter(f.rng.Path, s.reader, f.warn)
+	if n := s.reader.EmptyRows(); n > 0 && (s.spec.Guessed || s.table.GuessesBlankRows()) {
+		f.warn(serde.EmptyRows.Newf("%d rows without any value in %s are skipped: "+
+			"a table with '%s'='true' does so without a warning", n, f.rng.Path, property.SkipBlank.Key).Counting(n))
+	}
+	last := s.reader.Withheld()
+	if last.Data == nil {
+		return nil
+	}
+	if skip, err := s.skipsTotals(last); skip || err != nil {
+		return f.located(err)
+	}
+	if !last.Single {
+		last.Data, _ = s.table.Framing.Next(last.Data, true)
+		last.Single = true
+	}
+	f.ahead.stopDecoding()
+	return s.addChunk(last)
+}
+
+// blankEnd is the number of bytes of blank lines that may follow the totals of a file.
+const blankEnd = 256
+
+// skipsTotals decides about a last record that is labelled as a total. The scan has seen neither all ranges nor all
+// columns of the file, so it reads the file again to check the sums. Few files have such a record.
+func (s *scan) skipsTotals(last textfile.Chunk) (bool, error) {
+	f := s.file
+	isWhole := f.input != nil && (!f.input.Verbatim || f.input.Undivided)
+	endsFile := isWhole || f.rng.Offset+f.rng.Length >= f.rng.Size
+	after := f.rng.Size - last.Offset - int64(len(last.Data))
+	if s.exact && (endsFile || after <= blankEnd) {
+		raw := &rangeReader{ctx: f.raw.ctx, env: s.env, slot: s.env.Slot, store: f.raw.store, object: f.raw.object}
+		defer raw.Close()
+		raw.seek(0, f.rng.Size)
+		sums, err := s.table.AreTotals(f.rng.Path, raw, last.Offset)
+		if err != nil {
+			return false, err
+		}
+		if sums {
+			f.warn(serde.SkippedLines.Newf("the last line of %s has totals and is skipped: "+
+				"a table with '%s'='1' does so without a warning", f.rng.Path, property.Footer.Key).Counting(1))
+			return true, nil
+		}
+	}
+	if (endsFile || after <= 0) && s.table.IsCalledTotal(last.Data) {
+		f.warn(warning.TotalRow.Newf("the last row of %s is labelled as a total but is read as data: "+
+			"if it sums the other rows, exclude it with WHERE", f.rng.Path))
+	}
+	return false, nil
+}
+
+// noteLostEscapes warns once that values of the open file have lost an escape character.
+func (f *openFile) noteLostEscapes() {
+	if !f.lostEscapes {
+		f.warn(serde.LostEscapes.Newf(`values of %s lose an escape character that escapes nothing, as in C:\temp: `+
+			`'escapeChar'='\0' in the SerDe's properties keeps it`, f.rng.Path))
+	}
+	f.lostEscapes, f.misread = true, true
+}
