@@ -30,6 +30,14 @@ func FoldAndWarn(e Expr, s *funcs.Session, warn warning.Func) Expr {
 	})
 }
 
+// FoldWarnings returns the warnings that Fold discards if it evaluates x.
+func FoldWarnings(x *Call, s *funcs.Session) (list warning.List) {
+	c := sessionCtx(s)
+	c.Warn = list.Add
+	foldCall(x, c)
+	return list
+}
+
 // mostFolded is the maximum number of bytes that folding a constant may use. Larger constants are left to the tasks, which can use their query's memory.
 const mostFolded = 1 << 20
 

@@ -1,7 +1,7 @@
 package serde
 
 import (
-	"slices"
+	"bytes"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/textfile"
@@ -63,13 +63,37 @@ func hasObjectPerLine(b []byte, lines int) bool {
 	if inner == 0 || inner == textscan.CountPairs(b, ':', '{') {
 		return true
 	}
-	return !slices.ContainsFunc(objectJoints, func(l textscan.Literal) bool { return l.Index(b, 0) >= 0 })
+	// These are the ends of all runs of commas and blanks that can lead from one object to the next.
+	for _, joint := range []string{"}{", "} {", "  {", "\t"} {
+		if textscan.NewLiteral([]byte(joint)).Index(b, 0) >= 0 {
+			return false
+		}
+	}
+	return onlyInArrays(b, ",{") && onlyInArrays(b, ", {")
 }
 
-// objectJoints has the ends of all runs of commas and blanks that can lead from one object to the next.
-var objectJoints = func() (joints []textscan.Literal) {
-	for _, text := range []string{",{", ", {", "}{", "} {", "  {", "\t"} {
-		joints = append(joints, textscan.NewLiteral([]byte(text)))
+// onlyInArrays reports whether each joint in b has more [ than ] before it on its line, and as many more ] after it.
+// Brackets in strings would have to be unbalanced in two records of a line, and in opposite ways, to mislead it.
+func onlyInArrays(b []byte, joint string) bool {
+	literal := textscan.NewLiteral([]byte(joint))
+	opened := func(text []byte) int { return textscan.Count(text, '[') - textscan.Count(text, ']') }
+	at, end := literal.Index(b, 0), 0
+	for line := range bytes.Lines(b) {
+		if at < 0 {
+			break
+		}
+		from, depth := end, 0
+		end += len(line)
+		for ; at >= 0 && at < end; at = literal.Index(b, at+1) {
+			depth += opened(b[from:at])
+			if depth <= 0 {
+				return false
+			}
+			from = at
+		}
+		if depth > 0 && depth+opened(b[from:end]) != 0 {
+			return false
+		}
 	}
-	return joints
-}()
+	return true
+}

@@ -208,6 +208,7 @@ func (b *binder) using(n *logical.Join, left, right relation, j *ast.Join, c fro
 				return relation{}, err
 			}
 			m.Field = b.field("", name.Name, e.Type())
+			b.carry(m.ID, e)
 			project.Exprs, project.Out = append(project.Exprs, e), append(project.Out, m.Field)
 		}
 		m.Qualifier, m.db, m.side = "", "", false

@@ -45,7 +45,7 @@ var (
 func OfHandler(name string) settings.List {
 	switch name {
 	case "xlsx":
-		return settings.ListOf(Headers, Formats, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart)
+		return settings.ListOf(Headers, Formats, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart, Mostly)
 	case "csv":
 		return settings.ListOf(Headers, CSVDelimiter, CSVMark)
 	case "html":
