@@ -30,14 +30,6 @@ func FoldAndWarn(e Expr, s *funcs.Session, warn warning.Func) Expr {
 	})
 }
 
-// FoldWarnings returns the warnings that Fold discards if it evaluates x.
-func FoldWarnings(x *Call, s *funcs.Session) (list warning.List) {
-	c := sessionCtx(s)
-	c.Warn = list.Add
-	foldCall(x, c)
-	return list
-}
-
 // mostFolded is the maximum number of bytes that folding a constant may use. Larger constants are left to the tasks, which can use their query's memory.
 const mostFolded = 1 << 20
 
@@ -64,7 +56,8 @@ func foldCall(x *Call, c *funcs.Ctx, warn warning.Func) Expr {
 	if err != nil {
 		return x
 	}
-	for _, w := range all.Where(warning.Warning.AffectsResult) {
+	aboutValue := func(w warning.Warning) bool { return w.AffectsResult() || w.Code == funcs.TwoDigitYear }
+	for _, w := range all.Where(aboutValue) {
 		if warn == nil || x.countsRows() {
 			a.Release()
 			return x

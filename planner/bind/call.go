@@ -2,7 +2,6 @@ package bind
 
 import (
 	"strconv"
-	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -95,21 +94,7 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.b.checkCentury(call)
 	return p.b.widePart(call)
-}
-
-// checkCentury gives the warning about a two-digit year for a constant time and pattern, which no task will evaluate.
-func (b *binder) checkCentury(e expr.Expr) {
-	call, ok := e.(*expr.Call)
-	if !ok || len(call.Args) != 2 || call.Volatile {
-		return
-	}
-	if pattern, _ := literalText(call.Args[1]); strings.Contains(pattern, "yy") {
-		for _, w := range expr.FoldWarnings(call, b.env.Session).WithCode(funcs.TwoDigitYear) {
-			b.warn(w)
-		}
-	}
 }
 
 // placeInOrder rewrites percentile_disc(p) WITHIN GROUP (ORDER BY x) as a lookup in a sorted array if x is not a number. It returns nil for other calls.
