@@ -251,6 +251,7 @@ func (s *scan) flushCounts() {
 	found.TrailingText = found.TrailingText || c.TrailingText > 0
 	found.Unclosed = found.Unclosed || c.Unclosed > 0
 	found.StrayQuotes, found.Recoded = found.StrayQuotes || c.StrayQuotes > 0, found.Recoded || c.Recoded > 0
+	found.Recoded = s.records.takeRecoded() || found.Recoded
 	if c.UnknownKeys > 0 {
 		f.unknownKeys, f.partial = true, true
 	}

@@ -43,6 +43,7 @@ type prefilter struct {
 // fileSkipping is what a prefilter knows about a file range.
 type fileSkipping struct {
 	began   bool // its head had no fault, and records were skipped
+	checked bool // a search has checked the charset of its first chunk
 	refused bool // all its records are decoded
 }
 
@@ -136,6 +137,10 @@ func (s *scan) findCandidates(c textfile.Chunk) {
 	}
 	if p.skips = false; len(p.sieves) == 0 || !s.maySkip(c) {
 		return
+	}
+	if k := &s.file.skipping; p.searches && !k.checked {
+		k.checked = true
+		s.records.checkCharset(c.Data)
 	}
 	if p.pause > 0 {
 		p.pause--

@@ -36,6 +36,22 @@ func (r *recordColumns) add(off int64, rec []byte) {
 	r.lines.AppendBytes(rec)
 }
 
+// checkCharset counts the lines of text that are not UTF-8, although they are not added.
+func (r *recordColumns) checkCharset(text []byte) {
+	if r != nil && r.converter != nil {
+		r.converter.UTF8(text)
+	}
+}
+
+// takeRecoded reports whether a record was read as Windows-1252 since the last call.
+func (r *recordColumns) takeRecoded() bool {
+	if r == nil || r.converter == nil || r.converter.Recoded == 0 {
+		return false
+	}
+	r.converter.Recoded = 0
+	return true
+}
+
 // bytes returns the size of the records' text.
 func (r *recordColumns) bytes() int {
 	if r == nil {
