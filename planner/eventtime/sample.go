@@ -41,9 +41,16 @@ func (s Sample) choose(t *catalog.Table) *Time {
 		if covered > 0 && !fillsGap || c.rank == mentioned && all[0].isUsual() {
 			continue
 		}
-		if count, ok := s.times(c); ok {
-			sources, covered = append(sources, c.Source), covered+count
+		count, ok := s.times(c)
+		if !ok {
+			continue
 		}
+		// A key that few records have beside the usual one must not decide their time: another sample may lack it.
+		at := len(sources)
+		if overlaps := covered+count > s.Records; overlaps && 2*covered < count && c.isUsual() {
+			at = 0
+		}
+		sources, covered = slices.Insert(sources, at, c.Source), covered+count
 	}
 	if sources == nil {
 		return s.embedded(t)
