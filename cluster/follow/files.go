@@ -136,8 +136,12 @@ func (t *Table) list(ctx context.Context, src *winnowpb.ScanSource, cfg splits.C
 	return files, nil
 }
 
+// mostZoneOffset is how far the clock of a time zone can be ahead of UTC.
+const mostZoneOffset = 14 * time.Hour
+
 // date sets file.dated. A file without a date in its path is the newest if no dated file was written after it, as
-// with a log beside its rotated copies. Otherwise it is the oldest.
+// with a log beside its rotated copies. Otherwise it is the oldest, but for files whose dates are in the future:
+// those come from a wrong clock, and would hide the current records until then.
 func (t *Table) date(files []*file) {
 	if t.Order == nil {
 		return
@@ -147,7 +151,9 @@ func (t *Table) date(files []*file) {
 		values := catalog.ParsePartitionName(f.dir.Name)
 		if rows := t.Order.RowsAt(values, f.Path, len(f.Path)); rows.Known() {
 			f.dated = rows.To.Unix()
-			if f.ModTime.After(written) {
+			if rows.From.After(t.now().Add(mostZoneOffset)) {
+				f.dated += math.MinInt64
+			} else if f.ModTime.After(written) {
 				written = f.ModTime
 			}
 		}
