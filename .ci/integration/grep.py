@@ -9,6 +9,7 @@ import gzip
 import json
 import os
 import random
+import select
 import subprocess
 import sys
 import tempfile
@@ -55,6 +56,9 @@ def outage(folder: Path) -> str:
 
 WORDS = ["a", "b", "ab", "Ab", "abc", "foo", "foo_bar", "1", "42", "é", "Étè", "k", "a.b", "a+b", "(a)", "[x]", "$", "^", "\\", "'", "%", "{1}", "${x}", "a|b", "*", "-"]
 ATOMS = [".", "a", "b", "foo", "4", "é", " ", "_", "'", "%", "-", "[ab]", "[^a ]", "[]a]", "[a-c-]", r"[\.]", "[[:digit:]]", "[[:upper:]]", r"\.", r"\$", r"\*", r"\[", r"\\"]
+ATOMS += [r"\w", r"\W", r"\s", r"\S", "[[:alpha:]]", "[[:punct:]]", "[^[:alnum:]_]", "[[:space:]]", "[[:lower:]]"]
+WORDS += ["«ü»", "日本", "€"]
+FLAGS = ["-i", "-w", "-x", "-v", "-c", "-C1", "-A2", "-B3", "-n", "-b", "-o", "-o", "-m3", "-1", *[""] * 8]
 
 
 def pattern(r: random.Random, extended: bool, depth: int = 0) -> str:
@@ -68,24 +72,44 @@ def pattern(r: random.Random, extended: bool, depth: int = 0) -> str:
         if depth < 2 and r.random() < 0.2:
             atom = operator("(") + pattern(r, extended, depth + 1) + operator("|") + pattern(r, extended, depth + 1) + operator(")")
         parts.append(atom + operator(r.choice(["", "", "", "", "*", "+", "?", "{2}", "{1,2}"])))
-    return r.choice(["", "", "", "^"]) + "".join(parts) + r.choice(["", "", "", "$"])
+    edges = [r"\<", r"\>", r"\b"] if depth == 0 else []
+    return r.choice([*[""] * 7, "^", "^", *edges]) + "".join(parts) + r.choice([*[""] * 7, "$", "$", *edges])
 
 
 def like_gnu_grep(folder: Path, patterns: int, seed: int) -> None:
     r = random.Random(seed)
-    text = "".join(" ".join(r.choices(WORDS, k=r.randint(1, 4))) + "\n" for _ in range(400))
+    text = "".join(" ".join(r.choices(WORDS, k=r.randint(0, 4))) + "\n" for _ in range(400))
     (folder / "text").write_text(text)
     (folder / "t").mkdir()
     (folder / "t/text.gz").write_bytes(gzip.compress(text.encode()))
     run(folder, WINNOW, "sql", "-e", "create external table t (line string) row format serde 'lines' location 't'; analyze table t compute statistics for columns `$raw`")
     for _ in range(patterns):
         syntax = r.choice(["-F", "-E", ""])
-        flags = [flag for flag in (syntax, *r.sample(["-i", "-w", "-v", "-c", "-C1", "-A2", "-B3", "", "", "", ""], 2)) if flag]
+        flags = [flag for flag in (syntax, *r.sample(FLAGS, 3)) if flag]
+        if "-w" in flags and "-o" in flags:  # GNU grep 3.8 then omits some later words of a line
+            flags.remove("-w")
         for _ in range(r.choice([1, 1, 1, 2])):
             flags += ["-e", " ".join(r.choices(WORDS, k=r.randint(1, 3))) if syntax == "-F" else pattern(r, syntax == "-E")]
         want = run(folder, "grep", *flags, "text")
         got = run(folder, WINNOW, "grep", "--dialect", r.choice(["hive", "athena"]), *flags, "t")
         check(f"grep {flags}", (got.returncode, got.stdout or got.stderr), (want.returncode, want.stdout))
+
+
+def open_pipes(folder: Path) -> None:
+    """Matches appear while a pipe is open, and the output is that for a file."""
+    start = "2024-05-01 10:00:01,020 INFO served\n2024-05-01 10:00:02,020 ERROR hit\n"
+    entries = "  at a\n" + "2024-05-01 10:00:03,020 INFO served\n" * 4 + "2024-05-01 10:00:04,020 ERROR x\n  hit\n"
+    for first, rest in [(start, entries), ("a\nhit\nb", "c\n\nd\ne\nhit\nf\nhit")]:
+        (folder / "piped").write_text(first + rest)
+        for flags in (["-n", "-C1"], ["-v"], ["-bo"], ["-m2", "-A1"]):
+            command = [WINNOW, "grep", *flags, "hit"]
+            with subprocess.Popen(command, cwd=folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as child:
+                assert child.stdin
+                assert child.stdout
+                os.write(child.stdin.fileno(), first.encode())
+                check(f"early output of {flags}", bool(select.select([child.stdout], [], [], 60)[0]), True)
+                output = child.communicate(rest.encode())[0].decode()
+            check(f"a pipe with {flags}", output, run(folder, *command, "./piped").stdout)
 
 
 def first_line(folder: Path) -> None:
@@ -135,6 +159,10 @@ def privileges(folder: Path, request: str) -> None:
         check("the end of a masked table", as_user("masked", "tail", "-n", "1", "sales"), (0, "north\t****\tfine\n"))
         for user in ("masked", "northern"):
             check(f"context for {user}", as_user(user, "grep", "-C1", "late", "sales"), (2, ""))
+            for flag in ("-n", "--include=a*"):
+                check(f"{flag} for {user}", as_user(user, "grep", flag, "late", "sales"), (2, ""))
+            check(f"files for {user}", as_user(user, "grep", "-l", "late", "sales"), (0, "sales\n"))
+        check("numbers at a server", as_user("root", "grep", "-n", "4222", "sales"), (0, "2:south,4222,late\n"))
         for command in (["grep", "late", "sales"], ["tail", "sales"]):
             status, output = as_user("northern", *command)
             check(f"a row filter in {command}", (status, "4111" in output, "south" in output), (0, True, False))
@@ -169,6 +197,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="winnow-test-") as folder:
         request = outage(Path(folder))
         like_gnu_grep(Path(folder), patterns, seed)
+        open_pipes(Path(folder))
         first_line(Path(folder))
         linked(Path(folder))
         mixed_times(Path(folder))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/dispatch"
@@ -11,6 +12,8 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -44,7 +47,36 @@ func (s *Statement) BuildStatistics(ctx context.Context, t *catalog.Table, query
 		s.Warn(warning.Statistics.Newf("the statistics of %s of %s were not stored: a file is damaged, "+
 			"or the cache is too small or cannot be written", countOfFiles(lacking), t.FullName()))
 	}
+	if err := s.filterEveryLine(ctx, t, p, query); err != nil {
+		return "", err
+	}
 	return fmt.Sprintf("analyzed %s; %d already had statistics", countOfFiles(stats.Files+stats.FilesCached), stats.FilesSkipped-tooNew), nil
+}
+
+// filterEveryLine builds the word filters for winnow grep on the path of t, if the plan done has built those of t.
+// grep also reads the lines that t skips, so it cannot use the latter. The warnings about such lines do not concern t.
+func (s *Statement) filterEveryLine(
+	ctx context.Context, t *catalog.Table, done *planner.Planned, query func() (logical.Node, error),
+) error {
+	readsRecords := slices.ContainsFunc(optimize.Partitions(done.Logical), func(scan *logical.Scan) bool {
+		return slices.ContainsFunc(scan.Columns, func(c logical.ScanColumn) bool { return c.Source == logical.Line })
+	})
+	if !readsRecords || !t.Temporary || !property.SkipsText(t.Props) {
+		return nil
+	}
+	n, err := query()
+	if err != nil {
+		return err
+	}
+	for _, scan := range optimize.Partitions(n) {
+		scan.Table, scan.Strict = scan.Table.Clone(), false
+		scan.Table.Props = property.ForEveryLine(scan.Table.Props)
+	}
+	p, err := s.PlanAndAdmit(ctx, n)
+	if err == nil {
+		_, _, err = s.Measure(ctx, p)
+	}
+	return err
 }
 
 func countOfFiles(n int64) string {

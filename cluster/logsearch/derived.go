@@ -89,7 +89,7 @@ func (t *derived) sample(ctx context.Context, c client.Client, values ...string)
 }
 
 func (t *derived) chooseTime(ctx context.Context, c client.Client) (reading, error) {
-	if x, typ := t.field(t.details[property.TimeColumn.Key]); typ != nil {
+	if x, typ := t.field(strings.TrimSpace(t.details[property.TimeColumn.Key])); typ != nil {
 		t.prunes = true
 		t.coarse = t.coarseCondition(x, typ, t.details[property.TimeExample.Key])
 		return t.readings(x, typ)[0], nil

@@ -18,6 +18,7 @@ const (
 	Fixed    Syntax = iota // plain text
 	Basic                  // POSIX basic regular expressions, with GNU's \|, \+, \?, \< and \>
 	Extended               // POSIX extended regular expressions
+	Perl                   // Java's syntax, with Perl's \K
 )
 
 // Pattern is a search pattern that the text of a record must match. The zero value matches every record.
@@ -26,45 +27,97 @@ type Pattern struct {
 	Syntax     Syntax
 	IgnoreCase bool
 	WholeWords bool
+	WholeLines bool
 	Invert     bool
 }
 
-// notInWord matches a character that ends a word, as defined by the SQL function search.
-const notInWord = `[^\p{L}\p{Nd}_]`
+// inWord has the characters of words, as defined by the SQL function search.
+const inWord = `\p{L}\p{Nd}_`
 
-// java returns the pattern in Java's regular expression syntax. It does not apply IgnoreCase or WholeWords.
-func (p Pattern) java() string {
-	lines := strings.Split(p.Text, "\n")
-	for i, line := range lines {
-		if lines[i] = regexp.QuoteMeta(line); p.Syntax != Fixed {
-			lines[i] = fromPOSIX(line, p.Syntax == Basic)
-		}
-	}
-	return strings.Join(lines, "|")
-}
+// mostJoined is the number of bytes up to which alternatives share a regular expression, whose size is limited.
+const mostJoined = 32 << 10
 
-// flags returns the inline flags of the regular expression. They make ^ and $ match at each line of a record, make newline the only line terminator, and
-// apply IgnoreCase.
-func (p Pattern) flags() string {
-	if p.IgnoreCase {
-		return "(?dmiu)"
-	}
-	return "(?dm)"
-}
-
-// Matches returns a regular expression that locates the matching text within a record. It returns an error if the pattern is not valid.
-func (p Pattern) Matches() (*javaregex.Regexp, error) {
+// java returns regular expressions in Java's syntax, of which one must match. It applies only Text and Syntax.
+func (p Pattern) java() (all []string, err error) {
 	if !utf8.ValidString(p.Text) {
 		return nil, diag.Errorf(diag.Syntax, "the pattern is not valid UTF-8")
 	}
-	re, err := javaregex.Compile(p.java(), 0) // alone, so that its parentheses must be balanced
-	switch {
-	case err != nil:
-		return re, err
-	case p.WholeWords:
-		return javaregex.Compile(p.flags()+`(?<![\p{L}\p{Nd}_])(?:`+p.java()+`)(?![\p{L}\p{Nd}_])`, 0)
+	for line := range strings.SplitSeq(p.Text, "\n") {
+		re, err := p.translate(line)
+		if err != nil {
+			return nil, err
+		}
+		// Back-references count the groups from the start of their expression.
+		last := len(all) - 1
+		if last < 0 || len(all[last])+len(re) > mostJoined || backReference().MatchString(re) {
+			all = append(all, re)
+		} else {
+			all[last] += "|" + re
+		}
 	}
-	return javaregex.Compile(p.flags()+p.java(), 0)
+	return all, nil
+}
+
+func (p Pattern) translate(line string) (re string, err error) {
+	switch {
+	case p.Syntax == Fixed || regexp.QuoteMeta(line) == line:
+		return regexp.QuoteMeta(line), nil
+	case p.Syntax == Perl:
+		re, err = fromPerl(line)
+	default:
+		if p.IgnoreCase {
+			line = strings.NewReplacer("[:upper:]", "[:alpha:]", "[:lower:]", "[:alpha:]").Replace(line)
+		}
+		re, err = fromPOSIX(line, p.Syntax == Basic)
+	}
+	if err == nil {
+		_, err = javaregex.Compile(re, 0) // alone, so that its parentheses must be balanced
+	}
+	return re, err
+}
+
+// expressions is like java, but applies all of p except Invert. The arguments match the edges of a whole word.
+func (p Pattern) expressions(wordStart, wordEnd string) ([]string, error) {
+	flags := "(?dm)" // ^ and $ match at each line of a record, and only a newline ends one
+	if p.IgnoreCase {
+		flags = "(?dmiu)"
+	}
+	all, err := p.java()
+	for i, re := range all {
+		switch {
+		case p.WholeLines:
+			all[i] = "^(?:" + re + ")" + lineEnd
+		case p.WholeWords:
+			all[i] = wordStart + "(?:" + re + ")" + wordEnd
+		}
+		if strings.Contains(all[i], "^") && matchesEmpty(re) { // in Java, no line starts at the end of a text
+			all[i] += `|\A\z|\n\z`
+		}
+		all[i] = flags + all[i]
+	}
+	return all, err
+}
+
+// matchesEmpty reports whether a regular expression is valid and matches an empty line.
+func matchesEmpty(pattern string) bool {
+	re, err := javaregex.Compile(pattern, 0)
+	if err != nil {
+		return false
+	}
+	found, err := re.Searcher().Match("")
+	return found && err == nil
+}
+
+// foundIn returns the SQL condition that text, an expression of t, has a match.
+func (p Pattern) foundIn(t *Table, text string) (string, error) {
+	all, err := p.expressions("(?:^|[^"+inWord+"])", "(?:$|[^"+inWord+"])") // look-around would be slower
+	for i, re := range all {
+		all[i] = "regexp_like(" + text + ", " + t.Quote(re) + ")"
+	}
+	if len(all) == 1 {
+		return all[0], nil
+	}
+	return "(" + strings.Join(all, " or ") + ")", err
 }
 
 // condition returns the SQL condition that selects the records of t that match p. It returns "" if all records match.
@@ -72,36 +125,46 @@ func (p Pattern) condition(t *Table) (string, error) {
 	if p == (Pattern{}) {
 		return "", nil
 	}
-	if _, err := p.Matches(); err != nil {
+	match, err := p.foundIn(t, t.Text)
+	if err != nil {
 		return "", err
 	}
-	re := p.java()
-	if p.WholeWords { // without look-around, which only the slow engine has
-		re = "(?:^|" + notInWord + ")(?:" + re + ")(?:$|" + notInWord + ")"
-	}
-	in := func(text string) string { return "regexp_like(" + text + ", " + t.Quote(p.flags()+re) + ")" }
-	match, payload := in(t.Text), t.escapedPayload()
-	decodes := payload != "" && p.mayBeEscaped()
-	if decodes {
-		match = "(" + match + " or " + in(payload) + ")"
+	if payload := t.escapedPayload(); payload != "" && p.mayBeEscaped() {
+		decoded, err := p.foundIn(t, payload)
+		if err != nil {
+			return "", err
+		}
+		match = "(" + match + " or " + decoded + ")"
+	} else if t.Records && p.NeedsWords() { // the function search can use word filters
+		match = "search(" + t.Text + ", " + t.Quote(p.wholeWords()) + ") and " + match
 	}
 	if p.Invert {
-		return "not " + match, nil
-	}
-	if whole := p.wholeWords(); whole != "" && t.Records && !decodes { // the function search can use word filters
-		match = "search(" + t.Text + ", " + t.Quote(whole) + ") and " + match
+		match = "not " + match
 	}
 	return match, nil
 }
 
+// NeedsWords reports whether p selects only records that have certain words.
+func (p Pattern) NeedsWords() bool { return !p.Invert && p.wholeWords() != "" }
+
+// SeeksCR reports whether p mentions a carriage return, which a record does not have at its end.
+func (p Pattern) SeeksCR() bool {
+	escaped := p.Syntax != Fixed && strings.Contains(strings.ReplaceAll(p.Text, `\\`, ""), `\r`)
+	return escaped || strings.Contains(p.Text, "\r")
+}
+
 // wholeWords returns a space-separated list of words that must occur as whole words in every matching record.
 func (p Pattern) wholeWords() string {
-	re, err := javaregex.Compile(p.java(), 0)
+	all, err := p.java()
+	if err != nil || len(all) > 1 {
+		return ""
+	}
+	re, err := javaregex.Compile(all[0], 0)
 	if err != nil {
 		return ""
 	}
 	text := re.Literal()
-	if !p.WholeWords { // a word at either end may go on in the record
+	if !p.WholeWords && !p.WholeLines { // a word at either end may go on in the record
 		text = strings.TrimFunc(text, func(r rune) bool { return len(words.Of(string(r))) > 0 })
 	}
 	return strings.Join(words.Of(text), " ")

@@ -1,6 +1,8 @@
 package logsearch
 
 import (
+	"encoding/json"
+	"fmt"
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/envelope"
@@ -14,7 +16,8 @@ func (t *Table) escapedPayload() string {
 	if !t.Records || e == nil || e.Prefix != "" || e.Payload == "" {
 		return ""
 	}
-	return "coalesce(json_extract_scalar(" + t.Text + ", '$." + e.Payload + "'), '')"
+	return fmt.Sprintf("coalesce(regexp_replace(json_extract_scalar(%s, '$.%s'), %s, ''), %[1]s)",
+		t.Text, e.Payload, t.Quote(`\n\z`)) // no empty line follows the last newline
 }
 
 // mayBeEscaped reports whether p has a character that JSON writers escape. Those in Go, such as Docker, include <, >
@@ -23,4 +26,13 @@ func (p Pattern) mayBeEscaped() bool {
 	return strings.ContainsFunc(p.Text, func(r rune) bool {
 		return strings.ContainsRune(`"\<>&`, r) || r < ' ' && r != '\n' || r > '~'
 	})
+}
+
+// Payload returns the text that a program wrote, if a record of t holds it as a JSON string, and else "".
+func (t *Table) Payload(record string) (text string) {
+	var fields map[string]any
+	if t.escapedPayload() != "" && json.Unmarshal([]byte(record), &fields) == nil {
+		text, _ = fields[envelope.Find(t.details[property.Envelope.Key]).Payload].(string)
+	}
+	return text
 }

@@ -40,7 +40,12 @@ type Table struct {
 	// Records is true if the user may read the columns $raw, $path and $offset. Views, Parquet tables and tables with masks have none.
 	Records bool
 	View    bool
+	// EveryLine is true after ShowEveryLine. The values of such a table only put its records in order.
+	EveryLine bool
+	// Omitted lists the files that a search leaves to another table.
+	Omitted []string
 
+	files   string // the table of its files, as a query names it
 	dialect dialect.Dialect
 	details map[string]string // see readDetails
 	derived *derived          // nil unless DeriveTime has found the time
@@ -50,7 +55,9 @@ type Table struct {
 // It reads no files.
 func Open(ctx context.Context, c client.Client, database, name string) (*Table, error) {
 	t := &Table{Name: name, From: ast.HiveName(name), dialect: c.State().Dialect}
+	t.files = ast.HiveName(name + "$files")
 	if database != "" {
+		t.files = ast.HiveName(database) + "." + t.files
 		t.Name, t.From = database+"."+name, ast.HiveName(database)+"."+t.From
 	}
 	res, err := run(ctx, c, "select * from "+t.From+" where false")
@@ -103,7 +110,7 @@ func (t *Table) readDetails(ctx context.Context, c client.Client) (map[string]st
 		if key := strings.TrimSpace(row[0]); strings.HasSuffix(key, ":") {
 			details[key] = row[1]
 		} else if key == "" {
-			details[strings.ToLower(strings.TrimSpace(row[1]))] = strings.TrimSpace(row[2])
+			details[strings.ToLower(strings.TrimSpace(row[1]))] = row[2]
 		}
 	}
 	return details, nil
@@ -163,6 +170,12 @@ func Tables(ctx context.Context, c client.Client) (names []string, err error) {
 		names = append(names, row[0])
 	}
 	return names, err
+}
+
+// IsOn returns the value of a boolean setting of the session.
+func IsOn(ctx context.Context, c client.Client, key string) (bool, error) {
+	res, err := run(ctx, c, "set "+key)
+	return len(res.rows) == 1 && strings.EqualFold(res.rows[0][0], key+"=true"), err
 }
 
 // result is the outcome of a statement.

@@ -102,7 +102,6 @@ func TestTimeInSQL(t *testing.T) {
 	}
 }
 
-// TestPrunesByTime: grep counts the records without a time unless this says that it would cost more than the search.
 func TestPrunesByTime(t *testing.T) {
 	dir := t.TempDir()
 	enginetest.Write(t, dir, txtar.File{Name: "t/dt=2024-05-01/a", Data: []byte("2024-05-01 10:00:00\n")})

@@ -18,6 +18,7 @@ import (
 type Named struct {
 	Name, Location string
 	Exclude        string // the value of property.Exclude
+	NoData         bool   // its files have no format, and may not be text
 	former         string // see Former; "" for the table of a whole path
 
 	sorted *place // has the files of this table and no others; it may be nil
@@ -77,9 +78,59 @@ func Tables(ctx context.Context, set *connectors.Set, paths []string) (tables []
 		if err != nil {
 			return nil, nil, err
 		}
-		tables, notes = append(tables, found...), append(notes, told...)
+		tables, notes = append(tables, found...), slices.Concat(notes, told, p.skippedNote())
 	}
 	return distinct(tables), notes, nil
+}
+
+// Searched is like Tables, for a search of text. A file that is named gets a table even if it holds no data. So do
+// such files in folders if all is true; otherwise skipped has a sentence about them.
+func Searched(ctx context.Context, set *connectors.Set, paths []string, all bool) (
+	tables []Named, notes, skipped []string, err error,
+) {
+	places, err := placesOf(ctx, set, paths)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	for _, p := range places {
+		found, told, err := p.tables(ctx)
+		if err != nil {
+			return nil, nil, nil, err
+		}
+		tables, notes = append(tables, found...), append(notes, told...)
+		if others := p.tablesOfSkipped(all); others != nil {
+			tables = append(tables, others...)
+		} else {
+			skipped = append(skipped, p.skippedNote()...)
+		}
+	}
+	return distinct(tables), notes, skipped, nil
+}
+
+// tablesOfSkipped returns tables for p.skipped, if those files were named or if all is true.
+func (p *place) tablesOfSkipped(all bool) (tables []Named) {
+	if p.single {
+		for _, f := range p.skipped {
+			tables = append(tables, Unsorted([]string{f.Path})...)
+		}
+		return tables
+	}
+	if !all || len(p.skipped) == 0 {
+		return nil
+	}
+	sel, ok := p.selection(p.strays)
+	if !ok {
+		return nil
+	}
+	exclude := strings.Join(sel.Exclude, ",")
+	return []Named{{Name: "others", former: "others", Location: sel.Location, Exclude: exclude, NoData: true}}
+}
+
+func (p *place) skippedNote() []string {
+	if len(p.skipped) == 0 {
+		return nil
+	}
+	return []string{"skipped, because they are not data files: " + someNames(p.skipped)}
 }
 
 // Unsorted is like Tables, but returns one table per path without grouping the files by format. It is for files that this process cannot inspect.
@@ -103,9 +154,10 @@ func distinct(tables []Named) []Named {
 // place is a set of files that Tables examines together: a folder, a glob pattern, or individually named files from one folder.
 type place struct {
 	*tree
-	given  string // the first path as it was written
-	single bool   // the files were named one by one
-	store  connectors.Store
+	given   string // the first path as it was written
+	single  bool   // the files were named one by one
+	store   connectors.Store
+	skipped []connectors.Object // the files that are in none of its tables
 }
 
 func placesOf(ctx context.Context, set *connectors.Set, paths []string) (places []*place, err error) {
@@ -166,9 +218,7 @@ func (p *place) tables(ctx context.Context) (tables []Named, notes []string, err
 		tables[0].Name = whole[0].Name
 	}
 	p.noteFormer(tables)
-	if len(p.strays.files) > 0 {
-		notes = append(notes, "skipped, because they are not data files: "+someNames(p.strays.files))
-	}
+	p.skipped = p.strays.files
 	return tables, notes, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"runtime/debug"
 	"runtime/pprof"
 	"time"
@@ -119,8 +120,10 @@ func Session(s *winnowpb.Session) (*funcs.Session, error) {
 
 // SessionProto returns s in the wire form that a plan carries.
 func SessionProto(s *funcs.Session) *winnowpb.Session {
+	values := maps.Clone(s.Settings)
+	delete(values, settings.PruneNullTimes.Key) // only the planner reads it, and workers of version 0.1.0 would refuse it
 	return &winnowpb.Session{
-		NowUnixNanos: s.Now.UnixNano(), TimeZone: s.Zone.String(), User: s.User, Database: s.Database, Settings: s.Settings,
+		NowUnixNanos: s.Now.UnixNano(), TimeZone: s.Zone.String(), User: s.User, Database: s.Database, Settings: values,
 	}
 }
 

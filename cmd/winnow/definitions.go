@@ -44,7 +44,7 @@ func inferCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			e.ReadPipes(stdinData(false))
+			e.ReadPipes(stdinData(os.Stdin, false))
 			if o.Sheet != "" {
 				o.Format = infer.FormatXLSX
 			}

@@ -26,6 +26,10 @@ func grepCommand() *cobra.Command {
 			if len(g.Sources(args)) == 0 && len(args)+cmd.Flags().NFlag() > 0 && hasData(os.Stdin) {
 				args = append(args, "-")
 			}
+			if !isFile(os.Stdin) {
+				g.Stdin = shell.NewPipe(os.Stdin)
+				f.stdin = g.Stdin
+			}
 			f.engine.Cache.NoResults = true
 			found := false
 			err := f.withShell(cmd.Context(), func(ctx context.Context, sh *shell.Shell) (err error) {
@@ -50,4 +54,20 @@ func grepCommand() *cobra.Command {
 func hasData(f *os.File) bool {
 	info, err := f.Stat()
 	return err == nil && (info.Mode().IsRegular() || info.Mode()&fs.ModeNamedPipe != 0)
+}
+
+func isFile(f *os.File) bool {
+	info, err := f.Stat()
+	return err == nil && info.Mode().IsRegular()
+}
+
+// spelledOut rewrites the short forms in the arguments of grep and tail; see shell.SpellOut.
+func spelledOut(root *cobra.Command, args []string) []string {
+	numberFlags := map[string]string{"grep": "context", "tail": "lines"}
+	for _, c := range root.Commands() {
+		if number := numberFlags[c.Name()]; number != "" && len(args) > 0 && args[0] == c.Name() {
+			return shell.SpellOut(c.Flags(), number, args)
+		}
+	}
+	return args
 }

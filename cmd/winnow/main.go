@@ -27,7 +27,7 @@ func main() {
 // run executes one command line and returns the exit code.
 func run(ctx context.Context, args []string) int {
 	root := rootCommand()
-	root.SetArgs(askingFiles(root, args))
+	root.SetArgs(spelledOut(root, askingFiles(root, args)))
 	err := root.ExecuteContext(ctx)
 	if err == nil {
 		return 0

@@ -28,6 +28,8 @@ import (
 
 // sqlFlags are the flags of winnow sql besides the engine's.
 type sqlFlags struct {
+	stdin io.Reader // takes the place of os.Stdin as data, if it is not nil
+
 	engine    engineflags.Flags
 	execute   []string
 	file      string
@@ -162,7 +164,8 @@ func (f *sqlFlags) connect(ctx context.Context) (*engine.DB, *engine.Conn, error
 	if text := f.engine.TooMuch(); text != "" {
 		fmt.Fprintln(os.Stderr, "warning:", text)
 	}
-	db.Instance().ReadPipes(stdinData(f.statements && (f.stdioJSON || len(f.execute) == 0 && (f.file == "" || f.file == "-"))))
+	db.Instance().ReadPipes(stdinData(cmp.Or(f.stdin, io.Reader(os.Stdin)),
+		f.statements && (f.stdioJSON || len(f.execute) == 0 && (f.file == "" || f.file == "-"))))
 	f.set = db.Instance().Set
 	conn, err := db.Conn(ctx)
 	return db, conn, err
@@ -170,7 +173,7 @@ func (f *sqlFlags) connect(ctx context.Context) (*engine.DB, *engine.Conn, error
 
 // stdinData returns a function that provides standard input to statements that read the table stdin. The function fails if standard input is a terminal.
 // It also fails if hasStatements is true, which means that the SQL statements themselves come from standard input.
-func stdinData(hasStatements bool) func() (io.Reader, error) {
+func stdinData(stdin io.Reader, hasStatements bool) func() (io.Reader, error) {
 	return func() (io.Reader, error) {
 		const hint = "pipe the data in, as in: cat a.csv | winnow sql -e 'select * from stdin'"
 		switch {
@@ -179,7 +182,7 @@ func stdinData(hasStatements bool) func() (io.Reader, error) {
 		case hasStatements:
 			return nil, diag.Errorf(diag.Conflict, "cannot read the table stdin: standard input already supplies the statements").WithHint(hint)
 		}
-		return os.Stdin, nil
+		return stdin, nil
 	}
 }
 

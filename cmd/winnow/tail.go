@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"os"
 
 	"github.com/spf13/cobra"
 
@@ -17,6 +18,9 @@ func tailCommand() *cobra.Command {
 		Example: "  winnow tail -f /var/log/nginx/access.log --where 'status >= 500'\n" +
 			"  winnow tail -n 50 app",
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 && hasData(os.Stdin) {
+				args = []string{"-"}
+			}
 			if err := t.Check(args); err != nil {
 				return &usageError{err}
 			}

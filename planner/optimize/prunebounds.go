@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/planner/eventtime"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/settings"
 )
 
 // This file is the part of prunePartitions for conditions that also read columns of the files. They stay in the plan, and remove the partitions in
@@ -31,11 +32,24 @@ type rowFilter struct {
 // add records a condition of the scan if it can prune partitions. It reports whether the condition counts as the partition filter that
 // settings.PartitionFilter can require.
 func (r *rowFilter) add(e expr.Expr) bool {
-	e = r.withTime(e)
+	e = r.withoutNullTimes(r.withTime(e))
 	if slices.ContainsFunc(expr.Columns(e), func(id uint32) bool { return r.isTime(id) || r.keys.key(id) >= 0 }) {
 		r.conds = append(r.conds, e)
 	}
 	return r.restricts(e, false)
+}
+
+// withoutNullTimes turns "x OR time IS NULL" into x, if the session wants such rows only from the files that x reads.
+func (r *rowFilter) withoutNullTimes(e expr.Expr) expr.Expr {
+	or, ok := e.(*expr.Call)
+	if !ok || or.Name != "or" || len(or.Args) != 2 || !settings.PruneNullTimes.Get(r.keys.env.Session.Settings) {
+		return e
+	}
+	test, ok := or.Args[1].(*expr.Call)
+	if ok && test.Name == "isnull" && slices.ContainsFunc(expr.Columns(test), r.isTime) {
+		return or.Args[0]
+	}
+	return e
 }
 
 // addOuter is like add, but for a condition that could not be moved into the scan. Such a condition is tested only against the time ranges of the

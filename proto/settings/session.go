@@ -8,7 +8,7 @@ var All = ListOf(
 	Recursive, OutputCodec, MaxExecutionTime, MaxRunTime, RecordDelimiter,
 	Cache, Dialect, Engine, AutoBilled, AutoBytes, ForceOverwrite, GeoDatabase, ExistingPartitions,
 	MaxPartitions, MaxPlanNodes, MaxRecursion, RunTime, MaxScanBytes, OnBadFile, PartitionFilter, RulesOff, RunID, SplitBytes, Strict, Attempts,
-	InferTime, FileBytes,
+	InferTime, PruneNullTimes, FileBytes,
 )
 
 // The values of the Archived setting. In order, they mean: read all objects and fail if one is archived; skip archived objects; and skip only the
@@ -105,6 +105,8 @@ var (
 	SplitBytes = Int("winnow.split.bytes", 32<<20, 1, Unbounded, "the split size: the number of bytes of input files that one task reads")
 	FileBytes  = Int("winnow.write.file.bytes", 512<<20, 1, Unbounded,
 		"the target size of the files written to a table or folder: a file that has reached it is closed")
+	PruneNullTimes = Bool("winnow.time.prune.nulls", "false",
+		"a time range OR time IS NULL prunes like the range alone, and so finds NULL only in the files of that range")
 	InferTime = Bool("winnow.time.infer", "true",
 		"skip files by the dates in their paths if a sample of their rows agrees, in tables that declare no time column")
 	Strict   = Bool("winnow.strict", "false", "fail the query at the first value or record that cannot be read")

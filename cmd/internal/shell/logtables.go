@@ -5,20 +5,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path"
 	"slices"
 	"strings"
 
-	"github.com/winnowdb/winnow/cluster/follow"
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // logTables is the set of tables that grep or tail reads. The files at a path are read through temporary tables, which the close method drops.
@@ -32,6 +31,25 @@ type logTables struct {
 	lines       bool               // a path is read as lines of text, without inferring its formats
 	hurries     bool               // brief samples may be used
 	brief       []sample.Named     // the tables that come from one
+	searches    bool               // for grep: every line of a path is a record, unless needsFormat is set
+	needsBlanks bool               // a blank line can be in the output
+	keepsCR     bool               // with lines: a CR before a newline is text
+	allFiles    bool               // also those of a folder that hold no data
+	awaits      bool               // a path may appear later
+
+	arguments []argument
+	missing   []string // the arguments at which a search has found nothing
+	stdinName string
+
+	strict  bool
+	refusal error        // of the first warning that strict mode does not accept
+	shown   warning.List // by queries
+	undo    []string     // statements that restore the settings
+}
+
+// table returns the table with the given name.
+func (src *logTables) table(name string) *logsearch.Table {
+	return src.tables[slices.IndexFunc(src.tables, func(t *logsearch.Table) bool { return t.Name == name })]
 }
 
 // add adds the tables named in args, or all tables of the current database if args is empty. An argument that is not the name of a table is treated as a
@@ -54,15 +72,26 @@ func (src *logTables) add(ctx context.Context, args []string) error {
 			continue
 		}
 		err := src.open(ctx, database, name)
-		if _, missing := os.Stat(arg); err != nil && missing == nil && src.shell.opts.Stores != nil && diag.KindOf(err) != diag.Denied {
+		if err == nil {
+			continue
+		}
+		isUnknown := diag.KindOf(err) == diag.Unknown
+		mayBeMissing := src.awaits || src.searches && (qualified || len(args) > 1)
+		_, missing := os.Stat(arg)
+		isPath := missing == nil && diag.KindOf(err) != diag.Denied || isUnknown && mayBeMissing
+		switch {
+		case isPath && src.shell.opts.Stores != nil:
 			paths = append(paths, arg)
-		} else if d, ok := errors.AsType[*diag.Error](err); ok && d.Kind == diag.Unknown && qualified {
+		case isUnknown && qualified:
 			return diag.Errorf(diag.NotFound, "%s is neither a table nor a file", arg)
-		} else if err != nil {
+		default:
 			return err
 		}
 	}
-	return src.addPaths(ctx, paths)
+	if err := src.addPaths(ctx, paths); err != nil || len(args) == 1 || len(args) == len(src.namedFiles()) {
+		return err
+	}
+	return src.omitRepeatedFiles(ctx)
 }
 
 func (src *logTables) open(ctx context.Context, database, name string) error {
@@ -96,25 +125,25 @@ func (src *logTables) leaveOut(name string, why error) {
 	if d, ok := errors.AsType[*diag.Error](why); ok {
 		why = errors.New(d.Msg)
 	}
-	src.shell.warning(fmt.Sprintf("%s is skipped: %v", name, why))
+	src.warn(NotSearched.Newf("%s is skipped: %v", name, why).OnTable(name))
 }
 
 // addPaths adds a temporary table for each kind of file found at the given paths.
 func (src *logTables) addPaths(ctx context.Context, paths []string) error {
-	if len(paths) == 0 {
-		return nil
+	if src.searches {
+		src.missing = slices.DeleteFunc(slices.Clone(paths), func(p string) bool { return !src.isMissing(p) })
+		paths = slices.DeleteFunc(paths, func(p string) bool { return slices.Contains(src.missing, p) })
 	}
-	paths = src.distinct(paths)
-	kinds, notes := sample.Unsorted(paths), []string(nil)
-	taken, err := logsearch.Tables(ctx, src.shell.opts.Client)
-	if stores := src.shell.opts.Stores; err == nil && stores != nil && !src.lines {
-		kinds, notes, err = sample.Tables(ctx, stores, paths)
+	if err := src.noteArguments(paths); err != nil || len(paths) == 0 {
+		return err
 	}
+	kinds, err := src.kinds(ctx, src.distinct(paths))
 	if err != nil {
 		return err
 	}
-	for _, note := range notes {
-		src.shell.warning(note)
+	taken, err := logsearch.Tables(ctx, src.shell.opts.Client)
+	if err != nil {
+		return err
 	}
 	var unknown []error                         // why kinds have no format
 	for _, kind := range sample.Former(kinds) { // the names label the output, which scripts read
@@ -129,44 +158,60 @@ func (src *logTables) addPaths(ctx context.Context, paths []string) error {
 			return err
 		}
 		src.made = append(src.made, kind.Name)
-		if err := src.open(ctx, "", kind.Name); err != nil {
+		t, err := src.openMade(ctx, kind.Name)
+		if err != nil {
 			return err
 		}
-		src.temporary = append(src.temporary, src.tables[len(src.tables)-1])
+		src.tables, src.temporary = append(src.tables, t), append(src.temporary, t)
 	}
 	if len(src.tables) == 0 {
 		return errors.Join(unknown...)
 	}
 	for _, err := range unknown {
-		src.shell.warning("a path is skipped, because " + err.Error())
+		code := NotSearched
+		if isEmpty := diag.KindOf(err) == diag.NotFound; isEmpty && src.searches {
+			code = warning.NoEffect
+		}
+		src.warn(code.Newf("a path is skipped, because %v", err))
 	}
 	return nil
 }
 
-// distinct returns the given paths, omitting those that are already covered by another one, so that no record is read twice.
-func (src *logTables) distinct(paths []string) (kept []string) {
-	given, seen := map[string]bool{}, map[string]bool{}
-	for _, p := range paths {
-		given[path.Clean(p)] = true
+// kinds returns the tables to create for paths.
+func (src *logTables) kinds(ctx context.Context, paths []string) ([]sample.Named, error) {
+	stores := src.shell.opts.Stores
+	if stores == nil || src.lines && !src.searches {
+		return sample.Unsorted(paths), nil
 	}
-	for _, p := range paths {
-		clean := path.Clean(p)
-		included := seen[clean] || src.follows && follow.Origin(clean) != clean && given[follow.Origin(clean)]
-		for at := clean; !included && at != path.Dir(at) && !connectors.Hidden(path.Base(at)); at = path.Dir(at) {
-			included = given[path.Dir(at)]
-		}
-		if seen[clean] = true; !included {
-			kept = append(kept, p)
-		}
+	kinds, notes, skipped, err := sample.Searched(ctx, stores, paths, src.allFiles)
+	for _, note := range notes {
+		src.warn(SearchOrder.New(note))
 	}
-	return kept
+	for _, note := range skipped {
+		src.warn(NotSearched.New(note))
+	}
+	return kinds, err
+}
+
+// openMade opens the temporary table of a path.
+func (src *logTables) openMade(ctx context.Context, name string) (*logsearch.Table, error) {
+	c := src.shell.opts.Client
+	t, err := logsearch.Open(ctx, c, "", name)
+	if onServer := src.shell.opts.Stores == nil; err == nil && onServer && t.Excluded() != "" {
+		src.warn(NotSearched.New("skipped, because they are not data files: " + t.Excluded()))
+	}
+	isOld := !c.State().EventTime // version 0.1.0 would warn of each header, without a code by which sift could drop it
+	if err == nil && src.searches && !src.needsFormat && !isOld {
+		err = t.ShowEveryLine(ctx, c, src.needsBlanks)
+	}
+	return t, err
 }
 
 var errNoFormat = errors.New("the format of the files is not known")
 
 // create creates the temporary table for a group of files. It uses their inferred format if that is suitable, and plain lines otherwise.
 func (src *logTables) create(ctx context.Context, kind sample.Named) error {
-	if !src.lines || strings.HasSuffix(kind.Location, ".parquet") {
+	if !src.lines && !kind.NoData || strings.HasSuffix(kind.Location, ".parquet") {
 		if made, err := src.infer(ctx, kind); made || err != nil {
 			return err
 		}
@@ -174,7 +219,21 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 	const create = "create temporary external table %s %s location %s%s"
 	format := "(line string) row format serde 'lines'"
 	records := ast.Quote(property.LineDelimiter.Key) + "='10'" // only a newline ends a line
-	if stores := src.shell.opts.Stores; src.lines && stores != nil {
+	if src.keepsCR {
+		records = ast.Quote(property.RecordDelimiter.Key) + "='10'"
+	}
+	if src.searches {
+		records += ", " + ast.Quote(property.Detect.Key) + "=" + ast.Quote(property.DetectEncoding)
+	}
+	if kind.NoData {
+		records += ", " + ast.Quote(property.OnBadFile.Key) + "='salvage'"
+	}
+	if src.awaits && src.isMissing(kind.Location) { // a pattern need not match a file yet
+		src.warn(warning.Following.Newf("%s does not exist yet", kind.Location))
+		folder, name := path.Split(kind.Location)
+		kind.Location = folder + "{" + name + "," + name + "}"
+	}
+	if stores := src.shell.opts.Stores; src.lines && !src.searches && stores != nil {
 		if e := sample.Envelope(ctx, stores, kind.Location); e != nil {
 			format = "(message string) row format serde 'envelope'"
 			records = ast.Quote(property.Envelope.Key) + "=" + ast.Quote(e.Name)
@@ -203,16 +262,17 @@ func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, 
 	} else if err != nil {
 		return false, err
 	}
-	if slices.Contains(warnings, infer.NotUpgraded) {
-		src.shell.warning(infer.NotUpgraded)
+	for _, w := range warnings.WithCode(warning.NotUpgraded) {
+		src.warn(w)
 	}
 	var refusal error
-	if _, others, mixed := strings.Cut(strings.Join(warnings, "; "), sample.OtherKinds); mixed { // the files of a server are not sorted into kinds
-		others, _, _ = strings.Cut(others, "; ")
+	if slices.ContainsFunc(warnings, leavesOutKinds) { // the files of a server are not sorted into kinds
+		const hint = "specify a separate path for each kind"
 		if src.needsFormat {
-			refusal = diag.Errorf(diag.Unsupported, "%s contains several kinds of files, such as %s", kind.Location, others).WithHint("specify a separate path for each kind")
+			refusal = diag.Errorf(diag.Unsupported, "%s contains several kinds of files", kind.Location).WithHint(hint)
 		} else {
-			src.shell.warning(kind.Location + " contains several kinds of files, so it is searched line by line and not in time order; specify a separate path for each kind to avoid that")
+			src.warn(SearchOrder.Newf("%s contains several kinds of files, so it is searched line by line and not in "+
+				"time order; %s to avoid that", kind.Location, hint))
 		}
 	} else if src.needsFormat {
 		return true, nil
@@ -234,11 +294,13 @@ func (src *logTables) inferInFull(ctx context.Context) error {
 		if err := src.create(ctx, kind); err != nil {
 			return err
 		}
-		full, err := logsearch.Open(ctx, src.shell.opts.Client, "", kind.Name)
+		full, err := src.openMade(ctx, kind.Name)
 		if err != nil {
 			return err
 		}
-		*src.temporary[slices.Index(src.made, kind.Name)] = *full
+		t := src.table(kind.Name)
+		full.Omitted = t.Omitted
+		*t = *full
 	}
 	return nil
 }
@@ -283,31 +345,37 @@ func (src *logTables) salvage(ctx context.Context) error {
 	return nil
 }
 
-// close drops the temporary tables. Their files stay.
+// close drops the temporary tables, whose files stay, and restores the settings.
 func (src *logTables) close(ctx context.Context) (err error) {
 	for _, name := range src.made {
-		if _, failed := src.shell.do(context.WithoutCancel(ctx), "drop table "+ast.QuoteName(name)); err == nil {
-			err = failed
-		}
+		src.undo = append(src.undo, "drop table "+ast.QuoteName(name))
 	}
-	src.tables, src.temporary, src.made = nil, nil, nil
+	for _, sql := range src.undo {
+		_, failed := src.shell.do(context.WithoutCancel(ctx), sql)
+		err = cmp.Or(err, failed)
+	}
+	src.tables, src.temporary, src.made, src.brief, src.undo = nil, nil, nil, nil, nil
 	return err
 }
 
 // do runs an internal statement without showing its output.
-func (s *Shell) do(ctx context.Context, sql string) (warnings []string, err error) {
+func (s *Shell) do(ctx context.Context, sql string) (warning.List, error) {
+	return s.doEach(ctx, sql, func(cells, int) {})
+}
+
+// doEach is like do, and calls each for every row.
+func (s *Shell) doEach(ctx context.Context, sql string, each func(c cells, i int)) (warning.List, error) {
 	rows, err := s.opts.Client.Query(ctx, sql)
 	if err != nil {
 		return nil, err
 	}
-	for err == nil {
-		rec, next := rows.Next(ctx)
-		if err = next; err == nil {
-			rec.Release()
+	for rec, err := range render.Batches(ctx, rows.Next) {
+		if err != nil {
+			return nil, errors.Join(err, rows.Close())
+		}
+		for i := range int(rec.NumRows()) {
+			each(cells{rec}, i)
 		}
 	}
-	if errors.Is(err, io.EOF) {
-		err = nil
-	}
-	return rows.Summary().Stats.GetWarnings(), errors.Join(err, rows.Close())
+	return rows.Summary().Stats.WarningList(), rows.Close()
 }

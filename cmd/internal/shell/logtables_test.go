@@ -1,7 +1,6 @@
 package shell
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -44,7 +43,7 @@ func TestGrepCountsWhatItPrints(t *testing.T) {
 		other := strings.Replace(usual, "request", "reply", 1) + "\n"
 		text := strings.Repeat(usual+"\n", 5000) + odd + other + strings.Repeat(usual+"\n", 25000)
 		printed, counted := grepFile(t, "a.log", text, "-v request"), grepFile(t, "a.log", text, "-vc request")
-		if !strings.Contains(printed, other) || counted != fmt.Sprintln(strings.Count(printed, "\n")) {
+		if printed != odd+other || counted != "2\n" {
 			t.Errorf("among %s: printed %q, but counted %q", usual, printed, counted)
 		}
 	}
@@ -84,4 +83,16 @@ func grepFile(t *testing.T, name, text, args string) string {
 		t.Fatal(err, &out)
 	}
 	return out.String()
+}
+
+func TestGrepOrderDoesNotDependOnTheSample(t *testing.T) {
+	const match = `{"time":"2024-05-01T11:00:00Z","msg":"timeout"}` + "\n"
+	const both = `{"time":"2024-05-01T12:00:00Z","ts":"2024-05-01T10:00:00Z","msg":"timeout"}` + "\n"
+	usual := strings.Replace(match, "timeout", "a request was served without any trouble", 1)
+	text := strings.Repeat(usual, 500) + both + match + strings.Repeat(usual, 30000)
+	for _, flags := range []string{"", "--since 2024-01-01"} {
+		if got := grepFile(t, "a.json", text, flags+" timeout"); got != match+both {
+			t.Errorf("%s: got %q", flags, got)
+		}
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -16,37 +17,59 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/coord"
-	"github.com/winnowdb/winnow/exec/javaregex"
+	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/exec/render"
 )
 
-// labelFlags selects the label that grep and tail write before a record.
-type labelFlags struct{ paths, none bool }
+// recordStyle has the flags that say how grep and tail write a record.
+type recordStyle struct {
+	paths, none      bool // the label is the file; there is no label
+	headings         bool // a line names the file of the next records
+	numbers, offsets bool
+	onlyMatches      bool
+	nul              bool   // ends a label
+	separator        string // between groups of context
+	noSeparator      bool
+}
 
-func (l *labelFlags) register(fs *pflag.FlagSet) {
-	fs.BoolVarP(&l.paths, "with-filename", "H", false, "prefix each line with the path of its file (default: the name of its table, if there are several)")
+func (l *recordStyle) register(fs *pflag.FlagSet) {
+	fs.BoolVarP(&l.paths, "with-filename", "H", false, "prefix each line with the path of its file")
 	fs.BoolVarP(&l.none, "no-filename", "h", false, "print lines without a file or table prefix")
 	fs.Bool("help", false, "show this help") // so that -h is free
 }
 
-// recordWriter writes the records of logs as grep does.
-type recordWriter struct {
-	out     *bufio.Writer
-	labels  labelFlags
-	several bool                // records come from several tables
-	escape  bool                // a terminal shows the output, so control characters must not reach it
-	color   bool                // implies escape
-	matches *javaregex.Searcher // finds what is coloured; nil: nothing
+// record is a record of the output. Its fields are exported for package gob.
+type record struct {
+	Source, Path, Text string // Path may be ""
+	Offset, Line       int64
+	Match              bool // it is selected, and not context
+	Gap                bool // a separator precedes it
 }
 
-func (s *Shell) newRecordWriter(labels labelFlags, tables int) *recordWriter {
-	return &recordWriter{out: s.out, labels: labels, several: tables > 1, escape: isTerminal(s.opts.Out) || s.color(), color: s.color()}
+// recordWriter writes the records of logs as grep does. An error of out is returned by the next record or Flush.
+type recordWriter struct {
+	recordStyle
+	out      *bufio.Writer
+	src      *logTables
+	escape   bool               // a terminal shows the output, so control characters must not reach it
+	color    bool               // implies escape
+	matcher  *logsearch.Matcher // nil for tail
+	inverted bool               // the context has the matches
+	names    map[string]string  // of files, by their paths
+	headed   string             // the last heading
+}
+
+func (s *Shell) newRecordWriter(style recordStyle, src *logTables) *recordWriter {
+	return &recordWriter{
+		recordStyle: style, out: s.out, src: src, names: map[string]string{},
+		escape: isTerminal(s.opts.Out) || s.color(), color: s.color(),
+	}
 }
 
 // The colours of grep.
 const (
 	matchColor, labelColor, separatorColor = "\x1b[01;31m", "\x1b[35m", "\x1b[36m"
-	noColor                                = "\x1b[m"
+	numberColor, noColor                   = "\x1b[32m", "\x1b[m"
 )
 
 // cells wraps an Arrow record batch with accessors for single values.
@@ -68,9 +91,14 @@ func (c cells) number(column, i int) int64 {
 	return c.Column(column).(*array.Int64).Value(i)
 }
 
+// record returns row i of a batch with the columns of Search.Records.
+func (c cells) record(i int) record {
+	return record{Source: c.text(1, i), Path: c.text(2, i), Offset: c.number(3, i), Text: c.text(4, i), Match: true}
+}
+
 // eachRow runs a query. It calls the first callback for every row, and the second one when the query has ended. It flushes the output after each batch.
 // A returned error has already been shown to the user.
-func (s *Shell) eachRow(ctx context.Context, sql string, each func(c cells, i int) error, end func(coord.Summary) error) error {
+func (s *Shell) eachRow(ctx context.Context, sql string, each func(c cells, i int) error, end func(coord.Summary)) error {
 	return s.statement(ctx, sql, func(ctx context.Context, rows client.Rows, bar *progress) error {
 		for rec, err := range render.Batches(ctx, rows.Next) {
 			bar.stop()
@@ -83,58 +111,139 @@ func (s *Shell) eachRow(ctx context.Context, sql string, each func(c cells, i in
 				return err
 			}
 		}
-		return cmp.Or(end(rows.Summary()), s.out.Flush())
+		end(rows.Summary())
+		return nil
 	})
 }
 
-// record writes each line of a record with its label, which ends in : for a match and in - for a context record. path may be "". It returns any error
-// from writing the output.
-func (w *recordWriter) record(source, path, text string, match bool) error {
-	label, separator := "", "-"
-	switch {
-	case w.labels.none:
-	case w.labels.paths && path != "":
-		label = path
-	case w.labels.paths || w.several:
-		label = source
+// record writes each line of a record with its prefix.
+func (w *recordWriter) record(rec record) error {
+	if rec.Gap && !w.noSeparator {
+		w.write(separatorColor, w.separator)
+		w.end('\n')
 	}
-	if match {
-		separator = ":"
+	if w.headings {
+		w.heading(w.nameOf(origin{rec.Source, rec.Path}))
 	}
-	for line := range strings.SplitSeq(text, "\n") {
-		if label != "" {
-			w.write(labelColor, label)
-			w.write(separatorColor, separator)
-		}
-		if w.escape {
-			line = strings.TrimSuffix(line, "\r")
-		}
-		w.line(line, match)
-		if err := w.out.WriteByte('\n'); err != nil {
+	for line := range strings.SplitSeq(rec.Text, "\n") {
+		if !w.onlyMatches {
+			w.line(rec, line)
+		} else if err := w.parts(rec, line); err != nil {
 			return err
 		}
+		rec.Line++
+		rec.Offset += int64(len(line)) + 1
 	}
-	return nil
+	_, err := w.out.Write(nil)
+	return err
 }
 
-// gap writes the separator line between non-adjacent groups of records.
-func (w *recordWriter) gap() {
-	w.write(separatorColor, "--")
-	_ = w.out.WriteByte('\n') // the next record reports an error
-}
-
-func (w *recordWriter) line(text string, match bool) {
+func (w *recordWriter) line(rec record, text string) {
+	w.prefix(rec, 0)
+	if w.escape {
+		text = strings.TrimSuffix(text, "\r")
+	}
 	done := 0
-	if match && w.color && w.matches != nil {
-		_ = w.matches.Each(text, func(m []int) bool { // if the pattern is too slow for a line, the rest of it has no colour
-			w.write("", text[done:m[0]])
-			w.write(matchColor, text[m[0]:m[1]])
-			done = m[1]
-			return true
+	if w.color && w.matcher != nil && rec.Match != w.inverted {
+		_ = w.matcher.Each(text, func(start, end int) { // if the pattern is too slow for a line, its rest has no colour
+			w.write("", text[done:start])
+			w.write(matchColor, text[start:end])
+			done = end
 		})
 	}
 	w.write("", text[done:])
+	w.end('\n')
 }
+
+// parts writes each match in a line on a line of its own.
+func (w *recordWriter) parts(rec record, text string) error {
+	if rec.Match == w.inverted {
+		return nil
+	}
+	return w.matcher.Each(text, func(start, end int) {
+		w.prefix(rec, start)
+		w.write(matchColor, text[start:end])
+		w.end('\n')
+	})
+}
+
+// prefix writes the label and the position of the text that begins at the given byte of a line.
+func (w *recordWriter) prefix(rec record, at int) {
+	mark := "-"
+	if rec.Match {
+		mark = ":"
+	}
+	w.label(origin{rec.Source, rec.Path}, mark)
+	if w.numbers {
+		w.write(numberColor, strconv.FormatInt(rec.Line, 10))
+		w.write(separatorColor, mark)
+	}
+	if w.offsets {
+		w.write(numberColor, strconv.FormatInt(rec.Offset+int64(at), 10))
+		w.write(separatorColor, mark)
+	}
+}
+
+func (w *recordWriter) label(of origin, mark string) {
+	switch {
+	case w.none:
+		return
+	case w.paths:
+		w.write(labelColor, w.nameOf(of))
+	case len(w.src.tables) > 1 && !w.headings:
+		w.write(labelColor, of.source)
+	default:
+		return
+	}
+	if w.nul {
+		w.end(0)
+	} else {
+		w.write(separatorColor, mark)
+	}
+}
+
+// nameOf returns the name of a file, or that of its table if the file is not known.
+func (w *recordWriter) nameOf(of origin) string {
+	if of.path == "" {
+		return of.source
+	}
+	if w.names[of.path] == "" {
+		path := strings.Clone(of.path)
+		w.names[path] = w.src.asWritten(path)
+	}
+	return w.names[of.path]
+}
+
+// count writes a line of grep -c.
+func (w *recordWriter) count(of origin, n int64) {
+	w.label(of, ":")
+	w.write("", strconv.FormatInt(n, 10))
+	w.end('\n')
+}
+
+// name writes a line of grep -l.
+func (w *recordWriter) name(of origin) {
+	if w.write(labelColor, w.nameOf(of)); w.nul {
+		w.end(0)
+	} else {
+		w.end('\n')
+	}
+}
+
+// heading announces a file as tail does, unless it is that of the last heading.
+func (w *recordWriter) heading(name string) {
+	if name == w.headed {
+		return
+	}
+	if w.headed != "" {
+		w.end('\n')
+	}
+	w.headed = strings.Clone(name)
+	w.write("", "==> "+name+" <==")
+	w.end('\n')
+}
+
+func (w *recordWriter) end(c byte) { _ = w.out.WriteByte(c) }
 
 // write writes text in a colour, or without one if color is "". Write errors are deferred until the end of the line.
 func (w *recordWriter) write(color, text string) {

@@ -19,6 +19,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"golang.org/x/term"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/coord"
@@ -62,10 +63,11 @@ type Shell struct {
 	opts     Options
 	out      *bufio.Writer
 	timing   bool
-	warnings []string        // of the last statement
-	sources  int             // nesting depth of the script files being run
-	dialect  dialect.Dialect // of the session; determines where a string ends
-	place    place           // position of the running statement in its file
+	warnings []string                        // of the last statement
+	sift     func(warning.List) warning.List // chooses the warnings to show; nil: all
+	sources  int                             // nesting depth of the script files being run
+	dialect  dialect.Dialect                 // of the session; determines where a string ends
+	place    place                           // position of the running statement in its file
 
 	person editor     // nil: a script
 	last   string     // the last statement, which \g, \watch and \e reuse
@@ -265,6 +267,10 @@ func (s *Shell) summary(sum coord.Summary) {
 	// Time spent on cached columns would count as time spent on the files that were read.
 	if sum.Stats != nil && !sum.Cached && sum.Engine == "" && sum.Stats.BytesCached == 0 {
 		s.speed.learn(sum.Stats.BytesRead, sum.Elapsed)
+	}
+	if s.sift != nil && sum.Stats != nil {
+		sum.Stats = proto.CloneOf(sum.Stats)
+		sum.Stats.SetWarnings(s.sift(sum.Stats.WarningList()))
 	}
 	if s.opts.Quiet || sum.Stats == nil {
 		return

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 	"unicode"
 
@@ -18,35 +17,71 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/logsearch"
-	"github.com/winnowdb/winnow/exec/render"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Tail holds the flags of winnow tail.
 type Tail struct {
-	follow bool
-	lines  string
-	where  string
-	labels labelFlags
+	follow, retry, both bool
+	lines, bytes        string
+	where               string
+	style               recordStyle
+
+	amount    int64 // of records or bytes
+	fromStart bool  // amount is what is skipped, and not what is printed
 }
 
 // Register adds the flags to fs.
 func (t *Tail) Register(fs *pflag.FlagSet) {
 	fs.BoolVarP(&t.follow, "follow", "f", false, "keep printing new records from growing, rotated and new files, until Ctrl-C")
-	fs.StringVarP(&t.lines, "lines", "n", "10", "number of most recent records to print first for each table; with -f, all is also accepted")
+	fs.BoolVar(&t.retry, "retry", false, "with -f, wait for local files that do not exist yet")
+	fs.BoolVarP(&t.both, "follow-retry", "F", false, "the same as -f --retry")
+	fs.StringVarP(&t.lines, "lines", "n", "10",
+		"number of most recent records to print first for each table, or +N to start at record N, or all; -20 is -n 20")
+	fs.StringVarP(&t.bytes, "bytes", "c", "", "print the last bytes of files instead, or with +N those from byte N on")
 	fs.StringVar(&t.where, "where", "", "select only records that satisfy this SQL condition")
-	t.labels.register(fs)
+	fs.BoolVarP(&t.style.none, "quiet", "q", false, "the same as -h")
+	fs.BoolVarP(&t.style.headings, "verbose", "v", false, "name each file in a heading instead of a prefix")
+	t.style.register(fs)
 }
 
-// Check returns an error if the flags or the arguments are invalid.
+// Check completes t, and returns an error if the flags or the arguments are invalid.
 func (t *Tail) Check(args []string) error {
-	_, err := strconv.ParseUint(t.lines, 10, 31)
-	switch {
+	t.follow, t.retry = t.follow || t.both, t.retry || t.both
+	switch err := t.parseAmount(cmp.Or(t.bytes, t.lines)); {
+	case err != nil:
+		return err
 	case len(args) == 0:
 		return errors.New("tail needs a table or a path")
 	case t.follow && slices.Contains(args, "-"):
 		return errors.New("standard input cannot be followed")
-	case err != nil && (t.lines != "all" || !t.follow):
-		return fmt.Errorf("-n expects a number, or all with -f, not %q", t.lines)
+	case t.retry && !t.follow:
+		return errors.New("--retry needs -f")
+	case t.follow && t.amount == 0: // no bytes are no records
+		t.bytes = ""
+	case t.bytes != "" && (t.follow || t.where != "" || t.style.paths):
+		return errors.New("-c cannot be combined with -f, -H or --where: use -n")
+	}
+	return nil
+}
+
+var amountUnits = map[string]int64{
+	"": 1, "k": 1 << 10, "K": 1 << 10, "M": 1 << 20, "G": 1 << 30, "kB": 1e3, "KB": 1e3, "MB": 1e6, "GB": 1e9,
+}
+
+func (t *Tail) parseAmount(text string) error {
+	if text == "all" {
+		text = "+1"
+	}
+	number := strings.TrimRightFunc(text, unicode.IsLetter)
+	n, err := strconv.ParseInt(number, 10, 33)
+	unit, known := amountUnits[text[len(number):]]
+	if err != nil || !known {
+		return fmt.Errorf("-n and -c expect a number such as 20 or +2, or all, not %q", text)
+	}
+	t.amount, t.fromStart = max(n, -n)*unit, text[0] == '+'
+	if t.fromStart {
+		t.amount = max(0, t.amount-1)
 	}
 	return nil
 }
@@ -56,42 +91,89 @@ func (t *Tail) Check(args []string) error {
 func (s *Shell) Tail(ctx context.Context, t Tail, args []string) (err error) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
-	src := &logTables{shell: s, follows: t.follow, lines: t.where == "", needsFormat: t.where != ""}
+	if t.bytes != "" {
+		return s.failIf(quiet(s.tailBytes(ctx, t, args)))
+	}
+	src := &logTables{shell: s, follows: t.follow, awaits: t.retry, lines: t.where == "", needsFormat: t.where != ""}
 	defer func() { err = cmp.Or(err, s.failIf(src.close(ctx))) }()
-	for err = src.add(ctx, args); t.follow && errors.Is(err, errNoFormat); err = src.add(ctx, args) {
-		if t.lines != "all" {
-			s.warning("waiting for the first records, to infer their format")
+	if err := t.open(ctx, src, args); errors.Is(err, errInterrupted) {
+		return err
+	} else if err != nil {
+		return s.fail(err)
+	}
+	search := logsearch.Search{Where: t.where}
+	src.keep(ctx, search)
+	statements, err := t.statements(search, src.tables)
+	if err = cmp.Or(err, src.refusal); err != nil {
+		return s.fail(err)
+	}
+	if t.follow {
+		s.opts.Progress = "never"
+		defer s.watchWarnings(ctx)()
+	}
+	out := s.newRecordWriter(t.style, src)
+	skipped := map[string]int64{}
+	write := func(c cells, i int) error {
+		rec := record{Source: c.text(0, i), Path: c.text(1, i), Text: c.text(2, i), Match: true}
+		if t.fromStart && skipped[rec.Source] < t.amount {
+			skipped[strings.Clone(rec.Source)]++
+			return nil
 		}
-		t.lines = "all"
+		return out.record(rec)
+	}
+	for _, sql := range statements {
+		if err := s.eachRow(ctx, sql, write, func(coord.Summary) {}); err != nil {
+			return quiet(err)
+		}
+	}
+	return nil
+}
+
+// open adds the tables of args to src. With -f, it waits until the format of some files is known.
+func (t *Tail) open(ctx context.Context, src *logTables, args []string) error {
+	if err := src.begin(ctx); err != nil {
+		return err
+	}
+	for {
+		if err := src.add(ctx, args); !t.follow || !errors.Is(err, errNoFormat) {
+			return err
+		}
+		if !t.fromStart {
+			src.warn(warning.Following.New("waiting for the first records, to infer their format"))
+			t.fromStart, t.amount = true, 0
+		}
 		select {
 		case <-time.After(100 * time.Millisecond):
 		case <-ctx.Done():
 			return errInterrupted
 		}
-		if err = src.close(ctx); err != nil {
-			break
+		if err := src.close(ctx); err != nil {
+			return err
 		}
 	}
-	if err != nil {
-		return s.fail(err)
+}
+
+// statements returns the statements for the output, with the columns of Search.Unsorted.
+func (t *Tail) statements(search logsearch.Search, tables []*logsearch.Table) (all []string, err error) {
+	if t.fromStart && !t.follow {
+		for _, table := range tables {
+			sql, err := search.InFileOrder(table)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, sql)
+		}
+		return all, nil
 	}
-	search := logsearch.Search{Where: t.where}
-	src.keep(ctx, search)
-	sql, err := search.Unsorted(src.tables)
-	if err != nil {
-		return s.fail(err)
+	start := fmt.Sprint("tail ", t.amount)
+	if t.fromStart {
+		start = "tail all"
 	}
-	if sql = "\n" + sql; t.follow {
-		sql = " follow" + sql
-		s.opts.Progress = "never"
-		defer s.watchWarnings(ctx)()
+	if t.follow {
+		start += " follow"
 	}
-	out := s.newRecordWriter(t.labels, len(src.tables))
-	err = s.eachRow(ctx, "tail "+t.lines+sql, func(c cells, i int) error { return out.record(c.text(0, i), c.text(1, i), c.text(2, i), true) }, func(coord.Summary) error { return nil })
-	if errors.Is(err, syscall.EPIPE) {
-		return nil
-	}
-	return err
+	sql, err := search.Unsorted(tables)
+	return []string{start + "\n" + sql}, err
 }
 
 // watchWarnings shows the warnings of the running statement as they arrive, each kind once, until the returned function is called.
@@ -100,7 +182,7 @@ func (s *Shell) watchWarnings(ctx context.Context) (stop func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		shown := map[string]bool{}
+		shown := map[warning.Warning]bool{}
 		for {
 			select {
 			case <-time.After(time.Second):
@@ -111,12 +193,14 @@ func (s *Shell) watchWarnings(ctx context.Context) (stop func()) {
 			if !ok || p.Stats == nil {
 				continue
 			}
-			for _, text := range render.Warnings(p.Stats) {
-				kind, _, _ := strings.Cut(text, `"`) // examples and counts differ
-				kind = strings.Join(strings.FieldsFunc(kind, unicode.IsDigit), "")
-				if kind, _, _ = strings.Cut(kind, " (and "); !shown[kind] {
+			for _, w := range p.Stats.WarningList().Grouped() {
+				kind := warning.Warning{Code: w.Code, Table: w.Table, Column: w.Column, File: w.File}
+				if w.File == "" { // otherwise the text has examples and counts, which differ
+					kind.Text = w.Text
+				}
+				if !shown[kind] {
 					shown[kind] = true
-					s.warning(text)
+					s.warning(w.Text)
 				}
 			}
 		}

@@ -1,0 +1,26 @@
+package property
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// SkipsText reports whether a table with these properties may skip lines that are not blank.
+func SkipsText(props map[string]string) bool {
+	return Header.Get(props) > 0 || Footer.Get(props) > 0 || CommentPrefix.Get(props) != "" ||
+		slices.Contains(Detect.Get(props), DetectHeader)
+}
+
+// ForEveryLine returns a copy of props with which a table skips no line. winnow grep reads a path in this way.
+func ForEveryLine(props map[string]string) map[string]string {
+	props = maps.Clone(props)
+	detected := slices.DeleteFunc(Detect.Get(props), func(what string) bool { return what == DetectHeader })
+	for _, key := range []string{Header.Key, Footer.Key, CommentPrefix.Key, SkipBlank.Key, Detect.Key} {
+		delete(props, key)
+	}
+	if len(detected) > 0 {
+		props[Detect.Key] = strings.Join(detected, ",")
+	}
+	return props
+}
