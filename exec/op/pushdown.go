@@ -22,17 +22,43 @@ type DynamicFilter struct {
 // FilterTarget is an operator that applies dynamic filters to its output columns, or passes them on to its input. It may ignore a filter. Filters are
 // pushed before the first call of Next.
 type FilterTarget interface {
-	PushFilter(column int, f *DynamicFilter) error
+	// PushFilter applies f to the values of key, an expression over the output columns.
+	PushFilter(key expr.Expr, f *DynamicFilter) error
 }
 
-// PushFilter passes f, which filters the values of e, to o. Nothing happens if e is not a column or o accepts no filters.
-func PushFilter(o Operator, e expr.Expr, f *DynamicFilter) error {
-	if column, ok := e.(*expr.Column); ok {
-		if t, ok := As[FilterTarget](o); ok {
-			return t.PushFilter(column.Index, f)
-		}
+// PushFilter passes f, which filters the values of key, to o. Nothing happens if o accepts no filters.
+func PushFilter(o Operator, key expr.Expr, f *DynamicFilter) error {
+	const mostParts = 200 // each projection on the way can double a key
+	parts := 0
+	expr.Walk(key, func(expr.Expr) bool {
+		parts++
+		return parts <= mostParts
+	})
+	t, ok := As[FilterTarget](o)
+	if !ok || parts > mostParts || expr.IsVolatile(key) {
+		return nil
 	}
-	return nil
+	return t.PushFilter(key, f)
+}
+
+// MapColumns returns key with each column replaced by the result of f, or nil if f returns nil for one of them.
+func MapColumns(key expr.Expr, f func(*expr.Column) expr.Expr) expr.Expr {
+	complete := true
+	key = expr.Rewrite(key, func(e expr.Expr) expr.Expr {
+		column, ok := e.(*expr.Column)
+		if !ok {
+			return e
+		}
+		if mapped := f(column); mapped != nil {
+			return mapped
+		}
+		complete = false
+		return e
+	})
+	if !complete {
+		return nil
+	}
+	return key
 }
 
 // TopKeyFilter filters rows by the first key of a sort with a limit (top-N). It rejects rows that cannot be among the top rows.

@@ -42,12 +42,17 @@ func (j *join) keyValues(i int) (arrow.Array, error) {
 
 // PushFilter implements op.FilterTarget. It passes the filter on for columns of the left input. RIGHT and FULL joins need all left rows to
 // know which right rows have no match.
-func (j *join) PushFilter(column int, f *op.DynamicFilter) error {
-	at := j.output[column]
-	if j.kind == winnowpb.Join_RIGHT || j.kind == winnowpb.Join_FULL || at >= j.lefts() {
+func (j *join) PushFilter(key expr.Expr, f *op.DynamicFilter) error {
+	key = op.MapColumns(key, func(c *expr.Column) expr.Expr {
+		if at := j.output[c.Index]; at < j.lefts() {
+			return &expr.Column{Index: at, T: c.T}
+		}
+		return nil
+	})
+	if j.kind == winnowpb.Join_RIGHT || j.kind == winnowpb.Join_FULL || key == nil {
 		return nil
 	}
-	return op.PushFilter(j.left, &expr.Column{Index: at}, f)
+	return op.PushFilter(j.left, key, f)
 }
 
 // collectKeySets builds the set of build-side values for each join key that needs a dynamic filter according to the plan.

@@ -26,8 +26,8 @@ func NewFilter(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, erro
 }
 
 // PushFilter implements op.FilterTarget.
-func (f *filter) PushFilter(column int, d *op.DynamicFilter) error {
-	return op.PushFilter(f.Input, &expr.Column{Index: column}, d)
+func (f *filter) PushFilter(key expr.Expr, d *op.DynamicFilter) error {
+	return op.PushFilter(f.Input, key, d)
 }
 
 // PushTopKey implements op.TopKeyTarget.

@@ -51,8 +51,9 @@ func onlyColumns(es []expr.Expr, in, out *arrow.Schema) (columns []int) {
 }
 
 // PushFilter implements op.FilterTarget.
-func (p *project) PushFilter(column int, f *op.DynamicFilter) error {
-	return op.PushFilter(p.Input, p.exprs[column], f)
+func (p *project) PushFilter(key expr.Expr, f *op.DynamicFilter) error {
+	key = op.MapColumns(key, func(c *expr.Column) expr.Expr { return p.exprs[c.Index] })
+	return op.PushFilter(p.Input, key, f)
 }
 
 // PushTopKey implements op.TopKeyTarget.

@@ -29,9 +29,9 @@ func NewUnion(n *winnowpb.Node, in []op.Operator) (op.Operator, error) {
 func (u *union) Schema() *arrow.Schema { return u.schema }
 
 // PushFilter implements op.FilterTarget.
-func (u *union) PushFilter(column int, f *op.DynamicFilter) error {
+func (u *union) PushFilter(key expr.Expr, f *op.DynamicFilter) error {
 	for _, in := range u.in {
-		if err := op.PushFilter(in, &expr.Column{Index: column}, f); err != nil {
+		if err := op.PushFilter(in, key, f); err != nil {
 			return err
 		}
 	}

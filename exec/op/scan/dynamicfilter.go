@@ -4,22 +4,30 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // PushFilter implements op.FilterTarget. A filter on a partition column skips whole files, and a filter on a data column skips rows while
 // they are decoded. A scan with a limit ignores filters: it must return the same rows with and without them.
-func (s *scan) PushFilter(column int, f *op.DynamicFilter) error {
-	switch {
-	case s.spec.Limit > 0:
+func (s *scan) PushFilter(key expr.Expr, f *op.DynamicFilter) error {
+	if s.spec.Limit > 0 {
 		return nil
-	case s.spec.Columns[column].Source == winnowpb.ScanColumn_PARTITION:
-		return s.files.addFilter(s.spec.Columns[column], s.schema.Field(column).Type, f)
-	case s.spec.Columns[column].Source == winnowpb.ScanColumn_DATA && f.Keys != nil:
+	}
+	if column, ok := dataColumn(s.spec, key); ok && f.Keys != nil {
 		return s.addRowFilter(column, f.Keys)
 	}
-	return nil
+	return s.files.addFilter(s.env, s.spec, s.schema, key, f)
+}
+
+// dataColumn returns the output column that key is, if its values come from the files.
+func dataColumn(spec *winnowpb.Scan, key expr.Expr) (int, bool) {
+	column, ok := key.(*expr.Column)
+	if !ok {
+		return 0, false
+	}
+	return column.Index, spec.Columns[column.Index].Source == winnowpb.ScanColumn_DATA
 }
 
 // addRowFilter makes the decoder drop rows whose value in the given output column is not in keys, if the decoder supports that. It must be called before

@@ -4,14 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/apache/arrow/go/v15/arrow"
-
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
-	"github.com/winnowdb/winnow/exec/hashtable"
 	"github.com/winnowdb/winnow/exec/op"
-	"github.com/winnowdb/winnow/exec/textvalue"
-	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -21,31 +16,6 @@ type fileQueue struct {
 	at           int // the next range
 	filters      []fileFilter
 	stopPrefetch context.CancelFunc // nil before prefetch
-}
-
-// fileFilter is a dynamic filter on a column with one value per file, such as a partition column.
-type fileFilter struct {
-	column    *winnowpb.ScanColumn
-	typ       arrow.DataType
-	keys      *hashtable.Table
-	matchNull bool
-}
-
-// addFilter applies the dynamic filter f to a per-file column, so that files whose value is not in f are skipped.
-func (q *fileQueue) addFilter(column *winnowpb.ScanColumn, t arrow.DataType, f *op.DynamicFilter) error {
-	values, err := f.Values()
-	if values == nil || err != nil {
-		return err
-	}
-	defer values.Release()
-	keys := hashtable.New()
-	if values.Len() > 0 {
-		var h hashtable.Keys
-		h.Hash([]arrow.Array{values}, values.Len())
-		keys.Insert(&h, make([]uint32, values.Len()))
-	}
-	q.filters = append(q.filters, fileFilter{column, t, keys, f.MatchNull})
-	return nil
 }
 
 // next returns the next range with rows to read, or nil at the end.
@@ -66,20 +36,8 @@ func (q *fileQueue) next() (*winnowpb.FileRange, error) {
 // matches reports whether f passes the filters.
 func (q *fileQueue) matches(f *winnowpb.FileRange) (bool, error) {
 	for _, filter := range q.filters {
-		text, err := fileValue(filter.column, f, filter.typ)
-		if err != nil {
+		if ok, err := filter.matches(f); !ok {
 			return false, err
-		}
-		value := textvalue.Values(filter.typ, []*string{text})
-		found := []int32{-1}
-		if filter.matchNull || !vec.IsNull(value, 0) {
-			var h hashtable.Keys
-			h.Hash([]arrow.Array{value}, 1)
-			filter.keys.Find(&h, found)
-		}
-		value.Release()
-		if found[0] < 0 {
-			return false, nil
 		}
 	}
 	return true, nil

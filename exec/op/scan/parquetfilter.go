@@ -14,7 +14,6 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/sortby"
-	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // rowFilter is a filter that a Parquet scan applies before it decodes the columns that the filter does not read.
@@ -103,13 +102,12 @@ func (p *parquetScan) conditionFilter(columns []int, condition expr.Expr) *rowFi
 }
 
 // PushFilter implements op.FilterTarget. A filter on a partition column skips files, and a filter on a data column skips row groups and rows.
-func (p *parquetScan) PushFilter(column int, f *op.DynamicFilter) error {
-	t := p.schema.Field(column).Type
-	switch source := p.spec.Columns[column].Source; {
+func (p *parquetScan) PushFilter(key expr.Expr, f *op.DynamicFilter) error {
+	switch column, isData := dataColumn(p.spec, key); {
 	case p.spec.Limit > 0 || p.env.Plain:
-	case source == winnowpb.ScanColumn_PARTITION:
-		return p.files.addFilter(p.spec.Columns[column], t, f)
-	case source == winnowpb.ScanColumn_DATA && f.Keys != nil && datatype.Equal(f.Keys.Type, t):
+	case !isData:
+		return p.files.addFilter(p.env, p.spec, p.schema, key, f)
+	case f.Keys != nil && datatype.Equal(f.Keys.Type, p.schema.Field(column).Type):
 		p.addGroupFilter(column, func(b parquet.Bounds) bool { return b.Nulls < b.Rows && f.Keys.Overlaps(b.Min, b.Max) })
 		p.rowFilters = append(p.rowFilters, &rowFilter{
 			columns: []int{column}, calls: 1, ready: func() bool { return true },
