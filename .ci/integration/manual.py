@@ -144,6 +144,8 @@ def surroundings(machines: Machines, folder: Path) -> None:
     Path("/etc/hive/conf/hive-site.xml").write_text(HIVE_SITE)
     if wrong := machines.execute(USERS + "; winnow sql -q", folder, TABLES):
         sys.exit("the reader's users and tables: " + wrong)
+    for warehouse in (folder / "warehouse", Path("/var/lib/winnow/warehouse")):  # of servers that have run before
+        (warehouse / ".winnow-history").mkdir(parents=True, exist_ok=True)
 
 
 def commands(language: str, text: str, folder: Path) -> list[str]:

@@ -11,10 +11,15 @@ func TestNotesAndHints(t *testing.T) {
 	t.Setenv("WINNOW_WAREHOUSE", "w")
 	const (
 		create = `winnow sql -e "create table t (a int); create scheduled query r cron '0 6 * * *' as insert into t select 1"; `
+		drop   = "winnow sql -e 'create table t as select 1 a; drop table t'; "
 		serve  = "winnow serve --flight 127.0.0.1:0 --http 127.0.0.1:0 --gossip 127.0.0.1:0 --rpc 127.0.0.1:0 "
 	)
 	for _, c := range []struct{ commands, want, not string }{
-		{"winnow vacuum; echo $?", "there is no warehouse at w\n0\n", "empty"},
+		{"winnow vacuum && echo succeeded; true", "there is no warehouse at w", "succeeded"},
+		{"mkdir w; winnow vacuum --yes && echo succeeded; true", "there is no warehouse at w", "succeeded"},
+		{drop + "winnow vacuum </dev/null && echo succeeded; true", "pass --yes", "succeeded"},
+		{drop + "echo n | winnow vacuum; echo $?", "nothing was deleted\n0\n", "--yes"},
+		{drop + "echo y | winnow vacuum", "deleted 1", "--yes"},
 		{create + "winnow vacuum", "the trash is empty", "no warehouse"},
 		{"winnow sql -e 'create table t as select 1 a; drop table t'; winnow vacuum --older-than 1h; echo $?", "is older than 1h0m0s\n0\n", "empty"},
 		{create + "winnow report history x >/dev/null; echo $?", "named \"x\"; winnow report list shows the names\n0\n", "winnow:"},

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,8 +16,10 @@ import (
 
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/server"
 	"github.com/winnowdb/winnow/cluster/trash"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
@@ -54,8 +57,8 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, warehouse string, yes bool, 
 	empty := "the trash is empty"
 	if len(all) > 0 {
 		empty = fmt.Sprintf("nothing in the trash is older than %s", older)
-	} else if _, err := os.Stat(filepath.Join(warehouse, store.File)); errors.Is(err, fs.ErrNotExist) {
-		empty = "there is no warehouse at " + warehouse
+	} else if !isWarehouse(warehouse) {
+		return diag.Errorf(diag.NotFound, "there is no warehouse at %s", warehouse).WithHint("check --warehouse")
 	}
 	for _, t := range all {
 		age := max(0, e.Machine.Now().Sub(t.When)) // the writer's clock may be ahead of this one
@@ -76,7 +79,13 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, warehouse string, yes bool, 
 		fmt.Fprintln(out, empty)
 		return nil
 	}
-	if !yes && !confirm(out, os.Stdin, fmt.Sprintf("permanently delete these %d entries, %d bytes? [y/N] ", len(old), bytes)) {
+	if !yes {
+		question := fmt.Sprintf("permanently delete these %d entries, %d bytes? [y/N] ", len(old), bytes)
+		if yes, err = confirm(out, os.Stdin, question); err != nil {
+			return err
+		}
+	}
+	if !yes {
 		fmt.Fprintln(out, "nothing was deleted")
 		return nil
 	}
@@ -89,8 +98,22 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, warehouse string, yes bool, 
 	return nil
 }
 
-func confirm(out io.Writer, in io.Reader, question string) bool {
+// isWarehouse reports whether folder has a catalog, or belongs to a server that has not needed one yet.
+func isWarehouse(folder string) bool {
+	return slices.ContainsFunc([]string{store.File, server.HistoryFolder}, func(name string) bool {
+		_, err := os.Stat(filepath.Join(folder, name))
+		return !errors.Is(err, fs.ErrNotExist)
+	})
+}
+
+// confirm asks a question. It fails if nobody answers, as under cron.
+func confirm(out io.Writer, in io.Reader, question string) (bool, error) {
 	fmt.Fprint(out, question)
 	line, err := bufio.NewReader(in).ReadString('\n')
-	return err == nil && strings.EqualFold(strings.TrimSpace(line), "y")
+	if err != nil {
+		fmt.Fprintln(out)
+		return false, diag.Errorf(diag.Config, "nothing was deleted, because the question was not answered").
+			WithHint("pass --yes to delete without confirmation")
+	}
+	return strings.EqualFold(strings.TrimSpace(line), "y"), nil
 }
