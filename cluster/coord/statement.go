@@ -48,6 +48,9 @@ func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Re
 		return nil, err
 	}
 	s.Warnings.AddNew(s.conn.Session.CheckStrings(text)...)
+	if err := s.conn.Session.CheckVariables(text, st, s.Warn); err != nil {
+		return nil, err
+	}
 	if sessions.Handles(st) {
 		return s.changeSession(ctx, st)
 	}

@@ -1,0 +1,70 @@
+package sessions
+
+import (
+	"slices"
+
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// CheckVariables warns about a variable without a value in the text of st. It refuses a statement that removes rows,
+// because a condition on the text ${…} selects all rows or none.
+func (s *Session) CheckVariables(text string, st ast.Statement, warn warning.Func) error {
+	places := parse.Undefined(s.Dialect(), text)
+	if len(places) == 0 || Handles(st) { // SET and PREPARE store their text for later
+		return nil
+	}
+	switch outer := st.(type) {
+	case *ast.CreateSchedule, *ast.AlterSchedule: // they are checked with the variables of a run
+		return nil
+	case *ast.Execute: // only its arguments count here, because the inner statement is checked when it runs
+		places = slices.DeleteFunc(places, func(at diag.Span) bool { return at.Start < outer.Name.Span().End })
+		_, st, _ = s.Executed(outer) // running it reports the error
+	}
+	if len(places) == 0 {
+		return nil
+	}
+	const remedy = "define it with SET or --hivevar, or write concat('$', '{…}') for that text"
+	variable := text[places[0].Start:places[0].End]
+	if removesRows(st, s.ForStatement().Settings) {
+		return diag.At(places[0], diag.Unknown, "the variable %s has no value, so nothing was changed", variable).WithHint(remedy)
+	}
+	warn(UndefinedVariable.Newf("the variable %s has no value, and is taken as text: %s", variable, remedy))
+	return nil
+}
+
+// removesRows reports whether st can take rows from a table or a file, with the given settings.
+func removesRows(st ast.Statement, set map[string]string) bool {
+	intoOverwrites := settings.ExistingPartitions.Get(set) == "overwrite"
+	switch st := st.(type) {
+	case *ast.Delete, *ast.Truncate, *ast.DropTable, *ast.DropDatabase:
+		return true
+	case *ast.Insert:
+		return st.Target.Overwrite || intoOverwrites
+	case *ast.MultiInsert:
+		for _, insert := range st.Inserts {
+			if insert.Target.Overwrite || intoOverwrites {
+				return true
+			}
+		}
+	case *ast.Load:
+		return st.Overwrite
+	case *ast.CreateTable:
+		return st.OrReplace
+	case *ast.Unload:
+		return settings.ForceOverwrite.Get(set) ||
+			slices.ContainsFunc(st.Props, func(p ast.UnloadProp) bool { return p.Key == "overwrite" })
+	case *ast.Explain:
+		runs := st.Mode == ast.ExplainAnalyze || st.Mode == ast.ExplainHTML
+		return runs && removesRows(st.Statement, set)
+	case *ast.AlterTable:
+		switch st.Action.(type) {
+		case *ast.DropPartitions, *ast.SetLocation, *ast.RenamePartition, *ast.ExchangePartition:
+			return true
+		}
+	}
+	return false
+}
