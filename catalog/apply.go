@@ -40,6 +40,9 @@ func (s *Snapshot) Apply(c Change) (*Snapshot, error) {
 			return nil, s.NoDatabase(c.Database.Name)
 		}
 		db := *old
+		if old.Location != c.Database.Location && !slices.Contains(old.Former, old.Location) {
+			db.Former = append(slices.Clip(old.Former), old.Location)
+		}
 		db.Comment, db.Location, db.Props, db.Owner = c.Database.Comment, c.Database.Location, c.Database.Props, c.Database.Owner
 		return s.withDatabase(&db), nil
 	case CreateTable:
@@ -63,7 +66,7 @@ func (s *Snapshot) Apply(c Change) (*Snapshot, error) {
 	case AddPartitions:
 		return s, s.check(c.Database, c.Name)
 	case DropPartitions:
-		return s, s.check(c.Database, c.Name)
+		return s.dropPartitions(c)
 	case ReplacePartition:
 		return s, s.check(c.Database, c.Name)
 	case SetMacro:
@@ -84,6 +87,15 @@ func (s *Snapshot) Apply(c Change) (*Snapshot, error) {
 		return s.changeGroups(c), nil
 	}
 	return nil, diag.Errorf(diag.Internal, "unknown change %T", c)
+}
+
+func (s *Snapshot) dropPartitions(c DropPartitions) (*Snapshot, error) {
+	if err := s.check(c.Database, c.Name); err != nil || !c.FilesStay || len(c.Values) == 0 {
+		return s, err
+	}
+	t := s.Table(c.Database, c.Name).Clone()
+	t.Dropped = t.Dropped.With(c.Values)
+	return s.withTable(t.Database, t.Name, t), nil
 }
 
 func (s *Snapshot) check(database, name string) error {

@@ -30,6 +30,8 @@ type Snapshot struct {
 	Only string
 	// Whole is the complete snapshot if this snapshot is filtered by a user's privileges. It is nil if this snapshot is complete.
 	Whole *Snapshot
+	// Shadowed holds the full names of the tables and views that temporary tables hide.
+	Shadowed []string
 }
 
 // Database is a set of tables.
@@ -37,7 +39,8 @@ type Database struct {
 	Name     string // prefixed with its Catalog, as in hive.sales
 	Catalog  string `json:",omitempty"` // name of the attached catalog that it is in; "": winnow's own
 	Comment  string
-	Location string // parent folder of managed tables without LOCATION
+	Location string   // parent folder of managed tables without LOCATION
+	Former   []string `json:",omitempty"` // its earlier locations
 	Props    map[string]string
 	Tables   *Tables // including views
 	Macros   map[string]*Macro
@@ -97,6 +100,7 @@ type Table struct {
 	Glue    string         `json:"-"` // the address of the Data Catalog of AWS Glue that defines it, with its region; "": none does
 	Created time.Time
 	Found   bool           // its partitions are its folders, until one is registered
+	Dropped PartitionSet   // the partitions that were dropped without their files
 	unknown map[string]any // fields that a later version of winnow has stored
 }
 
@@ -202,6 +206,12 @@ func (t *Table) Has(name string) bool {
 // partition has been registered, if 'winnow.partitions' is 'path', or if Athena's 'projection.enabled' is 'true'.
 func (t *Table) PathPartitioned() bool {
 	return t.IsPartitioned() && (t.Found || property.Partitions.Get(t.Props) == property.PathPartitions || property.Projection.Get(t.Props))
+}
+
+// ExpectsNewFolders reports whether other programs may add partition folders that t is meant to read: it is an external
+// table of the warehouse, and its owner has not chosen a fixed list of partitions.
+func (t *Table) ExpectsNewFolders() bool {
+	return t.Kind == External && t.Catalog == "" && t.IsPartitioned() && property.Partitions.Get(t.Props) == ""
 }
 
 // Properties returns the TBLPROPERTIES merged with the SERDEPROPERTIES, which take precedence. All keys are in lower case.

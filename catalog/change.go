@@ -59,6 +59,7 @@ type AddPartitions struct {
 type DropPartitions struct {
 	Database, Name string
 	Values         [][]Value
+	FilesStay      bool // their folders are meant to remain unread
 }
 
 // ReplacePartition changes the values or the location of one partition.

@@ -31,6 +31,7 @@ type storedTable struct {
 	Found          bool `json:",omitempty"`
 
 	AddedBy map[string]string `json:",omitempty"`
+	Dropped PartitionSet      `json:",omitempty"`
 }
 
 type storedColumn struct {
@@ -46,6 +47,7 @@ func EncodeTable(t *Table) ([]byte, error) {
 		Format: t.Format, Location: t.Location, Wanted: t.Wanted, Handler: t.Handler, Props: t.Props,
 		Bucketing: t.Bucketing, View: t.View, Owner: t.Owner, Claimed: t.Claimed, Grants: t.Grants, Created: t.Created, Found: t.Found,
 		AddedBy: t.AddedBy,
+		Dropped: t.Dropped,
 	})
 	if err != nil || t.unknown == nil {
 		return b, err
@@ -141,6 +143,7 @@ func DecodeTable(b []byte) (*Table, error) {
 		Format: s.Format, Location: s.Location, Wanted: s.Wanted, Handler: s.Handler, Props: s.Props,
 		Bucketing: s.Bucketing, View: s.View, Owner: s.Owner, Claimed: s.Claimed, Grants: s.Grants, Created: s.Created, Found: s.Found,
 		AddedBy: s.AddedBy,
+		Dropped: s.Dropped,
 	}
 	var err error
 	if t.Columns, err = decodeColumns(s.Columns); err != nil {

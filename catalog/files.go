@@ -153,20 +153,22 @@ type Keeper interface {
 	Finish(ctx context.Context, w *Write, folders []string) error
 }
 
-// Displaced returns the managed table whose default folder contains location, if that table is actually stored elsewhere. Otherwise it returns nil.
+// Displaced returns the managed table whose present or former default folder contains location, if that table is actually stored elsewhere. Otherwise it returns nil.
 //
 // This happens when a table is recreated, or swapped with another by renaming, and its old folder remains. Anyone who reads the location would keep
 // getting the old rows.
 func (s *Snapshot) Displaced(location string) *Table {
 	location = Canonical(location)
 	for _, db := range s.Databases {
-		rest, below := strings.CutPrefix(location, Canonical(db.Location)+"/")
-		if !below {
-			continue
-		}
-		name, _, _ := strings.Cut(rest, "/")
-		if t := s.Table(db.Name, name); t != nil && t.Kind == Managed && !t.Temporary && !connectors.Below(location, Canonical(t.Location)) {
-			return t
+		for _, parent := range append([]string{db.Location}, db.Former...) {
+			rest, below := strings.CutPrefix(location, Canonical(parent)+"/")
+			if !below {
+				continue
+			}
+			name, _, _ := strings.Cut(rest, "/")
+			if t := s.Table(db.Name, name); t != nil && t.Kind == Managed && !t.Temporary && !connectors.Below(location, Canonical(t.Location)) {
+				return t
+			}
 		}
 	}
 	return nil

@@ -56,6 +56,9 @@ func (l *Layered) merged(ctx context.Context, base *Snapshot) (*Snapshot, error)
 		}
 		for t := range db.Tables.All() {
 			out = out.withTable(name, t.Name, t)
+			if base.Table(name, t.Name) != nil {
+				out.Shadowed = append(slices.Clip(out.Shadowed), t.FullName())
+			}
 		}
 		for _, m := range db.Macros {
 			if out, err = out.withMacro(name, m.Name, m); err != nil {

@@ -228,6 +228,14 @@ func (t *Table) FolderName(rec arrow.Record, row, i int) string {
 	return datatype.EscapePartition(t.Partition[i].Name) + "=" + EscapeValue(v)
 }
 
+// IsPartitionFolder reports whether a folder is named after a partition column of t, which may be nil. Such a folder is
+// not hidden, even if the name of the column begins with an underscore.
+func (t *Table) IsPartitionFolder(name string) bool {
+	key, _, ok := strings.Cut(name, "=")
+	isKey := func(c Column) bool { return strings.EqualFold(c.Name, UnescapeValue(key).Text) }
+	return ok && t != nil && slices.ContainsFunc(t.Partition, isKey)
+}
+
 // PartitionLocation returns the default folder of the partition with these values.
 func (t *Table) PartitionLocation(values []Value) string {
 	return strings.TrimSuffix(t.Location, "/") + "/" + t.PartitionName(values)

@@ -88,7 +88,7 @@ type Source struct {
 	catalog.Warehouse
 	Set  *connectors.Set
 	Now  func() time.Time // the current time, for the ranges of projected partitions
-	Warn warning.Func     // receives Found.Mismatch; may be nil
+	Warn warning.Func     // is told of folders that are not read; may be nil
 }
 
 // Partitions implements catalog.Source. For a path-partitioned table it lists the folders and returns the partitions that prune keeps; the total number

@@ -3,7 +3,6 @@ package discover
 import (
 	"context"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -51,7 +50,7 @@ func (s Source) projected(ctx context.Context, t *catalog.Table, p *projection.P
 			return nil, err
 		}
 	}
-	return &Tree{Roots: byNextName(parts, 0), t: t, set: s.Set}, nil
+	return &Tree{Roots: byNextName(parts, 0), t: t, set: s.Set, warn: s.Warn}, nil
 }
 
 // byNextName groups partitions by the name that begins at offset from of their locations.
@@ -80,13 +79,59 @@ func (tr *Tree) projectedIn(ctx context.Context, n Node) ([]Node, error) {
 	store, _ := tr.set.Store(n.Location) // the scan reports an unknown scheme
 	_, canList := store.(connectors.DirLister)
 	aboveBuckets := strings.HasSuffix(n.Location, ":/")
-	if len(children) == 1 || !canList || aboveBuckets {
+	if !canList || aboveBuckets {
+		return children, nil
+	}
+	if len(children) == 1 {
+		if disk, ok := store.(connectors.FolderChecker); ok && tr.warn != nil && !disk.HasFolder(children[0].Location) {
+			entries, _ := tr.list(ctx, n.Location) // the query does not depend on this folder
+			tr.existing(children, entries)
+		}
 		return children, nil
 	}
 	entries, err := tr.list(ctx, n.Location)
-	have := map[string]bool{}
+	return tr.existing(children, entries), err
+}
+
+// existing returns the children that are among entries. It warns if another one is there in a different spelling.
+func (tr *Tree) existing(children []Node, entries []connectors.Object) (found []Node) {
+	have, absent := map[string]bool{}, map[string]string{}
 	for _, o := range entries {
 		have[path.Base(o.Path)] = true
 	}
-	return slices.DeleteFunc(children, func(c Node) bool { return !have[path.Base(c.Location)] }), err
+	for _, c := range children {
+		if name := path.Base(c.Location); have[name] {
+			found = append(found, c)
+		} else {
+			absent[unpadded(name)] = name
+		}
+	}
+	for _, c := range found {
+		delete(absent, unpadded(path.Base(c.Location)))
+	}
+	for i := 0; i < len(entries) && len(absent) > 0 && tr.warn != nil; i++ {
+		folder := entries[i].Path
+		if name, ok := absent[unpadded(path.Base(folder))]; ok {
+			tr.mu.Lock()
+			defer tr.mu.Unlock()
+			tr.warn(UnprojectedFolder.Newf("%s is not read, because the projection of %s names that folder %q: "+
+				"correct its digits, format or values", folder, tr.t.FullName(), name).OnTable(tr.t.FullName()).InFile(folder))
+			break
+		}
+	}
+	return found
+}
+
+// unpadded returns name without spaces and without the leading zeros of its numbers.
+func unpadded(name string) string {
+	isDigit := func(c byte) bool { return c >= '0' && c <= '9' }
+	out := make([]byte, 0, len(name))
+	for i := range len(name) {
+		inNumber := len(out) > 0 && isDigit(out[len(out)-1])
+		leadingZero := name[i] == '0' && !inNumber && i+1 < len(name) && isDigit(name[i+1])
+		if name[i] != ' ' && !leadingZero {
+			out = append(out, name[i])
+		}
+	}
+	return string(out)
 }

@@ -28,6 +28,7 @@ type Tree struct {
 	prune    catalog.Pruner // nil: all nodes are wanted
 	selector *connectors.Selector
 	layout   *layout.Layout // nil: the folders are named key=value
+	warn     warning.Func   // may be nil
 	sparing  bool           // few folders will be listed, so a store should not list ahead
 
 	mu       sync.Mutex
@@ -82,8 +83,10 @@ func (s Source) Tree(ctx context.Context, t *catalog.Table, prune catalog.Pruner
 		tree, err = folderTree(s.Set, t, prune)
 	case t.PathPartitioned():
 		var p *projection.Projection
-		if p, err = projection.Of(t); err == nil {
+		if p, err = projection.Of(t); p != nil {
 			tree, err = s.projected(ctx, t, p, prune)
+		} else if err == nil { // the properties describe no column
+			tree, err = folderTree(s.Set, t, prune)
 		}
 	case t.IsPartitioned():
 		tree, err = s.registered(ctx, t, prune)
@@ -159,7 +162,8 @@ func (tr *Tree) Children(ctx context.Context, n Node) (children []Node, err erro
 	for _, o := range entries {
 		location, isFolder := strings.CutSuffix(o.Path, "/")
 		name := location[min(len(n.Location)+1, len(location)):]
-		if name == "" || connectors.Hidden(name) || !tr.selects(o, isFolder) {
+		hidden := connectors.Hidden(name) && !(isFolder && tr.t.IsPartitionFolder(name))
+		if name == "" || hidden || !tr.selects(o, isFolder) {
 			continue
 		}
 		values, ok := tr.valuesOf(n, name, isFolder)

@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -107,6 +108,9 @@ func (c *Remote) Query(ctx context.Context, sql string, args ...any) (Rows, erro
 	}
 	if err != nil {
 		cancel()
+		if unanswered := wire.FromStatus(err) == nil; unanswered && writes(sql) {
+			return nil, coord.InterruptedWrite(fromStatus(err))
+		}
 		return nil, fromStatus(err)
 	}
 	if r.schema, err = stdarrow.FromRawSchema(r.reader.Schema()); err != nil {
@@ -114,6 +118,13 @@ func (c *Remote) Query(ctx context.Context, sql string, args ...any) (Rows, erro
 	}
 	return r, nil
 }
+
+// writes reports whether sql can change tables or files. It goes by words, because only the server knows the variables
+// and the dialect.
+func writes(sql string) bool { return writingWords().MatchString(sql) }
+
+var writingWords = lazyregexp.New(`(?ims)^\s*(/\*.*?\*/\s*)*(create|alter|drop|undrop|delete|truncate|load|unload|copy|execute)\b|` +
+	`\binsert\s+(into|overwrite)\b`)
 
 // execute sends a statement to the server. If there are parameters, it uses a temporary prepared statement. The Flight tickets in the result remain
 // valid after that prepared statement is closed.

@@ -34,6 +34,7 @@ func (s *Statement) Analyze(ctx context.Context, st *ast.Analyze) (out Outcome, 
 		return Outcome{}, err
 	}
 	if !st.ForColumns || st.NoScan {
+		s.Warn(warning.NoEffect.New("this form of ANALYZE has no effect: write COMPUTE STATISTICS FOR COLUMNS, without NOSCAN"))
 		return out, nil
 	}
 	if t.Handler != "" {

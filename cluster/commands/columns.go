@@ -115,7 +115,8 @@ func (s *Statement) warnLostName(ctx context.Context, c catalog.ReplaceTable, pa
 	files, err := s.objectsIn(ctx, t, strings.TrimSuffix(t.Location, "/"), true)
 	if len(files) > 0 {
 		s.Warn(warning.ExistingFiles.Newf("%s matches the columns of its files by name, "+
-			"so %s is NULL in rows that were written under the name %s",
+			"so %s is NULL in rows that were written under the name %s: "+
+			"to keep the values, change the name back and use RENAME COLUMN",
 			t.FullName(), c.New.Columns[added].Name, t.Columns[lost].Name))
 	}
 	return err

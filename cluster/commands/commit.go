@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -31,7 +32,10 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 	if err := t.checkOwners(ctx); err != nil {
 		return err
 	}
-	if err := t.warnLeftovers(ctx); err != nil {
+	if err := t.checkCase(ctx); err != nil {
+		return err
+	}
+	if err := t.checkLeftovers(ctx); err != nil {
 		return err
 	}
 	if err := t.s.Refusal(); err != nil {
@@ -53,6 +57,7 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 		return t.commitUnrecorded(ctx)
 	}
 	if t.write != nil {
+		t.keepEmptied(ctx)
 		if err := t.markReplaced(ctx); err != nil {
 			return err
 		}
@@ -104,6 +109,30 @@ func (t *transaction) replaced() (all []catalog.Replace) {
 		}
 	}
 	return all
+}
+
+// keepEmptied keeps the folders that the transaction leaves without files, because a query of an external table fails
+// if its folder does not exist.
+func (t *transaction) keepEmptied(ctx context.Context) {
+	needsFolder := func(table *catalog.Table) bool { return table.Kind == catalog.External && !table.IsPartitioned() }
+	keep := func(folder string) {
+		if !t.writesTo(folder) {
+			t.s.warnCleanUp(visibility.KeepFolder(ctx, t.s.Set, folder))
+		}
+	}
+	for _, change := range t.changes {
+		switch c := change.(type) {
+		case catalog.Replace:
+			emptiedExport := c.Of == nil && len(c.Files) > 0
+			if emptiedExport || (c.Of != nil && needsFolder(c.Of)) {
+				keep(c.Path)
+			}
+		case catalog.CreateTable:
+			if fromQuery := t.targets > 0; fromQuery && needsFolder(c.Table) {
+				keep(strings.TrimSuffix(c.Table.Location, "/"))
+			}
+		}
+	}
 }
 
 // markReplaced creates tombstone files for the replaced files outside the warehouse. Like new data files, tombstones take effect only once the write has

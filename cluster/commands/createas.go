@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // createAs runs CREATE TABLE … AS SELECT. The table appears with all its rows, or not at all.
@@ -43,6 +44,12 @@ func (s *Statement) createAs(ctx context.Context, st *ast.CreateTable) error {
 		files, err := s.writeFiles(ctx, tx, n, to)
 		if err != nil {
 			return err
+		}
+		if t.IsPartitioned() && property.Projection.Get(t.Props) { // its rules name the folders, and may exclude some
+			to.seen = t
+			if _, err := s.dynamicDestinations(ctx, tx, to, files); err != nil {
+				return err
+			}
 		}
 		tx.add(files)
 		var partitions []ddl.Destination

@@ -17,6 +17,7 @@ import (
 
 // define runs a DDL statement, and moves any files that the change affects.
 func (s *Statement) define(ctx context.Context, st ast.Statement) error {
+	s.env.WarnIneffective(st)
 	switch st := st.(type) {
 	case *ast.CreateTable:
 		return s.createTable(ctx, st)
@@ -84,7 +85,7 @@ func (s *Statement) createTable(ctx context.Context, st *ast.CreateTable) error 
 	if old := s.env.Bind.Snapshot.Table(t.Database, t.Name); old != nil && st.IfNotExists && !sameColumns(old, t) {
 		s.Warn(warning.NoEffect.Newf("%s already exists with different columns, and was left unchanged", t.FullName()))
 	}
-	if err := s.env.WarnProjection(ctx, nil, t); err != nil {
+	if err := s.checkProjection(ctx, nil, t); err != nil {
 		return err
 	}
 	if err := s.checkTimeColumn(ctx, nil, t, nil); err != nil {
@@ -162,7 +163,7 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 		}
 		replace.New.Location = old
 	}
-	if err := s.env.WarnProjection(ctx, replace.Old, replace.New); err != nil {
+	if err := s.checkProjection(ctx, replace.Old, replace.New); err != nil {
 		return err
 	}
 	if err := s.checkTimeColumn(ctx, replace.Old, replace.New, st.Action); err != nil {

@@ -75,8 +75,10 @@ func (s *Statement) empty(ctx context.Context, tx *transaction, t *catalog.Table
 	old, err := s.replaceable(ctx, t, folderOf(p))
 	if foreign := new(*diag.Error); errors.As(err, foreign) && (*foreign).Reason == diag.ForeignFiles {
 		(*foreign).Hint = "set winnow.force.overwrite=true to move them to the trash"
-		if t.IsPartitioned() && (t.Found || !t.PathPartitioned()) {
+		if t.IsPartitioned() && !t.PathPartitioned() { // otherwise it would turn discovery off
 			(*foreign).Hint += "; ALTER TABLE … DROP PARTITION removes partitions and leaves their files"
+		} else {
+			(*foreign).Hint += "; a view with a condition hides rows and leaves their files"
 		}
 	}
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -21,9 +22,9 @@ const (
 	probesAtOnce = 16
 )
 
-// warnLeftovers warns if a managed table or partition is assigned a folder that still contains files from earlier winnow writes, and the transaction
-// does not replace those files.
-func (t *transaction) warnLeftovers(ctx context.Context) error {
+// checkLeftovers warns if a managed table or partition is assigned a folder that still contains files from earlier winnow writes, and the transaction
+// does not replace those files. It refuses to write a new partition there, because nobody has asked for that folder.
+func (t *transaction) checkLeftovers(ctx context.Context) error {
 	folders, err := t.newFolders(ctx)
 	if err != nil {
 		return err
@@ -45,6 +46,10 @@ func (t *transaction) warnLeftovers(ctx context.Context) error {
 			continue
 		}
 		left, err := t.hasLeftovers(ctx, folder)
+		if left && t.writesTo(folder) && t.chosen()[folder].IsPartitioned() {
+			return diag.Errorf(diag.Exists, "the folder for a new partition still has files of an earlier table or partition: %s", folder).
+				WithHint("INSERT OVERWRITE replaces their rows; ALTER TABLE … ADD PARTITION keeps them")
+		}
 		if left {
 			t.s.Warn(warning.SharedFolder.New(folder + " contains files that winnow wrote for another table or partition: " +
 				"their rows now belong to this one").InFile(folder))

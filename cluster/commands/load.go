@@ -70,7 +70,15 @@ func (s *Statement) load(ctx context.Context, st *ast.Load) error {
 	if err := s.fill(ctx, tx, t, st.Overwrite, to); err != nil {
 		return err
 	}
-	if err := tx.copyIn(ctx, t, files, folderOf(to.PartitionSpec)); err != nil {
+	copies, err := tx.copyIn(ctx, t, files, folderOf(to.PartitionSpec))
+	if err != nil {
+		return err
+	}
+	defined, err := to.Defined(t)
+	if err != nil {
+		return err
+	}
+	if err := s.checkWrittenTimes(ctx, target{table: defined, seen: t, static: to.Values}, copies); err != nil {
 		return err
 	}
 	return tx.commit(ctx)

@@ -263,7 +263,7 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 				return diag.Errorf(diag.Denied, "%s would lose rows, because it also reads files in %s", t.s.ownerName(o), c.Path).
 					WithHint("drop it or give it another location first, or set winnow.force.overwrite=true to move the files to the trash")
 			}
-			if name := o.Table.FullName(); !warned[name] && !t.exports[c.Path] {
+			if name := o.Table.FullName(); !warned[name] {
 				warned[name] = true
 				t.s.Warn(warning.SharedFolder.New(t.s.ownerName(o) + " also reads the files in " + c.Path +
 					", and loses the rows of the replaced files"))

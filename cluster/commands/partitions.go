@@ -185,7 +185,7 @@ func (s *Statement) dropPartitions(ctx context.Context, t *catalog.Table, a *ast
 		return err
 	}
 	tx.change(catalog.Into{Table: registered(t)})
-	change := catalog.DropPartitions{Database: t.Database, Name: t.Name}
+	change := catalog.DropPartitions{Database: t.Database, Name: t.Name, FilesStay: t.ExpectsNewFolders()}
 	for _, p := range parts {
 		change.Values = append(change.Values, p.Values)
 		if err := s.discard(ctx, tx, t, p); err != nil {
@@ -253,7 +253,7 @@ func (s *Statement) copyPartition(ctx context.Context, tx *transaction, t *catal
 	if err != nil {
 		return err
 	}
-	if err := tx.copyIn(ctx, into, files, to); err != nil {
+	if _, err := tx.copyIn(ctx, into, files, to); err != nil {
 		return err
 	}
 	return s.discard(ctx, tx, t, p)
@@ -289,7 +289,7 @@ func (s *Statement) exchangePartition(ctx context.Context, t *catalog.Table, a *
 		return err
 	}
 	add := catalog.AddPartitions{Database: t.Database, Name: t.Name}
-	drop := catalog.DropPartitions{Database: from.Database, Name: from.Name}
+	drop := catalog.DropPartitions{Database: from.Database, Name: from.Name, FilesStay: from.ExpectsNewFolders()}
 	for _, p := range parts {
 		to := catalog.PartitionSpec{Values: p.Values, Location: p.Location}
 		if to.Own, err = ddl.Exchanged(t, from, p, a.With.Span()); err != nil {

@@ -128,7 +128,7 @@ func (s *Statement) filesIn(ctx context.Context, t *catalog.Table, folder string
 func (s *Statement) records(ctx context.Context, folder string, objects []connectors.Object) (out []catalog.File, err error) {
 	out = make([]catalog.File, len(objects))
 	for i, o := range objects {
-		if out[i] = catalog.FileOf(o); s.Trash.InWarehouse(folder) {
+		if out[i] = catalog.FileOf(o); connectors.Scheme(folder) == "" || s.Trash.InWarehouse(folder) {
 			if out[i].Sum, err = visibility.Checksum(ctx, s.Set, o); err != nil {
 				return nil, err
 			}

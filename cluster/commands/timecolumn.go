@@ -36,7 +36,7 @@ func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, 
 		cut := splits.DefaultConfig
 		cut.Visible = &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
 		source := discover.Source{Warehouse: committed{s.Source, old}, Set: s.Set, Now: func() time.Time { return s.Session.Now }}
-		if found, err := (inspect.Table{Table: t, Set: s.Set, Source: source, Splits: cut}).SampleEnds(ctx, column); err != nil {
+		if found, err := (inspect.Table{Table: t, Set: s.Set, Source: source, Splits: cut, Disk: s.Inferred.Disk}).SampleEnds(ctx, column); err != nil {
 			why = err.Error()
 			s.Warn(warning.TimeColumn.New("the files were not compared with their folders: " + why))
 		} else {
@@ -87,7 +87,7 @@ func sets(action ast.AlterAction, prefix string) bool {
 	return ok && slices.ContainsFunc(set.Props, func(p ast.Property) bool { return strings.HasPrefix(strings.ToLower(p.Key), prefix) })
 }
 
-// checkWrittenTimes warns if the first rows of some new files fall outside the time range of their folders.
+// checkWrittenTimes warns if rows of new files fall outside the time range of their folders.
 func (s *Statement) checkWrittenTimes(ctx context.Context, t target, files []written) error {
 	column, err := timecolumn.Of(t.table)
 	if r := s.env.Bind.Rights; err != nil || column == nil || r != nil && t.seen != nil && !r.SeesAll(t.seen) {
@@ -101,7 +101,7 @@ func (s *Statement) checkWrittenTimes(ctx context.Context, t target, files []wri
 		}
 		all = append(all, inspect.NewFile{Path: f.path, Final: f.final, Values: values})
 	}
-	sample, err := inspect.Table{Table: t.table, Set: s.Set}.SampleNew(ctx, column, all)
+	sample, err := inspect.Table{Table: t.table, Set: s.Set, Disk: s.Inferred.Disk}.SampleNew(ctx, column, all)
 	if err != nil {
 		s.Warn(warning.TimeColumn.New("the new rows were not compared with their folders: " + err.Error()))
 	} else {

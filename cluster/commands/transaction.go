@@ -187,14 +187,22 @@ func (t *transaction) add(files []written) {
 	}
 }
 
+// writesTo reports whether the transaction has new files in or below a folder.
+func (t *transaction) writesTo(folder string) bool {
+	return slices.ContainsFunc(t.placed, func(p string) bool { return connectors.Below(p, folder) }) ||
+		slices.ContainsFunc(t.moves, func(m connectors.Rename) bool { return connectors.Below(m.To, folder) })
+}
+
 // change adds catalog changes to the transaction.
 func (t *transaction) change(changes ...catalog.Change) { t.changes = append(t.changes, changes...) }
 
 // copyIn copies files into a folder of the table. Each new file name combines the name of the write and the original file name.
-func (t *transaction) copyIn(ctx context.Context, table *catalog.Table, files []connectors.Object, folder string) error {
+func (t *transaction) copyIn(
+	ctx context.Context, table *catalog.Table, files []connectors.Object, folder string,
+) (copies []written, err error) {
 	staging, name, err := t.into(ctx, table, folder)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for i, o := range files {
 		f := written{final: fmt.Sprintf("%s/%s-%d-%s", folder, name, i, catalog.Bare(o.Path))}
@@ -203,11 +211,12 @@ func (t *transaction) copyIn(ctx context.Context, table *catalog.Table, files []
 			f.path = staging + "/" + path.Base(f.final)
 		}
 		t.add([]written{f})
+		copies = append(copies, f)
 		if err := t.s.Set.Copy(ctx, o, f.path); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return copies, nil
 }
 
 // redirect changes the final folder of f and returns the updated file. A local file with a local destination is renamed at commit. Any other file is

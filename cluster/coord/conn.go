@@ -99,6 +99,7 @@ func (n *Conn) Browser() inspect.Browser {
 	c, s := n.coord, n.newStatement(nil, nil)
 	return inspect.Browser{
 		Set: c.cfg.Set, Source: n.source, User: n.Session.User(), Policy: c.cfg.Rights, Now: c.cfg.Machine.Now, Cache: &c.sizes, Splits: s.SplitsIn, Env: s.Env,
+		Disk: c.cfg.Cache,
 	}
 }
 

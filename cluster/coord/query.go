@@ -94,6 +94,7 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 		}
 		if s.writes != nil && s.writes.Changed {
 			n.changed = true
+			err = InterruptedWrite(err)
 		}
 		if err != nil {
 			if _, reported := warning.Refused(err); !reported {

@@ -50,6 +50,9 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 		s.OnScan(scan)
 		s.warnTwice(scan)
 		s.warnStale(scan.Table)
+		if err := s.warnUnread(ctx, scan); err != nil {
+			return err
+		}
 		if err := s.warnDisplaced(ctx, scan); err != nil {
 			return err
 		}

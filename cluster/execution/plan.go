@@ -138,7 +138,7 @@ func (s *Statement) SplitsIn(snap *catalog.Snapshot) splits.Config {
 
 // Inspect returns an inspect.Table for t, which holds everything that is needed to read the table's files.
 func (s *Statement) Inspect(t *catalog.Table) inspect.Table {
-	return inspect.Table{Table: t, Set: s.executor.Set, Source: s.Source, Splits: s.Splits()}
+	return inspect.Table{Table: t, Set: s.executor.Set, Source: s.Source, Splits: s.Splits(), Disk: s.cache()}
 }
 
 // Estimates returns an estimate of what each scan of p would read. p must be the statement's most recent plan. Estimates lists files but does not open

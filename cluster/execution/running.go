@@ -63,6 +63,7 @@ func (r *runningRows) run(ctx context.Context) {
 	if err == nil {
 		err = r.refusal()
 	}
+	r.noteLateRows()
 	if r.s.remote != nil { // The bytes that another engine has read count towards the quota. Exceeding it refuses only the next query.
 		r.s.Tracked.CountRead(r.s.remote.Count(r.query.Load().Progress()).Stats.BytesRead)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/ddl"
@@ -26,6 +27,7 @@ type Browser struct {
 	Policy func() *privileges.Policy // nil: there is no authentication
 	Now    func() time.Time
 	Cache  *SizeCache
+	Disk   *diskcache.Cache // as in Table
 	// Splits returns the configuration for listing the files that are visible in a snapshot. The snapshot may be nil.
 	Splits func(*catalog.Snapshot) splits.Config
 	// Env returns the environment in which Doctor resolves a name.
@@ -41,7 +43,7 @@ func (b Browser) privilegesIn(snap *catalog.Snapshot) *privileges.Set {
 }
 
 func (b Browser) table(t *catalog.Table) Table {
-	return Table{Table: t, Set: b.Set, Source: b.Source, Splits: b.Splits(nil)}
+	return Table{Table: t, Set: b.Set, Source: b.Source, Splits: b.Splits(nil), Disk: b.Disk}
 }
 
 // withFiles loads a catalog snapshot and looks up a table in it. The returned table is nil if it has no files of its own, or if the user may see only

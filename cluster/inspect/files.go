@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -34,6 +35,7 @@ type Table struct {
 	Set    *connectors.Set
 	Source catalog.Source
 	Splits splits.Config
+	Disk   *diskcache.Cache // remembers the files with late rows; may be nil
 }
 
 // File is a data file of a table.

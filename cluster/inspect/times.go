@@ -77,6 +77,7 @@ func (d *doctor) times(ctx context.Context, files []File) error {
 			unchecked = append(unchecked, err.Error())
 		}
 	}
+	d.t.NoteLate(found.Strays, specsOf(files))
 	for _, s := range found.Strays {
 		if s.SlackSeconds > 0 {
 			d.find(s.Mend, "%s; no row needs a larger slack", s.What)

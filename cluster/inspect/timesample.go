@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -73,12 +75,12 @@ func (t Table) SampleEnds(ctx context.Context, column *timecolumn.Column) (*Time
 	}
 	s := t.timeSampler(column)
 	for _, f := range files {
-		if err := s.add(ctx, f, f.Path); err != nil {
+		if err := s.add(ctx, f, f.Path, sampledRows); err != nil {
 			return nil, err
 		}
 	}
 	sample := s.result()
-	if len(files) > 0 && !s.timed {
+	if len(files) > 0 && len(s.timed) == 0 {
 		sample.Timeless = files[0].Partition
 	}
 	return sample, nil
@@ -90,21 +92,30 @@ type NewFile struct {
 	Values      []catalog.Value
 }
 
-// sampledNew is the number of new files that are sampled.
-const sampledNew = 8
+// Limits on reading new files back, which only the coordinator does.
+const (
+	checkedNew      = 64        // files
+	checkedNewBytes = 128 << 20 // of those that are read to their end
+)
 
-// SampleNew samples the time column in newly written files, which it picks at even intervals from the list.
+// SampleNew checks the time column in newly written files. Of a large write it checks the first rows of files at even
+// intervals.
 func (t Table) SampleNew(ctx context.Context, column *timecolumn.Column, files []NewFile) (*TimeSample, error) {
-	s := t.timeSampler(column)
-	for i := 0; i < len(files); i += (len(files) + sampledNew - 1) / sampledNew {
+	s, budget := t.timeSampler(column), int64(checkedNewBytes)
+	for i := 0; i < len(files); i += (len(files) + checkedNew - 1) / checkedNew {
 		f := files[i]
+		spec := catalog.PartitionSpec{Values: f.Values, Location: strings.TrimSuffix(f.Final, "/"+path.Base(f.Final))}
 		store, err := t.Set.Store(f.Path)
 		if err != nil {
 			return nil, err
 		}
 		for o, err := range store.List(ctx, f.Path) {
+			limit := int64(0)
+			if budget -= o.Size; budget < 0 {
+				limit = sampledRows
+			}
 			if err == nil {
-				err = s.add(ctx, File{Object: o, spec: catalog.PartitionSpec{Values: f.Values}}, f.Final)
+				err = s.add(ctx, File{Object: o, spec: spec}, f.Final, limit)
 			}
 			if err != nil {
 				return nil, err
@@ -121,20 +132,20 @@ type timeSampler struct {
 	check  *timerange.Check
 	form   candidate
 	found  winnowpb.Stats
-	timed  bool // a partition had a time
+	timed  []catalog.PartitionSpec // the partitions that had a time
 }
 
 func (t Table) timeSampler(column *timecolumn.Column) *timeSampler {
 	return &timeSampler{t: t, column: column, check: timerange.New(column.Proto(ast.QuoteTable(t.Database, t.Name))), form: candidate{time: column}}
 }
 
-// add adds the first rows of f to the sample. The last argument is the file name to use in messages.
-func (s *timeSampler) add(ctx context.Context, f File, shown string) error {
+// add adds the first limit rows of f to the sample, or all for 0. shown is the file name to use in messages.
+func (s *timeSampler) add(ctx context.Context, f File, shown string, limit int64) error {
 	rng := fileRange(f.Object, s.column.RangeProto(f.spec.Values, shown))
 	if rng.Time == nil {
 		return nil
 	}
-	s.timed = true
+	s.timed = append(s.timed, f.spec)
 	defined, err := f.spec.Defined(s.t.Table)
 	if err != nil {
 		return err
@@ -143,7 +154,7 @@ func (s *timeSampler) add(ctx context.Context, f File, shown string) error {
 	if own == nil || !datatype.Equal(own.Type, s.column.Type) { // the partition has other columns
 		return nil
 	}
-	return readTimes(ctx, s.t.Set, defined, own, f.Object, sampledRows, func(times arrow.Array) {
+	return readTimes(ctx, s.t.Set, defined, own, f.Object, limit, func(times arrow.Array) {
 		strays := s.check.Rows(times, 0, times.Len(), &winnowpb.FileRange{Path: shown, Time: rng.Time})
 		op.MergeStats(&s.found, &winnowpb.Stats{Strays: strays})
 		s.form.test(s.t.Table, times, rng)
@@ -151,6 +162,7 @@ func (s *timeSampler) add(ctx context.Context, f File, shown string) error {
 }
 
 func (s *timeSampler) result() *TimeSample {
+	s.t.NoteLate(s.found.Strays, s.timed)
 	sample := &TimeSample{Strays: s.found.Strays}
 	if s.column.Vague() && !s.form.refuted && !s.form.time.Vague() {
 		sample.Example = s.form.time.Typical()

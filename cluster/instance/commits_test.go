@@ -277,7 +277,7 @@ func (p process) visibleFiles(folder string) (n int) {
 		if err != nil {
 			p.t.Fatal(err)
 		}
-		if !strings.Contains(strings.TrimPrefix(o.Path, folder), "/.trash/") {
+		if !strings.Contains(strings.TrimPrefix(o.Path, folder), "/.trash/") && !strings.HasSuffix(o.Path, "/.winnow-folder") {
 			n++
 		}
 	}

@@ -189,7 +189,7 @@ func TestAnalyze(t *testing.T) {
 		analyze, outcome, warning, query string
 		skipped                          int64
 	}{
-		{"t compute statistics", "", "", "select n from t where search(`$raw`, 'DISK1')", 0},
+		{"t compute statistics", "", "has no effect", "select n from t where search(`$raw`, 'DISK1')", 0},
 		{"t partition (p = 0)" + columns + " `$raw`", "analyzed 3 files; 0 already had", "", "select n from t where search(`$raw`, 'DISK1')", 2},
 		{"t partition (p)" + columns + " `$raw`", "analyzed 3 files; 3 already had", "1 file of default.t changed", "select n from t where `$raw` like '%\"disk1 %'", 5},
 		{"t" + columns + " `$raw`, p", "analyzed 0 files; 6 already had", "1 file", "select n from t where search(`$raw`, 'disk1 disk2')", 6},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"strings"
 	"syscall"
 
@@ -32,9 +33,15 @@ func (t *Trash) discardFiles(ctx context.Context, visible *visibility.Filter, d 
 		d.Stays = d.Stays || len(f.Files) > 0
 		return nil
 	}
-	files, err := t.inPlace(ctx, visible, f)
+	files, continued, err := t.inPlace(ctx, visible, f)
 	if err != nil {
 		return err
+	}
+	for _, added := range continued {
+		if err := t.keepAdded(ctx, store, d, added); err != nil {
+			return err
+		}
+		files = append(files, added.Object)
 	}
 	moveTo := func(to string) error {
 		var moves []connectors.Rename
@@ -69,6 +76,21 @@ func (t *Trash) discardFiles(ctx context.Context, visible *visibility.Filter, d 
 		return dirs.RemoveDir(ctx, f.Path)
 	}
 	return nil
+}
+
+// keepAdded copies the bytes that were appended to a replaced file into a new file beside it. The table then has the
+// same rows as if the replaced file had gone to the trash at once.
+func (t *Trash) keepAdded(ctx context.Context, store connectors.Store, d *catalog.Discarded, added connectors.Range) error {
+	folder, name := path.Split(added.Object.Path)
+	to := fmt.Sprintf("%scontinued-%d-%s", folder, d.Number, name)
+	if err := t.Set.Remove(ctx, to); err != nil { // the copy that a killed process has made
+		return err
+	}
+	r, err := store.OpenRange(ctx, added.Object, added.Off, added.Len)
+	if err != nil {
+		return err
+	}
+	return errors.Join(t.Set.Put(ctx, to, r), r.Close())
 }
 
 // moveByCopy emulates Mover.MoveAll for a store that cannot move files. A killed process may already have made some of the copies.
@@ -106,14 +128,17 @@ func (t *Trash) tombstones(d *catalog.Discarded, f catalog.Folder) []string {
 	return visibility.Tombstones(d.Write, f)
 }
 
-// inPlace returns the replaced files of f that are still in their folder and have not changed.
-func (t *Trash) inPlace(ctx context.Context, visible *visibility.Filter, f catalog.Folder) (files []connectors.Object, err error) {
+// inPlace returns the replaced files of f that are still in their folder: those that have not changed, and the new
+// bytes of those that have grown.
+func (t *Trash) inPlace(
+	ctx context.Context, visible *visibility.Filter, f catalog.Folder,
+) (files []connectors.Object, continued []connectors.Range, err error) {
 	if len(f.Files) == 0 {
-		return nil, nil
+		return nil, nil, nil
 	}
 	there, err := t.filesBelow(ctx, f.Path)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	for _, file := range f.Files {
 		o, ok := there[file.Name]
@@ -121,12 +146,17 @@ func (t *Trash) inPlace(ctx context.Context, visible *visibility.Filter, f catal
 			continue
 		}
 		if same, err := visible.Same(ctx, t.Set, file, o); err != nil {
-			return nil, err
+			return nil, nil, err
 		} else if same {
 			files = append(files, o)
 		}
+		if grown, err := visibility.Continues(ctx, t.Set, file, o); err != nil {
+			return nil, nil, err
+		} else if grown {
+			continued = append(continued, connectors.Range{Object: o, Off: file.Size, Len: o.Size - file.Size})
+		}
 	}
-	return files, nil
+	return files, continued, nil
 }
 
 // filesBelow returns the files in folder and below it, by their path relative to folder.

@@ -150,7 +150,7 @@ func (t *Trash) stayed(ctx context.Context, e *Entry, d *catalog.Discarded) erro
 		return err
 	}
 	for _, f := range d.Folders {
-		files, err := t.inPlace(ctx, visible, f)
+		files, _, err := t.inPlace(ctx, visible, f)
 		if err != nil {
 			return err
 		}

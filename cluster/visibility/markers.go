@@ -28,6 +28,8 @@ const (
 	// tombstonePrefix begins the name of a tombstone. The rest of the name is a write and the key of files in the same folder, and records that the
 	// write has replaced those files.
 	tombstonePrefix = ".winnow-replaced-"
+	// folderMarker keeps a folder without files in existence in an object store.
+	folderMarker = ".winnow-folder"
 )
 
 // Root returns the folder that holds the markers of writes to folder. That is the location of t if folder is below it, and otherwise folder itself. The
@@ -141,13 +143,26 @@ func Mark(ctx context.Context, set *connectors.Set, paths ...string) error {
 	return g.Wait()
 }
 
+// KeepFolder makes sure that a folder still exists after its last file is deleted.
+func KeepFolder(ctx context.Context, set *connectors.Set, folder string) error {
+	store, err := set.Store(folder)
+	if _, hasFolders := store.(connectors.DirMaker); hasFolders || err != nil {
+		return err
+	}
+	marker := folder + "/" + folderMarker
+	if there, err := connectors.Find(ctx, store, marker); there != nil || err != nil {
+		return err
+	}
+	return Mark(ctx, set, marker)
+}
+
 // Checksum returns the value of catalog.File.Sum for o. It identifies the file in a copy of the warehouse, where its modification time can differ. The
 // result is "" if the file name alone identifies the file.
 func Checksum(ctx context.Context, set *connectors.Set, o connectors.Object) (string, error) {
 	if unique(o.Path) {
 		return "", nil
 	}
-	sum, err := checksum(ctx, set, o)
+	sum, err := checksum(ctx, set, o, o.Size)
 	if diag.KindOf(err) == diag.Denied { // a file that cannot be read is not copied either
 		return "", nil
 	}
@@ -164,20 +179,30 @@ func (f *Filter) Same(ctx context.Context, set *connectors.Set, was catalog.File
 	case was.Sum == "":
 		return f.files().Wrote(o.Path)
 	}
-	sum, err := checksum(ctx, set, o)
+	sum, err := checksum(ctx, set, o, o.Size)
+	return sum == was.Sum, err
+}
+
+// Continues reports whether o is the replaced file with more bytes at its end, like a log that is still written.
+func Continues(ctx context.Context, set *connectors.Set, was catalog.File, o connectors.Object) (bool, error) {
+	if was.Sum == "" || was.Size == 0 || o.Size <= was.Size {
+		return false, nil
+	}
+	sum, err := checksum(ctx, set, o, was.Size)
 	return sum == was.Sum, err
 }
 
 // checksumBytes is the number of bytes at each end of a file that its checksum covers.
 const checksumBytes = 32 << 10
 
-func checksum(ctx context.Context, set *connectors.Set, o connectors.Object) (string, error) {
+// checksum returns the checksum of the first size bytes of o.
+func checksum(ctx context.Context, set *connectors.Set, o connectors.Object, size int64) (string, error) {
 	store, err := set.Store(o.Path)
 	if err != nil {
 		return "", err
 	}
-	h, n := sha256.New(), min(o.Size, checksumBytes)
-	for _, off := range slices.Compact([]int64{0, o.Size - n}) {
+	h, n := sha256.New(), min(size, checksumBytes)
+	for _, off := range slices.Compact([]int64{0, size - n}) {
 		r, err := store.OpenRange(ctx, o, off, n)
 		if err != nil {
 			return "", err

@@ -108,11 +108,11 @@ func listError(location string, err error) error {
 func (l *listing) add(o connectors.Object) {
 	rest := strings.TrimPrefix(strings.TrimPrefix(o.Path, l.folder), "/")
 	switch {
-	case !Hidden(rest):
+	case !l.hides(rest):
 		if l.found = append(l.found, o); l.Listed != nil {
 			l.Listed(o)
 		}
-	case strings.HasPrefix(path.Base(rest), tombstonePrefix) && !Hidden(rest[:strings.LastIndexByte(rest, '/')+1]):
+	case strings.HasPrefix(path.Base(rest), tombstonePrefix) && !l.hides(rest[:strings.LastIndexByte(rest, '/')+1]):
 		l.tombstones = append(l.tombstones, o)
 	case strings.Contains(rest, connectors.WritingFolder):
 		l.markers = append(l.markers, o)
@@ -135,6 +135,18 @@ func (l *listing) pass(ctx context.Context, each func([]connectors.Object) error
 	}
 	l.found, l.tombstones = nil, nil
 	return each(files)
+}
+
+// hides is like Hidden, but passes over the leading folders of partitions.
+func (l *listing) hides(relative string) bool {
+	for Hidden(relative) {
+		folder, rest, ok := strings.Cut(relative, "/")
+		if !ok || !l.table.IsPartitionFolder(folder) {
+			return true
+		}
+		relative = rest
+	}
+	return false
 }
 
 // Hidden reports whether any component of a relative path is hidden.
@@ -191,9 +203,7 @@ func (l *listing) filter(ctx context.Context, files, tombstones []connectors.Obj
 		counts, err := l.counts(ctx, catalog.WriteOf(o.Path), o.Path)
 		if known := l.files(); counts && known != nil && len(known.Replaced) > 0 {
 			if was, ok := known.Replaced[catalog.Canonical(o.Path)]; ok {
-				var same bool
-				same, err = l.Same(ctx, l.set, was, o)
-				counts = !same
+				counts, err = l.succeeds(ctx, was, o)
 			}
 		}
 		if err != nil {
@@ -204,6 +214,19 @@ func (l *listing) filter(ctx context.Context, files, tombstones []connectors.Obj
 		}
 	}
 	return out, nil
+}
+
+// succeeds reports whether o is a new file at the path of a replaced one.
+func (l *listing) succeeds(ctx context.Context, was catalog.File, o connectors.Object) (bool, error) {
+	if same, err := l.Same(ctx, l.set, was, o); same || err != nil {
+		return false, err
+	}
+	continued, err := Continues(ctx, l.set, was, o)
+	if continued {
+		l.warn(ContinuedFile.Newf("%s has grown since its rows were replaced: the new lines are read "+
+			"once the statements that began before have ended", o.Path).InFile(o.Path))
+	}
+	return !continued, err
 }
 
 // counts reports whether the files and tombstones of a write are in effect. p is the path of one of them.

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cmd/winnow-torture/life"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // outcome is everything that a user observes from a query. Its strings are quoted, so that arbitrary bytes survive JSON encoding.
@@ -22,7 +23,11 @@ type outcome struct {
 
 	Skipped, Cached, Reused int64 // bytes of files
 	Kept                    bool  // it came from the result cache
+	Remembered              bool  // it failed because of late rows that only a cache knows of
 }
+
+// missedLateRows is the one warning that depends on earlier queries.
+const missedLateRows = "MISSED_LATE_ROWS"
 
 // outcome runs q in a new session and returns what the user observes. If the query fails, its error is recorded in o and not returned as err.
 func (w *world) outcome(q life.Query, root string) (o outcome, err error) {
@@ -42,6 +47,8 @@ func (w *world) outcome(q life.Query, root string) (o outcome, err error) {
 	}
 	if failure != nil {
 		o.Rows, o.Findings, o.Error, o.Kind = nil, nil, fmt.Sprintf("%q", failure), diag.KindOf(failure)
+		refused, _ := warning.Refused(failure)
+		o.Remembered = refused.Code == missedLateRows
 	}
 	if !q.Ordered {
 		slices.Sort(o.Rows)
@@ -72,8 +79,10 @@ func (o *outcome) read(ctx context.Context, res *coord.Result) error {
 	for file, n := range s.GetBadTexts() {
 		o.Findings = append(o.Findings, fmt.Sprintf("%d texts not UTF-8 in %s", n, file))
 	}
-	for _, warning := range s.GetWarnings() {
-		o.Findings = append(o.Findings, fmt.Sprintf("%q", warning))
+	for _, w := range s.WarningList() {
+		if w.Code != missedLateRows {
+			o.Findings = append(o.Findings, fmt.Sprintf("%q", w.Text))
+		}
 	}
 	slices.Sort(o.Findings)
 	return err

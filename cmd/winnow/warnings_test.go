@@ -47,6 +47,9 @@ func TestEveryWarning(t *testing.T) {
 		if kind.Class == warning.Advice || onlyOldNodes || onlyArrow {
 			continue
 		}
+		if needsTemporaryTable := kind.Code == "SHADOWED_TABLE"; needsTemporaryTable { // see sessions/surprising-rows
+			continue
+		}
 		t.Run(string(kind.Code), func(t *testing.T) {
 			t.Parallel()
 			c := newCause(t, kind.Code)
@@ -85,6 +88,10 @@ func newCause(t *testing.T, code warning.Code) *cause {
 			for sql := range strings.SplitSeq(text, ";\n") {
 				c.run(sql)
 			}
+		case "reader": // a long query begins
+			_, release, err := c.node.Engine().Catalog.Hold(t.Context())
+			c.must(err)
+			t.Cleanup(release)
 		case "statement.sql":
 			c.sql = text
 		default:

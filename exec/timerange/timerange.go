@@ -39,13 +39,14 @@ type Check struct {
 	column *winnowpb.TimeColumn
 
 	// The state of one call of Rows:
-	values   arrow.Array
-	rng      *winnowpb.TimeRange
-	farthest measure // of the rows that a slack covers
-	unfit    []byte  // the least text of the other rows
-	hasUnfit bool
-	texts    textWindow
-	buf      []byte
+	values      arrow.Array
+	rng         *winnowpb.TimeRange
+	farthest    measure // of the rows that a slack covers
+	unfit       []byte  // the least text of the other rows
+	hasUnfit    bool
+	first, last int64 // the instants of the rows outside the range; first > last: there are none
+	texts       textWindow
+	buf         []byte
 }
 
 // New returns a Check for the given time column.
@@ -68,6 +69,7 @@ func (c *Check) Rows(column arrow.Array, from, to int, f *winnowpb.FileRange) (s
 		return nil
 	}
 	c.farthest, c.hasUnfit = measure{}, false
+	c.first, c.last = math.MaxInt64, math.MinInt64
 	switch a := c.values.(type) {
 	case *array.Int32:
 		checkNumbers(c, a.Int32Values(), from, to)
@@ -91,6 +93,9 @@ func (c *Check) Rows(column arrow.Array, from, to int, f *winnowpb.FileRange) (s
 	}
 	if c.hasUnfit {
 		strays = append(strays, c.unfitStray(f.Path))
+	}
+	if c.first <= c.last && !c.column.Proposed {
+		strays[0].Files = map[string]*winnowpb.TimeRange{f.Path: {First: c.first, Last: c.last}}
 	}
 	return strays
 }
@@ -170,6 +175,11 @@ func (c *Check) row(i int) *winnowpb.TimeForm {
 		return nil
 	}
 	m := c.nearest(i)
+	if m.excess > 0 && m.form != nil {
+		shown, _ := c.ends(m.form)
+		instant := m.second - (shown - c.rng.First)
+		c.first, c.last = min(c.first, instant), max(c.last, instant)
+	}
 	switch {
 	case m.excess == 0:
 		return m.form

@@ -336,6 +336,9 @@ func (b *binder) partitionValue(c catalog.Column, e ast.Expr) (catalog.Value, er
 		return catalog.Value{}, diag.At(e.Span(), diag.Type, "%s cannot be the value of a partition column", expr.Print(lit))
 	}
 	text := s.Value.(*array.String).Value(0)
+	if text == datatype.DefaultPartition {
+		return catalog.Value{Null: true}, nil
+	}
 	if l, ok := e.(*ast.Literal); ok && l.Text != "" && datatype.IsNumeric(lit.Type()) {
 		text = l.Text
 	}

@@ -85,6 +85,7 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		}
 		return relation{}, false, err
 	}
+	b.warnShadowed(tab)
 	if tab.Foreign && b.env.Foreign != nil {
 		b.env.Foreign(tab.Refused)
 	} else if tab.Refused != nil {

@@ -66,7 +66,9 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 			return nil, false, nil
 		}
 		next.Location, next.Wanted = a.Location, ""
-		err = e.locateTable(next, a.Span())
+		if err = e.locateTable(next, a.Span()); err == nil {
+			e.moveTemplate(next, t.Location)
+		}
 	case *ast.Touch, *ast.AddConstraint, *ast.UpdateColumns, *ast.UpdateStatistics:
 		return nil, true, nil
 	case *ast.Compact:

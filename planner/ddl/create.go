@@ -15,7 +15,6 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -28,8 +27,6 @@ const (
 	textOutput  = "org.apache.hadoop.hive.ql.io.HiveIgnoreKeyTextOutputFormat"
 	handlerNote = "winnow supports xlsx and gsheet, and Hive's names for the latter"
 )
-
-var hasDefault = lazyregexp.New(`(?i)\bdefault\b`)
 
 // CreateDatabase checks CREATE DATABASE. The default location is name.db in the warehouse.
 func (e *Env) CreateDatabase(st *ast.CreateDatabase) (catalog.Change, error) {
@@ -126,12 +123,6 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	if st.Format != nil {
 		e.warnDelimiters(st.Format)
 	}
-	for _, c := range st.Columns {
-		if hasDefault().MatchString(c.Constraints) {
-			e.Warn(warning.NoEffect.New("the DEFAULT of " + c.Name.Name + " has no effect: " +
-				"an INSERT that leaves the column out writes NULL"))
-		}
-	}
 	all := t.Properties()
 	isNew := func(key string) bool {
 		old, ok := copied[strings.ToLower(key)]
@@ -146,6 +137,13 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	t.Location = e.location(t, st.Location)
 	if err := e.locateTable(t, st.Span()); err != nil {
 		return nil, err
+	}
+	if st.Like != nil && !among(st.Props)(property.Template.Key) {
+		model, err := e.Table(*st.Like)
+		if err != nil {
+			return nil, err
+		}
+		e.moveTemplate(t, model.Location)
 	}
 	if st.Clustered != nil {
 		if err := e.cluster(t, st); err != nil {

@@ -180,7 +180,7 @@ func (e *Env) Value(col catalog.Column, v ast.Expr) (catalog.Value, error) {
 	if err != nil {
 		return catalog.Value{}, err
 	}
-	if expr.IsNull(x) {
+	if text, _ := literal(x); expr.IsNull(x) || text == datatype.DefaultPartition {
 		return catalog.Value{Null: true}, nil
 	}
 	cast, err := expr.NewCast(x, col.Type, v.Span())

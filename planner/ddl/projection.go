@@ -26,6 +26,26 @@ func (e *Env) anchorTemplate(t *catalog.Table, set func(key string) bool, at dia
 	return nil
 }
 
+// moveTemplate makes the location template of t follow from the folder old to the location of t. It warns if the
+// template points elsewhere, because the location then does not decide which rows t has.
+func (e *Env) moveTemplate(t *catalog.Table, old string) {
+	template := func() string { return t.Properties()[property.Template.Key] }
+	within := func(folder string) bool {
+		return strings.HasPrefix(catalog.Canonical(template()), catalog.Canonical(folder)+"/")
+	}
+	location := t.Location
+	if template() == "" || within(location) {
+		return
+	}
+	t.Location = old
+	t.Moved(strings.TrimSuffix(location, "/"), "")
+	t.Location = location
+	if !within(location) && property.Projection.Get(t.Props) {
+		e.Warn(warning.IgnoredOption.Newf("the location of %s has no effect on its rows, which come from %s: set the property %q",
+			t.FullName(), template(), property.Template.Key).OnTable(t.FullName()))
+	}
+}
+
 // WarnProjection warns if the partition projection of t generates values that do not fit their columns. It also warns if t discovers its partitions
 // differently than its previous definition, old, did. old is nil for a new table.
 func (e *Env) WarnProjection(ctx context.Context, old, t *catalog.Table) error {
@@ -51,6 +71,10 @@ func (e *Env) WarnProjection(ctx context.Context, old, t *catalog.Table) error {
 			values = []string{values[0], values[len(values)-1]} // checking the ends of a range is enough
 		}
 		for _, v := range values {
+			if v != strings.TrimSpace(v) {
+				e.Warn(warning.Definition.Newf("the projected value %q of %s includes its spaces, so the folder for %q is not read",
+					v, t.Partition[i].Name, strings.TrimSpace(v)).OnTable(t.FullName()))
+			}
 			sample := slices.Repeat([]catalog.Value{{Null: true}}, len(t.Partition))
 			sample[i] = catalog.Value{Text: v}
 			samples = append(samples, catalog.PartitionSpec{Values: sample})

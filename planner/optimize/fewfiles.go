@@ -127,6 +127,7 @@ func withScan(n logical.Node, s *logical.Scan) logical.Node {
 type chooser struct {
 	*keyFilter
 	input logical.Node // computes rows from the scan
+	ends  []*rowFilter // the rivals at each end of the time where files are left out
 }
 
 // firstPartitions returns a scan of the first partitions that have the wanted number of rows.
@@ -186,7 +187,29 @@ func (c *chooser) endFiles(ctx context.Context, key expr.Expr, wants []want) (*l
 	}
 	s := c.overFiles(files)
 	s.Pruned.Time = columns[at].Name
+	if c.ends != nil {
+		s.Pruned.Filter.Times = c.keepEnds
+	}
 	return s, nil
+}
+
+// keepEnds implements logical.FileFilter.Times for a narrowed scan.
+func (c *chooser) keepEnds(ctx context.Context, rows []timecolumn.Range) ([]bool, error) {
+	wanted, err := c.keepTimes(ctx, rows)
+	if err != nil {
+		return nil, err
+	}
+	keep := make([]bool, len(rows))
+	for _, rivals := range c.ends {
+		atEnd := slices.Clone(wanted)
+		if err := rivals.test(ctx, nil, rows, atEnd); err != nil {
+			return nil, err
+		}
+		for i := range keep {
+			keep[i] = keep[i] || atEnd[i]
+		}
+	}
+	return keep, nil
 }
 
 // filesAtEnd returns the files that can have the rows of w. key reads column.
@@ -229,6 +252,7 @@ func (c *chooser) filesAtEnd(ctx context.Context, key expr.Expr, column *timecol
 		keep := []bool{true}
 		if err = rivals.test(ctx, nil, []timecolumn.Range{next[0].Rows}, keep); !keep[0] {
 			c.stopped(column, order)
+			c.ends = append(c.ends, rivals)
 			break
 		}
 		if hasOwnFormat(next[0]) {

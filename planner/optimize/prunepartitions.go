@@ -95,6 +95,7 @@ func (k *keyFilter) unlisted() *logical.Scan {
 	c.Filters = slices.DeleteFunc(slices.Clone(c.Filters), func(f expr.Expr) bool { return slices.Contains(k.conds, f) })
 	c.Pruned = &logical.Pruned{Total: -1, Conditions: k.conds, Columns: c.Columns, Unlisted: true}
 	c.Pruned.Filter = logical.FileFilter{Asked: cmp.Or(k.table, c.Table), Partitions: k.keep, Time: k.time}
+	c.Pruned.Filter.ByValues, c.Pruned.Filter.Misfits = k.byValues, &k.misfits
 	c.Pruned.Filter.Paths = namedPaths(&c)
 	if k.timed != nil {
 		c.Pruned.Time, c.Pruned.Filter.Times = k.timed[0].time.Name, k.keepTimes
@@ -121,6 +122,8 @@ type keyFilter struct {
 	table *catalog.Table     // as in logical.FileFilter.Asked
 	time  *timecolumn.Column // declared or inferred; nil: there is none
 	timed []*rowFilter       // the other conditions, once for each column of that time that they use
+
+	misfits warning.List // as in logical.FileFilter
 }
 
 // takes reports whether e reads at least one partition column and no other columns.
@@ -188,24 +191,56 @@ func (k *keyFilter) list(ctx context.Context, out *logical.Pruned) error {
 // keep implements catalog.Pruner for the scan: it reports which partitions in keys to keep. It applies only the conditions whose columns are all in
 // keys.
 func (k *keyFilter) keep(ctx context.Context, keys arrow.Record) ([]bool, error) {
-	have := min(int(keys.NumCols()), len(k.scan.Table.Partition))
-	n := int(keys.NumRows())
-	keep := make([]bool, n)
-	for i := range keep {
-		keep[i] = true
-	}
-	typed, err := TypedKeys(k.context(ctx), k.scan.Table, keys, have)
+	typed, err := k.typed(ctx, keys)
 	if err != nil {
 		return nil, err
 	}
 	defer typed.Release()
+	if err := k.noteMisfits(ctx, keys, typed); err != nil {
+		return nil, err
+	}
+	keep, err := k.satisfy(ctx, k.conds, keys, typed)
+	if err != nil {
+		return nil, err
+	}
+	if k.rows != nil {
+		err = k.rows.narrow(ctx, keys, typed, keep)
+	}
+	byValues := slices.Clone(keep)
+	for _, r := range k.timed {
+		err = cmp.Or(err, r.narrow(ctx, keys, typed, keep))
+	}
+	if !slices.Equal(keep, byValues) {
+		k.relied()
+	}
+	return keep, err
+}
+
+// byValues implements logical.FileFilter.ByValues.
+func (k *keyFilter) byValues(ctx context.Context, keys arrow.Record) ([]bool, error) {
+	typed, err := k.typed(ctx, keys)
+	if err != nil {
+		return nil, err
+	}
+	defer typed.Release()
+	return k.satisfy(ctx, k.conds, keys, typed)
+}
+
+func (k *keyFilter) typed(ctx context.Context, keys arrow.Record) (arrow.Record, error) {
+	t := k.scan.Table
+	return TypedKeys(k.context(ctx), t, keys, min(int(keys.NumCols()), len(t.Partition)))
+}
+
+// satisfy reports which partitions satisfy those of conds whose columns are known.
+func (k *keyFilter) satisfy(ctx context.Context, conds []expr.Expr, keys, typed arrow.Record) ([]bool, error) {
+	have, keep := int(typed.NumCols()), slices.Repeat([]bool{true}, int(keys.NumRows()))
 	c := k.context(ctx)
 	c.Warn = func(w warning.Warning) {
-		if w.AffectsResult() && k.env.WarnValues != nil {
+		if w.AffectsResult() && k.env.WarnValues != nil && !catalog.IsForNames(ctx) {
 			k.env.WarnValues(w)
 		}
 	}
-	for _, cond := range k.conds {
+	for _, cond := range conds {
 		placed, ok := k.place(cond, func(i int) bool { return i < have && keys.Column(i).DataType().ID() != arrow.NULL })
 		if !ok {
 			continue
@@ -223,17 +258,7 @@ func (k *keyFilter) keep(ctx context.Context, keys arrow.Record) ([]bool, error)
 			}
 		}
 	}
-	if k.rows != nil {
-		err = k.rows.narrow(ctx, keys, typed, keep)
-	}
-	byValues := slices.Clone(keep)
-	for _, r := range k.timed {
-		err = cmp.Or(err, r.narrow(ctx, keys, typed, keep))
-	}
-	if !slices.Equal(keep, byValues) {
-		k.relied()
-	}
-	return keep, err
+	return keep, nil
 }
 
 // injected returns the scan's table with values filled in for its injected partition columns. In partition projection, such columns have no values of

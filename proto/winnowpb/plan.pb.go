@@ -9,12 +9,11 @@
 package winnowpb
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -4982,8 +4981,9 @@ type Stray struct {
 	SlackSeconds  int64                  `protobuf:"varint,2,opt,name=slack_seconds,json=slackSeconds,proto3" json:"slack_seconds,omitempty"` // the slack that covers the row; 0: none does, which is a kind of its own
 	File          string                 `protobuf:"bytes,3,opt,name=file,proto3" json:"file,omitempty"`
 	Value         string                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`
-	What          string                 `protobuf:"bytes,5,opt,name=what,proto3" json:"what,omitempty"` // the finding in words; "" for a proposed column
-	Mend          string                 `protobuf:"bytes,6,opt,name=mend,proto3" json:"mend,omitempty"` // the statement after which no condition misses the row
+	What          string                 `protobuf:"bytes,5,opt,name=what,proto3" json:"what,omitempty"`                                                                             // the finding in words; "" for a proposed column
+	Mend          string                 `protobuf:"bytes,6,opt,name=mend,proto3" json:"mend,omitempty"`                                                                             // the statement after which no condition misses the row
+	Files         map[string]*TimeRange  `protobuf:"bytes,7,rep,name=files,proto3" json:"files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // some files with such rows, and the first and last instant of those rows
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5058,6 +5058,13 @@ func (x *Stray) GetMend() string {
 		return x.Mend
 	}
 	return ""
+}
+
+func (x *Stray) GetFiles() map[string]*TimeRange {
+	if x != nil {
+		return x.Files
+	}
+	return nil
 }
 
 type BadValues struct {
@@ -5800,14 +5807,19 @@ const file_plan_proto_rawDesc = "" +
 	"\x06column\x18\x05 \x01(\tR\x06column\x12\x14\n" +
 	"\x05count\x18\x06 \x01(\x03R\x05count\x12\x12\n" +
 	"\x04text\x18\a \x01(\tR\x04text\x12\x12\n" +
-	"\x04more\x18\b \x01(\x03R\x04more\"\x96\x01\n" +
+	"\x04more\x18\b \x01(\x03R\x04more\"\x99\x02\n" +
 	"\x05Stray\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\tR\x06column\x12#\n" +
 	"\rslack_seconds\x18\x02 \x01(\x03R\fslackSeconds\x12\x12\n" +
 	"\x04file\x18\x03 \x01(\tR\x04file\x12\x14\n" +
 	"\x05value\x18\x04 \x01(\tR\x05value\x12\x12\n" +
 	"\x04what\x18\x05 \x01(\tR\x04what\x12\x12\n" +
-	"\x04mend\x18\x06 \x01(\tR\x04mend\"c\n" +
+	"\x04mend\x18\x06 \x01(\tR\x04mend\x121\n" +
+	"\x05files\x18\a \x03(\v2\x1b.winnow.v1.Stray.FilesEntryR\x05files\x1aN\n" +
+	"\n" +
+	"FilesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12*\n" +
+	"\x05value\x18\x02 \x01(\v2\x14.winnow.v1.TimeRangeR\x05value:\x028\x01\"c\n" +
 	"\tBadValues\x12\x14\n" +
 	"\x05table\x18\x01 \x01(\tR\x05table\x12\x16\n" +
 	"\x06column\x18\x02 \x01(\tR\x06column\x12\x12\n" +
@@ -5835,7 +5847,7 @@ func file_plan_proto_rawDescGZIP() []byte {
 }
 
 var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
+var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 var file_plan_proto_goTypes = []any{
 	(Output_Kind)(0),         // 0: winnow.v1.Output.Kind
 	(TimeForm_Clock)(0),      // 1: winnow.v1.TimeForm.Clock
@@ -5913,6 +5925,7 @@ var file_plan_proto_goTypes = []any{
 	nil,                      // 73: winnow.v1.Write.HandlerPropertiesEntry
 	nil,                      // 74: winnow.v1.Stats.BadTextsEntry
 	nil,                      // 75: winnow.v1.Stats.FilesRuledOutEntry
+	nil,                      // 76: winnow.v1.Stray.FilesEntry
 }
 var file_plan_proto_depIdxs = []int32{
 	11,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
@@ -6027,13 +6040,15 @@ var file_plan_proto_depIdxs = []int32{
 	62,  // 109: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
 	75,  // 110: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
 	61,  // 111: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
-	8,   // 112: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	10,  // 113: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	114, // [114:114] is the sub-list for method output_type
-	114, // [114:114] is the sub-list for method input_type
-	114, // [114:114] is the sub-list for extension type_name
-	114, // [114:114] is the sub-list for extension extendee
-	0,   // [0:114] is the sub-list for field type_name
+	76,  // 112: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
+	8,   // 113: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	10,  // 114: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	22,  // 115: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
+	116, // [116:116] is the sub-list for method output_type
+	116, // [116:116] is the sub-list for method input_type
+	116, // [116:116] is the sub-list for extension type_name
+	116, // [116:116] is the sub-list for extension extendee
+	0,   // [0:116] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -6082,7 +6097,7 @@ func file_plan_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   67,
+			NumMessages:   68,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
