@@ -19,10 +19,13 @@ func (t *Table) ShowEveryLine(ctx context.Context, c client.Client, blanks bool)
 	}
 	var changes, removed []string
 	shown := property.ForEveryLine(t.details)
-	for key, old := range t.details {
-		if value, kept := shown[key]; !kept {
+	for key := range t.details {
+		if _, kept := shown[key]; !kept {
 			removed = append(removed, ast.Quote(key))
-		} else if value != old {
+		}
+	}
+	for key, value := range shown {
+		if value != t.details[key] {
 			changes = append(changes, "set tblproperties ("+ast.Quote(key)+"="+ast.Quote(value)+")")
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -15,7 +16,9 @@ import (
 
 // MayEndWithTotals reports whether the last row of a file is checked for totals: if the table guesses how its files
 // are laid out, and declares no footer.
-func (t *Table) MayEndWithTotals() bool { return t.detector != nil && t.Footer == 0 }
+func (t *Table) MayEndWithTotals() bool {
+	return t.detector != nil && !t.spec.props.has(property.Footer.Key) // a count of 0 says that there are none
+}
 
 // MayBeTotals reports whether a field of rec is a label such as "Total".
 func (t *Table) MayBeTotals(rec []byte) bool {

@@ -16,9 +16,10 @@ func SkipsText(props map[string]string) bool {
 func ForEveryLine(props map[string]string) map[string]string {
 	props = maps.Clone(props)
 	detected := slices.DeleteFunc(Detect.Get(props), func(what string) bool { return what == DetectHeader })
-	for _, key := range []string{Header.Key, Footer.Key, CommentPrefix.Key, SkipBlank.Key, Detect.Key} {
+	for _, key := range []string{Header.Key, CommentPrefix.Key, SkipBlank.Key, Detect.Key} {
 		delete(props, key)
 	}
+	props[Footer.Key] = "0" // otherwise a row of totals is detected
 	if len(detected) > 0 {
 		props[Detect.Key] = strings.Join(detected, ",")
 	}
