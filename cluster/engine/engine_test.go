@@ -151,6 +151,38 @@ func TestCancelAfterWrite(t *testing.T) {
 	})
 }
 
+// TestCancelDuringRemoteWrite cancels a write that the server has committed, before its answer.
+func TestCancelDuringRemoteWrite(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	node, answer := open(t, engine.Config{}).Instance(), make(chan struct{})
+	node.Machine.Fault = func(point string) error {
+		if point == "catalog.changed" {
+			cancel()
+			<-answer
+		}
+		return nil
+	}
+	server := flightsql.NewServer(node.Coord, "test", nil)
+	go server.Serve(l)
+	defer server.GracefulStop() // the write still cleans up
+	db := engine.OpenServer(engine.Server{Address: l.Addr().String()})
+	defer db.Close()
+	conn, err := db.Conn(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = conn.Exec(ctx, "create table t as select 1 n")
+	close(answer)
+	if !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "may have taken effect") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestCancelAndClose(t *testing.T) {
 	bothWays(t, func(t *testing.T, db *engine.DB) {
 		conn, err := db.Conn(t.Context())
