@@ -94,7 +94,7 @@ func (c *cause) await(box chan string) string {
 func (c *cause) checkReports(p *postOffice) {
 	code := string(c.code)
 	address, hook, slack := strings.ToLower(code)+"@example.org", "/hook/"+code, "/slack/"+code
-	c.report("told", fmt.Sprintf("'notify'='%s,%s,slack:%s'", address, p.url+hook, p.url+slack), c.sql)
+	c.report("told", fmt.Sprintf("'notify'='%s %s slack:%s'", address, p.url+hook, p.url+slack), c.sql)
 	c.want("mail", c.await(p.box(address)), "Subject: told: incomplete", "["+code+"]\n", "["+code+"]<")
 	c.want("webhook", c.await(p.box(hook)), `"incomplete":true`, `"code":"`+code)
 	c.want("Slack", c.await(p.box(slack)), code)
