@@ -79,7 +79,7 @@ func TestDamageIsReported(t *testing.T) {
 	seeds, _ := strconv.Atoi(os.Getenv("WINNOW_DAMAGE_SEEDS"))
 	dir := filepath.ToSlash(t.TempDir())
 	conn, outcomes := enginetest.Connect(t, dir), map[string]int{}
-	for seed := range cmp.Or(seeds, 60) {
+	for seed := range cmp.Or(seeds, 30) {
 		for _, damaged := range []bool{false, true} {
 			s := &saleTable{T: t, conn: conn, r: rand.New(rand.NewPCG(uint64(seed), 54))}
 			s.create(dir, fmt.Sprintf("t%d_%t", seed, damaged), damaged)

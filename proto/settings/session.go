@@ -109,6 +109,6 @@ var (
 		"a time range OR time IS NULL prunes like the range alone, and so finds NULL only in the files of that range")
 	InferTime = Bool("winnow.time.infer", "true",
 		"skip files by the dates in their paths if a sample of their rows agrees, in tables that declare no time column")
-	Strict   = Bool("winnow.strict", "false", "fail the query at the first value or record that cannot be read")
+	Strict   = Bool("winnow.strict", "false", "fail a statement whose result would lack rows or have changed values")
 	Attempts = Int("winnow.task.attempts", 50, 1, Unbounded, "the maximum number of attempts to run a task when its workers are lost")
 )

@@ -55,11 +55,11 @@ var (
 
 // The rows are correct.
 var (
-	Inferred         = Define("INFERRED", Advice, "how a path is read; only the shell and the web UI show this, as a note")
+	Inferred         = Define("INFERRED", Advice, "a note: how a path is read")
 	NoEffect         = Define("NO_EFFECT", Advice, "a clause, property or setting has no effect")
 	IgnoredOption    = Define("IGNORED_OPTION", Advice, "an option is unknown or invalid and was ignored; strict mode refuses it")
 	SuspiciousSQL    = Define("SUSPICIOUS_SQL", Advice, "an expression probably does not mean what was intended")
-	RenamedColumn    = Define("RENAMED_COLUMN", Advice, "a column of the result was renamed, because its name is taken")
+	RenamedColumn    = Define("RENAMED_COLUMN", Advice, "a note: a column of the result was renamed, because its name is taken")
 	Definition       = Define("DEFINITION", Advice, "a definition is not used exactly as it was written")
 	ExistingFiles    = Define("EXISTING_FILES", Advice, "existing files do not fit a new or changed definition")
 	SharedFolder     = Define("SHARED_FOLDER", Advice, "another table, warehouse or program uses the same folder")
@@ -71,7 +71,7 @@ var (
 	PrunedByPath     = Define("PRUNED_BY_PATH", Advice, "files were skipped by the dates in their paths")
 	TimeColumn       = Define("TIME_COLUMN", Advice, "advice about the time column of a table")
 	GuessedYear      = Define("GUESSED_YEAR", Advice, "times without a year got it from their file")
-	ConvertedToUTC   = Define("CONVERTED_TO_UTC", Advice, "timestamps with a zone were converted to UTC")
+	ConvertedToUTC   = Define("CONVERTED_TO_UTC", Advice, "a note: timestamps with a zone were converted to UTC")
 	FileName         = Define("FILE_NAME", Advice, "the compression of a file differs from its name")
 	Padding          = Define("PADDING", Advice, "NUL bytes follow the end of a compressed stream")
 	GuessedEncoding  = Define("GUESSED_ENCODING", Advice, "a file was read as Windows-1252")

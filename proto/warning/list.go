@@ -104,7 +104,12 @@ const maxTexts = 4
 
 // Grouped returns what a user is shown: one warning for each code, table and column, whose text says how many files
 // have the same problem. The most severe come first. Notes are left out.
-func (l List) Grouped() List {
+func (l List) Grouped() List { return l.Where(func(w Warning) bool { return !w.IsNote() }).group() }
+
+// Notes is like Grouped, but returns only the notes.
+func (l List) Notes() List { return l.Where(Warning.IsNote).group() }
+
+func (l List) group() List {
 	type key struct {
 		code          Code
 		table, column string
@@ -115,11 +120,9 @@ func (l List) Grouped() List {
 	for _, w := range l {
 		k := key{w.Code, w.Table, w.Column, w.File != ""}
 		full := shown[k] == maxTexts || (k.ofFile && shown[k] == 1)
-		switch {
-		case w.IsNote():
-		case full:
+		if full {
 			groups[last[k]] = append(groups[last[k]], w)
-		default:
+		} else {
 			last[k] = len(groups)
 			shown[k]++
 			groups = append(groups, List{w})

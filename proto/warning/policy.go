@@ -17,7 +17,9 @@ func (l List) AffectsResult() bool { return slices.ContainsFunc(l, Warning.Affec
 func (l List) Affecting() List { return l.Where(Warning.AffectsResult).Grouped() }
 
 // IsNote reports whether w only describes what happened. Correct statements on clean data have notes.
-func (w Warning) IsNote() bool { return w.Code == Inferred }
+func (w Warning) IsNote() bool {
+	return w.Code == Inferred || w.Code == RenamedColumn || w.Code == ConvertedToUTC
+}
 
 // errorKinds has the error code for a warning of each class.
 var errorKinds = map[Class]diag.Kind{RowsMissing: diag.BadFile, ValuesChanged: diag.BadValue, Advice: diag.Config}

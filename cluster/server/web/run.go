@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -81,7 +82,7 @@ type status struct {
 	Changed  int64          `json:"changed,omitempty"` // rows written
 	Error    *errorInfo     `json:"error,omitempty"`
 	Summary  string         `json:"summary,omitempty"`
-	Notes    []string       `json:"notes,omitempty"` // the texts of Warnings
+	Notes    []string       `json:"notes,omitempty"` // the texts of Warnings, followed by the notes
 	Warnings warning.List   `json:"warnings,omitempty"`
 	Bad      []badValues    `json:"bad,omitempty"`
 	Session  sessions.State `json:"session"`
@@ -345,8 +346,8 @@ func (u *run) status(now time.Time) status {
 	}
 	st.Bytes, st.Records, st.Files = progress.BytesRead, progress.RowsRead, progress.Files
 	all := progress.WarningList()
-	st.Warnings = append(all.Grouped(), all.Where(warning.Warning.IsNote)...)
-	st.Notes, st.Avoided = st.Warnings.Texts(), history.AvoidedOf(progress)
+	st.Warnings = all.Grouped()
+	st.Notes, st.Avoided = slices.Concat(st.Warnings, all.Notes()).Texts(), history.AvoidedOf(progress)
 	for _, b := range progress.Bad {
 		st.Bad = append(st.Bad, badValues{b.Table, b.Column, b.File, b.Count})
 	}

@@ -30,7 +30,6 @@ import (
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Options configures a Shell.
@@ -275,7 +274,7 @@ func (s *Shell) summary(sum coord.Summary) {
 	if s.opts.Quiet || sum.Stats == nil {
 		return
 	}
-	for _, note := range sum.Stats.WarningList().Where(warning.Warning.IsNote) {
+	for _, note := range sum.Stats.WarningList().Notes() {
 		fmt.Fprintln(s.opts.Err, render.OneLine(redact.Text(note.String())))
 	}
 	s.warnings = render.Warnings(sum.Stats)

@@ -22,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 func rowsOf(t *testing.T, props map[string]string, rows ...string) array.RecordReader {
@@ -481,5 +482,20 @@ func TestLongTexts(t *testing.T) {
 		if err != nil || added.Rows != want || len(f.Tabs[0].Cells) != 10 || f.Longest > 2_000_000 {
 			t.Errorf("%d rows are added by requests of up to %d bytes: %v", added.Rows, f.Longest, err)
 		}
+	}
+}
+
+func TestWarningsGetTheirOwnTab(t *testing.T) {
+	h := handler(newFake(t, "First"))
+	props := map[string]string{property.SpreadsheetID.Key: "id"}
+	for _, run := range []string{"a-1", "a-1", "a-2"} {
+		a := connectors.Annotation{Run: connectors.Run{ID: run}, Warnings: warning.List{warning.BadValues.New("=1+1")}}
+		if err := h.Annotate(t.Context(), props, a); err != nil {
+			t.Fatal(err)
+		}
+	}
+	props[property.Worksheet.Key], props["columns"] = sheet.WarningsSheet, "code,warning"
+	if rows, err := read(t, h, props); err != nil || strings.Join(rows, " ") != "BAD_VALUES|=1+1 BAD_VALUES|=1+1" {
+		t.Errorf("%q, %v", rows, err)
 	}
 }

@@ -61,6 +61,7 @@ export interface Status extends Avoided {
   changed?: number;
   error?: Fault;
   summary?: string;
+  notes?: string[]; // the messages of the warnings, and then what only describes the run
   warnings?: { code: string; class: "ROWS_MISSING" | "VALUES_CHANGED" | "ADVICE"; message: string }[];
   bad?: Bad[];
   session: { z?: string }; // what statements have set; z is the time zone, unless it is the server's

@@ -13,12 +13,13 @@ export function unread(list: Bad[]): string {
 const mostFiles = 5; // the warnings count the others
 
 export function Faults({ status: s }: { status: Status }) {
-  if (!s.bad?.length && !s.warnings?.length) return null;
+  if (!s.bad?.length && !s.notes?.length) return null;
   return (
     <section class="note" aria-label="Warnings">
       {s.warnings?.some((w) => w.class !== "ADVICE") && <p><b>This result is incomplete or has changed values.</b></p>}
       {s.bad?.slice(0, mostFiles).map((b) => <BadFile key={`${b.table} ${b.column} ${b.file}`} of={b} />)}
-      {s.warnings?.map((w, i) => <p key={i} title={w.code}>{w.code !== "INFERRED" && <Icon name="warn" />} {w.message}</p>)}
+      {s.warnings?.map((w, i) => <p key={i} title={w.code}><Icon name="warn" /> {w.message}</p>)}
+      {s.notes?.slice(s.warnings?.length).map((n) => <p key={n} class="soft">{n}</p>)}
     </section>
   );
 }
