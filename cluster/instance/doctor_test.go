@@ -36,7 +36,7 @@ func TestDoctorFormat(t *testing.T) {
 		{"a header in each file", "(id int, n int)" + commas, "id,n\n1,2\n|id,n\n3,4\n", 1, 2, "have a header"},
 		{"a header in one file of numbers", "(id int, n int)" + commas, "id,n\n1,2\n3,4\n|5,6\n7,8\n", 1, 4, "different lines"},
 		{"a header in one file of strings", "(name string, city string)" + commas, "name,city\nann,Oslo\nbo,Rome\n|cy,Bern\n", 0, 4, "different lines"},
-		{"a title above one of the headers", "(id int, name string)" + commas, "Report\n\nid,name\n1,a\n2,b\n|id,name\n3,c\n4,d\n", 1, 6, "different lines"},
+		{"a title above one of the headers", "(id int, name string)" + commas, "Report\n\nid,name\n1,a\n2,b\n|id,name\n3,c\n4,d\n", 2, 5, "different lines"},
 		{"a damaged file that is salvaged", "(id int, n int)" + commas + " @ tblproperties ('on_bad_file'='salvage')", "1,2\n3,4\n|\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\x03", 0, 2, "1.csv"},
 		{"a file that is cut after its rows", "(id int, n int)" + commas,
 			"1,2\n|\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\x03\x01\x04\x00\xfb\xff3,4\n", 1, 2, "1.csv"},

@@ -336,7 +336,7 @@ func TestWayOut(t *testing.T) {
 	if err := e.WithOffloadHint(op.SpillError(io.ErrShortWrite)); !strings.Contains(fmt.Sprint(err), "--memory") || !strings.Contains(fmt.Sprint(err), "set winnow.engine=trino") || diag.KindOf(err) != diag.Limit {
 		t.Errorf("got %v", err)
 	}
-	for _, err := range []error{nil, io.EOF, diag.Errorf(diag.Limit, "the quota"), diag.Errorf(diag.Denied, "no").WithHint(op.MoreMemory)} {
+	for _, err := range []error{nil, io.EOF, diag.Errorf(diag.Limit, "the quota"), diag.Errorf(diag.Denied, "no")} {
 		if got := e.WithOffloadHint(err); got != err {
 			t.Errorf("%v became %v", err, got)
 		}

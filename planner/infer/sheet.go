@@ -94,7 +94,7 @@ func (s *Sheet) Guess(o Options) (*Guess, SheetPlace) {
 		s.countBefore(top[i], top[i+1])
 	}
 	if place.Totals = skip < len(top) && s.hasTotals(s.last); place.Totals {
-		g.Notes = append(g.Notes, serde.SkippedLines.Newf("row %d has totals and is skipped", s.last.Number))
+		g.Notes = append(g.Notes, warning.SkippedTotal.Newf("row %d has totals and is skipped", s.last.Number))
 	} else if skip < len(top) {
 		s.count(s.last)
 	}

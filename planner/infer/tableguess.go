@@ -177,6 +177,6 @@ func (t *delimitedTable) addNotes(usual delimitedFile) {
 		"unsure: %d rows repeat the header", t.repeated)
 	note(t.detector.Comment != t.options.Comment, warning.Inferred,
 		"lines that begin with # are skipped")
-	note(t.totals, serde.SkippedLines,
+	note(t.totals, warning.SkippedTotal,
 		"the last line has totals and is skipped")
 }

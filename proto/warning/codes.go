@@ -78,6 +78,7 @@ var (
 	QuotesKept       = Define("QUOTES_KEPT", Advice, "quotes were kept as part of values")
 	SpacesKept       = Define("SPACES_KEPT", Advice, "spaces after delimiters were kept as part of values")
 	GuessedHeader    = Define("GUESSED_HEADER", Advice, "the titles or the header of a file differ from those of the others")
+	SkippedTotal     = Define("SKIPPED_TOTAL", Advice, "a last row that sums the others was skipped")
 	UnknownColumns   = Define("UNKNOWN_COLUMNS", Advice, "a file has columns or keys that its table lacks")
 	Statistics       = Define("STATISTICS", Advice, "statistics were not built or are out of date")
 	StaleCatalog     = Define("STALE_CATALOG", Advice, "the catalog may not be the newest")

@@ -46,6 +46,7 @@ type Findings struct {
 	Warnings      []*Warning             `protobuf:"bytes,18,rep,name=warnings,proto3" json:"warnings,omitempty"`                              // about the file as a whole
 	StrayQuotes   bool                   `protobuf:"varint,19,opt,name=stray_quotes,json=strayQuotes,proto3" json:"stray_quotes,omitempty"`    // a record has quotes that RFC 4180 does not allow
 	Recoded       bool                   `protobuf:"varint,20,opt,name=recoded,proto3" json:"recoded,omitempty"`                               // a record is not UTF-8, and was read as Windows-1252
+	LoneValues    bool                   `protobuf:"varint,21,opt,name=lone_values,json=loneValues,proto3" json:"lone_values,omitempty"`       // the start of the file has no delimiter of any kind, so its table once had one column
 	Named         bool                   `protobuf:"varint,22,opt,name=named,proto3" json:"named,omitempty"`                                   // the header of the file says which fields its records have
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -221,6 +222,13 @@ func (x *Findings) GetRecoded() bool {
 	return false
 }
 
+func (x *Findings) GetLoneValues() bool {
+	if x != nil {
+		return x.LoneValues
+	}
+	return false
+}
+
 func (x *Findings) GetNamed() bool {
 	if x != nil {
 		return x.Named
@@ -233,7 +241,7 @@ var File_cache_proto protoreflect.FileDescriptor
 const file_cache_proto_rawDesc = "" +
 	"\n" +
 	"\vcache.proto\x12\twinnow.v1\x1a\n" +
-	"plan.proto\"\xf7\x04\n" +
+	"plan.proto\"\x98\x05\n" +
 	"\bFindings\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\x03R\x04rows\x12\x1d\n" +
 	"\n" +
@@ -259,7 +267,9 @@ const file_cache_proto_rawDesc = "" +
 	"\tundivided\x18\x11 \x01(\bR\tundivided\x12.\n" +
 	"\bwarnings\x18\x12 \x03(\v2\x12.winnow.v1.WarningR\bwarnings\x12!\n" +
 	"\fstray_quotes\x18\x13 \x01(\bR\vstrayQuotes\x12\x18\n" +
-	"\arecoded\x18\x14 \x01(\bR\arecoded\x12\x14\n" +
+	"\arecoded\x18\x14 \x01(\bR\arecoded\x12\x1f\n" +
+	"\vlone_values\x18\x15 \x01(\bR\n" +
+	"loneValues\x12\x14\n" +
 	"\x05named\x18\x16 \x01(\bR\x05namedB+Z)github.com/winnowdb/winnow/proto/winnowpbb\x06proto3"
 
 var (

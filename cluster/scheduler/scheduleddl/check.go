@@ -6,7 +6,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog/schedule"
@@ -83,8 +82,8 @@ func (r Runner) checkAltered(ctx context.Context, old, q *schedule.Query, st *as
 	for _, p := range found {
 		_, set := props(st.Props)[p.Key]
 		if set || broken == nil && !slices.ContainsFunc(before, func(b schedule.Ineffective) bool { return b.Key == p.Key }) {
-			if strings.Contains(p.Err.Hint, "remove "+p.Key) && !set {
-				p.Err.Hint += " with properties ('" + p.Key + "'='')"
+			if !set {
+				p.Err.Hint += "; a property is removed with properties ('" + p.Key + "'='')"
 			}
 			if err := r.tolerate(p); err != nil {
 				return diag.Place(err, st.Span())

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/base64"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -120,8 +121,15 @@ func (u *Users) tokenIdentity(token string) (identity, error) {
 		}
 	case u.Issuer != nil && strings.Count(token, ".") == 2:
 		who, err := u.Issuer.user(token)
-		if err == nil && u.inFile(who.name) { // some providers let people choose their names
-			return identity{}, u.Issuer.mismatch("its user name %q is reserved by the users file", who.name)
+		switch { // some providers let people choose their names
+		case err != nil:
+		case slices.Contains(u.Admins(), who.name):
+			return identity{}, u.Issuer.mismatch("its user name %q is that of the administrator in the users file", who.name)
+		case u.inFile(who.name):
+			if _, told := u.shadowed.LoadOrStore(who.name, true); !told {
+				u.Issuer.Log.Warn("a token has the name of a user of the users file, and gets that user's privileges",
+					"user", who.name)
+			}
 		}
 		return who, err
 	}

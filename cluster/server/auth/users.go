@@ -46,6 +46,8 @@ type Users struct {
 	Log         *slog.Logger  // for errors that an administrator has to see; required with StoreGroups
 	hashing     chan struct{} // holds a token for each password that is hashed now
 
+	shadowed sync.Map // the names of the file that tokens of Issuer have had
+
 	mu       sync.Mutex
 	stamp    sys.Stamp            // of the file that was read
 	names    []string             // in the order of the file

@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -126,6 +127,7 @@ func (s *scan) openStored(ctx context.Context, f *openFile) error {
 		return err
 	}
 	f.found.StartsFile, f.found.Odd, f.found.Undivided = true, f.input.Odd, f.input.Undivided
+	f.found.LoneValues = !bytes.ContainsAny(f.input.Head, ",;|\t \x01")
 	if f.input.Compression != "" || f.input.Undivided || end >= rng.Size {
 		end = math.MaxInt64
 	}

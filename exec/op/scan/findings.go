@@ -48,7 +48,8 @@ func (s *scan) reportFile(f *openFile) {
 func (s *scan) warnOfFields(f *openFile, warn warning.Func) {
 	found, path := f.found, f.rng.Path
 	examined := found.Rows - f.passedOver
-	if found.NoDelimiter > 0 && found.NoDelimiter == examined && !found.Named {
+	undivided := found.StartsFile && found.NoDelimiter > 0 && found.NoDelimiter == examined
+	if undivided && !found.Named && !found.LoneValues {
 		warn(warning.WrongDelimiter.Newf("no delimiter found in %d records of %s", found.NoDelimiter, path))
 	}
 	few := found.FewFields

@@ -51,7 +51,7 @@ func (s *scan) skipsTotals(last textfile.Chunk) (bool, error) {
 			return false, err
 		}
 		if sums {
-			f.warn(serde.SkippedLines.Newf("the last line of %s has totals and is skipped: "+
+			f.warn(warning.SkippedTotal.Newf("the last line of %s has totals and is skipped: "+
 				"a table with '%s'='1' does so without a warning", f.rng.Path, property.Footer.Key).Counting(1))
 			return true, nil
 		}
