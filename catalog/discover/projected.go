@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/projection"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // mostProjected is the maximum number of projected partitions that may remain after pruning, before folders are listed.
@@ -114,7 +115,7 @@ func (tr *Tree) existing(children []Node, entries []connectors.Object) (found []
 		if name, ok := absent[unpadded(path.Base(folder))]; ok {
 			tr.mu.Lock()
 			defer tr.mu.Unlock()
-			tr.warn(UnprojectedFolder.Newf("%s is not read, because the projection of %s names that folder %q: "+
+			tr.warn(warning.UnprojectedFolder.Newf("%s is not read, because the projection of %s names that folder %q: "+
 				"correct its digits, format or values", folder, tr.t.FullName(), name).OnTable(tr.t.FullName()).InFile(folder))
 			break
 		}

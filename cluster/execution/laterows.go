@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // noteLateRows remembers the files in which the run has met rows outside the time of their paths.
@@ -64,7 +65,7 @@ func (s *Statement) warnLateRows(ctx context.Context, scan *logical.Scan) {
 			continue
 		}
 		if row, err := t.FindLate(ctx, filter.Time, name, *p, *o, wanted); err == nil && row != nil {
-			s.Warn(MissedLateRows.Newf("%s was skipped by the time of its path, but has a row with the time %s: %s",
+			s.Warn(warning.MissedLateRows.Newf("%s was skipped by the time of its path, but has a row with the time %s: %s",
 				file, row.Value, row.Mend).OnTable(t.FullName()).InFile(file))
 			return
 		}

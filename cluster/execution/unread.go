@@ -68,7 +68,7 @@ func (s *Statement) warnUnregistered(ctx context.Context, scan *logical.Scan) {
 		note(p.Values, p.Location)
 	}
 	if folder := s.lastWithFiles(ctx, scan, slices.DeleteFunc(unread, isKnown)); folder != "" {
-		s.Warn(UnregisteredFolder.Newf("folders such as %s are not read, because they are not registered: "+
+		s.Warn(warning.UnregisteredFolder.Newf("folders such as %s are not read, because they are not registered: "+
 			"run ALTER TABLE %s ADD PARTITION or MSCK REPAIR TABLE, or set 'winnow.partitions'='list' to ignore them",
 			folder, t.FullName()).OnTable(t.FullName()).InFile(folder))
 	}
@@ -85,7 +85,7 @@ func (s *Statement) warnAhead(ctx context.Context, scan *logical.Scan) {
 		return
 	}
 	if folder := s.lastWithFiles(ctx, scan, later); folder != "" {
-		s.Warn(discover.UnprojectedFolder.Newf("%s is not read, because NOW is a time in UTC: end the property %q with NOW+1DAY",
+		s.Warn(warning.UnprojectedFolder.Newf("%s is not read, because NOW is a time in UTC: end the property %q with NOW+1DAY",
 			folder, property.ProjectionRange.For(column).Key).OnTable(t.FullName()).InFile(folder))
 	}
 }

@@ -136,7 +136,7 @@ func (t Table) heads(ctx context.Context, files []File, d csvform.Dialect, comme
 		err := t.open(ctx, f.Object, func(_ serde.Spec, table *serde.Table, raw io.Reader) error {
 			h := head{path: f.Path}
 			in, err := table.OpenInput(f.Path, raw, func(w warning.Warning) {
-				if w.Code == serde.RowAsHeader {
+				if w.Code == warning.RowAsHeader {
 					h.skipsRow = true
 				}
 			})

@@ -59,7 +59,7 @@ func checkKinds(t *testing.T, rnd *rand.Rand) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, leftOut, _ := strings.Cut(strings.Join(summary.Stats.GetWarnings(), "\n"), sample.OtherKinds)
+	_, leftOut, _ := strings.Cut(strings.Join(summary.Stats.GetWarnings(), "\n"), "left out: ")
 	leftOut, _, _ = strings.Cut(leftOut, "\n")
 	var named []*connectors.Selector
 	for _, quoted := range regexp.MustCompile(`'(s3:[^']+)' \(`).FindAllStringSubmatch(leftOut, -1) {

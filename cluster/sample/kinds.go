@@ -432,14 +432,11 @@ func lookOf(g *infer.Guess, class string) look {
 	return l
 }
 
-// OtherKinds is the text that introduces the list of excluded files in the warning about an inferred table.
-const OtherKinds = "files of other kinds are left out: "
-
 // firstKind returns what a single table over t reads, and the listed files of it. The notes say what is left out.
 func (t *tree) firstKind() (sel filesource.Selection, files []connectors.Object, notes []warning.Warning) {
 	first := t.first()
 	if first.mixed != "" {
-		notes = append(notes, infer.MixedFormats.New("unsure: "+first.mixed))
+		notes = append(notes, warning.MixedFormats.New("unsure: "+first.mixed))
 	}
 	if t.uniform() {
 		return t.Selection, t.files, notes
@@ -449,7 +446,7 @@ func (t *tree) firstKind() (sel filesource.Selection, files []connectors.Object,
 	}
 	sel, ok := t.selection(first)
 	if !ok {
-		return t.Selection, t.files, []warning.Warning{infer.MixedFormats.New("unsure: there are " + inseparable)}
+		return t.Selection, t.files, []warning.Warning{warning.MixedFormats.New("unsure: there are " + inseparable)}
 	}
 	var left []string
 	for _, k := range t.kinds {
@@ -464,7 +461,7 @@ func (t *tree) firstKind() (sel filesource.Selection, files []connectors.Object,
 	if len(t.strays.files) > 0 {
 		left = append(left, someNames(t.strays.files)+" (no data)")
 	}
-	note := OtherKinds + strings.Join(left, ", ")
+	note := "files of other kinds are left out: " + strings.Join(left, ", ")
 	if sel.Location != t.Location {
 		note = fmt.Sprintf("only '%s' is read, and %s", sel.Location, note)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file lets a statement read the plain form of an inferred table (see infer.Options.Plain) if it does not bind
@@ -113,7 +114,7 @@ func (t *guessed) inferPlain(ctx context.Context) (*Table, error) {
 	if slices.ContainsFunc(t.Props, isBatched) {
 		note += ": each row is a batch of events"
 	}
-	plain.notes = slices.Insert(plain.notes, 0, infer.Unsure.New(note))
+	plain.notes = slices.Insert(plain.notes, 0, warning.Unsure.New(note))
 	plain.Notes = slices.Insert(plain.Notes, 0, plain.notes[0])
 	return plain, nil
 }

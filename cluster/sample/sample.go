@@ -176,7 +176,7 @@ func (t *Table) Report(location string, warn warning.Func) {
 		switch n.Code {
 		case warning.Inferred:
 			remarks = append(remarks, n.Text)
-		case infer.Unsure:
+		case warning.Unsure:
 			doubts = append(doubts, n.Text)
 		default:
 			others = append(others, n.Code.New(location+": "+n.Text))
@@ -187,7 +187,7 @@ func (t *Table) Report(location string, warn warning.Func) {
 		warn(w)
 	}
 	if len(doubts) > 0 {
-		warn(infer.Unsure.New(location + ": " + strings.Join(firstNotes(doubts), "; ")))
+		warn(warning.Unsure.New(location + ": " + strings.Join(firstNotes(doubts), "; ")))
 	}
 }
 
@@ -216,7 +216,7 @@ func (t *Table) summary(location string) string {
 func (t *Table) allNotes() []warning.Warning {
 	notes := slices.Clone(t.Notes)
 	for _, c := range t.Columns {
-		code := infer.Unsure
+		code := warning.Unsure
 		if c.Harmless {
 			code = warning.Inferred
 		}
@@ -270,7 +270,7 @@ func (t *Table) guess(ctx context.Context, files []connectors.Object, head []byt
 		return nil, refused
 	}
 	if refused != nil {
-		t.notes = append(t.notes, infer.Unsure.Newf("unsure: not all files can be read: %v", refused))
+		t.notes = append(t.notes, warning.Unsure.Newf("unsure: not all files can be read: %v", refused))
 		t.unread = true
 	}
 	if e == brief {

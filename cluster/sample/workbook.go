@@ -197,7 +197,7 @@ func guessSheet(ctx context.Context, book *xlsx.Workbook, name string, o infer.O
 		notes = append(notes, warning.BadValues.Newf("formulas whose results are not in the file are NULL (%s): %s", unsaved, calculate))
 	}
 	if zero.n > 0 && zero.n == computed.n {
-		notes = append(notes, infer.Unsure.Newf("unsure: all formulas have the result 0 (%s), so they may not have been calculated: %s", zero, calculate))
+		notes = append(notes, warning.Unsure.Newf("unsure: all formulas have the result 0 (%s), so they may not have been calculated: %s", zero, calculate))
 	}
 	if failed.n > 0 {
 		notes = append(notes, warning.BadValues.Newf("cells that show an error are NULL (%s)", failed))

@@ -32,7 +32,7 @@ func (s *Session) CheckVariables(text string, st ast.Statement, warn warning.Fun
 	if removesRows(st, s.ForStatement().Settings) {
 		return diag.At(places[0], diag.Unknown, "the variable %s has no value, so nothing was changed", variable).WithHint(remedy)
 	}
-	warn(UndefinedVariable.Newf("the variable %s has no value, and is taken as text: %s", variable, remedy))
+	warn(warning.UndefinedVariable.Newf("the variable %s has no value, and is taken as text: %s", variable, remedy))
 	return nil
 }
 

@@ -223,7 +223,7 @@ func (l *listing) succeeds(ctx context.Context, was catalog.File, o connectors.O
 	}
 	continued, err := Continues(ctx, l.set, was, o)
 	if continued {
-		l.warn(ContinuedFile.Newf("%s has grown since its rows were replaced: the new lines are read "+
+		l.warn(warning.ContinuedFile.Newf("%s has grown since its rows were replaced: the new lines are read "+
 			"once the statements that began before have ended", o.Path).InFile(o.Path))
 	}
 	return !continued, err

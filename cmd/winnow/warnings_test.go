@@ -36,18 +36,21 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
+// ofSomeClients are the codes that cannot occur in every channel. Other tests cause them.
+var ofSomeClients = []warning.Code{
+	warning.Unclassified,  // needs a node of 0.1.0
+	warning.LostNanos,     // only Arrow results
+	warning.NotSearched,   // only grep and tail
+	warning.ShadowedTable, // needs a temporary table, which no report has
+}
+
 // TestEveryWarning causes each warning that affects a result, as testdata/warnings describes, and looks for it wherever
 // a user could read that result.
 func TestEveryWarning(t *testing.T) {
 	probeBucket(t)
 	post := startPost(t)
 	for _, kind := range warning.Kinds() {
-		onlyOldNodes := kind.Code == warning.Unclassified
-		onlyArrow := kind.Code == warning.LostNanos // the tests of the servers cause it
-		if kind.Class == warning.Advice || onlyOldNodes || onlyArrow {
-			continue
-		}
-		if needsTemporaryTable := kind.Code == "SHADOWED_TABLE"; needsTemporaryTable { // see sessions/surprising-rows
+		if kind.Class == warning.Advice || slices.Contains(ofSomeClients, kind.Code) {
 			continue
 		}
 		t.Run(string(kind.Code), func(t *testing.T) {

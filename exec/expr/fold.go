@@ -56,7 +56,7 @@ func foldCall(x *Call, c *funcs.Ctx, warn warning.Func) Expr {
 	if err != nil {
 		return x
 	}
-	aboutValue := func(w warning.Warning) bool { return w.AffectsResult() || w.Code == funcs.TwoDigitYear }
+	aboutValue := func(w warning.Warning) bool { return w.AffectsResult() || w.Code == warning.TwoDigitYear }
 	for _, w := range all.Where(aboutValue) {
 		if warn == nil || x.countsRows() {
 			a.Release()

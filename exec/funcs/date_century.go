@@ -7,9 +7,6 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// TwoDigitYear says that a function and a table would read a year differently.
-var TwoDigitYear = warning.Define("TWO_DIGIT_YEAR", warning.Advice, "a two-digit year was read with another century than in a table")
-
 // centuryCheck warns, once for a batch, if a two-digit year is not one from 1970 to 2069, as it is in a table.
 // Functions keep the rules of the engines that they come from.
 type centuryCheck struct{ done *javatime.Format }
@@ -28,7 +25,7 @@ func (k *centuryCheck) check(c *Ctx, f *javatime.Format, sec int64) {
 	}
 	k.done = f
 	if f.HasShortYear() {
-		c.Warn(TwoDigitYear.New("a function reads a two-digit year as one before 1970 or after 2069, " +
+		c.Warn(warning.TwoDigitYear.New("a function reads a two-digit year as one before 1970 or after 2069, " +
 			"unlike a table: date_parse with %y follows the rule of tables"))
 	}
 }

@@ -176,9 +176,9 @@ func (t *Table) match(path string, found csvform.Form) (columns []int, notes fil
 		return t.declared.columns, notes
 	case found.Names == nil:
 		if found.Titles == 1 && usual != 1 {
-			notes.warning = SkippedLines.Newf("the first line of %s is skipped as a title", path)
+			notes.warning = warning.SkippedLines.Newf("the first line of %s is skipped as a title", path)
 		} else if found.Titles > 0 && found.Titles != usual {
-			notes.warning = SkippedLines.Newf("the first %d lines of %s are skipped as titles", found.Titles, path)
+			notes.warning = warning.SkippedLines.Newf("the first %d lines of %s are skipped as titles", found.Titles, path)
 		} else if found.Titles != usual && found.Width > 0 {
 			notes.warning = warning.GuessedHeader.Newf("%s has no header, "+
 				"so its fields are read in the order of the columns: %s", path, someNames(names))
@@ -196,7 +196,7 @@ func (t *Table) match(path string, found csvform.Form) (columns []int, notes fil
 			"so its rows are NULL: %s", path, someNames(notes.unknown))
 		return columns, notes
 	case found.Skip() > 1 && found.Skip() != usual:
-		notes.warning = SkippedLines.Newf("the first %d lines of %s are skipped as titles and a header",
+		notes.warning = warning.SkippedLines.Newf("the first %d lines of %s are skipped as titles and a header",
 			found.Skip(), path)
 	case !found.Sure:
 		notes.warning = warning.GuessedHeader.Newf("the first line of %s is skipped as a header, but might be data: %s",

@@ -23,7 +23,7 @@ func (l *headCheck) checkSkipped(path string, warn warning.Func) {
 		l.t.lastHeader = string(l.skipped)
 		return
 	}
-	warn(RowAsHeader.Newf("%s seems to have no header, but the line %q is skipped as one, although %s: "+
+	warn(warning.RowAsHeader.Newf("%s seems to have no header, but the line %q is skipped as one, although %s: "+
 		"run winnow doctor", path, excerpt(l.skipped), reason))
 }
 
@@ -54,7 +54,7 @@ func (t *Table) CheckFooter(path string, r *textfile.Reader, warn warning.Func) 
 	}
 	isFiller := bytes.Equal(line, bytes.TrimSpace(t.filler()))
 	if !isFiller && !t.dialect().IsCalledTotal(line) && t.readsAsRow(line) {
-		warn(RowAsFooter.Newf("%s ends with a blank line, so the line %q above it is skipped as the footer, "+
+		warn(warning.RowAsFooter.Newf("%s ends with a blank line, so the line %q above it is skipped as the footer, "+
 			"although it fits the columns: if the footer is blank, unset '%s'", path, excerpt(line), property.Footer.Key))
 	}
 }

@@ -110,7 +110,7 @@ func Infer(samples []Sample, o Options) *Guess {
 	}
 	g, note := judgeAll(samples, o)
 	if g.Recoded = recoded; note != "" {
-		g.Notes = append(g.Notes, MixedFormats.New(note))
+		g.Notes = append(g.Notes, warning.MixedFormats.New(note))
 	}
 	return g
 }
@@ -254,7 +254,7 @@ func (g *Guess) finish(o Options) *Guess {
 		g.detect = append(g.detect, property.DetectEncoding)
 	}
 	if o.Escaped && !g.delimited {
-		g.Notes = slices.Insert(g.Notes, 0, MixedFormats.New("the files belong to a table with escapes, which only that table decodes"))
+		g.Notes = slices.Insert(g.Notes, 0, warning.MixedFormats.New("the files belong to a table with escapes, which only that table decodes"))
 	}
 	g.setTable(property.Exact.Key, "true")
 	if len(g.detect) > 0 {

@@ -44,7 +44,7 @@ func malformedJSON(s Sample) *Guess {
 		return nil
 	}
 	g := lines(s.Text)
-	g.Notes = []warning.Warning{Unsure.New("unsure: the text begins like JSON but is malformed; each line becomes one string")}
+	g.Notes = []warning.Warning{warning.Unsure.New("unsure: the text begins like JSON but is malformed; each line becomes one string")}
 	return g
 }
 
@@ -72,7 +72,7 @@ func (g *Guess) jsonForm(files []jsonFile) {
 		g.Notes = append(g.Notes, warning.Inferred.New("lines that begin with "+comment+" are skipped"))
 	}
 	if bad > 0 {
-		g.Notes = append(g.Notes, Unsure.Newf("unsure: not all of the text is JSON: each malformed record is a row of NULLs, and the sample has %d", bad))
+		g.Notes = append(g.Notes, warning.Unsure.Newf("unsure: not all of the text is JSON: each malformed record is a row of NULLs, and the sample has %d", bad))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/sortby"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file infers the table for a stream in which several formats mix. Each line counts for the format that explains
@@ -298,7 +299,7 @@ func (m *mixture) table(s Sample, all []line) *Guess {
 	g.addSearched(searched, unknown)
 	g.place(Column{Name: "message", Type: "string", Sure: 100})
 	if len(unknown) > 0 && !main.hasMessage() {
-		g.Notes = append(g.Notes, Unsure.Newf("unsure: %d sampled lines are in no known format, such as %q: "+
+		g.Notes = append(g.Notes, warning.Unsure.Newf("unsure: %d sampled lines are in no known format, such as %q: "+
 			"their text is in the column message", len(unknown), shorten(unknown[0].text)))
 	}
 	return g
@@ -436,7 +437,7 @@ func slowQueries(g *Guess, s Sample) *Guess {
 func generalQueries(g *Guess) *Guess {
 	g.Enriched = true
 	if times, threads := g.Columns[0].values, g.Columns[1].values; len(times) < len(threads) {
-		g.Notes = append(g.Notes, Unsure.New("unsure: the server wrote the time only once a second; "+
+		g.Notes = append(g.Notes, warning.Unsure.New("unsure: the server wrote the time only once a second; "+
 			"in the other entries it is NULL, so a filter on the time misses them"))
 	}
 	return g

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Partitions infers the partition columns from folder names such as day=2024-05-01/x.gz. A key becomes a column if it appears in every path. Paths are
@@ -41,7 +42,7 @@ func (g *Guess) Partitions(paths []string) {
 			keys = have
 		} else if !slices.Equal(keys, have) {
 			deeper = true
-			g.Notes = append(g.Notes, Unsure.New("unsure: the folders have different keys, so they are not partitions: "+paths[0]+" and "+p))
+			g.Notes = append(g.Notes, warning.Unsure.New("unsure: the folders have different keys, so they are not partitions: "+paths[0]+" and "+p))
 			return
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/exec/csvform"
-	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textvalue"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -125,15 +124,15 @@ func (s *Sheet) Guess(o Options) (*Guess, SheetPlace) {
 	switch {
 	case l.Sure || o.Header != nil:
 	case l.Header != nil:
-		g.Notes = append(g.Notes, Unsure.New("unsure: the first row might be data, not a header: read_xlsx(…, header => false) reads it"))
+		g.Notes = append(g.Notes, warning.Unsure.New("unsure: the first row might be data, not a header: read_xlsx(…, header => false) reads it"))
 	default:
-		g.Notes = append(g.Notes, Unsure.New("unsure: the first row might be a header: read_xlsx(…, header => true) reads it as one"))
+		g.Notes = append(g.Notes, warning.Unsure.New("unsure: the first row might be a header: read_xlsx(…, header => true) reads it as one"))
 	}
 	if l.Units {
-		g.Notes = append(g.Notes, serde.SkippedLines.Newf("row %d has no values and is left out with the header", place.Row-1))
+		g.Notes = append(g.Notes, warning.SkippedLines.Newf("row %d has no values and is left out with the header", place.Row-1))
 	}
 	if l.Titles > 0 {
-		g.Notes = append(g.Notes, serde.SkippedLines.Newf("the rows above row %d are treated as titles and skipped", top[l.Titles].Number))
+		g.Notes = append(g.Notes, warning.SkippedLines.Newf("the rows above row %d are treated as titles and skipped", top[l.Titles].Number))
 	}
 	return g, place
 }

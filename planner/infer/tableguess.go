@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/csvform"
-	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -55,7 +54,7 @@ func (t *delimitedTable) guess(usual delimitedFile) *Guess {
 		t.Notes = append(t.Notes, warning.Inferred.New("of similar names in the header, "+someOfList(numbered)))
 	}
 	if len(partly) > 0 {
-		t.Notes = append(t.Notes, Unsure.New("not all files have these columns, which are NULL in the others: "+someOfList(partly)))
+		t.Notes = append(t.Notes, warning.Unsure.New("not all files have these columns, which are NULL in the others: "+someOfList(partly)))
 	}
 	return g
 }
@@ -151,23 +150,23 @@ func (t *delimitedTable) addNotes(usual delimitedFile) {
 	if len(rows) == 0 {
 		return
 	}
-	note(!l.Sure && l.Header != nil, Unsure,
+	note(!l.Sure && l.Header != nil, warning.Unsure,
 		"unsure: line %d might be data, not a header: header => false in read_csv reads it as a row", line(l.Titles))
-	note(!l.Sure && l.Header == nil, Unsure,
+	note(!l.Sure && l.Header == nil, warning.Unsure,
 		"unsure: line %d might be a header: header => true in read_csv reads it as one", line(l.Titles))
 	titles := warning.Inferred
 	if slices.ContainsFunc(rows[:min(l.Titles, len(rows))], csvform.Row.MayBeData) {
-		titles = serde.SkippedLines
+		titles = warning.SkippedLines
 	}
 	note(l.Titles > 0 && t.options.Skip == nil, titles,
 		"the lines above line %d are skipped as titles or comments: skip => 0 in read_csv keeps them", line(l.Titles))
-	note(l.Units, serde.SkippedLines,
+	note(l.Units, warning.SkippedLines,
 		"line %d looks like units and is left out with the header: skip => %d in read_csv keeps it", line(l.Titles+1), line(l.Titles)-1)
 	note(l.Header != nil && len(l.Header) > len(rows[l.Titles%len(rows)].Fields), warning.Inferred,
 		"the rows have one more field than the header, so the first field is treated as a row name")
-	note(t.longer, Unsure,
+	note(t.longer, warning.Unsure,
 		"unsure: some rows have more fields than others or than the header; these get columns of their own, but the values may be shifted")
-	note(t.doubt != "", Unsure,
+	note(t.doubt != "", warning.Unsure,
 		"%s", t.doubt)
 	if last := len(l.Header) - 1; last > 0 && l.Header[last] == "" && csvform.EndsEmpty(rows[min(l.Skip(), len(rows)):], last+1) {
 		note(true, warning.Inferred,

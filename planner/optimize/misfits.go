@@ -75,7 +75,7 @@ func (k *keyFilter) noteMisfit(keys, typed arrow.Record, i int, wanted []bool) {
 	for row := range wanted {
 		invalid := typed.Column(i).IsNull(row) && texts.IsValid(row) && texts.ValueStr(row) != ""
 		if invalid && wanted[row] {
-			k.misfits.Add(BadPartitionValue.Newf("the partition value %s of %s is not a valid %s and is read as NULL",
+			k.misfits.Add(warning.BadPartitionValue.Newf("the partition value %s of %s is not a valid %s and is read as NULL",
 				t.FolderName(keys, row, i), t.FullName(), datatype.Name(column.Type)).OnTable(t.FullName()).OfColumn(column.Name))
 			return
 		}

@@ -22,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/timezone"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // Grep prints the records that match. args contains the pattern, unless a flag supplies it, followed by the tables and
@@ -157,7 +158,7 @@ func (r *grepRun) prepare(ctx context.Context, sources []string) error {
 	someHaveTime := slices.ContainsFunc(r.tables, func(t *logsearch.Table) bool { return t.Time != "" })
 	for _, t := range r.tables {
 		if t.Time == "" && someHaveTime && r.printsRecords() {
-			r.warn(SearchOrder.New(t.Name + " has no column with the time of its records, so they come last"))
+			r.warn(warning.SearchOrder.New(t.Name + " has no column with the time of its records, so they come last"))
 		}
 	}
 	return nil
@@ -189,7 +190,7 @@ func (r *grepRun) finish() (err error) {
 	}
 	for _, t := range r.tables {
 		if n := r.timeless[t.Name]; n > 0 {
-			r.warn(NotSearched.Newf("%d matching records of %s have no readable time, so --since and --until exclude them",
+			r.warn(warning.NotSearched.Newf("%d matching records of %s have no readable time, so --since and --until exclude them",
 				n, t.Name).OnTable(t.Name).Counting(n))
 		}
 	}

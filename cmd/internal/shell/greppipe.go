@@ -30,9 +30,9 @@ func (r *grepRun) watchPipe() {
 		switch {
 		case (&textfile.Opener{Guess: true}).IsUndivided(head), bytes.HasPrefix(head, []byte("PAR1")): // a download
 		case r.needsColumns():
-			r.warn(SearchOrder.New(waits + ", because of --where, --since or --until: winnow tail -f follows a file"))
+			r.warn(warning.SearchOrder.New(waits + ", because of --where, --since or --until: winnow tail -f follows a file"))
 		case isRewritten && !r.lineBuffered:
-			r.warn(SearchOrder.New(waits + ", because its records are not its lines: --line-buffered searches the lines"))
+			r.warn(warning.SearchOrder.New(waits + ", because its records are not its lines: --line-buffered searches the lines"))
 		default:
 			return true
 		}

@@ -125,7 +125,7 @@ func (src *logTables) leaveOut(name string, why error) {
 	if d, ok := errors.AsType[*diag.Error](why); ok {
 		why = errors.New(d.Msg)
 	}
-	src.warn(NotSearched.Newf("%s is skipped: %v", name, why).OnTable(name))
+	src.warn(warning.NotSearched.Newf("%s is skipped: %v", name, why).OnTable(name))
 }
 
 // addPaths adds a temporary table for each kind of file found at the given paths.
@@ -168,7 +168,7 @@ func (src *logTables) addPaths(ctx context.Context, paths []string) error {
 		return errors.Join(unknown...)
 	}
 	for _, err := range unknown {
-		code := NotSearched
+		code := warning.NotSearched
 		if isEmpty := diag.KindOf(err) == diag.NotFound; isEmpty && src.searches {
 			code = warning.NoEffect
 		}
@@ -185,10 +185,10 @@ func (src *logTables) kinds(ctx context.Context, paths []string) ([]sample.Named
 	}
 	kinds, notes, skipped, err := sample.Searched(ctx, stores, paths, src.allFiles)
 	for _, note := range notes {
-		src.warn(SearchOrder.New(note))
+		src.warn(warning.SearchOrder.New(note))
 	}
 	for _, note := range skipped {
-		src.warn(NotSearched.New(note))
+		src.warn(warning.NotSearched.New(note))
 	}
 	return kinds, err
 }
@@ -198,7 +198,7 @@ func (src *logTables) openMade(ctx context.Context, name string) (*logsearch.Tab
 	c := src.shell.opts.Client
 	t, err := logsearch.Open(ctx, c, "", name)
 	if onServer := src.shell.opts.Stores == nil; err == nil && onServer && t.Excluded() != "" {
-		src.warn(NotSearched.New("skipped, because they are not data files: " + t.Excluded()))
+		src.warn(warning.NotSearched.New("skipped, because they are not data files: " + t.Excluded()))
 	}
 	isOld := !c.State().EventTime // version 0.1.0 would warn of each header, without a code by which sift could drop it
 	if err == nil && src.searches && !src.needsFormat && !isOld {
@@ -271,7 +271,7 @@ func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, 
 		if src.needsFormat {
 			refusal = diag.Errorf(diag.Unsupported, "%s contains several kinds of files", kind.Location).WithHint(hint)
 		} else {
-			src.warn(SearchOrder.Newf("%s contains several kinds of files, so it is searched line by line and not in "+
+			src.warn(warning.SearchOrder.Newf("%s contains several kinds of files, so it is searched line by line and not in "+
 				"time order; %s to avoid that", kind.Location, hint))
 		}
 	} else if src.needsFormat {

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/cluster/logsearch"
-	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -21,7 +20,7 @@ var aboutFields = []warning.Code{
 	warning.BadValues, warning.CorruptRows, warning.LostFractions, warning.FewFields, warning.ExtraFields,
 	warning.WrongDelimiter, warning.HeaderAsData, warning.HeaderMismatch, warning.MissingColumn, warning.CommentLines,
 	warning.BlankLines, warning.TotalRow, warning.TrailingText, warning.QuotesKept, warning.SpacesKept,
-	warning.GuessedHeader, warning.UnknownColumns, serde.LostEscapes,
+	warning.GuessedHeader, warning.UnknownColumns, warning.LostEscapes,
 }
 
 // begin finds out whether the session is strict.

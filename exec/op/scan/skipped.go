@@ -1,7 +1,6 @@
 package scan
 
 import (
-	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -14,7 +13,7 @@ func (s *scan) endRecords() error {
 	f := s.file
 	s.table.CheckFooter(f.rng.Path, s.reader, f.warn)
 	if n := s.reader.EmptyRows(); n > 0 && (s.spec.Guessed || s.table.GuessesBlankRows()) {
-		f.warn(serde.EmptyRows.Newf("%d rows without any value in %s are skipped: "+
+		f.warn(warning.EmptyRows.Newf("%d rows without any value in %s are skipped: "+
 			"a table with '%s'='true' does so without a warning", n, f.rng.Path, property.SkipBlank.Key).Counting(n))
 	}
 	last := s.reader.Withheld()
@@ -66,7 +65,7 @@ func (s *scan) skipsTotals(last textfile.Chunk) (bool, error) {
 // noteLostEscapes warns once that values of the open file have lost an escape character.
 func (f *openFile) noteLostEscapes() {
 	if !f.lostEscapes {
-		f.warn(serde.LostEscapes.Newf(`values of %s lose an escape character that escapes nothing, as in C:\temp: `+
+		f.warn(warning.LostEscapes.Newf(`values of %s lose an escape character that escapes nothing, as in C:\temp: `+
 			`'escapeChar'='\0' in the SerDe's properties keeps it`, f.rng.Path))
 	}
 	f.lostEscapes, f.misread = true, true
