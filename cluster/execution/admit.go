@@ -38,6 +38,9 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 	if !s.executor.AllowTransform && hasTransform(p.Logical) {
 		return diag.Errorf(diag.Denied, "TRANSFORM is refused, because running external commands is disabled").WithHint("start winnow with --allow-transform")
 	}
+	if s.strict() && s.hasEarlierWorkers() {
+		s.Warn(warning.NotUpgraded.New("some workers have not been upgraded, and check less than strict mode promises"))
+	}
 	limit := settings.MaxPartitions.Get(s.Session.Settings)
 	for _, scan := range optimize.Partitions(p.Logical) {
 		if scan.Pruned != nil && limit > 0 && int64(len(scan.Pruned.Partitions)) > limit {

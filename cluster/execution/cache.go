@@ -37,7 +37,8 @@ func (s *Statement) InferenceCache() sample.Cache {
 
 // reusesResults reports whether the statement may use and cache results of queries, and outputs of their tasks.
 func (s *Statement) reusesResults() bool {
-	return settings.Cache.Get(s.Session.Settings) && settings.ResultCache.Get(s.Session.Settings)
+	wanted := settings.Cache.Get(s.Session.Settings) && settings.ResultCache.Get(s.Session.Settings)
+	return wanted && !s.hasEarlierWorkers()
 }
 
 // runCached runs p, or returns the rows from the result cache if the same plan has already run over the same files. The files are listed each time, so a

@@ -21,6 +21,7 @@ import (
 
 // Query runs the SELECT query n, whose rows go to the client. p is the plan that Offload has returned, or nil.
 func (s *Statement) Query(ctx context.Context, n logical.Node, p *planner.Planned) (out *Output, err error) {
+	s.continues = false // a plan that saved the rows may have run before
 	if p == nil || p.Narrowed() {
 		p, err = s.PlanAndAdmit(ctx, n)
 	} else {

@@ -66,7 +66,10 @@ func (w *walk) hasData(o connectors.Object) bool {
 func (w *walk) tell() {
 	const remedy = "are not read: set the table property 'recursive'='true' to read them"
 	w.left.archived.tell(w.warn)
-	intended := w.Table != nil && w.Table.Properties()[property.Recursive.Key] != ""
+	intended := false
+	if w.Table != nil {
+		_, intended = property.Recursive.Lookup(w.Table.Properties())
+	}
 	if w.left.deeper > 0 && !intended {
 		w.warn(warning.SubfoldersSkipped.Newf("%d files in subfolders of %s %s", w.left.deeper, w.top, remedy).
 			InFile(w.top).Counting(int64(w.left.deeper)))

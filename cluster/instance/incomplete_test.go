@@ -141,3 +141,30 @@ func TestRangesWaitForTheirPartitions(t *testing.T) {
 		}
 	}
 }
+
+func TestAttachmentsAndEmptyResultsKeepTheirWarnings(t *testing.T) {
+	o := newOffice(t)
+	o.file("t/a", "1\nmany\n")
+	o.sql(`create external table t (n int) location '$DIR/t';
+		create scheduled query q cron '0 6 * * *' properties ('notify'='ann@example.org', 'attach'='xlsx', 'empty'='skip')
+			as select n from t where n > 5`)
+	o.want(o.run(1), "subject", "incomplete")
+	o.file("t/b", "7\n")
+	l := o.run(2)
+	o.want(l, "subject", "incomplete")
+	o.file("sent.xlsx", l["q-2026-12-02-0600.xlsx"])
+	o.wantRows(o.root, "select code from read_xlsx('"+o.dir+"/sent.xlsx', sheet => 'Data warnings')", "BAD_VALUES\n")
+}
+
+func TestSubfoldersAreSkippedSilentlyOnlyOnPurpose(t *testing.T) {
+	o := newOffice(t)
+	o.file("t/old/a", "1\n")
+	o.sql("create external table t (n int) location '$DIR/t'")
+	for value, want := range map[string]bool{"false": false, "yes": true} {
+		o.sql("alter table t set tblproperties ('recursive'='" + value + "')")
+		_, sum, err := enginetest.Rows(o.root, "select n from t")
+		if got := sum.Stats.WarningList(); err != nil || got.AffectsResult() != want {
+			t.Errorf("%s: %v, %v", value, got, err)
+		}
+	}
+}

@@ -445,7 +445,7 @@ func TestStrictModeRefusesIneffectiveProperties(t *testing.T) {
 	}
 	o.sql("create scheduled query q cron '0 6 * * 1' properties (" + ann + "'attach'='xlsx', 'row.count'='check') as " + sheet)
 	for change, want := range map[string]string{
-		"properties ('notify'='')": "remove attach with properties ('attach'='')", "defined as " + table: "writes to no spreadsheet", "cron '0 6 1 * *'": "eight weeks",
+		"properties ('notify'='')": "removed with properties ('attach'='')", "defined as " + table: "writes to no spreadsheet", "cron '0 6 1 * *'": "eight weeks",
 	} {
 		if _, _, err := enginetest.Rows(o.root, "alter scheduled query q "+change); !strings.Contains(explained(err), want) {
 			t.Errorf("%s: %s, want %q", change, explained(err), want)

@@ -32,7 +32,7 @@ func TestWriteThroughView(t *testing.T) {
 		enginetest.SortedRows(t, root, sql)
 	}
 	_, sum, err := enginetest.Rows(bob, "insert into commas select note from shown")
-	if got := sum.Stats.GetWarnings(); err != nil || len(got) != 1 || !strings.Contains(got[0], "column note") {
+	if got := sum.Stats.GetWarnings(); err != nil || len(got) != 2 || !strings.Contains(got[0], "column note") || strings.Contains(got[1], "hidden") {
 		t.Errorf("warnings %q, error %v", got, err)
 	}
 	if _, _, err = enginetest.Rows(bob, `insert into commas select concat(note, '\n') from shown`); err == nil || !strings.Contains(err.Error(), "column note") {

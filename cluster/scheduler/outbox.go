@@ -98,7 +98,9 @@ func outcome(s schedule.State, q *schedule.Query, e *schedule.Execution) (string
 	case schedule.Failed:
 		return schedule.Failure, nil
 	case schedule.Skipped:
-		return "", nil
+		if !e.Incomplete { // otherwise its rows may only be missing
+			return "", nil
+		}
 	}
 	before, err := s.History(q.ID, time.Time{}, e.Planned.Add(-time.Second), 1)
 	if err == nil && len(before) == 1 && before[0].Status == schedule.Failed {

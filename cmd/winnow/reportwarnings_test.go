@@ -14,6 +14,7 @@ import (
 
 	"github.com/xuri/excelize/v2"
 
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -117,6 +118,12 @@ func (c *cause) checkReports(p *postOffice) {
 		c.want("guard", c.await(p.box(hook)), "report.failure", "max.bad.rows")
 	}
 	c.run("set winnow.strict=true")
+	_, _, err := enginetest.Rows(c.conn,
+		"create scheduled query early cron '0 6 1 1 *' properties ("+toHook+") as "+c.sql)
+	if _, knownBeforeAnyRun := warning.Refused(err); knownBeforeAnyRun {
+		return
+	}
+	c.must(err)
 	c.report("exact", toHook, c.sql)
 	c.want("strict report", c.await(p.box(hook)), "report.failure", "BAD_")
 }

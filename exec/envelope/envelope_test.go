@@ -51,8 +51,8 @@ func TestReader(t *testing.T) {
 			warned := ""
 			r.Reset("f", iotest.OneByteReader(strings.NewReader(in)), func(w warning.Warning) { warned += w.Text })
 			got, err := io.ReadAll(r)
-			warned := strings.Contains(warned, c.warning) && (warned == "") == (c.warning == "")
-			if err != nil || string(got) != c.want || !warned {
+			asWanted := strings.Contains(warned, c.warning) && (warned == "") == (c.warning == "")
+			if err != nil || string(got) != c.want || !asWanted {
 				t.Errorf("%s: got %q, %v, warning %q; want %q", name, got, err, warned, c.want)
 			}
 		}

@@ -14,7 +14,7 @@ var (
 	EmptyFile          = missing("EMPTY_FILE", "a file with the name of a compressed file is empty")
 	EmptyRows          = missing("EMPTY_ROWS", "rows whose fields are all empty were skipped")
 	FolderMissing      = missing("FOLDER_MISSING", "the folder of a table does not exist")
-	LateRows           = missing("LATE_ROWS", "rows lie outside the time of their folder, so conditions on the time can miss them")
+	LateRows           = missing("LATE_ROWS", "rows are outside the time of their folder, so conditions on the time can miss them")
 	MergedLines        = missing("MERGED_LINES", "lines that begin no record were read as one row")
 	MissedLateRows     = missing("MISSED_LATE_ROWS", "a file with rows of the wanted time was skipped, because its path has another time")
 	NoPartitions       = missing("NO_PARTITIONS", "the folders of a table are not named after its partition column")

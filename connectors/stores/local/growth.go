@@ -46,12 +46,9 @@ func (r *reader) ends() (hash uint64, endsLine bool, err error) {
 	return xxh3.Hash(buf[:]), n == 0 || buf[sampled+n-1] == '\n', nil
 }
 
-// oneRead is a size up to which a file is read in one call, so that it cannot mix two versions.
-const oneRead = 4 << 10
-
-// remember takes the fingerprint of the open file, if it may be needed.
+// remember takes the fingerprint of the open file.
 func (r *reader) remember() error {
-	if r.o.Size <= oneRead || r.o.ETag == "" {
+	if r.o.ETag == "" {
 		return nil
 	}
 	if _, known := r.seen.get(r.o.ETag); known {
