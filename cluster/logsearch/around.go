@@ -88,7 +88,7 @@ func (c Context) Reach(matches, sizes []Place) []Place {
 // Around returns the query for the matching records in the given blocks, together with their context records. The list of places must not be empty.
 //
 // The query has the columns of Records, followed by the columns "matches" (a boolean) and "run" (a number shared by consecutive records of a file). Runs
-// are ordered by the time of their first match.
+// are ordered by the time of their first match, or ByFile.
 func (s Search) Around(tables []*Table, places []Place, c Context) (string, error) {
 	tables, of := bySource(tables, places)
 	s.WithTimeless = false
@@ -106,9 +106,12 @@ func (s Search) Around(tables []*Table, places []Place, c Context) (string, erro
 		"from (\n%s\n) candidates", inFile, c.After, c.Before, sql)
 	sql = fmt.Sprintf("select *, `n` - row_number() over (%s) as `run`, %s as `place` from (\n%s\n) numbered "+
 		"where `near` = 1", inFile, placeOfAsides, sql)
+	keys := "min(case when `matches` then `place` end) over (partition by `source`, `path`, `run`) nulls last"
+	if s.Order == ByFile {
+		keys = s.fileKeys(tables[0])
+	}
 	return "select `time`, `source`, `path`, `offset`, `text`, `matches`, `run` from (\n" + sql + "\n) shown\n" +
-		"order by min(case when `matches` then `place` end) over (partition by `source`, `path`, `run`) nulls last, " +
-		"`source`, `changed`, `path`, `offset`", err
+		"order by " + keys + ", `source`, `changed`, `path`, `offset`", err
 }
 
 // mostListed is the maximum length of a list of values in a generated condition. Longer lists are omitted, which only makes the query slower.

@@ -1,6 +1,7 @@
 package logsearch
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 	"unicode/utf8"
@@ -28,7 +29,7 @@ type Pattern struct {
 	IgnoreCase bool
 	WholeWords bool
 	WholeLines bool
-	Invert     bool
+	Invert     bool // selects the records without a match; under Table.EveryLine, those with such a line
 }
 
 // inWord has the characters of words, as defined by the SQL function search.
@@ -76,7 +77,7 @@ func (p Pattern) translate(line string) (re string, err error) {
 	return re, err
 }
 
-// expressions is like java, but applies all of p except Invert. The arguments match the edges of a whole word.
+// expressions is like java, but applies all of p, without negating. The arguments match the edges of a whole word.
 func (p Pattern) expressions(wordStart, wordEnd string) ([]string, error) {
 	flags := "(?dm)" // ^ and $ match at each line of a record, and only a newline ends one
 	if p.IgnoreCase {
@@ -91,7 +92,10 @@ func (p Pattern) expressions(wordStart, wordEnd string) ([]string, error) {
 			all[i] = wordStart + "(?:" + re + ")" + wordEnd
 		}
 		if strings.Contains(all[i], "^") && matchesEmpty(re) { // in Java, no line starts at the end of a text
-			all[i] += `|\A\z|\n\z`
+			all[i] += `|\A\z`
+			if !p.Invert { // a blank line after an entry is no reason to drop it
+				all[i] += `|\n\z`
+			}
 		}
 		all[i] = flags + all[i]
 	}
@@ -138,10 +142,15 @@ func (p Pattern) condition(t *Table) (string, error) {
 	} else if t.Records && p.NeedsWords() { // the function search can use word filters
 		match = "search(" + t.Text + ", " + t.Quote(p.wholeWords()) + ") and " + match
 	}
-	if p.Invert {
-		match = "not " + match
+	switch {
+	case !p.Invert:
+		return match, nil
+	case !t.EveryLine:
+		return "not " + match, nil
 	}
-	return match, nil
+	inLine, err := p.foundIn(t, "one_line")
+	return fmt.Sprintf("case when strpos(%[1]s, chr(10)) = 0 then not %s "+
+		"else any_match(split(%[1]s, chr(10)), one_line -> not %[3]s) end", t.Text, match, inLine), err
 }
 
 // NeedsWords reports whether p selects only records that have certain words.

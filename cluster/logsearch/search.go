@@ -3,6 +3,7 @@ package logsearch
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -20,7 +21,7 @@ type Search struct {
 	Order        Order
 }
 
-// Order says where Records puts the records without a time.
+// Order says how Records sorts: by time, with a place for the records that have none, or by file.
 type Order int
 
 // The values of Order.
@@ -28,6 +29,7 @@ const (
 	TimelessLast  Order = iota
 	TimelessFirst       // in the tables with a time and EveryLine, so that the first row shows whether there are any
 	AsidesInPlace       // like TimelessLast, except for headers, comments and blank lines; it takes a second sort
+	ByFile              // in the order of FileFilter.Roots, paths and offsets
 )
 
 // inFile is the window of the records of a file.
@@ -72,10 +74,23 @@ func (s Search) Records(tables []*Table) (string, error) {
 			"as `nth` from (\n%s\n) selected) numbered where `nth` <= %d", file, sql, s.Most)
 	}
 	return "select `time`, `source`, `path`, `offset`, `text` from (\n" + sql + "\n) found\n" +
-		"order by " + s.Order.keys(tables) + ", `source`, `changed`, `path`, `offset`", err
+		"order by " + s.keys(tables) + ", `source`, `changed`, `path`, `offset`", err
 }
 
-func (o Order) keys(tables []*Table) string {
+// fileKeys returns the sort keys of ByFile. Records without a file are sorted by time.
+func (s Search) fileKeys(t *Table) string {
+	const keys = "`path`, `offset`, `instant` nulls last"
+	if slices.IsSorted(s.Files.Roots) {
+		return keys
+	}
+	var cases strings.Builder
+	for i, root := range s.Files.Roots {
+		fmt.Fprintf(&cases, " when strpos(`path` || '/', %s) = 1 then %d", t.Quote(root+"/"), i)
+	}
+	return "case" + cases.String() + " end nulls last, " + keys
+}
+
+func (s Search) keys(tables []*Table) string {
 	var probed []string
 	for _, t := range tables {
 		if t.MayMisplace() {
@@ -83,9 +98,11 @@ func (o Order) keys(tables []*Table) string {
 		}
 	}
 	switch {
-	case o == TimelessLast || probed == nil:
+	case s.Order == ByFile:
+		return s.fileKeys(tables[0])
+	case s.Order == TimelessLast || probed == nil:
 		return "`instant` nulls last"
-	case o == AsidesInPlace:
+	case s.Order == AsidesInPlace:
 		return placeOfAsides + " nulls last"
 	case len(probed) == len(tables):
 		return "`instant` nulls first"

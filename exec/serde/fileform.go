@@ -35,7 +35,12 @@ func (f *fileForm) equal(o *fileForm) bool {
 func (p props) detects(what string) bool { return slices.Contains(property.Detect.Get(p), what) }
 
 func (p props) detectsFields() bool {
-	return p.detects(property.DetectDelimiter) || p.detects(property.DetectHeader)
+	return p.detects(property.DetectDelimiter) || p.readsHeaders()
+}
+
+// readsHeaders reports whether the header of each file says which fields belong to the columns.
+func (p props) readsHeaders() bool {
+	return p.detects(property.DetectHeader) || p.detects(property.DetectColumns)
 }
 
 // hasForms reports whether the table uses a fileForm, which means that package csvform splits its records into fields.
@@ -94,7 +99,7 @@ func declaredForm(f *Format, s *spec) (*fileForm, error) {
 func newDetector(s *spec, form *fileForm) *csvform.Detector {
 	d := &csvform.Detector{
 		Dialect: form.Dialect, Skip: int(property.Header.Get(s.props)), Point: form.point, Comment: s.props[property.CommentPrefix.Key],
-		Delimiter: s.props.detects(property.DetectDelimiter), Header: s.props.detects(property.DetectHeader),
+		Delimiter: s.props.detects(property.DetectDelimiter), Header: s.props.readsHeaders(),
 	}
 	for _, c := range s.Columns {
 		name, ok := property.Mapping.For(c.Name).Text(s.props)
@@ -135,7 +140,12 @@ func (t *Table) readForm(path string, text io.Reader) (all io.Reader, notes file
 	if !errors.Is(err, io.EOF) {
 		notes.err = err
 	}
-	if t.Header = found.Skip(); !form.equal(t.form) {
+	t.Header = found.Skip()
+	if onlyColumns := t.detector.Header && !t.spec.props.detects(property.DetectHeader); onlyColumns {
+		t.Header = t.detector.Skip
+		notes.warning = warning.Warning{} // it would be about skipped lines
+	}
+	if !form.equal(t.form) {
 		t.setForm(form)
 	}
 	notes.undivided = form.lines || t.Header > 1 || t.Header == 1 && t.ignored().Has(firstLineOf(head))

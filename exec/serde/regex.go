@@ -56,7 +56,7 @@ func compileRegex(s *spec, more string) (*javaregex.Regexp, error) {
 func (f *Format) NameDecides(properties map[string]string, column int) bool {
 	s := &spec{props: newProps(properties)}
 	if f.Name != "regex" || property.RegexFurther.Get(s.props) == "" {
-		return f.ByName || s.props.detects(property.DetectHeader)
+		return f.ByName || s.props.readsHeaders()
 	}
 	re, err := compileRegex(s, "")
 	return err != nil || column >= re.NumGroups()

@@ -127,7 +127,8 @@ func renameInProperties(t *catalog.Table, from, to string) {
 	}
 	t.Props, t.Format.Props = maps.Clone(t.Props), maps.Clone(t.Format.Props)
 	own := []settings.Setting[string]{property.ColumnFormats, property.Currency, property.Mostly}
-	if slices.Contains(property.Detect.Get(t.Properties()), property.DetectHeader) {
+	detected := property.Detect.Get(t.Properties())
+	if slices.Contains(detected, property.DetectHeader) || slices.Contains(detected, property.DetectColumns) {
 		own = append(own, property.Mapping)
 		if _, mapped := property.Mapping.For(from).Text(t.Properties()); !mapped {
 			if t.Format.Props == nil {

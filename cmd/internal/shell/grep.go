@@ -80,6 +80,11 @@ func (s *Shell) newGrepRun(g Grep, args []string) (*grepRun, error) {
 	src := &logTables{shell: s, searches: true, needsFormat: g.needsColumns(), stdinName: g.stdinName}
 	src.keepsCR = p.SeeksCR() && !src.needsFormat
 	src.allFiles = g.recursive && !src.needsFormat
+	src.goesOn = true
+	src.skipsFolders = g.folders == "skip"
+	if g.recursive {
+		src.hidden = &g.search.Files
+	}
 	src.lines = src.keepsCR
 	src.needsBlanks = !p.NeedsWords() || g.hasContext()
 	// Only this kind of result shows what a brief sample has missed; see errTimeless.
@@ -101,7 +106,7 @@ func (r *grepRun) openAndRun(ctx context.Context, sources []string) error {
 		return s.failIf(cmp.Or(err, r.refusal))
 	}
 	style := r.style
-	onlyFiles := len(r.namedFiles())+len(r.missing) == len(sources)
+	onlyFiles := r.skipsFolders || len(r.namedFiles())+len(r.missing) == len(sources)
 	if r.recursive {
 		style.paths = style.paths || len(sources) > 1 || !onlyFiles
 	} else if !r.count { // which counts by table
@@ -155,12 +160,6 @@ func (r *grepRun) prepare(ctx context.Context, sources []string) error {
 		}
 	}
 	r.keep(ctx, r.search)
-	someHaveTime := slices.ContainsFunc(r.tables, func(t *logsearch.Table) bool { return t.Time != "" })
-	for _, t := range r.tables {
-		if t.Time == "" && someHaveTime && r.printsRecords() {
-			r.warn(warning.SearchOrder.New(t.Name + " has no column with the time of its records, so they come last"))
-		}
-	}
 	return nil
 }
 
@@ -195,7 +194,7 @@ func (r *grepRun) finish() (err error) {
 		}
 	}
 	for _, path := range r.missing {
-		if err = diag.Errorf(diag.NotFound, "%s is neither a table nor a file", path); !r.noMessages {
+		if err = notFound(path); !r.noMessages {
 			err = s.fail(err)
 		}
 	}
@@ -227,24 +226,24 @@ func (r *grepRun) print(ctx context.Context, write func(record) error) error {
 	if r.hasContext() {
 		return r.withContext(ctx, write)
 	}
-	if !r.showSQL {
+	if !r.showSQL && r.search.Order != logsearch.ByFile {
 		r.search.Order = logsearch.TimelessFirst
 	}
-	if err := r.inTimeOrder(ctx, write); err != errTimeless {
+	if err := r.inOrder(ctx, write); err != errTimeless {
 		return err
 	}
 	if err := r.inferInFull(ctx); err != nil {
 		return r.shell.fail(err)
 	}
 	r.search.Order = logsearch.AsidesInPlace
-	return r.inTimeOrder(ctx, write)
+	return r.inOrder(ctx, write)
 }
 
 // errTimeless ends a search silently, before any output. A brief sample may have missed the time of some matches, or
 // they are lines such as comments, whose order takes more work.
 var errTimeless = fmt.Errorf("a match has no time: %w", errInterrupted)
 
-func (r *grepRun) inTimeOrder(ctx context.Context, write func(record) error) error {
+func (r *grepRun) inOrder(ctx context.Context, write func(record) error) error {
 	sql, err := r.search.Records(r.tables)
 	return r.query(ctx, sql, err, func(c cells, i int) error {
 		rec := c.record(i)
@@ -274,7 +273,29 @@ func (r *grepRun) write(rec record) error {
 			rec.Text = r.table(rec.Source).Payload(rec.Text)
 		}
 	}
+	hasLines := strings.Contains(rec.Text, "\n")
+	if r.search.Pattern.Invert && rec.Match && hasLines && r.table(rec.Source).EveryLine {
+		return r.writeUnmatched(rec)
+	}
 	return r.out.record(rec)
+}
+
+// writeUnmatched prints the lines of a record that -v selects. Its other lines are context.
+func (r *grepRun) writeUnmatched(rec record) error {
+	for line := range strings.SplitSeq(rec.Text, "\n") {
+		found, err := r.matcher.Match(line)
+		rec.Text, rec.Match = line, !found
+		if err == nil && (rec.Match || r.hasContext()) {
+			err = r.out.record(rec)
+		}
+		if err != nil {
+			return err
+		}
+		rec.Gap = false
+		rec.Line++
+		rec.Offset += int64(len(line)) + 1
+	}
+	return nil
 }
 
 // isCut reports whether row n of a result, counted from 1, is beyond the shell's display limit.

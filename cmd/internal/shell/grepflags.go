@@ -30,7 +30,7 @@ type Grep struct {
 	recursive, skipsBinary       bool
 	noMessages, lineBuffered     bool
 	showSQL                      bool
-	stdinName                    string
+	stdinName, folders           string
 	style                        recordStyle
 }
 
@@ -66,6 +66,7 @@ func (g *Grep) registerSelection(fs *pflag.FlagSet) {
 	fs.BoolVarP(&g.recursive, "recursive", "r", false,
 		"search all text files of folders, and name them; without a path, search the working directory")
 	fs.BoolVarP(&g.recursive, "dereference-recursive", "R", false, "the same as -r")
+	fs.StringVarP(&g.folders, "directories", "d", "read", "what to do with local folders: read, skip, or recurse like -r")
 	files := &g.search.Files
 	fs.StringArrayVar(&files.Include, "include", nil, "search only files whose names match this wildcard pattern")
 	fs.StringArrayVar(&files.Exclude, "exclude", nil, "skip files whose names match this wildcard pattern")
@@ -103,7 +104,7 @@ func (g *Grep) Sources(args []string) []string {
 	if !g.hasPatternFlag() && len(args) > 0 {
 		args = args[1:]
 	}
-	if len(args) == 0 && g.recursive {
+	if len(args) == 0 && (g.recursive || g.folders == "recurse") {
 		return []string{workingDirectory}
 	}
 	return args
@@ -130,6 +131,16 @@ func (g *Grep) resolve(args []string, now time.Time) (err error) {
 	}
 	if min(g.around.Before, g.around.After, g.both) < 0 || max(g.around.Before, g.around.After, g.both) > mostContext {
 		return fmt.Errorf("-A, -B and -C need a number from 0 to %d", mostContext)
+	}
+	switch g.folders {
+	case "read", "skip":
+	case "recurse":
+		g.recursive = true
+	default:
+		return fmt.Errorf("-d expects read, skip or recurse, not %q", g.folders)
+	}
+	if g.style.numbers || g.style.offsets || g.search.Most > 0 {
+		g.search.Order = logsearch.ByFile
 	}
 	if g.listsFound && g.listsOthers {
 		return errors.New("-l and -L cannot be combined")

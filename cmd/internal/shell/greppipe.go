@@ -68,7 +68,7 @@ func (r *grepRun) searchPipe(ctx context.Context) error {
 		grepRun: r, converter: textfile.NewConverter(textfile.Guessed), longest: int(property.MaxLine.Get(nil)),
 		next: record{Source: t.Name, Path: connectors.Stdin, Line: 1},
 	}
-	if t.RecordStart() != "" {
+	if t.RecordStart() != "" && !r.search.Pattern.Invert { // -v selects lines
 		entries, err := textfile.NewEntries(t.RecordStart())
 		if err != nil {
 			return err

@@ -40,6 +40,11 @@ func (src *logTables) isMissing(location string) bool {
 	return src.isLocal(location) && wildcards == nil && location != connectors.Stdin && errors.Is(err, fs.ErrNotExist)
 }
 
+func (src *logTables) isFolder(location string) bool {
+	info, err := os.Stat(location)
+	return src.isLocal(location) && err == nil && info.IsDir()
+}
+
 // noteArguments sets src.arguments.
 func (src *logTables) noteArguments(paths []string) (err error) {
 	src.arguments = nil
@@ -173,12 +178,12 @@ func (src *logTables) mayOverlap(a, b *logsearch.Table) bool {
 }
 
 // emptyFiles returns the empty files at a local path. No table lists them.
-func (a argument) emptyFiles() (files []string, err error) {
+func (a argument) emptyFiles(withHidden bool) (files []string, err error) {
 	if !a.isFile && !a.isFolder {
 		return nil, nil
 	}
 	err = filepath.WalkDir(a.absolute, func(file string, d fs.DirEntry, err error) error {
-		isHidden := file != a.absolute && connectors.Hidden(filepath.Base(file))
+		isHidden := !withHidden && file != a.absolute && connectors.Hidden(filepath.Base(file))
 		if err == nil && isHidden && d.IsDir() {
 			return fs.SkipDir
 		} else if err != nil || isHidden || !d.Type().IsRegular() {

@@ -37,6 +37,11 @@ type logTables struct {
 	allFiles    bool               // also those of a folder that hold no data
 	awaits      bool               // a path may appear later
 
+	goesOn       bool // after a path that does not exist
+	skipsFolders bool
+	hidden       *logsearch.FileFilter // selects the hidden files of folders that are wanted; nil: none
+	hasHidden    bool                  // some tables are for those
+
 	arguments []argument
 	missing   []string // the arguments at which a search has found nothing
 	stdinName string
@@ -76,22 +81,29 @@ func (src *logTables) add(ctx context.Context, args []string) error {
 			continue
 		}
 		isUnknown := diag.KindOf(err) == diag.Unknown
-		mayBeMissing := src.awaits || src.searches && (qualified || len(args) > 1)
+		mayBeMissing := src.awaits || src.goesOn && (qualified || len(args) > 1)
 		_, missing := os.Stat(arg)
 		isPath := missing == nil && diag.KindOf(err) != diag.Denied || isUnknown && mayBeMissing
 		switch {
 		case isPath && src.shell.opts.Stores != nil:
 			paths = append(paths, arg)
 		case isUnknown && qualified:
-			return diag.Errorf(diag.NotFound, "%s is neither a table nor a file", arg)
+			return notFound(arg)
 		default:
 			return err
 		}
 	}
-	if err := src.addPaths(ctx, paths); err != nil || len(args) == 1 || len(args) == len(src.namedFiles()) {
+	if err := src.addPaths(ctx, paths); err != nil {
 		return err
 	}
+	if areDistinct := len(args) == 1 || len(args) == len(src.namedFiles()); areDistinct && !src.hasHidden {
+		return nil
+	}
 	return src.omitRepeatedFiles(ctx)
+}
+
+func notFound(arg string) error {
+	return diag.Errorf(diag.NotFound, "%s is neither a table nor a file", arg)
 }
 
 func (src *logTables) open(ctx context.Context, database, name string) error {
@@ -130,7 +142,10 @@ func (src *logTables) leaveOut(name string, why error) {
 
 // addPaths adds a temporary table for each kind of file found at the given paths.
 func (src *logTables) addPaths(ctx context.Context, paths []string) error {
-	if src.searches {
+	if src.skipsFolders {
+		paths = slices.DeleteFunc(paths, src.isFolder)
+	}
+	if src.goesOn {
 		src.missing = slices.DeleteFunc(slices.Clone(paths), func(p string) bool { return !src.isMissing(p) })
 		paths = slices.DeleteFunc(paths, func(p string) bool { return slices.Contains(src.missing, p) })
 	}
@@ -190,7 +205,12 @@ func (src *logTables) kinds(ctx context.Context, paths []string) ([]sample.Named
 	for _, note := range skipped {
 		src.warn(warning.NotSearched.New(note))
 	}
-	return kinds, err
+	if err != nil || src.hidden == nil {
+		return kinds, err
+	}
+	hidden, err := src.hiddenKinds(ctx, paths)
+	src.hasHidden = len(hidden) > 0
+	return append(kinds, hidden...), err
 }
 
 // openMade opens the temporary table of a path.

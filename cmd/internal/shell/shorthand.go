@@ -20,7 +20,10 @@ var otherNames = map[string]string{
 func SpellOut(fs *pflag.FlagSet, number string, args []string) (out []string) {
 	isValue := false
 	for i, arg := range args {
+		isStart := len(arg) > 1 && strings.TrimRight(arg, "0123456789") == "+"
 		switch {
+		case isStart && i == 1 && number == "lines": // tail +2
+			out = append(out, "--lines="+arg)
 		case isValue || len(arg) < 2 || arg[0] != '-':
 			out, isValue = append(out, arg), false
 		case arg == "--":

@@ -25,6 +25,8 @@ type Tail struct {
 	follow, retry, both bool
 	lines, bytes        string
 	where               string
+	pid                 int
+	seconds             float64 // between the checks of pid
 	style               recordStyle
 
 	amount    int64 // of records or bytes
@@ -36,6 +38,8 @@ func (t *Tail) Register(fs *pflag.FlagSet) {
 	fs.BoolVarP(&t.follow, "follow", "f", false, "keep printing new records from growing, rotated and new files, until Ctrl-C")
 	fs.BoolVar(&t.retry, "retry", false, "with -f, wait for local files that do not exist yet")
 	fs.BoolVarP(&t.both, "follow-retry", "F", false, "the same as -f --retry")
+	fs.IntVar(&t.pid, "pid", 0, "with -f, stop when this local process has ended and no more records arrive")
+	fs.Float64VarP(&t.seconds, "sleep-interval", "s", 1, "seconds between the checks of --pid; new records do not wait for it")
 	fs.StringVarP(&t.lines, "lines", "n", "10",
 		"number of most recent records to print first for each table, or +N to start at record N, or all; -20 is -n 20")
 	fs.StringVarP(&t.bytes, "bytes", "c", "", "print the last bytes of files instead, or with +N those from byte N on")
@@ -57,6 +61,10 @@ func (t *Tail) Check(args []string) error {
 		return errors.New("standard input cannot be followed")
 	case t.retry && !t.follow:
 		return errors.New("--retry needs -f")
+	case t.pid != 0 && !t.follow:
+		return errors.New("--pid needs -f")
+	case t.pid < 0 || t.seconds < 0:
+		return errors.New("--pid and -s cannot be negative")
 	case t.follow && t.amount == 0: // no bytes are no records
 		t.bytes = ""
 	case t.bytes != "" && (t.follow || t.where != "" || t.style.paths):
@@ -88,18 +96,36 @@ func (t *Tail) parseAmount(text string) error {
 
 // Tail prints the last records of the tables and paths in args. With -f it then prints new records as they arrive. A returned error has already been
 // shown to the user.
-func (s *Shell) Tail(ctx context.Context, t Tail, args []string) (err error) {
+func (s *Shell) Tail(ctx context.Context, t Tail, args []string) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
 	if t.bytes != "" {
-		return s.failIf(quiet(s.tailBytes(ctx, t, args)))
+		return s.tailBytes(ctx, t, args)
 	}
+	if t.pid != 0 && !isRunning(t.pid) {
+		t.follow, t.retry = false, false
+	} else if t.pid != 0 {
+		return s.tailWhileRunning(ctx, t, args)
+	}
+	return s.tailRecords(ctx, t, args)
+}
+
+func (s *Shell) tailRecords(ctx context.Context, t Tail, args []string) (err error) {
 	src := &logTables{shell: s, follows: t.follow, awaits: t.retry, lines: t.where == "", needsFormat: t.where != ""}
+	src.goesOn = len(args) > 1 && !t.retry
+	src.keepsCR = t.fromStart && !t.follow // the output is a copy of the file
 	defer func() { err = cmp.Or(err, s.failIf(src.close(ctx))) }()
 	if err := t.open(ctx, src, args); errors.Is(err, errInterrupted) {
 		return err
 	} else if err != nil {
 		return s.fail(err)
+	}
+	var missing error
+	for _, path := range src.missing {
+		missing = s.fail(notFound(path))
+	}
+	if len(src.tables) == 0 {
+		return missing
 	}
 	search := logsearch.Search{Where: t.where}
 	src.keep(ctx, search)
@@ -126,7 +152,7 @@ func (s *Shell) Tail(ctx context.Context, t Tail, args []string) (err error) {
 			return quiet(err)
 		}
 	}
-	return nil
+	return missing
 }
 
 // open adds the tables of args to src. With -f, it waits until the format of some files is known.

@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -10,27 +11,33 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// tailBytes implements tail -c. It prints files as they are stored.
-func (s *Shell) tailBytes(ctx context.Context, t Tail, files []string) error {
+// tailBytes implements tail -c. It prints files as they are stored. A returned error has already been shown.
+func (s *Shell) tailBytes(ctx context.Context, t Tail, files []string) (missing error) {
 	if s.opts.Stores == nil {
-		return diag.Errorf(diag.Unsupported, "-c cannot be combined with --server")
+		return s.fail(diag.Errorf(diag.Unsupported, "-c cannot be combined with --server"))
 	}
-	out := s.newRecordWriter(t.style, &logTables{})
+	src := &logTables{shell: s}
+	out := s.newRecordWriter(t.style, src)
 	for _, file := range files {
+		location := connectors.ReadPath(expand(file))
+		if src.isMissing(location) {
+			missing = s.fail(diag.Errorf(diag.NotFound, "%s is not a file", file))
+			continue
+		}
 		if t.style.headings || len(files) > 1 && !t.style.none {
 			out.heading(file)
 		}
-		err := s.copyFile(ctx, byteWriter{out}, connectors.ReadPath(expand(file)), func(size int64) int64 {
+		err := s.copyFile(ctx, byteWriter{out}, location, func(size int64) int64 {
 			if t.fromStart {
 				return min(size, t.amount)
 			}
 			return max(0, size-t.amount)
 		})
 		if err != nil {
-			return err
+			return s.failIf(quiet(err))
 		}
 	}
-	return s.out.Flush()
+	return cmp.Or(s.failIf(quiet(s.out.Flush())), missing)
 }
 
 // byteWriter writes text without labels, and escapes it for a terminal.

@@ -15,7 +15,10 @@ func SkipsText(props map[string]string) bool {
 // ForEveryLine returns a copy of props with which a table skips no line. winnow grep reads a path in this way.
 func ForEveryLine(props map[string]string) map[string]string {
 	props = maps.Clone(props)
-	detected := slices.DeleteFunc(Detect.Get(props), func(what string) bool { return what == DetectHeader })
+	detected := slices.Clone(Detect.Get(props))
+	if i := slices.Index(detected, DetectHeader); i >= 0 {
+		detected[i] = DetectColumns
+	}
 	for _, key := range []string{Header.Key, CommentPrefix.Key, SkipBlank.Key, Detect.Key} {
 		delete(props, key)
 	}

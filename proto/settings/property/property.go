@@ -77,6 +77,7 @@ const (
 	DetectHeader    = "header"
 	DetectEncoding  = "encoding"
 	DetectEvents    = "events"
+	DetectColumns   = "columns" // like DetectHeader, but no line is skipped
 )
 
 // The values of JSONRecords.
@@ -151,9 +152,9 @@ var (
 	Currency = settings.Text("winnow.currency.*", "", "$", "with winnow.exact: the currency symbol that numbers in the column * may have")
 	Exact    = settings.Bool("winnow.exact", "false", "parse a field as a number or time only if no information is lost, read n/a as NULL, and follow RFC 4180 for quotes")
 	Stated   = settings.Names("winnow.stated.columns", "", "n", nil, "the columns, separated by commas, that accept every valid value of their type even though winnow.exact is set")
-	Detect   = settings.Names("winnow.detect", "", DetectDelimiter+","+DetectHeader+","+DetectEncoding, []string{DetectDelimiter, DetectHeader, DetectEncoding, DetectEvents},
+	Detect   = settings.Names("winnow.detect", "", DetectDelimiter+","+DetectHeader+","+DetectEncoding, []string{DetectDelimiter, DetectHeader, DetectEncoding, DetectEvents, DetectColumns},
 		"what is detected separately for each file, as a comma-separated list; with header, columns are matched by name; "+
-			"with events, each line of a log that has its own time is a row")
+			"with columns too, but no line is skipped; with events, each line of a log that has its own time is a row")
 	Header              = settings.Int("skip.header.line.count", 0, 0, maxSkip, "the number of lines to skip at the start of each file")
 	Footer              = settings.Int("skip.footer.line.count", 0, 0, maxSkip, "the number of lines to skip at the end of each file")
 	RecordStart         = settings.Checked(settings.Text("record.start", "", "^a", "for multi-line records: a regular expression that matches the first line of each record"), "a regular expression", "(")
