@@ -26,6 +26,7 @@ type logTables struct {
 	tables      []*logsearch.Table
 	temporary   []*logsearch.Table // the tables that were created for a path
 	made        []string           // names of the temporary tables
+	noData      []string           // names of those whose files may not be text
 	follows     bool               // the tables are followed
 	needsFormat bool               // columns are needed, so plain lines of text are not enough
 	lines       bool               // a path is read as lines of text, without inferring its formats
@@ -246,6 +247,7 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 		records += ", " + ast.Quote(property.Detect.Key) + "=" + ast.Quote(property.DetectEncoding)
 	}
 	if kind.NoData {
+		src.noData = append(src.noData, kind.Name)
 		records += ", " + ast.Quote(property.OnBadFile.Key) + "='salvage'"
 	}
 	if src.awaits && src.isMissing(kind.Location) { // a pattern need not match a file yet

@@ -68,9 +68,13 @@ func (src *logTables) sift(all warning.List) warning.List {
 	return kept
 }
 
-// isNeedless reports whether w is about the fields of a table of which only the text is wanted.
+// isNeedless reports whether w is about the fields of a table of which only the text is wanted, or about the
+// encoding of files that may be binary.
 func (src *logTables) isNeedless(w warning.Warning) bool {
 	name := w.Table[strings.LastIndexByte(w.Table, '.')+1:]
+	if w.Code == warning.GuessedEncoding || w.Code == warning.NULBytes {
+		return slices.Contains(src.noData, name)
+	}
 	return slices.Contains(aboutFields, w.Code) &&
 		slices.ContainsFunc(src.temporary, func(t *logsearch.Table) bool { return t.EveryLine && t.Name == name })
 }
