@@ -29,7 +29,7 @@ type Pattern struct {
 	IgnoreCase bool
 	WholeWords bool
 	WholeLines bool
-	Invert     bool // selects the records without a match; under Table.EveryLine, those with such a line
+	Invert     bool // selects the records without a match; under Table.EveryLine, those without one in their first line
 }
 
 // inWord has the characters of words, as defined by the SQL function search.
@@ -148,9 +148,8 @@ func (p Pattern) condition(t *Table) (string, error) {
 	case !t.EveryLine:
 		return "not " + match, nil
 	}
-	inLine, err := p.foundIn(t, "one_line")
-	return fmt.Sprintf("case when strpos(%[1]s, chr(10)) = 0 then not %s "+
-		"else any_match(split(%[1]s, chr(10)), one_line -> not %[3]s) end", t.Text, match, inLine), err
+	inFirst, err := p.foundIn(t, fmt.Sprintf("split_part(%s, chr(10), 1)", t.Text))
+	return "not " + inFirst, err
 }
 
 // NeedsWords reports whether p selects only records that have certain words.

@@ -51,6 +51,7 @@ type pipeSearch struct {
 	next    record   // the position of that line
 	current record   // the record that may get further lines; Match and Text are set by settle
 	text    []string // its lines that are not printed yet
+	first   string   // its first line
 	bytes   int      // of that record
 	printed bool     // it has been selected, or is context
 	before  []record // the last records that were not printed
@@ -68,7 +69,7 @@ func (r *grepRun) searchPipe(ctx context.Context) error {
 		grepRun: r, converter: textfile.NewConverter(textfile.Guessed), longest: int(property.MaxLine.Get(nil)),
 		next: record{Source: t.Name, Path: connectors.Stdin, Line: 1},
 	}
-	if t.RecordStart() != "" && !r.search.Pattern.Invert { // -v selects lines
+	if t.RecordStart() != "" {
 		entries, err := textfile.NewEntries(t.RecordStart())
 		if err != nil {
 			return err
@@ -137,12 +138,17 @@ func (p *pipeSearch) addLine(line []byte) error {
 	}
 	p.next.Line++
 	p.next.Offset += int64(len(line)) + 1
+	isFirst := p.bytes == 0
 	p.bytes += len(line) + 1
 	wasUTF8 := p.converter.Recoded == 0
 	if line, _ = p.converter.UTF8(line); wasUTF8 && p.converter.Recoded > 0 {
 		p.warn(warning.GuessedEncoding.New("standard input is not UTF-8 and is read as Windows-1252"))
 	}
-	if p.text = append(p.text, string(line)); p.entries == nil {
+	p.text = append(p.text, string(line))
+	if isFirst {
+		p.first = p.text[0]
+	}
+	if p.entries == nil {
 		return p.endRecord()
 	}
 	return nil
@@ -163,7 +169,11 @@ func (p *pipeSearch) settle() error {
 	if rec.Text = strings.Join(p.text, "\n"); !p.keepsCR {
 		rec.Text = strings.TrimSuffix(rec.Text, "\r")
 	}
-	found, err := p.matcher.Match(rec.Text)
+	deciding, byLine := rec.Text, p.search.Pattern.Invert && p.entries != nil
+	if byLine {
+		deciding = p.first
+	}
+	found, err := p.matcher.Match(deciding)
 	isSelected := found != p.search.Pattern.Invert && !p.isFull()
 	switch {
 	case err != nil:
@@ -181,7 +191,11 @@ func (p *pipeSearch) settle() error {
 	for _, rec := range append(p.before, *rec) {
 		rec.Gap = p.hasContext() && p.shownTo > 0 && p.shownTo != rec.Line
 		p.shownTo = rec.Line + int64(strings.Count(rec.Text, "\n")) + 1
-		if p.printsRecords() {
+		switch {
+		case !p.printsRecords():
+		case byLine && rec.Match:
+			err = cmp.Or(err, p.writeUnmatched(rec))
+		default:
 			err = cmp.Or(err, p.write(rec))
 		}
 	}
