@@ -166,12 +166,14 @@ func (f *faultFinder) faults(rec []byte) (out []Fault, err error) {
 	}
 	for i, name := range f.names {
 		fault := Fault{Column: name}
-		switch col := f.cols.Cols[i]; {
+		switch cut := f.cols.Cols[i].Truncated(); {
 		case f.cols.BadValues(i) > 0:
 			fault.Code, fault.Reason = warning.BadValues, "the value is not a valid "+datatype.Name(f.types[i])
-		case !col.LostFractions():
+		case cut == nil:
 			continue
-		case col.Kind == colbuf.KindDate:
+		case cut.Loss() == warning.LossyCast:
+			fault.Code, fault.Reason = warning.LossyCast, "the value is changed to fit in "+datatype.Name(f.types[i])
+		case cut.Loss() == warning.TruncatedDates:
 			fault.Code, fault.Reason = warning.TruncatedDates, "there is text after the date"
 		default:
 			fault.Code, fault.Reason = warning.LostFractions, "the number loses its fraction"

@@ -1,6 +1,7 @@
 package colbuf
 
 import (
+	"strings"
 	"unicode/utf8"
 	"unsafe"
 
@@ -301,7 +302,11 @@ func (c *Column) AppendUnparsed(b []byte) {
 // value.
 func (c *Column) appendWidth(b []byte) {
 	if len(b) > c.width {
-		b = firstRunes(b, c.width)
+		kept := firstRunes(b, c.width)
+		if strings.TrimRight(String(b[len(kept):]), " ") != "" {
+			c.NoteTruncated()
+		}
+		b = kept
 	}
 	if c.Kind == KindChar {
 		for len(b) > 0 && b[len(b)-1] == ' ' {

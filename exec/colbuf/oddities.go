@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file counts oddities: values that differ from their source text. Which oddities a scan reports depends on its predicates, so a scan that decodes
@@ -19,7 +20,7 @@ import (
 // valueCounts counts the values of one column or nested child column that could not be parsed or were altered by parsing.
 type valueCounts struct {
 	bad       uint32 // strings that did not parse and became NULL
-	fractions uint32 // numbers that have lost their fraction, and dates that have lost the text after them
+	fractions uint32 // values that NoteTruncated has recorded
 	zoned     uint32 // timestamps with a time zone, converted to UTC
 	examples  uint32 // length of Column.unread
 }
@@ -71,7 +72,14 @@ func (c *Column) NoteFraction(b []byte) {
 	}
 }
 
-// NoteTruncated records that the end of the source text of the next value is ignored.
+// NoteInfinite checks b, the source text of the next value, which is infinite. It records a number that was too large.
+func (c *Column) NoteInfinite(b []byte) {
+	if strings.ContainsAny(String(b), "123456789") {
+		c.NoteTruncated()
+	}
+}
+
+// NoteTruncated records that the next value does not hold all that its source text says.
 func (c *Column) NoteTruncated() {
 	c.fractions++
 	c.note(oddFraction, c.N, nil)
@@ -111,9 +119,29 @@ func (c *Column) badValues() int64 {
 	return n
 }
 
-// LostFractions reports whether NoteTruncated has recorded a truncated value in c or any of its nested columns since the counts were reset.
-func (c *Column) LostFractions() bool {
-	return c.fractions > 0 || slices.ContainsFunc(c.Children, (*Column).LostFractions)
+// Truncated returns c or the first of its nested columns in which NoteTruncated has recorded a value since the counts
+// were reset, or nil.
+func (c *Column) Truncated() *Column {
+	if c.fractions > 0 {
+		return c
+	}
+	for _, k := range c.Children {
+		if found := k.Truncated(); found != nil {
+			return found
+		}
+	}
+	return nil
+}
+
+// Loss returns the code of the warning about the truncated values of c.
+func (c *Column) Loss() warning.Code {
+	switch c.Kind {
+	case KindDate:
+		return warning.TruncatedDates
+	case KindVarchar, KindChar, KindFloat32, KindFloat64:
+		return warning.LossyCast
+	}
+	return warning.LostFractions
 }
 
 // Zoned reports whether NoteZoned has recorded a timestamp with a time zone in c or any of its nested columns since the counts were reset.

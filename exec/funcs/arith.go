@@ -82,8 +82,11 @@ func bindDecimal(op string, args []Arg) Bound {
 		t = DecimalResult(op, a, b)
 	}
 	k := decimalArith(op, a, b, t)
-	if op == "+" || op == "-" || op == "*" { // the others also return NULL for a divisor of 0
+	switch op {
+	case "+", "-", "*":
 		k = nullOnOverflow(op, t, k)
+	case "/":
+		k = checkedQuotient(k, overflow(op, t), lostDecimal)
 	}
 	return Bound{Casts: []arrow.DataType{a, b}, Type: t, Kernel: k}
 }
@@ -284,12 +287,15 @@ func bindDiv(args []Arg) (Bound, error) {
 		_, s2 := precision(b)
 		out.Casts = []arrow.DataType{a, b}
 		out.Kernel = tryFixed2(out.Type, func(a, b decimal128.Num) (int64, bool) { return divDecimal(a, s1, b, s2) })
+		out.Kernel = checkedQuotient(out.Kernel, divOverflow("became NULL"), lostDecimal)
 	case datatype.IsFloating(t):
 		out.Casts = []arrow.DataType{datatype.Double, datatype.Double}
 		out.Kernel = tryFixed2(out.Type, func(a, b float64) (int64, bool) { return saturate(a/nonZero(b), 64), b != 0 })
+		out.Kernel = checkedQuotient(out.Kernel, divOverflow("became its nearest value"), saturatedQuotient)
 	default:
 		out.Casts = []arrow.DataType{datatype.BigInt, datatype.BigInt}
 		out.Kernel = dividing(out.Type, quotients[int64], func(a, b int64) (int64, bool) { return a / b, true })
+		out.Kernel = checkedQuotient(out.Kernel, divOverflow("wrapped around"), wrappedQuotient)
 	}
 	return out, nil
 }

@@ -103,25 +103,38 @@ func (a assignment) kernel(from, to arrow.DataType) Kernel {
 
 // check reports the values of in that out does not preserve.
 func (a assignment) check(c *Ctx, in, out arrow.Array) error {
+	nulls, changed, err := a.losses(c, in, out)
+	a.warn(c, nulls, out.DataType(), "became NULL")
+	a.warn(c, changed, out.DataType(), "were changed")
+	return err
+}
+
+// CastChanged reports whether the cast of the primitive values in to out has changed any, other than to NULL or by
+// rounding.
+func CastChanged(c *Ctx, in, out arrow.Array) (bool, error) {
+	_, changed, err := assignment{}.losses(c, in, out)
+	return changed > 0, err
+}
+
+// losses counts the values of in that are NULL in out, and those that are different.
+func (a assignment) losses(c *Ctx, in, out arrow.Array) (nulls, changed int64, err error) {
 	before, kept := in, func(int) bool { return true }
 	if common := comparedAs(in.DataType(), out.DataType()); common != nil {
 		var sides [2]arrow.Array
 		for i, side := range []arrow.Array{in, out} {
-			var err error
 			if sides[i], err = comparingCast(side.DataType(), common)(c, []Vec{{Array: side}}, side.Len()); err != nil {
-				return err
+				return 0, 0, err
 			}
 			defer sides[i].Release()
 		}
 		before, kept = sides[0], keptTest(sides[0], sides[1], out.DataType())
 	}
-	var nulls, changed int64
 	for i := range in.Len() {
 		switch {
 		case in.IsNull(i):
 		case out.IsValid(i) && before.IsValid(i) && kept(i):
 		case a.fails:
-			return diag.Errorf(diag.BadValue, "%.100q does not fit column %s of %s, which needs %s",
+			return 0, 0, diag.Errorf(diag.BadValue, "%.100q does not fit column %s of %s, which needs %s",
 				datatype.Text(in, i), a.column, a.table, athenaName(out.DataType())).
 				WithHint("convert the value with CAST or TRY_CAST, or change the type of the column")
 		case out.IsNull(i):
@@ -130,9 +143,7 @@ func (a assignment) check(c *Ctx, in, out arrow.Array) error {
 			changed++
 		}
 	}
-	a.warn(c, nulls, out.DataType(), "became NULL")
-	a.warn(c, changed, out.DataType(), "were changed")
-	return nil
+	return nulls, changed, nil
 }
 
 func (a assignment) warn(c *Ctx, count int64, t arrow.DataType, effect string) {

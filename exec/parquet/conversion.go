@@ -24,6 +24,8 @@ type conversion struct {
 	cast     funcs.Kernel
 	ordered  bool   // the order of values stays, so bounds can be converted too
 	lost     string // the first value that has become NULL
+	lossy    bool   // the cast can change values
+	changed  bool   // it has done so
 }
 
 // readAs returns a reader for the values of the leaf column c, and the conversion of those values to type t. The conversion is nil if none is needed.
@@ -56,6 +58,7 @@ func readAs(c *schema.Column, t arrow.DataType, cal calendar) (values, *conversi
 	case datatype.IsInteger(t) && from.ID() == arrow.FLOAT32:
 		k.cast = exactly[float32](t)
 	default:
+		k.lossy = !funcs.AlwaysFits(from, t) && t.ID() != arrow.DATE32 // as in text, a date may drop a time of day
 		if k.cast, err = funcs.CastKernel(from, t); err != nil {
 			return nil, nil
 		}
@@ -174,6 +177,12 @@ func finishAs(mem memory.Allocator, v values, k *conversion, t arrow.DataType, v
 	}
 	if out.NullN() > stored.NullN() {
 		k.noteLost(stored, out)
+	}
+	if k.lossy && !k.changed {
+		if k.changed, err = funcs.CastChanged(c, stored, out); err != nil {
+			out.Release()
+			return nil, err
+		}
 	}
 	return out, nil
 }

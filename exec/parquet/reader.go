@@ -342,6 +342,33 @@ func (r *Reader) tellUnfit(i int) error {
 	return nil
 }
 
+// Changed returns a warning for each column in which values that were read have been changed to fit the table's type.
+func (r *Reader) Changed() (all warning.List) {
+	for c, l := range r.leaves {
+		text, isText := l.values.(*texts)
+		cut, converted := isText && text.cut, l.change != nil && l.change.changed
+		if !cut && !converted {
+			continue
+		}
+		code, want := warning.LossyCast, r.want[slices.Index(r.cols, c)]
+		if converted && datatype.IsInteger(l.change.to) {
+			code = warning.LostFractions
+		}
+		w := code.Newf("%s: column %s is %s in the file, and values are changed to fit in %s",
+			r.file.path, want.Name, c.bound.typeName(), datatype.Name(want.Type))
+		all.AddNew(w.InFile(r.file.path).OfColumn(want.Name))
+	}
+	return all
+}
+
+// Names returns the names of the columns of f, in lower case.
+func (f *File) Names() (names []string) {
+	for _, n := range f.fields {
+		names = append(names, n.name)
+	}
+	return names
+}
+
 // Close closes the reader, which cannot be used afterwards.
 func (r *Reader) Close() error {
 	err := r.rewind()

@@ -20,6 +20,7 @@ type texts struct {
 	show  func(dst, b []byte) []byte // what becomes of a value; nil: it stays
 	runes int                        // values are cut to so many characters; 0: they are not
 	trim  bool                       // and lose their trailing spaces
+	cut   bool                       // a value has lost more than spaces
 	textList
 	dict    textList // by code
 	longest int      // of dict
@@ -147,7 +148,9 @@ func (t *texts) append(l *textList, b []byte, n, most int) ([]byte, error) {
 		case t.show != nil:
 			at = len(t.show(data[:at], value))
 		case t.runes > 0 && (size > t.runes || t.trim):
-			if value = firstRunes(value, t.runes); t.trim {
+			kept := firstRunes(value, t.runes)
+			t.cut = t.cut || len(trimBlanks(value[len(kept):])) > 0
+			if value = kept; t.trim {
 				value = trimBlanks(value)
 			}
 			at += copy(data[at:], value)

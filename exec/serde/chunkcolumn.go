@@ -111,7 +111,7 @@ func (d *delimitedChunk) doubles(c *colbuf.Column, b []byte) {
 			break
 		}
 		if from := d.from[r]; from != missing && !d.IsNull(b[from:d.to[r]]) {
-			if v, ok := parse(b[from:d.to[r]]); ok {
+			if v, ok := parse(b[from:d.to[r]]); ok && finite(v) {
 				c.Float64s = append(c.Float64s, v)
 				continue
 			}

@@ -103,7 +103,7 @@ func (f *forms) rows(t testing.TB, cols *colbuf.Columns, where []colbuf.Predicat
 	t.Helper()
 	bad, fractions := int64(0), false
 	for i := range f.need.Columns {
-		fractions = fractions || cols.Cols[i].LostFractions()
+		fractions = fractions || cols.Cols[i].Truncated() != nil
 		bad += cols.BadValues(i)
 	}
 	counts = fmt.Sprint(cols.Counts, bad, fractions)

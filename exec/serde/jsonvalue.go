@@ -49,6 +49,7 @@ func (d *json) scalar(c *colbuf.Column) bool {
 			return true
 		}
 		if v, ok := datatype.ParseDouble(n); ok && c.Kind == colbuf.KindFloat64 && !finite(v) {
+			c.NoteInfinite(n)
 			c.Float64s = append(c.Float64s, v)
 			c.Added()
 			return true

@@ -7,6 +7,7 @@ package textvalue
 import (
 	"bytes"
 	"encoding/base64"
+	"math"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -101,12 +102,18 @@ func (t *Parser) appendOther(c *colbuf.Column, b []byte) {
 	switch c.Kind {
 	case colbuf.KindFloat64:
 		if v, ok := datatype.ParseDouble(b); ok {
+			if math.IsInf(v, 0) {
+				c.NoteInfinite(b)
+			}
 			c.Float64s = append(c.Float64s, v)
 			c.Added()
 			return
 		}
 	case colbuf.KindFloat32:
 		if v, ok := datatype.ParseFloat(b); ok {
+			if math.IsInf(float64(v), 0) {
+				c.NoteInfinite(b)
+			}
 			c.Float32s = append(c.Float32s, v)
 			c.Added()
 			return

@@ -43,12 +43,12 @@ type openFile struct {
 	lostEscapes bool
 
 	// These depend on the columns and the predicates of the scan.
-	stats     *winnowpb.Stats
-	matches   int64              // rows that have met the predicates
-	bad       []textvalue.Unread // examples of values that became NULL
-	unreadIn  []string           // summarized columns with a bad value in any row, even a rejected one
-	fractions []bool             // by decoded column: numbers have lost their fractions; nil: none
-	zoned     bool               // timestamps were converted to UTC
+	stats    *winnowpb.Stats
+	matches  int64              // rows that have met the predicates
+	bad      []textvalue.Unread // examples of values that became NULL
+	unreadIn []string           // summarized columns with a bad value in any row, even a rejected one
+	losses   []warning.Code     // by decoded column: what its values have lost, or ""; nil: nothing
+	zoned    bool               // timestamps were converted to UTC
 
 	skipping fileSkipping
 

@@ -108,13 +108,15 @@ func (s *scan) warnOfRecords(f *openFile, warn warning.Func) {
 // warnOfValues warns of values that were not read as they stand in the file.
 func (s *scan) warnOfValues(f *openFile, warn warning.Func) {
 	path := f.rng.Path
-	for i, lost := range f.fractions {
-		switch name := s.columns.names[i]; {
-		case !lost:
-		case s.cols.Cols[i].Kind == colbuf.KindDate:
+	for i, lost := range f.losses {
+		switch name := s.columns.names[i]; lost {
+		case warning.LossyCast:
+			const text = "values of %s in %s are too long or too large for its type and are changed: declare a wider type"
+			warn(warning.LossyCast.Newf(text, name, path).OfColumn(name))
+		case warning.TruncatedDates:
 			const text = "dates of %s in %s are followed by text, which is ignored"
 			warn(warning.TruncatedDates.Newf(text, name, path).OfColumn(name))
-		default:
+		case warning.LostFractions:
 			const text = "numbers of %s in %s lose their fractions: declare the column as double or decimal"
 			warn(warning.LostFractions.Newf(text, name, path).OfColumn(name))
 		}
@@ -258,11 +260,11 @@ func (s *scan) flushCounts() {
 	}
 	f.stats.BadUtf8 += c.BadUTF8
 	for i, name := range s.columns.names {
-		if s.cols.Cols[i].LostFractions() {
-			if f.fractions == nil {
-				f.fractions = make([]bool, len(s.columns.names))
+		if cut := s.cols.Cols[i].Truncated(); cut != nil {
+			if f.losses == nil {
+				f.losses = make([]warning.Code, len(s.columns.names))
 			}
-			f.fractions[i] = true
+			f.losses[i] = cut.Loss()
 		}
 		f.zoned = f.zoned || s.cols.Cols[i].Zoned()
 		if n := s.cols.BadValues(i); n > 0 {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -351,8 +352,31 @@ func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) er
 	for _, g := range p.open.groups {
 		p.open.total += f.GroupRows(g)
 	}
+	if p.open.total > 0 {
+		p.warnOfNames(f.Names(), rng.Path)
+	}
 	return nil
 }
+
+// warnOfNames warns if a file lacks a needed column and has one that the table lacks. If it has no such column, the
+// table got the needed one later.
+func (p *parquetScan) warnOfNames(names []string, path string) {
+	lacked := slices.IndexFunc(p.want, func(c parquet.Column) bool { return !slices.Contains(names, c.Name) })
+	if lacked < 0 {
+		return
+	}
+	declared := map[string]bool{"__index_level_0__": true} // the row numbers of pandas
+	for _, c := range slices.Concat(p.spec.DataColumns, p.spec.PartitionColumns) {
+		declared[strings.ToLower(c.Name)] = true
+	}
+	unknown := slices.DeleteFunc(names, func(name string) bool { return declared[name] })
+	if name := p.want[lacked].Name; len(unknown) > 0 {
+		p.warn(warning.MissingColumn.Newf("%s has no column %s, which is NULL there, but has %s",
+			path, name, strings.Join(unknown, ", ")).InFile(path).OfColumn(name))
+	}
+}
+
+func (p *parquetScan) warn(w warning.Warning) { p.env.Counters.Warn(w.OnTable(p.spec.Table)) }
 
 // slowSource wraps a Parquet source so that the task releases its execution slot while it waits for I/O.
 type slowSource struct {
@@ -372,7 +396,7 @@ func (p *parquetScan) unfit(w warning.Warning) error {
 			WithHint("without %s such values are NULL", p.bad.cause())
 	}
 	w.Text += "; such values are NULL"
-	p.env.Counters.Warn(w.OnTable(p.spec.Table))
+	p.warn(w)
 	return nil
 }
 
@@ -396,6 +420,9 @@ func (p *parquetScan) closeRange() error {
 		return nil
 	}
 	p.open = nil
+	for _, w := range r.rows.Changed() {
+		p.warn(w)
+	}
 	err := r.rows.Close()
 	r.stop()
 	r.stats.BytesRead = r.rows.BytesRead()
