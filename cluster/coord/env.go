@@ -9,10 +9,12 @@ import (
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/pathtables"
 	"github.com/winnowdb/winnow/cluster/systables"
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // bindEnv returns the environment in which the names of a query are resolved.
@@ -31,6 +33,9 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 			s.LocalOnly = db + "." + table
 		}
 		return rows, err
+	}
+	env.CheckStored = func(d dialect.Dialect, sql string, warn warning.Func) error {
+		return s.conn.Session.CheckStoredVariables(d, sql, s.syntax, warn)
 	}
 	s.Guesses.Cache = s.InferenceCache()
 	paths := pathtables.Resolver{

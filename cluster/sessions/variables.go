@@ -3,6 +3,7 @@ package sessions
 import (
 	"slices"
 
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -24,13 +25,27 @@ func (s *Session) CheckVariables(text string, st ast.Statement, warn warning.Fun
 		places = slices.DeleteFunc(places, func(at diag.Span) bool { return at.Start < outer.Name.Span().End })
 		_, st, _ = s.Executed(outer) // running it reports the error
 	}
+	return s.reportUndefined(text, places, st, "define it with SET or --hivevar", warn)
+}
+
+// CheckStoredVariables is like CheckVariables for the text of a view or function that st uses.
+func (s *Session) CheckStoredVariables(d dialect.Dialect, text string, st ast.Statement, warn warning.Func) error {
+	switch st.(type) {
+	case nil, *ast.Show, *ast.Describe: // no rows are computed
+		return nil
+	}
+	return s.reportUndefined(text, parse.Undefined(d, text), st, "define it and create its view or function again", warn)
+}
+
+func (s *Session) reportUndefined(text string, places []diag.Span, st ast.Statement, remedy string, warn warning.Func) error {
 	if len(places) == 0 {
 		return nil
 	}
-	const remedy = "define it with SET or --hivevar, or write concat('$', '{…}') for that text"
+	remedy += ", or write concat('$', '{…}') for that text"
 	variable := text[places[0].Start:places[0].End]
 	if removesRows(st, s.ForStatement().Settings) {
-		return diag.At(places[0], diag.Unknown, "the variable %s has no value, so nothing was changed", variable).WithHint(remedy)
+		return diag.At(places[0], diag.Unknown, "the variable %s has no value, so nothing was changed", variable).
+			WithHint("%s", remedy)
 	}
 	warn(warning.UndefinedVariable.Newf("the variable %s has no value, and is taken as text: %s", variable, remedy))
 	return nil

@@ -39,6 +39,8 @@ type Env struct {
 	WantParam func(index int, t arrow.DataType)
 	// Parse parses the text of a view, or of a macro's body as "select body", in the dialect in which it was written.
 	Parse func(d dialect.Dialect, sql string) (ast.Statement, error)
+	// CheckStored may refuse the text of a view or macro that the statement uses, or warn about it. It may be nil.
+	CheckStored func(d dialect.Dialect, sql string, warn warning.Func) error
 	// Virtual returns the rows of a table that is in no catalog, such as information_schema.tables, or nil if there is no such table. The
 	// IDs are ignored. The rows are Values, or a new Scan. Names are in lower case. Virtual may be nil.
 	Virtual func(database, table string) (logical.Node, error)

@@ -228,7 +228,7 @@ func (p *exprContext) expand(m *catalog.Macro, e *ast.Call) (expr.Expr, error) {
 
 // macroBody parses the body of m, which is one expression.
 func (p *exprContext) macroBody(m *catalog.Macro) (ast.Expr, error) {
-	stmt, err := p.b.env.ParseStored(dialect.Hive, "select "+m.Body)
+	stmt, err := p.b.useStored(dialect.Hive, "select "+m.Body)
 	if err != nil {
 		return nil, err
 	}

@@ -49,6 +49,15 @@ func (e *Env) ParseStored(d dialect.Dialect, text string) (ast.Statement, error)
 	return st, err
 }
 
+// useStored is like Env.ParseStored for a text that becomes a part of the statement.
+func (b *binder) useStored(d dialect.Dialect, text string) (ast.Statement, error) {
+	st, err := b.env.ParseStored(d, text)
+	if err == nil && b.env.CheckStored != nil {
+		err = b.env.CheckStored(d, text, b.warn)
+	}
+	return st, err
+}
+
 // comparisons are the functions whose operands exactParams converts.
 var comparisons = []string{"=", "!=", "<>", "<", "<=", ">", ">=", "<=>", "in"}
 

@@ -371,7 +371,7 @@ func (b *binder) viewQuery(t *catalog.Table) (logical.Node, error) {
 	written, _ := dialect.Named(t.View.Dialect)
 	written.Database = cmp.Or(strings.ToLower(t.View.Database), t.Database)
 	written.Alias, written.TrinoForms = t.View.Catalog, t.View.TrinoForms
-	stmt, err := b.env.ParseStored(written, t.View.Text)
+	stmt, err := b.useStored(written, t.View.Text)
 	if err != nil {
 		return nil, err
 	}
