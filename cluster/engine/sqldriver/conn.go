@@ -22,13 +22,18 @@ func (c *conn) QueryContext(ctx context.Context, query string, named []driver.Na
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	result, err := c.session.Query(ctx, query, args...)
+	running, cancel := context.WithCancel(ctx)
+	result, err := c.session.Query(running, query, args...)
 	if err != nil {
 		cancel()
 		return nil, err
 	}
-	return &rows{ctx: ctx, cancel: cancel, session: c.session, result: result}, nil
+	r := &rows{ctx: running, cancel: cancel, session: c.session, result: result}
+	if late := ctx.Err(); late != nil && result.Schema().NumFields() == 0 {
+		// database/sql would report the bare error of the context, and the caller would repeat a write.
+		return nil, errors.Join(fmt.Errorf("winnow: %w, but the statement has taken effect", late), r.Close())
+	}
+	return r, nil
 }
 
 func (c *conn) ExecContext(ctx context.Context, query string, named []driver.NamedValue) (driver.Result, error) {

@@ -1,7 +1,9 @@
 package sqldriver_test
 
 import (
+	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -210,4 +212,23 @@ func TestRefusedNames(t *testing.T) {
 			t.Errorf("%s: %v", dsn, err)
 		}
 	}
+}
+
+// endedLate is a context whose end comes too late to stop a statement.
+type endedLate struct{ context.Context }
+
+func (endedLate) Err() error { return context.Canceled }
+
+func TestWriteThatOutlivesItsContext(t *testing.T) {
+	bothWays(t, "", func(t *testing.T, db *sql.DB) {
+		exec(t, db, "create table late (a int)")
+		err := db.QueryRowContext(endedLate{context.Background()}, "insert into late values (1)").Scan()
+		if !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "has taken effect") {
+			t.Errorf("got %v", err)
+		}
+		var n int
+		if err := db.QueryRow("select count(*) from late").Scan(&n); err != nil || n != 1 {
+			t.Errorf("got %d rows, %v", n, err)
+		}
+	})
 }
