@@ -5,6 +5,7 @@
 package discover
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -39,10 +40,50 @@ func Walk(ctx context.Context, set *connectors.Set, t *catalog.Table, prune cata
 	return tree.all(ctx)
 }
 
+// Probe is like Walk, but lists at most limit folders of each level. It prefers those that have none of the known
+// partitions, and then the last ones, where new partitions usually appear.
+func Probe(
+	ctx context.Context, set *connectors.Set, t *catalog.Table, prune catalog.Pruner, known [][]catalog.Value, limit int,
+) (*Found, error) {
+	tree, err := folderTree(set, t, prune)
+	if err != nil {
+		return nil, err
+	}
+	tree.choose = func(level []Node) []Node {
+		if len(level) <= limit {
+			return level
+		}
+		hasKnown := map[string]bool{}
+		for _, values := range known {
+			hasKnown[t.PartitionName(values[:len(level[0].Values)])] = true
+		}
+		slices.SortFunc(level, func(a, b Node) int { return slices.CompareFunc(b.Values, a.Values, asNumbers) })
+		var fresh, others []Node
+		for _, n := range level {
+			if hasKnown[t.PartitionName(n.Values)] {
+				others = append(others, n)
+			} else {
+				fresh = append(fresh, n)
+			}
+		}
+		fresh = fresh[:min(len(fresh), max(limit/2, limit-len(others)))] // they may all be dropped partitions
+		return append(fresh, others...)[:limit]
+	}
+	return tree.all(ctx)
+}
+
+// asNumbers orders values so that 10 follows 9.
+func asNumbers(a, b catalog.Value) int {
+	return cmp.Or(len(a.Text)-len(b.Text), strings.Compare(a.Text, b.Text))
+}
+
 // all lists the whole tree, level by level.
 func (tr *Tree) all(ctx context.Context) (*Found, error) {
 	found := &Found{}
 	for level, depth := tr.Roots, 0; len(level) > 0; depth++ {
+		if tr.choose != nil && !level[0].Partition {
+			level = tr.choose(level)
+		}
 		below := make([][]Node, len(level))
 		tr.skipped = ""
 		g, listing := errgroup.WithContext(ctx)

@@ -27,9 +27,10 @@ type Tree struct {
 	set      *connectors.Set
 	prune    catalog.Pruner // nil: all nodes are wanted
 	selector *connectors.Selector
-	layout   *layout.Layout // nil: the folders are named key=value
-	warn     warning.Func   // may be nil
-	sparing  bool           // few folders will be listed, so a store should not list ahead
+	layout   *layout.Layout      // nil: the folders are named key=value
+	warn     warning.Func        // may be nil
+	sparing  bool                // few folders will be listed, so a store should not list ahead
+	choose   func([]Node) []Node // the folders of a level that are listed; nil: all
 
 	mu       sync.Mutex
 	warnings warning.List

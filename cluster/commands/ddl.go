@@ -163,6 +163,9 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 		}
 		replace.New.Location = old
 	}
+	if _, moves := st.Action.(*ast.SetLocation); moves {
+		replace.New = s.adoptLocation(ctx, replace.New)
+	}
 	if err := s.checkProjection(ctx, replace.Old, replace.New); err != nil {
 		return err
 	}

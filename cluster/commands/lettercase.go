@@ -37,18 +37,45 @@ func (t *transaction) checkCase(ctx context.Context) error {
 			}
 		}
 	}
-	names := folderNames{}
+	names, byLower := folderNames{}, map[string]string{}
 	for _, folder := range slices.Sorted(maps.Keys(folders)) {
 		other, err := names.twin(ctx, t.s.Set, folder)
 		if err != nil {
 			return err
 		}
+		if first := byLower[strings.ToLower(folder)]; first != "" && wouldMeet(t.s.Set, first, folder) {
+			other = path.Base(first)
+		}
+		byLower[strings.ToLower(folder)] = folder
 		if other != "" {
 			return diag.Errorf(diag.Exists, "the partitions %s and %s would share a folder, because the file system ignores letter case",
 				other, path.Base(folder)).WithHint("write the values with lower(), or store the table on a case-sensitive volume")
 		}
 	}
 	return nil
+}
+
+// wouldMeet reports whether two new folders, whose values differ only in case, would be one. The nearest folder above
+// them that has letters in its name shows how the disk treats case.
+func wouldMeet(set *connectors.Set, a, b string) bool {
+	store, _ := set.Store(a) // twin reports the error
+	disk, ok := store.(connectors.FolderChecker)
+	if !ok || disk.HasFolder(a) || disk.HasFolder(b) {
+		return false
+	}
+	for folder := a; folder != ""; folder = parent(folder) {
+		name := path.Base(folder)
+		if hasLetters := strings.ToUpper(name) != strings.ToLower(name); hasLetters && disk.HasFolder(folder) {
+			return inBothCases(disk, folder)
+		}
+	}
+	return false
+}
+
+// inBothCases reports whether folder is found by its name in upper case and in lower case.
+func inBothCases(disk connectors.FolderChecker, folder string) bool {
+	above, name := path.Split(folder)
+	return disk.HasFolder(above+strings.ToUpper(name)) && disk.HasFolder(above+strings.ToLower(name))
 }
 
 // folderNames caches the names in folders.
@@ -65,8 +92,7 @@ func (n folderNames) twin(ctx context.Context, set *connectors.Set, folder strin
 		return "", err
 	}
 	above, name := path.Split(folder)
-	ignoresCase := disk.HasFolder(above+strings.ToUpper(name)) && disk.HasFolder(above+strings.ToLower(name))
-	if !ignoresCase {
+	if !inBothCases(disk, folder) {
 		return "", nil
 	}
 	if n[above] == nil {

@@ -36,11 +36,14 @@ func (s *Statement) alterPartitions(ctx context.Context, st *ast.AlterTable) err
 		if err != nil {
 			return err
 		}
-		next := old
-		if next.Location, err = s.env.Locate(a.Location, a.Span()); err != nil {
+		next := []catalog.PartitionSpec{old}
+		if next[0].Location, err = s.env.Locate(a.Location, a.Span()); err != nil {
 			return err
 		}
-		return s.applyTo(ctx, t, []string{old.Location}, catalog.ReplacePartition{Database: t.Database, Name: t.Name, Old: old.Values, New: next})
+		if err := s.adopt(ctx, t, next); err != nil {
+			return err
+		}
+		return s.applyTo(ctx, t, []string{old.Location}, catalog.ReplacePartition{Database: t.Database, Name: t.Name, Old: old.Values, New: next[0]})
 	case *ast.ExchangePartition:
 		return s.exchangePartition(ctx, t, a)
 	}
@@ -151,6 +154,9 @@ func (s *Statement) addPartitions(ctx context.Context, t *catalog.Table, a *ast.
 	}
 	if t.Found {
 		s.warnUnlisted(ctx, t, change)
+	}
+	if err := s.adopt(ctx, t, change.Partitions); err != nil {
+		return err
 	}
 	changes, err := s.withAddedBy(ctx, t, change, append(listed(t), change))
 	if err != nil {

@@ -65,6 +65,9 @@ func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
 	}
 	added, dropped := 0, 0
 	if st.Repair && st.Add && len(missing) > 0 {
+		if err := s.adoptFormats(ctx, t, missing); err != nil {
+			return Outcome{}, err
+		}
 		if err := s.env.WarnUnreadable(ctx, t, missing); err != nil {
 			return Outcome{}, err
 		}

@@ -47,6 +47,7 @@ func (s *Statement) warnLateRows(ctx context.Context, scan *logical.Scan) {
 	if declared := filter.Time.Notice == ""; declared {
 		name = ast.QuoteTable(t.Database, t.Name)
 	}
+	t.Disk = s.executor.Cache // also without winnow.cache, because each lead is checked against its file
 	leads := t.LateFiles()
 	for _, file := range slices.Sorted(maps.Keys(leads)) {
 		lead := leads[file]

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -35,13 +36,24 @@ func (s *Statement) warnUnread(ctx context.Context, scan *logical.Scan) error {
 	return cmp.Or(err, context.Cause(ctx))
 }
 
+// probedFolders is how many folders of each level a query lists in a remote store to find unregistered ones.
+const probedFolders = 16
+
 // warnUnregistered warns if scan would read a further folder, had it been registered.
 func (s *Statement) warnUnregistered(ctx context.Context, scan *logical.Scan) {
 	t := scan.Pruned.Filter.Asked
 	if t.PathPartitioned() || !t.ExpectsNewFolders() {
 		return
 	}
-	found, err := discover.Walk(catalog.ForNames(ctx), s.stores, t, scan.Pruned.Filter.Partitions)
+	limit := probedFolders
+	if connectors.Scheme(catalog.Canonical(t.Location)) == "" {
+		limit = math.MaxInt
+	}
+	var read [][]catalog.Value
+	for _, p := range scan.Pruned.Partitions {
+		read = append(read, p.Values)
+	}
+	found, err := discover.Probe(catalog.ForNames(ctx), s.stores, t, scan.Pruned.Filter.Partitions, read, limit)
 	if err != nil {
 		return
 	}
@@ -67,7 +79,8 @@ func (s *Statement) warnUnregistered(ctx context.Context, scan *logical.Scan) {
 	for _, p := range all {
 		note(p.Values, p.Location)
 	}
-	if folder := s.lastWithFiles(ctx, scan, slices.DeleteFunc(unread, isKnown)); folder != "" {
+	unread = slices.DeleteFunc(unread, isKnown)
+	if folder := s.lastWithFiles(ctx, scan, unread[max(0, len(unread)-limit):]); folder != "" {
 		s.Warn(warning.UnregisteredFolder.Newf("folders such as %s are not read, because they are not registered: "+
 			"run ALTER TABLE %s ADD PARTITION or MSCK REPAIR TABLE, or set 'winnow.partitions'='list' to ignore them",
 			folder, t.FullName()).OnTable(t.FullName()).InFile(folder))

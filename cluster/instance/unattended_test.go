@@ -113,6 +113,7 @@ func TestPartitionsThatDifferInCase(t *testing.T) {
 	for _, sql := range []string{
 		"insert into t values (3, 'us')", "insert overwrite table t partition (c = 'us') values (3)",
 		"alter table t add partition (c = 'Us')", "insert into t values (3, 'de'), (4, 'DE')",
+		"alter table t add partition (c = 'FR') partition (c = 'fr')",
 	} {
 		p.fails(sql, "ignores letter case")
 	}
@@ -137,4 +138,21 @@ func TestInterruptedWrite(t *testing.T) {
 		}
 		p.has("t", rows)
 	}
+}
+
+// TestUnregisteredAmongMany has more folders in a bucket than a query lists.
+func TestUnregisteredAmongMany(t *testing.T) {
+	enginetest.StartBucket(t)
+	p := processIn(t, t.TempDir())
+	p.do(`create external table t (a int) partitioned by (d int, h int) location 's3://b/t';
+		insert into t select 1, n, 0 from (select explode(sequence(2, 40)) n) x; msck repair table t`)
+	for _, day := range []int{1, 40} {
+		p.warnsOf("select * from t")
+		p.do(fmt.Sprintf("insert overwrite directory 's3://b/t/d=%d/h=1' select 1", day))
+		p.warnsOf("select * from t", warning.UnregisteredFolder)
+		p.do("msck repair table t")
+	}
+	p.do("insert overwrite directory 's3://b/t/d=5/h=1' select 1")
+	p.warnsOf("select * from t") // beyond the limit
+	p.warnsOf("select * from t where d < 10", warning.UnregisteredFolder)
 }
