@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -368,6 +369,9 @@ func (p *parquetScan) warnOfNames(names []string, path string) {
 	declared := map[string]bool{"__index_level_0__": true} // the row numbers of pandas
 	for _, c := range slices.Concat(p.spec.DataColumns, p.spec.PartitionColumns) {
 		declared[strings.ToLower(c.Name)] = true
+	}
+	for name := range strings.SplitSeq(property.DroppedColumns.Get(p.spec.Properties), ",") {
+		declared[name] = true
 	}
 	unknown := slices.DeleteFunc(names, func(name string) bool { return declared[name] })
 	if name := p.want[lacked].Name; len(unknown) > 0 {
