@@ -9,12 +9,10 @@ import (
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/pathtables"
 	"github.com/winnowdb/winnow/cluster/systables"
-	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // bindEnv returns the environment in which the names of a query are resolved.
@@ -34,9 +32,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 		}
 		return rows, err
 	}
-	env.CheckStored = func(d dialect.Dialect, sql string, warn warning.Func) error {
-		return s.conn.Session.CheckStoredVariables(d, sql, s.syntax, warn)
-	}
+	env.CheckStored = s.conn.Session.StoredChecker(s.syntax)
 	s.Guesses.Cache = s.InferenceCache()
 	paths := pathtables.Resolver{
 		Set: s.conn.coord.cfg.Set, Source: s.Source, Guesses: &s.Guesses, Env: s.Env, Warn: s.Warn,

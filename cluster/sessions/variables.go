@@ -28,13 +28,15 @@ func (s *Session) CheckVariables(text string, st ast.Statement, warn warning.Fun
 	return s.reportUndefined(text, places, st, "define it with SET or --hivevar", warn)
 }
 
-// CheckStoredVariables is like CheckVariables for the text of a view or function that st uses.
-func (s *Session) CheckStoredVariables(d dialect.Dialect, text string, st ast.Statement, warn warning.Func) error {
+// StoredChecker returns a function like CheckVariables for the texts of the views and functions that st uses, or nil.
+func (s *Session) StoredChecker(st ast.Statement) func(dialect.Dialect, string, warning.Func) error {
 	switch st.(type) {
 	case nil, *ast.Show, *ast.Describe: // no rows are computed
 		return nil
 	}
-	return s.reportUndefined(text, parse.Undefined(d, text), st, "define it and create its view or function again", warn)
+	return func(d dialect.Dialect, text string, warn warning.Func) error {
+		return s.reportUndefined(text, parse.Undefined(d, text), st, "define it and create its view or function again", warn)
+	}
 }
 
 func (s *Session) reportUndefined(text string, places []diag.Span, st ast.Statement, remedy string, warn warning.Func) error {
