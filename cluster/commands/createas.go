@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
@@ -16,13 +17,20 @@ import (
 
 // createAs runs CREATE TABLE … AS SELECT. The table appears with all its rows, or not at all.
 func (s *Statement) createAs(ctx context.Context, st *ast.CreateTable) error {
-	n, err := bind.Query(s.env.Bind, st.As)
+	n, meanings, err := bind.StoredQuery(s.env.Bind, st.As)
 	if err != nil {
 		return err
 	}
 	t, err := s.env.CreateTable(st, n.Fields())
 	if err != nil {
 		return err
+	}
+	from, err := sourceFields(n, t, st.Columns)
+	if err != nil {
+		return err
+	}
+	for i, c := range t.AllColumns() {
+		meanings[from[i]].Keep(t, c)
 	}
 	if err := s.checkTimeColumn(ctx, nil, t, nil); err != nil {
 		return err
@@ -34,7 +42,7 @@ func (s *Statement) createAs(ctx context.Context, st *ast.CreateTable) error {
 		if n, err = s.Offload(ctx, n); err != nil {
 			return err
 		}
-		if n, err = s.inOrder(n, t, st.Columns); err != nil {
+		if n, err = s.inOrder(n, t, st.Columns, meanings...); err != nil {
 			return err
 		}
 		to := target{table: t, dynamic: len(t.Partition), location: strings.TrimSuffix(t.Location, "/")}
@@ -61,15 +69,14 @@ func (s *Statement) createAs(ctx context.Context, st *ast.CreateTable) error {
 	})
 }
 
-// inOrder returns a projection of n that matches the columns of t in order and type: data columns first, then partition columns. The last argument holds
-// the names that the statement assigns to the leading columns of n.
-func (s *Statement) inOrder(n logical.Node, t *catalog.Table, names []ast.ColumnDef) (logical.Node, error) {
+// sourceFields returns the index in n of each column of t: data columns first, then partition columns. names are those
+// that the statement assigns to the leading columns of n.
+func sourceFields(n logical.Node, t *catalog.Table, names []ast.ColumnDef) (from []int, err error) {
 	fields := slices.Clone(n.Fields())
 	for i, c := range names {
 		fields[i].Name = c.Name.Name
 	}
 	used := make([]bool, len(fields))
-	p := &logical.Project{Input: n}
 	data := len(t.Columns)
 	for i, c := range t.AllColumns() {
 		at := -1
@@ -83,8 +90,27 @@ func (s *Statement) inOrder(n logical.Node, t *catalog.Table, names []ast.Column
 			return nil, diag.Errorf(diag.Internal, "no column for %s", c.Name)
 		}
 		used[at] = true
-		f := fields[at]
-		e, err := s.assign(f.Column(diag.Span{}), t, c)
+		from = append(from, at)
+	}
+	return from, nil
+}
+
+// inOrder returns a projection of n that matches the columns of t in order and type. meanings has one entry for each
+// column of n, or none.
+func (s *Statement) inOrder(n logical.Node, t *catalog.Table, names []ast.ColumnDef, meanings ...bind.Meaning,
+) (logical.Node, error) {
+	from, err := sourceFields(n, t, names)
+	if err != nil {
+		return nil, err
+	}
+	p, fields := &logical.Project{Input: n}, n.Fields()
+	for i, c := range t.AllColumns() {
+		f := fields[from[i]]
+		var value expr.Expr = f.Column(diag.Span{})
+		if meanings != nil {
+			value = meanings[from[i]].Operand(value, c.Type)
+		}
+		e, err := s.assign(value, t, c)
 		if err != nil {
 			return nil, err
 		}

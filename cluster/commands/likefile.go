@@ -35,7 +35,7 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 	if err != nil {
 		return nil, diag.Place(err, st.LikeFile.Span())
 	}
-	if st.LikeFile.Format.Given() && found.What != infer.Parquet().What {
+	if st.LikeFile.Format.Given() && found.Family != infer.FormatParquet {
 		return nil, diag.At(st.LikeFile.Span(), diag.BadFile, "%s is %s, not Parquet", st.LikeFile.Path, found.What)
 	}
 	out, err := found.Create()

@@ -254,6 +254,12 @@ func warnOfTotals(stats *winnowpb.Stats) {
 		const text = "%s not UTF-8: for files from Windows, set 'serialization.encoding'='windows-1252' in SERDEPROPERTIES"
 		found.Add(warning.NotUTF8.Newf(text, what).InFile(file).Counting(n))
 	}
+	for _, h := range stats.Headers {
+		if w, ok := op.HeaderWarning(h, stats.Headers); ok {
+			found.Add(w)
+		}
+	}
+	stats.Headers = nil
 	stats.Warn(found...)
 }
 

@@ -220,6 +220,7 @@ func replayed(split *winnowpb.Split, stats *winnowpb.Stats) *winnowpb.Stats {
 		BytesDecoded: stats.BytesDecoded, RowsRead: stats.RowsRead, RowsOut: stats.RowsOut,
 		BadRows: stats.BadRows, BadValues: stats.BadValues, ExtraFields: stats.ExtraFields, LongLines: stats.LongLines, BadUtf8: stats.BadUtf8,
 		Bad: stats.Bad, BadTexts: stats.BadTexts, CodedWarnings: stats.CodedWarnings, Strays: stats.Strays,
+		Headers: stats.Headers,
 	}
 }
 

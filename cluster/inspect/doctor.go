@@ -184,6 +184,19 @@ func guessedProperties(g *infer.Guess) map[string]string {
 	return out
 }
 
+// hasOwnFinding reports whether the checks of the format cover e.
+func (d *doctor) hasOwnFinding(e Fault) bool {
+	switch e.Code {
+	case warning.RowAsHeader, warning.WrongDelimiter:
+		return true
+	case warning.HeaderAsData:
+		return e.Line <= max(1, d.headerLines)
+	case warning.CommentLines: // each of them is a bad record
+		return true
+	}
+	return e.Column != "" && e.Line > 0 && e.Line <= d.headerLines
+}
+
 // faults reads the files and reports each kind of error once.
 func (d *doctor) faults(ctx context.Context) error {
 	type kind struct{ column, reason string }
@@ -199,7 +212,7 @@ func (d *doctor) faults(ctx context.Context) error {
 		k := kind{e.Column, e.Reason}
 		mend := "select * from " + ast.QuoteName(d.t.Database) + "." + "`" + d.t.Name + "$errors`"
 		switch {
-		case e.Column != "" && e.Line <= d.headerLines: // the header has its own finding
+		case d.hasOwnFinding(e):
 			return
 		case e.Column != "" && strings.EqualFold(strings.TrimSpace(e.Text), e.Column):
 			k, header = repeated, cmp.Or(header, e.Record)
@@ -212,6 +225,9 @@ func (d *doctor) faults(ctx context.Context) error {
 		}
 		if groups[k] == nil {
 			groups[k] = &group{first: fmt.Sprintf("%s line %d, byte %d: %q", f.Path, e.Line, e.Offset, e.Text), mend: mend}
+			if e.Line == 0 && e.Text != "" {
+				groups[k].first = f.Path
+			}
 			order = append(order, k)
 		}
 		groups[k].n++

@@ -85,8 +85,9 @@ func (t Table) errorBatches(ctx context.Context, yield func(arrow.Record) bool) 
 			wanted = yield(rec)
 		}
 	}
+	var seen headers
 	for _, f := range files {
-		err := t.FaultsOf(ctx, f.Object, func(e Fault) bool {
+		err := t.faultsAmong(ctx, f.Object, &seen, func(e Fault) bool {
 			appendFault(b, f.Path, e)
 			flushAt(batchRows)
 			return wanted
@@ -96,6 +97,11 @@ func (t Table) errorBatches(ctx context.Context, yield func(arrow.Record) bool) 
 			return err
 		}
 	}
+	for path, e := range seen.faults {
+		appendFault(b, path, e)
+		flushAt(batchRows)
+	}
+	flushAt(1)
 	return context.Cause(ctx)
 }
 

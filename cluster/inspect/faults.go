@@ -33,18 +33,20 @@ type Fault struct {
 // faultText is the maximum number of bytes of text in a Fault.
 const faultText = 200
 
-// eachFault reads a file of the table that spec describes from the beginning, and passes every fault to the callback until the callback returns false. A
+// eachFault reads a file of the table that spec describes from the beginning, and passes every fault to file.record until that returns false. A
 // damaged file is reported as a fault too. An error means that the table's definition is wrong.
-func eachFault(spec serde.Spec, t *serde.Table, path string, raw io.Reader, each func(Fault) bool) error {
+func eachFault(spec serde.Spec, file *fileFaults, raw io.Reader) error {
+	t, path, each := file.table, file.path, file.record
 	if t.Format.Name == serde.ParquetName {
 		return diag.Errorf(diag.Unsupported, "cannot check %s for parse errors: it is a Parquet file, whose values are typed", path)
 	}
-	in, err := t.OpenInput(path, raw, warning.Discard)
+	in, err := t.OpenInput(path, raw, file.warn)
 	if err != nil {
 		each(Fault{Code: warning.DamagedFile, Reason: err.Error()})
 		return nil
 	}
 	defer in.Close()
+	file.checkColumns(spec, in.Unknown)
 	lines := &lineCounter{src: in, line: 1}
 	r := t.NewReader()
 	r.Reset(lines, textfile.Range{End: math.MaxInt64, Header: t.Header, Footer: t.Footer})
@@ -54,8 +56,12 @@ func eachFault(spec serde.Spec, t *serde.Table, path string, raw io.Reader, each
 	}
 	for {
 		c, err := r.Next()
+		if err == nil {
+			file.checkChunk(c)
+		}
 		switch {
 		case errors.Is(err, io.EOF):
+			file.checkEnd(r)
 			return nil
 		case err != nil:
 			each(Fault{
@@ -63,6 +69,8 @@ func eachFault(spec serde.Spec, t *serde.Table, path string, raw io.Reader, each
 				Code: warning.DamagedFile, Reason: "the file cannot be read further: " + err.Error(),
 			})
 			return nil
+		case t.IsFinalNewline(c):
+			continue
 		case c.Long:
 			long := Fault{
 				Line: lines.at(c.Offset), Offset: c.Offset, Text: shownText(c.Data),
@@ -78,9 +86,15 @@ func eachFault(spec serde.Spec, t *serde.Table, path string, raw io.Reader, each
 			if !c.Single {
 				rec, n = t.Framing.Next(b, true)
 			}
+			if t.MayEndWithTotals() {
+				file.last, file.lastAt = append(file.last[:0], rec...), off
+			}
 			found, err := f.faults(rec)
 			if err != nil {
 				return err
+			}
+			if len(found) == 0 && t.IsHeader(rec, r.HeaderLine()) {
+				found = []Fault{{Code: warning.HeaderAsData, Reason: "the line is a header", Text: shownText(rec)}}
 			}
 			for _, fault := range found {
 				fault.Line, fault.Offset, fault.Record = lines.at(off), off, shownText(rec)
@@ -96,6 +110,7 @@ func eachFault(spec serde.Spec, t *serde.Table, path string, raw io.Reader, each
 // faultFinder decodes records one by one and reports their faults.
 type faultFinder struct {
 	whole   bool // a record of the file had all fields, so those that lack some are faults; else the table got a column later
+	table   *serde.Table
 	names   []string
 	types   []arrow.DataType
 	decoder serde.Decoder
@@ -105,7 +120,7 @@ type faultFinder struct {
 }
 
 func newFaultFinder(spec serde.Spec, t *serde.Table) (*faultFinder, error) {
-	f := &faultFinder{types: t.Types}
+	f := &faultFinder{table: t, types: t.Types}
 	need, plain := serde.Need{}, spec
 	plain.Columns = nil
 	for i, c := range spec.Columns {
@@ -138,7 +153,7 @@ func (f *faultFinder) faults(rec []byte) (out []Fault, err error) {
 	if err := f.decoder.Decode(rec, f.cols); err != nil {
 		return nil, err
 	}
-	if len(bytes.TrimSpace(rec)) == 0 && len(f.names) > 1 {
+	if f.table.IsBlankLine(rec) {
 		return []Fault{{Code: warning.BlankLines, Reason: "the line is blank"}}, nil
 	}
 	few := f.cols.Counts.FewFields
@@ -158,6 +173,7 @@ func (f *faultFinder) faults(rec []byte) (out []Fault, err error) {
 		{f.cols.Counts.BadUTF8, warning.NotUTF8, "the text is not UTF-8"},
 		{f.cols.Counts.Unclosed, warning.UnclosedQuote, "the record ends within quotes or after an escape character"},
 		{f.cols.Counts.StrayQuotes, warning.QuotesKept, "the record has quotes that RFC 4180 does not allow"},
+		{f.cols.Counts.LostEscapes, warning.LostEscapes, "a value loses an escape character that escapes nothing"},
 		{f.cols.Counts.TrailingText, warning.TrailingText, "there is text after the JSON value"},
 	} {
 		if of.n > 0 {

@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -129,9 +130,24 @@ func (t Table) Faults(ctx context.Context, each func(f File, e Fault, alike int)
 
 // FaultsOf reads one file of t and passes every fault to the callback, until the callback returns false.
 func (t Table) FaultsOf(ctx context.Context, o connectors.Object, each func(Fault) bool) error {
-	return t.open(ctx, o, func(spec serde.Spec, table *serde.Table, r io.Reader) error {
-		return eachFault(spec, table, o.Path, r, func(e Fault) bool { return ctx.Err() == nil && each(e) })
+	return t.faultsAmong(ctx, o, &headers{}, each)
+}
+
+// faultsAmong is like FaultsOf, and adds the header of the file to seen.
+func (t Table) faultsAmong(ctx context.Context, o connectors.Object, seen *headers, each func(Fault) bool) error {
+	file := &fileFaults{path: o.Path, listed: map[warning.Code]bool{}}
+	file.each = func(e Fault) bool { return ctx.Err() == nil && each(e) }
+	err := t.open(ctx, o, func(spec serde.Spec, table *serde.Table, r io.Reader) error {
+		file.table = table
+		return eachFault(spec, file, r)
 	})
+	isRead := err == nil && !file.stopped && !file.listed[warning.DamagedFile]
+	if isRead && len(file.last) > 0 && file.table.IsCalledTotal(file.last) {
+		err = t.open(ctx, o, file.checkTotals)
+	}
+	file.flush()
+	seen.add(file)
+	return err
 }
 
 // open opens o, a file of t, and calls read with the table's format and a reader of the file's raw bytes.

@@ -276,7 +276,12 @@ func (t *Table) guess(ctx context.Context, files []connectors.Object, head []byt
 	if e == brief {
 		t.samples = infer.Abridged(t.samples, briefBytes)
 	}
-	return infer.Infer(t.samples, t.options), nil
+	g := infer.Infer(t.samples, t.options)
+	isPart := func(s infer.Sample) bool { return !s.Whole }
+	if len(t.samples) < len(files) || slices.ContainsFunc(t.samples, isPart) {
+		g.AllowFractions()
+	}
+	return g, nil
 }
 
 // sampleFiles returns the samples of the files that can be read, and the last error of the others.
@@ -347,7 +352,7 @@ func (t *Table) add(ctx context.Context, found []evidence) (changed bool, err er
 		return false, nil
 	}
 	before := t.definition()
-	err = t.setGuess(infer.Infer(t.samples, t.options))
+	err = t.setGuess(infer.Infer(t.samples, t.options).AllowFractions())
 	return t.definition() != before, err
 }
 

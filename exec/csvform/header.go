@@ -138,3 +138,14 @@ func distinct(r Row) bool {
 	}
 	return (len(seen)-1)*4 >= r.filled()*3
 }
+
+// Mentions reports whether name, a result of Name, is a usual one or contains that of a column.
+func (k Known) Mentions(name string) bool {
+	for word := range strings.SplitSeq(name, "_") {
+		isColumn := func(c Declared) bool { return len(word) > 1 && SameName(word, c.Name) }
+		if slices.ContainsFunc(k.Columns, isColumn) {
+			return true
+		}
+	}
+	return strings.Contains(usualNames, " "+name+" ")
+}

@@ -115,6 +115,9 @@ func MergeStats(dst, src *winnowpb.Stats) {
 		mergeBad(dst, b)
 	}
 	dst.Warn(src.WarningList()...)
+	for _, h := range src.Headers {
+		mergeHeader(dst, h)
+	}
 	for _, s := range src.Strays {
 		mergeStray(dst, s)
 	}

@@ -3,6 +3,7 @@ package serde
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -20,7 +21,7 @@ func (t *Table) checkHead(path string, head []byte, warn warning.Func) bool {
 	if !t.Lines() || len(head) == 0 {
 		return false
 	}
-	l := headCheck{t: t, csv: t.Format.Name == "csv", sep: t.sep, columns: len(t.spec.Columns)}
+	l := t.newHeadCheck()
 	l.sample(head)
 	l.checkSkipped(path, warn)
 	if len(l.lines) == 0 {
@@ -34,7 +35,7 @@ func (t *Table) checkHead(path string, head []byte, warn warning.Func) bool {
 			"them", path))
 	}
 	if l.sep == 0 {
-		if l.blanks > 0 && l.columns > 1 {
+		if l.blanks > 0 && l.blankLine {
 			warn(BlankLines(path))
 		}
 		return l.comments > 0
@@ -50,7 +51,7 @@ func (t *Table) checkHead(path string, head []byte, warn warning.Func) bool {
 	}
 	l.readFields()
 	header, names := l.header()
-	if l.blanks > l.blanksAbove(header) && l.columns > 1 {
+	if l.blanks > l.blanksAbove(header) && l.blankLine {
 		warn(BlankLines(path))
 	}
 	n := l.headerLines(header)
@@ -63,6 +64,10 @@ func (t *Table) checkHead(path string, head []byte, warn warning.Func) bool {
 		warn(warning.HeaderAsData.Newf("the first line of %s looks like a header: %s", path, headerAdvice(n)))
 	case n > 1:
 		warn(warning.HeaderAsData.Newf("the first %d lines of %s are titles and a header: %s", n, path, headerAdvice(n)))
+	}
+	repeats := func(line firstLine) bool { return bytes.Equal(line.text, l.skipped) }
+	if n == 0 && slices.ContainsFunc(l.lines, repeats) && t.IsHeader(l.skipped, l.skipped) {
+		warn(warning.HeaderAsData.Newf("the header of %s is repeated among its rows: run winnow doctor", path))
 	}
 	switch {
 	case l.quoted && !l.csv:
@@ -102,12 +107,21 @@ func (t *Table) EndsBlank(b []byte) bool {
 	if last == '\r' && n > 2 {
 		last = b[n-3]
 	}
-	if last != '\n' && (last != t.sep || t.sep == 0) || !t.Lines() { // the common case: the line ends with text
+	if last != '\n' || !t.Lines() { // the common case: the line ends with text
 		return false
 	}
-	skip := t.ignored()
-	line := b[bytes.LastIndexByte(b[:n-1], '\n')+1:]
-	return !skip.Blank && skip.IsBlank(line)
+	return !t.skipsBlank
+}
+
+// IsBlankLine reports whether rec has neither text nor the separators of a row of empty values.
+func (t *Table) IsBlankLine(rec []byte) bool {
+	return len(t.spec.Columns) > 1 && textfile.Ignored{}.IsBlank(rec) && bytes.IndexByte(rec, t.sep) < 0
+}
+
+// IsFinalNewline reports whether c is only the line break that follows the last record delimiter of a file.
+func (t *Table) IsFinalNewline(c textfile.Chunk) bool {
+	_, delimited := t.Framing.(textfile.ExactEnd)
+	return delimited && c.Single && (string(c.Data) == "\n" || string(c.Data) == "\r\n")
 }
 
 // Unclosed returns the warning about records that end within quotes or after an escape character. The result is a format string that takes the file's
@@ -132,17 +146,17 @@ func (t *Table) Lines() bool {
 	return false
 }
 
-// separator returns the byte that separates the table's fields; 0 if the format has no such byte.
-func (t *Table) separator() byte {
+// punctuation returns the bytes that separate and quote the table's fields; 0 if the format has no such byte.
+func (t *Table) punctuation() (sep, quote byte) {
 	switch t.Format.Name {
 	case "csv":
 		if c, err := newCSVChars(t.spec.props); err == nil {
-			return c.sep
+			return c.sep, c.quote
 		}
 	case "delimited":
-		return delimitedSeparator(t.spec.props)
+		return delimitedSeparator(t.spec.props), 0
 	}
-	return 0
+	return 0, 0
 }
 
 func delimitedSeparator(p props) byte {
@@ -172,11 +186,16 @@ type headCheck struct {
 	lines      []firstLine // the first lines with text that are no comments
 	skipped    []byte      // the last of the lines that the table skips as its header
 	blanks     int         // number of lines without text
+	blankLine  bool        // one of them has no separator either
 	hashes     int         // number of the table's header lines that begin with #
 	comments   int         // number of comment lines
 	quoted     bool        // some fields begin and end with a quote
 	separators int         // number of separators, without those before a quote
 	spaced     int         // number of these separators that are followed by a space
+}
+
+func (t *Table) newHeadCheck() headCheck {
+	return headCheck{t: t, csv: t.Format.Name == "csv", sep: t.sep, columns: len(t.spec.Columns)}
 }
 
 // firstLine is one of the first lines of a file.
@@ -217,6 +236,7 @@ func (l *headCheck) sample(head []byte) {
 			}
 		case skip.IsBlank(line):
 			blanks++
+			l.blankLine = l.blankLine || l.t.IsBlankLine(line)
 		case line[0] == '#':
 			comments = append(comments, line)
 		default:
@@ -295,8 +315,8 @@ func countOutside(line []byte, sep byte) int {
 
 // cutField returns the first field of line and the text after it. Quotes are removed if the format has them.
 func (l *headCheck) cutField(line []byte) (field, rest []byte, more bool) {
-	if l.csv && len(line) > 1 && line[0] == '"' {
-		if n := bytes.IndexByte(line[1:], '"') + 1; n > 0 && (n+1 == len(line) || line[n+1] == l.sep) {
+	if l.csv && len(line) > 1 && line[0] == l.t.quote {
+		if n := bytes.IndexByte(line[1:], l.t.quote) + 1; n > 0 && (n+1 == len(line) || line[n+1] == l.sep) {
 			return line[1:n], line[min(n+2, len(line)):], n+1 < len(line)
 		}
 	}
@@ -400,7 +420,7 @@ func (l *headCheck) blanksAbove(n int) int {
 // Misplaced looks for a column whose position in the header line differs from its position in the table. It returns a message fragment that names the
 // column and both positions, or "" if there is no such column.
 func (t *Table) Misplaced(header []byte) string {
-	l := headCheck{t: t, csv: t.Format.Name == "csv", sep: t.sep, columns: len(t.spec.Columns)}
+	l := t.newHeadCheck()
 	if l.sep == 0 || len(header) == 0 || t.detector != nil && t.detector.Header {
 		return ""
 	}

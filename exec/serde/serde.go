@@ -196,6 +196,7 @@ type Table struct {
 	Forms      int
 	spec       *spec
 	sep        byte // see separator
+	quote      byte // around fields; 0 if the format has none
 	files      textfile.Opener
 	skipsBlank bool
 	known      csvform.Known // see Known
@@ -219,7 +220,7 @@ func (f *Format) Open(in Spec) (*Table, error) {
 		return nil, err
 	}
 	t := &Table{Format: f, Envelope: f.envelopeOf(s.props), Types: s.types, spec: s}
-	t.sep = t.separator()
+	t.sep, t.quote = t.punctuation()
 	if t.Framing, err = s.framing(f); err != nil {
 		return nil, err
 	}

@@ -5,10 +5,12 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // This file checks whether the lines that a table skips are rows.
@@ -43,6 +45,59 @@ func (l *headCheck) whySkippedIsData() string {
 		return v.Reason()
 	}
 	return ""
+}
+
+// SkippedHeader describes the last line that was skipped as a header, for comparison with those of other files. It
+// returns nil if the line is a title, or if files may differ. The caller adds the table and the file.
+func (t *Table) SkippedHeader(line []byte) *winnowpb.Header {
+	if t.sep == 0 || t.detector != nil || t.HasDirectives() || t.ignored().IsBlank(line) {
+		return nil
+	}
+	line = bytes.TrimRight(line, "\r\n")
+	l, known := t.newHeadCheck(), t.Known()
+	row := l.row(line)
+	if len(row.Fields) < l.columns {
+		return nil
+	}
+	v := known.Judge(row, nil)
+	h := &winnowpb.Header{Columns: int32(l.columns), Named: v.Header && v.Named > 0}
+	for _, field := range row.Fields {
+		h.Names = append(h.Names, csvform.Name(field))
+	}
+	hasNames := v.Named+v.Words > 0 || slices.ContainsFunc(h.Names, known.Mentions)
+	h.MayBeRow = !hasNames && t.readsAsRow(line)
+	return h
+}
+
+// IsHeader reports whether rec names all columns, or repeats the line that was skipped as the header of its file.
+func (t *Table) IsHeader(rec, skipped []byte) bool {
+	l := t.newHeadCheck()
+	if l.sep == 0 || l.columns < 2 || t.ignored().IsBlank(rec) {
+		return false
+	}
+	rec = bytes.TrimPrefix(rec, []byte("\ufeff"))
+	repeats := bytes.Equal(rec, bytes.TrimRight(skipped, "\r\n"))
+	if first, _, _ := l.cutField(rec); !repeats && !csvform.SameName(colbuf.String(first), t.spec.Columns[0].Name) {
+		return false
+	}
+	v := t.Known().Judge(l.row(rec), nil)
+	isData := v.Sure && !v.Header
+	return v.Named == l.columns || (repeats && !isData)
+}
+
+// MisplacedColumn returns the warning for a result of Table.Misplaced.
+func MisplacedColumn(path, where string) warning.Warning {
+	const text = "the header of %s has %s: fields are read by position, so declare the columns in the file's order"
+	return warning.HeaderMismatch.Newf(text, path, where)
+}
+
+// CheckEmptyRows warns of the rows without values that r has skipped, unless the user has asked for that. inferred
+// says that the user did not define the table.
+func (t *Table) CheckEmptyRows(path string, r *textfile.Reader, inferred bool, warn warning.Func) {
+	if n := r.EmptyRows(); n > 0 && (inferred || t.skipsBlank && !property.SkipBlank.Get(t.spec.props)) {
+		warn(warning.EmptyRows.Newf("%d rows without any value in %s are skipped: "+
+			"a table with '%s'='true' does so without a warning", n, path, property.SkipBlank.Key).Counting(n))
+	}
 }
 
 // CheckFooter warns if the table skips a row as its footer, because the real footer is blank and is ignored. Early
@@ -91,6 +146,3 @@ func (t *Table) readsAsRow(rec []byte) bool {
 	isOneField := t.sep != 0 && len(t.Types) > 1 && bytes.IndexByte(rec, t.sep) < 0
 	return faults == 0 && values > 0 && !isOneField
 }
-
-// GuessesBlankRows reports whether rows without values are skipped although the table does not ask for that.
-func (t *Table) GuessesBlankRows() bool { return t.skipsBlank && !property.SkipBlank.Get(t.spec.props) }

@@ -79,18 +79,19 @@ type Env struct {
 
 // Query binds a query. The output fields have the names of the result's columns. An expression without an alias is named by its position: _c0, _c1, and
 // so on. If two columns have the same name, they are disambiguated with a table name prefix or a numeric suffix.
-func Query(env *Env, q *ast.Query) (logical.Node, error) {
-	b := newBinder(env)
+func Query(env *Env, q *ast.Query) (logical.Node, error) { return newBinder(env).topQuery(q) }
+
+func (b *binder) topQuery(q *ast.Query) (logical.Node, error) {
 	b.noteTime(q)
 	n, err := b.query(q, queryCtx{top: true})
 	if err != nil {
 		return nil, err
 	}
 	n = b.addressesAsText(n)
-	if !env.Shown || !b.d.NamesAsTyped {
+	if !b.env.Shown || !b.d.NamesAsTyped {
 		n = b.uniqueNames(n)
 	}
-	if env.Shown {
+	if b.env.Shown {
 		n = titled(n)
 	}
 	return b.finish(n)

@@ -61,7 +61,7 @@ func (b *binder) aggregateCall(f *funcs.Aggregate, e *ast.Call, p *exprContext) 
 	if err != nil {
 		return call, err
 	}
-	f, args = b.aggregateValues(f, args)
+	args = b.aggregateValues(f, args)
 	call.Name = f.Name
 	bound, err := f.Bind(expr.Args(args))
 	if err != nil {

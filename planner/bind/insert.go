@@ -374,7 +374,7 @@ func (b *binder) toColumns(t *ast.InsertTarget, out *Target, n logical.Node) (*l
 		f := logical.Field{Name: c.Name, T: c.Type}
 		if from[i] >= 0 {
 			src := fields[from[i]]
-			value := b.storedValue(src.Column(at), c.Type)
+			value := b.castOperand(src.Column(at), c.Type, warnOfWords)
 			e, err = expr.NewCast(value, c.Type, at)
 			if err != nil {
 				return nil, diag.At(at, diag.Type, "column %q of %s is %s, but the query returns %s", c.Name, out.Table.FullName(),

@@ -7,6 +7,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -25,6 +26,7 @@ type mostly struct {
 	path           string            // the name of the column, and those of fields
 	props          map[string]string // of its table
 	typ            arrow.DataType    // nil for a struct
+	whole          bool              // the numbers have no fractions
 	point, formats string            // how the values are written; "": as in SQL
 }
 
@@ -38,16 +40,76 @@ func newMostly(props map[string]string, path string, t arrow.DataType) *mostly {
 	if name == "" || !datatype.IsText(t) {
 		return nil
 	}
+	if m.whole = name == "bigint"; m.whole {
+		name = "double"
+	}
 	m.typ = mostlyTypes[name]
+	own := property.Notation.For(path).Get(props)
 	if datatype.IsNumeric(m.typ) {
-		m.point = props[property.DecimalSeparator.Key]
+		m.point = cmp.Or(own, props[property.DecimalSeparator.Key])
 	} else {
-		m.formats = cmp.Or(props[property.ColumnFormats.For(path).Key], props[property.TimestampFormats.Key])
+		m.formats = cmp.Or(own, props[property.ColumnFormats.For(path).Key], props[property.TimestampFormats.Key])
 	}
 	return m
 }
 
-// mostlyTypes has the type for each value of property.Mostly.
+// describe is the reverse of newMostly: it adds the properties for a column or field of a new table, unless it has some.
+func (m *mostly) describe(props map[string]string, path string, t arrow.DataType) {
+	if m == nil {
+		return
+	}
+	if st, ok := t.(*arrow.StructType); ok {
+		for _, f := range st.Fields() {
+			newMostly(m.props, m.path+"."+f.Name, f.Type).describe(props, path+"."+f.Name, f.Type)
+		}
+	}
+	if _, stated := property.Mostly.For(path).Text(props); stated || m.typ == nil || !datatype.IsText(t) {
+		return
+	}
+	name, _, _ := strings.Cut(datatype.Name(m.exactType()), "(")
+	props[property.Mostly.For(path).Key] = name
+	if notation := cmp.Or(m.point, m.formats); notation != "" {
+		props[property.Notation.For(path).Key] = notation
+	}
+}
+
+// exactType returns the type of sums and extremes. Other uses allow for fractions, which a later file may have.
+func (m *mostly) exactType() arrow.DataType {
+	if m.whole {
+		return datatype.BigInt
+	}
+	return m.typ
+}
+
+// Meaning says how queries compute with a column of a result, beyond what its type says.
+type Meaning struct{ mostly *mostly }
+
+// Keep sets the properties by which the column c of the new table t has that meaning.
+func (m Meaning) Keep(t *catalog.Table, c catalog.Column) {
+	if t.Props == nil && m.mostly != nil {
+		t.Props = map[string]string{}
+	}
+	m.mostly.describe(t.Props, c.Name, c.Type)
+}
+
+// Operand returns what to convert in the place of x, the column, to store it as the type t.
+func (m Meaning) Operand(x expr.Expr, t arrow.DataType) expr.Expr {
+	return m.mostly.operand(x, t, warnOfWords)
+}
+
+// StoredQuery is like Query, but also returns the meaning of each column, for a table that stores the result.
+func StoredQuery(env *Env, q *ast.Query) (n logical.Node, meanings []Meaning, err error) {
+	b := newBinder(env)
+	if n, err = b.topQuery(q); err != nil {
+		return nil, nil, err
+	}
+	for _, f := range n.Fields() {
+		meanings = append(meanings, Meaning{b.mostly[f.ID]})
+	}
+	return n, meanings, nil
+}
+
+// mostlyTypes has the types for the values of property.Mostly.
 var mostlyTypes = map[string]arrow.DataType{
 	"double": datatype.Double, "decimal": datatype.Decimal(datatype.MaxPrecision, 6), "boolean": datatype.Bool,
 	"date": datatype.Date, "timestamp": datatype.Timestamp,
@@ -103,6 +165,7 @@ func (m *mostly) joined(o *mostly) *mostly {
 		return cmp.Or(m, o)
 	}
 	both := *m
+	both.whole = m.whole && o.whole
 	both.point = cmp.Or(m.point, o.point)
 	if (m.point == ",") != (o.point == ",") {
 		both.point = ""
@@ -183,24 +246,22 @@ func (b *binder) asValue(x expr.Expr, rule wordRule) expr.Expr {
 
 // castOperand is asValue for the operand of a cast to t.
 func (b *binder) castOperand(x expr.Expr, t arrow.DataType, rule wordRule) expr.Expr {
+	return b.mostlyText(x).operand(x, t, rule)
+}
+
+func (m *mostly) operand(x expr.Expr, t arrow.DataType, rule wordRule) expr.Expr {
 	isTime := func(t arrow.DataType) bool { return datatype.IsTimestamp(t) || t.ID() == arrow.DATE32 }
-	switch m := b.mostlyText(x); {
-	case m == nil:
+	switch {
+	case m == nil || !datatype.IsText(x.Type()):
 		return x
+	case datatype.IsNumeric(m.typ) && datatype.IsInteger(t): // the cast or the writer decides about fractions
+		return m.read(x, mostlyTypes["decimal"], rule)
 	case datatype.IsNumeric(m.typ) && datatype.IsNumeric(t): // a double in between would lose digits
 		return m.read(x, t, rule)
 	case isTime(m.typ) && isTime(t), m.typ.ID() == arrow.BOOL && (t.ID() == arrow.BOOL || datatype.IsNumeric(t)):
 		return m.read(x, m.typ, rule)
 	}
 	return x
-}
-
-// storedValue is castOperand for a value that is stored as t. It keeps fractions, whose loss the writer reports.
-func (b *binder) storedValue(x expr.Expr, t arrow.DataType) expr.Expr {
-	if datatype.IsInteger(t) {
-		t = mostlyTypes["decimal"]
-	}
-	return b.castOperand(x, t, warnOfWords)
 }
 
 // withValues applies castOperand to the casts in e, which include those that functions add to their arguments.
@@ -268,19 +329,19 @@ func (b *binder) scalarValues(name string, args []expr.Expr) []expr.Expr {
 	return args
 }
 
-// aggregateValues is like scalarValues. The greatest and the least value are returned as they are written.
-func (b *binder) aggregateValues(f *funcs.Aggregate, args []expr.Expr) (*funcs.Aggregate, []expr.Expr) {
+// aggregateValues is like scalarValues.
+func (b *binder) aggregateValues(f *funcs.Aggregate, args []expr.Expr) []expr.Expr {
 	last := len(args) - 1
 	if last < 0 || b.mostlyText(args[last]) == nil {
-		return f, args
+		return args
 	}
-	switch name := b.usualName(f.Name); name {
-	case "max", "min":
-		return b.aggregateNamed(name + "_by"), append(args, b.asValue(args[last], warnOfWords))
-	case "sum", "avg", "max_by", "min_by":
+	switch m := b.mostlyText(args[last]); b.usualName(f.Name) {
+	case "max", "min", "sum":
+		args[last] = m.read(args[last], m.exactType(), warnOfWords)
+	case "avg", "max_by", "min_by":
 		args[last] = b.asValue(args[last], warnOfWords)
 	}
-	return f, args
+	return args
 }
 
 // byValues returns keys that sort such columns by their values. The words follow them in either direction.

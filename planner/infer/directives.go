@@ -24,7 +24,7 @@ func directives(s Sample) *Guess {
 	var names, fields []string
 	var places []int // of the fields that the last directive names
 	var values [][]cell
-	g, sep := &Guess{What: "a log that names its fields"}, " "
+	g, sep := &Guess{What: "a log that names its fields", Family: "log of directives"}, " "
 	lines := linesOf(s.Text)
 	for _, l := range lines {
 		if l.text[0] == '#' {

@@ -50,7 +50,7 @@ func withEmbeddedTimes(g *Guess, s Sample) *Guess {
 			return l
 		}
 	}
-	if g.delimited && !strings.HasSuffix(g.What, "blanks") {
+	if g.delimited && !g.spaced {
 		for _, c := range g.Columns {
 			if shapes, n := shapesIn(c.values[:min(len(c.values), notedValues)]); n*2 > min(g.Records, notedValues) {
 				g.setTable(property.EventTime.Key, c.Name+"; regex=("+shapes+")")
@@ -169,7 +169,7 @@ func timedLines(s Sample) *Guess {
 	shapes, _ := shapesIn(cellsOf(timed))
 	const prefix = `[^\n]{0,160}?`
 	pattern := `(?:(` + prefix + `)[ \[(<]*(` + shapes + `)[\])>]?` + between + `)?(.*)`
-	g := &Guess{What: "a log of messages", SerDe: regexSerDe}
+	g := &Guess{What: "a log of messages", Family: "log of messages", SerDe: regexSerDe}
 	g.set(property.Regex.Key, pattern)
 	if label := paragraphLabel(linesOf(s.Text)); label != "" {
 		g.setTable(property.RecordStart.Key, regexp.QuoteMeta(label))

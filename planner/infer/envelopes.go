@@ -71,6 +71,10 @@ func unwrapped(samples []Sample, o Options) *Guess {
 			continue
 		}
 		g.What, g.SerDe, g.Enriched = w.what, serde.EnvelopeName, !o.Plain
+		g.Family = "in " + w.Name
+		if w.Format == envelope.TimedCompose {
+			g.Family = "in " + envelope.Compose.Name
+		}
 		g.Props = slices.Insert(g.Props, 0, Prop{property.Envelope.Key, w.Name})
 		g.setTable(property.SkipBlank.Key, "true")
 		if g.Enriched {

@@ -36,6 +36,7 @@ type Sample struct {
 // Guess is the table definition inferred from samples.
 type Guess struct {
 	What      string // the format in words, such as "CSV with a header"
+	Family    string // identifies the format, whatever further fields or payloads it has
 	Log       string // the name of STORED AS LOG; "" if it is none
 	SerDe     string // the class of ROW FORMAT SERDE; "" for DELIMITED, or with Log
 	Handler   string // the name of STORED BY, in the place of a SerDe
@@ -55,6 +56,7 @@ type Guess struct {
 	formats   LineFormats       // of a log in which several mix
 	voted     bool              // the layout of a log is that of most entries only
 	delimited bool              // the records are fields between delimiters
+	spaced    bool              // they are words between spaces, without a header
 }
 
 // Prop is one property.
@@ -98,7 +100,7 @@ func (g *Guess) setTable(key, value string) { g.Table = append(g.Table, Prop{key
 const parquetSerDe = "org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerDe"
 
 // Parquet returns the table definition for Parquet files. The caller adds the columns, which are in the files.
-func Parquet() *Guess { return &Guess{What: "Parquet", SerDe: parquetSerDe} }
+func Parquet() *Guess { return &Guess{What: "Parquet", Family: FormatParquet, SerDe: parquetSerDe} }
 
 // Infer returns the table for samples of the files in a folder. It never fails: the result for an unknown format is a table of lines, with a note.
 func Infer(samples []Sample, o Options) *Guess {
@@ -147,8 +149,7 @@ func (g *Guess) Kind() string {
 	case g.Log != "":
 		return g.Log
 	}
-	kind, _, _ := strings.Cut(g.What, " with ")
-	return kind
+	return g.Family
 }
 
 // kindBytes is the number of bytes at the start of a file that determine its kind.
@@ -306,7 +307,8 @@ func withNewlines(text []byte) []byte {
 
 // lines returns a table with one row per line, for text in no known format.
 func lines(text []byte) *Guess {
-	g := &Guess{What: LinesKind, SerDe: "lines", Columns: []Column{{Name: "line", Type: "string", Sure: 100}}}
+	g := &Guess{What: "lines of text", Family: LinesKind, SerDe: "lines"}
+	g.Columns = []Column{{Name: "line", Type: "string", Sure: 100}}
 	g.Records = bytes.Count(text, []byte{'\n'})
 	g.Notes = append(g.Notes, warning.Inferred.New("unsure: these lines fit no known format; each becomes one string"))
 	return g

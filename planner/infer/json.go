@@ -28,7 +28,7 @@ func jsonTable(samples []Sample, stated bool) *Guess {
 	if !slices.ContainsFunc(files, func(f jsonFile) bool { return f.isJSON() || stated && len(f.good) > 0 }) {
 		return malformedJSON(samples[0])
 	}
-	g := &Guess{What: "JSON", SerDe: jsonSerDe}
+	g := &Guess{What: "JSON", Family: JSONKind, SerDe: jsonSerDe}
 	t := &jsonTyper{g: g}
 	top := t.survey(files)
 	t.columns(top)
@@ -229,12 +229,15 @@ func (t *jsonTyper) typeOf(p *jsonPlace, at unseenKey) (typ, note string) {
 
 // mostlyName returns the value of property.Mostly for a path with values of several types, or "".
 func (p *jsonPlace) mostlyName() string {
+	hasPoint := func(s string) bool { return strings.Contains(s, ".") } // a number may be in quotes
 	numeric := 2*p.numerals > p.scalars && (p.kinds&jsonBoolean == 0 || p.numbers.before > 1 || p.numbers.fraction)
 	switch {
 	case p.kinds&(jsonArray|jsonObject) != 0:
 		return ""
 	case numeric && p.numbers.before > safeDigits:
 		return "decimal"
+	case numeric && !p.numbers.fraction && !p.numbers.noBigint && !slices.ContainsFunc(p.examples, hasPoint):
+		return "bigint"
 	case numeric:
 		return "double"
 	case p.kinds&jsonBoolean != 0:

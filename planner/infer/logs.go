@@ -23,6 +23,7 @@ type Log struct {
 	SerDe   string
 	Props   []Prop
 	Table   []Prop
+	kin     string // its Guess.Family, if that does not follow from its first name
 	pattern string // of an entry; its groups are the columns
 	// head is set if the last column is a message. An entry is then head, pattern and the message, which captures the rest from the point where an entry
 	// deviates.
@@ -87,7 +88,7 @@ var logFormats = []Log{
 		Props: []Prop{{"timestamp.formats", clfPattern}},
 	},
 	{
-		Names: []string{"vhost"}, What: "the access log of a web server with several hosts",
+		Names: []string{"vhost"}, kin: "nginx variant", What: "the access log of a web server with several hosts",
 		Columns: append(columnsOf("virtual_host string"), combined("client_ip")...),
 		pattern: `([^\s,]+) ([\d.]{7,15}|[0-9a-f]*:[0-9a-f:]+|\S+\.\S+) (\S+) (\S+) ` + clfTime + ` ` + request + ` (\d{3}|-) (\S+)(?: ` + quotedText + ` ` + quotedText + `)?`,
 		Props:   []Prop{{"timestamp.formats", clfPattern}}, open: true,
@@ -154,7 +155,8 @@ var logFormats = []Log{
 		Props: []Prop{{"timestamp.formats", "EEE MMM dd HH:mm:ss yyyy,EEE MMM  d HH:mm:ss yyyy"}},
 	},
 	{
-		Names: []string{"cri"}, What: "a container's log", Columns: columnsOf("time timestamp, stream string, tag string, message string"),
+		Names: []string{"cri"}, kin: "in cri",
+		What: "a container's log", Columns: columnsOf("time timestamp, stream string, tag string, message string"),
 		head: isoTime + ` `, pattern: `(stdout|stderr) ([PF]) ?`,
 	},
 	{
@@ -212,7 +214,8 @@ var logFormats = []Log{
 		Props: []Prop{{"timestamp.formats", "yyyy-MM-dd HH:mm:ss.SSSZ"}}, Table: []Prop{{"comment.prefix", "Timestamp "}},
 	},
 	{
-		Names: []string{"syslog"}, What: "syslog", Columns: columnsOf("time string, host string, program string, pid bigint, message string"),
+		Names: []string{"syslog"}, kin: "syslog",
+		What: "syslog", Columns: columnsOf("time string, host string, program string, pid bigint, message string"),
 		head: `(?:<\d+>)?(\w{3} [ \d]?\d [\d:]{8}|\d{4}-\d\d-\d\dT\S+) (\S+) ?`, pattern: `([^\s:\[]+|[^:\[\n]+?)(?:\[(\d+)\])?: ?`,
 		unlike: compileOnce(`^(?:\w{3} +\d+ )?\S+ +(?:\[|(?:\S+ +)?[^\s:]*\b(?:` + levels + `)\b|` + anyLevels + ` )`),
 		start:  `(?:<\d+>)?(?:\w{3} [ \d]?\d [\d:]{8}|\d{4}-\d\d-\d\dT\S+) `,
@@ -423,7 +426,7 @@ func (l *Log) table(entries []line) *Guess {
 	if l.plausible != nil && !l.plausible(groups) {
 		return nil
 	}
-	g := &Guess{What: l.What, Table: slices.Clone(full.Table), Records: len(entries), log: l}
+	g := &Guess{What: l.What, Family: l.family(), Table: slices.Clone(full.Table), Records: len(entries), log: l}
 	if len(others) == 0 {
 		g.matched = slices.Clip(entries)
 	}
@@ -515,4 +518,12 @@ func shorten(s string) string {
 		return string(r[:60]) + "…"
 	}
 	return s
+}
+
+// family returns the Guess.Family of the log.
+func (l *Log) family() string {
+	if l.kin != "" || l.Names == nil {
+		return l.kin
+	}
+	return l.Names[0] + " variant" // the name itself is the kind of the unchanged format
 }

@@ -457,7 +457,7 @@ func (l *entryLayout) withOwnStamp(entries []line) *entryLayout {
 // guess returns the table for the sample s. If pairs is set, the key=value pairs in the messages become additional columns.
 func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 	entries := entriesOf(s.Text, l.start())
-	g := &Guess{What: "a log of messages", SerDe: regexSerDe, Records: len(entries), voted: !l.agreed}
+	g := &Guess{What: "a log of messages", Family: "log of messages", SerDe: regexSerDe, Records: len(entries), voted: !l.agreed}
 	g.setTable(property.RecordStart.Key, l.start())
 	if !s.plain && w3cHeader().Match(s.Text) {
 		g.setTable(property.CommentPrefix.Key, "#")

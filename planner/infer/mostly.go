@@ -75,6 +75,9 @@ func firstOdd(c Column) string {
 // setMostly records that c is a string only because of values such as odd, and that the others have the type typ.
 func (c *Column) setMostly(typ, odd string) {
 	c.Mostly, c.Tell = []Prop{{Value: typ}}, true
+	if isPlainNumber(typ) {
+		typ = "a number"
+	}
 	c.Note = fmt.Sprintf("unsure: is a string, since one value is %q, but is computed with and sorted as %s",
 		shorten(odd), typ)
 }
@@ -106,17 +109,33 @@ func isOtherTime(text string, _ byte) bool {
 	return numbers == 2
 }
 
-// mostlyName returns the value of property.Mostly for a column most of whose values are those of c. Numbers are doubles
-// if these can hold them, because the sample does not show that no fraction follows.
+// mostlyName returns the value of property.Mostly for a column most of whose values are those of c.
 func mostlyName(c *Column) string {
 	isShort := func(s string) bool { return len(s) <= textvalue.SafeDigits }
 	switch {
 	case c.Type == "boolean" || c.Type == "double" || isTime(c.Type):
 		return c.Type
+	case c.Type == "bigint" && all(c.values, isShort):
+		return c.Type
 	case all(c.values, isShort):
 		return "double"
 	}
 	return "decimal"
+}
+
+func isPlainNumber(mostly string) bool { return mostly == "bigint" || mostly == "double" }
+
+// AllowFractions is for a sample that is only a part of the data. A scan does not check the numbers in a string column,
+// so it cannot correct the guess that all of them are integers.
+func (g *Guess) AllowFractions() *Guess {
+	for _, c := range g.Columns {
+		for i, m := range c.Mostly {
+			if m.Value == "bigint" {
+				c.Mostly[i].Value = "double"
+			}
+		}
+	}
+	return g
 }
 
 // mostlyProps returns the properties by which queries compute with such columns.
@@ -137,7 +156,7 @@ func (g *Guess) castPlainNumbers() {
 		return
 	}
 	for i := range g.Columns {
-		if c := &g.Columns[i]; len(c.Mostly) > 0 && c.Mostly[0].Value == "double" {
+		if c := &g.Columns[i]; len(c.Mostly) > 0 && isPlainNumber(c.Mostly[0].Value) {
 			c.Mostly, c.Note = nil, "has numbers and words, and sorts as a string until the workers are upgraded"
 		}
 	}

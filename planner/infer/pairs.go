@@ -74,7 +74,7 @@ func pairs(s Sample) *Guess {
 			return l.guess(s, true)
 		}
 	}
-	g := &Guess{What: "key=value pairs", Log: "logfmt", Records: len(lines)}
+	g := &Guess{What: "key=value pairs", Family: "log of pairs", Log: "logfmt", Records: len(lines)}
 	if start := startOfPairs(lines); start != "" && !s.plain {
 		g.setTable(property.RecordStart.Key, start)
 		lines = entriesOf(s.Text, start)

@@ -49,7 +49,7 @@ func objectTable(samples []Sample) *Guess {
 	for i, s := range samples {
 		files[i] = jsonFile{Sample: s, jsonLines: readJSONLines(s.Text, true)}
 	}
-	t := &jsonTyper{g: &Guess{What: "JSON", SerDe: "json"}}
+	t := &jsonTyper{g: &Guess{What: "JSON", Family: JSONKind, SerDe: "json"}}
 	top := t.survey(files)
 	if len(top.fields) == 0 || t.g.Log != "" {
 		return nil
@@ -167,7 +167,7 @@ func flowRecords(s Sample) *Guess {
 		return nil
 	}
 	l, _ := FindLog("vpcflow") // a name of this package
-	g := &Guess{What: l.What, SerDe: regexSerDe, Props: []Prop{{property.Regex.Key, pattern}}}
+	g := &Guess{What: l.What, Family: l.family(), SerDe: regexSerDe, Props: []Prop{{property.Regex.Key, pattern}}}
 	for _, c := range l.Columns {
 		g.Columns = append(g.Columns, Column{Name: c.Name, Type: c.Type, Sure: 100})
 	}

@@ -66,7 +66,7 @@ var addedFormats = []Log{
 // refinements are formats that only add fields to the lines of another one.
 var refinements = []Log{
 	{
-		What: "HAProxy's TCP log",
+		What: "HAProxy's TCP log", kin: "haproxy tcp",
 		Columns: columnsOf("client_ip string, client_port int, accept_date timestamp, frontend string, " +
 			"backend string, server string, tw int, tc int, tt int, bytes_read bigint, termination_state string"),
 		pattern: `[^\[]*\[\d+\]: ` + haproxyTo + `(-?\d+)/(-?\d+)/\+?(-?\d+) \+?(\d+) (\S\S) .*`,
@@ -77,7 +77,7 @@ var refinements = []Log{
 
 // forwarded is an access log whose lines follow the header of another log, such as syslog.
 var forwarded = Log{
-	What: "the access log of a web server", Columns: combined("client_ip"),
+	What: "the access log of a web server", kin: "nginx variant", Columns: combined("client_ip"),
 	pattern: `[^"]*?[ |]([\d.]{7,15}|[0-9a-f]*:[0-9a-f:]+) (\S+) (\S+) ` + clfTime + ` ` + request +
 		` (\d{3}|-) (\S+)(?: ` + quotedText + ` ` + quotedText + `)?`,
 	Props: []Prop{{property.TimestampFormats.Key, clfPattern}}, open: true,

@@ -72,7 +72,7 @@ func fieldsLog(s Sample) *Guess {
 			return nil
 		}
 	}
-	g := &Guess{What: "a log of fields separated by spaces", SerDe: regexSerDe, Records: len(entries)}
+	g := &Guess{What: "a log of fields separated by spaces", Family: "log of fields", SerDe: regexSerDe, Records: len(entries)}
 	g.set(property.Regex.Key, fieldsPattern(kinds))
 	names := make([]string, len(columns))
 	for i, c := range columns {

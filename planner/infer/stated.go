@@ -22,7 +22,7 @@ func (g *Guess) Format() string {
 		return FormatParquet
 	case g.Handler != "":
 		return FormatXLSX
-	case g.Kind() == "JSON" || g.Log == "cloudtrail":
+	case g.Kind() == JSONKind || g.Log == "cloudtrail":
 		return FormatJSON
 	case g.delimited:
 		return FormatCSV
@@ -226,7 +226,7 @@ func statedLog(s Sample, name string) *Guess {
 	if l == nil {
 		return lines(s.Text)
 	}
-	g := &Guess{What: l.What, Log: l.Names[0], Records: len(linesOf(s.Text))}
+	g := &Guess{What: l.What, Family: l.family(), Log: l.Names[0], Records: len(linesOf(s.Text))}
 	for _, c := range l.Columns {
 		g.Columns = append(g.Columns, Column{Name: c.Name, Type: c.Type, Sure: 100})
 	}

@@ -27,6 +27,7 @@ func (t *delimitedTable) guess(usual delimitedFile) *Guess {
 	if usual.layout.Header != nil {
 		g.What += ", with a header"
 	}
+	g.spaced = d.Dialect.Sep == ' ' && len(d.Columns) > 1 && usual.layout.Header == nil
 	keys, alike := map[string]int{}, map[string]int{}
 	var numbered, partly []string
 	for _, header := range d.Columns {

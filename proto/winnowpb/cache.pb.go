@@ -48,6 +48,8 @@ type Findings struct {
 	Recoded       bool                   `protobuf:"varint,20,opt,name=recoded,proto3" json:"recoded,omitempty"`                               // a record is not UTF-8, and was read as Windows-1252
 	LoneValues    bool                   `protobuf:"varint,21,opt,name=lone_values,json=loneValues,proto3" json:"lone_values,omitempty"`       // the start of the file has no delimiter of any kind, so its table once had one column
 	Named         bool                   `protobuf:"varint,22,opt,name=named,proto3" json:"named,omitempty"`                                   // the header of the file says which fields its records have
+	Header        []byte                 `protobuf:"bytes,23,opt,name=header,proto3" json:"header,omitempty"`                                  // the last line that was skipped as the header
+	BlankRecords  int64                  `protobuf:"varint,24,opt,name=blank_records,json=blankRecords,proto3" json:"blank_records,omitempty"` // those of no_delimiter that have no text
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -236,12 +238,26 @@ func (x *Findings) GetNamed() bool {
 	return false
 }
 
+func (x *Findings) GetHeader() []byte {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
+func (x *Findings) GetBlankRecords() int64 {
+	if x != nil {
+		return x.BlankRecords
+	}
+	return 0
+}
+
 var File_cache_proto protoreflect.FileDescriptor
 
 const file_cache_proto_rawDesc = "" +
 	"\n" +
 	"\vcache.proto\x12\twinnow.v1\x1a\n" +
-	"plan.proto\"\x98\x05\n" +
+	"plan.proto\"\xd5\x05\n" +
 	"\bFindings\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\x03R\x04rows\x12\x1d\n" +
 	"\n" +
@@ -270,7 +286,9 @@ const file_cache_proto_rawDesc = "" +
 	"\arecoded\x18\x14 \x01(\bR\arecoded\x12\x1f\n" +
 	"\vlone_values\x18\x15 \x01(\bR\n" +
 	"loneValues\x12\x14\n" +
-	"\x05named\x18\x16 \x01(\bR\x05namedB+Z)github.com/winnowdb/winnow/proto/winnowpbb\x06proto3"
+	"\x05named\x18\x16 \x01(\bR\x05named\x12\x16\n" +
+	"\x06header\x18\x17 \x01(\fR\x06header\x12#\n" +
+	"\rblank_records\x18\x18 \x01(\x03R\fblankRecordsB+Z)github.com/winnowdb/winnow/proto/winnowpbb\x06proto3"
 
 var (
 	file_cache_proto_rawDescOnce sync.Once

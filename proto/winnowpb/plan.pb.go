@@ -4643,6 +4643,7 @@ type Stats struct {
 	Strays        []*Stray               `protobuf:"bytes,26,rep,name=strays,proto3" json:"strays,omitempty"`                                                                                                                 // the worst one of each column and kind
 	FilesRuledOut map[string]int64       `protobuf:"bytes,27,rep,name=files_ruled_out,json=filesRuledOut,proto3" json:"files_ruled_out,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // read in partitions with TimeRange.ruled_out, by the column as Stray names it
 	CodedWarnings []*Warning             `protobuf:"bytes,28,rep,name=coded_warnings,json=codedWarnings,proto3" json:"coded_warnings,omitempty"`
+	Headers       []*Header              `protobuf:"bytes,29,rep,name=headers,proto3" json:"headers,omitempty"` // the distinct ones, for the coordinator to compare; clients do not get them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4873,6 +4874,106 @@ func (x *Stats) GetCodedWarnings() []*Warning {
 	return nil
 }
 
+func (x *Stats) GetHeaders() []*Header {
+	if x != nil {
+		return x.Headers
+	}
+	return nil
+}
+
+// Header is a line that a table has skipped as the header of a file.
+type Header struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Table         string                 `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
+	File          string                 `protobuf:"bytes,2,opt,name=file,proto3" json:"file,omitempty"`                            // the first that has it
+	Names         []string               `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`                          // its fields as column names
+	Columns       int32                  `protobuf:"varint,4,opt,name=columns,proto3" json:"columns,omitempty"`                     // of the table
+	Named         bool                   `protobuf:"varint,5,opt,name=named,proto3" json:"named,omitempty"`                         // it names a column of the table
+	Shared        bool                   `protobuf:"varint,6,opt,name=shared,proto3" json:"shared,omitempty"`                       // several files have it
+	MayBeRow      bool                   `protobuf:"varint,7,opt,name=may_be_row,json=mayBeRow,proto3" json:"may_be_row,omitempty"` // nothing in it tells it from a row
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Header) Reset() {
+	*x = Header{}
+	mi := &file_plan_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Header) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Header) ProtoMessage() {}
+
+func (x *Header) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Header.ProtoReflect.Descriptor instead.
+func (*Header) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *Header) GetTable() string {
+	if x != nil {
+		return x.Table
+	}
+	return ""
+}
+
+func (x *Header) GetFile() string {
+	if x != nil {
+		return x.File
+	}
+	return ""
+}
+
+func (x *Header) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *Header) GetColumns() int32 {
+	if x != nil {
+		return x.Columns
+	}
+	return 0
+}
+
+func (x *Header) GetNamed() bool {
+	if x != nil {
+		return x.Named
+	}
+	return false
+}
+
+func (x *Header) GetShared() bool {
+	if x != nil {
+		return x.Shared
+	}
+	return false
+}
+
+func (x *Header) GetMayBeRow() bool {
+	if x != nil {
+		return x.MayBeRow
+	}
+	return false
+}
+
 // Warning is warning.Warning.
 type Warning struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4890,7 +4991,7 @@ type Warning struct {
 
 func (x *Warning) Reset() {
 	*x = Warning{}
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4902,7 +5003,7 @@ func (x *Warning) String() string {
 func (*Warning) ProtoMessage() {}
 
 func (x *Warning) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4915,7 +5016,7 @@ func (x *Warning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Warning.ProtoReflect.Descriptor instead.
 func (*Warning) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{52}
+	return file_plan_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Warning) GetCode() string {
@@ -4990,7 +5091,7 @@ type Stray struct {
 
 func (x *Stray) Reset() {
 	*x = Stray{}
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5002,7 +5103,7 @@ func (x *Stray) String() string {
 func (*Stray) ProtoMessage() {}
 
 func (x *Stray) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5015,7 +5116,7 @@ func (x *Stray) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stray.ProtoReflect.Descriptor instead.
 func (*Stray) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{53}
+	return file_plan_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Stray) GetColumn() string {
@@ -5079,7 +5180,7 @@ type BadValues struct {
 
 func (x *BadValues) Reset() {
 	*x = BadValues{}
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5091,7 +5192,7 @@ func (x *BadValues) String() string {
 func (*BadValues) ProtoMessage() {}
 
 func (x *BadValues) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5104,7 +5205,7 @@ func (x *BadValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadValues.ProtoReflect.Descriptor instead.
 func (*BadValues) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{54}
+	return file_plan_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *BadValues) GetTable() string {
@@ -5150,7 +5251,7 @@ type NodeStats struct {
 
 func (x *NodeStats) Reset() {
 	*x = NodeStats{}
-	mi := &file_plan_proto_msgTypes[55]
+	mi := &file_plan_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5162,7 +5263,7 @@ func (x *NodeStats) String() string {
 func (*NodeStats) ProtoMessage() {}
 
 func (x *NodeStats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[55]
+	mi := &file_plan_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5175,7 +5276,7 @@ func (x *NodeStats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStats.ProtoReflect.Descriptor instead.
 func (*NodeStats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{55}
+	return file_plan_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *NodeStats) GetNode() uint32 {
@@ -5237,7 +5338,7 @@ type GroupingSets_Set struct {
 
 func (x *GroupingSets_Set) Reset() {
 	*x = GroupingSets_Set{}
-	mi := &file_plan_proto_msgTypes[59]
+	mi := &file_plan_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5249,7 +5350,7 @@ func (x *GroupingSets_Set) String() string {
 func (*GroupingSets_Set) ProtoMessage() {}
 
 func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[59]
+	mi := &file_plan_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5289,7 +5390,7 @@ type Frame_Bound struct {
 
 func (x *Frame_Bound) Reset() {
 	*x = Frame_Bound{}
-	mi := &file_plan_proto_msgTypes[60]
+	mi := &file_plan_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5301,7 +5402,7 @@ func (x *Frame_Bound) String() string {
 func (*Frame_Bound) ProtoMessage() {}
 
 func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[60]
+	mi := &file_plan_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5758,7 +5859,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04open\x18\x02 \x03(\tR\x04open\x12\x12\n" +
-	"\x04time\x18\x03 \x01(\tR\x04time\"\x95\t\n" +
+	"\x04time\x18\x03 \x01(\tR\x04time\"\xc2\t\n" +
 	"\x05Stats\x12\x14\n" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x1d\n" +
 	"\n" +
@@ -5792,13 +5893,23 @@ const file_plan_proto_rawDesc = "" +
 	"\tsummaries\x18\x19 \x03(\v2\x16.winnow.v1.FileSummaryR\tsummaries\x12(\n" +
 	"\x06strays\x18\x1a \x03(\v2\x10.winnow.v1.StrayR\x06strays\x12K\n" +
 	"\x0ffiles_ruled_out\x18\x1b \x03(\v2#.winnow.v1.Stats.FilesRuledOutEntryR\rfilesRuledOut\x129\n" +
-	"\x0ecoded_warnings\x18\x1c \x03(\v2\x12.winnow.v1.WarningR\rcodedWarnings\x1a;\n" +
+	"\x0ecoded_warnings\x18\x1c \x03(\v2\x12.winnow.v1.WarningR\rcodedWarnings\x12+\n" +
+	"\aheaders\x18\x1d \x03(\v2\x11.winnow.v1.HeaderR\aheaders\x1a;\n" +
 	"\rBadTextsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a@\n" +
 	"\x12FilesRuledOutEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xb3\x01\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xae\x01\n" +
+	"\x06Header\x12\x14\n" +
+	"\x05table\x18\x01 \x01(\tR\x05table\x12\x12\n" +
+	"\x04file\x18\x02 \x01(\tR\x04file\x12\x14\n" +
+	"\x05names\x18\x03 \x03(\tR\x05names\x12\x18\n" +
+	"\acolumns\x18\x04 \x01(\x05R\acolumns\x12\x14\n" +
+	"\x05named\x18\x05 \x01(\bR\x05named\x12\x16\n" +
+	"\x06shared\x18\x06 \x01(\bR\x06shared\x12\x1c\n" +
+	"\n" +
+	"may_be_row\x18\a \x01(\bR\bmayBeRow\"\xb3\x01\n" +
 	"\aWarning\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x14\n" +
@@ -5847,7 +5958,7 @@ func file_plan_proto_rawDescGZIP() []byte {
 }
 
 var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
+var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
 var file_plan_proto_goTypes = []any{
 	(Output_Kind)(0),         // 0: winnow.v1.Output.Kind
 	(TimeForm_Clock)(0),      // 1: winnow.v1.TimeForm.Clock
@@ -5910,22 +6021,23 @@ var file_plan_proto_goTypes = []any{
 	(*Write)(nil),            // 58: winnow.v1.Write
 	(*Run)(nil),              // 59: winnow.v1.Run
 	(*Stats)(nil),            // 60: winnow.v1.Stats
-	(*Warning)(nil),          // 61: winnow.v1.Warning
-	(*Stray)(nil),            // 62: winnow.v1.Stray
-	(*BadValues)(nil),        // 63: winnow.v1.BadValues
-	(*NodeStats)(nil),        // 64: winnow.v1.NodeStats
-	nil,                      // 65: winnow.v1.Session.SettingsEntry
-	nil,                      // 66: winnow.v1.Scan.PropertiesEntry
-	nil,                      // 67: winnow.v1.HandlerScan.PropertiesEntry
-	(*GroupingSets_Set)(nil), // 68: winnow.v1.GroupingSets.Set
-	(*Frame_Bound)(nil),      // 69: winnow.v1.Frame.Bound
-	nil,                      // 70: winnow.v1.Transform.InFormatEntry
-	nil,                      // 71: winnow.v1.Transform.OutFormatEntry
-	nil,                      // 72: winnow.v1.Write.PropertiesEntry
-	nil,                      // 73: winnow.v1.Write.HandlerPropertiesEntry
-	nil,                      // 74: winnow.v1.Stats.BadTextsEntry
-	nil,                      // 75: winnow.v1.Stats.FilesRuledOutEntry
-	nil,                      // 76: winnow.v1.Stray.FilesEntry
+	(*Header)(nil),           // 61: winnow.v1.Header
+	(*Warning)(nil),          // 62: winnow.v1.Warning
+	(*Stray)(nil),            // 63: winnow.v1.Stray
+	(*BadValues)(nil),        // 64: winnow.v1.BadValues
+	(*NodeStats)(nil),        // 65: winnow.v1.NodeStats
+	nil,                      // 66: winnow.v1.Session.SettingsEntry
+	nil,                      // 67: winnow.v1.Scan.PropertiesEntry
+	nil,                      // 68: winnow.v1.HandlerScan.PropertiesEntry
+	(*GroupingSets_Set)(nil), // 69: winnow.v1.GroupingSets.Set
+	(*Frame_Bound)(nil),      // 70: winnow.v1.Frame.Bound
+	nil,                      // 71: winnow.v1.Transform.InFormatEntry
+	nil,                      // 72: winnow.v1.Transform.OutFormatEntry
+	nil,                      // 73: winnow.v1.Write.PropertiesEntry
+	nil,                      // 74: winnow.v1.Write.HandlerPropertiesEntry
+	nil,                      // 75: winnow.v1.Stats.BadTextsEntry
+	nil,                      // 76: winnow.v1.Stats.FilesRuledOutEntry
+	nil,                      // 77: winnow.v1.Stray.FilesEntry
 }
 var file_plan_proto_depIdxs = []int32{
 	11,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
@@ -5939,7 +6051,7 @@ var file_plan_proto_depIdxs = []int32{
 	10,  // 8: winnow.v1.Case.else:type_name -> winnow.v1.Expr
 	10,  // 9: winnow.v1.When.cond:type_name -> winnow.v1.Expr
 	10,  // 10: winnow.v1.When.then:type_name -> winnow.v1.Expr
-	65,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
+	66,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
 	18,  // 12: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
 	16,  // 13: winnow.v1.Plan.session:type_name -> winnow.v1.Session
 	33,  // 14: winnow.v1.Stage.root:type_name -> winnow.v1.Node
@@ -5957,7 +6069,7 @@ var file_plan_proto_depIdxs = []int32{
 	27,  // 26: winnow.v1.Split.caching:type_name -> winnow.v1.Caching
 	28,  // 27: winnow.v1.Caching.summaries:type_name -> winnow.v1.WantedSummary
 	28,  // 28: winnow.v1.FileSummary.of:type_name -> winnow.v1.WantedSummary
-	61,  // 29: winnow.v1.FileSummary.flaws:type_name -> winnow.v1.Warning
+	62,  // 29: winnow.v1.FileSummary.flaws:type_name -> winnow.v1.Warning
 	25,  // 30: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
 	22,  // 31: winnow.v1.FileRange.time:type_name -> winnow.v1.TimeRange
 	31,  // 32: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
@@ -5985,14 +6097,14 @@ var file_plan_proto_depIdxs = []int32{
 	52,  // 54: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
 	53,  // 55: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
 	55,  // 56: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
-	66,  // 57: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
+	67,  // 57: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
 	9,   // 58: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
 	9,   // 59: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
 	35,  // 60: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
 	10,  // 61: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
 	23,  // 62: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
 	2,   // 63: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
-	67,  // 64: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
+	68,  // 64: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
 	38,  // 65: winnow.v1.Values.rows:type_name -> winnow.v1.Row
 	10,  // 66: winnow.v1.Row.values:type_name -> winnow.v1.Expr
 	10,  // 67: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
@@ -6004,7 +6116,7 @@ var file_plan_proto_depIdxs = []int32{
 	10,  // 73: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
 	10,  // 74: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
 	10,  // 75: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
-	68,  // 76: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
+	69,  // 76: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
 	41,  // 77: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
 	4,   // 78: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
 	10,  // 79: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
@@ -6020,35 +6132,36 @@ var file_plan_proto_depIdxs = []int32{
 	50,  // 89: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
 	10,  // 90: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
 	6,   // 91: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
-	69,  // 92: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
-	69,  // 93: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
+	70,  // 92: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
+	70,  // 93: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
 	7,   // 94: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
 	10,  // 95: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
 	10,  // 96: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
 	10,  // 97: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
-	70,  // 98: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
-	71,  // 99: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
+	71,  // 98: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
+	72,  // 99: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
 	45,  // 100: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
-	72,  // 101: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
+	73,  // 101: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
 	9,   // 102: winnow.v1.Write.columns:type_name -> winnow.v1.Field
-	73,  // 103: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
+	74,  // 103: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
 	59,  // 104: winnow.v1.Write.run:type_name -> winnow.v1.Run
-	63,  // 105: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
-	64,  // 106: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
-	74,  // 107: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
+	64,  // 105: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
+	65,  // 106: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
+	75,  // 107: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
 	29,  // 108: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
-	62,  // 109: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
-	75,  // 110: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
-	61,  // 111: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
-	76,  // 112: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
-	8,   // 113: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	10,  // 114: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	22,  // 115: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
-	116, // [116:116] is the sub-list for method output_type
-	116, // [116:116] is the sub-list for method input_type
-	116, // [116:116] is the sub-list for extension type_name
-	116, // [116:116] is the sub-list for extension extendee
-	0,   // [0:116] is the sub-list for field type_name
+	63,  // 109: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
+	76,  // 110: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
+	62,  // 111: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
+	61,  // 112: winnow.v1.Stats.headers:type_name -> winnow.v1.Header
+	77,  // 113: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
+	8,   // 114: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	10,  // 115: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	22,  // 116: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
+	117, // [117:117] is the sub-list for method output_type
+	117, // [117:117] is the sub-list for method input_type
+	117, // [117:117] is the sub-list for extension type_name
+	117, // [117:117] is the sub-list for extension extendee
+	0,   // [0:117] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -6097,7 +6210,7 @@ func file_plan_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   68,
+			NumMessages:   69,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -217,7 +217,8 @@ func (s *scan) closeStored(f *openFile) {
 	if f.found.StartsFile {
 		f.stats.Files = 1
 	}
-	f.found.Misplaced = []byte(s.header.misplaced(s.table, s.reader.HeaderLine()))
+	f.found.Header = bytes.Clone(s.reader.HeaderLine())
+	f.found.Misplaced = []byte(s.header.of(s.table, f.found.Header).misplaced)
 	if f.complete {
 		s.storeFindings(f)
 	}

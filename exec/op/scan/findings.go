@@ -1,10 +1,11 @@
 package scan
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/serde"
@@ -38,6 +39,13 @@ func (s *scan) reportFile(f *openFile) {
 	s.warnOfFields(f, warn)
 	s.warnOfRecords(f, warn)
 	s.warnOfValues(f, warn)
+	if h := s.header.of(s.table, found.Header).skipped; h != nil && !s.spec.Guessed {
+		if isKnown := len(all.WithCode(warning.RowAsHeader, warning.HeaderMismatch)) > 0; !isKnown {
+			h = proto.CloneOf(h)
+			h.Table, h.File = s.spec.Table, path
+			st.Headers = append(st.Headers, h)
+		}
+	}
 	st.Warn(all...)
 	s.addFlaws(f, all)
 	s.refused = cmp.Or(s.refused, s.bad.refusal(all))
@@ -52,11 +60,8 @@ func (s *scan) warnOfFields(f *openFile, warn warning.Func) {
 	if undivided && !found.Named && !found.LoneValues {
 		warn(warning.WrongDelimiter.Newf("no delimiter found in %d records of %s", found.NoDelimiter, path))
 	}
-	few := found.FewFields
-	if s.table.HasForms() || !found.Blank { // blank lines have their own warning
-		few += found.NoDelimiter
-	}
-	if few > 0 && (few < examined || found.Named) { // where all have fewer, the table got a column later
+	few := found.FewFields + found.NoDelimiter - found.BlankRecords    // blank lines have their own warning
+	if few > 0 && (few < examined-found.BlankRecords || found.Named) { // where all have fewer, the table got a column later
 		const text = "%d of %d records of %s have fewer fields than the table has columns"
 		warn(warning.FewFields.Newf(text, few, examined, path).Counting(few))
 	}
@@ -70,8 +75,7 @@ func (s *scan) warnOfFields(f *openFile, warn warning.Func) {
 		warn(warning.UnknownColumns.Newf("records of %s have keys that the table has no columns for", path))
 	}
 	if len(found.Misplaced) > 0 {
-		const text = "the header of %s has %s: fields are read by position, so declare the columns in the file's order"
-		warn(warning.HeaderMismatch.Newf(text, path, found.Misplaced))
+		warn(serde.MisplacedColumn(path, string(found.Misplaced)))
 	}
 }
 
@@ -142,14 +146,20 @@ func (s *scan) warnOfValues(f *openFile, warn warning.Func) {
 }
 
 // headerCheck caches the result of checking the most recent header line, since most files have the same header.
-type headerCheck struct{ line, result string }
+type headerCheck struct {
+	line, misplaced string
+	skipped         *winnowpb.Header
+}
 
-// misplaced describes a column whose position in the header differs from its position in the table, or returns "".
-func (h *headerCheck) misplaced(t *serde.Table, line []byte) string {
-	if string(line) != h.line {
-		h.line, h.result = string(line), t.Misplaced(line)
+// of returns the results for a line.
+func (h *headerCheck) of(t *serde.Table, line []byte) headerCheck {
+	if len(line) == 0 {
+		return headerCheck{}
 	}
-	return h.result
+	if string(line) != h.line {
+		*h = headerCheck{string(line), t.Misplaced(line), t.SkippedHeader(line)}
+	}
+	return *h
 }
 
 // unreadRecords returns the warning about records that do not match the table's format. It shows the first one.
@@ -187,56 +197,24 @@ func (f *openFile) warn(w warning.Warning) {
 	f.found.Warnings = append(f.found.Warnings, winnowpb.EncodeWarning(w))
 }
 
-// bannerLines is the number of lines that may precede the first entry of a log without a warning.
-const bannerLines = 10
-
-// noteStart checks the first chunk of a log file. It warns if the chunk begins with a lot of text that is not a log entry, or if the file contains only
-// such text.
-func (f *openFile) noteStart(framing textfile.Framing, c textfile.Chunk) {
-	entries, ok := framing.(textfile.Entries)
-	if ok && !entries.Events && bytes.IndexByte(c.Data, '\n') < 0 && bytes.Count(c.Data, []byte{'\r'}) > 1 {
-		f.warn(warning.MergedLines.Newf("the lines of %s end with CR alone, so they are one row: set '%s'='%s'",
-			f.rng.Path, property.Detect.Key, property.DetectEvents))
-	}
-	if !ok || entries.Begins(c.Data) {
-		return
-	}
-	rec, _ := entries.Next(c.Data, true)
-	lines := bytes.Count(rec, []byte{'\n'}) + 1
-	const hint = "its format may differ from the table's"
-	switch {
-	case c.Long:
-		f.warn(warning.MergedLines.Newf("%s begins with text that is not a log entry and is too long for a row: %s",
-			f.rng.Path, hint))
-	case len(bytes.TrimSpace(rec)) == 0:
-	case c.Single:
-		f.warn(warning.MergedLines.Newf("no log entry begins in %s, so all its text is one row: %s", f.rng.Path, hint))
-	case lines > bannerLines:
-		f.warn(warning.MergedLines.Newf("no log entry begins in the first %d lines of %s, so they are one row: %s",
-			lines, f.rng.Path, hint))
-	}
-}
-
-// nulRun is the number of consecutive NUL bytes that mark a block which was never written.
-const nulRun = 512
-
-// noteChunk warns once about a block of NUL bytes.
-func (f *openFile) noteChunk(c textfile.Chunk) {
-	if f.nuls {
-		return
-	}
-	// Each such block covers at least one of these positions.
-	for i := nulRun - 1; i < len(c.Data); i += nulRun {
-		if c.Data[i] != 0 {
-			continue
-		}
-		around := c.Data[i+1-nulRun : min(len(c.Data), i+nulRun)]
-		if at := bytes.Index(around, make([]byte, nulRun)); at >= 0 {
-			f.nuls = true
-			f.warn(warning.NULBytes.Newf("%s has a block of NUL bytes near byte %d", f.rng.Path, c.Offset+int64(i+1-nulRun+at)))
-			return
+// noteBlanks counts the blank records of a chunk in which n records have no delimiter.
+func (s *scan) noteBlanks(c textfile.Chunk, n int64) {
+	var blanks int64
+	if c.Single || !(textfile.Ignored{Blank: true}).NoneIn(s.table.Framing, c.Data) {
+		for b, more := c.Data, true; more; more = len(b) > 0 {
+			rec, size := b, len(b)
+			if !c.Single {
+				rec, size = s.table.Framing.Next(b, true)
+			}
+			if s.table.IsBlankLine(rec) {
+				blanks++
+			}
+			b = b[size:]
 		}
 	}
+	found := s.file.found
+	found.BlankRecords += min(blanks, n)
+	found.Blank = found.Blank || (blanks > 0 && !s.table.IsFinalNewline(c))
 }
 
 // flushCounts moves the decoder's counts of bad rows and values to the findings of the open file.

@@ -373,14 +373,17 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 	rows := s.cols.Rows() - before
 	s.chunkRows = rows
 	if f.found.StartsFile && f.found.TextBytes == 0 {
-		f.noteStart(s.table.Framing, chunk)
+		s.table.CheckStart(f.rng.Path, chunk, f.warn)
 	}
 	f.found.Rows += int64(rows) + c.LeftOut - counts.LeftOut
 	f.found.TextBytes += int64(len(chunk.Data))
 	if err := s.limits.addBytes(len(chunk.Data)); err != nil {
 		return err
 	}
-	f.noteChunk(chunk)
+	f.nuls = f.nuls || serde.CheckNULs(f.rng.Path, chunk, f.warn)
+	if n := c.NoDelimiter - counts.NoDelimiter; n > 0 {
+		s.noteBlanks(chunk, n)
+	}
 	if c.LostEscapes > counts.LostEscapes {
 		f.noteLostEscapes()
 	}

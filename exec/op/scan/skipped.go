@@ -12,10 +12,7 @@ import (
 func (s *scan) endRecords() error {
 	f := s.file
 	s.table.CheckFooter(f.rng.Path, s.reader, f.warn)
-	if n := s.reader.EmptyRows(); n > 0 && (s.spec.Guessed || s.table.GuessesBlankRows()) {
-		f.warn(warning.EmptyRows.Newf("%d rows without any value in %s are skipped: "+
-			"a table with '%s'='true' does so without a warning", n, f.rng.Path, property.SkipBlank.Key).Counting(n))
-	}
+	s.table.CheckEmptyRows(f.rng.Path, s.reader, s.spec.Guessed, f.warn)
 	last := s.reader.Withheld()
 	if last.Data == nil {
 		return nil

@@ -22,7 +22,7 @@ var (
 	// OfLayout lists the properties that determine which files belong to a table. They cannot be SerDe properties.
 	OfLayout = settings.ListOf(Recursive, Partitions, PartitionFilter,
 		Projection, Template, ProjectionType, ProjectionValues, ProjectionRange, ProjectionFormat, ProjectionInterval, ProjectionUnit, ProjectionDigits,
-		Exclude, Layout, Mostly,
+		Exclude, Layout, Mostly, Notation,
 		EventTime, TimeColumn, TimePattern, TimeZone, TimeSlack, TimeExample, DefaultedFormat, DroppedColumns, RenamedColumns)
 	// OfFiles lists the properties that apply to files of all formats. They and the following groups may be SerDe properties too.
 	OfFiles = settings.ListOf(Cache, OnBadFile, ReadRestored, Compression, WriteCompression, Export)
@@ -45,7 +45,7 @@ var (
 func OfHandler(name string) settings.List {
 	switch name {
 	case "xlsx":
-		return settings.ListOf(Headers, Formats, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart, Mostly)
+		return settings.ListOf(Headers, Formats, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart, Mostly, Notation)
 	case "csv":
 		return settings.ListOf(Headers, CSVDelimiter, CSVMark)
 	case "html":
@@ -147,8 +147,10 @@ var (
 	DecimalSeparator = settings.Checked(settings.Text("decimal.separator", ".", ",", "the decimal separator of numbers in the files"), "a point or a comma", "x")
 	TimestampFormats = settings.Text("timestamp.formats", "", "dd.MM.yyyy", "additional patterns for parsing timestamps, separated by commas")
 	ColumnFormats    = settings.Text("timestamp.formats.*", "", "dd.MM.yyyy", "the timestamp patterns of the column *; overrides timestamp.formats")
-	Mostly           = settings.Enum("winnow.mostly.*", "", []string{"double", "decimal", "date", "timestamp", "boolean"},
+	Mostly           = settings.Enum("winnow.mostly.*", "", []string{"bigint", "double", "decimal", "date", "timestamp", "boolean"},
 		"the type by which the string column * is computed with and sorted")
+	Notation = settings.Text("winnow.notation.*", "", ",",
+		"with winnow.mostly.*: the decimal separator or the time patterns of the column *, if they are not the table's")
 	Currency = settings.Text("winnow.currency.*", "", "$", "with winnow.exact: the currency symbol that numbers in the column * may have")
 	Exact    = settings.Bool("winnow.exact", "false", "parse a field as a number or time only if no information is lost, read n/a as NULL, and follow RFC 4180 for quotes")
 	Stated   = settings.Names("winnow.stated.columns", "", "n", nil, "the columns, separated by commas, that accept every valid value of their type even though winnow.exact is set")
