@@ -69,8 +69,6 @@ func eachFault(spec serde.Spec, file *fileFaults, raw io.Reader) error {
 				Code: warning.DamagedFile, Reason: "the file cannot be read further: " + err.Error(),
 			})
 			return nil
-		case t.IsFinalNewline(c):
-			continue
 		case c.Long:
 			long := Fault{
 				Line: lines.at(c.Offset), Offset: c.Offset, Text: shownText(c.Data),
@@ -81,7 +79,7 @@ func eachFault(spec serde.Spec, file *fileFaults, raw io.Reader) error {
 			}
 			continue
 		}
-		for b, off := c.Data, c.Offset; len(b) > 0; {
+		for b, off := c.Data, c.Offset; len(b) > 0 && !t.IsFinalNewline(b); {
 			rec, n := b, len(b)
 			if !c.Single {
 				rec, n = t.Framing.Next(b, true)

@@ -67,13 +67,16 @@ func (f *fileFaults) checkEnd(r *textfile.Reader) {
 	if where := f.table.Misplaced(r.HeaderLine()); where != "" {
 		f.warn(serde.MisplacedColumn(f.path, where))
 	}
-	f.header = f.table.SkippedHeader(r.HeaderLine())
+	if !serde.IsOwnFile(f.path) {
+		f.header = f.table.SkippedHeader(r.HeaderLine())
+	}
 }
 
 // flush passes on the warnings. The file must be closed.
 func (f *fileFaults) flush() {
 	for _, w := range f.warnings {
 		if w.AffectsResult() && !f.listed[w.Code] && !f.stopped {
+			f.listed[w.Code] = w.Column == ""
 			f.stopped = !f.each(faultOf(w))
 		}
 	}

@@ -118,10 +118,10 @@ func (t *Table) IsBlankLine(rec []byte) bool {
 	return len(t.spec.Columns) > 1 && textfile.Ignored{}.IsBlank(rec) && bytes.IndexByte(rec, t.sep) < 0
 }
 
-// IsFinalNewline reports whether c is only the line break that follows the last record delimiter of a file.
-func (t *Table) IsFinalNewline(c textfile.Chunk) bool {
-	_, delimited := t.Framing.(textfile.ExactEnd)
-	return delimited && c.Single && (string(c.Data) == "\n" || string(c.Data) == "\r\n")
+// IsFinalNewline reports whether the rest of a chunk is only the line break after the last record delimiter of a file.
+func (t *Table) IsFinalNewline(rest []byte) bool {
+	f, delimited := t.Framing.(textfile.ExactEnd)
+	return delimited && (string(rest) == "\n" || string(rest) == "\r\n") && f.Count(rest) == 0
 }
 
 // Unclosed returns the warning about records that end within quotes or after an escape character. The result is a format string that takes the file's

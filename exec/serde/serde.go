@@ -193,15 +193,16 @@ type Table struct {
 	MaxLine  int // bytes of the longest record; a longer record is a row of NULLs
 	// Forms counts the changes of Framing and of the order of fields, which opening a file can cause. Readers and decoders from before a change do
 	// not fit the file.
-	Forms      int
-	spec       *spec
-	sep        byte // see separator
-	quote      byte // around fields; 0 if the format has none
-	files      textfile.Opener
-	skipsBlank bool
-	known      csvform.Known // see Known
-	lastHeader string        // a skipped line that was found not to be data
-	probe      *probe        // nil until it is needed
+	Forms       int
+	spec        *spec
+	sep         byte // see separator
+	quote       byte // around fields; 0 if the format has none
+	files       textfile.Opener
+	skipsBlank  bool
+	known       csvform.Known // see Known
+	lastHeader  string        // a skipped line that was found not to be data
+	aboveValues bool          // the line that was judged last has words where the rows below have values
+	probe       *probe        // nil until it is needed
 
 	declared, form *fileForm         // by the definition, and of the file opened last; nil unless props.hasForms
 	lineFraming    textfile.Framing  // of a form without line breaks in fields

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -20,6 +22,7 @@ func (l *headCheck) checkSkipped(path string, warn warning.Func) {
 	if len(l.skipped) == 0 || string(l.skipped) == l.t.lastHeader { // most files have the same
 		return
 	}
+	l.t.lastHeader = ""
 	reason := l.whySkippedIsData()
 	if reason == "" {
 		l.t.lastHeader = string(l.skipped)
@@ -41,13 +44,15 @@ func (l *headCheck) whySkippedIsData() string {
 	}
 	first, below := l.row(l.skipped), slices.Collect(l.rows)
 	isTitle := len(first.Fields) < min(l.columns, cmp.Or(csvform.UsualWidth(below), l.columns))
-	if v := known.Judge(first, below); v.Sure && !v.Header && !isTitle {
+	v := known.Judge(first, below)
+	l.t.aboveValues = v.Words > 0
+	if v.Sure && !v.Header && !isTitle {
 		return v.Reason()
 	}
 	return ""
 }
 
-// SkippedHeader describes the last line that was skipped as a header, for comparison with those of other files. It
+// SkippedHeader describes the last header line of the file that was opened last, for comparison with others. It
 // returns nil if the line is a title, or if files may differ. The caller adds the table and the file.
 func (t *Table) SkippedHeader(line []byte) *winnowpb.Header {
 	if t.sep == 0 || t.detector != nil || t.HasDirectives() || t.ignored().IsBlank(line) {
@@ -64,9 +69,18 @@ func (t *Table) SkippedHeader(line []byte) *winnowpb.Header {
 	for _, field := range row.Fields {
 		h.Names = append(h.Names, csvform.Name(field))
 	}
-	hasNames := v.Named+v.Words > 0 || slices.ContainsFunc(h.Names, known.Mentions)
+	hasNames := t.aboveValues || v.Named+v.Words > 0 || slices.ContainsFunc(h.Names, known.Mentions)
 	h.MayBeRow = !hasNames && t.readsAsRow(line)
 	return h
+}
+
+// ownFile matches the names of the files that catalog.NewWrite leads to.
+var ownFile = lazyregexp.New(`^part-\w+-w[0-9a-v]{15}-`)
+
+// IsOwnFile reports whether winnow has written a file. Its header has the names of the columns, which says nothing
+// about what other programs call them.
+func IsOwnFile(path string) bool {
+	return ownFile().MatchString(path[strings.LastIndexByte(path, '/')+1:])
 }
 
 // IsHeader reports whether rec names all columns, or repeats the line that was skipped as the header of its file.

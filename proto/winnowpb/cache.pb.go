@@ -48,7 +48,7 @@ type Findings struct {
 	Recoded       bool                   `protobuf:"varint,20,opt,name=recoded,proto3" json:"recoded,omitempty"`                               // a record is not UTF-8, and was read as Windows-1252
 	LoneValues    bool                   `protobuf:"varint,21,opt,name=lone_values,json=loneValues,proto3" json:"lone_values,omitempty"`       // the start of the file has no delimiter of any kind, so its table once had one column
 	Named         bool                   `protobuf:"varint,22,opt,name=named,proto3" json:"named,omitempty"`                                   // the header of the file says which fields its records have
-	Header        []byte                 `protobuf:"bytes,23,opt,name=header,proto3" json:"header,omitempty"`                                  // the last line that was skipped as the header
+	Header        *Header                `protobuf:"bytes,23,opt,name=header,proto3" json:"header,omitempty"`                                  // without the table and the file
 	BlankRecords  int64                  `protobuf:"varint,24,opt,name=blank_records,json=blankRecords,proto3" json:"blank_records,omitempty"` // those of no_delimiter that have no text
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -238,7 +238,7 @@ func (x *Findings) GetNamed() bool {
 	return false
 }
 
-func (x *Findings) GetHeader() []byte {
+func (x *Findings) GetHeader() *Header {
 	if x != nil {
 		return x.Header
 	}
@@ -257,7 +257,7 @@ var File_cache_proto protoreflect.FileDescriptor
 const file_cache_proto_rawDesc = "" +
 	"\n" +
 	"\vcache.proto\x12\twinnow.v1\x1a\n" +
-	"plan.proto\"\xd5\x05\n" +
+	"plan.proto\"\xe8\x05\n" +
 	"\bFindings\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\x03R\x04rows\x12\x1d\n" +
 	"\n" +
@@ -286,8 +286,8 @@ const file_cache_proto_rawDesc = "" +
 	"\arecoded\x18\x14 \x01(\bR\arecoded\x12\x1f\n" +
 	"\vlone_values\x18\x15 \x01(\bR\n" +
 	"loneValues\x12\x14\n" +
-	"\x05named\x18\x16 \x01(\bR\x05named\x12\x16\n" +
-	"\x06header\x18\x17 \x01(\fR\x06header\x12#\n" +
+	"\x05named\x18\x16 \x01(\bR\x05named\x12)\n" +
+	"\x06header\x18\x17 \x01(\v2\x11.winnow.v1.HeaderR\x06header\x12#\n" +
 	"\rblank_records\x18\x18 \x01(\x03R\fblankRecordsB+Z)github.com/winnowdb/winnow/proto/winnowpbb\x06proto3"
 
 var (
@@ -306,14 +306,16 @@ var file_cache_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
 var file_cache_proto_goTypes = []any{
 	(*Findings)(nil), // 0: winnow.v1.Findings
 	(*Warning)(nil),  // 1: winnow.v1.Warning
+	(*Header)(nil),   // 2: winnow.v1.Header
 }
 var file_cache_proto_depIdxs = []int32{
 	1, // 0: winnow.v1.Findings.warnings:type_name -> winnow.v1.Warning
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	2, // 1: winnow.v1.Findings.header:type_name -> winnow.v1.Header
+	2, // [2:2] is the sub-list for method output_type
+	2, // [2:2] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_cache_proto_init() }

@@ -217,8 +217,11 @@ func (s *scan) closeStored(f *openFile) {
 	if f.found.StartsFile {
 		f.stats.Files = 1
 	}
-	f.found.Header = bytes.Clone(s.reader.HeaderLine())
-	f.found.Misplaced = []byte(s.header.of(s.table, f.found.Header).misplaced)
+	header := s.header.of(s.table, s.reader.HeaderLine())
+	f.found.Misplaced = []byte(header.misplaced)
+	if !serde.IsOwnFile(f.rng.Path) {
+		f.found.Header = header.skipped
+	}
 	if f.complete {
 		s.storeFindings(f)
 	}

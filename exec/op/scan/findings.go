@@ -39,7 +39,7 @@ func (s *scan) reportFile(f *openFile) {
 	s.warnOfFields(f, warn)
 	s.warnOfRecords(f, warn)
 	s.warnOfValues(f, warn)
-	if h := s.header.of(s.table, found.Header).skipped; h != nil && !s.spec.Guessed {
+	if h := found.Header; h != nil && !s.spec.Guessed {
 		if isKnown := len(all.WithCode(warning.RowAsHeader, warning.HeaderMismatch)) > 0; !isKnown {
 			h = proto.CloneOf(h)
 			h.Table, h.File = s.spec.Table, path
@@ -199,7 +199,7 @@ func (f *openFile) warn(w warning.Warning) {
 
 // noteBlanks counts the blank records of a chunk in which n records have no delimiter.
 func (s *scan) noteBlanks(c textfile.Chunk, n int64) {
-	var blanks int64
+	found, blanks := s.file.found, int64(0)
 	if c.Single || !(textfile.Ignored{Blank: true}).NoneIn(s.table.Framing, c.Data) {
 		for b, more := c.Data, true; more; more = len(b) > 0 {
 			rec, size := b, len(b)
@@ -208,13 +208,12 @@ func (s *scan) noteBlanks(c textfile.Chunk, n int64) {
 			}
 			if s.table.IsBlankLine(rec) {
 				blanks++
+				found.Blank = found.Blank || !s.table.IsFinalNewline(b)
 			}
 			b = b[size:]
 		}
 	}
-	found := s.file.found
 	found.BlankRecords += min(blanks, n)
-	found.Blank = found.Blank || (blanks > 0 && !s.table.IsFinalNewline(c))
 }
 
 // flushCounts moves the decoder's counts of bad rows and values to the findings of the open file.
