@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/winnowdb/winnow/cluster/skipping"
+	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -49,6 +50,7 @@ func (q *Query) toRead(skip *skipping.Scan, split *winnowpb.Split) (*winnowpb.Sp
 		p.Stats.FilesSkipped += skipped.Files
 		p.Stats.BytesSkipped += skipped.Bytes
 		p.Stats.Warn(skipped.Warnings...)
+		op.MergeStats(p.Stats, &winnowpb.Stats{Headers: skipped.Headers})
 		if split != nil {
 			p.SplitsTotal++
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/exec/bounds"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/sortby"
@@ -135,6 +136,7 @@ func (s *Scan) addFilter(index int, cond expr.Expr, statistics bool) {
 type Skipped struct {
 	Files, Bytes int64
 	Warnings     warning.List // that reading them would have given
+	Headers      []*winnowpb.Header
 }
 
 func (k *Skipped) add(f *winnowpb.FileRange) {
@@ -162,6 +164,7 @@ func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 		switch {
 		case z.excluded[i]:
 			skipped.add(f)
+			skipped.Headers = op.AppendHeader(skipped.Headers, z.headers[i], s.spec.Table, f.Path)
 			for _, known := range z.flaws[i] {
 				skipped.Warnings.AddNew(known.warning(s.spec.Table, f.Path))
 			}

@@ -22,6 +22,8 @@ type zones struct {
 
 	entries map[entryKey]*diskcache.Entry // nil: the cache has none
 	flaws   map[int][]flaw                // of the summaries that were read, by file range
+	headers map[int]*winnowpb.Header      // likewise
+	decoded map[string]*winnowpb.Header   // by their stored text, which most files share
 	known   map[*column]*bounds.Column
 }
 
@@ -41,6 +43,7 @@ func (s *Scan) zones(files []*winnowpb.FileRange) *zones {
 	return &zones{
 		s: s, files: files, excluded: make([]bool, len(files)), readable: make([]bool, len(files)),
 		entries: map[entryKey]*diskcache.Entry{}, known: map[*column]*bounds.Column{}, flaws: map[int][]flaw{},
+		headers: map[int]*winnowpb.Header{}, decoded: map[string]*winnowpb.Header{},
 	}
 }
 

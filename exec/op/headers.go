@@ -17,6 +17,17 @@ import (
 // mostHeaders bounds Stats.Headers. Only files without headers reach it.
 const mostHeaders = 64
 
+// AppendHeader appends h, unless it is nil, as the header of a file of a table.
+func AppendHeader(list []*winnowpb.Header, h *winnowpb.Header, table, file string) []*winnowpb.Header {
+	if h == nil {
+		return list
+	}
+	return append(list, &winnowpb.Header{
+		Table: table, File: strings.ToValidUTF8(file, "\ufffd"),
+		Names: h.Names, Columns: h.Columns, Named: h.Named, MayBeRow: h.MayBeRow,
+	})
+}
+
 // mergeHeader adds h to the sorted headers of dst. It changes no header, since statistics share them.
 func mergeHeader(dst *winnowpb.Stats, h *winnowpb.Header) {
 	at, found := slices.BinarySearchFunc(dst.Headers, h, compareHeaders)

@@ -121,6 +121,7 @@ func (t *Table) IsBlankLine(rec []byte) bool {
 // IsFinalNewline reports whether the rest of a chunk is only the line break after the last record delimiter of a file.
 func (t *Table) IsFinalNewline(rest []byte) bool {
 	f, delimited := t.Framing.(textfile.ExactEnd)
+	rest = bytes.TrimSuffix(rest, f.End()) // the reader may have added it
 	return delimited && (string(rest) == "\n" || string(rest) == "\r\n") && f.Count(rest) == 0
 }
 

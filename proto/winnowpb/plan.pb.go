@@ -2021,7 +2021,8 @@ type FileSummary struct {
 	Offset        int64                  `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
 	Of            *WantedSummary         `protobuf:"bytes,4,opt,name=of,proto3" json:"of,omitempty"`
 	Data          []byte                 `protobuf:"bytes,5,opt,name=data,proto3" json:"data,omitempty"`
-	Flaws         []*Warning             `protobuf:"bytes,6,rep,name=flaws,proto3" json:"flaws,omitempty"` // what is wrong with the records or values that it summarizes: only code and column
+	Flaws         []*Warning             `protobuf:"bytes,6,rep,name=flaws,proto3" json:"flaws,omitempty"`   // what is wrong with the records or values that it summarizes: only code and column
+	Header        *Header                `protobuf:"bytes,7,opt,name=header,proto3" json:"header,omitempty"` // of the file, without the table and the file
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2094,6 +2095,13 @@ func (x *FileSummary) GetData() []byte {
 func (x *FileSummary) GetFlaws() []*Warning {
 	if x != nil {
 		return x.Flaws
+	}
+	return nil
+}
+
+func (x *FileSummary) GetHeader() *Header {
+	if x != nil {
+		return x.Header
 	}
 	return nil
 }
@@ -5564,14 +5572,15 @@ const file_plan_proto_rawDesc = "" +
 	"\rWantedSummary\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\rR\x06column\x12\x12\n" +
 	"\x04need\x18\x02 \x01(\rR\x04need\x12\x16\n" +
-	"\x06fields\x18\x03 \x03(\rR\x06fields\"\xba\x01\n" +
+	"\x06fields\x18\x03 \x03(\rR\x06fields\"\xe5\x01\n" +
 	"\vFileSummary\x12\x17\n" +
 	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12(\n" +
 	"\x02of\x18\x04 \x01(\v2\x18.winnow.v1.WantedSummaryR\x02of\x12\x12\n" +
 	"\x04data\x18\x05 \x01(\fR\x04data\x12(\n" +
-	"\x05flaws\x18\x06 \x03(\v2\x12.winnow.v1.WarningR\x05flaws\"\x81\x03\n" +
+	"\x05flaws\x18\x06 \x03(\v2\x12.winnow.v1.WarningR\x05flaws\x12)\n" +
+	"\x06header\x18\a \x01(\v2\x11.winnow.v1.HeaderR\x06header\"\x81\x03\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
@@ -6070,98 +6079,99 @@ var file_plan_proto_depIdxs = []int32{
 	28,  // 27: winnow.v1.Caching.summaries:type_name -> winnow.v1.WantedSummary
 	28,  // 28: winnow.v1.FileSummary.of:type_name -> winnow.v1.WantedSummary
 	62,  // 29: winnow.v1.FileSummary.flaws:type_name -> winnow.v1.Warning
-	25,  // 30: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
-	22,  // 31: winnow.v1.FileRange.time:type_name -> winnow.v1.TimeRange
-	31,  // 32: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
-	18,  // 33: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
-	26,  // 34: winnow.v1.Task.splits:type_name -> winnow.v1.Split
-	16,  // 35: winnow.v1.Task.session:type_name -> winnow.v1.Session
-	33,  // 36: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
-	9,   // 37: winnow.v1.Node.schema:type_name -> winnow.v1.Field
-	34,  // 38: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
-	37,  // 39: winnow.v1.Node.values:type_name -> winnow.v1.Values
-	39,  // 40: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
-	40,  // 41: winnow.v1.Node.project:type_name -> winnow.v1.Project
-	41,  // 42: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
-	44,  // 43: winnow.v1.Node.join:type_name -> winnow.v1.Join
-	46,  // 44: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
-	47,  // 45: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
-	48,  // 46: winnow.v1.Node.window:type_name -> winnow.v1.Window
-	51,  // 47: winnow.v1.Node.union:type_name -> winnow.v1.Union
-	54,  // 48: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
-	56,  // 49: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
-	57,  // 50: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
-	58,  // 51: winnow.v1.Node.write:type_name -> winnow.v1.Write
-	43,  // 52: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
-	36,  // 53: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
-	52,  // 54: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
-	53,  // 55: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
-	55,  // 56: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
-	67,  // 57: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
-	9,   // 58: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
-	9,   // 59: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
-	35,  // 60: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
-	10,  // 61: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
-	23,  // 62: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
-	2,   // 63: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
-	68,  // 64: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
-	38,  // 65: winnow.v1.Values.rows:type_name -> winnow.v1.Row
-	10,  // 66: winnow.v1.Row.values:type_name -> winnow.v1.Expr
-	10,  // 67: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
-	10,  // 68: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
-	3,   // 69: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
-	10,  // 70: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
-	42,  // 71: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
-	10,  // 72: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
-	10,  // 73: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
-	10,  // 74: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
-	10,  // 75: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
-	69,  // 76: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
-	41,  // 77: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
-	4,   // 78: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
-	10,  // 79: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
-	10,  // 80: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
-	10,  // 81: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
-	10,  // 82: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
-	45,  // 83: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
-	10,  // 84: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
-	45,  // 85: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
-	49,  // 86: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
-	5,   // 87: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
-	10,  // 88: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
-	50,  // 89: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
-	10,  // 90: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
-	6,   // 91: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
-	70,  // 92: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
-	70,  // 93: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
-	7,   // 94: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
-	10,  // 95: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
-	10,  // 96: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
-	10,  // 97: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
-	71,  // 98: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
-	72,  // 99: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
-	45,  // 100: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
-	73,  // 101: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
-	9,   // 102: winnow.v1.Write.columns:type_name -> winnow.v1.Field
-	74,  // 103: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
-	59,  // 104: winnow.v1.Write.run:type_name -> winnow.v1.Run
-	64,  // 105: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
-	65,  // 106: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
-	75,  // 107: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
-	29,  // 108: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
-	63,  // 109: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
-	76,  // 110: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
-	62,  // 111: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
-	61,  // 112: winnow.v1.Stats.headers:type_name -> winnow.v1.Header
-	77,  // 113: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
-	8,   // 114: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	10,  // 115: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	22,  // 116: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
-	117, // [117:117] is the sub-list for method output_type
-	117, // [117:117] is the sub-list for method input_type
-	117, // [117:117] is the sub-list for extension type_name
-	117, // [117:117] is the sub-list for extension extendee
-	0,   // [0:117] is the sub-list for field type_name
+	61,  // 30: winnow.v1.FileSummary.header:type_name -> winnow.v1.Header
+	25,  // 31: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
+	22,  // 32: winnow.v1.FileRange.time:type_name -> winnow.v1.TimeRange
+	31,  // 33: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
+	18,  // 34: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
+	26,  // 35: winnow.v1.Task.splits:type_name -> winnow.v1.Split
+	16,  // 36: winnow.v1.Task.session:type_name -> winnow.v1.Session
+	33,  // 37: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
+	9,   // 38: winnow.v1.Node.schema:type_name -> winnow.v1.Field
+	34,  // 39: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
+	37,  // 40: winnow.v1.Node.values:type_name -> winnow.v1.Values
+	39,  // 41: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
+	40,  // 42: winnow.v1.Node.project:type_name -> winnow.v1.Project
+	41,  // 43: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
+	44,  // 44: winnow.v1.Node.join:type_name -> winnow.v1.Join
+	46,  // 45: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
+	47,  // 46: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
+	48,  // 47: winnow.v1.Node.window:type_name -> winnow.v1.Window
+	51,  // 48: winnow.v1.Node.union:type_name -> winnow.v1.Union
+	54,  // 49: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
+	56,  // 50: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
+	57,  // 51: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
+	58,  // 52: winnow.v1.Node.write:type_name -> winnow.v1.Write
+	43,  // 53: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
+	36,  // 54: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
+	52,  // 55: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
+	53,  // 56: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
+	55,  // 57: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
+	67,  // 58: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
+	9,   // 59: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
+	9,   // 60: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
+	35,  // 61: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
+	10,  // 62: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
+	23,  // 63: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
+	2,   // 64: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
+	68,  // 65: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
+	38,  // 66: winnow.v1.Values.rows:type_name -> winnow.v1.Row
+	10,  // 67: winnow.v1.Row.values:type_name -> winnow.v1.Expr
+	10,  // 68: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
+	10,  // 69: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
+	3,   // 70: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
+	10,  // 71: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
+	42,  // 72: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
+	10,  // 73: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
+	10,  // 74: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
+	10,  // 75: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
+	10,  // 76: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
+	69,  // 77: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
+	41,  // 78: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
+	4,   // 79: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
+	10,  // 80: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
+	10,  // 81: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
+	10,  // 82: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
+	10,  // 83: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
+	45,  // 84: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
+	10,  // 85: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
+	45,  // 86: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
+	49,  // 87: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
+	5,   // 88: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
+	10,  // 89: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
+	50,  // 90: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
+	10,  // 91: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
+	6,   // 92: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
+	70,  // 93: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
+	70,  // 94: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
+	7,   // 95: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
+	10,  // 96: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
+	10,  // 97: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
+	10,  // 98: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
+	71,  // 99: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
+	72,  // 100: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
+	45,  // 101: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
+	73,  // 102: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
+	9,   // 103: winnow.v1.Write.columns:type_name -> winnow.v1.Field
+	74,  // 104: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
+	59,  // 105: winnow.v1.Write.run:type_name -> winnow.v1.Run
+	64,  // 106: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
+	65,  // 107: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
+	75,  // 108: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
+	29,  // 109: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
+	63,  // 110: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
+	76,  // 111: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
+	62,  // 112: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
+	61,  // 113: winnow.v1.Stats.headers:type_name -> winnow.v1.Header
+	77,  // 114: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
+	8,   // 115: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	10,  // 116: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	22,  // 117: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
+	118, // [118:118] is the sub-list for method output_type
+	118, // [118:118] is the sub-list for method input_type
+	118, // [118:118] is the sub-list for extension type_name
+	118, // [118:118] is the sub-list for extension extendee
+	0,   // [0:118] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }

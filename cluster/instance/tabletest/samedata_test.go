@@ -111,6 +111,7 @@ func TestDataIsTheSameForEveryQuery(t *testing.T) {
 		{"select max(s) from lacking", "c", "ROW_AS_HEADER"},
 		{"select min(s) from lacking", "a", "ROW_AS_HEADER"},
 		{"select count(s) from lacking where s > 'b'", "1", "ROW_AS_HEADER"},
+		{"select count(s) from lacking where s = 'bob'", "0", "ROW_AS_HEADER"},
 		{"select count(*) from framed", "2", ""},
 		{"select count(*) from objects", "2", "ROW_AS_HEADER"},
 		{"select from_unixtime(unix_timestamp('05.01.75', 'dd.MM.yy'), 'y')", "2075", "TWO_DIGIT_YEAR"},

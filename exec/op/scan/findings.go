@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textvalue"
@@ -39,13 +38,10 @@ func (s *scan) reportFile(f *openFile) {
 	s.warnOfFields(f, warn)
 	s.warnOfRecords(f, warn)
 	s.warnOfValues(f, warn)
-	if h := found.Header; h != nil && !s.spec.Guessed {
-		if isKnown := len(all.WithCode(warning.RowAsHeader, warning.HeaderMismatch)) > 0; !isKnown {
-			h = proto.CloneOf(h)
-			h.Table, h.File = s.spec.Table, path
-			st.Headers = append(st.Headers, h)
-		}
+	if isKnown := len(all.WithCode(warning.RowAsHeader, warning.HeaderMismatch)) > 0; isKnown || s.spec.Guessed {
+		found.Header = nil
 	}
+	st.Headers = op.AppendHeader(nil, found.Header, s.spec.Table, path)
 	st.Warn(all...)
 	s.addFlaws(f, all)
 	s.refused = cmp.Or(s.refused, s.bad.refusal(all))

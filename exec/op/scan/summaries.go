@@ -81,6 +81,7 @@ func (m *summaries) reset() {
 // addFlaws tells the finished summaries of f what is wrong with its records, and with the values of their columns.
 func (s *scan) addFlaws(f *openFile, warnings warning.List) {
 	for _, sum := range f.stats.Summaries {
+		sum.Header = f.found.Header
 		add := func(code warning.Code, column string) {
 			sum.Flaws = append(sum.Flaws, &winnowpb.Warning{Code: string(code), Column: column})
 		}
