@@ -47,6 +47,7 @@ func (c *columnCache) findings(f *winnowpb.FileRange) *winnowpb.Findings {
 	}
 	if c.onlyCounts { // such a scan does not look into records
 		found.BadRows, found.Unread, found.Recoded = found.LongLines, nil, false
+		found.BlankRecords = 0
 		found.ExtraFields, found.NoDelimiter, found.FewFields, found.BadBytes, found.TrailingText, found.Unclosed = 0, 0, 0, 0, false, false
 	}
 	return found

@@ -100,7 +100,7 @@ func (s *scan) warnOfRecords(f *openFile, warn warning.Func) {
 	case n > 0:
 		warn((&winnowpb.BadValues{File: path, Count: n}).Warning())
 	}
-	if found.Blank {
+	if found.Blank || found.BlankRecords > 0 {
 		warn(serde.BlankLines(path))
 	}
 }
@@ -202,9 +202,11 @@ func (s *scan) noteBlanks(c textfile.Chunk, n int64) {
 			if !c.Single {
 				rec, size = s.table.Framing.Next(b, true)
 			}
-			if s.table.IsBlankLine(rec) {
+			if s.table.IsFinalNewline(b) { // a row, as in Hadoop, but no fault of the file
+				found.NoDelimiter--
+				n--
+			} else if s.table.IsBlankLine(rec) {
 				blanks++
-				found.Blank = found.Blank || !s.table.IsFinalNewline(b)
 			}
 			b = b[size:]
 		}
