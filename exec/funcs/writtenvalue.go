@@ -72,7 +72,7 @@ func readWritten(shared textvalue.Parser, t arrow.DataType, column string) Kerne
 			c.Warn(warning.BadValues.Newf("values of %s that are not of the type %s count as NULL: "+
 				"leave them out with WHERE, or use try_cast", column, datatype.Name(t)).OfColumn(column))
 		}
-		if datatype.IsInteger(t) && values.LostFractions() && column != "" {
+		if datatype.IsInteger(t) && values.Truncated() != nil && column != "" {
 			c.Warn(warning.LostFractions.Newf("numbers of %s lose their fractions: cast the column to double", column).
 				OfColumn(column))
 		}
