@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -88,7 +89,10 @@ func TestFolderAheadOfUTC(t *testing.T) {
 }
 
 // caseBlind is a disk that finds folders in any letter case, as that of macOS does.
-type caseBlind struct{ *local.Store }
+type caseBlind struct {
+	*local.Store
+	creating *sync.Mutex // a real disk finds or makes a folder in one step
+}
 
 func (caseBlind) spelled(folder string) string {
 	entries, _ := os.ReadDir(filepath.Dir(folder))
@@ -103,12 +107,14 @@ func (caseBlind) spelled(folder string) string {
 func (c caseBlind) HasFolder(folder string) bool { return c.Store.HasFolder(c.spelled(folder)) }
 
 func (c caseBlind) Create(ctx context.Context, file string) (io.WriteCloser, error) {
+	c.creating.Lock()
+	defer c.creating.Unlock()
 	return c.Store.Create(ctx, filepath.Join(c.spelled(filepath.Dir(file)), filepath.Base(file)))
 }
 
 func TestPartitionsThatDifferInCase(t *testing.T) {
 	p := processIn(t, t.TempDir())
-	p.Set.Stores[""] = caseBlind{p.Set.Stores[""].(*local.Store)}
+	p.Set.Stores[""] = caseBlind{p.Set.Stores[""].(*local.Store), &sync.Mutex{}}
 	p.do("create table t (a int) partitioned by (c string); insert into t values (1, 'US'); insert into t values (2, 'US')")
 	for _, sql := range []string{
 		"insert into t values (3, 'us')", "insert overwrite table t partition (c = 'us') values (3)",
