@@ -86,7 +86,7 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	if len(lambdas) > 0 {
 		return expr.NewLambdaCall(name, args, lambdas, e.Span())
 	}
-	call, err := expr.NewCall(name, p.b.scalarValues(name, args), e.Span())
+	call, err := p.b.call(name, args, e.Span())
 	if err == nil && name == "in_file" && p.b.env.Place != nil {
 		path := args[1].(*expr.Literal) // the function accepts only a literal
 		err = diag.Place(p.b.env.Place(p.b.env.Rights, datatype.Text(path.Value, 0)), e.Span())

@@ -324,7 +324,7 @@ func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, e
 			e = m.Call("not", m.Call(equal, x, y))
 		}
 	default:
-		e = m.Call(b.own(string(op)), exactOperands(op, x, y)...)
+		return b.call(b.own(string(op)), exactOperands(op, x, y), at)
 	}
 	return e, m.Err
 }
@@ -359,11 +359,20 @@ func (b *binder) equality(x expr.Expr) string {
 	return "="
 }
 
+// equal returns x = y for the forms that imply it, such as IN and USING. Words are allowed where NULL counts as false.
+func (b *binder) equal(m *exprBuilder, rule wordRule, x, y expr.Expr) expr.Expr {
+	op := ast.OpEq
+	if rule == warnOfWords {
+		op = ast.OpNe
+	}
+	return m.Call(b.equality(x), b.comparedValues(op, x, y)...)
+}
+
 // allEqual returns x[0] = y[0] AND x[1] = y[1] …
 func (b *binder) allEqual(m *exprBuilder, x, y []expr.Expr) expr.Expr {
 	eqs := make([]expr.Expr, len(x))
 	for i := range x {
-		eqs[i] = m.Call(b.equality(x[i]), x[i], y[i])
+		eqs[i] = b.equal(m, warnOfWords, x[i], y[i])
 	}
 	if m.Err != nil {
 		return nil
@@ -386,8 +395,9 @@ func (p *exprContext) caseExpr(e *ast.Case) (expr.Expr, error) {
 			return nil, err
 		}
 		if operand != nil {
-			if cond, err = expr.NewCall(p.b.equality(operand), exactParams([]expr.Expr{operand, cond}), w.Cond.Span()); err != nil {
-				return nil, err
+			m, both := build(w.Cond.Span()), exactParams([]expr.Expr{operand, cond})
+			if cond = p.b.equal(m, allowWords, both[0], both[1]); m.Err != nil {
+				return nil, m.Err
 			}
 		}
 		then, err := p.expr(w.Then)
@@ -401,7 +411,7 @@ func (p *exprContext) caseExpr(e *ast.Case) (expr.Expr, error) {
 			return nil, err
 		}
 	}
-	return expr.NewCase(whens, els, e.Span())
+	return p.b.newCase(whens, els, e.Span())
 }
 
 // extracted maps EXTRACT units to functions, for the units whose function has a different name.

@@ -64,6 +64,10 @@ func (b *binder) aggregateCall(f *funcs.Aggregate, e *ast.Call, p *exprContext) 
 	args = b.aggregateValues(f, args)
 	call.Name = f.Name
 	bound, err := f.Bind(expr.Args(args))
+	if err != nil && b.anyMostly(args) {
+		args = b.exactValues(args)
+		bound, err = f.Bind(expr.Args(args))
+	}
 	if err != nil {
 		return call, diag.Place(err, e.Span())
 	}

@@ -193,17 +193,17 @@ func (b *binder) using(n *logical.Join, left, right relation, j *ast.Join, c fro
 		}
 		le, re := l.Column(name.Span()), r.Column(name.Span())
 		le.Name, re.Name = l.label(), r.label()
-		eq, err := expr.NewCall(b.equality(le), []expr.Expr{le, re}, name.Span())
-		if err != nil {
-			return relation{}, err
+		on := build(name.Span())
+		n.On = append(n.On, b.equal(on, allowWords, le, re))
+		if on.Err != nil {
+			return relation{}, on.Err
 		}
-		n.On = append(n.On, eq)
 		m := *l
 		switch n.Kind {
 		case logical.Right:
 			m = *r
 		case logical.Full:
-			e, err := coalesce(le, re, name.Span())
+			e, err := b.call("coalesce", []expr.Expr{le, re}, name.Span())
 			if err != nil {
 				return relation{}, err
 			}

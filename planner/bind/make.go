@@ -28,10 +28,6 @@ func (m *exprBuilder) unpadded(x, y expr.Expr) expr.Expr {
 	return x
 }
 
-func coalesce(a, b expr.Expr, at diag.Span) (expr.Expr, error) {
-	return expr.NewCall("coalesce", []expr.Expr{a, b}, at)
-}
-
 // readField returns an expression that reads f, shown as table.column.
 func readField(f logical.Field, at diag.Span) *expr.Column {
 	e := f.Column(at)

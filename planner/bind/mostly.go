@@ -13,7 +13,6 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
-	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -77,6 +76,14 @@ func (m *mostly) describe(props map[string]string, path string, t arrow.DataType
 func (m *mostly) exactType() arrow.DataType {
 	if m.whole {
 		return datatype.BigInt
+	}
+	return m.typ
+}
+
+// orderType returns the type in which values are compared. Integers may be IDs, which have more digits than a double.
+func (m *mostly) orderType() arrow.DataType {
+	if m.whole {
+		return mostlyTypes["decimal"]
 	}
 	return m.typ
 }
@@ -145,6 +152,11 @@ func (b *binder) mostlyOf(e expr.Expr) (m *mostly) {
 				return newMostly(outer.props, outer.path+"."+name, e.T)
 			}
 			return nil
+		case expr.CastName:
+			if value, ok := e.Args[0].(*expr.Call); ok && value.Name == funcs.WrittenValue {
+				return b.mostlyOf(value.Args[0]).withoutNotation()
+			}
+			return nil
 		case "coalesce", "nvl", "nullif", "trim":
 		default:
 			return nil
@@ -176,6 +188,15 @@ func (m *mostly) joined(o *mostly) *mostly {
 	return &both
 }
 
+func (m *mostly) withoutNotation() *mostly {
+	if m == nil {
+		return nil
+	}
+	plain := *m
+	plain.point, plain.formats = "", ""
+	return &plain
+}
+
 // carry notes that the column with the given ID has values of e.
 func (b *binder) carry(id uint32, e expr.Expr) {
 	if m := b.mostlyOf(e); m != nil {
@@ -204,155 +225,4 @@ func literalText(e expr.Expr) (string, bool) {
 		return "", false
 	}
 	return datatype.Text(lit.Value, 0), true
-}
-
-// wordRule says whether it deserves a warning that an expression reads a word as NULL.
-type wordRule bool
-
-const warnOfWords, allowWords wordRule = true, false
-
-// mostlyText is like mostlyOf, but returns nil for a struct.
-func (b *binder) mostlyText(x expr.Expr) *mostly {
-	if !datatype.IsText(x.Type()) {
-		return nil
-	}
-	return b.mostlyOf(x)
-}
-
-// read returns the values of x, which m describes, as the type t.
-func (m *mostly) read(x expr.Expr, t arrow.DataType, rule wordRule) expr.Expr {
-	column := ""
-	if rule == warnOfWords {
-		column = m.path
-	}
-	args := []expr.Expr{x}
-	for _, text := range []string{datatype.Name(t), m.point, m.formats, column} {
-		args = append(args, expr.String(text))
-	}
-	value, err := expr.NewCall(funcs.WrittenValue, args, x.Span())
-	if err != nil {
-		return x // the time patterns are invalid, which fails the scan
-	}
-	return value
-}
-
-// asValue returns x as the type of most of its values. Other expressions are returned as they are.
-func (b *binder) asValue(x expr.Expr, rule wordRule) expr.Expr {
-	if m := b.mostlyText(x); m != nil {
-		return m.read(x, m.typ, rule)
-	}
-	return x
-}
-
-// castOperand is asValue for the operand of a cast to t.
-func (b *binder) castOperand(x expr.Expr, t arrow.DataType, rule wordRule) expr.Expr {
-	return b.mostlyText(x).operand(x, t, rule)
-}
-
-func (m *mostly) operand(x expr.Expr, t arrow.DataType, rule wordRule) expr.Expr {
-	isTime := func(t arrow.DataType) bool { return datatype.IsTimestamp(t) || t.ID() == arrow.DATE32 }
-	switch {
-	case m == nil || !datatype.IsText(x.Type()):
-		return x
-	case datatype.IsNumeric(m.typ) && datatype.IsInteger(t): // the cast or the writer decides about fractions
-		return m.read(x, mostlyTypes["decimal"], rule)
-	case datatype.IsNumeric(m.typ) && datatype.IsNumeric(t): // a double in between would lose digits
-		return m.read(x, t, rule)
-	case isTime(m.typ) && isTime(t), m.typ.ID() == arrow.BOOL && (t.ID() == arrow.BOOL || datatype.IsNumeric(t)):
-		return m.read(x, m.typ, rule)
-	}
-	return x
-}
-
-// withValues applies castOperand to the casts in e, which include those that functions add to their arguments.
-func (b *binder) withValues(e expr.Expr) (expr.Expr, error) {
-	if len(b.mostly) == 0 {
-		return e, nil
-	}
-	if c, ok := e.(*expr.Call); ok && c.Name == expr.CastName {
-		if x := b.castOperand(c.Args[0], c.T, warnOfWords); x != c.Args[0] {
-			return expr.NewCast(x, c.T, c.At)
-		}
-	}
-	return mapChildren(e, b.withValues)
-}
-
-// How SQL writes numbers and times.
-var (
-	plainNumber = lazyregexp.New(`^-?\d+(\.\d+)?$`)
-	plainTime   = lazyregexp.New(`^\d{4}-\d\d-\d\d`)
-)
-
-// comparedValues returns the operands of a comparison. They stay strings if one of them is a word or another string.
-func (b *binder) comparedValues(op ast.Op, args ...expr.Expr) []expr.Expr {
-	at := slices.IndexFunc(args, func(x expr.Expr) bool { return b.mostlyText(x) != nil })
-	if at < 0 {
-		return args
-	}
-	m, orders := b.mostlyText(args[at]), op != ast.OpEq && op != ast.OpNe
-	staysText := func(x expr.Expr) bool {
-		text, constant := literalText(expr.Fold(x, b.env.Session))
-		switch {
-		case x == args[at] || !datatype.IsText(x.Type()):
-			return false
-		case !constant:
-			return !orders || b.mostlyText(x) == nil
-		case datatype.IsNumeric(m.typ):
-			return !plainNumber().MatchString(text) || (!orders && m.point == "")
-		}
-		return !plainTime().MatchString(text)
-	}
-	if slices.ContainsFunc(args, staysText) {
-		return args
-	}
-	rule := warnOfWords
-	if op == ast.OpEq { // no word equals a value
-		rule = allowWords
-	}
-	values := make([]expr.Expr, len(args))
-	for i, x := range args {
-		values[i] = b.asValue(x, rule)
-	}
-	return values
-}
-
-// scalarValues returns the arguments for the functions that compute with strings without casting them.
-func (b *binder) scalarValues(name string, args []expr.Expr) []expr.Expr {
-	switch b.usualName(name) {
-	case "greatest", "least":
-		return b.comparedValues(ast.OpLt, args...)
-	case "date", "unix_timestamp", "to_timestamp":
-		if len(args) == 1 {
-			args[0] = b.castOperand(args[0], datatype.Timestamp, warnOfWords)
-		}
-	}
-	return args
-}
-
-// aggregateValues is like scalarValues.
-func (b *binder) aggregateValues(f *funcs.Aggregate, args []expr.Expr) []expr.Expr {
-	last := len(args) - 1
-	if last < 0 || b.mostlyText(args[last]) == nil {
-		return args
-	}
-	switch m := b.mostlyText(args[last]); b.usualName(f.Name) {
-	case "max", "min", "sum":
-		args[last] = m.read(args[last], m.exactType(), warnOfWords)
-	case "avg", "max_by", "min_by":
-		args[last] = b.asValue(args[last], warnOfWords)
-	}
-	return args
-}
-
-// byValues returns keys that sort such columns by their values. The words follow them in either direction.
-func (b *binder) byValues(keys []logical.SortKey) (out []logical.SortKey) {
-	for _, k := range keys {
-		if b.mostlyText(k.Expr) != nil {
-			out = append(out,
-				logical.SortKey{Expr: build(k.Expr.Span()).Call("isnull", k.Expr), Descending: k.NullsFirst},
-				logical.SortKey{Expr: b.asValue(k.Expr, allowWords), Descending: k.Descending})
-		}
-		out = append(out, k)
-	}
-	return out
 }

@@ -301,6 +301,7 @@ func (b *binder) unify(in []logical.Node, e *ast.SetOp) ([]logical.Field, error)
 				WithHint("select the same number of columns on each side; use NULL for a missing column")
 		}
 	}
+	b.blendInputs(in, e.Span())
 	types := make([]arrow.DataType, len(first))
 	for k := range first {
 		t, err := commonType(len(in), func(i int) arrow.DataType { return in[i].Fields()[k].T })

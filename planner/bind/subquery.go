@@ -144,7 +144,7 @@ func (p *exprContext) directIn(e *ast.InQuery, x []expr.Expr, sub decorrelate.Su
 	for i := range x {
 		y := readField(fields[i], e.Span())
 		p.b.warnRoundedParam(x[i], y)
-		eqs[i] = m.Call(p.b.equality(x[i]), x[i], y)
+		eqs[i] = p.b.equal(m, wordRule(not), x[i], y)
 	}
 	switch {
 	case m.Err != nil:
@@ -265,14 +265,14 @@ func (p *exprContext) inQuery(e *ast.InQuery) (expr.Expr, error) {
 		}
 		eqs := make([]expr.Expr, len(x))
 		for i := range x {
-			eqs[i] = m.Call(p.b.equality(x[i]), x[i], values[i])
+			eqs[i] = p.b.equal(m, warnOfWords, x[i], values[i])
 		}
 		if out = m.All(eqs); passed != nil {
 			out = m.When(passed, out, expr.Bool(false))
 		}
 	case len(x) == 1 && sub.Independent() && p.b.equality(x[0]) == "=":
 		mark := p.b.field("", "in", datatype.Bool)
-		eq := m.Call("=", x[0], readField(sub.Node.Fields()[0], e.Span()))
+		eq := p.b.equal(m, warnOfWords, x[0], readField(sub.Node.Fields()[0], e.Span()))
 		if m.Err != nil {
 			return nil, m.Err
 		}
@@ -281,7 +281,7 @@ func (p *exprContext) inQuery(e *ast.InQuery) (expr.Expr, error) {
 	default:
 		eqs := make([]expr.Expr, len(x))
 		for i, f := range sub.Node.Fields()[:len(x)] {
-			eqs[i] = m.Call(p.b.equality(x[i]), x[i], readField(f, e.Span()))
+			eqs[i] = p.b.equal(m, warnOfWords, x[i], readField(f, e.Span()))
 		}
 		if m.Err != nil {
 			return nil, m.Err

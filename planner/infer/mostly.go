@@ -111,17 +111,16 @@ func isOtherTime(text string, _ byte) bool {
 
 // mostlyName returns the value of property.Mostly for a column most of whose values are those of c.
 func mostlyName(c *Column) string {
-	isShort := func(s string) bool { return len(s) <= textvalue.SafeDigits }
 	switch {
-	case c.Type == "boolean" || c.Type == "double" || isTime(c.Type):
+	case c.Type == "boolean" || isPlainNumber(c.Type) || isTime(c.Type):
 		return c.Type
-	case c.Type == "bigint" && all(c.values, isShort):
-		return c.Type
-	case all(c.values, isShort):
+	case all(c.values, fitsDouble):
 		return "double"
 	}
 	return "decimal"
 }
+
+func fitsDouble(number string) bool { return len(number) <= textvalue.SafeDigits }
 
 func isPlainNumber(mostly string) bool { return mostly == "bigint" || mostly == "double" }
 
@@ -129,8 +128,9 @@ func isPlainNumber(mostly string) bool { return mostly == "bigint" || mostly == 
 // so it cannot correct the guess that all of them are integers.
 func (g *Guess) AllowFractions() *Guess {
 	for _, c := range g.Columns {
+		areIDs := c.mostly != nil && !all(c.mostly.values, fitsDouble)
 		for i, m := range c.Mostly {
-			if m.Value == "bigint" {
+			if m.Value == "bigint" && !areIDs {
 				c.Mostly[i].Value = "double"
 			}
 		}
