@@ -48,7 +48,12 @@ type runningRows struct {
 }
 
 func (r *runningRows) run(ctx context.Context) {
-	emit := func(_ uint32, rec arrow.Record) error { return r.send(ctx, rec) }
+	emit := func(_ uint32, rec arrow.Record) error {
+		if err := r.refusal(); err != nil {
+			return err
+		}
+		return r.send(ctx, rec)
+	}
 	err := r.refusal()
 	if err == nil {
 		err = r.query.Load().Run(ctx, emit)
@@ -94,9 +99,6 @@ func (r *runningRows) warningsWith(stats *winnowpb.Stats) warning.List {
 
 // send passes a batch to the reader of the rows.
 func (r *runningRows) send(ctx context.Context, rec arrow.Record) error {
-	if err := r.refusal(); err != nil {
-		return err
-	}
 	r.begun = true
 	n := rec.NumRows()
 	rec.Retain()

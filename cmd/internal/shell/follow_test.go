@@ -21,7 +21,7 @@ type awaitedText struct {
 
 func (w *awaitedText) Write(p []byte) (int, error) {
 	w.got += string(p)
-	if w.got == w.want {
+	if strings.Contains(w.got, w.want) {
 		w.found()
 	}
 	return len(p), nil
@@ -46,5 +46,21 @@ func TestFollowedRowsReachAPipe(t *testing.T) {
 		if ctx.Err() != context.Canceled {
 			t.Errorf("%d lines: got %d of %d bytes, and then: %v", lines, len(out.got), len(text), err)
 		}
+	}
+}
+
+func TestFollowingShowsWarnings(t *testing.T) {
+	dir := t.TempDir()
+	enginetest.Write(t, dir, txtar.File{Name: "t/a.log", Data: []byte("1\nmany\n")})
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	told := &awaitedText{want: `"many"`, found: cancel}
+	s, err := New(Options{Client: client.Embedded{Conn: enginetest.Connect(t, dir)}, Out: io.Discard, Err: told})
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = s.Run(ctx, "create external table t (n int) location '"+dir+"/t'; tail 10 follow select n from t")
+	if ctx.Err() != context.Canceled {
+		t.Errorf("got %q, and then: %v", told.got, err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -135,6 +136,9 @@ func quiet(err error) error {
 func (s *Shell) Statement(ctx context.Context, sql string) error {
 	mayFollow := parse.FirstWords(sql, 1)[0] == "tail"
 	watched := isTerminal(s.opts.Out) || mayFollow
+	if mayFollow && slices.Contains(parse.FirstWords(sql, 3), "follow") { // it ends without a summary
+		defer s.watchWarnings(ctx)()
+	}
 	return s.statement(ctx, sql, func(ctx context.Context, rows client.Rows, bar *progress) error {
 		return s.print(ctx, rows, bar, watched)
 	})
