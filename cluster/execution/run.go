@@ -5,10 +5,14 @@ import (
 	"errors"
 	"io"
 	"math"
+	"runtime"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/connectors"
@@ -127,7 +131,7 @@ func (s *Statement) newQuery(p *planner.Planned, set *connectors.Set, listed map
 }
 
 func (s *Statement) queryConfig(p *planner.Planned, set *connectors.Set, listed map[uint32]*splits.Listing) dispatch.Config {
-	return dispatch.Config{
+	cfg := dispatch.Config{
 		QueryID: s.Tracked.NextPlanID(), MemoryBytes: s.executor.MemoryBytes, Memory: s.executor.Memory, AllowTransform: s.executor.AllowTransform,
 		BatchRows: s.executor.BatchRows, Splits: s.Splits().For(optimize.Partitions(p.Logical)...), Listed: listed,
 		Set: set, Machine: s.executor.Machine, Members: s.executor.Members, Runner: s.executor.Runner, Remote: s.executor.Remote,
@@ -137,4 +141,15 @@ func (s *Statement) queryConfig(p *planner.Planned, set *connectors.Set, listed 
 		Read:  s.Tracked.CountRead,
 		Cache: s.cache(), Fragments: s.cache() != nil && s.reusesResults() && !s.analyzing, Analyze: s.analyzing, Hidden: s.hidden,
 	}
+	if cfg.Remote != nil && readsErrors(p.Logical) {
+		cfg.Members, cfg.Remote = member.Fixed{{Name: "here", Slots: runtime.GOMAXPROCS(0)}}, nil
+	}
+	return cfg
+}
+
+// readsErrors reports whether a plan reads a table "t$errors", which only this process can do.
+func readsErrors(n logical.Node) bool {
+	return slices.ContainsFunc(optimize.Partitions(n), func(s *logical.Scan) bool {
+		return s.Table.Handler == inspect.ErrorsHandler
+	})
 }
