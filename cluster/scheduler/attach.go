@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // The size limit for all attachments of an email. Many mail servers reject larger messages.
@@ -127,11 +128,17 @@ func (r *report) attachRows(ctx context.Context, p *part, kind string) (err erro
 		}
 	}
 	props := map[string]string{"location": folder + "/" + name, property.Formats.Key: strings.Join(formats, ",")}
-	if _, err := handler.Append(ctx, props, connectors.Run{}, rows); err != nil {
+	var changes warning.List
+	checked := connectors.Checked(handler, rows, changes.AddNew)
+	if _, err := handler.Append(ctx, props, connectors.Run{}, checked); err != nil {
 		return err
 	}
-	if book, ok := handler.(connectors.Annotator); ok && len(r.warnings) > 0 {
-		note := connectors.Annotation{Time: r.e.Clock, Table: r.q.Name, Warnings: r.warnings}
+	for _, w := range changes {
+		r.note(p, "The attachment is incomplete: "+w.Text+".", nil)
+	}
+	changes.AddNew(r.warnings...)
+	if book, ok := handler.(connectors.Annotator); ok && len(changes) > 0 {
+		note := connectors.Annotation{Time: r.e.Clock, Table: r.q.Name, Warnings: changes}
 		if err := book.Annotate(ctx, props, note); err != nil {
 			return err
 		}

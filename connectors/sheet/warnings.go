@@ -2,6 +2,9 @@ package sheet
 
 import (
 	"context"
+	"encoding/base64"
+	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -10,6 +13,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // WarningsSheet is the worksheet on which the readers of a workbook learn that some of its rows are incomplete.
@@ -37,4 +41,39 @@ func AppendWarnings(ctx context.Context, h connectors.Handler, props map[string]
 	defer rows.Release()
 	_, err = h.Append(ctx, props, a.Run.Annotating(), rows)
 	return err
+}
+
+// Check returns a warning for each column of rec whose text Encoder changes.
+func Check(rec arrow.Record, limit int) (all warning.List) {
+	for c, col := range rec.Columns() {
+		for i := range col.Len() {
+			if how := changeOf(col, i, limit); how != "" {
+				name := rec.ColumnName(c)
+				all.Add(warning.WrittenValues.Newf("in the spreadsheet, values of %s %s", name, how).OfColumn(name))
+				break
+			}
+		}
+	}
+	return all
+}
+
+// changeOf says what happens to row i of col in a cell, or returns "".
+func changeOf(col arrow.Array, i, limit int) string {
+	if col.IsNull(i) {
+		return ""
+	}
+	text := ""
+	switch col := col.(type) {
+	case *array.String:
+		text = col.Value(i)
+	case *array.Binary:
+		text = base64.StdEncoding.EncodeToString(col.Value(i))
+	}
+	switch cell := Clean(text, limit); {
+	case cell == text:
+		return ""
+	case cell == Clean(text, math.MaxInt):
+		return "have U+FFFD in place of control characters or invalid bytes"
+	}
+	return fmt.Sprintf("are cut to the %d characters that a cell holds", limit)
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 const (
@@ -268,3 +269,6 @@ func (h *Handler) Annotate(ctx context.Context, props map[string]string, a conne
 	}
 	return sheet.AppendWarnings(ctx, h, own, a)
 }
+
+// Check implements connectors.Checker.
+func (*Handler) Check(rec arrow.Record) warning.List { return sheet.Check(rec, maxCell) }

@@ -330,3 +330,6 @@ func (o *object) ReadAt(p []byte, off int64) (int, error) {
 	}
 	return read, err
 }
+
+// Check implements connectors.Checker.
+func (*Handler) Check(rec arrow.Record) warning.List { return sheet.Check(rec, math.MaxInt32) }

@@ -225,3 +225,6 @@ func (h *Handler) Annotate(ctx context.Context, props map[string]string, a conne
 	own := map[string]string{"location": props["location"], property.XLSXSheet.Key: sheet.WarningsSheet}
 	return sheet.AppendWarnings(ctx, h, own, a)
 }
+
+// Check implements connectors.Checker.
+func (*Handler) Check(rec arrow.Record) warning.List { return sheet.Check(rec, maxCell) }

@@ -40,11 +40,12 @@ func (h *handlerWrite) Next(ctx context.Context) (arrow.Record, error) {
 	}
 	rows := &recordReader{ctx: ctx, in: h.Input, env: h.Env, schema: h.inputSchema()}
 	defer rows.drop()
+	checked := connectors.Checked(handler, rows, h.Env.Counters.Warn)
 	var added connectors.Added
 	if replacer, ok := handler.(connectors.Replacer); ok && h.spec.Replace {
-		added, err = replacer.Replace(ctx, h.spec.HandlerProperties, rows)
+		added, err = replacer.Replace(ctx, h.spec.HandlerProperties, checked)
 	} else {
-		added, err = handler.Append(ctx, h.spec.HandlerProperties, runOf(h.spec.Run), rows)
+		added, err = handler.Append(ctx, h.spec.HandlerProperties, runOf(h.spec.Run), checked)
 	}
 	if err = cmp.Or(rows.err, err); err != nil {
 		return nil, err
