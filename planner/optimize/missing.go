@@ -60,7 +60,11 @@ func (k *keyFilter) missingPeriod(ctx context.Context, p *logical.Pruned, now ti
 		present = append(present, catalog.PartitionSpec{Values: part.Values})
 		exists[times.Folder(part.Values[:depth]).From.Unix()] = true
 	}
-	for _, part := range p.Partitions {
+	watched, err := k.watchedForGaps(ctx, p, times)
+	if err != nil {
+		return "", err
+	}
+	for _, part := range watched {
 		next := times.Next(part.Values[:depth])
 		period := times.Folder(next)
 		if isDue := period.Known() && !period.To.After(now); isDue && !exists[period.From.Unix()] {
@@ -78,6 +82,23 @@ func (k *keyFilter) missingPeriod(ctx context.Context, p *logical.Pruned, now ti
 		return t.PartitionName(following[at].Values[:depth]), nil
 	}
 	return "", nil
+}
+
+// longRangeDays is more than a month, so that a monthly report waits for each of its days.
+const longRangeDays = 40
+
+// watchedForGaps returns the partitions whose successors must exist. In a long range that is only the newest, or one
+// day without logs would stop a cumulative report for good.
+func (k *keyFilter) watchedForGaps(ctx context.Context, p *logical.Pruned, times *timecolumn.Column,
+) ([]logical.Partition, error) {
+	start := func(part logical.Partition) time.Time { return times.Folder(part.Values).From }
+	newest := slices.MaxFunc(p.Partitions, func(a, b logical.Partition) int { return start(a).Compare(start(b)) })
+	longAgo := times.At(start(newest).In(times.Zone).AddDate(0, 0, -longRangeDays), newest.Values)
+	isLong, err := k.asksFor(ctx, p, times, []catalog.PartitionSpec{{Values: longAgo}})
+	if err == nil && isLong[0] {
+		return []logical.Partition{newest}, nil
+	}
+	return p.Partitions, err
 }
 
 // timeDepth returns the number of partition columns up to the last one with a time that the conditions use. A range of

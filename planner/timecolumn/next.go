@@ -31,13 +31,18 @@ func (c *Column) Next(values []catalog.Value) []catalog.Value {
 	if !ok {
 		return nil
 	}
-	next := slices.Clone(values)
+	return c.At(end, values)
+}
+
+// At returns the values of the partition that holds the clock time t, written like those of another partition.
+func (c *Column) At(t time.Time, like []catalog.Value) []catalog.Value {
+	values := slices.Clone(like)
 	for _, k := range c.folders.keys {
-		if k.index < len(values) {
-			next[k.index].Text = k.write(end, values[k.index].Text)
+		if k.index < len(like) {
+			values[k.index].Text = k.write(t, like[k.index].Text)
 		}
 	}
-	return next
+	return values
 }
 
 // write is the inverse of read. like is another value of the column.
