@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/javaregex"
 	"github.com/winnowdb/winnow/exec/words"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // Syntax is the language of a pattern.
@@ -129,12 +130,18 @@ func (p Pattern) condition(t *Table) (string, error) {
 	if p == (Pattern{}) {
 		return "", nil
 	}
-	match, err := p.foundIn(t, t.Text)
+	decided := func(text string) string {
+		if p.Invert && t.EveryLine {
+			return fmt.Sprintf("split_part(%s, chr(10), 1)", text)
+		}
+		return text
+	}
+	match, err := p.foundIn(t, decided(t.Text))
 	if err != nil {
 		return "", err
 	}
 	if payload := t.escapedPayload(); payload != "" && p.mayBeEscaped() {
-		decoded, err := p.foundIn(t, payload)
+		decoded, err := p.foundIn(t, decided(payload))
 		if err != nil {
 			return "", err
 		}
@@ -142,14 +149,18 @@ func (p Pattern) condition(t *Table) (string, error) {
 	} else if t.Records && p.NeedsWords() { // the function search can use word filters
 		match = "search(" + t.Text + ", " + t.Quote(p.wholeWords()) + ") and " + match
 	}
-	switch {
-	case !p.Invert:
-		return match, nil
-	case !t.EveryLine:
+	if p.Invert {
 		return "not " + match, nil
 	}
-	inFirst, err := p.foundIn(t, fmt.Sprintf("split_part(%s, chr(10), 1)", t.Text))
-	return "not " + inFirst, err
+	return match, nil
+}
+
+// anchor finds ^ and $, unless they are escaped or negate a class.
+var anchor = lazyregexp.New(`(^|[^\\\[])[$^]`)
+
+// NeedsLineBreaks reports whether p can miss a line that was joined with others.
+func (p Pattern) NeedsLineBreaks() bool {
+	return p.Invert || p.WholeLines || p.Syntax != Fixed && anchor().MatchString(p.Text)
 }
 
 // NeedsWords reports whether p selects only records that have certain words.

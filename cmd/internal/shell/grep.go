@@ -86,6 +86,7 @@ func (s *Shell) newGrepRun(g Grep, args []string) (*grepRun, error) {
 		src.hidden = &g.search.Files
 	}
 	src.lines = src.keepsCR
+	src.needsBreaks = p.NeedsLineBreaks() && !src.needsFormat
 	src.needsBlanks = !p.NeedsWords() || g.hasContext()
 	// Only this kind of result shows what a brief sample has missed; see errTimeless.
 	src.hurries = g.printsRecords() && !g.hasContext() && !src.needsFormat && !g.showSQL

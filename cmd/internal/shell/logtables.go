@@ -34,6 +34,7 @@ type logTables struct {
 	brief       []sample.Named     // the tables that come from one
 	searches    bool               // for grep: every line of a path is a record, unless needsFormat is set
 	needsBlanks bool               // a blank line can be in the output
+	needsBreaks bool               // the lines of a JSON document must not be joined
 	keepsCR     bool               // with lines: a CR before a newline is text
 	allFiles    bool               // also those of a folder that hold no data
 	awaits      bool               // a path may appear later
@@ -232,7 +233,10 @@ var errNoFormat = errors.New("the format of the files is not known")
 
 // create creates the temporary table for a group of files. It uses their inferred format if that is suitable, and plain lines otherwise.
 func (src *logTables) create(ctx context.Context, kind sample.Named) error {
-	if !src.lines && !kind.NoData || strings.HasSuffix(kind.Location, ".parquet") {
+	stores := src.shell.opts.Stores
+	losesBreaks := src.needsBreaks && stores != nil && kind.IsIndentedJSON(ctx, stores)
+	asLines := src.lines || kind.NoData || losesBreaks
+	if !asLines || strings.HasSuffix(kind.Location, ".parquet") {
 		if made, err := src.infer(ctx, kind); made || err != nil {
 			return err
 		}
@@ -255,7 +259,7 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 		folder, name := path.Split(kind.Location)
 		kind.Location = folder + "{" + name + "," + name + "}"
 	}
-	if stores := src.shell.opts.Stores; src.lines && !src.searches && stores != nil {
+	if src.lines && !src.searches && stores != nil {
 		if e := sample.Envelope(ctx, stores, kind.Location); e != nil {
 			format = "(message string) row format serde 'envelope'"
 			records = ast.Quote(property.Envelope.Key) + "=" + ast.Quote(e.Name)
