@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/csvform"
+	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // delimitedTable collects the columns and the values of files, as the scan will read them.
@@ -220,5 +222,19 @@ func (t *delimitedTable) dropTotals(f delimitedFile, parts [][]csvform.Row) {
 	t.totals = sums && t.alone && !scansDecide
 	if t.totals || (scansDecide && (sums || maySum)) {
 		parts[at] = rows[:len(rows)-1]
+	} else if f.Whole {
+		t.noteInnerTotals(rows)
+	}
+}
+
+// noteInnerTotals warns of totals above a few last lines, such as the date of an export.
+func (t *delimitedTable) noteInnerTotals(rows []csvform.Row) {
+	const mostBelow = 5
+	for below := 1; below <= min(mostBelow, len(rows)); below++ {
+		if above := rows[:len(rows)-below]; csvform.EndsWithTotals(above) {
+			const text = "line %d has totals, but is read as data, since lines follow it: a table with '%s'='%d' skips them"
+			t.Notes = append(t.Notes, warning.TotalRow.Newf(text, above[len(above)-1].Line, property.Footer.Key, below+1))
+			return
+		}
 	}
 }

@@ -54,7 +54,7 @@ func (s *scan) skipsTotals(last textfile.Chunk) (bool, error) {
 	}
 	if (endsFile || after <= 0) && s.table.IsCalledTotal(last.Data) {
 		f.warn(warning.TotalRow.Newf("the last row of %s is labelled as a total but is read as data: "+
-			"if it sums the other rows, exclude it with WHERE", f.rng.Path))
+			"a table with '%s'='1' skips it, and one with '0' reads it without a warning", f.rng.Path, property.Footer.Key))
 	}
 	return false, nil
 }
