@@ -11,8 +11,12 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/commands"
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/worker"
+	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -120,7 +124,10 @@ func TestRangesWaitForTheirPartitions(t *testing.T) {
 			tblproperties ('winnow.time.column'='ts');
 		create external table h (n int) partitioned by (year int, month int, day int, hour int) location '$DIR/h'`)
 	for from, want := range map[string]string{
-		"d": "",
+		"d":                           "",
+		"d where day <= '2024-03-04'": "",
+		"d where day <= '2024-03-03'": "day=2024-03-03",
+		"d where day between '2023-01-01' and '2024-03-04'": "",
 		"d where day between '2024-03-01' and '2024-03-02'": "",
 		"d where day between '2024-03-01' and '2024-03-04'": "day=2024-03-03",
 		"d where day >= '2024-03-04'":                       "",
@@ -166,5 +173,51 @@ func TestSubfoldersAreSkippedSilentlyOnlyOnPurpose(t *testing.T) {
 		if got := sum.Stats.WarningList(); err != nil || got.AffectsResult() != want {
 			t.Errorf("%s: %v, %v", value, got, err)
 		}
+	}
+}
+
+func TestCellsThatCannotHoldTheirText(t *testing.T) {
+	o := newOffice(t)
+	o.sql(`create external table book (s string) stored by 'xlsx' location '$DIR/book.xlsx';
+		insert into book select repeat('é', 32767);
+		insert into book select repeat('y', 32768);
+		insert into book select chr(27);
+		create scheduled query q cron '0 6 * * *' properties ('notify'='ann@example.org', 'attach'='xlsx')
+			as select repeat('y', 32768) as s;
+		set winnow.strict = true`)
+	o.want(o.run(1), "text/plain", "values of s are cut")
+	o.wantRows(o.root, "select code from read_xlsx('"+o.dir+"/book.xlsx', sheet => 'Data warnings')",
+		"WRITTEN_VALUES\nWRITTEN_VALUES\n")
+	_, _, err := enginetest.Rows(o.root, "insert into book select repeat('y', 32768)")
+	if diag.KindOf(err) != diag.BadValue {
+		t.Errorf("strict mode gives %v", err)
+	}
+	o.wantRows(o.root, "select count(*) from book", "3\n")
+}
+
+func TestLimitOverCachedColumnsWarns(t *testing.T) {
+	dir := t.TempDir()
+	writeStoredGzip(t, dir, "t/a.gz", "12,80\n15,1,200\n"+strings.Repeat("1,5\n", 30_000))
+	cfg := enginetest.Config(t.TempDir())
+	cfg.Cache.DefaultDir = t.TempDir()
+	conn := enginetest.ConnectTo(t, enginetest.Open(t, cfg, instance.Cluster{}))
+	answer(t, conn, "create external table t (a int, b int) row format delimited fields terminated by ',' "+
+		"location '"+dir+"/t'")
+	answer(t, conn, "select sum(b) from t")
+	_, sum := answer(t, conn, "select b from t limit 2")
+	if sum.Stats.FilesCached != 1 || len(sum.Stats.WarningList().WithCode(warning.ExtraFields)) != 1 {
+		t.Error(sum.Stats)
+	}
+}
+
+func TestErrorsAreJoinedWithoutWorkers(t *testing.T) {
+	dir := t.TempDir()
+	enginetest.Write(t, dir, txtar.File{Name: "t/a", Data: []byte("1\nx\n")})
+	remote := dispatch.NewRemote("coordinator", worker.NewPeers(sys.Host(dir), nil))
+	cluster := instance.Cluster{Remote: remote, Members: member.Fixed{{Name: "w", Address: "127.0.0.1:1", Slots: 1}}}
+	conn := enginetest.ConnectTo(t, enginetest.Open(t, enginetest.Config(t.TempDir()), cluster))
+	answer(t, conn, "create external table t (n int) location '"+dir+"/t'")
+	if got, _ := answer(t, conn, "select line, n from `t$errors` join t on path = `$path` and n = 1"); got != "2 | 1\n" {
+		t.Error(got)
 	}
 }

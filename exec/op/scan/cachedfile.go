@@ -107,7 +107,6 @@ func (s *scan) nextBlock(i int) error {
 func (s *scan) endCached() error {
 	f := s.file
 	f.found = f.cached.found
-	f.stats.BadUtf8 += f.found.BadBytes
 	s.learned()
 	s.closeFile()
 	return s.limits.addBytes(int(f.found.TextBytes))

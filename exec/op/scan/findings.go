@@ -22,6 +22,10 @@ import (
 func (s *scan) reportFile(f *openFile) {
 	found, st, path := f.found, f.stats, f.rng.Path
 	st.RowsRead, st.BytesDecoded = found.Rows, found.TextBytes
+	if f.cached != nil { // a scan that ends early cannot tell whether the flawed records are among its rows
+		f.found, found = f.cached.found, f.cached.found
+		st.BadUtf8 += found.BadBytes
+	}
 	st.BadRows, st.ExtraFields, st.LongLines = found.BadRows, found.ExtraFields, found.LongLines
 	s.times.count(f.rng, st)
 	if found.BadRows > 0 {
