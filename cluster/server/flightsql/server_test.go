@@ -37,14 +37,14 @@ import (
 func serve(t *testing.T) (string, *coord.Coordinator) { return serveFor(t, nil) }
 
 // serveFor is serve for users who log in.
-func serveFor(t *testing.T, users *auth.Users) (string, *coord.Coordinator) {
+func serveFor(t *testing.T, users *auth.Users, options ...grpc.ServerOption) (string, *coord.Coordinator) {
 	t.Helper()
 	c, _ := coordtest.New(t)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := NewServer(c, "test", users)
+	g := NewServer(c, "test", users, options...)
 	go g.Serve(l)
 	t.Cleanup(g.Stop)
 	return l.Addr().String(), c
@@ -476,5 +476,39 @@ func wantWarning(t *testing.T, c *flightsql.Client, sql, want string) {
 	}
 	if got := stream.Trailer().Get("winnow-warning"); !errors.Is(err, io.EOF) || len(got) != 1 || !strings.Contains(got[0], want) {
 		t.Errorf("warnings %q, error %v", got, err)
+	}
+}
+
+// expiringStream ends its context with its first message, as a deadline does that the server notices first.
+type expiringStream struct {
+	grpc.ServerStream
+	ctx    context.Context
+	expire func()
+}
+
+func (s expiringStream) Context() context.Context { return s.ctx }
+
+func (s expiringStream) SendMsg(m any) error {
+	s.expire()
+	return s.ServerStream.SendMsg(m)
+}
+
+func TestExpiredQueryDoesNotEndWell(t *testing.T) {
+	expiring := func(srv any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) error {
+		ctx, cancel := context.WithCancel(stream.Context())
+		defer cancel()
+		return next(srv, expiringStream{stream, ctx, cancel})
+	}
+	address, _ := serveFor(t, nil, grpc.ChainStreamInterceptor(expiring))
+	c, err := flightsql.NewClient(address, nil, nil, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	for range 20 {
+		info, err := c.Execute(t.Context(), "select explode(split(space(100000), ' '))")
+		if _, err := fetch(t.Context(), c, info, err); status.Code(err) != codes.Canceled {
+			t.Fatalf("the result ends with %v", err)
+		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/stats"
+	"google.golang.org/grpc/status"
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/requests"
@@ -291,13 +292,18 @@ func (s *server) unary(ctx context.Context, req any, _ *grpc.UnaryServerInfo, ne
 	return res, err
 }
 
-func (s *server) stream(srv any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) error {
+func (s *server) stream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
 	c, err := s.begin(stream.Context())
 	if err != nil {
 		return err
 	}
 	err = s.handle(stream.Context(), c, func(ctx context.Context) error {
-		return next(srv, &sessionStream{ServerStream: stream, ctx: ctx, call: c})
+		err := next(srv, &sessionStream{ServerStream: stream, ctx: ctx, call: c})
+		if onlyReads := !info.IsClientStream; onlyReads && err == nil {
+			// send drops its error once the deadline has passed, but the client may still listen for a moment.
+			return status.FromContextError(stream.Context().Err()).Err()
+		}
+		return err
 	})
 	stream.SetHeader(c.headers()) // fails only for a client that has gone, or has all headers
 	stream.SetTrailer(c.trailers())
