@@ -128,6 +128,8 @@ func (b *binder) asofPairs(left, right relation, j *ast.Join, c fromCtx) ([]asof
 	}
 	pairs = append(pairs, nearest[0])
 	for i := range pairs {
+		both := b.comparedValues(pairs[i].op, pairs[i].left, pairs[i].right)
+		pairs[i].left, pairs[i].right = both[0], both[1]
 		t, err := funcs.CommonCompare(pairs[i].left.Type(), pairs[i].right.Type())
 		if err != nil {
 			return nil, diag.Place(err, j.Span())

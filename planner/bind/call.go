@@ -16,6 +16,10 @@ import (
 
 // call binds a call of a window function, a macro, an aggregate or a scalar function.
 func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
+	if e.Name.Name() == keyValue && len(e.Args) == 1 {
+		return p.keyValue(e)
+	}
+	e = p.b.valueKeys(e)
 	name := e.Name.Name()
 	if place := p.placeInOrder(e); place != nil {
 		return p.call(place)

@@ -151,7 +151,8 @@ func (b *binder) call(name string, args []expr.Expr, at diag.Span) (expr.Expr, e
 	if !b.anyMostly(args) {
 		return expr.NewCall(name, args, at)
 	}
-	switch last := len(args) - 1; b.usualName(name) {
+	asTime := func(x expr.Expr) expr.Expr { return b.castOperand(x, datatype.Timestamp, warnOfWords) }
+	switch b.usualName(name) {
 	case "coalesce", "nvl":
 		args = b.blended(args)
 	case "if":
@@ -160,11 +161,11 @@ func (b *binder) call(name string, args []expr.Expr, at diag.Span) (expr.Expr, e
 		if byValue := !b.anyMostly(b.comparedValues(ast.OpLt, args...)); byValue {
 			args = b.exactValues(args)
 		}
-	case "date_trunc":
-		args[last] = b.castOperand(args[last], datatype.Timestamp, warnOfWords)
+	case "+", "-", "date_trunc":
+		args = logical.MapList(args, asTime)
 	case "date", "unix_timestamp", "to_timestamp":
-		if hasPattern := last > 0; !hasPattern {
-			args[0] = b.castOperand(args[0], datatype.Timestamp, warnOfWords)
+		if hasPattern := len(args) > 1; !hasPattern {
+			args[0] = asTime(args[0])
 		}
 	}
 	if call, err := expr.NewCall(name, args, at); err == nil {
@@ -250,6 +251,42 @@ func (b *binder) aggregateValues(f *funcs.Aggregate, args []expr.Expr) []expr.Ex
 		args[last] = b.asValue(args[last], warnOfWords)
 	}
 	return args
+}
+
+// keyValue is the name of the calls that valueKeys adds.
+const keyValue = "key value"
+
+// valueKeys returns e with each key by which it orders rows marked to be read as a value. It works on the syntax,
+// because such calls are bound by rewriting them.
+func (b *binder) valueKeys(e *ast.Call) *ast.Call {
+	isSeveral := len(e.Args) > 1 && len(e.Args) == severalArgs[e.Name.Name()]
+	if hasKeys := isSeveral || len(e.OrderBy)+len(e.WithinGroup) > 0; !hasKeys || len(b.mostly) == 0 {
+		return e
+	}
+	mark := func(key *ast.Expr) {
+		name := ast.QName{Pos: e.Pos, Parts: []ast.Ident{{Pos: e.Pos, Name: keyValue}}}
+		*key = &ast.Call{Pos: e.Pos, Name: name, Args: []ast.Expr{*key}}
+	}
+	c := *e
+	c.Args, c.OrderBy, c.WithinGroup = slices.Clone(e.Args), slices.Clone(e.OrderBy), slices.Clone(e.WithinGroup)
+	for _, order := range [][]ast.OrderItem{c.OrderBy, c.WithinGroup} {
+		for i := range order {
+			mark(&order[i].Expr)
+		}
+	}
+	if isSeveral {
+		mark(&c.Args[len(c.Args)-2])
+	}
+	return &c
+}
+
+// keyValue binds a key that valueKeys has marked.
+func (p *exprContext) keyValue(e *ast.Call) (expr.Expr, error) {
+	key, err := p.exprs(e.Args)
+	if err != nil {
+		return nil, err
+	}
+	return p.b.exactValues(key)[0], nil
 }
 
 // byValues returns keys that sort such columns by their values. The words follow them in either direction.

@@ -71,11 +71,14 @@ func (p *exprContext) ordered(f *funcs.Aggregate, e *ast.Call) (expr.Expr, error
 	return sorted, m.Err
 }
 
+// severalArgs has the number of arguments with which an aggregate returns several values.
+var severalArgs = map[string]int{"max": 2, "min": 2, "max_by": 3, "min_by": 3}
+
 // severalBest binds max_by(x, y, n), min_by(x, y, n), max(x, n) and min(x, n); ok is false for other calls. If n is a positive literal, an
 // aggregate keeps only n rows of a group. Otherwise the result is the first n elements of a sorted array of all rows.
 func (p *exprContext) severalBest(e *ast.Call) (x expr.Expr, ok bool, err error) {
-	base, by := strings.CutSuffix(e.Name.Name(), "_by")
-	if base != "max" && base != "min" || by && len(e.Args) != 3 || !by && len(e.Args) != 2 {
+	base := strings.TrimSuffix(e.Name.Name(), "_by")
+	if n, ok := severalArgs[e.Name.Name()]; !ok || len(e.Args) != n {
 		return nil, false, nil
 	}
 	key, count := e.Args[len(e.Args)-2], e.Args[len(e.Args)-1]

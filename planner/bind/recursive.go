@@ -109,6 +109,7 @@ func (b *binder) renewed(fields []logical.Field) []logical.Field {
 	out := make([]logical.Field, len(fields))
 	for i, f := range fields {
 		f.ID = b.id()
+		b.carry(f.ID, fields[i].Column(diag.Span{}))
 		out[i] = f
 	}
 	return out
