@@ -1,6 +1,7 @@
 package execution
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -302,6 +303,7 @@ func (t *tail) last(ctx context.Context, scan *tailScan) error {
 	if !done && err == nil && !scan.horizon.IsZero() {
 		err = t.older(ctx, scan, emit, kept.endPart)
 	}
+	err = cmp.Or(err, t.s.RefusalWith(t.metrics.copy()))
 	for _, rec := range kept.batches {
 		if err == nil {
 			err = t.send(ctx, rec)

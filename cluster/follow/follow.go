@@ -205,7 +205,7 @@ func (t *Table) Poll(ctx context.Context, emit Emit) error {
 			if errs[i] == nil {
 				errs[i] = t.read(text, func(r *winnowpb.FileRange) error { failed = emit(r); return failed })
 			}
-			if err := t.excuse(ctx, some[i], errs[i], failed); err != nil {
+			if err := t.excuse(ctx, some[i], warning.Following, errs[i], failed); err != nil {
 				return err
 			}
 		}
@@ -215,13 +215,13 @@ func (t *Table) Poll(ctx context.Context, emit Emit) error {
 }
 
 // excuse decides whether an error stops following. err is the error from reading f, and ofEmit is the error from the Emit callback. It returns an error
-// if ctx is done or the callback failed with anything but ErrUnread. Read errors become warnings, and the next round tries the file again.
-func (t *Table) excuse(ctx context.Context, f *file, err, ofEmit error) error {
+// if ctx is done or the callback failed with anything but ErrUnread. Read errors become warnings with the given code.
+func (t *Table) excuse(ctx context.Context, f *file, code warning.Code, err, ofEmit error) error {
 	switch {
 	case ofEmit != nil && !errors.Is(ofEmit, ErrUnread), ctx.Err() != nil:
 		return cmp.Or(context.Cause(ctx), ofEmit)
 	case err != nil && ofEmit == nil && !errors.Is(err, connectors.ErrChanged):
-		t.warn(warning.Following.Newf("%s cannot be followed: %v", f.Path, err))
+		t.warn(code.Newf("%s cannot be followed: %v", f.Path, err))
 	}
 	return nil
 }

@@ -49,7 +49,8 @@ func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) (done bo
 				f.Path))
 			return true, nil
 		}
-		if err := t.excuse(ctx, f, err, failed); err != nil || done || enough() {
+		// Unlike new records, old ones are not tried again in the next round.
+		if err := t.excuse(ctx, f, warning.DamagedFile, err, failed); err != nil || done || enough() {
 			return true, err
 		}
 		t.release()
