@@ -17,6 +17,9 @@ import (
 // Envelope returns the envelope of the first files at location if their lines are not their events, and else nil. It is
 // much cheaper than Infer. Files that cannot be read have no envelope; the query that reads them reports the cause.
 func Envelope(ctx context.Context, set *connectors.Set, location string) (found *envelope.Format) {
+	if location == connectors.Stdin {
+		return nil
+	}
 	for text := range starts(ctx, set, filesource.Selection{Location: location}, maxOpened) {
 		own := infer.RewritingEnvelope(text)
 		if own == nil || found != nil && own != found {
@@ -41,7 +44,8 @@ func starts(ctx context.Context, set *connectors.Set, sel filesource.Selection, 
 	return func(yield func([]byte) bool) {
 		var err error
 		sel.Location, err = connectors.Absolute(sel.Location)
-		if isPipe := strings.HasPrefix(sel.Location, "/dev/"); err != nil || isPipe {
+		isPipe := strings.HasPrefix(sel.Location, "/dev/") && sel.Location != connectors.Stdin // which is copied
+		if err != nil || isPipe {
 			return
 		}
 		store, err := set.Store(sel.Location)
