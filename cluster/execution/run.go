@@ -6,12 +6,10 @@ import (
 	"io"
 	"math"
 	"runtime"
-	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
-	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/tracker"
@@ -141,15 +139,8 @@ func (s *Statement) queryConfig(p *planner.Planned, set *connectors.Set, listed 
 		Read:  s.Tracked.CountRead,
 		Cache: s.cache(), Fragments: s.cache() != nil && s.reusesResults() && !s.analyzing, Analyze: s.analyzing, Hidden: s.hidden,
 	}
-	if cfg.Remote != nil && readsErrors(p.Logical) {
+	if cfg.Remote != nil && s.onlyRunsHere(p.Plan) {
 		cfg.Members, cfg.Remote = member.Fixed{{Name: "here", Slots: runtime.GOMAXPROCS(0)}}, nil
 	}
 	return cfg
-}
-
-// readsErrors reports whether a plan reads a table "t$errors", which only this process can do.
-func readsErrors(n logical.Node) bool {
-	return slices.ContainsFunc(optimize.Partitions(n), func(s *logical.Scan) bool {
-		return s.Table.Handler == inspect.ErrorsHandler
-	})
 }
