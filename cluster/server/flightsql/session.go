@@ -299,9 +299,9 @@ func (s *server) stream(srv any, stream grpc.ServerStream, info *grpc.StreamServ
 	}
 	err = s.handle(stream.Context(), c, func(ctx context.Context) error {
 		err := next(srv, &sessionStream{ServerStream: stream, ctx: ctx, call: c})
-		if onlyReads := !info.IsClientStream; onlyReads && err == nil {
-			// send drops its error once the deadline has passed, but the client may still listen for a moment.
-			return status.FromContextError(stream.Context().Err()).Err()
+		if ended := stream.Context().Err(); ended != nil && !info.IsClientStream {
+			// send may drop its error once the deadline has passed, but the client can still listen for a moment.
+			return status.FromContextError(ended).Err()
 		}
 		return err
 	})
