@@ -3,6 +3,8 @@ package bind
 import (
 	"slices"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -61,13 +63,12 @@ func (b *binder) aggregateCall(f *funcs.Aggregate, e *ast.Call, p *exprContext) 
 	if err != nil {
 		return call, err
 	}
-	args = b.aggregateValues(f, args)
+	args = b.wantedValues(b.aggregateValues(f, args), func(args []funcs.Arg) ([]arrow.DataType, error) {
+		bound, err := f.Bind(args)
+		return bound.Casts, err
+	})
 	call.Name = f.Name
 	bound, err := f.Bind(expr.Args(args))
-	if err != nil && b.anyMostly(args) {
-		args = b.exactValues(args)
-		bound, err = f.Bind(expr.Args(args))
-	}
 	if err != nil {
 		return call, diag.Place(err, e.Span())
 	}

@@ -177,6 +177,9 @@ func (m *mostly) joined(o *mostly) *mostly {
 		return cmp.Or(m, o)
 	}
 	both := *m
+	if m.typ == datatype.Date && o.typ == datatype.Timestamp {
+		both.typ = o.typ
+	}
 	both.whole = m.whole && o.whole
 	both.point = cmp.Or(m.point, o.point)
 	if (m.point == ",") != (o.point == ",") {

@@ -61,8 +61,9 @@ func (b *binder) castOperand(x expr.Expr, t arrow.DataType, rule wordRule) expr.
 	return b.mostlyText(x).operand(x, t, rule)
 }
 
+func isTime(t arrow.DataType) bool { return datatype.IsTimestamp(t) || t.ID() == arrow.DATE32 }
+
 func (m *mostly) operand(x expr.Expr, t arrow.DataType, rule wordRule) expr.Expr {
-	isTime := func(t arrow.DataType) bool { return datatype.IsTimestamp(t) || t.ID() == arrow.DATE32 }
 	switch {
 	case m == nil || !datatype.IsText(x.Type()):
 		return x
@@ -70,7 +71,7 @@ func (m *mostly) operand(x expr.Expr, t arrow.DataType, rule wordRule) expr.Expr
 		return m.read(x, mostlyTypes["decimal"], rule)
 	case datatype.IsNumeric(m.typ) && datatype.IsNumeric(t): // a double in between would lose digits
 		return m.read(x, t, rule)
-	case isTime(m.typ) && isTime(t), m.typ.ID() == arrow.BOOL && (t.ID() == arrow.BOOL || datatype.IsNumeric(t)):
+	case isTime(m.typ) && isTime(t), !isTime(m.typ) && (t.ID() == arrow.BOOL || datatype.IsNumeric(t)):
 		return m.read(x, m.typ, rule)
 	}
 	return x
@@ -145,8 +146,7 @@ func (b *binder) exactValues(args []expr.Expr) []expr.Expr {
 	})
 }
 
-// call binds a scalar function or an operator. It gets the values of such columns if it takes no strings, or if it
-// computes with strings without casting them.
+// call binds a scalar function or an operator. Those that it names compute with strings without casting them.
 func (b *binder) call(name string, args []expr.Expr, at diag.Span) (expr.Expr, error) {
 	if !b.anyMostly(args) {
 		return expr.NewCall(name, args, at)
@@ -161,24 +161,54 @@ func (b *binder) call(name string, args []expr.Expr, at diag.Span) (expr.Expr, e
 		if byValue := !b.anyMostly(b.comparedValues(ast.OpLt, args...)); byValue {
 			args = b.exactValues(args)
 		}
-	case "+", "-", "date_trunc":
+	case "date_trunc":
 		args = logical.MapList(args, asTime)
 	case "date", "unix_timestamp", "to_timestamp":
 		if hasPattern := len(args) > 1; !hasPattern {
 			args[0] = asTime(args[0])
 		}
 	}
-	if call, err := expr.NewCall(name, args, at); err == nil {
-		return call, nil
+	if f := funcs.FindScalar(name); f != nil {
+		args = b.wantedValues(args, func(args []funcs.Arg) ([]arrow.DataType, error) {
+			bound, err := f.Bind(args)
+			return bound.Casts, err
+		})
 	}
-	return expr.NewCall(name, b.exactValues(args), at)
+	return expr.NewCall(name, args, at)
 }
 
-// blended returns the sources of one result column. If some are not strings, the values of such columns are written as
-// in SQL, as those will be, so that equal values are equal strings. Words stay.
+// wantedValues returns the arguments for a function, whose casts for some arguments castsOf returns. It gets the values
+// of such columns if it refuses strings. So it does if it would cast times, since its result depends on their type.
+func (b *binder) wantedValues(args []expr.Expr, castsOf func([]funcs.Arg) ([]arrow.DataType, error)) []expr.Expr {
+	if !b.anyMostly(args) {
+		return args
+	}
+	values := b.exactValues(args)
+	casts, err := castsOf(expr.Args(args))
+	for i, x := range args {
+		isCast := i < len(casts) && casts[i] != nil && !datatype.IsText(casts[i])
+		if isWanted := err != nil || isCast && isTime(values[i].Type()); !isWanted {
+			values[i] = x
+		}
+	}
+	if _, err := castsOf(expr.Args(values)); err != nil {
+		return args
+	}
+	return values
+}
+
+// blended returns the sources of one result column. If some are not strings or have another notation, the values of
+// such columns are written as in SQL, so that equal values are equal strings. Words stay.
 func (b *binder) blended(sources []expr.Expr) []expr.Expr {
-	isTyped := func(x expr.Expr) bool { return !datatype.IsText(x.Type()) && x.Type().ID() != arrow.NULL }
-	if !b.anyMostly(sources) || !slices.ContainsFunc(sources, isTyped) {
+	notations := map[string]bool{}
+	for _, x := range sources {
+		if m := b.mostlyText(x); m != nil {
+			notations[cmp.Or(m.point, m.formats)] = true
+		} else if isTyped := !datatype.IsText(x.Type()) && x.Type().ID() != arrow.NULL; isTyped {
+			notations[""] = true
+		}
+	}
+	if len(notations) < 2 {
 		return sources
 	}
 	return logical.MapList(sources, func(x expr.Expr) expr.Expr {
