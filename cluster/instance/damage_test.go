@@ -27,6 +27,14 @@ type sale struct {
 	shop string
 	n    int
 	day  string
+	text []string // the fields as they are printed, if they are not those above
+}
+
+// keepWords notes the fields of a line that is read by path. There a word makes its column a string, and is shown.
+func (v *sale) keepWords(line string) {
+	if fields := strings.Split(strings.TrimSpace(line), ","); len(fields) == 4 {
+		v.text = fields
+	}
 }
 
 // saleFormat is a way to store sales.
@@ -39,6 +47,8 @@ var saleFormats = []saleFormat{
 	{"tsv", `row format delimited fields terminated by '\t'`, "", "%s\t%s\t%s\t%s\n"},
 	{"csv", "row format serde 'org.apache.hadoop.hive.serde2.OpenCSVSerde' with serdeproperties ('typed'='true')",
 		"", "%s,\"%s\",%s,%s\n"},
+	{"txt", "row format serde 'org.apache.hadoop.hive.serde2.MultiDelimitSerDe' with serdeproperties ('field.delim'='::')",
+		"", "%s::%s::%s::%s\n"},
 	{"json", "stored as jsonfile", "", `{"id":%s,"shop":"%s","n":%s,"day":"%s"}` + "\n"},
 	{"log", `row format serde 'org.apache.hadoop.hive.serde2.RegexSerDe'
 		with serdeproperties ('input.regex'='(\\S+) <(\\S+)> (\\S+) (\\S+)')`, "", "%s <%s> %s %s\n"},
@@ -61,7 +71,9 @@ var harms = []harm{
 	{name: "no such day", fields: func(f []string) { f[3] = "2024-02-30" }},
 	{name: "text after a day", fields: func(f []string) { f[3] = "2031-01-07junk" }},
 	{name: "not UTF-8", fields: func(f []string) { f[1] += "\xe9" }},
-	{name: "cut line", line: func(r *rand.Rand, l string) string { return l[:1+r.IntN(len(l)-5)] + "\n" }},
+	{name: "cut line", line: func(r *rand.Rand, l string) string { // an empty last field would be a valid NULL
+		return strings.TrimRight(l[:1+r.IntN(len(l)-5)], ",\t:") + "\n"
+	}},
 	{name: "lost line end", line: func(_ *rand.Rand, l string) string { return l[:len(l)-1] }},
 	{name: "other text", line: func(*rand.Rand, string) string { return "Segmentation fault\n" }},
 	{name: "lost block", line: func(*rand.Rand, string) string { return strings.Repeat("\x00", 1024) + "\n" }},
@@ -134,11 +146,13 @@ func (s *saleTable) file(name string, h harm) txtar.File {
 	rows := []int{30, 300, 4000}[s.r.IntN(3)]
 	text, victim := []byte(s.format.header), s.r.IntN(rows)
 	for i := range rows {
-		v := sale{len(s.sales) + 1, fmt.Sprint("shop", s.r.IntN(3)), s.r.IntN(500), fmt.Sprint("2024-03-", 10+s.r.IntN(20))}
+		v := sale{
+			id: len(s.sales) + 1, shop: fmt.Sprint("shop", s.r.IntN(3)), n: s.r.IntN(500),
+			day: fmt.Sprint("2024-03-", 10+s.r.IntN(20)),
+		}
 		if i == victim {
 			v.n += 500 // so that the damage can make the statistics of its file miss a condition
 		}
-		s.sales = append(s.sales, v)
 		f := []string{strconv.Itoa(v.id), v.shop, strconv.Itoa(v.n), v.day}
 		if i == victim && h.fields != nil {
 			h.fields(f)
@@ -147,6 +161,10 @@ func (s *saleTable) file(name string, h harm) txtar.File {
 		if i == victim && h.line != nil {
 			line = h.line(s.r, line)
 		}
+		if byPath := s.format.clause == ""; byPath && i == victim {
+			v.keepWords(line)
+		}
+		s.sales = append(s.sales, v)
 		text = append(text, line...)
 	}
 	if h.packed == nil && s.r.IntN(2) == 0 {
@@ -170,11 +188,18 @@ func (s *saleTable) answers() [][2]string {
 	var all, large, byShop strings.Builder
 	sum, ids, last, top, shops := 0, 0, "", 0, map[string]int{}
 	for _, v := range s.sales {
-		fmt.Fprintf(&all, "%d | %s | %d | %s\n", v.id, v.shop, v.n, v.day)
+		if v.text != nil {
+			fmt.Fprintln(&all, strings.Join(v.text, " | "))
+		} else {
+			fmt.Fprintf(&all, "%d | %s | %d | %s\n", v.id, v.shop, v.n, v.day)
+		}
+		if sortsLast := slices.Contains(v.text, "timeout"); !sortsLast {
+			top = max(top, v.n)
+		}
 		if v.n >= 500 {
 			fmt.Fprintln(&large, v.id)
 		}
-		sum, ids, last, top = sum+v.n, ids+v.id, max(last, v.day), max(top, v.n)
+		sum, ids, last = sum+v.n, ids+v.id, max(last, v.day)
 		shops[v.shop]++
 	}
 	for shop, n := range shops {

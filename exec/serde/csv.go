@@ -160,7 +160,7 @@ func (d *csv) Decode(rec []byte, out *colbuf.Columns) error {
 func (d *csv) decode(rec []byte, out *colbuf.Columns) {
 	d.texts.Counts = &out.Counts
 	d.saved.Save(out)
-	col := 0
+	col, unclosed := 0, out.Counts.Unclosed
 	d.lost = d.lost[:0]
 	switch {
 	case d.opencsv && d.differsInOpenCSV(rec):
@@ -177,7 +177,9 @@ func (d *csv) decode(rec []byte, out *colbuf.Columns) {
 	case len(rec) > 0:
 		col = d.fields(rec, out)
 	}
-	d.countFields(col, out)
+	if quoteHidesFields := out.Counts.Unclosed > unclosed && col < 2 && d.cutter == nil; !quoteHidesFields {
+		d.countFields(col, out)
+	}
 	for col = min(col, d.width); col < len(d.place); col++ {
 		if o := d.place[col]; o >= 0 {
 			out.Cols[o].AppendNull()
@@ -225,7 +227,7 @@ func (d *csv) countFields(n int, out *colbuf.Columns) {
 		out.Counts.ExtraFields++
 	case n > 1 && n < d.width:
 		out.Counts.FewFields++
-	case n < d.width && d.cutter != nil:
+	case n < d.width && (d.width > 1 || d.cutter != nil):
 		out.Counts.NoDelimiter++
 	}
 }

@@ -57,6 +57,8 @@ func (d *multiDelimit) Decode(rec []byte, out *colbuf.Columns) error {
 			d.parts = append(d.parts, rec)
 			if n := len(d.parts); n > 1 && n < len(d.place) {
 				out.Counts.FewFields++
+			} else if n < len(d.place) {
+				out.Counts.NoDelimiter++
 			}
 			d.row(out)
 			return nil
