@@ -12,14 +12,14 @@ import (
 
 // tolerant lists the settings that earlier versions did not validate. Scripts with an invalid value must keep running,
 // so such a value means the default and causes a warning. A new setting does not belong here. Neither do those of
-// encryption and Trino's time limits, because their defaults would remove a protection.
+// encryption, strict mode, recursion and Trino's time limits, because their defaults would remove a protection.
 var tolerant = settings.ListOf(
 	settings.CompressOutput, settings.DateFormatter, settings.DefaultFormat, settings.DynamicPartitionMode,
 	settings.DynamicPartitions, settings.ExtendedBooleans, settings.ForceOverwrite, settings.GroupByPosition,
 	settings.HivePartitionFilter, settings.HiveTimeout, settings.ManagedFormat, settings.MaxPlanNodes,
-	settings.MaxRecursion, settings.NullsLast, settings.OrderByPosition, settings.OutputCodec, settings.PartitionFilter,
+	settings.NullsLast, settings.OrderByPosition, settings.OutputCodec, settings.PartitionFilter,
 	settings.PartitionsSeparately, settings.PathStyle, settings.QuotedIdentifiers, settings.Recursive,
-	settings.RemoveSubqueryOrder, settings.RequesterPays, settings.ResultCache, settings.RulesOff, settings.Strict,
+	settings.RemoveSubqueryOrder, settings.RequesterPays, settings.ResultCache, settings.RulesOff,
 	settings.StrictTimestamps,
 )
 

@@ -85,7 +85,7 @@ func TestSessions(t *testing.T) {
 		{"Session: max_recursion_depth=5", []string{`set winnow.max.recursion => [["winnow.max.recursion=5"]]`, "set winnow.max.recursion=7",
 			`set winnow.max.recursion => [["winnow.max.recursion=7"]]`, "reset session max_recursion_depth", `set winnow.max.recursion => [["winnow.max.recursion=1000"]]`}},
 		{"", []string{`set session nonsense = 'x' => [[true]] warning: an option is not applied: no session property "nonsense"…`,
-			"set session hive.nonsense = 1 => [[true]] warning: an option is not applied…", "set session winnow.strict = 1 => [[true]] warning: an option is not applied…",
+			"set session hive.nonsense = 1 => [[true]] warning: an option is not applied…", "set session winnow.strict = 1 => error: CONFIG…",
 			"set session winnow.max.partitions = 'x' => error: CONFIG…", "set session query_max_scan_physical_bytes = '1.5kB'", `set winnow.max.scan.bytes => [["winnow.max.scan.bytes=1536"]]`,
 			"set session hive.insert_existing_partitions_behavior = 'OVERWRITE'",
 			`set winnow.insert_existing_partitions_behavior => [["winnow.insert_existing_partitions_behavior=OVERWRITE"]]`,
