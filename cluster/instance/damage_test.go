@@ -94,8 +94,10 @@ func TestDamageIsReported(t *testing.T) {
 	for seed := range cmp.Or(seeds, 30) {
 		for _, damaged := range []bool{false, true} {
 			s := &saleTable{T: t, conn: conn, r: rand.New(rand.NewPCG(uint64(seed), 54))}
-			s.create(dir, fmt.Sprintf("t%d_%t", seed, damaged), damaged)
+			name := fmt.Sprintf("t%d_%t", seed, damaged)
+			s.create(dir, name, damaged)
 			s.check(outcomes)
+			enginetest.SortedRows(t, conn, "drop table if exists "+name)
 		}
 	}
 	t.Log(outcomes)

@@ -36,6 +36,9 @@ func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object
 	start := bytes.NewBuffer(make([]byte, 0, min(e.start+2*e.later+1, compression*o.Size)+bytes.MinRead))
 	_, err = start.ReadFrom(io.LimitReader(in, e.start+2*e.later+1))
 	if s.Text = start.Bytes(); err != nil && len(s.Text) == 0 { // the scan reports damage further on
+		if errors.As(err, new(*textfile.DamagedError)) {
+			return s, diag.Errorf(diag.BadFile, "%s: %w", o.Path, err)
+		}
 		return s, fmt.Errorf("read %s: %w", o.Path, err)
 	}
 	if start := s.Text[:min(len(s.Text), textfile.HeadBytes)]; isBinary(start) {
