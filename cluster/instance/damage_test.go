@@ -71,8 +71,12 @@ var harms = []harm{
 	{name: "no such day", fields: func(f []string) { f[3] = "2024-02-30" }},
 	{name: "text after a day", fields: func(f []string) { f[3] = "2031-01-07junk" }},
 	{name: "not UTF-8", fields: func(f []string) { f[1] += "\xe9" }},
-	{name: "cut line", line: func(r *rand.Rand, l string) string { // an empty last field would be a valid NULL
-		return strings.TrimRight(l[:1+r.IntN(len(l)-5)], ",\t:") + "\n"
+	{name: "cut line", line: func(r *rand.Rand, l string) string {
+		kept := 1 + r.IntN(len(l)-5)
+		if leavesValidNull := kept == len(l)-len("2024-03-10\n"); leavesValidNull {
+			kept--
+		}
+		return l[:kept] + "\n"
 	}},
 	{name: "lost line end", line: func(_ *rand.Rand, l string) string { return l[:len(l)-1] }},
 	{name: "other text", line: func(*rand.Rand, string) string { return "Segmentation fault\n" }},

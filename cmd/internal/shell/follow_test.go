@@ -16,12 +16,13 @@ import (
 // awaitedText calls found once it has received the wanted text.
 type awaitedText struct {
 	want, got string
+	matches   func(got, want string) bool
 	found     func()
 }
 
 func (w *awaitedText) Write(p []byte) (int, error) {
 	w.got += string(p)
-	if strings.Contains(w.got, w.want) {
+	if w.matches(w.got, w.want) {
 		w.found()
 	}
 	return len(p), nil
@@ -33,7 +34,7 @@ func TestFollowedRowsReachAPipe(t *testing.T) {
 		enginetest.Write(t, dir, txtar.File{Name: "t/a.log", Data: []byte(text)})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		out := &awaitedText{want: text, found: cancel}
+		out := &awaitedText{want: text, matches: func(got, want string) bool { return got == want }, found: cancel}
 		s, err := New(Options{Client: client.Embedded{Conn: enginetest.Connect(t, dir)}, Out: out, Err: io.Discard})
 		if err != nil {
 			t.Fatal(err)
@@ -54,7 +55,7 @@ func TestFollowingShowsWarnings(t *testing.T) {
 	enginetest.Write(t, dir, txtar.File{Name: "t/a.log", Data: []byte("1\nmany\n")})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	told := &awaitedText{want: `"many"`, found: cancel}
+	told := &awaitedText{want: `"many"`, matches: strings.Contains, found: cancel}
 	s, err := New(Options{Client: client.Embedded{Conn: enginetest.Connect(t, dir)}, Out: io.Discard, Err: told})
 	if err != nil {
 		t.Fatal(err)
