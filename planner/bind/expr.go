@@ -361,11 +361,7 @@ func (b *binder) equality(x expr.Expr) string {
 
 // equal returns x = y for the forms that imply it, such as IN and USING. Words are allowed where NULL counts as false.
 func (b *binder) equal(m *exprBuilder, rule wordRule, x, y expr.Expr) expr.Expr {
-	op := ast.OpEq
-	if rule == warnOfWords {
-		op = ast.OpNe
-	}
-	return m.Call(b.equality(x), b.comparedValues(op, x, y)...)
+	return m.Call(b.equality(x), b.comparedBy(rule, ast.OpEq, x, y)...)
 }
 
 // allEqual returns x[0] = y[0] AND x[1] = y[1] …

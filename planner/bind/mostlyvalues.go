@@ -98,6 +98,13 @@ var (
 
 // comparedValues returns the operands of a comparison. They stay strings if one of them is a word or another string.
 func (b *binder) comparedValues(op ast.Op, args ...expr.Expr) []expr.Expr {
+	if op == ast.OpEq { // no word equals a value
+		return b.comparedBy(allowWords, op, args...)
+	}
+	return b.comparedBy(warnOfWords, op, args...)
+}
+
+func (b *binder) comparedBy(rule wordRule, op ast.Op, args ...expr.Expr) []expr.Expr {
 	at := slices.IndexFunc(args, func(x expr.Expr) bool { return b.mostlyText(x) != nil })
 	if at < 0 {
 		return args
@@ -117,10 +124,6 @@ func (b *binder) comparedValues(op ast.Op, args ...expr.Expr) []expr.Expr {
 	}
 	if slices.ContainsFunc(args, staysText) {
 		return args
-	}
-	rule := warnOfWords
-	if op == ast.OpEq { // no word equals a value
-		rule = allowWords
 	}
 	values := make([]expr.Expr, len(args))
 	for i, x := range args {
@@ -293,10 +296,7 @@ func (b *binder) valueKeys(e *ast.Call) *ast.Call {
 	if hasKeys := isSeveral || len(e.OrderBy)+len(e.WithinGroup) > 0; !hasKeys || len(b.mostly) == 0 {
 		return e
 	}
-	mark := func(key *ast.Expr) {
-		name := ast.QName{Pos: e.Pos, Parts: []ast.Ident{{Pos: e.Pos, Name: keyValue}}}
-		*key = &ast.Call{Pos: e.Pos, Name: name, Args: []ast.Expr{*key}}
-	}
+	mark := func(key *ast.Expr) { *key = writer{e.Pos}.call(keyValue, *key) }
 	c := *e
 	c.Args, c.OrderBy, c.WithinGroup = slices.Clone(e.Args), slices.Clone(e.OrderBy), slices.Clone(e.WithinGroup)
 	for _, order := range [][]ast.OrderItem{c.OrderBy, c.WithinGroup} {
