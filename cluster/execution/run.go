@@ -139,7 +139,7 @@ func (s *Statement) queryConfig(p *planner.Planned, set *connectors.Set, listed 
 		Read:  s.Tracked.CountRead,
 		Cache: s.cache(), Fragments: s.cache() != nil && s.reusesResults() && !s.analyzing, Analyze: s.analyzing, Hidden: s.hidden,
 	}
-	if cfg.Remote != nil && s.onlyRunsHere(p.Plan) {
+	if cfg.Remote != nil && s.onlyRunsHere(p) {
 		cfg.Members, cfg.Remote = member.Fixed{{Name: "here", Slots: runtime.GOMAXPROCS(0)}}, nil
 	}
 	return cfg

@@ -234,8 +234,10 @@ var errNoFormat = errors.New("the format of the files is not known")
 // create creates the temporary table for a group of files. It uses their inferred format if that is suitable, and plain lines otherwise.
 func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 	stores := src.shell.opts.Stores
-	losesBreaks := src.needsBreaks && stores != nil && kind.IsIndentedJSON(ctx, stores)
-	asLines := src.lines || kind.NoData || losesBreaks
+	asLines := src.lines || kind.NoData
+	if mayLoseBreaks := !asLines && src.needsBreaks; mayLoseBreaks && stores != nil {
+		asLines = kind.IsIndentedJSON(ctx, stores)
+	}
 	if !asLines || strings.HasSuffix(kind.Location, ".parquet") {
 		if made, err := src.infer(ctx, kind); made || err != nil {
 			return err

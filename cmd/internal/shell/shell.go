@@ -134,9 +134,10 @@ func quiet(err error) error {
 
 // Statement runs one statement; Ctrl-C cancels it. A returned error has already been shown.
 func (s *Shell) Statement(ctx context.Context, sql string) error {
-	mayFollow := parse.FirstWords(sql, 1)[0] == "tail"
+	words := parse.FirstWords(sql, 3)
+	mayFollow := words[0] == "tail"
 	watched := isTerminal(s.opts.Out) || mayFollow
-	if mayFollow && slices.Contains(parse.FirstWords(sql, 3), "follow") { // it ends without a summary
+	if mayFollow && slices.Contains(words, "follow") { // it ends without a summary
 		defer s.watchWarnings(ctx)()
 	}
 	return s.statement(ctx, sql, func(ctx context.Context, rows client.Rows, bar *progress) error {
