@@ -62,6 +62,12 @@ func (s *Statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 	if st.PartitionedBy != nil {
 		out.PartitionedBy = st.PartitionedBy
 	}
-	found.Report(location, s.Warn)
+	isFooter := func(p ast.Property) bool { return p.Key == property.Footer.Key }
+	settlesTotals := found.Handler == "" && slices.ContainsFunc(stated, isFooter)
+	found.Report(location, func(w warning.Warning) {
+		if w.Code != warning.TotalRow || !settlesTotals {
+			s.Warn(w)
+		}
+	})
 	return out, nil
 }
