@@ -11,11 +11,17 @@ func Disjuncts(es ...Expr) []Expr { return flat("or", es) }
 func flat(op string, es []Expr) []Expr {
 	var out []Expr
 	for _, e := range es {
-		if c, ok := e.(*Call); ok && c.Name == op {
-			out = append(out, flat(op, c.Args)...)
+		c, ok := e.(*Call)
+		if !ok || c.Name != op {
+			out = append(out, e)
 			continue
 		}
-		out = append(out, e)
+		for _, part := range flat(op, c.Args) {
+			if c.tentative {
+				part = Tentative(part)
+			}
+			out = append(out, part)
+		}
 	}
 	return out
 }
@@ -75,6 +81,11 @@ func logic(op string, conds []Expr) Expr {
 	if len(conds) == 1 {
 		return conds[0]
 	}
+	return mustCall(op, conds)
+}
+
+// mustCall returns a call of a function that accepts any conditions.
+func mustCall(op string, conds []Expr) Expr {
 	e, err := NewCall(op, conds, conds[0].Span())
 	if err != nil {
 		panic("expr: " + op + " of conditions: " + err.Error())

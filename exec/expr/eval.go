@@ -171,6 +171,9 @@ func compute(c *funcs.Ctx, e Expr, in *input) (funcs.Vec, error) {
 		e.Value.Retain()
 		return funcs.Vec{Array: e.Value, Const: true}, nil
 	case *Call:
+		if e.tentative {
+			return evalTentative(c, e, in)
+		}
 		if field, err := in.selectedField(c, e); field != nil || err != nil {
 			return funcs.Vec{Array: field}, err
 		}
@@ -191,6 +194,9 @@ func computeCall(c *funcs.Ctx, e *Call, in *input) (funcs.Vec, error) {
 	constant := !e.Volatile && !e.countsRows()
 	for _, x := range e.Args {
 		v, err := eval(c, x, in)
+		if failsOnRow(err) && e.maySkip(len(args)) {
+			v, err = evalUndecided(c, e, args, in)
+		}
 		if err != nil {
 			return funcs.Vec{}, err
 		}

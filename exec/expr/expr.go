@@ -51,8 +51,9 @@ type Call struct {
 	Lambdas  []Lambda
 	Captured int
 
-	json  *funcs.JSONQuery // as in funcs.Bound
-	notes *notes
+	tentative bool             // see Tentative
+	json      *funcs.JSONQuery // as in funcs.Bound
+	notes     *notes
 }
 
 // countsRows reports whether the kernel must get every row, even if the arguments repeat.

@@ -55,6 +55,39 @@ func NewLambdaCall(name string, args []Expr, lambdas []LambdaSource, at diag.Spa
 		At: at, Lambdas: bound, Captured: len(captures)}, nil
 }
 
+// MapOpened returns call with f applied to its arguments and to the bodies of its lambdas. f sees the captured values
+// in their places, and the parameters as columns with IDs from newID.
+func MapOpened(call *Call, newID func() uint32, f func(Expr) (Expr, error)) (Expr, error) {
+	args := make([]Expr, len(call.Args)-call.Captured)
+	for i := range args {
+		var err error
+		if args[i], err = f(call.Args[i]); err != nil {
+			return nil, err
+		}
+	}
+	sources := make([]LambdaSource, len(call.Lambdas))
+	for i, l := range call.Lambdas {
+		for _, p := range l.Params {
+			sources[i].Params = append(sources[i].Params, p.Name)
+		}
+		sources[i].Body = func(params []*Column) (Expr, error) {
+			var values []Expr
+			for k, p := range params {
+				p.ID, p.T = newID(), l.Params[k].T
+				values = append(values, p)
+			}
+			values = append(values, call.Args[len(args):]...)
+			return f(Rewrite(l.Body, func(e Expr) Expr {
+				if c, ok := e.(*Column); ok {
+					return values[c.Index]
+				}
+				return e
+			}))
+		}
+	}
+	return NewLambdaCall(call.Name, args, sources, call.At)
+}
+
 func lambdaFunctions() []string {
 	var names []string
 	for d := range funcs.Docs() {
@@ -140,7 +173,8 @@ func capture(body Expr, params []*Column, ahead bool, captures *[]Expr) Expr {
 			c := *x
 			c.Args = make([]Expr, len(x.Args))
 			for i, a := range x.Args {
-				c.Args[i] = close(a, always)
+				guarded := i > 0 && x.stopsEarly() && CanFail(a)
+				c.Args[i] = close(a, always && !guarded)
 			}
 			return &c
 		case *Case:

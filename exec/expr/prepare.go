@@ -96,7 +96,7 @@ func (p *preparer) unify(e Expr) Expr {
 		call := *x
 		e, call.notes = &call, &notes{of: &call, volatile: call.Volatile || call.countsRows(), cost: callCost(x)}
 		p.annotate(call.notes)
-		call.notes.connective = (call.Name == "and" || call.Name == "or") && !call.notes.volatile
+		call.notes.connective = (call.Name == "and" || call.Name == "or") && !call.notes.volatile && !call.tentative
 		if call.json != nil {
 			p.paths[call.Args[0]] = append(p.paths[call.Args[0]], &call)
 		}
@@ -122,7 +122,7 @@ func (p *preparer) describe(e Expr) string {
 	case *Literal:
 		id, encoded = []byte("literal"), []Expr{e}
 	case *Call:
-		id = fmt.Appendf(nil, "call %s %s", e.Name, datatype.Name(e.T))
+		id = fmt.Appendf(nil, "call %s %s %t", e.Name, datatype.Name(e.T), e.tentative)
 		for _, l := range e.Lambdas {
 			id, encoded = fmt.Appendf(id, " lambda %d", len(l.Params)), append(encoded, l.Body)
 		}
@@ -143,7 +143,7 @@ func (p *preparer) describe(e Expr) string {
 
 // annotate completes n with information from the subexpressions. On entry, n describes only the expression's own operation.
 func (p *preparer) annotate(n *notes) {
-	own := n.volatile
+	own := n.volatile || IsTentative(n.of) // its source could fail
 	counted := map[Expr]bool{}
 	for i, part := range Children(n.of) {
 		var source Expr
@@ -183,7 +183,7 @@ func (p *preparer) annotate(n *notes) {
 // guards reports whether e short-circuits: only its first operand is certain to be evaluated for all rows.
 func guards(e Expr) bool {
 	call, ok := e.(*Call)
-	return !ok || call.Name == "and" || call.Name == "or"
+	return !ok || call.maySkip(1)
 }
 
 // extracts reports whether e extracts a part of source, such as a field. A part may have repeated values even if the whole does not.

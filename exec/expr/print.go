@@ -33,7 +33,13 @@ func write(b *strings.Builder, e Expr, inner bool) {
 	case *Case:
 		writeCase(b, e)
 	case *Call:
-		writeCall(b, e, inner)
+		if !e.tentative {
+			writeCall(b, e, inner)
+			return
+		}
+		b.WriteString("tentative(")
+		writeCall(b, e, false)
+		b.WriteByte(')')
 	}
 }
 

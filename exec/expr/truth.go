@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 
+	"github.com/apache/arrow/go/v15/arrow/memory"
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
@@ -136,4 +137,13 @@ func (t truth) rows() []int32 {
 		}
 	}
 	return out
+}
+
+// array returns t as a boolean array without NULLs.
+func (t truth) array() arrow.Array {
+	bitmap := make([]byte, 0, 8*len(t.words))
+	for _, w := range t.words {
+		bitmap = binary.LittleEndian.AppendUint64(bitmap, w)
+	}
+	return array.NewBoolean(t.n, memory.NewBufferBytes(bitmap), nil, 0)
 }

@@ -35,16 +35,26 @@ func Children(e Expr) []Expr {
 }
 
 // Rewrite returns e with f applied to every expression, from the bottom up. f must not change the type. Unchanged parts are shared with e.
+// A tentative condition remains tentative.
 func Rewrite(e Expr, f func(Expr) Expr) Expr {
+	out := f(mapChildren(e, func(x Expr) Expr { return Rewrite(x, f) }))
+	if IsTentative(e) {
+		return Tentative(out)
+	}
+	return out
+}
+
+// mapChildren returns e with f applied to its children.
+func mapChildren(e Expr, f func(Expr) Expr) Expr {
 	switch x := e.(type) {
 	case *Call:
-		if args, changed := rewriteAll(x.Args, f); changed {
+		if args, changed := mapAll(x.Args, f); changed {
 			c := *x
 			c.Args = args
 			e = &c
 		}
 	case *Case:
-		if parts, changed := rewriteAll(Children(x), f); changed {
+		if parts, changed := mapAll(Children(x), f); changed {
 			c := *x
 			c.Whens = make([]When, len(x.Whens))
 			for i := range c.Whens {
@@ -54,14 +64,14 @@ func Rewrite(e Expr, f func(Expr) Expr) Expr {
 			e = &c
 		}
 	}
-	return f(e)
+	return e
 }
 
-func rewriteAll(list []Expr, f func(Expr) Expr) ([]Expr, bool) {
+func mapAll(list []Expr, f func(Expr) Expr) ([]Expr, bool) {
 	out := make([]Expr, len(list))
 	changed := false
 	for i, x := range list {
-		out[i] = Rewrite(x, f)
+		out[i] = f(x)
 		changed = changed || out[i] != x
 	}
 	return out, changed
@@ -93,7 +103,7 @@ func IsVolatile(e Expr) bool {
 }
 
 // Equal reports whether a and b are structurally equal, ignoring their spans. Columns are compared by ID. Volatile calls are not treated specially, so
-// rand() equals rand().
+// rand() equals rand(). A tentative condition equals its original.
 func Equal(a, b Expr) bool {
 	if a == b {
 		return true

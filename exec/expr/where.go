@@ -101,13 +101,24 @@ func whereConnected(c *funcs.Ctx, e *Call, n *notes, in *input, open truth) (tru
 func whereAll(c *funcs.Ctx, conds []Expr, in *input, open truth) (truth, error) {
 	s := newCursor(in, open)
 	defer s.release()
-	for _, e := range conds {
-		var err error
-		if s.open, err = s.test(c, e); err != nil {
+	var failed []Expr
+	for i, e := range conds {
+		passed, err := s.test(c, e)
+		othersRemain := i < len(conds)-1 || len(failed) > 0
+		if failsOnRow(err) && othersRemain {
+			failed = append(failed, e)
+			continue
+		}
+		if err != nil {
 			return truth{}, err
 		}
-		if s.open.count() == 0 {
+		if s.open = passed; passed.count() == 0 {
 			break
+		}
+	}
+	if len(failed) > 0 {
+		if err := s.retry(c, failed); err != nil {
+			return truth{}, err
 		}
 	}
 	return s.widen(s.open), nil

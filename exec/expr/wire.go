@@ -26,7 +26,7 @@ func ToProto(e Expr) *winnowpb.Expr {
 	case *Literal:
 		out.Kind = &winnowpb.Expr_Literal{Literal: literalToProto(e.Value)}
 	case *Call:
-		call := &winnowpb.Call{Name: e.Name, Args: make([]*winnowpb.Expr, len(e.Args))}
+		call := &winnowpb.Call{Name: e.Name, Args: make([]*winnowpb.Expr, len(e.Args)), Tentative: e.tentative}
 		for i, a := range e.Args {
 			call.Args[i] = ToProto(a)
 		}
@@ -102,7 +102,7 @@ func callFromProto(p *winnowpb.Call, t arrow.DataType, depth int) (Expr, error) 
 	if err != nil {
 		return nil, err
 	}
-	call := &Call{Name: p.GetName(), Args: args, T: t}
+	call := &Call{Name: p.GetName(), Args: args, T: t, tentative: p.GetTentative() && t.ID() == arrow.BOOL}
 	if call.Name == CastName {
 		if len(args) != 1 {
 			return nil, diag.Errorf(diag.Protocol, "invalid plan: a cast has %d arguments instead of one", len(args))

@@ -43,6 +43,7 @@ func hiveFamilies() []family[Scalar] {
 		{"Log lines and units", slices.Concat(logLines, units)},
 		{"Other languages", userCode},
 		{"Session", sessionInfo},
+		{internal, lets},
 		{internal, slices.Concat(subqueryChecks, partOrders, computedIntervals, regexGroups, sortElements, parseJSONAs, jsonMembers, eventTimes)},
 		{internal, slices.Concat(serverSettings, assignments, writtenValues)},
 	}

@@ -41,24 +41,12 @@ func PushFilter(o Operator, key expr.Expr, f *DynamicFilter) error {
 	return t.PushFilter(key, f)
 }
 
-// MapColumns returns key with each column replaced by the result of f, or nil if f returns nil for one of them.
+// MapColumns is expr.Inline with a nil result for false.
 func MapColumns(key expr.Expr, f func(*expr.Column) expr.Expr) expr.Expr {
-	complete := true
-	key = expr.Rewrite(key, func(e expr.Expr) expr.Expr {
-		column, ok := e.(*expr.Column)
-		if !ok {
-			return e
-		}
-		if mapped := f(column); mapped != nil {
-			return mapped
-		}
-		complete = false
-		return e
-	})
-	if !complete {
-		return nil
+	if key, ok := expr.Inline(key, f); ok {
+		return key
 	}
-	return key
+	return nil
 }
 
 // TopKeyFilter filters rows by the first key of a sort with a limit (top-N). It rejects rows that cannot be among the top rows.

@@ -123,16 +123,17 @@ func Predicate(env *Env, columns []catalog.Column, e ast.Expr) (expr.Expr, error
 
 // binder binds one statement.
 type binder struct {
-	env    *Env
-	d      dialect.Dialect // of the session, or of a view
-	db     string          // database of table names without one: that of the session, or of a view
-	last   uint32          // the last ID in use
-	parts  int             // number of tables and subqueries so far
-	views  []string        // the views that are being bound, outermost first
-	paths  int             // number of paths that were read so far
-	macros int             // number of macros that are being expanded
-	closed int             // tables read so far that the user may not read as they are stored
-	timed  bool            // the statement names the event time, so tables get that column
+	env         *Env
+	d           dialect.Dialect // of the session, or of a view
+	db          string          // database of table names without one: that of the session, or of a view
+	last        uint32          // the last ID in use
+	parts       int             // number of tables and subqueries so far
+	views       []string        // the views that are being bound, outermost first
+	paths       int             // number of paths that were read so far
+	macros      int             // number of macros that are being expanded
+	innerMacros int             // calls of macros by macros so far
+	closed      int             // tables read so far that the user may not read as they are stored
+	timed       bool            // the statement names the event time, so tables get that column
 	// session is that of the statement, also while env is that of a view or rule.
 	session *funcs.Session
 	// partial are the full names of the tables that were read through a filter or mask.

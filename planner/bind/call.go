@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -90,6 +91,9 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	if len(lambdas) > 0 {
 		return expr.NewLambdaCall(name, args, lambdas, e.Span())
 	}
+	if p.b.d.Functions != "" && name == "coalesce" && len(args) > 1 && slices.ContainsFunc(args[1:], isComputed) {
+		return p.b.firstPresent(args, e.Span())
+	}
 	call, err := p.b.call(name, args, e.Span())
 	if err == nil && name == "in_file" && p.b.env.Place != nil {
 		path := args[1].(*expr.Literal) // the function accepts only a literal
@@ -136,6 +140,21 @@ func (b *binder) aggregateNamed(name string) *funcs.Aggregate {
 	}
 	return funcs.FindAggregate(name)
 }
+
+// firstPresent binds coalesce as a CASE, which does not spend time on the arguments that it does not need.
+func (b *binder) firstPresent(args []expr.Expr, at diag.Span) (expr.Expr, error) {
+	m := build(at)
+	whens := make([]expr.When, len(args)-1)
+	for i := range whens {
+		whens[i] = expr.When{Cond: m.Call("isnotnull", args[i]), Then: args[i]}
+	}
+	if m.Err != nil {
+		return nil, m.Err
+	}
+	return b.newCase(whens, args[len(whens)], at)
+}
+
+func isComputed(e expr.Expr) bool { return len(expr.Children(e)) > 0 }
 
 // arguments binds the arguments of e. As in Hive, * and t.* expand to their columns. In named_struct(*), each column is preceded by its name.
 func (p *exprContext) arguments(e *ast.Call) ([]expr.Expr, error) {
@@ -199,6 +218,9 @@ func (p *exprContext) macro(name ast.QName) *catalog.Macro {
 // maxMacros is the maximum nesting depth of macros that call macros.
 const maxMacros = 32
 
+// maxInnerMacros is the number of calls that the macros of a statement may make. Each level can multiply them.
+const maxInnerMacros = 20_000
+
 // expand binds the body of macro m, with the arguments of e for its parameters.
 func (p *exprContext) expand(m *catalog.Macro, e *ast.Call) (expr.Expr, error) {
 	if len(e.Args) != len(m.Params) {
@@ -218,6 +240,12 @@ func (p *exprContext) expand(m *catalog.Macro, e *ast.Call) (expr.Expr, error) {
 		return nil, diag.At(e.Span(), diag.Limit, "macro calls are nested more than %d levels deep", maxMacros)
 	}
 	defer func() { p.b.macros-- }()
+	if p.b.macros > 1 {
+		p.b.innerMacros++
+	}
+	if p.b.innerMacros > maxInnerMacros {
+		return nil, diag.At(e.Span(), diag.Limit, "macros call other macros more than %d times", maxInnerMacros)
+	}
 	body, err := p.macroBody(m)
 	if err != nil {
 		return nil, invalidMacro(m, e.Span(), err)

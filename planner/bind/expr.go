@@ -38,6 +38,9 @@ func (p *exprContext) expr(e ast.Expr) (expr.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	if x, err = expr.Share(x, p.b.id); err != nil {
+		return nil, err
+	}
 	return p.b.withValues(x)
 }
 

@@ -200,7 +200,11 @@ func (g *grouping) rewrite(e expr.Expr) (expr.Expr, error) {
 		return nil, diag.At(c.At, diag.Type, "expression not in GROUP BY key: %s", c.Name).
 			WithHint("add it to GROUP BY, or take one value of the group: max(%s)", c.Name)
 	}
-	return mapChildren(e, g.rewrite)
+	out, err := mapChildren(e, g.rewrite)
+	if call, ok := e.(*expr.Call); ok && err != nil && call.Captured > 0 { // a key may be inside a lambda
+		return expr.MapOpened(call, g.s.id, g.rewrite)
+	}
+	return out, err
 }
 
 func (g *grouping) rewriteAll(list []expr.Expr) error {

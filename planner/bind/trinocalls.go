@@ -75,24 +75,6 @@ func trinoCall(e *ast.Call) ast.Expr {
 		return call("element_at", args[0], number("1"))
 	case name == "array_last" && len(args) == 1:
 		return call("element_at", args[0], &ast.Unary{Pos: e.Pos, Op: ast.OpNeg, X: number("1")})
-	case name == "coalesce" && len(args) > 1 && anyComputed(args[1:]): // arguments that are not reached must not fail
-		c := &ast.Case{Pos: e.Pos, Else: args[len(args)-1]}
-		for _, a := range args[:len(args)-1] {
-			c.Whens = append(c.Whens, ast.When{Pos: e.Pos, Cond: &ast.Is{Pos: e.Pos, X: a, What: ast.IsNull, Not: true}, Then: a})
-		}
-		return c
 	}
 	return nil
-}
-
-// anyComputed reports whether any expression in list is something other than a constant or a column.
-func anyComputed(list []ast.Expr) bool {
-	for _, e := range list {
-		switch e.(type) {
-		case *ast.Literal, *ast.Name, *ast.Param:
-		default:
-			return true
-		}
-	}
-	return false
 }

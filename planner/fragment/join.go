@@ -74,9 +74,12 @@ func (c *cutter) joinKeys(n *logical.Join, left, right []logical.Field) (*winnow
 	var rest []expr.Expr
 	for _, cond := range n.On {
 		l, r, nullSafe, ok := equality(cond, left, right)
-		if !ok {
+		if !ok || expr.IsTentative(cond) {
 			rest = append(rest, cond)
 			continue
+		}
+		if !nullSafe && !needsWholeRight(n) {
+			l, r = guardedKey(l, n.On, left), guardedKey(r, n.On, right)
 		}
 		if l.Type().ID() != r.Type().ID() { // such as bigint = string: the keys only find candidates, and the condition is checked again
 			var err error
@@ -103,6 +106,21 @@ func (c *cutter) joinKeys(n *logical.Join, left, right []logical.Field) (*winnow
 	}
 	pb.Residual, err = toProto(cond, slices.Concat(left, right))
 	return pb, err
+}
+
+// guardedKey returns a key that is NULL for the rows that the conditions on its own side reject, if it can fail.
+func guardedKey(key expr.Expr, on []expr.Expr, side []logical.Field) expr.Expr {
+	var guards []expr.Expr
+	for _, cond := range on {
+		if within(cond, side) && !expr.IsVolatile(cond) {
+			guards = append(guards, expr.Tentative(cond))
+		}
+	}
+	if len(guards) == 0 || !expr.CanFail(key) {
+		return key
+	}
+	whens := []expr.When{{Cond: expr.All(guards), Then: key}}
+	return &expr.Case{Whens: whens, Else: expr.Null(key.Type()), T: key.Type(), At: key.Span()}
 }
 
 // commonKeys casts the two sides of an equality to a common type, so that equal values have equal keys. Some unequal values also get equal keys, such as

@@ -18,6 +18,9 @@ func mixedDistinct(agg *logical.Aggregate) bool {
 	some := false
 	for _, c := range agg.Calls {
 		some = some || c.Distinct
+		if c.Filter != nil && slices.ContainsFunc(c.Args, expr.CanFail) { // they would be computed before the filter
+			return false
+		}
 		if c.Distinct && (c.Filter != nil || len(c.Args) == 0 || slices.ContainsFunc(c.Args, isLiteral)) {
 			return false
 		}

@@ -247,7 +247,7 @@ func (s *estimator) keyValues(a logical.Node, l expr.Expr, b logical.Node, r exp
 // fields.
 func sides(c expr.Expr, left, right []logical.Field) (l, r expr.Expr, ok bool) {
 	call, is := c.(*expr.Call)
-	if !is || call.Name != "=" && call.Name != "<=>" {
+	if !is || call.Name != "=" && call.Name != "<=>" || expr.IsTentative(c) {
 		return nil, nil, false
 	}
 	a, b := call.Args[0], call.Args[1]

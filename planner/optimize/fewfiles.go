@@ -103,8 +103,12 @@ func scanBelow(input logical.Node, wants []want) (s *logical.Scan, key expr.Expr
 			}
 			return n, key
 		case *logical.Project:
-			if key != nil {
-				key = substitute(key, n.Out, n.Exprs)
+			if key == nil {
+				break
+			}
+			var ok bool
+			if key, ok = inline(key, n.Out, n.Exprs); !ok {
+				return nil, nil
 			}
 		case *logical.Filter:
 		default:

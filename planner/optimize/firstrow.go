@@ -91,7 +91,11 @@ func extremesOf(agg *logical.Aggregate) (*logical.Scan, []logical.AggCall) {
 			return n, calls
 		case *logical.Project:
 			for i, c := range calls {
-				calls[i].Args, calls[i].Distinct = []expr.Expr{substitute(c.Args[0], n.Out, n.Exprs)}, false
+				arg, ok := inline(c.Args[0], n.Out, n.Exprs)
+				if !ok {
+					return nil, nil
+				}
+				calls[i].Args, calls[i].Distinct = []expr.Expr{arg}, false
 			}
 			in = n.Input
 		default:

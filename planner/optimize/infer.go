@@ -54,7 +54,7 @@ func addInferred(n logical.Node, known []expr.Expr, same *equivalences) logical.
 	var add []expr.Expr
 	put := func(e expr.Expr) {
 		if !expr.Contains(have, e) && !expr.Contains(add, e) {
-			add = append(add, e)
+			add = append(add, expr.Tentative(e))
 		}
 	}
 	for _, e := range known {
@@ -116,7 +116,7 @@ func weakenOr(e expr.Expr, take func(expr.Expr) (expr.Expr, bool)) expr.Expr {
 		}
 		branches[i] = expr.All(own)
 	}
-	return expr.Any(branches)
+	return expr.Tentative(expr.Any(branches))
 }
 
 // knownPredicates returns conditions over the columns of n that are true for all its rows.
@@ -196,7 +196,7 @@ func equalColumns(known []expr.Expr) *equivalences {
 		a, aok := call.Args[0].(*expr.Column)
 		b, bok := call.Args[1].(*expr.Column)
 		if aok && bok && datatype.Equal(a.T, b.T) && exact(a.T) {
-			c.parent[c.find(a.ID)] = c.find(b.ID)
+			c.unite(a.ID, b.ID)
 		}
 	}
 	return c
@@ -223,3 +223,5 @@ func (c *equivalences) find(id uint32) uint32 {
 }
 
 func (c *equivalences) equal(a, b uint32) bool { return c.find(a) == c.find(b) }
+
+func (c *equivalences) unite(a, b uint32) { c.parent[c.find(a)] = c.find(b) }

@@ -34,14 +34,15 @@ func (o *orderer) node(n logical.Node) logical.Node {
 	return overInputs(n, o.node)
 }
 
-// flatten collects the inputs and conditions of a tree of inner joins.
+// flatten collects the inputs and conditions of a tree of inner joins, in the order in which they apply.
 func flatten(n logical.Node, inputs []logical.Node, on []expr.Expr) ([]logical.Node, []expr.Expr) {
 	j, ok := n.(*logical.Join)
 	if !ok || j.Kind != logical.Inner {
 		return append(inputs, n), on
 	}
-	inputs, on = flatten(j.Left, inputs, append(on, expr.Conjuncts(j.On...)...))
-	return flatten(j.Right, inputs, on)
+	inputs, on = flatten(j.Left, inputs, on)
+	inputs, on = flatten(j.Right, inputs, on)
+	return inputs, append(on, expr.Conjuncts(j.On...)...)
 }
 
 // maxReordered is the maximum number of inputs of a chain that is reordered. Longer ones stay as written.
@@ -138,7 +139,7 @@ type joinSet struct {
 // joinPredicate is a condition over several inputs.
 type joinPredicate struct {
 	cond     expr.Expr
-	inputs   uint64  // the inputs that it reads
+	inputs   uint64  // the inputs that it reads, or that guard it
 	share    float64 // the share of pairs that satisfy it, if it is not an equality
 	equal    bool
 	class    uint32  // equalities of the same class are about equal columns
@@ -158,15 +159,18 @@ func (o *orderer) graph(inputs []logical.Node, on []expr.Expr) *graph {
 	}
 	same, all := equalColumns(on), &logical.Union{In: inputs} // all only leads to the origins of columns
 	fewest := map[uint32]float64{}                            // number of distinct values by class
-	for _, c := range on {
+	for i, c := range on {
 		t := &joinPredicate{cond: c, share: o.selectivity(all, c)}
 		ids := expr.Columns(c)
 		for _, id := range ids {
 			t.inputs |= 1 << origin[id]
 		}
+		if needsGuard(c) {
+			t.inputs |= guardingInputs(inputs, on[:i], c)
+		}
 		g.conds = append(g.conds, t)
 		call, ok := c.(*expr.Call)
-		if !ok || call.Name != "=" && call.Name != "<=>" || len(ids) < 2 {
+		if !ok || call.Name != "=" && call.Name != "<=>" || len(ids) < 2 || expr.IsTentative(c) {
 			continue
 		}
 		l, r := expr.Columns(call.Args[0]), expr.Columns(call.Args[1])

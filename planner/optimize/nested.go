@@ -61,7 +61,7 @@ func withNestedInput(n logical.Node) logical.Node {
 			return true
 		})
 		e = substitute(e, p.Out, p.Exprs)
-		expr.Walk(e, func(expr.Expr) bool { parts++; return parts <= maxMergedParts })
+		parts += expr.Size(e, maxMergedParts)
 		return e
 	})
 	if uses == 0 || elements < uses || parts > maxMergedParts {

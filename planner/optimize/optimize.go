@@ -191,17 +191,19 @@ func covers(fields []logical.Field, e expr.Expr) bool {
 	return true
 }
 
-// substitute returns e with column fields[i] replaced by values[i].
+// substitute returns e with column fields[i] replaced by values[i], where that is not done repeatedly.
 func substitute(e expr.Expr, fields []logical.Field, values []expr.Expr) expr.Expr {
-	return expr.Rewrite(e, func(e expr.Expr) expr.Expr {
-		if col, ok := e.(*expr.Column); ok {
-			for i, f := range fields {
-				if f.ID == col.ID {
-					return values[i]
-				}
-			}
+	e, _ = inline(e, fields, values)
+	return e
+}
+
+// inline is substitute for chains of projections. ok is false if the result is too large to go on with.
+func inline(e expr.Expr, fields []logical.Field, values []expr.Expr) (_ expr.Expr, ok bool) {
+	return expr.Inline(e, func(col *expr.Column) expr.Expr {
+		if i := slices.IndexFunc(fields, func(f logical.Field) bool { return f.ID == col.ID }); i >= 0 {
+			return values[i]
 		}
-		return e
+		return col
 	})
 }
 
@@ -210,5 +212,5 @@ func filtered(n logical.Node, conds []expr.Expr) logical.Node {
 	if len(conds) == 0 {
 		return n
 	}
-	return &logical.Filter{Input: n, Conds: conds}
+	return &logical.Filter{Input: n, Conds: withoutCopies(conds)}
 }

@@ -115,6 +115,9 @@ func mergeSearches(conds []expr.Expr, negated bool) []expr.Expr {
 // searchOf returns the value that the condition e searches in, and the search as one alternative of a regular expression. value is nil if e is not a
 // search, or if it only tests the start or the end of a value, which is already cheap.
 func searchOf(e expr.Expr, negated bool) (value expr.Expr, pattern string) {
+	if expr.IsTentative(e) {
+		return nil, ""
+	}
 	call, ok := e.(*expr.Call)
 	if ok && negated {
 		if call.Name != "not" {

@@ -59,20 +59,16 @@ func withoutProjections(a logical.Aggregate) *logical.Aggregate {
 		if !ok || p.Barrier || slices.ContainsFunc(p.Exprs, expr.IsVolatile) {
 			return &a
 		}
-		all := func(list []expr.Expr) []expr.Expr {
-			list = slices.Clone(list)
-			for i, e := range list {
-				list[i] = substitute(e, p.Out, p.Exprs)
-			}
-			return list
+		small := true
+		merged := logical.MapExprs(a.With(p.Input), func(e expr.Expr) expr.Expr {
+			e, ok := inline(e, p.Out, p.Exprs)
+			small = small && ok
+			return e
+		})
+		if !small {
+			return &a
 		}
-		a.Input, a.Keys, a.Calls = p.Input, all(a.Keys), slices.Clone(a.Calls)
-		for i := range a.Calls {
-			c := &a.Calls[i]
-			if c.Args = all(c.Args); c.Filter != nil {
-				c.Filter = substitute(c.Filter, p.Out, p.Exprs)
-			}
-		}
+		a = *merged.(*logical.Aggregate)
 	}
 }
 

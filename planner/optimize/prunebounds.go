@@ -246,13 +246,10 @@ func outerConditions(n logical.Node) map[uint32][]expr.Expr {
 	return found
 }
 
-// belowProject rewrites conds over the input columns of p. It omits conditions that would become volatile, or larger than any plausible time filter.
+// belowProject rewrites conds over the input columns of p. It omits conditions that would become volatile or too large.
 func belowProject(p *logical.Project, conds []expr.Expr) (out []expr.Expr) {
-	const mostParts = 1000
 	for _, e := range conds {
-		e, parts := substitute(e, p.Out, p.Exprs), 0
-		expr.Walk(e, func(expr.Expr) bool { parts++; return parts <= mostParts })
-		if parts <= mostParts && !expr.IsVolatile(e) {
+		if e, ok := inline(e, p.Out, p.Exprs); ok && !expr.IsVolatile(e) {
 			out = append(out, e)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -50,7 +51,7 @@ func listPartitions(ctx context.Context, env *Env, n logical.Node, prune bool) (
 		if env.Files != nil && env.Files.Deferred(s.Table) {
 			return c, nil
 		}
-		if err := k.list(ctx, c.Pruned); err != nil {
+		if err := k.list(ctx, c); err != nil {
 			return nil, err
 		}
 		return byDefinition(env, c)
@@ -89,10 +90,13 @@ func newKeyFilter(ctx context.Context, env *Env, s *logical.Scan, outer []expr.E
 	return k, k.inferTime(ctx, nil)
 }
 
-// unlisted returns the scan with its filter, but without partitions.
+// unlisted returns the scan with its filter, but without partitions. Pruning keeps a partition for which a condition
+// fails, since other conditions may reject all its rows, so the scan still tests the conditions that can fail.
 func (k *keyFilter) unlisted() *logical.Scan {
 	c := *k.scan
-	c.Filters = slices.DeleteFunc(slices.Clone(c.Filters), func(f expr.Expr) bool { return slices.Contains(k.conds, f) })
+	c.Filters = slices.DeleteFunc(slices.Clone(c.Filters), func(f expr.Expr) bool {
+		return slices.Contains(k.conds, f) && !needsGuard(f)
+	})
 	c.Pruned = &logical.Pruned{Total: -1, Conditions: k.conds, Columns: c.Columns, Unlisted: true}
 	c.Pruned.Filter = logical.FileFilter{Asked: cmp.Or(k.table, c.Table), Partitions: k.keep, Time: k.time}
 	c.Pruned.Filter.ByValues, c.Pruned.Filter.Misfits = k.byValues, &k.misfits
@@ -147,8 +151,9 @@ func (k *keyFilter) key(id uint32) int {
 	return -1
 }
 
-// list finds the partitions of out.
-func (k *keyFilter) list(ctx context.Context, out *logical.Pruned) error {
+// list finds the partitions of s.
+func (k *keyFilter) list(ctx context.Context, s *logical.Scan) error {
+	out := s.Pruned
 	t := out.Filter.Asked
 	out.Unlisted = false
 	if !t.IsPartitioned() {
@@ -165,6 +170,9 @@ func (k *keyFilter) list(ctx context.Context, out *logical.Pruned) error {
 		return err
 	}
 	out.Total = total
+	s.Filters = slices.DeleteFunc(s.Filters, func(f expr.Expr) bool {
+		return slices.Contains(k.conds, f) && k.holdsForKept(ctx, f, rec, keep)
+	})
 	var ruledOut []bool
 	if out.Proposed, ruledOut, err = k.proposeTime(ctx, rec); err != nil {
 		return err
@@ -186,6 +194,29 @@ func (k *keyFilter) list(ctx context.Context, out *logical.Pruned) error {
 	}
 	out.Partitions, err = k.byLocation(ctx, out.Partitions)
 	return err
+}
+
+// holdsForKept reports whether cond is true, and does not fail, for all partitions in keys that are kept.
+func (k *keyFilter) holdsForKept(ctx context.Context, cond expr.Expr, keys arrow.Record, keep []bool) bool {
+	typed, err := k.typed(ctx, keys)
+	if err != nil {
+		return false
+	}
+	defer typed.Release()
+	var rows []int32
+	for i, ok := range keep {
+		if ok {
+			rows = append(rows, int32(i))
+		}
+	}
+	if len(rows) == 0 {
+		return true
+	}
+	kept := vec.Select(memory.DefaultAllocator, typed, rows)
+	defer kept.Release()
+	placed, _ := k.place(cond, func(int) bool { return true })
+	passed, err := expr.EvalBool(k.context(ctx), placed, kept)
+	return err == nil && len(passed) == len(rows)
 }
 
 // keep implements catalog.Pruner for the scan: it reports which partitions in keys to keep. It applies only the conditions whose columns are all in
@@ -231,7 +262,7 @@ func (k *keyFilter) typed(ctx context.Context, keys arrow.Record) (arrow.Record,
 	return TypedKeys(k.context(ctx), t, keys, min(int(keys.NumCols()), len(t.Partition)))
 }
 
-// satisfy reports which partitions satisfy those of conds whose columns are known.
+// satisfy reports which partitions satisfy those of conds whose columns are known, or make them fail.
 func (k *keyFilter) satisfy(ctx context.Context, conds []expr.Expr, keys, typed arrow.Record) ([]bool, error) {
 	have, keep := int(typed.NumCols()), slices.Repeat([]bool{true}, int(keys.NumRows()))
 	c := k.context(ctx)
@@ -245,7 +276,7 @@ func (k *keyFilter) satisfy(ctx context.Context, conds []expr.Expr, keys, typed 
 		if !ok {
 			continue
 		}
-		rows, err := expr.EvalBool(c, placed, typed)
+		rows, err := expr.EvalBool(c, expr.Tentative(placed), typed)
 		if err != nil {
 			return nil, err
 		}

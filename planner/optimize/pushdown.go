@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -20,7 +21,7 @@ func pushDown(_ context.Context, env *Env, n logical.Node) (logical.Node, error)
 		in := shared.inputs[id]
 		var conds []expr.Expr
 		if wanted := p.wanted[id]; len(wanted) > 0 && !expr.Contains(wanted, expr.Bool(true)) {
-			conds = unknownTo(in, expr.Factor(expr.Any(wanted)))
+			conds = unknownTo(in, logical.MapList(expr.Factor(expr.Any(wanted)), expr.Tentative))
 		}
 		shared.inputs[id] = p.push(in, conds)
 	}
@@ -47,7 +48,7 @@ func (p *pusher) push(n logical.Node, conds []expr.Expr) logical.Node {
 	//exhaustive:logical.Node
 	switch n := n.(type) {
 	case *logical.Filter:
-		return p.push(n.Input, append(slices.Clone(conds), expr.Conjuncts(n.Conds...)...))
+		return p.push(n.Input, innerFirst(expr.Conjuncts(n.Conds...), conds))
 	case *logical.Project:
 		return p.project(n, conds)
 	case *logical.Scan:
@@ -63,20 +64,33 @@ func (p *pusher) push(n logical.Node, conds []expr.Expr) logical.Node {
 	case *logical.Sort:
 		return p.split(n, conds, func(e expr.Expr) (expr.Expr, bool) { return e, n.Limit == 0 })
 	case *logical.Union:
-		return p.union(n, conds)
+		return p.eachInput(n, conds, false)
+	case *logical.SetOp:
+		return p.eachInput(n, conds, true)
 	case *logical.Shared:
 		return p.sharedNode(n, conds)
-	case *logical.Values, *logical.GroupingSets, *logical.Limit, *logical.SetOp, *logical.Transform, *logical.EnforceSingleRow, *logical.SampleRows, *logical.Write:
+	case *logical.Values, *logical.GroupingSets, *logical.Limit, *logical.Transform, *logical.EnforceSingleRow, *logical.SampleRows, *logical.Write:
 		// The conditions stay above.
 	}
 	return p.split(n, conds, func(e expr.Expr) (expr.Expr, bool) { return e, false })
+}
+
+// innerFirst merges the conditions of a node with those from above it. The latter are often the more selective, so they
+// lead unless they are computed from values that the former may have to check.
+func innerFirst(inner, outer []expr.Expr) []expr.Expr {
+	simple := 0
+	for simple < len(outer) && cannotFail(outer[simple]) {
+		simple++
+	}
+	return slices.Concat(outer[:simple], inner, outer[simple:])
 }
 
 // aggregate pushes conditions on grouping keys below the aggregate n. For the group that exists even without input rows (n.Always), it evaluates the
 // conditions immediately, and removes the group if one of them is not true.
 func (p *pusher) aggregate(n logical.Aggregate, conds []expr.Expr) logical.Node {
 	return p.split(&n, conds, func(e expr.Expr) (expr.Expr, bool) {
-		if len(n.Keys) == 0 || !covers(n.Out, e) {
+		moved, ok := inline(e, n.Out, n.Keys)
+		if !ok || len(n.Keys) == 0 || !covers(n.Out, e) || expr.IsVolatile(moved) {
 			return e, false
 		}
 		if n.Always != nil {
@@ -88,7 +102,7 @@ func (p *pusher) aggregate(n logical.Aggregate, conds []expr.Expr) logical.Node 
 				n.Always = nil
 			}
 		}
-		return substitute(e, n.Out, n.Keys), true
+		return moved, true
 	})
 }
 
@@ -99,9 +113,13 @@ func (p *pusher) split(n logical.Node, conds []expr.Expr, move func(expr.Expr) (
 	if len(in) == 0 {
 		return filtered(n, conds)
 	}
-	var down, stay []expr.Expr
+	var down []expr.Expr
+	var stay staying
 	for _, c := range conds {
 		if e, ok := move(c); ok && !expr.IsVolatile(c) {
+			if expr.IsTentative(stay.pass(c, false)) {
+				e = expr.Tentative(e)
+			}
 			down = append(down, e)
 			continue
 		}
@@ -119,22 +137,23 @@ func (p *pusher) split(n logical.Node, conds []expr.Expr, move func(expr.Expr) (
 
 func (p *pusher) project(n *logical.Project, conds []expr.Expr) logical.Node {
 	return p.split(n, conds, func(e expr.Expr) (expr.Expr, bool) {
-		moved := substitute(e, n.Out, n.Exprs)
-		return moved, !expr.IsVolatile(moved) && (!n.Barrier || cannotFail(moved))
+		moved, ok := inline(e, n.Out, n.Exprs)
+		return moved, ok && !expr.IsVolatile(moved) && (!n.Barrier || cannotFail(moved))
 	})
 }
 
 func (p *pusher) scan(n *logical.Scan, conds []expr.Expr) logical.Node {
 	c := *n
-	var stay []expr.Expr
+	var stay staying
 	c.Filters = slices.Clone(n.Filters)
 	for _, e := range conds {
 		if expr.IsVolatile(e) || n.Sample != nil {
 			stay = append(stay, e)
 		} else {
-			c.Filters = append(c.Filters, onPartitionColumns(n, e))
+			c.Filters = append(c.Filters, onPartitionColumns(n, stay.pass(e, false)))
 		}
 	}
+	c.Filters = withoutCopies(c.Filters)
 	return filtered(&c, stay)
 }
 
@@ -151,29 +170,33 @@ func partitionOnly(n *logical.Window, e expr.Expr) bool {
 	return len(n.PartitionBy) > 0
 }
 
-func (p *pusher) union(n *logical.Union, conds []expr.Expr) logical.Node {
-	var down, stay []expr.Expr
+// eachInput pushes conditions into all inputs of a set operation. compares is set for INTERSECT and EXCEPT: a row that
+// does not satisfy a condition cannot cancel one that does, provided that the condition treats equal rows alike.
+func (p *pusher) eachInput(n logical.Node, conds []expr.Expr, compares bool) logical.Node {
+	var down []expr.Expr
+	var stay staying
 	for _, c := range conds {
-		if expr.IsVolatile(c) {
+		if expr.IsVolatile(c) || compares && tellsEqualsApart(c) {
 			stay = append(stay, c)
 		} else {
-			down = append(down, c)
+			down = append(down, stay.pass(c, compares))
 		}
 	}
-	in := make([]logical.Node, len(n.In))
-	for i, child := range n.In {
-		fields := child.Fields()
-		values := make([]expr.Expr, len(fields))
-		for j, f := range fields {
-			values[j] = f.Column(diag.Span{})
-		}
-		mine := make([]expr.Expr, len(down))
-		for j, c := range down {
-			mine[j] = substitute(c, n.Out, values)
-		}
-		in[i] = p.push(child, mine)
-	}
-	return filtered(n.With(in...), stay)
+	return filtered(overInputs(n, func(in logical.Node) logical.Node {
+		columns := columnsOf(in.Fields())
+		return p.push(in, logical.MapList(down, func(c expr.Expr) expr.Expr { return substitute(c, n.Fields(), columns) }))
+	}), stay)
+}
+
+// tellsEqualsApart reports whether cond may differ for values that are equal, such as 0.0 and -0.0.
+func tellsEqualsApart(cond expr.Expr) bool {
+	inexact := false
+	expr.Walk(cond, func(e expr.Expr) bool {
+		col, ok := e.(*expr.Column)
+		inexact = inexact || ok && !exact(col.T) && !datatype.IsText(col.T)
+		return !inexact
+	})
+	return inexact && !cannotFail(cond)
 }
 
 // sharedNode keeps the filter above a shared subtree and records the conditions of this use.
@@ -197,35 +220,47 @@ func (p *pusher) sharedNode(n *logical.Shared, conds []expr.Expr) logical.Node {
 // join pushes each of conds into a side of the join n if filtering that side before the join does not change the result.
 func (p *pusher) join(n *logical.Join, conds []expr.Expr) logical.Node {
 	left, right := n.Left.Fields(), n.Right.Fields()
-	var toLeft, toRight, on, stay []expr.Expr
-	for _, e := range conds {
+	var toLeft, toRight []expr.Expr
+	var on, stay staying
+	inner := n.Kind == logical.Inner
+	own := expr.Conjuncts(n.On...)
+	for i, e := range own {
+		guarded := needsGuard(e) && len(own) > 1 && !firstLink(n.Left, own[:i], e)
+		switch {
+		case expr.IsVolatile(e):
+			on = append(on, e)
+		case (inner || n.Kind == logical.Right || n.Kind == logical.Semi) && covers(left, e):
+			toLeft = append(toLeft, on.pass(e, guarded))
+		case (inner || n.Kind == logical.Left || n.Kind == logical.Semi || n.Kind == logical.Anti) && covers(right, e):
+			toRight = append(toRight, on.pass(e, guarded))
+		default:
+			on = append(on, e)
+		}
+	}
+	keepsAll := slices.Contains([]logical.JoinKind{logical.Left, logical.Right, logical.Mark}, n.Kind)
+	for i, e := range conds {
+		pass := func(removes bool) expr.Expr {
+			if needsGuard(e) && firstLink(n, conds[:i], e) {
+				return e
+			}
+			return stay.pass(e, removes)
+		}
 		switch {
 		case expr.IsVolatile(e):
 			stay = append(stay, e)
 		case n.Kind != logical.Right && n.Kind != logical.Full && covers(left, e):
-			toLeft = append(toLeft, e)
-		case (n.Kind == logical.Inner || n.Kind == logical.Right) && covers(right, e):
-			toRight = append(toRight, e)
-		case n.Kind == logical.Inner:
-			on = append(on, e)
+			toLeft = append(toLeft, pass(!keepsAll))
+		case (inner || n.Kind == logical.Right) && covers(right, e):
+			toRight = append(toRight, pass(!keepsAll))
+		case inner:
+			_, _, isKey := sides(e, left, right) // a key is computed for the rows without a match too
+			on = append(on, pass(isKey))
 		default:
 			stay = append(stay, e)
 		}
 	}
-	for _, e := range expr.Conjuncts(n.On...) {
-		switch {
-		case expr.IsVolatile(e):
-			on = append(on, e)
-		case (n.Kind == logical.Inner || n.Kind == logical.Right || n.Kind == logical.Semi) && covers(left, e):
-			toLeft = append(toLeft, e)
-		case (n.Kind == logical.Inner || n.Kind == logical.Left || n.Kind == logical.Semi || n.Kind == logical.Anti) && covers(right, e):
-			toRight = append(toRight, e)
-		default:
-			on = append(on, e)
-		}
-	}
 	c := *n
-	c.On = on
+	c.On = withoutCopies(on)
 	c.Left, c.Right = p.push(n.Left, toLeft), p.push(n.Right, toRight)
 	return filtered(&c, stay)
 }

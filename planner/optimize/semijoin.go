@@ -42,6 +42,9 @@ func (s *estimator) worthSinking(n logical.Node, j *logical.Join) bool {
 // sink returns n with the semi-join j moved onto an input of a join within n. The last argument is the condition of j, expressed over the fields of n.
 // The boolean is false if n has no join that j can move below.
 func sink(j *logical.Join, n logical.Node, on []expr.Expr) (logical.Node, bool) {
+	if slices.ContainsFunc(on, needsGuard) {
+		return nil, false
+	}
 	onto := func(side logical.Node) logical.Node {
 		if sunk, ok := sink(j, side, on); ok {
 			return sunk
@@ -60,7 +63,10 @@ func sink(j *logical.Join, n logical.Node, on []expr.Expr) (logical.Node, bool) 
 	case *logical.Project:
 		moved := make([]expr.Expr, len(on))
 		for i, c := range on {
-			moved[i] = substitute(c, n.Out, n.Exprs)
+			var ok bool
+			if moved[i], ok = inline(c, n.Out, n.Exprs); !ok {
+				return nil, false
+			}
 		}
 		if slices.ContainsFunc(moved, expr.IsVolatile) || n.Barrier && !allOf(moved, cannotFail) {
 			return nil, false

@@ -9,11 +9,12 @@
 package winnowpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -854,7 +855,8 @@ type Call struct {
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Args          []*Expr                `protobuf:"bytes,2,rep,name=args,proto3" json:"args,omitempty"`
 	Lambdas       []*Lambda              `protobuf:"bytes,3,rep,name=lambdas,proto3" json:"lambdas,omitempty"`
-	Captured      uint32                 `protobuf:"varint,4,opt,name=captured,proto3" json:"captured,omitempty"` // number of args, at their end, that are only for the lambdas
+	Captured      uint32                 `protobuf:"varint,4,opt,name=captured,proto3" json:"captured,omitempty"`   // number of args, at their end, that are only for the lambdas
+	Tentative     bool                   `protobuf:"varint,5,opt,name=tentative,proto3" json:"tentative,omitempty"` // the call is a condition that counts as true where it fails
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -915,6 +917,13 @@ func (x *Call) GetCaptured() uint32 {
 		return x.Captured
 	}
 	return 0
+}
+
+func (x *Call) GetTentative() bool {
+	if x != nil {
+		return x.Tentative
+	}
+	return false
 }
 
 // Lambda is x -> body. The columns of body are the parameters and then the captured arguments.
@@ -5464,12 +5473,13 @@ const file_plan_proto_rawDesc = "" +
 	"\bfloating\x18\x04 \x01(\x01H\x00R\bfloating\x12\x16\n" +
 	"\x05bytes\x18\x05 \x01(\fH\x00R\x05bytes\x12\x12\n" +
 	"\x03ipc\x18\x06 \x01(\fH\x00R\x03ipcB\a\n" +
-	"\x05value\"\x88\x01\n" +
+	"\x05value\"\xa6\x01\n" +
 	"\x04Call\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12#\n" +
 	"\x04args\x18\x02 \x03(\v2\x0f.winnow.v1.ExprR\x04args\x12+\n" +
 	"\alambdas\x18\x03 \x03(\v2\x11.winnow.v1.LambdaR\alambdas\x12\x1a\n" +
-	"\bcaptured\x18\x04 \x01(\rR\bcaptured\"W\n" +
+	"\bcaptured\x18\x04 \x01(\rR\bcaptured\x12\x1c\n" +
+	"\ttentative\x18\x05 \x01(\bR\ttentative\"W\n" +
 	"\x06Lambda\x12(\n" +
 	"\x06params\x18\x01 \x03(\v2\x10.winnow.v1.FieldR\x06params\x12#\n" +
 	"\x04body\x18\x02 \x01(\v2\x0f.winnow.v1.ExprR\x04body\"R\n" +
