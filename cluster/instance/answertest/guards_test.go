@@ -65,11 +65,21 @@ var guards = []string{
 	"case when z = 0 then false else pair is not null end",
 }
 
-// protections are queries for id, k and {x} of those rows of {t} in which z is positive. {x} depends on the column
-// t.{c}. {u} is a copy of {t}, and {n} is the number of the rows.
+// protections are queries for id, k and {x} of those rows of {t} in which z is positive. {x} and {hazard} depend on
+// the column t.{c}. {u} is a copy of {t}, and {n} is the number of the rows.
 var protections = []string{
 	"select id, k, {x} from {t} t where {guard}",
 	"select id, k, {x} from {t} t where id >= 0 and {guard}",
+	"select id, k, {x} from {t} t where {guard} and {hazard} > 0",
+	"select id, k, {x} from {t} t where {hazard} > 0 and {guard}",
+	"select id, k, {x} from {t} t where not ({bad} or {hazard} < 0)",
+	"select id, k, {x} from {t} t where ({guard} and {hazard} > 2) or (z > 0 and {hazard} <= 2)",
+	"select id, k, {x} from {t} t where {guard} and {hazard} in (select z from {u})",
+	"select id, k, {x} from {t} t where {guard} and exists (select 1 from {u} u where u.z >= {hazard})",
+	"select id, k, {x} from {t} t where {hazard} > 0 and id in (select id from {u} where {guard})",
+	"select id, k, {x} from {t} t join (select id as good from {u} where {guard}) u on id = good where {hazard} > 0",
+	"select id, k, {x} from {t} t join (select distinct z as other from {u}) u on {hazard} = other where {guard}",
+	"select id, k, {x} from {t} t group by id, k, t.{c} having {hazard} > 0 and count_if({guard}) > 0",
 	"select distinct id, k, {x} from {t} t where {guard}",
 	"select id, k, {x} from (select * from {t} where {guard}) t where id >= 0",
 	"select id, k, {x} from (select *, {guard} as ok from {t}) t where ok",
@@ -104,32 +114,42 @@ var conditionals = []string{
 	"case when {guard} then {x} end",
 	"case when {bad} then null when {x} > 2 then {x} else {x} end",
 	"if({guard}, {x}, null)",
+	"if({guard} and {x} > 0, z, null)",
+	"if({bad} or {x} < 0, null, z)",
+	"max({x}) filter (where {guard}) over (partition by id)",
 	"nullif(coalesce(if({bad}, -1, null), {x}), -1)",
 }
 
-// cleaning returns a query for id, k and v, and its rows. v is the given expression, and stands for z.
-func (w *world) cleaning(column, x string) (string, []row) {
+// cleaning returns a query for id, k and v, and its rows. v is the result of the hazard if applied is true, and
+// otherwise its column. In the rows, it is z either way.
+func (w *world) cleaning(h hazard, applied bool) (string, []row) {
+	x := "t." + h.column
+	risky := h.of(x)
+	if applied {
+		x = risky
+	}
 	t, guard := pick(w, w.small[1:]...), pick(w, guards...)
 	rows := each(t.rows, func(r row) row {
 		return row{"id": r["id"], "k": r["k"], "v": when(r["z"] != int64(0), r["z"])}
 	})
-	sql := "select id, k, " + pick(w, conditionals...) + " as v from {t} t"
-	if isRaw := x == "t."+column; isRaw || !w.oneIn(5) {
+	var sql string
+	switch {
+	case applied && w.oneIn(7):
+		sql = "select id, k, " + pick(w, conditionals...) + " as v from {t} t"
+	case applied && w.oneIn(20):
+		sql = "select id, k, sum(" + pick(w, "", "distinct ") + "{x}) filter (where {guard}) as v from {t} t group by id, k"
+	default:
 		sql = strings.ReplaceAll(pick(w, protections...), "{x}", "{x} as v")
 		rows = slices.DeleteFunc(rows, func(r row) bool { return r["v"] == nil })
 	}
-	return strings.NewReplacer("{t}", w.name(t), "{u}", w.name(t), "{c}", column, "{x}", x, "{n}", fmt.Sprint(len(rows)),
-		"{guard}", guard, "{bad}", "not coalesce("+guard+", false)").Replace(sql), rows
+	return strings.NewReplacer("{t}", w.name(t), "{u}", w.name(t), "{c}", h.column, "{x}", x, "{hazard}", risky,
+		"{n}", fmt.Sprint(len(rows)), "{guard}", guard, "{bad}", "not coalesce("+guard+", false)").Replace(sql), rows
 }
 
 // guarded returns a query in which a hazard is applied only to rows that an inner query has cleaned.
 func (w *world) guarded() statement {
-	inside := pick(w, w.hazards()...)
-	outside := hazard{column: inside.column, sql: "@"}
-	if w.oneIn(3) {
-		inside, outside = outside, inside
-	}
-	sql, rows := w.cleaning(inside.column, inside.of("t."+inside.column))
+	h, inside := pick(w, w.hazards()...), !w.oneIn(3)
+	sql, rows := w.cleaning(h, inside)
 	name, with, view := "cleaned", "", ""
 	switch w.IntN(6) {
 	case 0:
@@ -143,7 +163,11 @@ func (w *world) guarded() statement {
 	}
 	s := w.consumer(func(alias string) (relation, expression) {
 		from := relation{name + " " + alias, func(outer *scope) []*scope { return scopes(alias, rows, outer) }}
-		return from, expression{outside.of(alias + ".v"), ref(alias, "v").eval}
+		v := ref(alias, "v")
+		if !inside {
+			v.sql = h.of(v.sql)
+		}
+		return from, v
 	})
 	s.sql, s.view = with+s.sql, view
 	return s
