@@ -3,6 +3,7 @@ package datatype
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,6 +34,9 @@ type Zoned struct {
 	Offset int32  // seconds that the zone's clock is ahead of UTC then
 	Zone   []byte // as ZoneTitle names it
 }
+
+// InstantBytes is the number of bytes at the start of a stored TimestampTZ value that hold its instant.
+const InstantBytes = 12
 
 // zonedHead is the number of bytes that precede the time zone name in a stored TimestampTZ value.
 const zonedHead = 16
@@ -91,4 +95,34 @@ func AppendISO(dst []byte, ts decimal128.Num, t arrow.DataType) []byte {
 		dst[start+at] = 'T'
 	}
 	return dst
+}
+
+// CarriesZone reports whether each value of t has a time zone of its own. Such values are equal if their instants are.
+func CarriesZone(t arrow.DataType) bool {
+	switch t.(type) {
+	case *TimestampTZType, *TimeTZType:
+		return true
+	}
+	return false
+}
+
+// HasOwnZones reports whether t is or contains a type that carries a zone, so that equal values can be told apart.
+func HasOwnZones(t arrow.DataType) bool {
+	if nested, ok := t.(arrow.NestedType); ok {
+		return slices.ContainsFunc(nested.Fields(), func(f arrow.Field) bool { return HasOwnZones(f.Type) })
+	}
+	return CarriesZone(t)
+}
+
+// WithZonedAs returns t with each timestamp with time zone in it replaced by the type to.
+func WithZonedAs(t, to arrow.DataType) arrow.DataType {
+	if !HasOwnZones(t) {
+		return t
+	}
+	return MapLeaves(t, func(leaf arrow.DataType) arrow.DataType {
+		if IsTimestampTZ(leaf) {
+			return to
+		}
+		return leaf
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -104,6 +105,10 @@ func (c *keyColumn) set(col arrow.Array, n int) {
 	if c.null = vec.NullFlags(col, c.null); len(c.null) > n {
 		c.null = c.null[:n]
 	}
+	if datatype.CarriesZone(d.DataType()) {
+		c.setInstants(col, n)
+		return
+	}
 	switch a := col.(type) {
 	case *array.String, *array.Binary:
 		c.setStrings(d, n)
@@ -199,6 +204,17 @@ func (c *keyColumn) setStrings(d arrow.ArrayData, n int) {
 		c.ownOffsets = append(c.ownOffsets, int32(len(c.ownData)))
 	}
 	c.data, c.offsets = c.ownData, c.ownOffsets
+}
+
+func (c *keyColumn) setInstants(col arrow.Array, n int) {
+	keys := as[pair](c.own(pairBytes, n))
+	clear(keys)
+	for i := range keys {
+		if len(c.null) == 0 || c.null[i] == 0 {
+			v := vec.InstantAt(col, i)
+			keys[i] = pair{v.LowBits(), uint64(v.HighBits())}
+		}
+	}
 }
 
 // setNested encodes each array, map or struct as a string. The encoding of NULL differs from all others.

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
@@ -52,7 +53,7 @@ func (s *Set) Add(cols []arrow.Array, ids []uint32) []int32 {
 // isExact reports whether a value of type t can be restored exactly from the key that a table stores.
 func isExact(t arrow.DataType) bool {
 	_, nested := t.(arrow.NestedType)
-	return !nested && !arrow.IsFloating(t.ID())
+	return !nested && !arrow.IsFloating(t.ID()) && !datatype.CarriesZone(t)
 }
 
 func (f *firstValues) add(a arrow.Array) {

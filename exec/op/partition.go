@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/hashtable"
 	"github.com/winnowdb/winnow/exec/vec"
@@ -18,7 +19,19 @@ func Partition(_ context.Context, env *Env, out *winnowpb.Output, rec arrow.Reco
 	if err != nil {
 		return nil, err
 	}
-	return PartitionBy(env, keys, rec, uint64(out.Partitions), 0)
+	cols, err := EvalAll(env, keys, rec)
+	if err != nil {
+		return nil, err
+	}
+	defer vec.ReleaseAll(cols)
+	for i, col := range cols {
+		// Only coordinators of protocol 11 send such keys, and their other workers hash the stored bytes.
+		if t := col.DataType(); datatype.HasOwnZones(t) {
+			cols[i] = datatype.Relabel(col, datatype.Plain(t))
+			col.Release()
+		}
+	}
+	return partitionByColumns(env, cols, rec, uint64(out.Partitions), 0), nil
 }
 
 // PartitionBy splits rec by the hash of keys into the given number of partitions. shift is the number of low hash bits to ignore, so that a partition
@@ -29,6 +42,10 @@ func PartitionBy(env *Env, keys []expr.Expr, rec arrow.Record, parts uint64, shi
 		return nil, err
 	}
 	defer vec.ReleaseAll(cols)
+	return partitionByColumns(env, cols, rec, parts, shift), nil
+}
+
+func partitionByColumns(env *Env, cols []arrow.Array, rec arrow.Record, parts uint64, shift uint) []arrow.Record {
 	var h hashtable.Keys
 	of, ends, ordered := h.Hash(cols, int(rec.NumRows())), make([]int32, parts+1), true
 	for i, v := range of {
@@ -58,7 +75,7 @@ func PartitionBy(env *Env, keys []expr.Expr, rec arrow.Record, parts uint64, shi
 			out[p] = vec.TakeRecord(env.Mem, rec, rows[from:to])
 		}
 	}
-	return out, nil
+	return out
 }
 
 // PartitionOfHash returns hash % parts. It avoids the division where it can, which is slower than the hashing.

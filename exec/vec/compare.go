@@ -19,7 +19,7 @@ func emptyOf(mem memory.Allocator, t arrow.DataType) arrow.Array { return dataty
 func IsNull(a arrow.Array, i int) bool { return a.IsNull(i) || a.DataType().ID() == arrow.NULL }
 
 // Equal reports whether value i of a and value j of b, of one type, are the same by the rules of GROUP BY: NULL equals NULL, NaN equals NaN, -0 equals
-// 0.
+// 0, and the zone of a time does not matter.
 func Equal(a arrow.Array, i int, b arrow.Array, j int) bool { return Compare(a, i, b, j) == 0 }
 
 // Compare returns -1, 0 or 1 if value i of a is less than, equal to or greater than value j of b. The two Arrow arrays must have the same type. Compare
@@ -57,11 +57,11 @@ func Compare(a arrow.Array, i int, b arrow.Array, j int) int {
 	case *array.MonthInterval:
 		return cmp.Compare(a.Value(i), b.(*array.MonthInterval).Value(j))
 	case *array.Decimal128:
-		return compareNum(a.Value(i), b.(*array.Decimal128).Value(j))
+		return compareNum(numberAt(a, i), numberAt(b.(*array.Decimal128), j))
 	case *array.String:
 		return cmp.Compare(a.Value(i), b.(*array.String).Value(j))
 	case *array.Binary:
-		return bytes.Compare(a.Value(i), b.(*array.Binary).Value(j))
+		return bytes.Compare(bytesAt(a, i), bytesAt(b.(*array.Binary), j))
 	case *array.Struct:
 		return compareStruct(a, i, b.(*array.Struct), j)
 	case *array.Map:
@@ -150,7 +150,7 @@ func sortedEntries(m *array.Map, i int) []int {
 // Comparator returns a function that compares value i of a with value j of b as Compare does. Neither value may be NULL. The type is dispatched on once
 // instead of for each comparison.
 func Comparator(a, b arrow.Array) func(i, j int) int {
-	switch a.DataType().ID() {
+	switch keyType(a) {
 	case arrow.INT32, arrow.DATE32:
 		x, y := arrow.GetValues[int32](a.Data(), 1), arrow.GetValues[int32](b.Data(), 1)
 		return func(i, j int) int { return cmp.Compare(x[i], y[j]) }

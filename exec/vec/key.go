@@ -43,14 +43,14 @@ func AppendKey(dst []byte, a arrow.Array, i int) []byte {
 	case *array.Float64:
 		return binary.LittleEndian.AppendUint64(dst, FloatKey64(a.Value(i)))
 	case *array.Decimal128:
-		v := a.Value(i)
+		v := numberAt(a, i)
 		dst = binary.LittleEndian.AppendUint64(dst, v.LowBits())
 		return binary.LittleEndian.AppendUint64(dst, uint64(v.HighBits()))
 	case *array.String:
 		v := a.Value(i)
 		return append(binary.LittleEndian.AppendUint32(dst, uint32(len(v))), v...)
 	case *array.Binary:
-		v := a.Value(i)
+		v := bytesAt(a, i)
 		return append(binary.LittleEndian.AppendUint32(dst, uint32(len(v))), v...)
 	case *array.Struct:
 		for f := range a.NumField() {
@@ -138,7 +138,7 @@ func Sized[T any](s []T, n int) []T {
 func (b *KeyBuffer) keyLengths(_ int, col arrow.Array) {
 	d := col.Data()
 	null, lens := nullsOf(d), b.Ends[1:]
-	switch id := d.DataType().ID(); id {
+	switch keyType(col) {
 	case arrow.NULL:
 		addAll(lens, 1)
 	case arrow.STRING, arrow.BINARY:
@@ -156,7 +156,7 @@ func (b *KeyBuffer) keyLengths(_ int, col arrow.Array) {
 				lens[i] += 4 + int(off[i+1]-off[i])
 			}
 		}
-	case arrow.LIST, arrow.MAP, arrow.STRUCT:
+	case arrow.LIST, arrow.MAP, arrow.STRUCT, byInstant:
 		for i := range lens {
 			b.scratch = AppendKey(b.scratch[:0], col, i)
 			lens[i] += len(b.scratch)
@@ -186,7 +186,7 @@ func addAll(lens []int, n int) {
 func (b *KeyBuffer) keyColumn(_ int, col arrow.Array) {
 	d := col.Data()
 	null := nullsOf(d)
-	switch d.DataType().ID() {
+	switch keyType(col) {
 	case arrow.NULL:
 		for i := range b.pos {
 			b.tag(i, tagNull)

@@ -73,13 +73,13 @@ func appendSorted(dst []byte, a arrow.Array, i int) []byte {
 	case *array.Float64:
 		return binary.BigEndian.AppendUint64(dst, floatSort64(a.Value(i)))
 	case *array.Decimal128:
-		v := a.Value(i)
+		v := numberAt(a, i)
 		dst = binary.BigEndian.AppendUint64(dst, uint64(v.HighBits())^1<<63)
 		return binary.BigEndian.AppendUint64(dst, v.LowBits())
 	case *array.String:
 		return appendEscaped(dst, a.Value(i))
 	case *array.Binary:
-		return appendEscaped(dst, a.Value(i))
+		return appendEscaped(dst, bytesAt(a, i))
 	case *array.Struct:
 		for f := range a.NumField() {
 			dst = AppendSortKey(dst, a.Field(f), i, false, true)
@@ -143,7 +143,7 @@ func AppendSortKeys(cols []arrow.Array, orders []Order, n int, buf *KeyBuffer) {
 func (b *KeyBuffer) sortLengths(c int, col arrow.Array) {
 	d := col.Data()
 	null, lens := nullsOf(d), b.Ends[1:]
-	switch d.DataType().ID() {
+	switch keyType(col) {
 	case arrow.STRING, arrow.BINARY:
 		off, text := offsetsOf(d), bytesOf(d, 2)
 		zeros := hasZeroByte(off, text)
@@ -156,7 +156,7 @@ func (b *KeyBuffer) sortLengths(c int, col arrow.Array) {
 				lens[i] += bytes.Count(text[off[i]:off[i+1]], []byte{0})
 			}
 		}
-	case arrow.LIST, arrow.MAP, arrow.STRUCT:
+	case arrow.LIST, arrow.MAP, arrow.STRUCT, byInstant:
 		for i := range lens {
 			b.scratch = AppendSortKey(b.scratch[:0], col, i, false, true)
 			lens[i] += len(b.scratch)
@@ -174,7 +174,7 @@ func (b *KeyBuffer) sortColumn(o Order, col arrow.Array) {
 		flip = math.MaxUint64
 	}
 	f8, f16, f32 := uint8(flip)^0x80, uint16(flip)^1<<15, uint32(flip)^1<<31
-	switch d.DataType().ID() {
+	switch keyType(col) {
 	case arrow.INT8:
 		putSorted(b, o, arrow.GetValues[uint8](d, 1), null, 1, func(dst []byte, v uint8) { dst[0] = v ^ f8 })
 	case arrow.INT16:

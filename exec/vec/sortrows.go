@@ -210,7 +210,7 @@ func newWordColumn(batches [][]arrow.Array, k int, o Order) *wordColumn {
 			c.nulls = views
 		}
 	}
-	switch arrays[0].DataType().ID() {
+	switch keyType(arrays[0]) {
 	case arrow.INT8:
 		c.load = loadInts[int8](arrays, c.flip)
 	case arrow.INT16:
@@ -231,6 +231,10 @@ func newWordColumn(batches [][]arrow.Array, k int, o Order) *wordColumn {
 		}
 	case arrow.DECIMAL128:
 		c.decimals = valuesOfAll[decimal128.Num](arrays)
+	case byInstant:
+		for _, a := range arrays {
+			c.decimals = append(c.decimals, instantsOf(a))
+		}
 	case arrow.STRING, arrow.BINARY:
 		for _, a := range arrays {
 			c.text = append(c.text, textView{offsetsOf(a.Data()), bytesOf(a.Data(), 2)})

@@ -121,7 +121,8 @@ func (c *cutter) repartition(p *stageBuilder, keys []*winnowpb.Expr) *stageBuild
 	if p.distribution == single && c.cfg.Partitions == 1 {
 		return p
 	}
-	out := c.exchange(p, &winnowpb.Output{Kind: winnowpb.Output_HASH, Keys: keys, Partitions: uint32(c.cfg.Partitions)}, nil, hashed)
+	to := &winnowpb.Output{Kind: winnowpb.Output_HASH, Keys: byInstants(keys), Partitions: uint32(c.cfg.Partitions)}
+	out := c.exchange(p, to, nil, hashed)
 	out.partitioning = byColumns(keys, p.fields)
 	return out
 }

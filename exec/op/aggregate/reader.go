@@ -5,6 +5,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/vec"
@@ -73,6 +74,9 @@ func partitionsByKeys(out *winnowpb.Output, n int) int {
 	}
 	for i, k := range out.Keys {
 		if c, ok := k.Kind.(*winnowpb.Expr_Column); !ok || c.Column != uint32(i) {
+			return 0
+		}
+		if t, err := datatype.Parse(k.Type); err != nil || datatype.HasOwnZones(t) { // see op.Partition
 			return 0
 		}
 	}
