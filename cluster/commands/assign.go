@@ -18,11 +18,12 @@ import (
 
 // assign returns e converted for column c of t. Values that do not fit are reported; see funcs.Assign.
 func (s *Statement) assign(e expr.Expr, t *catalog.Table, c catalog.Column) (expr.Expr, error) {
-	if funcs.AlwaysFits(e.Type(), c.Type) {
+	instants := funcs.StoresInstants(e.Type(), c.Type, s.Session)
+	if funcs.AlwaysFits(e.Type(), c.Type) && !instants {
 		return expr.NewCast(e, c.Type, e.Span())
 	}
 	_, constant := e.(*expr.Literal)
-	mustCheck := constant || s.Session.Athena() || s.Session.Strict()
+	mustCheck := constant || instants || s.Session.Athena() || s.Session.Strict()
 	if s.NotUpgraded && !mustCheck {
 		s.Warn(warning.NotUpgraded.Newf("until a worker is upgraded, values that do not fit column %s are not reported",
 			c.Name).OnTable(t.FullName()).OfColumn(c.Name))

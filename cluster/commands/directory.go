@@ -20,7 +20,12 @@ func (s *Statement) writeDirectory(ctx context.Context, tx *transaction, b *bind
 	if err != nil {
 		return err
 	}
-	return s.writeFolder(ctx, tx, b.Plan, target{table: t, location: t.Location, overwrite: true})
+	to := target{table: t, location: t.Location, overwrite: true}
+	plan, err := s.assignAll(b.Plan, to)
+	if err != nil {
+		return err
+	}
+	return s.writeFolder(ctx, tx, plan, to)
 }
 
 // writeFolder writes the rows of plan, as part of tx, to a folder that belongs to no table. If t.overwrite is set, the new files replace the files that

@@ -49,7 +49,9 @@ func orderOf(e *expr.Call, at int) (o order, ok bool) {
 	case "date_trunc", "floor_unit", "time_bucket", "tumbling_window", "floor_year", "floor_quarter", "floor_month", "floor_week", "floor_day",
 		"floor_hour", "floor_minute", "floor_second":
 		return order{ownClock: isTZ(from)}, isTime(from) && (len(e.Args) < 3 || at < 2) // the third argument is an origin
-	case "year", "to_epoch_milli":
+	case "to_epoch_milli":
+		return order{}, isTime(from)
+	case "year":
 		return order{}, isDate(from) || datatype.IsTimestamp(from)
 	case "trunc":
 		return order{writesISO: true}, isDate(from)
@@ -138,7 +140,9 @@ func arithmeticOrder(op string, e *expr.Call, at int) (order, bool) {
 
 // monthOrder returns the conditions under which adding months preserves order. The last days of a long month all map to the last day of a short month,
 // but keep their time of day. The result therefore allows a margin of one day.
-func monthOrder(from arrow.DataType) order { return order{margin: day, ownClock: isTZ(from)} }
+func monthOrder(from arrow.DataType) order {
+	return order{margin: day, ownClock: isTZ(from), session: isLTZ(from)}
+}
 
 // unitOrder is orderOf for date_add(unit, n, t).
 func unitOrder(e *expr.Call) order {

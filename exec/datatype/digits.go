@@ -107,6 +107,9 @@ func appendDigits(dst []byte, nano int32, digits int) []byte {
 func AppendTimestampAs(dst []byte, ts decimal128.Num, t arrow.DataType) []byte {
 	sec, nano := SplitTimestamp(ts)
 	digits, declared := Digits(t)
+	if declared && sec > MaxSecond { // as in ISO 8601
+		dst = append(dst, '+')
+	}
 	if !declared {
 		for digits = 3; nano%DigitUnit(digits) != 0; {
 			digits++

@@ -36,6 +36,9 @@ func bindTimeArith(op string, a, b arrow.DataType) (Bound, bool) {
 		bound, ok := bindTimeArith(op, datatype.Timestamp, b)
 		return withDigitsOf(bound, shiftedType(a, b), 0, a), ok
 	}
+	if isTZ(a) && isInterval(b) {
+		return bindZonedShift(op, a, b)
+	}
 	out := Bound{Casts: []arrow.DataType{a, b}, Type: a}
 	switch {
 	case isDate(a) && datatype.IsInteger(b):
@@ -43,13 +46,12 @@ func bindTimeArith(op string, a, b arrow.DataType) (Bound, bool) {
 		out.Kernel = tryFixed2(a, func(d, n int32) (int32, bool) { return dayInRange(int64(d) + int64(sign)*int64(n)) })
 	case isDate(a) && isYearMonth(b):
 		out.Kernel = tryFixed2(a, func(d, m int32) (int32, bool) { return addMonthsTo(d, sign, m) })
-	case isTimestamp(a) && isYearMonth(b), isLTZ(a) && isYearMonth(b):
+	case isTimestamp(a) && isYearMonth(b):
 		out.Kernel = tryFixed2(a, func(v decimal128.Num, m int32) (decimal128.Num, bool) {
-			sec, nano := datatype.SplitTimestamp(v)
-			day, second := datatype.SplitSecond(sec)
-			day, ok := addMonthsTo(day, sign, m)
-			return datatype.TimestampOf(int64(day)*86400+int64(second), nano), ok
+			return timeUnit{months: 1}.add(v, int64(sign)*int64(m))
 		})
+	case isLTZ(a) && isYearMonth(b):
+		out.Kernel = addLocalMonths(sign)
 	case isDate(a) && isDayTime(b):
 		out.Type = datatype.Timestamp
 		out.Casts[0] = out.Type
@@ -59,7 +61,10 @@ func bindTimeArith(op string, a, b arrow.DataType) (Bound, bool) {
 	case isDayTime(a) && isDayTime(b):
 		out.Kernel = addNanos(a, sign, false)
 	case isYearMonth(a) && isYearMonth(b):
-		out.Kernel = tryFixed2(a, func(x, y int32) (int32, bool) { return x + int32(sign)*y, true })
+		out.Kernel = tryFixed2(a, func(x, y int32) (int32, bool) {
+			sum := int64(x) + int64(sign)*int64(y)
+			return int32(sum), datatype.FitsInt(sum, 32)
+		})
 	case op == "-" && isMoment(a) && isMoment(b):
 		t, err := CommonCompare(a, b)
 		if err != nil {
@@ -75,6 +80,28 @@ func bindTimeArith(op string, a, b arrow.DataType) (Bound, bool) {
 		return Bound{}, false
 	}
 	return out, true
+}
+
+// bindZonedShift binds a + b or a - b for a timestamp with time zone and an interval.
+func bindZonedShift(op string, a, b arrow.DataType) (Bound, bool) {
+	rule := byOffset
+	if isYearMonth(b) {
+		rule = byCalendar
+	}
+	bound, err := keepingZone(0, rule, bindArith(op))([]Arg{{Type: a}, {Type: b}})
+	return withDigitsOf(bound, shiftedType(a, b), 0, a), err == nil
+}
+
+// addLocalMonths returns a kernel that adds months to instants by the calendar of the session's zone.
+func addLocalMonths(sign int) Kernel {
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		read := clockOf(c, datatype.TimestampLTZ)
+		return tryFixed2(datatype.TimestampLTZ, func(v decimal128.Num, m int32) (decimal128.Num, bool) {
+			local, offset := read(v)
+			local, ok := timeUnit{months: 1}.add(local, int64(sign)*int64(m))
+			return byCalendar(local, c.Session.Zone, offset), ok
+		})(c, args, n)
+	}
 }
 
 // hiveSecond adjusts a timestamp to match the way Hive subtracts timestamps. Before 1970, Hive rounds the seconds toward zero and then adds the

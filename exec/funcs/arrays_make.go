@@ -2,7 +2,6 @@ package funcs
 
 import (
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -74,120 +73,6 @@ func (f series) bind(args []Arg) (Bound, error) {
 		}
 		return listArray(c.Mem, t, ends, valid, fixedArray(c.Mem, datatype.BigInt, vals, allValid(len(vals)))), nil
 	}}, nil
-}
-
-// bindTimes binds f(from, to[, interval]) of dates or timestamps. Without an interval, the step for dates is a day.
-func (f series) bindTimes(args []Arg) (Bound, error) {
-	name := f.name
-	if err := wantArgs(name, args, 2, 3); err != nil {
-		return Bound{}, err
-	}
-	t := datatype.Date
-	for i, a := range args[:2] {
-		if aTimestamp.cast(a.Type) == nil {
-			return Bound{}, badArg(name, i, aTimestamp.what, a.Type)
-		}
-		if !isDate(a.Type) && !datatype.IsText(a.Type) {
-			t = datatype.Timestamp
-		}
-	}
-	if f.forward && len(args) == 3 { // the step may be shorter than a day
-		t = datatype.Timestamp
-	}
-	casts := []arrow.DataType{datatype.Timestamp, datatype.Timestamp}
-	if len(args) == 3 {
-		if !isInterval(args[2].Type) {
-			return Bound{}, badArg(name, 2, "an interval", args[2].Type)
-		}
-		casts = append(casts, args[2].Type)
-	} else if !isDate(t) {
-		return Bound{}, diag.Errorf(diag.Type, "%s of timestamps takes an interval as argument 3", name)
-	}
-	list := datatype.Array(t)
-	bound := Bound{Casts: casts, Type: list, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		a, b := fixedOf[decimal128.Num](args[0]), fixedOf[decimal128.Num](args[1])
-		strict := strictValidity(c.Mem, n, args...)
-		defer strict.release()
-		var days []int32
-		var times []decimal128.Num
-		ends, valid := make([]int32, n), make([]bool, n)
-		for i := range n {
-			if valid[i] = !strict.null(i); !valid[i] || f.forward && leadsAway(args, i, a.at(i), b.at(i)) {
-				ends[i] = int32(max(len(days), len(times)))
-				continue
-			}
-			step, err := stepOf(args, i, a.at(i), b.at(i))
-			if err != nil {
-				return nil, err
-			}
-			up := !b.at(i).Less(a.at(i))
-			for k := int64(0); ; k++ {
-				v, ok := step(k)
-				if !ok || up && b.at(i).Less(v) || !up && v.Less(b.at(i)) {
-					break
-				}
-				if k >= f.most || len(days)+len(times) > 1<<27 {
-					return nil, diag.Errorf(diag.Limit, "%s would produce more than %d elements", f.name, f.most)
-				}
-				if isDate(t) {
-					days = append(days, dayOf(v))
-				} else {
-					times = append(times, v)
-				}
-			}
-			ends[i] = int32(max(len(days), len(times)))
-		}
-		if isDate(t) {
-			return listArray(c.Mem, list, ends, valid, fixedArray(c.Mem, t, days, allValid(len(days)))), nil
-		}
-		return listArray(c.Mem, list, ends, valid, fixedArray(c.Mem, t, times, allValid(len(times)))), nil
-	}}
-	if isDate(t) {
-		return castInside(bound, args, 2)
-	}
-	return bound, nil
-}
-
-// leadsAway reports whether the step in row i has the wrong sign, so that a sequence from the start time would never reach the end time.
-func leadsAway(args []Vec, i int, from, to decimal128.Num) bool {
-	sign := 1
-	if len(args) > 2 && isYearMonth(args[2].DataType()) {
-		sign = int(fixedAt[int32](args[2], i))
-	} else if len(args) > 2 {
-		sign = fixedAt[decimal128.Num](args[2], i).Sign()
-	}
-	return sign > 0 && to.Less(from) || sign < 0 && from.Less(to)
-}
-
-// stepOf returns a function that computes element k of the sequence in row i. That function returns false if the element is outside the supported range
-// of dates.
-func stepOf(args []Vec, i int, from, to decimal128.Num) (func(k int64) (decimal128.Num, bool), error) {
-	sign := 1
-	if to.Less(from) {
-		sign = -1
-	}
-	if len(args) > 2 && isYearMonth(args[2].DataType()) {
-		months := fixedAt[int32](args[2], i)
-		if from != to && (months == 0 || months > 0 != (sign > 0)) {
-			return nil, diag.Errorf(diag.BadValue, "sequence cannot get from its start to its end in steps of %d months", months)
-		}
-		sec, nano := datatype.SplitTimestamp(from)
-		day, second := datatype.SplitSecond(sec)
-		return func(k int64) (decimal128.Num, bool) {
-			d, ok := addMonthsTo(day, 1, int32(min(k*int64(months), 1<<30)))
-			return datatype.TimestampOf(int64(d)*86400+int64(second), nano), ok && (k == 0 || months != 0)
-		}, nil
-	}
-	by := decimal128.FromI64(int64(sign) * nanosPerDay)
-	if len(args) > 2 {
-		if by = fixedAt[decimal128.Num](args[2], i); from != to && by.Sign() != sign {
-			return nil, diag.Errorf(diag.BadValue, "sequence cannot get from its start to its end in steps of %s", datatype.AppendDayTime(nil, by))
-		}
-	}
-	return func(k int64) (decimal128.Num, bool) {
-		v, ok := inRange(from.Add(by.Mul(decimal128.FromI64(k))))
-		return v, ok && (k == 0 || by.Sign() != 0)
-	}, nil
 }
 
 func bindZip(args []Arg) (Bound, error) {

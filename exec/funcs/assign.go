@@ -18,7 +18,8 @@ import (
 
 // Assign is the name of the function (x, type, table, column, dialect) that converts x for a column that stores it. It
 // returns what CAST does, but reports the values that wrap around, are cut or become NULL: in Athena's dialect with an
-// error, otherwise with a warning. Rounding to the precision of the column is not reported.
+// error, otherwise with a warning. Rounding to the precision of the column is not reported. Unlike CAST,
+// it keeps the instant of a timestamp with time zone.
 const Assign = "winnow:assign"
 
 var assignments = []Scalar{{Name: Assign, Bind: bindAssign}}
@@ -83,6 +84,10 @@ func bindAssign(args []Arg) (Bound, error) {
 func (a assignment) kernel(from, to arrow.DataType) Kernel {
 	cast := castKernel(from, to)
 	switch {
+	case (isTZ(from) || isLTZ(from)) && isTimestamp(to):
+		return then(castKernel(from, datatype.TimestampLTZ), a.sessionClock(to))
+	case isTZ(from) && datatype.Equal(to, datatype.String):
+		return then(unambiguous(from), cast)
 	case AlwaysFits(from, to):
 		return cast
 	case datatype.IsNested(from) && datatype.IsNested(to):

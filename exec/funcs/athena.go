@@ -10,7 +10,6 @@ import (
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/dialect"
-	"github.com/winnowdb/winnow/exec/javatime"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -357,9 +356,4 @@ func hexValue(b byte) byte {
 		return b - '0'
 	}
 	return b | 0x20 - 'a' + 10
-}
-
-// percentPattern compiles a MySQL-style pattern, such as %Y-%m-%d, for date_format and date_parse.
-func percentPattern(name, pattern string) compiled {
-	return compileAs(name, pattern, javatime.NewMySQL)
 }

@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -134,78 +133,6 @@ func athenaDecimal(op string, a, b arrow.DataType) arrow.DataType {
 		p = max(p1-s1, p2-s2) + s + 1
 	}
 	return datatype.Decimal(max(min(p, datatype.MaxPrecision), s, 1), min(s, datatype.MaxPrecision))
-}
-
-// athenaTimeArith binds the arithmetic of dates and intervals that differs from Hive's. ok is false for other operations.
-func athenaTimeArith(op string, a, b arrow.DataType) (Bound, bool) {
-	switch {
-	case (op == "+" || op == "-") && isTZ(a) && isVoid(b): // NULL, or a parameter whose value is not known yet
-		return athenaTimeArith(op, a, datatype.DayTime)
-	case (op == "+" || op == "-") && isTZ(a) && isInterval(b):
-		add := ofInstant
-		if isYearMonth(b) {
-			add = ofOwnClock
-		}
-		bound, err := add(0, bindArith(op))([]Arg{{Type: a}, {Type: b}})
-		return withDigitsOf(bound, shiftedType(a, b), 0, a), err == nil
-	case op == "+" && (isInterval(a) || isVoid(a)) && isTZ(b):
-		bound, ok := athenaTimeArith("+", b, a)
-		return swapped(bound), ok
-	case op == "-" && isMoment(a) && isMoment(b):
-		t := datatype.Timestamp
-		if datatype.IsZoned(a) || datatype.IsZoned(b) {
-			t = datatype.TimestampLTZ
-		}
-		k := tryFixed2(datatype.DayTime, func(v, w decimal128.Num) (decimal128.Num, bool) { return v.Sub(w), true })
-		return Bound{Casts: castsTo(t, 2), Type: datatype.DayTime, Kernel: k}, true
-	case op == "*" && isInterval(a) && datatype.IsNumeric(b):
-		return timesInterval(a, b, false), true
-	case op == "/" && isInterval(a) && datatype.IsNumeric(b):
-		return timesInterval(a, b, true), true
-	case op == "*" && isInterval(b) && datatype.IsNumeric(a):
-		return swapped(timesInterval(b, a, false)), true
-	case op == "+" && isDayTime(a) && isDate(b):
-		bound, ok := athenaTimeArith("+", b, a)
-		return swapped(bound), ok
-	case (op == "+" || op == "-") && isDate(a) && isDayTime(b):
-		sign := int64(1)
-		if op == "-" {
-			sign = -1
-		}
-		k := tryFixed2(a, func(d int32, v decimal128.Num) (int32, bool) {
-			days, rest := datatype.QuoRem(v, decimal128.FromI64(nanosPerDay))
-			if rest != (decimal128.Num{}) {
-				return 0, false
-			}
-			return dayInRange(int64(d) + sign*int64(days.LowBits()))
-		})
-		return Bound{Casts: []arrow.DataType{a, b}, Type: a, Kernel: orFail(k, "%[1]s "+op+" %[2]s: only whole days can be added to a date; CAST it to timestamp to add hours")}, true
-	}
-	return Bound{}, false
-}
-
-// timesInterval binds the multiplication of an interval by a number, or the division if divide is set.
-func timesInterval(a, b arrow.DataType, divide bool) Bound {
-	bound := Bound{Casts: []arrow.DataType{a, datatype.Double}, Type: a}
-	scale := func(v, n float64) float64 {
-		if divide {
-			return v / n
-		}
-		return v * n
-	}
-	bound.Kernel = tryFixed2(a, func(v decimal128.Num, n float64) (decimal128.Num, bool) {
-		if whole := int64(n); float64(whole) == n && !divide {
-			return v.Mul(decimal128.FromI64(whole)), true
-		}
-		return decimal128.FromI64(int64(scale(v.ToFloat64(0), n))), !divide || n != 0
-	})
-	if isYearMonth(a) {
-		bound.Kernel = tryFixed2(a, func(m int32, n float64) (int32, bool) { return int32(scale(float64(m), n)), !divide || n != 0 })
-	}
-	if divide {
-		bound.Kernel = orFail(bound.Kernel, "%[1]s is divided by zero")
-	}
-	return bound
 }
 
 // bindSubscript binds the subscripts a[i] (one-based) of an array, m[k] of a map and r[i] of a row. A missing element is an error.

@@ -112,13 +112,7 @@ func textTo(to arrow.DataType) Kernel {
 	case to.ID() == arrow.BOOL:
 		return textToBool(parseTruth)
 	case isDate(to):
-		return textToFixed(to, func(b []byte) (int32, bool) {
-			b = bytes.TrimSpace(b)
-			if len(bytes.Trim(b, "0123456789-")) > 0 {
-				return 0, false
-			}
-			return datatype.ParseDate(b)
-		})
+		return textToFixed(to, athenaDate)
 	case isTimestamp(to):
 		return textToLocalTime(to)
 	}

@@ -7,25 +7,17 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/javatime"
 )
 
 // athenaTimes are the functions for times that differ from Hive's functions of the same name.
 var athenaTimes = []Scalar{
-	{Name: "date_format", Bind: bindPercentFormat},
-	{Name: "date_parse", Bind: failingBind(`"%[1]s" does not match the format "%[2]s"`, func(args []Arg) (Bound, error) {
-		b, err := hiveScalar("date_parse").Bind(args)
-		if err == nil {
-			b.Kernel = then(b.Kernel, mapFixed(datatype.Timestamp, func(v decimal128.Num) decimal128.Num {
-				sec, nano := datatype.SplitTimestamp(v)
-				return datatype.TimestampOf(sec, nano/1e6*1e6)
-			}))
-		}
-		return b, err
-	})},
-	{Name: "from_iso8601_date", Bind: failingBind(`"%[1]s" is not an ISO 8601 date`, strictBind(datatype.Date, textToFixed(datatype.Date, func(b []byte) (int32, bool) {
-		d, ok := isoDay(b)
-		return d, ok && !bytes.ContainsAny(b, "T ")
-	}), onlyText))},
+	{Name: "date_format", Bind: bindAthenaFormat("date_format", aTimestamp, javatime.NewMySQL)},
+	{Name: "date_parse", Bind: failingBind(mismatch, bindAthenaDateParse)},
+	{Name: "from_iso8601_date", Bind: failingBind(`"%[1]s" is not an ISO 8601 date`,
+		strictBind(datatype.Date, textToFixed(datatype.Date, wholeISODay), onlyText))},
+	{Name: "human_readable_seconds", Bind: failingBind("%[1]s is not a number of seconds", hiveBind("human_readable_seconds"))},
+	{Name: TeradataFormat, Bind: failingBind(mismatch, bindTeradataFormat)},
 	{Name: "date", Bind: func(args []Arg) (Bound, error) {
 		if err := wantArgs("date", args, 1, 1); err != nil {
 			return Bound{}, err
@@ -38,31 +30,51 @@ var athenaTimes = []Scalar{
 	}},
 }
 
-// bindPercentFormat binds date_format(t, '%Y-%m-%d').
-func bindPercentFormat(args []Arg) (Bound, error) {
-	const name = "date_format"
-	casts, err := takes(name, args, []param{aTimestamp, onlyText})
+const (
+	mismatch     = `"%[1]s" does not match the format "%[2]s"`
+	outsideYears = "is outside the years 1 to 9999"
+)
+
+// bindAthenaFormat binds a function that formats a time with a pattern.
+func bindAthenaFormat(name string, aTime param, compile func(string) (*javatime.Format, error)) bindFunc {
+	return func(args []Arg) (Bound, error) {
+		casts, err := takes(name, args, []param{aTime, onlyText})
+		if err != nil {
+			return Bound{}, err
+		}
+		patterns, err := newFormatArg(name, args, compile)
+		b := Bound{Casts: casts, Type: datatype.String, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+			return formatRows(c, args, n, patterns.of(args[1]))
+		}}
+		if err != nil || digitsOr(args[0].Type) <= usualDigits {
+			return b, err
+		}
+		casts[0] = datatype.WithDigits(casts[0], usualDigits) // Trino formats milliseconds
+		return castInside(b, args, 1)
+	}
+}
+
+// bindAthenaDateParse binds date_parse(s, format), which reads milliseconds.
+func bindAthenaDateParse(args []Arg) (Bound, error) {
+	const name = "date_parse"
+	casts, err := takes(name, args, []param{onlyText, onlyText})
 	if err != nil {
 		return Bound{}, err
 	}
-	var fixed compiled
-	s, constant := constText(args, 1)
-	if constant {
-		if fixed = percentPattern(name, s); fixed.err != nil {
-			return Bound{}, fixed.err
-		}
+	patterns, err := newFormatArg(name, args, javatime.NewMySQL)
+	parse := func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		return parseRowsBy(c, args, n, patterns.of(args[1]))
 	}
-	return Bound{Casts: casts, Type: datatype.String, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		ts, patterns, last, f := fixedOf[decimal128.Num](args[0]), bytesOf(args[1]), s, fixed
-		return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
-			if p := patterns.at(i); f.f == nil || string(p) != last {
-				last = string(p)
-				if f = percentPattern(name, last); f.err != nil {
-					return nil, false, f.err
-				}
-			}
-			sec, nano := datatype.SplitTimestamp(ts.at(i))
-			return f.f.AppendLocal(dst, sec, nano, c.Session.Zone), true, nil
-		})
-	}}, nil
+	millis := mapFixed(datatype.Timestamp, func(v decimal128.Num) decimal128.Num {
+		sec, nano := datatype.SplitTimestamp(v)
+		return datatype.TimestampOf(sec, nano/1e6*1e6)
+	})
+	return Bound{Casts: casts, Type: datatype.Timestamp, Kernel: then(parse, millis)}, err
+}
+
+// athenaDate parses a string for CAST. The year may have a plus sign and leading zeros, and nothing may follow the day.
+func athenaDate(b []byte) (int32, bool) {
+	b = bytes.TrimPrefix(datatype.TrimBlanks(bytes.TrimSpace(b)), []byte("+"))
+	day, ok := datatype.ParseDate(bytes.TrimLeft(b, "0"))
+	return day, ok && len(bytes.Trim(b, "0123456789-")) == 0 && bytes.Count(b, []byte("-")) == 2
 }

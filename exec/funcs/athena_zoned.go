@@ -2,6 +2,7 @@ package funcs
 
 import (
 	"bytes"
+	"math"
 	"slices"
 	"time"
 
@@ -13,25 +14,26 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// This file has Athena's functions for timestamps with time zone. Other functions get such a value as the local time in its zone: see castZoned.
+// This file has Athena's functions for timestamps with time zone. See also date_instants.go.
+// Other functions get such a value as the local time in its zone: see castZoned.
 
 // athenaZoned are the functions that return timestamps with time zone or use the zone of their argument.
 var athenaZoned = []Scalar{
-	{Name: "at_timezone", Bind: keepingDigits(0, bindInZone("at_timezone", false))},
-	{Name: "with_timezone", Bind: keepingDigits(0, bindInZone("with_timezone", true))},
+	{Name: "at_timezone", Bind: keepingDigits(0, bindAtZone)},
+	{Name: "with_timezone", Bind: keepingDigits(0, bindWithZone)},
 	{Name: "current_timestamp", Bind: bindClock("current_timestamp", datatype.TimestampTZ)},
 	{Name: "now", Bind: bindClock("now", datatype.TimestampTZ)},
 	{Name: "from_iso8601_timestamp", Bind: bindFromISO(datatype.TimestampTZ)},
 	{Name: "from_iso8601_timestamp_nanos", Bind: bindFromISO(nanosTZ)},
 	{Name: "from_unixtime_nanos", Bind: bindFromNanos},
 	{Name: "parse_datetime", Bind: failingBind(`"%[1]s" does not match the pattern "%[2]s"`, bindParseZoned)},
-	{Name: "format_datetime", Bind: bindFormatZoned},
+	{Name: "format_datetime", Bind: bindAthenaFormat("format_datetime", aZonedOrTimestamp, javatime.NewJoda)},
 	{Name: "from_unixtime", Bind: bindFromSeconds},
-	{Name: "date_trunc", Bind: keepingDigits(1, ofOwnClock(1, ofDays("date_trunc", hiveBind("date_trunc"))))},
+	{Name: "date_trunc", Bind: anyUnit(keepingDigits(1, ofDays("date_trunc", hiveBind("date_trunc"))))},
 	{Name: "date_add", Bind: bindAthenaDateAdd},
-	{Name: "date_diff", Bind: bindDiffOfZoned},
+	{Name: "date_diff", Bind: anyUnit(ofDays("date_diff", bindDateDiff))},
 	{Name: "to_iso8601", Bind: bindZonedToISO},
-	{Name: "to_unixtime", Bind: bindZonedToUnix},
+	{Name: "to_unixtime", Bind: bindToUnixtime},
 	{Name: "timezone", Bind: bindZoneName},
 	{Name: "timezone_hour", Bind: bindOffsetPart("timezone_hour", func(offset int32) int32 { return offset / 3600 })},
 	{Name: "timezone_minute", Bind: bindOffsetPart("timezone_minute", func(offset int32) int32 { return offset / 60 % 60 })},
@@ -48,19 +50,40 @@ var aZoned = param{what: "a timestamp", cast: func(t arrow.DataType) arrow.DataT
 	return nil
 }}
 
-// zoneCache keeps the last zone that was used, because loading a zone is slow.
+// aZonedOrTimestamp is like aZoned, but leaves a timestamp without a zone, since the session's clock may skip its time.
+var aZonedOrTimestamp = param{what: aZoned.what, cast: func(t arrow.DataType) arrow.DataType {
+	if isTimestamp(t) {
+		return datatype.Timestamp
+	}
+	return aZoned.cast(t)
+}}
+
+// zoneCache keeps the zones that were used, because loading a zone is slow.
 type zoneCache struct {
+	last namedZone
+	all  map[string]namedZone
+}
+
+type namedZone struct {
 	name string
 	zone *time.Location
 }
 
 // get returns the zone called name, or nil.
 func (z *zoneCache) get(name []byte) *time.Location {
-	if z.zone == nil || string(name) != z.name {
-		z.name = string(name)
-		z.zone, _ = javatime.LoadZone(z.name)
+	if string(name) == z.last.name {
+		return z.last.zone
 	}
-	return z.zone
+	var known bool
+	if z.last, known = z.all[string(name)]; !known {
+		if z.all == nil {
+			z.all = map[string]namedZone{}
+		}
+		z.last.name = string(name)
+		z.last.zone, _ = javatime.LoadZone(z.last.name)
+		z.all[z.last.name] = z.last
+	}
+	return z.last.zone
 }
 
 // castZoned returns the kernel of a cast from or to timestamp with time zone, or nil if there is no such cast.
@@ -161,20 +184,23 @@ func bindFromNanos(args []Arg) (Bound, error) {
 func parseISO(b []byte) (ts decimal128.Num, zone []byte, ok bool) {
 	const date = len("2006-01-02")
 	at := bytes.IndexByte(b, 'T')
+	if at < 0 {
+		at = bytes.IndexByte(b, 't')
+	}
 	switch {
-	case at < 0:
-		day, ok := isoDay(b)
-		return midnight(day), nil, ok && len(b) <= date
-	case at == len(b)-1 || b[at+1] == ' ':
+	case at < 0 || at == len(b)-1:
+		day, ok := wholeISODay(bytes.TrimRight(b, "Tt"))
+		return midnight(day), nil, ok
+	case b[at+1] == ' ':
 		return ts, nil, false
-	case at != date: // a week date or the like
-		day, ok := isoDay(b[:at])
+	case at != date || b[at] == 't': // a week date or the like
+		day, ok := wholeISODay(b[:at])
 		if !ok {
 			return ts, nil, false
 		}
-		b = append(datatype.AppendDate(nil, day), b[at:]...)
+		b = append(append(datatype.AppendDate(nil, day), 'T'), b[at+1:]...)
 	}
-	if rest := b[date+1:]; len(rest) == 2 || len(rest) > 2 && rest[2] != ':' { // an hour alone
+	if rest := b[date+1:]; len(rest) == 2 || len(rest) > 2 && rest[1] != ':' && rest[2] != ':' { // an hour alone
 		b = slices.Concat(b[:date+3], []byte(":00"), rest[2:])
 	}
 	if bytes.IndexByte(b, ',') >= 0 {
@@ -184,35 +210,60 @@ func parseISO(b []byte) (ts decimal128.Num, zone []byte, ok bool) {
 	return ts, zone, ok && bytes.IndexByte(zone, '/') < 0
 }
 
-// bindInZone binds a function that takes a timestamp and a time zone, and returns the same point in time in that zone. If local is set, it keeps the
-// wall-clock time instead and attaches the zone to it.
-func bindInZone(name string, local bool) bindFunc {
-	return func(args []Arg) (Bound, error) {
-		if !local && len(args) > 0 && datatype.IsTimeOfDay(args[0].Type) {
-			return bindTimeInZone(name, args)
-		}
-		casts, err := takes(name, args, []param{aZoned, onlyText})
-		if err != nil {
-			return Bound{}, err
-		}
-		zones, err := newZoneArg(name, args)
-		if err != nil {
-			return Bound{}, err
-		}
-		return Bound{Casts: casts, Type: datatype.TimestampTZ, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-			times, zone := bytesOf(args[0]), zones.of(args[1])
-			return tryTextRows(c, datatype.TimestampTZ, args, n, func(dst []byte, i int) ([]byte, bool, error) {
-				in, err := zone(i)
-				if err != nil {
-					return dst, false, err
-				}
-				z := datatype.SplitZoned(times.at(i))
-				if local {
-					return datatype.AppendZoned(dst, fromLocal(z.Local(), in), in), true, nil
-				}
-				return datatype.AppendZoned(dst, z.Instant(), in), true, nil
-			})
-		}}, nil
+// wholeISODay is like isoDay, but nothing may follow the date.
+func wholeISODay(b []byte) (int32, bool) {
+	day, ok := isoDay(b)
+	return day, ok && len(bytes.Trim(b, "0123456789-W")) == 0 && bytes.Count(b, []byte("-")) <= 2
+}
+
+// bindAtZone binds at_timezone(t, zone): the same instant in another zone.
+func bindAtZone(args []Arg) (Bound, error) {
+	const name = "at_timezone"
+	if len(args) > 0 && datatype.IsTimeOfDay(args[0].Type) {
+		return bindTimeInZone(name, args)
+	}
+	return bindNewZone(name, args, []param{aZoned, aZoneOrOffset}, byOffset)
+}
+
+// bindWithZone binds with_timezone(t, zone): the same local time in another zone.
+func bindWithZone(args []Arg) (Bound, error) {
+	// Of a local time that repeats, Trino takes the later instant east of Greenwich and the earlier one west of it.
+	rule := func(local decimal128.Num, zone *time.Location, _ int32) decimal128.Num {
+		return byCalendar(local, zone, secondsOf(toLocal(local, zone).Sub(local)))
+	}
+	return bindNewZone("with_timezone", args, []param{aZonedOrTimestamp, onlyText}, rule)
+}
+
+// bindNewZone binds a function that moves a timestamp to the zone that its second argument names.
+func bindNewZone(name string, args []Arg, params []param, rule clockRule) (Bound, error) {
+	casts, err := takes(name, args, params)
+	if err != nil {
+		return Bound{}, err
+	}
+	zones, err := newZoneArg(name, args)
+	return Bound{Casts: casts, Type: datatype.TimestampTZ, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		times, zone := zonedReader(args[0]), zones.of(args[1])
+		return tryTextRows(c, datatype.TimestampTZ, args, n, func(dst []byte, i int) ([]byte, bool, error) {
+			in, err := zone(i)
+			if err != nil {
+				return dst, false, err
+			}
+			z := times(i)
+			return datatype.AppendZoned(dst, rule(z.Local(), in, z.Offset), in), true, nil
+		})
+	}}, err
+}
+
+// zonedReader returns a function that returns row i of v. A timestamp without a zone has the offset 0.
+func zonedReader(v Vec) func(i int) datatype.Zoned {
+	if isTZ(v.DataType()) {
+		times := bytesOf(v)
+		return func(i int) datatype.Zoned { return datatype.SplitZoned(times.at(i)) }
+	}
+	times := fixedOf[decimal128.Num](v)
+	return func(i int) (z datatype.Zoned) {
+		z.Second, z.Nano = datatype.SplitTimestamp(times.at(i))
+		return z
 	}
 }
 
@@ -240,28 +291,6 @@ func bindParseZoned(args []Arg) (Bound, error) {
 	}}, err
 }
 
-// bindFormatZoned binds format_datetime(t, pattern).
-func bindFormatZoned(args []Arg) (Bound, error) {
-	const name = "format_datetime"
-	casts, err := takes(name, args, []param{aZoned, onlyText})
-	if err != nil {
-		return Bound{}, err
-	}
-	patterns, err := newFormatArg(name, args, javatime.NewJoda)
-	return Bound{Casts: casts, Type: datatype.String, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		times, pattern := bytesOf(args[0]), patterns.of(args[1])
-		var zones zoneCache
-		return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
-			f, err := pattern(i)
-			if err != nil {
-				return dst, false, err
-			}
-			z := datatype.SplitZoned(times.at(i))
-			return f.Append(dst, z.Second, z.Nano, zones.get(z.Zone)), true, nil
-		})
-	}}, err
-}
-
 // bindFromSeconds binds from_unixtime(n[, zone]) and from_unixtime(n, hours, minutes): the point in time in the given zone, or in the session's.
 func bindFromSeconds(args []Arg) (Bound, error) {
 	const name = "from_unixtime"
@@ -282,6 +311,9 @@ func bindFromSeconds(args []Arg) (Bound, error) {
 		return tryTextRows(c, datatype.TimestampTZ, args, n, func(dst []byte, i int) ([]byte, bool, error) {
 			z, err := zone(i)
 			const far = 2.6e11 // seconds to the end of the year 9999
+			if err == nil && math.IsNaN(seconds.at(i)) {
+				err = diag.Errorf(diag.BadValue, "from_unixtime takes seconds since 1970, not NaN")
+			}
 			if err == nil && (seconds.at(i) > far || seconds.at(i) < -far) {
 				err = diag.Errorf(diag.BadValue, "from_unixtime takes seconds since 1970, and %.0f is beyond the year 9999", seconds.at(i)).
 					WithHint("for milliseconds, write from_unixtime(n / 1000)")
@@ -289,10 +321,7 @@ func bindFromSeconds(args []Arg) (Bound, error) {
 			if err != nil {
 				return dst, false, err
 			}
-			ms := int64(seconds.at(i)*1000 + 0.5)
-			if seconds.at(i) < 0 {
-				ms = -int64(-seconds.at(i)*1000 + 0.5)
-			}
+			ms := int64(math.Floor(float64(seconds.at(i)*1000) + 0.5))
 			return datatype.AppendZoned(dst, decimal128.FromI64(ms).Mul(decimal128.FromI64(1e6)), z), true, nil
 		})
 	}}, err
@@ -300,13 +329,12 @@ func bindFromSeconds(args []Arg) (Bound, error) {
 
 // offsetZones returns a function that returns the fixed-offset time zone for row i, whose offset from UTC is given by hours and minutes.
 func offsetZones(hours, minutes Vec) func(i int) (*time.Location, error) {
-	const most = 14 * 60 // minutes, as in Trino
 	h, m := fixedOf[int64](hours), fixedOf[int64](minutes)
 	var zones zoneCache
 	var name []byte
 	return func(i int) (*time.Location, error) {
 		ahead := float64(h.at(i))*60 + float64(m.at(i))
-		if ahead < -most || ahead > most {
+		if math.Abs(ahead) > maxOffsetMinutes {
 			return nil, diag.Errorf(diag.BadValue, "no time zone is %d hours and %d minutes ahead of UTC", h.at(i), m.at(i))
 		}
 		name = datatype.AppendOffset(name[:0], int32(ahead)*60)
@@ -342,61 +370,6 @@ func bindZoneName(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.String, Kernel: k}, err
 }
 
-// ofOwnClock adapts a timestamp function so that args[at] can be a timestamp with time zone. bind binds the original function, which takes and returns a
-// plain timestamp. The function then operates on the local time in that value's zone.
-func ofOwnClock(at int, bind bindFunc) bindFunc {
-	return zonedResult(at, bind, datatype.Zoned.Local, fromLocal)
-}
-
-// ofInstant is like ofOwnClock, but the function operates on the point in time. It is for functions that add fixed durations, such as hours, which must
-// not be affected by daylight saving changes.
-func ofInstant(at int, bind bindFunc) bindFunc {
-	return zonedResult(at, bind, datatype.Zoned.Instant, func(v decimal128.Num, _ *time.Location) decimal128.Num { return v })
-}
-
-// zonedResult adapts bind to accept a timestamp with time zone as args[at]. The callback named in converts that argument to a plain timestamp, and the
-// callback named out converts the result back to a point in time.
-func zonedResult(at int, bind bindFunc, in func(datatype.Zoned) decimal128.Num, out func(decimal128.Num, *time.Location) decimal128.Num) bindFunc {
-	return func(args []Arg) (Bound, error) {
-		if at >= len(args) || !isTZ(args[at].Type) {
-			return bind(args)
-		}
-		plain := slices.Clone(args)
-		plain[at] = Arg{Type: datatype.Timestamp}
-		b, err := bind(plain)
-		if err != nil {
-			return b, err
-		}
-		k := b.Kernel
-		if b.Casts != nil {
-			b.Casts = slices.Clone(b.Casts)
-			b.Casts[at] = nil
-		}
-		b.Type, b.Kernel = datatype.TimestampTZ, func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-			times := args[at]
-			clock, err := zonedToFixed(datatype.Timestamp, in)(c, []Vec{{Array: times.Array}}, times.Len())
-			if err != nil {
-				return nil, err
-			}
-			defer clock.Release()
-			args = slices.Clone(args)
-			args[at] = Vec{Array: clock, Const: times.Const}
-			made, err := k(c, args, n)
-			if err != nil {
-				return nil, err
-			}
-			defer made.Release()
-			results, own := fixedOf[decimal128.Num](Vec{Array: made}), bytesOf(times)
-			var zones zoneCache
-			return textRows(c, datatype.TimestampTZ, []Vec{{Array: made}}, n, func(dst []byte, i int) ([]byte, bool) {
-				zone := zones.get(datatype.SplitZoned(own.at(i)).Zone)
-				return datatype.AppendZoned(dst, out(results.at(i), zone), zone), true
-			})
-		}
-		return b, nil
-	}
-}
-
 // ofDays wraps bind, a function that takes a time unit and dates or timestamps. The wrapper rejects units shorter than a day if all of those arguments
 // are dates.
 func ofDays(name string, bind bindFunc) bindFunc {
@@ -410,7 +383,7 @@ func ofDays(name string, bind bindFunc) bindFunc {
 			}
 		}
 		if dates > 0 && others == 0 {
-			if u, err := unitArg(name, args, 0); err == nil && u.months == 0 && u.nanos < nanosPerDay {
+			if u, err := unitArg(name, args, 0); err == nil && u.withinDay() {
 				return Bound{}, diag.Errorf(diag.BadValue, "%s: a date has no time of day", name).WithHint("write CAST(d AS timestamp)")
 			}
 		}
@@ -420,7 +393,15 @@ func ofDays(name string, bind bindFunc) bindFunc {
 
 // bindAthenaDateAdd binds date_add(unit, n, t). The result has the precision of t, unless the unit is a fraction of a second.
 func bindAthenaDateAdd(args []Arg) (Bound, error) {
-	b, err := bindAddToZoned(args)
+	if len(args) == 3 && isComputedText(args[0]) {
+		t := datatype.WithoutDigits(args[2].Type) // the unit may be a fraction of a second
+		b, err := anyUnit(bindAthenaDateAdd)([]Arg{args[0], args[1], {Type: t}})
+		if err == nil && b.Casts[2] == nil {
+			b.Casts[2] = t
+		}
+		return b, err
+	}
+	b, err := failingBind("the result of date_add "+outsideYears, ofDays("date_add", hiveBind("date_add")))(args)
 	if err != nil || len(args) != 3 {
 		return b, err
 	}
@@ -430,52 +411,6 @@ func bindAthenaDateAdd(args []Arg) (Bound, error) {
 		t = datatype.WithoutDigits(t)
 	}
 	return withDigitsOf(b, t, 2, args[2].Type), err
-}
-
-// bindAddToZoned binds date_add(unit, n, t), where t may be a timestamp with time zone.
-func bindAddToZoned(args []Arg) (Bound, error) {
-	bind := ofDays("date_add", hiveBind("date_add"))
-	if len(args) != 3 || !isTZ(args[2].Type) {
-		return bind(args)
-	}
-	u, err := unitArg("date_add", args, 0)
-	if err != nil {
-		return Bound{}, err
-	}
-	if u.months == 0 && u.nanos < nanosPerDay {
-		return ofInstant(2, bind)(args)
-	}
-	return ofOwnClock(2, bind)(args)
-}
-
-// bindDiffOfZoned binds date_diff(unit, a, b). Days and longer units are counted in the local time of a's zone.
-func bindDiffOfZoned(args []Arg) (Bound, error) {
-	const name = "date_diff"
-	if len(args) != 3 || !isTZ(args[1].Type) && !isTZ(args[2].Type) {
-		return ofDays(name, hiveBind(name))(args)
-	}
-	casts, err := takes(name, args, []param{onlyText, aZoned, aZoned})
-	if err != nil {
-		return Bound{}, err
-	}
-	u, err := unitArg(name, args, 0)
-	return Bound{Casts: casts, Type: datatype.BigInt, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		o := newFixed[int64](c, datatype.BigInt, n, args[1:]...)
-		from, to := bytesOf(args[1]), bytesOf(args[2])
-		var zones zoneCache
-		for i := range o.vals {
-			if o.null(i) {
-				continue
-			}
-			a, b := datatype.SplitZoned(from.at(i)), datatype.SplitZoned(to.at(i))
-			if u.months == 0 && u.nanos < nanosPerDay {
-				o.vals[i] = u.between(a.Instant(), b.Instant())
-			} else {
-				o.vals[i] = u.between(a.Local(), toLocal(b.Instant(), zones.get(a.Zone)))
-			}
-		}
-		return o.finish(), nil
-	}}, err
 }
 
 // bindZonedToISO binds to_iso8601(t). A time with a zone is followed by its offset.
@@ -497,12 +432,4 @@ func bindZonedToISO(args []Arg) (Bound, error) {
 			return offset.Append(datatype.AppendISO(dst, z.Local(), args[0].DataType()), z.Second, z.Nano, zones.get(z.Zone)), true
 		})
 	}}, err
-}
-
-// bindZonedToUnix binds to_unixtime(t).
-func bindZonedToUnix(args []Arg) (Bound, error) {
-	if len(args) != 1 || !isTZ(args[0].Type) {
-		return hiveBind("to_unixtime")(args)
-	}
-	return Bound{Type: datatype.Double, Kernel: zonedToFixed(datatype.Double, func(z datatype.Zoned) float64 { return float64(z.Second) + float64(z.Nano)/1e9 })}, nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/javatime"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 )
@@ -133,7 +134,7 @@ func inRange(v decimal128.Num) (decimal128.Num, bool) {
 func timestampToInt[R integer](to arrow.DataType) Kernel {
 	return zonedKernel(to, func(v decimal128.Num, z *time.Location) R {
 		sec, _ := datatype.SplitTimestamp(v)
-		return R(localToUTC(sec, z))
+		return R(javatime.ToUTC(sec, z))
 	})
 }
 
@@ -165,21 +166,7 @@ func toLocal(v decimal128.Num, zone *time.Location) decimal128.Num {
 // instant. If the local time is skipped, it moves v forward by the length of the gap, as java.time does.
 func fromLocal(v decimal128.Num, zone *time.Location) decimal128.Num {
 	sec, nano := datatype.SplitTimestamp(v)
-	return datatype.TimestampOf(localToUTC(sec, zone), nano)
-}
-
-// localToUTC is fromLocal for seconds.
-func localToUTC(sec int64, zone *time.Location) int64 {
-	_, before := time.Unix(sec-86400, 0).In(zone).Zone()
-	utc := sec - int64(before)
-	if _, at := time.Unix(utc, 0).In(zone).Zone(); at == before {
-		return utc
-	}
-	_, after := time.Unix(sec+86400, 0).In(zone).Zone()
-	if _, at := time.Unix(sec-int64(after), 0).In(zone).Zone(); at == after {
-		return sec - int64(after)
-	}
-	return utc
+	return datatype.TimestampOf(javatime.ToUTC(sec, zone), nano)
 }
 
 // textToInstant returns a kernel that parses strings as points in time. It uses the session's time zone unless the string names one.

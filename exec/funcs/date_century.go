@@ -11,16 +11,16 @@ import (
 // Functions keep the rules of the engines that they come from.
 type centuryCheck struct{ done *javatime.Format }
 
-// note checks a time that f has read.
-func (k *centuryCheck) note(c *Ctx, f *javatime.Format, sec int64) {
+// note checks a time that f has read in zone.
+func (k *centuryCheck) note(c *Ctx, f *javatime.Format, sec int64, zone *time.Location) {
 	const day, year2070 = 24 * 60 * 60, 3155760000
 	if (sec < day || sec > year2070-day) && f != k.done { // the day allows for any zone
-		k.check(c, f, sec)
+		k.check(c, f, sec, zone)
 	}
 }
 
-func (k *centuryCheck) check(c *Ctx, f *javatime.Format, sec int64) {
-	if year := time.Unix(sec, 0).In(c.Session.Zone).Year(); year >= 1970 && year < 2070 {
+func (k *centuryCheck) check(c *Ctx, f *javatime.Format, sec int64, zone *time.Location) {
+	if year := time.Unix(sec, 0).In(zone).Year(); year >= 1970 && year < 2070 {
 		return
 	}
 	k.done = f

@@ -71,6 +71,10 @@ func (u timeUnit) floor(ts decimal128.Num) decimal128.Num {
 	}
 	y, m, _ := datatype.Civil(dayOf(ts))
 	n := int64(y*12 + m - 1)
+	if y < 1 { // only a literal is so early
+		excess := (n%u.months + u.months) % u.months
+		return midnight(datatype.AddMonths(datatype.DaysOf(y, m, 1), -int(excess)))
+	}
 	n -= n % u.months
 	return midnight(datatype.DaysOf(max(1, int(n/12)), int(n%12)+1, 1))
 }
@@ -115,8 +119,7 @@ func (u timeUnit) between(a, b decimal128.Num) int64 {
 	yb, mb, _ := datatype.Civil(dayOf(b))
 	n := int64((yb-ya)*12 + mb - ma)
 	// A month is complete if a plus that many months is not after b.
-	month := timeUnit{months: 1}
-	if at, _ := month.add(a, n); b.Less(at) {
+	if at := midnight(datatype.AddMonths(dayOf(a), int(n))).Add(datatype.TimeOf(a)); b.Less(at) {
 		n--
 	}
 	return n / u.months
@@ -126,13 +129,15 @@ func (u timeUnit) between(a, b decimal128.Num) int64 {
 func floorTo(unit string) Scalar {
 	name := "floor_" + unit
 	u := timeUnits[unit]
-	return strict(name, name+"(t): t truncated to the start of its "+unit, datatype.Timestamp, mapFixed(datatype.Timestamp, u.floor), aTimestamp)
+	f := strict(name, name+"(t): t truncated to the start of its "+unit, datatype.Timestamp, mapFixed(datatype.Timestamp, u.floor), aTimestamp)
+	f.Bind = keepingZone(0, u.rule(), f.Bind)
+	return f
 }
 
 // bindFloorUnit binds a function that rounds a time down to a unit, or up if up is set. unitAt is the index of the unit argument. For a date and a unit
 // of at least a day, the result is a date, except that FLOOR and CEIL always return timestamps.
 func bindFloorUnit(name string, unitAt int, up bool) func(args []Arg) (Bound, error) {
-	return func(args []Arg) (Bound, error) {
+	return keepingZoneByUnit(name, 1-unitAt, unitAt, func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 2, 2); err != nil {
 			return Bound{}, err
 		}
@@ -144,7 +149,7 @@ func bindFloorUnit(name string, unitAt int, up bool) func(args []Arg) (Bound, er
 			return Bound{}, err
 		}
 		to := datatype.Timestamp
-		if unitAt == 0 && isDate(args[1].Type) && (u.months > 0 || u.nanos >= nanosPerDay) {
+		if unitAt == 0 && isDate(args[1].Type) && !u.withinDay() {
 			to = datatype.Date
 		}
 		params := []param{onlyText, onlyText}
@@ -163,7 +168,7 @@ func bindFloorUnit(name string, unitAt int, up bool) func(args []Arg) (Bound, er
 			}
 			return mapFixed(to, u.floor)(c, t, n)
 		}}, nil
-	}
+	})
 }
 
 // ceil rounds ts up to the start of the next unit, unless ts is already at the start of a unit.
@@ -185,7 +190,7 @@ func bindWindowStart(name string, timeAt, widthAt int, epoch int32) func(args []
 		}
 		return nil
 	}}
-	return func(args []Arg) (Bound, error) {
+	return keepingZone(timeAt, byCalendar, func(args []Arg) (Bound, error) {
 		params := []param{aTimestamp, aTimestamp, aTimestamp.optional()}
 		params[widthAt] = anInterval
 		casts, err := takes(name, args, params)
@@ -208,7 +213,7 @@ func bindWindowStart(name string, timeAt, widthAt int, epoch int32) func(args []
 			}
 			return o.finish(), nil
 		}}, nil
-	}
+	})
 }
 
 func windowStart(name string, o *fixedOut[decimal128.Num], ts fixed[decimal128.Num], width Vec, origin func(i int) decimal128.Num) error {

@@ -2,6 +2,7 @@ package funcs
 
 import (
 	"bytes"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
@@ -72,18 +73,11 @@ func (p *patternArg) of(c *Ctx, v Vec) func(i int) (*javatime.Format, error) {
 		}
 		return func(int) (*javatime.Format, error) { return now.f, now.err }
 	}
-	texts, last, known := bytesOf(v), "", compiled{}
-	return func(i int) (*javatime.Format, error) {
-		if b := texts.at(i); known == (compiled{}) || string(b) != last {
-			last = string(b)
-			compile := javatime.New
-			if simple {
-				compile = javatime.NewSimple
-			}
-			known = compileAs(p.name, last, compile)
-		}
-		return known.f, known.err
+	compile := javatime.New
+	if simple {
+		compile = javatime.NewSimple
 	}
+	return patternsOf(v, func(pattern string) compiled { return compileAs(p.name, pattern, compile) })
 }
 
 // orWarn turns a pattern compilation error into a warning and returns false, because Hive returns NULL for an invalid pattern. If err is nil, it returns
@@ -97,21 +91,20 @@ func orWarn(c *Ctx, f *javatime.Format, err error) (*javatime.Format, bool) {
 
 func bindDateFormat(args []Arg) (Bound, error) {
 	const name = "date_format"
-	casts, err := takes(name, args, []param{aTimestamp, onlyText})
+	casts, err := takes(name, args, []param{aMoment, onlyText})
 	if err != nil {
 		return Bound{}, err
 	}
 	p := newPatternArg(name, args, 1)
 	return Bound{Casts: casts, Type: datatype.String, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		ts, pattern := fixedOf[decimal128.Num](args[0]), p.of(c, args[1])
+		write, pattern := momentWriter(c, args[0]), p.of(c, args[1])
 		return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
 			f, err := pattern(i)
 			f, ok := orWarn(c, f, err)
 			if !ok {
 				return dst, false
 			}
-			sec, nano := datatype.SplitTimestamp(ts.at(i))
-			return f.AppendLocal(dst, sec, nano, c.Session.Zone), true
+			return write(dst, f, i), true
 		})
 	}}, nil
 }
@@ -216,7 +209,7 @@ func bindParseUnix(name string, args []Arg) (Bound, error) {
 				o.vals[i], _, ok = f.Parse(texts.at(i), c.Session.Zone)
 			}
 			if ok {
-				century.note(c, f, o.vals[i])
+				century.note(c, f, o.vals[i], c.Session.Zone)
 			} else {
 				o.setNull(i)
 			}
@@ -235,6 +228,18 @@ func bindParseDatetime(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.Timestamp, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		return parseRowsBy(c, args, n, p.of(c, args[1]))
 	}}, nil
+}
+
+// formatRows formats the timestamps in args[0], with or without time zone, with one format for each row.
+func formatRows(c *Ctx, args []Vec, n int, format func(i int) (*javatime.Format, error)) (arrow.Array, error) {
+	write := momentWriter(c, args[0])
+	return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
+		f, err := format(i)
+		if err != nil {
+			return dst, false, err
+		}
+		return write(dst, f, i), true, nil
+	})
 }
 
 // parseRowsBy is parseRows with one format for each row.
@@ -315,11 +320,16 @@ func (p *formatArg) of(v Vec) func(i int) (*javatime.Format, error) {
 	if p.constant {
 		return func(int) (*javatime.Format, error) { return p.known.f, nil }
 	}
+	return patternsOf(v, func(pattern string) compiled { return compileAs(p.name, pattern, p.compile) })
+}
+
+// patternsOf returns a function that compiles the pattern in row i of v, unless it is that of the row before.
+func patternsOf(v Vec, compile func(pattern string) compiled) func(i int) (*javatime.Format, error) {
 	texts, last, known := bytesOf(v), "", compiled{}
 	return func(i int) (*javatime.Format, error) {
 		if b := texts.at(i); known == (compiled{}) || string(b) != last {
 			last = string(b)
-			known = compileAs(p.name, last, p.compile)
+			known = compile(last)
 		}
 		return known.f, known.err
 	}
@@ -371,9 +381,9 @@ func parseRows(c *Ctx, args []Vec, n int, formats func(i int) ([]*javatime.Forma
 		}
 		found := false
 		for _, f := range list {
-			if sec, nano, ok := f.Parse(texts.at(i), c.Session.Zone); ok {
-				o.vals[i] = toLocal(datatype.TimestampOf(sec, nano), c.Session.Zone)
-				century.note(c, f, sec)
+			if sec, nano, ok := f.ParseLocal(texts.at(i), c.Session.Zone); ok {
+				o.vals[i] = datatype.TimestampOf(sec, nano)
+				century.note(c, f, sec, time.UTC)
 				found = true
 				break
 			}
@@ -386,7 +396,7 @@ func parseRows(c *Ctx, args []Vec, n int, formats func(i int) ([]*javatime.Forma
 }
 
 func bindStrftime(args []Arg) (Bound, error) {
-	casts, err := takes("strftime", args, []param{aTimestamp, onlyText})
+	casts, err := takes("strftime", args, []param{aMoment, onlyText})
 	if err != nil {
 		return Bound{}, err
 	}
@@ -396,9 +406,9 @@ func bindStrftime(args []Arg) (Bound, error) {
 	}
 	f := compileAs("strftime", s, javatime.NewPercent)
 	return Bound{Casts: casts, Type: datatype.String, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		return fixedToText(datatype.String, func(dst []byte, ts decimal128.Num) []byte {
-			sec, nano := datatype.SplitTimestamp(ts)
-			return f.f.AppendLocal(dst, sec, nano, c.Session.Zone)
-		})(c, args[:1], n)
+		write := momentWriter(c, args[0])
+		return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
+			return write(dst, f.f, i), true
+		})
 	}}, f.err
 }

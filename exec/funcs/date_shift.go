@@ -41,7 +41,8 @@ var dateShifts = []Scalar{
 func bindDateAdd(name string, sign int64) func(args []Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if len(args) == 3 {
-			return bindUnitAdd(name, args, sign)
+			add := func(args []Arg) (Bound, error) { return bindUnitAdd(name, args, sign) }
+			return keepingZoneByUnit(name, 2, 0, add)(args)
 		}
 		casts, err := takes(name, args, []param{aDay, whole})
 		return Bound{Casts: casts, Type: datatype.Date, Kernel: tryFixed2(datatype.Date, func(d int32, n int64) (int32, bool) {
@@ -91,6 +92,9 @@ func bindDateDiff(args []Arg) (Bound, error) {
 	const name = "date_diff"
 	if len(args) == 3 && (datatype.IsTimeOfDay(args[1].Type) || datatype.IsTimeOfDay(args[2].Type)) {
 		return bindDiffOfTimes(name, args)
+	}
+	if len(args) == 3 && (isTZ(args[1].Type) || isTZ(args[2].Type)) {
+		return bindDiffOfZoned(args)
 	}
 	casts, err := takes(name, args, []param{onlyText, aTimestamp, aTimestamp})
 	if err != nil {

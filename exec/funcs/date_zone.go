@@ -25,22 +25,30 @@ var dateZones = []Scalar{
 	})},
 	{Name: "from_utc_timestamp", Doc: "from_utc_timestamp(t, zone): converts t from UTC to local time in zone; from_utc_timestamp('2020-07-01 12:00:00', 'PST') is timestamp '2020-07-01 05:00:00'", Bind: bindZoneShift("from_utc_timestamp", toLocal)},
 	{Name: "to_utc_timestamp", Doc: "to_utc_timestamp(t, zone): converts t from local time in zone to UTC; to_utc_timestamp('2020-07-01 12:00:00', 'GMT-3') is timestamp '2020-07-01 15:00:00'", Bind: bindZoneShift("to_utc_timestamp", fromLocal)},
-	{Name: "at_timezone", Doc: "at_timezone(t, zone), t at time zone zone: converts t from the session time zone to local time in zone", Bind: bindSessionShift("at_timezone", atZone)},
-	{Name: "with_timezone", Doc: "with_timezone(t, zone): converts t from local time in zone to the session time zone", Bind: bindSessionShift("with_timezone", inZone)},
+	{Name: "at_timezone", Doc: "at_timezone(t, zone), t at time zone zone: converts t from the session time zone to local time in zone, which is a name or an interval ahead of UTC", Bind: bindLocalAtZone},
+	{Name: "with_timezone", Doc: "with_timezone(t, zone): converts t from local time in zone to the session time zone", Bind: bindSessionShift("with_timezone", aTimestamp, onlyText, inZone)},
 	strict("to_epoch_milli", "to_epoch_milli(t): the milliseconds from 1970-01-01 to t, which is interpreted as UTC; to_epoch_milli(timestamp '1970-01-01 00:00:01.5') is 1500", datatype.BigInt,
 		mapFixed(datatype.BigInt, func(ts decimal128.Num) int64 {
 			sec, nano := datatype.SplitTimestamp(ts)
 			return sec*1000 + int64(nano)/1e6
-		}), aTimestamp),
-	strict("to_unixtime", "to_unixtime(t): the Unix time of t in seconds, with a fraction. t is interpreted in the session time zone", datatype.Double,
-		zonedKernel(datatype.Double, func(ts decimal128.Num, zone *time.Location) float64 {
-			sec, nano := datatype.SplitTimestamp(ts)
-			return float64(javatime.ToUTC(sec, zone)) + float64(nano)/1e9
-		}), aTimestamp),
+		}), anInstant),
+	{Name: "to_unixtime", Doc: "to_unixtime(t): the Unix time of t in seconds, with a fraction. t is interpreted in the session time zone", Bind: bindToUnixtime},
 	strict("from_unixtime_ms", "from_unixtime_ms(n): the timestamp n milliseconds after 1970-01-01 UTC, in the session time zone", datatype.Timestamp, fromMillis, whole),
 	strict("from_iso8601_timestamp", "from_iso8601_timestamp(s): parses an ISO 8601 timestamp. A value with a time zone is converted to the session time zone; from_iso8601_timestamp('2020-01-05T10:11:12.5') is timestamp '2020-01-05 10:11:12.5'", datatype.Timestamp, fromISO, onlyText),
 	strict("from_iso8601_date", "from_iso8601_date(s): parses an ISO 8601 date, including the forms 2020-W01-7 and 2020-005; from_iso8601_date('2020-01-05') is date '2020-01-05'", datatype.Date, isoDate, onlyText),
 	{Name: "to_iso8601", Doc: "to_iso8601(t): formats t in ISO 8601; to_iso8601(timestamp '2020-01-05 10:11:12.5') is '2020-01-05T10:11:12.5'", Bind: bindToISO},
+}
+
+// zoneShift converts a time to or from zone.
+type zoneShift func(v decimal128.Num, zone, session *time.Location) decimal128.Num
+
+// bindLocalAtZone binds at_timezone(t, zone) of the Hive dialect.
+func bindLocalAtZone(args []Arg) (Bound, error) {
+	shift := atZone
+	if len(args) > 0 && datatype.IsZoned(args[0].Type) {
+		shift = func(v decimal128.Num, zone, _ *time.Location) decimal128.Num { return toLocal(v, zone) }
+	}
+	return bindSessionShift("at_timezone", anInstant, aZoneOrOffset, shift)(args)
 }
 
 // atZone converts v from local time in the session's zone to local time in zone. inZone is the inverse.
@@ -61,11 +69,13 @@ func bindNow(name string, t arrow.DataType, k Kernel) func(args []Arg) (Bound, e
 // bindZoneShift binds a function that converts a time to or from a named time zone, using shift. If the time is given as an integer, it is interpreted
 // as milliseconds since 1970; any other number is interpreted as seconds.
 func bindZoneShift(name string, shift func(decimal128.Num, *time.Location) decimal128.Num) func(args []Arg) (Bound, error) {
-	return bindSessionShift(name, func(v decimal128.Num, zone, _ *time.Location) decimal128.Num { return shift(v, zone) })
+	return bindSessionShift(name, aTimestamp, onlyText, func(v decimal128.Num, zone, _ *time.Location) decimal128.Num {
+		return shift(v, zone)
+	})
 }
 
 // bindSessionShift is bindZoneShift for a shift that also depends on the session's zone.
-func bindSessionShift(name string, shift func(v decimal128.Num, zone, session *time.Location) decimal128.Num) func(args []Arg) (Bound, error) {
+func bindSessionShift(name string, timeParam, zoneParam param, shift zoneShift) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		seconds := datatype.Decimal(datatype.MaxPrecision, 9) // stored as nanoseconds
 		aTime := param{what: "a timestamp, date, string or number", cast: func(t arrow.DataType) arrow.DataType {
@@ -75,9 +85,9 @@ func bindSessionShift(name string, shift func(v decimal128.Num, zone, session *t
 			case datatype.IsNumeric(t):
 				return seconds
 			}
-			return aTimestamp.cast(t)
+			return timeParam.cast(t)
 		}}
-		casts, err := takes(name, args, []param{aTime, onlyText})
+		casts, err := takes(name, args, []param{aTime, zoneParam})
 		if err != nil {
 			return Bound{}, err
 		}
@@ -120,6 +130,33 @@ func momentsOf(v Vec) func(i int) decimal128.Num {
 	return func(i int) decimal128.Num { return decimal128.FromI64(millis.at(i)).Mul(decimal128.FromI64(1e6)) }
 }
 
+// aZoneOrOffset accepts the name of a time zone, or the interval by which it is ahead of UTC.
+var aZoneOrOffset = param{what: "a string or an interval of hours and minutes", cast: func(t arrow.DataType) arrow.DataType {
+	if isDayTime(t) {
+		return t
+	}
+	return onlyText.cast(t)
+}}
+
+// intervalZones returns a function that returns the zone that is ahead of UTC by the interval in row i.
+func intervalZones(v Vec) func(i int) (*time.Location, error) {
+	offsets, most := fixedOf[decimal128.Num](v), datatype.TimestampOf(maxOffsetMinutes*60, 0)
+	var zones zoneCache
+	var name []byte
+	return func(i int) (*time.Location, error) {
+		sec, nano := datatype.SplitTimestamp(offsets.at(i))
+		if most.Less(offsets.at(i).Abs()) || sec%60 != 0 || nano != 0 {
+			return nil, diag.Errorf(diag.BadValue, "no time zone is %s ahead of UTC", datatype.Text(v.Array, v.At(i))).
+				WithHint("an offset has whole minutes and at most 14 hours")
+		}
+		name = datatype.AppendOffset(name[:0], int32(sec))
+		return zones.get(name), nil
+	}
+}
+
+// maxOffsetMinutes is the largest offset from UTC that can be given as a number, as in Trino.
+const maxOffsetMinutes = 14 * 60
+
 // zoneArg is an argument that names a time zone.
 type zoneArg struct {
 	name  string // of the function
@@ -139,6 +176,9 @@ func newZoneArg(name string, args []Arg) (z zoneArg, err error) {
 func (z zoneArg) of(v Vec) func(i int) (*time.Location, error) {
 	if z.fixed != nil {
 		return func(int) (*time.Location, error) { return z.fixed, nil }
+	}
+	if isDayTime(v.DataType()) {
+		return intervalZones(v)
 	}
 	names, loaded := bytesOf(v), map[string]*time.Location{}
 	return func(i int) (*time.Location, error) {

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/javatime"
 	"github.com/winnowdb/winnow/exec/logtime"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -88,7 +89,7 @@ func onClock(sec int64, inUTC bool, from, to *time.Location) int64 {
 		if from == to {
 			return sec
 		}
-		sec = localToUTC(sec, from)
+		sec = javatime.ToUTC(sec, from)
 	}
 	_, offset := time.Unix(sec, 0).In(to).Zone()
 	return sec + int64(offset)
@@ -141,7 +142,7 @@ func textStamps(c *Ctx, v, path, modified Vec, zone *time.Location) func(i int) 
 			}
 		}
 		if s.Abbreviation != nil && !s.Zoned && !toldZone {
-			if name, _ := time.Unix(localToUTC(s.Sec, zone), 0).In(zone).Zone(); name != string(s.Abbreviation) {
+			if name, _ := time.Unix(javatime.ToUTC(s.Sec, zone), 0).In(zone).Zone(); name != string(s.Abbreviation) {
 				toldZone = true
 				c.Warn(warning.UnknownZone.New("the time zone " + string(s.Abbreviation) + " is ambiguous or unknown, " +
 					"so its times are read as " + zone.String() + ": set the session time zone, " +

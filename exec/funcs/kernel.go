@@ -402,9 +402,9 @@ func nullKernel(t arrow.DataType) Kernel {
 }
 
 // sameKernel returns its first argument.
-func sameKernel(_ *Ctx, args []Vec, n int) (arrow.Array, error) {
+func sameKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	if args[0].Const && n != 1 {
-		return nil, diag.Errorf(diag.Internal, "a constant stands for %d rows", n)
+		return vec.Take(c.Mem, args[0].Array, make([]int32, n)), nil
 	}
 	args[0].Retain()
 	return args[0].Array, nil

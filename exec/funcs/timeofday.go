@@ -130,7 +130,7 @@ func bindTimeOfDayArith(sign int, a, b arrow.DataType) (bound Bound, ok bool) {
 // timeUnitArg returns the unit that the first argument names, which must be shorter than a day.
 func timeUnitArg(name string, args []Arg) (timeUnit, error) {
 	u, err := unitArg(name, args, 0)
-	if err == nil && (u.months > 0 || u.nanos >= nanosPerDay) {
+	if err == nil && !u.withinDay() {
 		err = diag.Errorf(diag.BadValue, "%s: this unit cannot be applied to a time of day", name).WithHint("its units are 'hour', 'minute', 'second' and 'millisecond'")
 	}
 	return u, err
@@ -186,7 +186,7 @@ func bindDiffOfTimes(name string, args []Arg) (Bound, error) {
 
 // bindTimeInZone binds at_timezone(t, zone) for a time. A named zone uses the offset in effect when the statement begins.
 func bindTimeInZone(name string, args []Arg) (Bound, error) {
-	casts, err := takes(name, args, []param{aClock, onlyText})
+	casts, err := takes(name, args, []param{aClock, aZoneOrOffset})
 	if err != nil {
 		return Bound{}, err
 	}

@@ -16,7 +16,7 @@ import (
 var units = []Scalar{
 	strict("parse_bytes", "parse_bytes(s): converts a size such as '1.5 GiB' to bytes (KiB means 1024 bytes, kB means 1000); parse_bytes('1.5 KiB') is 1536", datatype.BigInt, textToFixed(datatype.BigInt, ParseBytes), anyText),
 	strict("format_bytes", "format_bytes(n): formats a number of bytes with a binary unit (KiB, MiB, …); format_bytes(1536) is '1.5 KiB'", datatype.String, fixedToText(datatype.String, appendBytes), numeric),
-	strict("human_readable_seconds", "human_readable_seconds(x): formats a number of seconds in words; human_readable_seconds(3661) is '1 hour, 1 minute, 1 second'", datatype.String, fixedToText(datatype.String, appendSeconds), numeric),
+	strict("human_readable_seconds", "human_readable_seconds(x): formats a number of seconds in words; human_readable_seconds(3661) is '1 hour, 1 minute, 1 second'", datatype.String, secondsInWords, numeric),
 	strict("parse_duration", "parse_duration(s): converts a duration such as '1h2m', '1.5 s', '250ms' or '3d' to seconds; parse_duration('1h2m') is 3720D", datatype.Double, textToFixed(datatype.Double, parseDuration), anyText),
 	strict("bar", "bar(x, min, max, width): a bar of up to width characters; bar(5, 0, 10, 4) is '██'", datatype.String, barKernel, numeric, numeric, numeric, whole),
 	{Name: "sparkline", Doc: "sparkline(array of numbers): a small bar chart with one character for each number; sparkline(array(1, 5, 3)) is '▁█▄'", Bind: bindSparkline},
@@ -109,6 +109,14 @@ func appendBytes(dst []byte, v float64) []byte {
 		decimals = 0
 	}
 	return append(strconv.AppendFloat(dst, v, 'f', decimals, 64), names[k]...)
+}
+
+func secondsInWords(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+	seconds := fixedOf[float64](args[0])
+	return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
+		v := seconds.at(i)
+		return appendSeconds(dst, v), !math.IsNaN(v) && !math.IsInf(v, 0)
+	})
 }
 
 func appendSeconds(dst []byte, v float64) []byte {

@@ -93,6 +93,14 @@ func (c *clock) value(f field) int64 {
 		return int64(isoDay(c.days))
 	case localDayOfWeek:
 		return int64(sundayDay(c.days))
+	case alignedWeek:
+		return int64((c.dayOfYear()-1)/7 + 1)
+	case alignedWeekOfMonth:
+		return int64((c.day-1)/7 + 1)
+	case offsetHours:
+		return int64(c.offset / 3600)
+	case offsetMinutes:
+		return int64(max(c.offset, -c.offset) / 60 % 60)
 	case alignedDay:
 		return int64((c.day-1)%7 + 1)
 	}
@@ -119,6 +127,8 @@ func (c *clock) timeValue(f field) int64 {
 		return int64(c.second % 60)
 	case nanoOfSecond:
 		return int64(c.nano)
+	case secondOfDay:
+		return int64(c.second)
 	case milliOfDay:
 		return int64(c.second)*1000 + int64(c.nano)/1e6
 	}

@@ -19,7 +19,7 @@ func New(pattern string) (*Format, error) {
 
 func needsZone(items []item) bool {
 	for _, it := range items {
-		if it.kind >= offset && it.kind <= zoneID {
+		if it.kind >= offset && it.kind <= anyZone {
 			return true
 		}
 	}

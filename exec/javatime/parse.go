@@ -1,6 +1,7 @@
 package javatime
 
 import (
+	"bytes"
 	"math/bits"
 	"slices"
 	"time"
@@ -11,19 +12,21 @@ import (
 
 // parsed holds the fields that were read from a string.
 type parsed struct {
-	vals      [fieldCount]int64
-	has       uint32 // bit f: vals[f] was read
-	offset    int    // seconds east of UTC, if hasOffset
-	hasOffset bool
-	zone      *time.Location // or nil
-	easy      bool           // the pattern is one with % or of Joda-Time
+	vals         [fieldCount]int64
+	has          uint32 // bit f: vals[f] was read
+	offset       int    // seconds east of UTC, if hasOffset
+	hasOffset    bool
+	zone         *time.Location // or nil
+	easy         bool           // the pattern is one with %, of Joda-Time or of SQL
+	lastWins     bool           // a field may be read twice with different values
+	abbreviation string         // by which the text names zone, or ""
 }
 
 func (p *parsed) is(f field) bool { return p.has&(1<<f) != 0 }
 
 // set sets field f to v. It returns false if the field already has a different value.
 func (p *parsed) set(f field, v int64) bool {
-	if p.is(f) {
+	if p.is(f) && !p.lastWins {
 		return p.vals[f] == v
 	}
 	p.vals[f], p.has = v, p.has|1<<f
@@ -38,9 +41,13 @@ func (f *Format) parseItems(items []item, text []byte, p *parsed) (rest []byte, 
 			text = text[1:]
 			continue
 		}
-		if it.takesTwoDigits(text) && p.set(it.field, int64(text[0]-'0')*10+int64(text[1]-'0')) {
-			text = text[2:]
-			continue
+		if it.kind == number && it.reserved == 0 { // most numbers are a few digits without a sign
+			v, n := leadingNumber(text, min(it.most, 9))
+			usual := n == it.least || n > it.least && it.signs == noSign
+			if usual && n < 9 && p.set(it.field, v) {
+				text = text[n:]
+				continue
+			}
 		}
 		if it.kind == optional {
 			before := *p
@@ -52,21 +59,27 @@ func (f *Format) parseItems(items []item, text []byte, p *parsed) (rest []byte, 
 			i += it.end
 			continue
 		}
-		if text, ok = it.parse(text, p); !ok {
+		if text, ok = it.parse(text, p, &f.zones); !ok {
 			return nil, false
 		}
 	}
 	return text, true
 }
 
-// takesTwoDigits reports whether the item is a number that text writes in the most common way.
-func (it *item) takesTwoDigits(text []byte) bool {
-	fits := it.kind == number && it.least == 2 && it.reserved == 0
-	return fits && len(text) > 2 && text[0]-'0' <= 9 && text[1]-'0' <= 9 && text[2]-'0' > 9
+// leadingNumber returns the value and the number of the digits, at most most, that text begins with.
+func leadingNumber(text []byte, most int) (v int64, n int) {
+	for _, b := range text[:min(most, len(text))] {
+		if !isDigit(b) {
+			break
+		}
+		v = v*10 + int64(b-'0')
+		n++
+	}
+	return v, n
 }
 
 // parse parses the item at the start of text, stores its value in p, and returns the remaining text.
-func (it *item) parse(text []byte, p *parsed) (rest []byte, ok bool) {
+func (it *item) parse(text []byte, p *parsed, zones *zoneCache) (rest []byte, ok bool) {
 	switch it.kind {
 	case literal:
 		return text[min(len(it.text), len(text)):], hasPrefixFold(text, it.text)
@@ -86,16 +99,26 @@ func (it *item) parse(text []byte, p *parsed) (rest []byte, ok bool) {
 	case fraction:
 		return it.parseFraction(text, p)
 	case name:
+		if p.easy || it.anyWidth {
+			v, n, ok := matchAnyName(it.field, text)
+			return text[n:], ok && p.set(it.field, v)
+		}
 		v, n, ok := matchName(it.field, it.width, text)
-		if p.easy {
-			if v2, n2, ok2 := matchName(it.field, full-it.width, text); ok2 && n2 > n {
-				v, n, ok = v2, n2, true
-			}
+		return text[n:], ok && p.set(it.field, v)
+	case word:
+		rest = bytes.TrimLeftFunc(text, func(r rune) bool { return r <= 'z' && isLetter(byte(r)) })
+		return rest, len(rest) < len(text)
+	case separators:
+		rest = bytes.TrimLeft(text, sqlSeparators)
+		return rest, len(rest) < len(text)
+	case lastDigits, nearYear:
+		return it.parseSQLYear(text, p)
+	case writeOnly:
+		return nil, false
+	case anyZone:
+		if rest, ok := p.parseAnyOffset(text, !it.packed); ok || it.letter != 'z' {
+			return rest, ok
 		}
-		if !ok {
-			return nil, false
-		}
-		return text[n:], p.set(it.field, v)
 	case offset:
 		seconds, n, ok := parseOffset(text, it.text, it.zero)
 		if p.easy {
@@ -116,13 +139,13 @@ func (it *item) parse(text []byte, p *parsed) (rest []byte, ok bool) {
 		p.offset, p.hasOffset = seconds, true
 		return text[n:], true
 	}
-	if it.kind == zoneName {
-		if zone, _, n, ok := matchZoneName(text); ok {
-			p.zone = zone
+	if it.kind != zoneID {
+		if zone, abbreviation, n, ok := zones.matchName(text); ok {
+			p.zone, p.abbreviation = zone, abbreviation
 			return text[n:], true
 		}
 	}
-	zone, n, ok := matchZoneID(text)
+	zone, n, ok := zones.matchID(text)
 	if !ok {
 		return nil, false
 	}
@@ -161,7 +184,7 @@ func (it *item) parseNumber(text []byte, easy bool) (v int64, n int, ok bool) {
 		v = v*10 + int64(b-'0')
 	}
 	switch {
-	case negative && v == 0:
+	case negative && v == 0 && it.signs != always:
 		return 0, 0, false
 	case negative:
 		v = -v
@@ -174,17 +197,13 @@ func (it *item) parseNumber(text []byte, easy bool) (v int64, n int, ok bool) {
 func isDigit(b byte) bool { return b >= '0' && b <= '9' }
 
 func (it *item) parseFraction(text []byte, p *parsed) (rest []byte, ok bool) {
-	v, n := int64(0), 0
 	least, most := it.least, it.most
 	if p.easy {
 		if least = 1; !it.packed {
 			most = 9
 		}
 	}
-	for n < min(most, 9) && n < len(text) && isDigit(text[n]) {
-		v = v*10 + int64(text[n]-'0')
-		n++
-	}
+	v, n := leadingNumber(text, min(most, 9))
 	if n < least {
 		return nil, false
 	}
@@ -255,6 +274,12 @@ func (p *parsed) instant(local int64, zone *time.Location) int64 {
 	case p.hasOffset:
 		return local - int64(p.offset)
 	case p.zone != nil:
+		if p.abbreviation != "" { // it tells which of two equal local times is meant
+			late := toUTCLate(local, p.zone)
+			if name, _ := time.Unix(late, 0).In(p.zone).Zone(); name == p.abbreviation {
+				return late
+			}
+		}
 		return ToUTC(local, p.zone)
 	}
 	return ToUTC(local, zone)

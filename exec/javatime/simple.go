@@ -113,7 +113,7 @@ func (f *Format) parseSimple(text []byte, zone *time.Location) (sec int64, nano 
 		}
 		// A number that is directly followed by another number has as many digits as it has pattern letters.
 		abut := i+1 < len(f.items) && f.items[i+1].kind == number
-		if text, ok = it.parseSimple(text, abut, &p); !ok {
+		if text, ok = it.parseSimple(text, abut, &p, &f.zones); !ok {
 			return 0, 0, false
 		}
 	}
@@ -127,7 +127,7 @@ func (f *Format) parseSimple(text []byte, zone *time.Location) (sec int64, nano 
 	return toUTCLate(local, zone), nano, true
 }
 
-func (it *item) parseSimple(text []byte, abut bool, p *parsed) (rest []byte, ok bool) {
+func (it *item) parseSimple(text []byte, abut bool, p *parsed, zones *zoneCache) (rest []byte, ok bool) {
 	switch it.kind {
 	case name:
 		for _, w := range []width{full, short} {
@@ -138,7 +138,7 @@ func (it *item) parseSimple(text []byte, abut bool, p *parsed) (rest []byte, ok 
 		}
 		return nil, false
 	case offset, zoneName:
-		return it.parseSimpleZone(text, p)
+		return it.parseSimpleZone(text, p, zones)
 	}
 	n, v, negative := 0, int64(0), false
 	if len(text) > 0 && text[0] == '-' && !abut {
@@ -172,7 +172,7 @@ func centuryOf(v int64) int64 {
 	return century
 }
 
-func (it *item) parseSimpleZone(text []byte, p *parsed) (rest []byte, ok bool) {
+func (it *item) parseSimpleZone(text []byte, p *parsed, zones *zoneCache) (rest []byte, ok bool) {
 	if len(text) > 0 && (text[0] == '+' || text[0] == '-') {
 		form := "+HHMM"
 		if it.letter == 'X' {
@@ -197,7 +197,7 @@ func (it *item) parseSimpleZone(text []byte, p *parsed) (rest []byte, ok bool) {
 		p.offset, p.hasOffset = seconds, true
 		return text[n:], true
 	}
-	zone, abbreviation, n, ok := matchZoneName(text)
+	zone, abbreviation, n, ok := zones.matchName(text)
 	if !ok {
 		return nil, false
 	}

@@ -14,16 +14,26 @@ func (it *item) append(dst []byte, c *clock) []byte {
 		}
 	}
 	switch it.kind {
-	case literal:
+	case literal, separators:
 		return append(dst, it.text...)
-	case number:
+	case lastDigits, nearYear:
+		return it.appendNumber(dst, c.value(year)%pow10(it.most))
+	case number, writeOnly:
 		return it.appendNumber(dst, c.value(it.field))
 	case reduced:
 		v := c.value(it.field)
+		v = max(v, -v)
 		return append(dst, byte('0'+v/10%10), byte('0'+v%10))
 	case fraction:
-		return appendFraction(dst, c.nano, it.least)
+		digits := it.least
+		for it.trimmed && digits > 1 && int64(c.nano)%pow10(10-digits) == 0 {
+			digits--
+		}
+		return appendFraction(dst, c.nano, digits)
 	case name:
+		if it.words != nil {
+			return append(dst, it.words[c.value(it.field)-limits[it.field][0]]...)
+		}
 		return append(dst, nameOf(it.field, it.width, c.value(it.field))...)
 	case offset:
 		return appendOffset(dst, c.offset, it.text, it.zero)
@@ -43,7 +53,7 @@ func (it *item) append(dst []byte, c *clock) []byte {
 func (it *item) appendNumber(dst []byte, v int64) []byte {
 	if v < 0 {
 		dst, v = append(dst, '-'), -v
-	} else if it.signs == exceedsPad && it.least < 19 && v >= pow10(it.least) {
+	} else if it.signs == always || it.signs == exceedsPad && it.least < 19 && v >= pow10(it.least) {
 		dst = append(dst, '+')
 	}
 	return appendPadded(dst, v, it.least)

@@ -1,9 +1,12 @@
 package javatime
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
+	"unicode"
 
 	"github.com/winnowdb/winnow/proto/timezone"
 )
@@ -112,8 +115,33 @@ func longZone(abbreviation, id string) string {
 	return shortZone(abbreviation)
 }
 
-// matchZoneName matches a short or long zone name at the start of text. It returns the zone, its short name, and the length of the match.
-func matchZoneName(text []byte) (zone *time.Location, abbreviation string, n int, ok bool) {
+// zoneCache holds the zones that the texts of one pattern have named, because loading a zone reads a file.
+type zoneCache struct {
+	mu     sync.RWMutex
+	byName map[string]*time.Location // nil for an unknown name
+}
+
+// load returns the zone called name, or nil.
+func (c *zoneCache) load(name []byte) *time.Location {
+	const mostZones, longestName = 1024, 64
+	c.mu.RLock()
+	zone, known := c.byName[string(name)]
+	c.mu.RUnlock()
+	if known || len(name) > longestName {
+		return zone
+	}
+	zone, _ = LoadZone(string(name)) // the text then does not match
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.byName == nil || len(c.byName) == mostZones {
+		c.byName = map[string]*time.Location{}
+	}
+	c.byName[string(name)] = zone
+	return zone
+}
+
+// matchName matches a short or long zone name at the start of text. It returns the zone, its short name, and the length of the match.
+func (c *zoneCache) matchName(text []byte) (zone *time.Location, abbreviation string, n int, ok bool) {
 	end := wordLength(text)
 	region := ""
 	for _, z := range zoneNames {
@@ -127,19 +155,18 @@ func matchZoneName(text []byte) (zone *time.Location, abbreviation string, n int
 	if n == 0 {
 		return nil, "", 0, false
 	}
-	zone, err := LoadZone(region)
-	return zone, abbreviation, n, err == nil
+	zone = c.load([]byte(region))
+	return zone, abbreviation, n, zone != nil
 }
 
-// matchZoneID matches a zone ID at the start of text, and returns the zone and the length of the ID.
-func matchZoneID(text []byte) (zone *time.Location, n int, ok bool) {
+// matchID matches a zone ID at the start of text, and returns the zone and the length of the ID.
+func (c *zoneCache) matchID(text []byte) (zone *time.Location, n int, ok bool) {
 	n = wordLength(text)
-	id := string(text[:n])
-	if n == 3 && strings.ToUpper(id) == id && id != "UTC" && id != "GMT" {
+	if id := text[:n]; n == 3 && !bytes.ContainsFunc(id, unicode.IsLower) && string(id) != "UTC" && string(id) != "GMT" {
 		return nil, 0, false // Java's old short names are not IDs
 	}
-	zone, err := LoadZone(id)
-	return zone, n, err == nil
+	zone = c.load(text[:n])
+	return zone, n, zone != nil
 }
 
 // wordLength returns the length of the prefix of text that can be a zone ID.

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
-	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/javatime"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -16,8 +16,8 @@ import (
 // TimePattern is one pattern of the property timestamp.formats. It is either a Java date and time pattern, or the name of a notation that writes a time
 // as a single number. The variable counts lists those names.
 type TimePattern struct {
-	count string // one of counts; "": parts are used
-	parts []timePart
+	count          string // one of counts; "": the formats are used
+	lenient, exact *javatime.Format
 }
 
 // counts are the names of patterns for times written as a number: milliseconds or seconds since 1970, and the day numbers of spreadsheets.
@@ -31,14 +31,6 @@ const (
 
 // IsCount reports whether times are written as a number, such as seconds since 1970.
 func (p TimePattern) IsCount() bool { return p.count != "" }
-
-// timePart is one element of a TimePattern: a run of one pattern letter, such as yyyy, or literal text.
-type timePart struct {
-	letter byte // 0: text
-	width  int
-	text   string
-	fixed  bool // digits follow without a separator, so this part has exactly width digits
-}
 
 // TimePatterns parses the property timestamp.formats, a comma-separated list. A comma within quotes does not separate.
 func TimePatterns(list string) ([]TimePattern, error) {
@@ -77,32 +69,13 @@ func NewTimePattern(text string) (TimePattern, error) {
 	if name := strings.ToLower(strings.TrimSpace(text)); slices.Contains(counts, name) {
 		return TimePattern{count: name}, nil
 	}
-	var p TimePattern
-	for _, t := range javatime.Tokens(text) {
-		if t.Letter != 0 && strings.IndexByte("yuMdHhkKmsSaZzXxE", t.Letter) < 0 {
-			return p, diag.Errorf(diag.Config, "property %q: %q is not a valid pattern letter in %q", property.TimestampFormats.Key, string(t.Letter), text).
-				WithHint("put literal text in single quotes")
-		}
-		p.parts = append(p.parts, timePart{letter: t.Letter, width: t.Count, text: t.Text})
+	lenient, err := javatime.NewTable(text, false)
+	if err != nil {
+		return TimePattern{}, diag.Errorf(diag.Config, "property %q: %w in %q", property.TimestampFormats.Key, err, text).
+			WithHint("put literal text in single quotes")
 	}
-	for i := range len(p.parts) - 1 {
-		p.parts[i].fixed = p.parts[i+1].letter != 0 && numeric(p.parts[i+1])
-	}
-	return p, nil
-}
-
-func numeric(p timePart) bool {
-	return strings.IndexByte("yudHhkKmsS", p.letter) >= 0 || (p.letter == 'M' && p.width < 3)
-}
-
-// timeFields holds the fields of a time while it is parsed.
-type timeFields struct {
-	year, month, day, hour, minute, second int
-	nano                                   int32
-	pm, half                               bool // half: the hour is of a 12-hour clock
-	offset                                 int  // of the time zone, in seconds east of Greenwich
-	exact                                  bool
-	shortYear, shortDay                    bool // a year has two digits; a day or a month has fewer than its pattern
+	exact, err := javatime.NewTable(text, true)
+	return TimePattern{lenient: lenient, exact: exact}, err
 }
 
 // Parse parses b and returns the seconds since 1970 and the nanoseconds after them.
@@ -120,24 +93,13 @@ func (p TimePattern) parse(b []byte, exact bool) (sec int64, nano int32, ok bool
 	case excelCount:
 		return parseExcel(b)
 	}
-	m := timeFields{year: 1970, month: 1, day: 1, exact: exact}
-	for i := range p.parts {
-		part, ok := &p.parts[i], false
-		if len(part.text) == 1 && part.letter == 0 && len(b) > 0 && b[0] == part.text[0] { // saves a call
-			b = b[1:]
-			continue
-		}
-		if part.letter == 0 {
-			if b, ok = cutPrefix(b, part.text); !ok {
-				return 0, 0, false
-			}
-			continue
-		}
-		if b, ok = m.field(part, b); !ok {
-			return 0, 0, false
-		}
+	if exact {
+		return p.exact.Parse(b, time.UTC)
 	}
-	return m.value(len(b) == 0)
+	// The library that Hive uses for patterns knows only milliseconds, so further digits are dropped.
+	const millisecond = 1_000_000
+	sec, nano, ok = p.lenient.Parse(b, time.UTC)
+	return sec, nano / millisecond * millisecond, ok
 }
 
 // parseCount parses a time given as a number of units since 1970. The number may have decimal places. The last argument is the number of units per
@@ -189,176 +151,4 @@ func lazyInt64(b []byte) (int64, bool) {
 		return 0, false
 	}
 	return datatype.ParseInt(b, true)
-}
-
-func (m *timeFields) value(ended bool) (sec int64, nano int32, ok bool) {
-	if m.exact && (m.half && m.hour > 12 || m.shortYear && m.shortDay) { // 1.2.10 is a version
-		return 0, 0, false
-	}
-	if m.half {
-		m.hour %= 12
-		if m.pm {
-			m.hour += 12
-		}
-	}
-	if !ended || m.year < 1 || m.year > 9999 || m.month < 1 || m.month > 12 || m.day < 1 ||
-		m.day > datatype.DaysIn(m.year, m.month) || m.hour > 23 || m.minute > 59 || m.second > 59 {
-		return 0, 0, false
-	}
-	sec = int64(datatype.DaysOf(m.year, m.month, m.day))*86400 + int64(m.hour*3600+m.minute*60+m.second-m.offset)
-	if m.exact {
-		return sec, m.nano, true
-	}
-	// The library that Hive uses for patterns knows only milliseconds, so further digits are dropped.
-	const millisecond = 1_000_000
-	return sec, m.nano / millisecond * millisecond, true
-}
-
-func cutPrefix(b []byte, text string) ([]byte, bool) {
-	if len(b) < len(text) || string(b[:len(text)]) != text {
-		return b, false
-	}
-	return b[len(text):], true
-}
-
-// field parses one field and returns the text after it.
-func (m *timeFields) field(p *timePart, b []byte) ([]byte, bool) {
-	switch p.letter {
-	case 'M':
-		if p.width >= 3 {
-			return m.monthName(b)
-		}
-	case 'E':
-		return skipLetters(b)
-	case 'a':
-		if len(b) < 2 || (b[1]|0x20) != 'm' {
-			return b, false
-		}
-		m.pm = b[0]|0x20 == 'p'
-		return b[2:], m.pm || b[0]|0x20 == 'a'
-	case 'Z', 'X', 'x', 'z':
-		return m.zone(b)
-	}
-	most := 9
-	if p.fixed || p.letter == 'S' {
-		most = p.width
-	}
-	if p.letter == 'S' && !p.fixed {
-		most = 9
-	}
-	v, n := 0, 0
-	for n < len(b) && n < most && b[n] >= '0' && b[n] <= '9' {
-		v = v*10 + int(b[n]-'0')
-		n++
-	}
-	if n == 0 || m.exact && !m.fits(p, n) {
-		return b, false
-	}
-	m.set(p, v, n)
-	return b[n:], true
-}
-
-// fits reports whether a field has the digits that ParseExact requires.
-func (m *timeFields) fits(p *timePart, digits int) bool {
-	switch p.letter {
-	case 'y', 'u':
-		if m.shortYear = p.width == 2; m.shortYear {
-			return digits == 2
-		}
-		return digits == 4
-	case 'S':
-		return true
-	case 'm', 's':
-		return digits == 2 || digits == p.width
-	case 'd', 'M':
-		m.shortDay = m.shortDay || digits < p.width
-	}
-	return digits <= 2
-}
-
-func (m *timeFields) set(p *timePart, v, digits int) {
-	switch p.letter {
-	case 'y', 'u':
-		if m.year = v; p.width == 2 && digits == 2 {
-			if m.year += 2000; v >= 70 {
-				m.year -= 100
-			}
-		}
-	case 'M':
-		m.month = v
-	case 'd':
-		m.day = v
-	case 'H':
-		m.hour = v
-	case 'k':
-		m.hour = v % 24
-	case 'h', 'K':
-		m.hour, m.half = v, true
-	case 'm':
-		m.minute = v
-	case 's':
-		m.second = v
-	case 'S':
-		for ; digits < 9; digits++ {
-			v *= 10
-		}
-		m.nano = int32(v)
-	}
-}
-
-func skipLetters(b []byte) ([]byte, bool) {
-	n := 0
-	for n < len(b) && (b[n]|0x20) >= 'a' && (b[n]|0x20) <= 'z' {
-		n++
-	}
-	return b[n:], n > 0
-}
-
-func (m *timeFields) monthName(b []byte) ([]byte, bool) {
-	rest, ok := skipLetters(b)
-	name := colbuf.String(b[:len(b)-len(rest)])
-	if !ok || len(name) < 3 {
-		return b, false
-	}
-	for i, full := range []string{"january", "february", "march", "april", "may", "june", "july", "august", "september",
-		"october", "november", "december"} {
-		if strings.EqualFold(name, full) || strings.EqualFold(name, full[:3]) {
-			m.month = i + 1
-			return rest, true
-		}
-	}
-	return b, false
-}
-
-// zone parses UTC, GMT, Z, or an offset as ±hh[[:]mm].
-func (m *timeFields) zone(b []byte) ([]byte, bool) {
-	for _, name := range []string{"UTC", "GMT", "Z"} {
-		if rest, ok := cutPrefix(b, name); ok {
-			return rest, true
-		}
-	}
-	if len(b) < 3 || (b[0] != '+' && b[0] != '-') {
-		return b, false
-	}
-	digits := func(i int) (int, bool) {
-		if i+2 > len(b) || b[i]-'0' > 9 || b[i+1]-'0' > 9 {
-			return 0, false
-		}
-		return int(b[i]-'0')*10 + int(b[i+1]-'0'), true
-	}
-	h, ok := digits(1)
-	n, min := 3, 0
-	if ok {
-		at := 3
-		if at < len(b) && b[at] == ':' {
-			at++
-		}
-		if v, has := digits(at); has {
-			min, n = v, at+2
-		}
-	}
-	if m.offset = h*3600 + min*60; b[0] == '-' {
-		m.offset = -m.offset
-	}
-	return b[n:], ok && h <= 18 && min <= 59
 }

@@ -94,7 +94,7 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	if p.b.d.Functions != "" && name == "coalesce" && len(args) > 1 && slices.ContainsFunc(args[1:], isComputed) {
 		return p.b.firstPresent(args, e.Span())
 	}
-	call, err := p.b.call(name, args, e.Span())
+	call, err := p.b.callOnInstants(name, args, e.Span())
 	if err == nil && name == "in_file" && p.b.env.Place != nil {
 		path := args[1].(*expr.Literal) // the function accepts only a literal
 		err = diag.Place(p.b.env.Place(p.b.env.Rights, datatype.Text(path.Value, 0)), e.Span())

@@ -62,7 +62,7 @@ func (p *exprContext) interval(e *ast.Interval) (expr.Expr, error) {
 	if !ok || expr.IsNull(s) {
 		return nil, diag.At(e.Value.Span(), diag.Type, "an interval takes a number or string, not %s", datatype.Name(lit.Type()))
 	}
-	out, ok := intervalOf(s.Value.(*array.String).Value(0), e.Unit, e.To, e.Span())
+	out, ok := intervalOf(s.Value.(*array.String).Value(0), e.Unit, e.To, p.b.d.TrinoForms, e.Span())
 	if !ok {
 		unit := e.Unit
 		if e.To != "" {
@@ -160,12 +160,18 @@ func intervalParts(e *ast.Interval) ([]expr.Expr, error) {
 	return parts, nil
 }
 
+// signedPart matches a minus sign before one number of an interval. Only the whole can have a sign.
+var signedPart = lazyregexp.New(`(^|\D)-\d`)
+
 // intervalOf parses s as an interval. For a single unit, the third argument is empty and s holds one number. For a range such as DAY TO SECOND, the
-// third argument is the last unit and s holds one number for each unit in the range.
-func intervalOf(s, unit, to string, at diag.Span) (expr.Expr, bool) {
+// third argument is the last unit and s holds one number for each unit in the range. If partial is set, the last ones may be missing.
+func intervalOf(s, unit, to string, partial bool, at diag.Span) (expr.Expr, bool) {
 	s = strings.TrimSpace(s)
-	negative := strings.HasPrefix(s, "-")
-	s = strings.TrimLeft(s, "+-")
+	s, negative := strings.CutPrefix(s, "-")
+	s = strings.TrimPrefix(s, "+")
+	if signedPart().MatchString(s) {
+		return nil, false
+	}
 	units := []string{unit}
 	if to != "" {
 		order := []string{"year", "month"}
@@ -179,6 +185,9 @@ func intervalOf(s, unit, to string, at diag.Span) (expr.Expr, bool) {
 		units = order[from : end+1]
 	}
 	numbers := strings.FieldsFunc(s, func(r rune) bool { return strings.ContainsRune(" :-", r) })
+	if partial && len(numbers) > 0 {
+		units = units[:min(len(units), len(numbers))]
+	}
 	if len(numbers) != len(units) {
 		return nil, false
 	}

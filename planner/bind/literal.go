@@ -42,6 +42,9 @@ func (b *binder) literal(e *ast.Literal) (expr.Expr, error) {
 	case ast.LitDecimal:
 		return decimalLiteral(e, b.d.ExactDecimals)
 	case ast.LitDate:
+		if b.hasLongYear(e) {
+			return b.longYearLiteral(e)
+		}
 		return timeLiteral(e, datatype.Date, s)
 	case ast.LitTimestamp:
 		return b.timestampLiteral(e)

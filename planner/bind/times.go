@@ -16,6 +16,9 @@ import (
 
 // timestampLiteral binds TIMESTAMP '…'. In Trino's dialect the string determines the type's time zone and fractional-second precision.
 func (b *binder) timestampLiteral(e *ast.Literal) (expr.Expr, error) {
+	if b.hasLongYear(e) {
+		return b.longYearLiteral(e)
+	}
 	t := datatype.Timestamp
 	if b.d.OwnZones {
 		if _, zone, _ := datatype.ParseAnyZone([]byte(e.Text)); len(zone) > 0 {

@@ -317,7 +317,7 @@ func (p *exprContext) bound(b ast.Bound, unit logical.FrameUnit, order []logical
 		return out, diag.At(b.Span(), diag.Syntax, "RANGE with an offset needs one ORDER BY expression, not %d", len(order))
 	}
 	key := &order[0].Expr
-	if datatype.IsTimestampTZ((*key).Type()) { // only the instants matter
+	if datatype.IsTimestampTZ((*key).Type()) && !datatype.Equal(out.Offset.Type(), datatype.YearMonth) { // only the instants matter
 		if *key, err = expr.NewCast(*key, datatype.TimestampLTZ, b.Span()); err != nil {
 			return out, err
 		}
@@ -337,6 +337,7 @@ func rangeOffset(key, offset arrow.DataType, at diag.Span) error {
 	timed := datatype.Equal(key, datatype.Date) || datatype.IsTimestamp(key) || datatype.Equal(key, datatype.TimestampLTZ)
 	switch {
 	case datatype.IsNumeric(key) && datatype.IsNumeric(offset):
+	case datatype.IsTimestampTZ(key) && interval:
 	case timed && interval, interval && datatype.Equal(key, offset):
 	case datatype.Equal(key, datatype.Date) && datatype.IsInteger(offset):
 	default:

@@ -70,7 +70,7 @@ func (e *Env) CopyTo(st *ast.Unload, fields []logical.Field) (Copy, error) {
 	if err := e.stored(t, stored); err != nil {
 		return c, err
 	}
-	return c, e.check(t, st.Span())
+	return c, e.checkExport(t, st.Span())
 }
 
 // set applies one option.

@@ -253,7 +253,7 @@ func (e *Env) shape(t *catalog.Table, st *ast.CreateTable, as []logical.Field) e
 	case st.Like != nil:
 		return e.like(t, *st.Like)
 	case as != nil:
-		return ctas(t, st, as)
+		return e.ctas(t, st, as)
 	}
 	var err error
 	if t.Columns, err = columns(st.Columns); err != nil {

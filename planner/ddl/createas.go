@@ -12,11 +12,12 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/sortby"
+	"github.com/winnowdb/winnow/proto/timezone"
 )
 
 // ctas sets the columns of t to the output columns of the query. The columns that PARTITIONED BY names become partition columns. A declared type
 // overrides the type from the query.
-func ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
+func (e *Env) ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
 	names := st.Columns
 	if len(names) > 0 && len(names)+len(st.PartitionedBy) != len(as) && len(names) != len(as) {
 		return diag.At(names[0].Span(), diag.Type, "%d column names are given, but the query returns %d columns", len(names), len(as))
@@ -29,6 +30,9 @@ func ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
 		c := catalog.Column{Name: f.Name, Type: columnType(f.T)}
 		if i < len(names) {
 			c.Name, c.Comment = strings.ToLower(names[i].Name.Name), names[i].Comment
+		}
+		if !keys[c.Name] && timezone.ChangesClocks(e.Bind.Session.Zone) { // local times would be ambiguous
+			c.Type = columnType(datatype.WithZonedAs(f.T, datatype.TimestampLTZ))
 		}
 		if declared := declaredType(st, i, c.Name); declared != nil {
 			var err error

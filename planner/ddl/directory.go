@@ -7,6 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -20,7 +21,7 @@ func (e *Env) Directory(d *ast.Directory, fields []logical.Field) (*catalog.Tabl
 	if err := e.format(t, d.Format, d.Stored); err != nil {
 		return nil, err
 	}
-	return t, e.check(t, d.Span())
+	return t, e.checkExport(t, d.Span())
 }
 
 func (e *Env) bare(location string, fields []logical.Field) *catalog.Table {
@@ -35,6 +36,22 @@ func (e *Env) bare(location string, fields []logical.Field) *catalog.Table {
 		t.Columns = append(t.Columns, catalog.Column{Name: f.Name, Type: datatype.MapLeaves(storable(f.T), timeAsText)})
 	}
 	return t
+}
+
+// checkExport completes and checks the result of bare once it has its format. Timestamps with time zone become
+// instants in Parquet files, and otherwise text.
+func (e *Env) checkExport(t *catalog.Table, at diag.Span) error {
+	zoned := datatype.String
+	if serde.IsParquet(t.Format.Reader()) {
+		zoned = datatype.TimestampLTZ
+	}
+	for i, c := range t.Columns {
+		t.Columns[i].Type = datatype.WithZonedAs(c.Type, zoned)
+	}
+	for i, c := range t.Partition {
+		t.Partition[i].Type = datatype.WithZonedAs(c.Type, datatype.String)
+	}
+	return e.check(t, at)
 }
 
 // timeAsText returns the type in which values of type t are written to files. No file format supports times of day, so they become strings.
@@ -88,7 +105,7 @@ func (e *Env) UnloadTable(st *ast.Unload, fields []logical.Field) (*catalog.Tabl
 	if t.Format.SerDe == "" {
 		t.Format.SerDe = lazySimple
 	}
-	return t, e.check(t, st.Span())
+	return t, e.checkExport(t, st.Span())
 }
 
 func partitionBy(t *catalog.Table, p ast.UnloadProp) error {

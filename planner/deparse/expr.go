@@ -215,7 +215,8 @@ type use struct {
 // writtenAs maps function names that occur only in plans to the syntax that the user wrote.
 var writtenAs = map[string]string{
 	"interval_of_seconds": "an INTERVAL that is not constant", "interval_of_months": "an INTERVAL that is not constant",
-	"athena:index": "a subscript", "athena:map_join": "map_concat or map_union",
+	"athena:teradata_format": "to_char, to_date or to_timestamp",
+	"athena:index":           "a subscript", "athena:map_join": "map_concat or map_union",
 }
 
 // write expands the template of h for the call u and returns the SQL text.

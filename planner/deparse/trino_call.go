@@ -90,6 +90,10 @@ func trinoCall(c *expr.Call) how {
 		if l, ok := c.Args[1].(*expr.Literal); ok && !expr.IsNull(l) && !region.MatchString(datatype.Text(l.Value, 0)) {
 			return how{refuse: "the zone must be UTC or a region such as Europe/Berlin"}
 		}
+	case "sequence":
+		if datatype.IsZoned(c.T) {
+			return how{refuse: "the engine has no sequences of timestamps with time zone"}
+		}
 	case "named_struct":
 		return how{text: "CAST(ROW(" + everySecond(len(c.Args)) + ") AS $type)"}
 	case "reduce":

@@ -5,6 +5,7 @@ package timezone
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"time"
 )
@@ -99,3 +100,11 @@ func ScanOffset(text []byte) (seconds, n int, ok bool) {
 }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
+
+// ChangesClocks reports whether the offset of zone has changed since 2000. If not, the local time of any recent event
+// tells its instant.
+func ChangesClocks(zone *time.Location) bool {
+	_, next := time.Date(2000, time.January, 1, 0, 0, 0, 0, zone).ZoneBounds()
+	const lastOfFiles = math.MaxInt32 // some zone files have a transition without effect here
+	return !next.IsZero() && next.Unix() < lastOfFiles
+}
