@@ -146,6 +146,9 @@ func (p *parsed) resolveWithDefaults(f *Format) (local int64, nano int32, ok boo
 		p.set(minute, s/60%60)
 		p.set(second, s%60)
 	}
+	if !p.is(clockHour12) {
+		p.set(ampm, 0)
+	}
 	p.has &^= 1 << dayOfWeek
 	return p.resolveJoda()
 }
