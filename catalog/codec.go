@@ -205,7 +205,7 @@ func union(known, more map[string]any) map[string]any {
 func decodeColumns(cols []storedColumn) ([]Column, error) {
 	var out []Column
 	for _, c := range cols {
-		typ, err := datatype.Parse(c.Type)
+		typ, err := datatype.ParseStored(c.Type)
 		if err != nil {
 			return nil, err
 		}

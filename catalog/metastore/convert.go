@@ -160,7 +160,7 @@ func fromColumns(cols []*hmspb.FieldSchema) ([]catalog.Column, error) {
 		if c == nil {
 			return nil, diag.Errorf(diag.Protocol, "a column is missing")
 		}
-		typ, err := datatype.Parse(c.Type)
+		typ, err := datatype.ParseStored(c.Type)
 		if err != nil {
 			return nil, diag.Errorf(diag.KindOf(err), "column %s: %s", c.Name, messageOf(err))
 		}

@@ -90,7 +90,7 @@ func splitTypes(text string) []string {
 
 // Type returns the plain Arrow type that represents the named Hive type in a spreadsheet.
 func Type(name string) (arrow.DataType, error) {
-	t, err := datatype.Parse(name)
+	t, err := datatype.ParseStored(name)
 	if err != nil {
 		return nil, err
 	}

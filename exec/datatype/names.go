@@ -22,7 +22,7 @@ type typeName struct {
 
 // typeNames lists the names of all types.
 var typeNames = []typeName{
-	{hive: "void", typ: Void, trino: "unknown"},
+	{hive: "void", typ: Void, trino: "unknown", athena: []string{"unknown"}},
 	{hive: "boolean", typ: Bool, keywords: []string{"bool"}},
 	{hive: "tinyint", typ: TinyInt},
 	{hive: "smallint", typ: SmallInt, keywords: []string{"int2"}},

@@ -72,7 +72,7 @@ func appendStruct[S NestedStyle](dst []byte, a *array.Struct, i int, style S) []
 	begin, end := byte('{'), byte('}')
 	if form == StructAsArray {
 		begin, end = '[', ']'
-	} else if isUnion(t) {
+	} else if IsUnion(t) {
 		tags := a.Field(0).(*array.Int8)
 		dst = append(style.AppendKey(append(dst, begin), tags, i), ':')
 		return append(AppendNested(dst, a.Field(1+int(tags.Value(i))), i, style), end)

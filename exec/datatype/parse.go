@@ -136,9 +136,6 @@ func (p *typeParser) mapType(depth int) (arrow.DataType, error) {
 	if err != nil {
 		return nil, err
 	}
-	if IsNested(key) {
-		return nil, diag.Errorf(diag.Type, "a map's key must be a primitive type, not %s", Name(key))
-	}
 	if err := p.expect(','); err != nil {
 		return nil, err
 	}

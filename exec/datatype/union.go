@@ -23,14 +23,14 @@ func Union(members ...arrow.DataType) arrow.DataType {
 // UnionMembers returns the struct fields that hold the members of the union type t. ok is false if t is not a uniontype.
 func UnionMembers(t arrow.DataType) (members []arrow.Field, ok bool) {
 	s, ok := t.(*arrow.StructType)
-	if !ok || !isUnion(s) {
+	if !ok || !IsUnion(s) {
 		return nil, false
 	}
 	return s.Fields()[1:], true
 }
 
-// isUnion reports whether t stores a union. Unlike UnionMembers, it allocates nothing.
-func isUnion(t *arrow.StructType) bool {
+// IsUnion reports whether t stores a union. Unlike UnionMembers, it allocates nothing.
+func IsUnion(t *arrow.StructType) bool {
 	return t.NumFields() > 0 && t.Field(0).Metadata.FindKey(unionMark) >= 0
 }
 

@@ -109,19 +109,27 @@ func bindLambda(f *funcs.Scalar, args []funcs.Arg, src LambdaSource) (openLambda
 	if err != nil {
 		return openLambda{}, located(err, src.At)
 	}
-	l, err := openWith(types, f.Name, src)
-	if err != nil {
-		return l, err
+	for range maxWidenings {
+		l, err := openWith(types, f.Name, src)
+		if err != nil {
+			return l, err
+		}
+		body := funcs.Arg{Type: l.Body.Type(), Lambda: &funcs.Lambda{}}
+		wider, err := f.Params(append(slices.Clip(args), body), len(args), len(src.Params))
+		if err != nil {
+			return l, located(err, src.At)
+		}
+		if slices.EqualFunc(types, wider, datatype.Equal) {
+			return l, nil
+		}
+		types = wider
 	}
-	again, err := f.Params(append(slices.Clip(args), funcs.Arg{Type: l.Body.Type(), Lambda: &funcs.Lambda{}}), len(args), len(src.Params))
-	if err != nil {
-		return l, located(err, src.At)
-	}
-	if !slices.EqualFunc(types, again, datatype.Equal) {
-		return openWith(again, f.Name, src)
-	}
-	return l, nil
+	return openLambda{}, diag.At(src.At, diag.Type, "the lambda of %s returns a wider type in each step", f.Name).
+		WithHint("cast its result to the type of the initial value, or start with a double")
 }
+
+// maxWidenings is how often a lambda is bound until the types of its parameters can hold its results.
+const maxWidenings = 8
 
 func openWith(types []arrow.DataType, name string, src LambdaSource) (openLambda, error) {
 	if len(types) != len(src.Params) {

@@ -14,16 +14,16 @@ import (
 
 // arrays lists the functions that search, sort and combine arrays. Elements are equal if GROUP BY would put them into one group.
 var arrays = []Scalar{
-	{Name: "array_contains", Doc: "array_contains(a, v): whether v is an element of a, false for a NULL array; array_contains(array(1, 2), 2) is true", Bind: func(args []Arg) (Bound, error) { return bindArrayContains("array_contains", args) }},
+	{Name: "array_contains", Doc: "array_contains(a, v): whether v is an element of a, false for a NULL array; array_contains(array(1, 2), 2) is true", Bind: bindHiveContains},
 	{Name: "array_position", Doc: "array_position(a, v): the position of the first v in a, counted from 1, or 0 if there is none; array_position(array('a', 'b'), 'b') is 2", Bind: bindArrayPosition},
 	{Name: "sort_array", Doc: "sort_array(a): the elements in ascending order, NULLs first; sort_array(array(2, 1))[0] is 1", Bind: bindSortArray},
 	{Name: "sort_array_by", Doc: "sort_array_by(a, 'field', …[, 'ASC' | 'DESC']): an array of structs sorted by the named fields", Bind: bindSortArrayBy},
 	{Name: "array_min", Doc: "array_min(a): the least element; array_min(array(3, NULL, 1)) is 1", Bind: bindArrayExtreme("array_min", -1)},
 	{Name: "array_max", Doc: "array_max(a): the greatest element; array_max(array(3, NULL, 1)) is 3", Bind: bindArrayExtreme("array_max", 1)},
-	{Name: "array_distinct", Doc: "array_distinct(a): a without duplicates; size(array_distinct(array(1, 1, 2))) is 2", Bind: bindArraySet("array_distinct", 1, keepFirst)},
+	{Name: "array_distinct", Doc: "array_distinct(a): a without duplicates; size(array_distinct(array(1, 1, 2))) is 2", Bind: bindArraySet("array_distinct", 1, keepFirst, false)},
 	{Name: "array_union", Doc: "array_union(a, b): the elements of a and b without duplicates; size(array_union(array(1, 1), array(2))) is 2", Bind: bindArrayUnion},
-	{Name: "array_except", Doc: "array_except(a, b): the elements of a that are not in b, without duplicates; array_except(array(1, 2), array(2))[0] is 1", Bind: bindArraySet("array_except", 2, keepAbsent)},
-	{Name: "array_intersect", Doc: "array_intersect(a, b): the elements that are in both a and b, without duplicates; array_intersect(array(1, 2), array(2))[0] is 2", Bind: bindArraySet("array_intersect", 2, keepPresent)},
+	{Name: "array_except", Doc: "array_except(a, b): the elements of a that are not in b, without duplicates; array_except(array(1, 2), array(2))[0] is 1", Bind: bindArraySet("array_except", 2, keepAbsent, false)},
+	{Name: "array_intersect", Doc: "array_intersect(a, b): the elements that are in both a and b, without duplicates; array_intersect(array(1, 2), array(2))[0] is 2", Bind: bindArraySet("array_intersect", 2, keepPresent, false)},
 	{Name: "array_remove", Doc: "array_remove(a, v): a with every occurrence of v removed; size(array_remove(array(1, 2, 1), 1)) is 1", Bind: bindArrayRemove},
 	{Name: "array_slice", Doc: "array_slice(a, start, length): length elements of a, beginning at index start (counted from 0), or an empty array if a is too short; array_slice(array(1, 2, 3), 1, 2)[0] is 2", Bind: bindArraySlice},
 	{Name: "array_join", Doc: "array_join(a, sep[, nulls]): the elements as strings, joined with sep. NULL elements are skipped, or replaced by nulls if it is given; array_join(array('a', NULL, 'b'), ',') is 'a,b'", Bind: bindArrayJoin},
@@ -41,8 +41,7 @@ func elementType(name string, args []Arg, i int) (arrow.DataType, error) {
 	return nil, badArg(name, i, "an array", args[i].Type)
 }
 
-// bindElementOf checks the arguments of a function f(array, value) and returns the types to which they are cast, and the element type. The value must be
-// convertible to the element type.
+// bindElementOf checks the arguments of a function f(array, value) and returns the types to which they are cast, and the element type.
 func bindElementOf(name string, args []Arg) ([]arrow.DataType, arrow.DataType, error) {
 	if err := wantArgs(name, args, 2, 2); err != nil {
 		return nil, nil, err
@@ -52,17 +51,28 @@ func bindElementOf(name string, args []Arg) ([]arrow.DataType, arrow.DataType, e
 		return nil, nil, err
 	}
 	v := args[1].Type
-	if isVoid(t) {
-		return []arrow.DataType{datatype.Array(v), nil}, v, nil
+	common, ok := searchType(t, args[1])
+	if !ok && datatype.IsNested(v) {
+		common, ok = WithRoomFor(t, v), CanImplicit(v, t)
 	}
-	// A constant integer fits any integer type with its value. Other values must have the type of the elements.
-	if !isVoid(v) && !datatype.Equal(t, v) && (!CanImplicit(v, t) || datatype.IsText(t) != datatype.IsText(v)) {
+	if !ok {
 		return nil, nil, badArg(name, 1, "a value of type "+datatype.Name(t), v)
 	}
-	if finer := WithRoomFor(t, v); !datatype.Equal(finer, t) {
-		return []arrow.DataType{datatype.Array(finer), finer}, finer, nil
+	return []arrow.DataType{datatype.Array(common), common}, common, nil
+}
+
+// bindHiveContains binds array_contains, which in Hive refuses a value of a wider type than the elements.
+func bindHiveContains(args []Arg) (Bound, error) {
+	const name = "array_contains"
+	b, err := bindArrayContains(name, args)
+	if err != nil {
+		return b, err
 	}
-	return []arrow.DataType{nil, t}, t, nil
+	elem, v := args[0].Type.(*arrow.ListType).Elem(), args[1].Type
+	if !CanImplicit(v, WithRoomFor(elem, v)) {
+		return b, badArg(name, 1, "a value of type "+datatype.Name(elem), v)
+	}
+	return b, nil
 }
 
 func bindArrayContains(name string, args []Arg) (Bound, error) {

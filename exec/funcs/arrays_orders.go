@@ -178,9 +178,6 @@ func bindArrayHistogram(args []Arg) (Bound, error) {
 	if err != nil {
 		return Bound{}, err
 	}
-	if datatype.IsNested(elem) {
-		return Bound{}, badArg(name, 0, "an array of primitive values", args[0].Type)
-	}
 	t := datatype.Map(elem, datatype.BigInt).(*arrow.MapType)
 	return Bound{Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		x := explodeLists(args[0], n)
@@ -217,10 +214,12 @@ func mapZipParams(args []Arg, i, _ int) ([]arrow.DataType, error) {
 		return nil, badArg("map_zip_with", 0, "a map", args[0].Type)
 	}
 	other, ok := args[1].Type.(*arrow.MapType)
-	if !ok || !datatype.Equal(m.KeyType(), other.KeyType()) {
-		return nil, badArg("map_zip_with", 1, "a map with keys of type "+datatype.Name(m.KeyType()), args[1].Type)
+	if ok {
+		if key, err := commonElement(m.KeyType(), other.KeyType()); err == nil {
+			return []arrow.DataType{key, m.ItemType(), other.ItemType()}, nil
+		}
 	}
-	return []arrow.DataType{m.KeyType(), m.ItemType(), other.ItemType()}, nil
+	return nil, badArg("map_zip_with", 1, "a map with keys of type "+datatype.Name(m.KeyType()), args[1].Type)
 }
 
 func bindMapZipWith(args []Arg) (Bound, error) {
@@ -229,7 +228,8 @@ func bindMapZipWith(args []Arg) (Bound, error) {
 	}
 	l := args[2].Lambda
 	t := datatype.Map(l.Params[0], args[2].Type).(*arrow.MapType)
-	return Bound{Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+	casts := []arrow.DataType{datatype.Map(l.Params[0], l.Params[1]), datatype.Map(l.Params[0], l.Params[2])}
+	return Bound{Casts: casts, Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		a, b := args[0].Array.(*array.Map), args[1].Array.(*array.Map)
 		strict := strictValidity(c.Mem, n, args[:2]...)
 		defer strict.release()

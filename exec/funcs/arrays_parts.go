@@ -1,6 +1,7 @@
 package funcs
 
 import (
+	"math/rand/v2"
 	"slices"
 	"strings"
 
@@ -31,10 +32,16 @@ var arrayParts = []Scalar{
 	}},
 	{Name: "slice", Doc: "slice(a, start, n): n elements of a, beginning at position start (counted from 1, or from the end if negative); slice(array(1, 2, 3), -2, 2)[0] is 2", Bind: bindSlice},
 	{Name: "trim_array", Doc: "trim_array(a, n): a without its last n elements; size(trim_array(array(1, 2, 3), 1)) is 2", Bind: bindTrimArray},
+	{Name: "array_first", Bind: bindEnd("array_first", 1),
+		Doc: "array_first(a): the first element, or NULL if a is empty; array_first(array(7, 8)) is 7"},
+	{Name: "array_last", Bind: bindEnd("array_last", -1),
+		Doc: "array_last(a): the last element, or NULL if a is empty; array_last(array(7, 8)) is 8"},
+	{Name: "shuffle", Volatile: true, Bind: bindShuffle,
+		Doc: "shuffle(a): the elements in random order; size(shuffle(array(1, 2))) is 2"},
 	{Name: "arrays_overlap", Doc: "arrays_overlap(a, b): whether a and b have an element in common; arrays_overlap(array(1, 2), array(2)) is true", Bind: bindOverlap},
 	{Name: "map_entries", Doc: "map_entries(m): an array of the entries of m, each a struct of key and value; size(map_entries(map('a', 1))) is 1", Bind: bindMapEntries},
 	strict("split_to_map", "split_to_map(s, between, within): parses s into a map. The delimiter between separates the entries, and the delimiter within separates each key from its value; split_to_map('a=1&b=2', '&', '=')['b'] is '2'",
-		datatype.Map(datatype.String, datatype.String), splitToMap, onlyText, onlyText, onlyText),
+		datatype.Map(datatype.String, datatype.String), splitToPairs("split_to_map", true), onlyText, onlyText, onlyText),
 }
 
 // bindListOf binds a function of one array. pick selects or reorders the elements.
@@ -90,6 +97,36 @@ func bindRange(name string, args []Arg, numbers int, part func(size int64, arg f
 		}
 		return out, nil
 	}}, nil
+}
+
+// bindEnd binds a function that is element_at for a fixed position.
+func bindEnd(name string, position int64) bindFunc {
+	return func(args []Arg) (Bound, error) {
+		if err := wantArgs(name, args, 1, 1); err != nil {
+			return Bound{}, err
+		}
+		t, err := elementType(name, args, 0)
+		return Bound{Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+			index := fixedArray(c.Mem, datatype.BigInt, []int64{position}, nil)
+			defer index.Release()
+			return listElement(t, true)(c, []Vec{args[0], {Array: index, Const: true}}, n)
+		}}, err
+	}
+}
+
+func bindShuffle(args []Arg) (Bound, error) {
+	shuffled := func(take []int32, offset func(int) (int, int), i int) []int32 {
+		from, to := offset(i)
+		for j := from; j < to; j++ {
+			take = append(take, int32(j))
+		}
+		own := take[len(take)-(to-from):]
+		rand.Shuffle(len(own), func(a, b int) { own[a], own[b] = own[b], own[a] })
+		return take
+	}
+	return bindListOf("shuffle", args, func(arrow.Array) func([]int32, func(int) (int, int), int) []int32 {
+		return shuffled
+	})
 }
 
 func bindSlice(args []Arg) (Bound, error) {
@@ -163,26 +200,6 @@ func bindMapEntries(args []Arg) (Bound, error) {
 			return take
 		}), nil
 	}}, nil
-}
-
-func splitToMap(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-	s, between, within := stringsOf(args[0]), stringsOf(args[1]), stringsOf(args[2])
-	var places keyPlaces
-	return textMapRows(c, args, n, func(keys, values *textItems, i int) (bool, error) {
-		places.reset()
-		for pair := range strings.SplitSeq(s.at(i), between.at(i)) {
-			if pair == "" {
-				continue
-			}
-			key, value, ok := strings.Cut(pair, within.at(i))
-			if _, isNew := places.add(key); !ok || !isNew {
-				return false, diag.Errorf(diag.BadValue, "split_to_map: %q is not a key-value pair, or repeats a key", pair)
-			}
-			keys.add(key)
-			values.add(value)
-		}
-		return true, nil
-	})
 }
 
 // sortElements is the internal function that implements ORDER BY inside an aggregate. It sorts an array of structs by all fields but the first, and

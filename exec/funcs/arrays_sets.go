@@ -1,6 +1,8 @@
 package funcs
 
 import (
+	"slices"
+
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -13,8 +15,9 @@ func keepFirst(bool) bool      { return true }
 func keepAbsent(in bool) bool  { return !in }
 func keepPresent(in bool) bool { return in }
 
-// bindArraySet binds a function that returns some elements of its first array, without duplicates.
-func bindArraySet(name string, count int, keep func(inSecond bool) bool) func([]Arg) (Bound, error) {
+// bindArraySet binds a function that returns some elements of its first array, without duplicates. With byLonger, they
+// have the order of the second array if that is longer, as in Trino's array_intersect.
+func bindArraySet(name string, count int, keep func(inSecond bool) bool, byLonger bool) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, count, count); err != nil {
 			return Bound{}, err
@@ -24,7 +27,9 @@ func bindArraySet(name string, count int, keep func(inSecond bool) bool) func([]
 			values, offset := listOf(args[0].Array)
 			others, otherOffset := listOf(args[count-1].Array)
 			seen, second := newValueSet(values, others), newValueSet(others, values)
+			placeInSecond := func(j int32) int { return second.places.find(seen.keys.at(int(j))) }
 			return takeLists(c, t, args, n, values, func(take []int32, i int) []int32 {
+				base := len(take)
 				seen.reset()
 				if count == 2 && (!args[1].Const || len(second.places.keys) == 0) {
 					second.fill(otherOffset(args[1].At(i)))
@@ -37,6 +42,9 @@ func bindArraySet(name string, count int, keep func(inSecond bool) bool) func([]
 					if _, isNew := seen.places.add(key); isNew {
 						take = append(take, int32(j))
 					}
+				}
+				if byLonger && len(take) > base+1 && sizeAt(args[1], i) > sizeAt(args[0], i) {
+					slices.SortFunc(take[base:], func(a, b int32) int { return placeInSecond(a) - placeInSecond(b) })
 				}
 				return take
 			}), nil

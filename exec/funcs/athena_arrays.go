@@ -17,9 +17,6 @@ func bindMapOfArrays(args []Arg) (Bound, error) {
 		return bindMap(args)
 	}
 	key, value := args[0].Type.(*arrow.ListType).Elem(), args[1].Type.(*arrow.ListType).Elem()
-	if datatype.IsNested(key) {
-		return Bound{}, badArg("map", 0, "an array of primitive keys", args[0].Type)
-	}
 	t := datatype.Map(key, value).(*arrow.MapType)
 	return Bound{Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		keys, keyOffset := listOf(args[0].Array)
@@ -76,7 +73,7 @@ func bindRepeatArray(args []Arg) (Bound, error) {
 	if err := wantArgs("repeat", args, 2, 2); err != nil {
 		return Bound{}, err
 	}
-	if !datatype.IsInteger(args[1].Type) {
+	if !datatype.IsInteger(args[1].Type) && !isVoid(args[1].Type) {
 		return Bound{}, badArg("repeat", 1, "an integer", args[1].Type)
 	}
 	t := datatype.Array(args[0].Type)
@@ -87,6 +84,9 @@ func bindRepeatArray(args []Arg) (Bound, error) {
 		for i := range n {
 			if valid[i] = !args[1].Null(i); valid[i] {
 				k := count.at(i)
+				if k < 0 {
+					return nil, diag.Errorf(diag.BadValue, "the count of repeat must be at least 0, not %d", k)
+				}
 				if k > maxSequence || len(take) > 1<<28 {
 					return nil, diag.Errorf(diag.Limit, "repeat would produce more than %d elements", maxSequence)
 				}
@@ -102,22 +102,25 @@ func bindRepeatArray(args []Arg) (Bound, error) {
 
 // bindConcatArrays binds a || b, which concatenates strings or arrays. For arrays, one operand can be a single element.
 func bindConcatArrays(args []Arg) (Bound, error) {
-	at := slices.IndexFunc(args, func(a Arg) bool { return a.Type.ID() == arrow.LIST })
-	if at < 0 {
+	if !slices.ContainsFunc(args, func(a Arg) bool { return a.Type.ID() == arrow.LIST }) {
 		if len(args) < 2 {
 			return Bound{}, wantArgs("concat", args, 2, -1)
 		}
 		return hiveScalar("concat").Bind(args)
 	}
-	elem := args[at].Type.(*arrow.ListType).Elem()
-	for _, a := range args[at:] { // the first array can be an element of a later one
-		if l, ok := a.Type.(*arrow.ListType); ok && datatype.Equal(l.Elem(), args[at].Type) {
-			elem = l.Elem()
-		}
+	deepest := 0
+	for _, a := range args {
+		depth, _ := arrayDepth(a.Type)
+		deepest = max(deepest, depth)
 	}
+	isElement := func(a Arg) bool {
+		depth, inner := arrayDepth(a.Type)
+		return depth < deepest && !isVoid(inner)
+	}
+	elem := datatype.Void
 	for i, a := range args {
 		t := a.Type
-		if l, ok := t.(*arrow.ListType); ok && !datatype.Equal(t, elem) {
+		if l, ok := t.(*arrow.ListType); ok && !isElement(a) {
 			t = l.Elem()
 		}
 		common, err := commonBranch(elem, t)
@@ -127,9 +130,17 @@ func bindConcatArrays(args []Arg) (Bound, error) {
 		elem = common
 	}
 	list := datatype.Array(elem)
+	if first := slices.IndexFunc(args, func(a Arg) bool { return !isElement(a) }); first > 0 {
+		// The fields of rows have the names that they have in the array.
+		var err error
+		if list, err = commonBranch(args[first].Type, list); err != nil {
+			return Bound{}, err
+		}
+		elem = list.(*arrow.ListType).Elem()
+	}
 	casts := make([]arrow.DataType, len(args))
 	for i, a := range args {
-		if casts[i] = elem; a.Type.ID() == arrow.LIST && !datatype.Equal(a.Type, elem) || isVoid(a.Type) {
+		if casts[i] = elem; !isElement(a) {
 			casts[i] = list
 		}
 	}
@@ -144,7 +155,7 @@ func bindConcatArrays(args []Arg) (Bound, error) {
 		var refs []vec.Ref
 		ends, valid := make([]int32, n), make([]bool, n)
 		for i := range n {
-			valid[i] = !slices.ContainsFunc(args, func(a Vec) bool { return a.DataType().ID() == arrow.LIST && a.Null(i) })
+			valid[i] = !slices.ContainsFunc(args, func(a Vec) bool { return a.Null(i) })
 			for k, a := range args {
 				from, to := a.At(i), a.At(i)+1
 				if bounds[k] != nil {
@@ -158,6 +169,39 @@ func bindConcatArrays(args []Arg) (Bound, error) {
 		}
 		return listArray(c.Mem, list, ends, valid, vec.Interleave(c.Mem, elem, sources, refs)), nil
 	}}, nil
+}
+
+// arrayDepth returns how many arrays are nested in t, and the type of the elements of the innermost.
+func arrayDepth(t arrow.DataType) (depth int, inner arrow.DataType) {
+	for ; t.ID() == arrow.LIST; depth++ {
+		t = t.(*arrow.ListType).Elem()
+	}
+	return depth, t
+}
+
+// bindJoinAsCast binds array_join, which writes the elements as a cast to varchar does.
+func bindJoinAsCast(args []Arg) (Bound, error) {
+	b, err := bindArrayJoin(args)
+	if err != nil {
+		return b, err
+	}
+	if len(args) > 2 {
+		b.Kernel = nullForNulls(b.Kernel)
+	}
+	elem := args[0].Type.(*arrow.ListType).Elem()
+	if differs := datatype.IsFloating(elem) || isJSON(elem) || isTimestamp(elem) || isDayTime(elem); !differs {
+		return b, nil
+	}
+	cast, join := athenaCast(args[0].Type, datatype.Array(datatype.String)), b.Kernel
+	b.Kernel = func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		texts, err := castVec(c, cast, args[0], n)
+		if err != nil {
+			return nil, err
+		}
+		defer texts.Release()
+		return join(c, append([]Vec{texts}, args[1:]...), n)
+	}
+	return b, nil
 }
 
 // bindReverseArray binds reverse(x) of an array or a string.
@@ -178,48 +222,12 @@ func bindReverseArray(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// bindContainsOrNull binds contains(a, x). The result is NULL if x is not found and the array has a NULL.
-func bindContainsOrNull(args []Arg) (Bound, error) {
-	if len(args) == 2 && isAddress(args[1].Type) && datatype.IsText(args[0].Type) {
-		return bindContainsAddress(args)
-	}
-	b, err := hiveScalar("contains").Bind(args)
-	if err != nil || args[0].Type.ID() != arrow.LIST {
-		return b, err
-	}
-	k := b.Kernel
-	b.Kernel = func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		found, err := k(c, args, n)
-		if err != nil {
-			return nil, err
-		}
-		defer found.Release()
-		yes := found.(*array.Boolean)
-		values, offset := listOf(args[0].Array)
-		o := newBools(c, n, args...)
-		for i := range n {
-			if o.null(i) {
-				continue
-			}
-			if yes.IsValid(i) && yes.Value(i) {
-				o.set(i)
-				continue
-			}
-			for j, to := offset(args[0].At(i)); j < to; j++ {
-				if values.IsNull(j) {
-					o.setNull(i)
-					break
-				}
-			}
-		}
-		return o.finish(), nil
-	}
-	return b, nil
-}
-
 // hasNullElement returns a function that reports whether the list in row i of args[0] contains a NULL.
 func hasNullElement(args []Vec) func(i int) bool {
 	values, offset := listOf(args[0].Array)
+	if values.NullN() == 0 {
+		return func(int) bool { return false }
+	}
 	return func(i int) bool {
 		from, to := offset(args[0].At(i))
 		for j := from; j < to; j++ {

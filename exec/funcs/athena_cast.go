@@ -52,11 +52,15 @@ func athenaCast(from, to arrow.DataType) Kernel {
 	case isVoid(from):
 		return nullKernel(to)
 	case isJSON(to):
-		return toJSON(datatype.JSON)
+		return castToJSON
 	case isJSON(from), datatype.IsText(from) && datatype.IsNested(to):
 		return FromJSON(to)
 	case datatype.IsNested(from) && datatype.IsNested(to):
-		return castParts(from, to, athenaCast)
+		k = castParts(from, to, athenaCast)
+		if k != nil && to.ID() == arrow.MAP {
+			return keepingEntries("the cast", k)
+		}
+		return k
 	case datatype.IsText(from):
 		k = textTo(to)
 	case datatype.IsText(to):

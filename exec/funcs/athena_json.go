@@ -28,10 +28,23 @@ var athenaJSON = []Scalar{
 	}), onlyText)},
 	{Name: "json_array_get", Bind: strictBind(datatype.JSON, jsonElement, onlyText, whole)},
 	{Name: "json_array_contains", Bind: bindJSONContains},
-	{Name: "is_json_scalar", Bind: strictBind(datatype.Bool, textToBool(func(b []byte) (yes, ok bool) {
-		v, ok := jsonPlace(nil).find(b)
-		return ok && b[v.from] != '{' && b[v.from] != '[', ok
-	}), onlyText)},
+	{Name: "is_json_scalar",
+		Bind: failingBind("%[1]q is not JSON", strictBind(datatype.Bool, textToBool(isJSONScalar), onlyText))},
+	{Name: "json_format", Bind: func(args []Arg) (Bound, error) {
+		if len(args) == 1 && isJSON(args[0].Type) { // parsing it again would round decimals
+			return Bound{Type: datatype.String, Kernel: relabelKernel(datatype.String)}, nil
+		}
+		return bindJSONFormat(args)
+	}},
+}
+
+// isJSONScalar reports whether doc is neither an object nor an array. ok is false if it is not JSON.
+func isJSONScalar(doc []byte) (yes, ok bool) {
+	v, ok := jsonPlace(nil).find(doc)
+	if !ok || len(bytes.TrimSpace(doc[v.to:])) > 0 {
+		return false, false
+	}
+	return doc[v.from] != '{' && doc[v.from] != '[', true
 }
 
 // jsonPlace is a parsed json_extract path: a sequence of member names and zero-based array indexes.
@@ -277,7 +290,7 @@ func jsonElement(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		if !ok {
 			return dst, false
 		}
-		if doc[v.from] == '"' {
+		if kind := doc[v.from]; kind != '{' && kind != '[' {
 			return scalarAsWritten(dst, doc[v.from:v.to])
 		}
 		return w.value(dst, doc, v), true
@@ -293,17 +306,17 @@ func bindJSONContains(args []Arg) (Bound, error) {
 	if datatype.IsNested(x) {
 		return Bound{}, badArg("json_array_contains", 1, "a string, number or boolean", x)
 	}
-	text := datatype.IsText(x)
+	text, integer := datatype.IsText(x), datatype.IsInteger(x)
 	same := func(v, want []byte) bool {
 		if v[0] == '"' || text {
 			return v[0] == '"' && text && keyIs(v[1:len(v)-1], slices.Contains(v, '\\'), string(want))
 		}
-		if bytes.Equal(v, want) {
-			return true
+		if integer || x.ID() == arrow.BOOL {
+			return bytes.Equal(v, want) || string(v) == "-0" && string(want) == "0"
 		}
 		a, okA := datatype.ParseDouble(v)
 		b, okB := datatype.ParseDouble(want)
-		return okA && okB && a == b
+		return okA && okB && a == b && hasFraction(v) // 1 is not 1.0
 	}
 	return Bound{Casts: []arrow.DataType{datatype.String, nil}, Type: datatype.Bool, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newBools(c, n, args...)
@@ -320,10 +333,10 @@ func bindJSONContains(args []Arg) (Bound, error) {
 				return true
 			})
 			switch {
-			case !ok:
-				o.setNull(i)
 			case found:
 				o.set(i)
+			case !ok:
+				o.setNull(i)
 			}
 		}
 		return o.finish(), nil

@@ -94,8 +94,11 @@ func shiftedType(t, interval arrow.DataType) arrow.DataType {
 }
 
 // WithRoomFor widens the fractional-second precision of t, including in nested types, so that values of type v can be cast to the result without
-// rounding.
+// rounding. The parts of t that have no type yet, such as the elements of ARRAY[], take that of v.
 func WithRoomFor(t, v arrow.DataType) arrow.DataType {
+	if isVoid(t) {
+		return v
+	}
 	if datatype.Equal(t, v) {
 		return t
 	}

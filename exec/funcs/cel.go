@@ -120,7 +120,7 @@ func bindCEL(args []Arg) (Bound, error) {
 			return Bound{}, diag.Errorf(diag.Type, "cel takes a constant string as argument %d", i+1)
 		}
 	}
-	returns, err := datatype.Parse(text[1])
+	returns, err := datatype.ParseStored(text[1])
 	if err != nil {
 		return Bound{}, diag.Errorf(diag.Type, "cel takes a type as argument 2: %w", err)
 	}

@@ -39,6 +39,12 @@ func bindArray(args []Arg) (Bound, error) {
 	}}, nil
 }
 
+// Empty returns one array or map of type t without elements.
+func Empty(t arrow.DataType) arrow.Array {
+	mem := memory.DefaultAllocator
+	return listArray(mem, t, []int32{0}, allValid(1), datatype.Nulls(mem, t.(arrow.ListLikeType).Elem(), 0))
+}
+
 // zipped interleaves the values of args into one Arrow array: all arguments of row 0, then all arguments of row 1, and so on.
 func zipped(mem memory.Allocator, t arrow.DataType, args []Vec, n int) arrow.Array {
 	arrays, refs := make([]arrow.Array, len(args)), make([]vec.Ref, n*len(args))
@@ -166,6 +172,13 @@ func bindIndex(args []Arg) (Bound, error) {
 	if err := wantArgs("index", args, 2, 2); err != nil {
 		return Bound{}, err
 	}
+	if m, ok := args[0].Type.(*arrow.MapType); ok { // Hive converts only the key, even with a loss
+		key := WithRoomFor(m.KeyType(), args[1].Type)
+		if !CanImplicit(args[1].Type, key) {
+			return Bound{}, badKey("[ ]", m, args[1].Type)
+		}
+		args = []Arg{args[0], {Type: key}}
+	}
 	return indexBy("[ ]", args)
 }
 
@@ -174,10 +187,14 @@ func indexBy(name string, args []Arg) (Bound, error) {
 	key := args[1].Type
 	switch t := args[0].Type.(type) {
 	case *arrow.MapType:
-		if !CanImplicit(key, t.KeyType()) {
-			return Bound{}, diag.Errorf(diag.Type, "%s: the key of %s cannot be looked up by %s", name, datatype.Name(t), datatype.Name(key))
+		common, ok := searchType(t.KeyType(), args[1])
+		if !ok {
+			common, ok = t.KeyType(), CanImplicit(key, t.KeyType())
 		}
-		casts := []arrow.DataType{nil, WithRoomFor(t.KeyType(), key)}
+		if !ok {
+			return Bound{}, badKey(name, t, key)
+		}
+		casts := []arrow.DataType{nil, common}
 		if !datatype.Equal(casts[1], t.KeyType()) {
 			casts[0] = datatype.Map(casts[1], t.ItemType())
 		}
@@ -192,6 +209,11 @@ func indexBy(name string, args []Arg) (Bound, error) {
 		return Bound{Type: datatype.Void, Kernel: nullKernel(datatype.Void)}, nil
 	}
 	return Bound{}, diag.Errorf(diag.Type, "%s takes an array or a map, not %s", name, datatype.Name(args[0].Type))
+}
+
+func badKey(name string, m, key arrow.DataType) error {
+	return diag.Errorf(diag.Type, "%s: the key of %s cannot be looked up by %s",
+		name, datatype.Name(m), datatype.Name(key))
 }
 
 // listElement returns the kernel that selects element i of a list. Indexes start at 0. If natural is set, they start at 1, and a negative index counts
@@ -329,6 +351,12 @@ func bindSize(args []Arg) (Bound, error) {
 	}}, nil
 }
 
+// sizeAt returns the number of elements of the array or map in row i, which is not NULL.
+func sizeAt(v Vec, i int) int32 {
+	offsets := offsetsOf(v.Array)
+	return offsets[v.At(i)+1] - offsets[v.At(i)]
+}
+
 func bindMapPart(name string, part int) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 1, 1); err != nil {
@@ -365,39 +393,4 @@ func takeLists(c *Ctx, t arrow.DataType, args []Vec, n int, values arrow.Array, 
 		ends[i] = int32(len(take))
 	}
 	return listArray(c.Mem, t, ends, valid, takeElements(c.Mem, values, take))
-}
-
-func bindMapFromEntries(args []Arg) (Bound, error) {
-	if err := wantArgs("map_from_entries", args, 1, 1); err != nil {
-		return Bound{}, err
-	}
-	l, ok := args[0].Type.(*arrow.ListType)
-	var s *arrow.StructType
-	if ok {
-		s, ok = l.Elem().(*arrow.StructType)
-	}
-	if !ok || len(s.Fields()) != 2 || datatype.IsNested(s.Field(0).Type) {
-		return Bound{}, badArg("map_from_entries", 0, "an array of structs of a primitive key and a value", args[0].Type)
-	}
-	t := datatype.Map(s.Field(0).Type, s.Field(1).Type).(*arrow.MapType)
-	return Bound{Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		list := spreadConst(c.Mem, args[0], n).(*array.List)
-		defer list.Release()
-		entries := list.ListValues().(*array.Struct)
-		pairs := takeLists(c, args[0].DataType(), []Vec{{Array: list}}, n, entries, func(take []int32, i int) []int32 {
-			from, to := list.ValueOffsets(i)
-			for j := from; j < to; j++ {
-				take = append(take, int32(j))
-			}
-			return take
-		}).(*array.List)
-		defer pairs.Release()
-		ends, valid := make([]int32, n), make([]bool, n)
-		for i := range n {
-			_, to := pairs.ValueOffsets(i)
-			ends[i], valid[i] = int32(to), pairs.IsValid(i)
-		}
-		flat := pairs.ListValues().(*array.Struct)
-		return uniqueMap(c.Mem, t, ends, valid, flat.Field(0), flat.Field(1)), nil
-	}}, nil
 }

@@ -44,6 +44,33 @@ func bindCompareParts(args []Arg) (Bound, error) {
 	}}, nil
 }
 
+// bindExtremeOfParts binds greatest (sign 1) or least of arrays or structs. As with <, the result is NULL if it
+// depends on a nested NULL.
+func bindExtremeOfParts(name string, sign int, args []Arg) (Bound, error) {
+	t, err := commonArgs(name, args, 0, commonElement)
+	if err != nil {
+		return Bound{}, err
+	}
+	if !hasOrder(t) {
+		return Bound{}, diag.Errorf(diag.Type, "%s cannot compare values of type %s", name, datatype.Name(t))
+	}
+	return Bound{Casts: castsTo(t, len(args)), Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		return choose(c, t, args, n, func(i int) int {
+			best := 0
+			for k := 1; k < len(args); k++ {
+				order, known := compareParts(args[k].Array, args[k].At(i), args[best].Array, args[best].At(i))
+				if !known {
+					return -1
+				}
+				if sign*order > 0 {
+					best = k
+				}
+			}
+			return best
+		}), nil
+	}}, nil
+}
+
 // hasOrder reports whether values of type t can be ordered, that is, t contains neither maps nor unions.
 func hasOrder(t arrow.DataType) bool {
 	switch t := t.(type) {

@@ -1,6 +1,8 @@
 package funcs
 
 import (
+	"slices"
+
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
@@ -197,6 +199,9 @@ func bindExtremeOf(name string, sign int) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if err := wantArgs(name, args, 1, -1); err != nil {
 			return Bound{}, err
+		}
+		if len(args) > 1 && slices.ContainsFunc(typesOf(args), datatype.IsNested) {
+			return bindExtremeOfParts(name, sign, args)
 		}
 		t, err := commonArgs(name, args, 0, func(a, b arrow.DataType) (arrow.DataType, error) {
 			t, err := compareType(name, a, b)

@@ -45,6 +45,9 @@ func FromJSON(t arrow.DataType) Kernel { return readJSON(t, true, false) }
 // readJSON parses JSON text as type t. If trino is set, text that is not JSON or does not fit the type is an error. If parse is set, the text is read as
 // if it had gone through json_parse, which sorts members and allows no text after the value.
 func readJSON(t arrow.DataType, trino, parse bool) Kernel {
+	if asWritten := withTextKeys(t); trino && !datatype.Equal(asWritten, t) {
+		return then(readJSON(asWritten, trino, parse), athenaCast(asWritten, t)) // "1" and "01" must not both become keys
+	}
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		docs := bytesOf(args[0])
 		b := datatype.NewBuilder(c.Mem, t)
@@ -76,6 +79,18 @@ func readJSON(t arrow.DataType, trino, parse bool) Kernel {
 		}
 		return datatype.Finish(b, t), nil
 	}
+}
+
+// withTextKeys returns t with strings in place of the numbers and booleans that are keys of maps.
+func withTextKeys(t arrow.DataType) arrow.DataType {
+	if m, ok := t.(*arrow.MapType); ok && (datatype.IsNumeric(m.KeyType()) || m.KeyType().ID() == arrow.BOOL) {
+		t = datatype.Map(datatype.String, m.ItemType())
+	}
+	each := func(part, _ arrow.DataType) (arrow.DataType, error) { return withTextKeys(part), nil }
+	if nested, _ := commonNested(t, t, each); nested != nil {
+		return nested
+	}
+	return t
 }
 
 // jsonColumn is an array builder together with the type information that a jsonReader needs.
@@ -142,7 +157,7 @@ func (r *jsonReader) read(c *jsonColumn, k int32) {
 			return
 		}
 	default:
-		if kind != 'n' && r.scalar(c, k, kind) {
+		if isValue := kind != 'n' || r.trino && c.json; isValue && r.scalar(c, k, kind) {
 			return
 		}
 	}
@@ -198,28 +213,35 @@ func (r *jsonReader) pairs(c *jsonColumn, k int32) {
 	for at, end := base, len(r.members); at < end; at++ {
 		if m := r.members[at]; appendParsed(c.parts[0].b, c.parts[0].t, r.name(m)) {
 			r.read(&c.parts[1], m.value)
+		} else {
+			r.misfit = true
 		}
 	}
 	r.members = r.members[:base]
 }
 
-// scalar appends the non-null JSON node k to c, whose type is not nested. kind is the first byte of the node. It returns false if the value does not fit
+// scalar appends the JSON node k to c, whose type is not nested. kind is the first byte of the node. It returns false if the value does not fit
 // the type.
 func (r *jsonReader) scalar(c *jsonColumn, k int32, kind byte) bool {
+	isNumber, isTruth := kind == '-' || kind-'0' <= 9, kind == 't' || kind == 'f'
 	if v := r.tree.text(k); kind == '"' && !(r.trino && c.json) {
 		r.text = appendUnescaped(r.text[:0], v[1:len(v)-1])
 	} else if r.trino && !c.json && (kind == '{' || kind == '[') {
 		return false
+	} else if isNumber && r.trino && !r.sorted && datatype.IsDecimal(c.t) { // only json_parse rounds to a double
+		r.text = append(r.text[:0], v...)
+	} else if isNumber && !c.json {
+		r.text = appendJSONScalar(r.text[:0], v)
 	} else {
 		r.text = r.node(r.text[:0], k)
 	}
 	switch {
-	case !r.trino:
+	case !r.trino, c.json:
 	case c.integer && kind == '"':
 		if _, err := strconv.ParseInt(asString(r.text), 10, 64); err != nil {
 			return false
 		}
-	case c.integer && (kind == 't' || kind == 'f'):
+	case isTruth && datatype.IsNumeric(c.t):
 		r.text = append(r.text[:0], '0'+bit(kind == 't'))
 	case c.integer && hasFraction(r.text):
 		x, ok := datatype.ParseDouble(r.text)
@@ -227,6 +249,15 @@ func (r *jsonReader) scalar(c *jsonColumn, k int32, kind byte) bool {
 			return false
 		}
 		r.text = strconv.AppendInt(r.text[:0], int64(x), 10)
+	case isNumber && datatype.IsText(c.t) && hasFraction(r.text):
+		x, _ := datatype.ParseDouble(r.text)
+		r.text = appendExponent(r.text[:0], x, 64)
+	case isNumber && c.t.ID() == arrow.BOOL:
+		x, _ := datatype.ParseDouble(r.text)
+		if math.IsInf(x, 0) {
+			return false
+		}
+		r.text = strconv.AppendBool(r.text[:0], x != 0)
 	case c.t.ID() == arrow.BOOL:
 		yes, ok := parseTruth(r.text)
 		if !ok {

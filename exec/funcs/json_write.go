@@ -45,7 +45,12 @@ func (w *jsonWriter) leaf(dst, b []byte) []byte {
 	if b[0] == '"' {
 		return w.quoted(dst, b[1:len(b)-1])
 	}
-	return appendJSONScalar(dst, b)
+	start := len(dst)
+	dst = appendJSONScalar(dst, b)
+	if infinite := dst[len(dst)-1] == 'y'; infinite { // JSON has no such number
+		return append(slices.Insert(dst, start, '"'), '"')
+	}
+	return dst
 }
 
 // node appends node k of the tree.

@@ -18,11 +18,15 @@ func stateType(args []Arg) (arrow.DataType, error) {
 			return nil, diag.Errorf(diag.Type, "reduce takes a lambda that returns %s, the type of its initial value, not %s", datatype.Name(args[1].Type), datatype.Name(args[2].Type))
 		}
 	}
-	if d, ok := t.(*arrow.Decimal128Type); ok {
-		// A sum of decimals gains a digit with each element.
-		return datatype.Decimal(38, int(d.Scale)), nil
+	if datatype.IsNested(t) && datatype.Equal(t, args[1].Type) {
+		return t, nil
 	}
-	return t, nil
+	return datatype.MapLeaves(t, func(t arrow.DataType) arrow.DataType {
+		if d, ok := t.(*arrow.Decimal128Type); ok { // a sum of decimals gains a digit with each element
+			return datatype.Decimal(datatype.MaxPrecision, int(d.Scale))
+		}
+		return t
+	}), nil
 }
 
 func reduceParams(args []Arg, i, _ int) ([]arrow.DataType, error) {
@@ -115,26 +119,23 @@ func (r reducer) kernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		}
 		states, rows = append(states, out), next
 	}
-	last := vec.Interleave(c.Mem, r.state, states, final)
-	out := last
+	// The result for a NULL array is NULL, and the last lambda must not fail on its initial value.
+	keep, rows := make([]int32, n), rows[:0]
+	for i, valid := range x.valid {
+		keep[i] = -1
+		if valid {
+			keep[i], final[len(rows)] = int32(len(rows)), final[i]
+			rows = append(rows, int32(i))
+		}
+	}
+	out := vec.Interleave(c.Mem, r.state, states, final[:len(rows)])
 	if r.result != nil {
 		var err error
-		all := make([]int32, n)
-		for i := range all {
-			all[i] = int32(i)
-		}
-		if out, err = r.result.eval(c, []Vec{{Array: last}}, captures, all); err != nil {
+		if out, err = r.result.eval(c, []Vec{{Array: out}}, captures, rows); err != nil {
 			return nil, err
 		}
 	}
 	defer out.Release()
-	// The result for a NULL array is NULL, regardless of the initial value.
-	keep := make([]int32, n)
-	for i := range keep {
-		if keep[i] = int32(i); !x.valid[i] {
-			keep[i] = -1
-		}
-	}
 	return vec.Take(c.Mem, out, keep), nil
 }
 
@@ -183,9 +184,7 @@ func bindMapTransform(name string, part int) func([]Arg) (Bound, error) {
 		}
 		l, m := args[1].Lambda, args[0].Type.(*arrow.MapType)
 		types := []arrow.DataType{m.KeyType(), m.ItemType()}
-		if types[part] = args[1].Type; part == 0 && (datatype.IsNested(types[0]) || isVoid(types[0])) {
-			return Bound{}, diag.Errorf(diag.Type, "%s takes a lambda that returns a primitive key, not %s", name, datatype.Name(types[0]))
-		}
+		types[part] = args[1].Type
 		t := datatype.Map(types[0], types[1]).(*arrow.MapType)
 		return Bound{Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 			m := args[0].Array.(*array.Map)

@@ -37,7 +37,7 @@ func hiveFamilies() []family[Scalar] {
 		{"Strings", slices.Concat(stringFuncs, byteTexts, byteCodes, textCodes, textSearch, textChecks, fileLookups, formatting, sentenceFuncs, masks)},
 		{"Patterns", regexes},
 		{"JSON and XML", slices.Concat(jsonText, xpaths)},
-		{"Arrays, maps, structs", slices.Concat(containers, unions, arrays, arrayParts, arrayOrders)},
+		{"Arrays, maps, structs", slices.Concat(containers, unions, arrays, arrayParts, arrayOrders, mapMakers)},
 		{"With lambdas", lambdas},
 		{"URLs and addresses", slices.Concat(urls, networks, enrichment)},
 		{"Log lines and units", slices.Concat(logLines, units)},

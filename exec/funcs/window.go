@@ -196,13 +196,10 @@ func bindShift(name string, args []Arg, sign int) (WindowBound, error) {
 		b.Part.Ahead = int(by)
 	}
 	if len(args) == 3 {
-		if isVoid(b.Type) {
-			b.Type, b.Casts[0] = args[2].Type, args[2].Type
-		}
+		b.Type = WithRoomFor(b.Type, args[2].Type)
 		if castKernel(args[2].Type, b.Type) == nil {
 			return WindowBound{}, badArg(name, 2, "a default of type "+datatype.Name(b.Type), args[2].Type)
 		}
-		b.Type = WithRoomFor(b.Type, args[2].Type)
 		b.Casts[0], b.Casts[2] = b.Type, b.Type
 	}
 	b.New = func(c *Ctx) WindowState {

@@ -84,11 +84,15 @@ type Name struct {
 type Star struct {
 	Pos
 	Table   []Ident      // the parts before .*, or empty
+	Row     Expr         // the expression before .* if it is not a name, or nil
 	Exclude []Ident      // columns that are left out
 	Replace []SelectItem // replacement expressions, each aliased to the column that it replaces
 	Rename  []SelectItem // columns, each aliased to its new name
 	Each    bool         // COLUMNS: the enclosing item is repeated for each column
 	Match   Expr         // of COLUMNS: a regular expression over names, or a lambda; nil: all
+	// A view stores the columns in place of the star, with these expressions as they were written in its dialect.
+	RowText     SourceText
+	ReplaceText []SourceText // of the expression of each item of Replace
 }
 
 // Param is a ? placeholder whose value is supplied by EXECUTE or by a client.

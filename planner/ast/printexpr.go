@@ -247,6 +247,11 @@ func (p *printer) star(e *Star) {
 	if e.Match != nil {
 		p.expr(e.Match, 0)
 	} else {
+		if e.Row != nil {
+			p.WriteByte('(')
+			p.expr(e.Row, 0)
+			p.WriteString(").")
+		}
 		for _, t := range e.Table {
 			p.ident(t)
 			p.WriteByte('.')

@@ -41,6 +41,7 @@ func eachPart(e Expr, g func(*Expr)) {
 	switch e := e.(type) {
 	case *Literal, *Name, *Param, *Exists, *Subquery:
 	case *Star:
+		g(&e.Row)
 		for i := range e.Replace {
 			g(&e.Replace[i].Expr)
 		}

@@ -75,6 +75,9 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	if e.Distinct || e.Filter != nil || len(e.OrderBy) > 0 || len(e.WithinGroup) > 0 || e.Nulls != ast.NullsUnsaid {
 		return nil, diag.At(e.Span(), diag.Syntax, "%s is not an aggregate: it cannot have DISTINCT, FILTER, ORDER BY or IGNORE NULLS", name)
 	}
+	if empty := p.b.emptyCollection(e); empty != nil {
+		return empty, nil
+	}
 	if scalar.Guards && len(e.Args) == 1 {
 		guarded := *e
 		guarded.Args = []ast.Expr{&ast.Lambda{Pos: e.Pos, Body: e.Args[0]}}
@@ -86,6 +89,9 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 		return nil, err
 	}
 	if err := p.b.translatePattern(name, args); err != nil {
+		return nil, err
+	}
+	if err := p.b.typeNulls(e.Name.Name(), args); err != nil {
 		return nil, err
 	}
 	if len(lambdas) > 0 {
@@ -158,18 +164,16 @@ func isComputed(e expr.Expr) bool { return len(expr.Children(e)) > 0 }
 
 // arguments binds the arguments of e. As in Hive, * and t.* expand to their columns. In named_struct(*), each column is preceded by its name.
 func (p *exprContext) arguments(e *ast.Call) ([]expr.Expr, error) {
-	if !e.Star {
-		return p.argumentList(e.Args)
+	args := e.Args
+	if e.Star {
+		args = []ast.Expr{&ast.Star{Pos: e.Pos}}
 	}
-	columns, err := p.starColumns(&ast.Star{Pos: e.Pos})
-	if err != nil || e.Name.Name() != "named_struct" {
-		return columns, err
+	if len(args) == 1 && e.Name.Name() == "named_struct" {
+		if star, ok := args[0].(*ast.Star); ok {
+			return p.starArguments(star, true)
+		}
 	}
-	var out []expr.Expr
-	for i, c := range p.scope.visible(nil) {
-		out = append(out, expr.String(c.Name), columns[i])
-	}
-	return out, nil
+	return p.argumentList(args)
 }
 
 func (p *exprContext) argumentList(list []ast.Expr) ([]expr.Expr, error) {

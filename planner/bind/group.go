@@ -144,20 +144,6 @@ func (p *exprContext) aggregateArgs(f *funcs.Aggregate, e *ast.Call) ([]expr.Exp
 	return args, nil
 }
 
-// starColumns returns the columns of * or t.* in an argument list.
-func (p *exprContext) starColumns(e *ast.Star) ([]expr.Expr, error) {
-	p.b.noteStar()
-	cols := p.scope.visible(e.Table)
-	if len(cols) == 0 && len(e.Table) > 0 {
-		return nil, p.scope.missingTable(e.Table)
-	}
-	out := make([]expr.Expr, len(cols))
-	for i, c := range cols {
-		out[i] = p.scope.read(c, e.Span())
-	}
-	return out, nil
-}
-
 // withinGroup rewrites percentile_cont(p) WITHIN GROUP (ORDER BY x) as percentile_cont(x, p), a form that Hive also accepts.
 func withinGroup(f *funcs.Aggregate, e *ast.Call, order, args []expr.Expr) ([]expr.Expr, error) {
 	if !isPercentile(f) {

@@ -24,7 +24,7 @@ func (s *block) list() error {
 		}
 		switch e := it.Expr.(type) {
 		case *ast.Star:
-			if err := s.star(e); err != nil {
+			if err := s.star(e, it); err != nil {
 				return err
 			}
 			continue
@@ -47,7 +47,7 @@ func (s *block) list() error {
 			}
 		}
 		if len(it.Aliases) > 0 {
-			return diag.At(spanOf(it.Aliases), diag.Syntax, "a list of aliases, AS (…), is allowed only after a table function")
+			return diag.At(spanOf(it.Aliases), diag.Syntax, "a list of aliases, AS (…), is allowed only after a table function or a star")
 		}
 		name := s.nameOf(it)
 		next := &item{e: it.Expr, alias: it.Alias.Name, name: name.Name, unit: string(it.Unit)}
@@ -97,6 +97,7 @@ func (s *block) bindItems() error {
 	for _, it := range s.items {
 		p := s.listPlace("the select list", s.windows)
 		p.warnQuotedName(it.e)
+		it.raw = cmp.Or(it.raw, it.early)
 		x, err := s.itemExpr(it, p)
 		if err != nil {
 			return err

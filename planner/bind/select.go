@@ -28,6 +28,7 @@ type block struct {
 type item struct {
 	e     ast.Expr  // nil for the columns of a star, for which raw is set
 	raw   expr.Expr // over the source rows and the columns of aggregates and window calls
+	early expr.Expr // e, if it was bound to expand a star; GROUP BY binds e by its own rules
 	name  string    // of the column
 	title string    // logical.Field.Title
 	table string    // the table of its column, or ""

@@ -1,65 +1,53 @@
 package bind
 
 import (
-	"slices"
 	"strings"
 
-	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// star adds the columns of * or t.* to the select list. If t is a struct column, it adds the struct's fields.
-func (s *block) star(e *ast.Star) error {
-	s.noteStar()
-	if cols := s.scope.visible(e.Table); len(cols) > 0 {
-		return s.changed(e, cols)
+// star adds the columns of e, the star in the select item it, to the select list.
+func (s *block) star(e *ast.Star, it *ast.SelectItem) error {
+	cols, err := s.listPlace("the select list", s.windows).expandStar(e)
+	if err != nil {
+		return err
 	}
-	if len(e.Table) == 0 {
+	if len(cols) == 0 && len(e.Table) == 0 {
 		return diag.At(e.Span(), diag.Syntax, "SELECT * needs FROM")
 	}
-	col, fields, ok, err := s.scope.resolve(e.Table)
-	if err != nil {
-		return err
+	if len(it.Aliases) == 0 {
+		s.columns(cols, e.Span())
+		return nil
 	}
-	if !ok {
-		return s.scope.missingTable(e.Table)
+	if len(it.Aliases) != len(cols) {
+		return diag.At(spanOf(it.Aliases), diag.Type, "%d aliases are given for %d columns", len(it.Aliases), len(cols))
 	}
-	x, err := fieldsOf(col, fields)
-	if err != nil {
-		return err
+	if len(e.Rename) > 0 {
+		return diag.At(spanOf(it.Aliases), diag.Syntax, "a star cannot have both RENAME and a list of aliases")
 	}
-	names, ok := structFields(x.Type())
-	if !ok {
-		return diag.At(e.Span(), diag.Type, "%s.* needs a table or a struct, not %s", text(e.Table), datatype.Name(x.Type()))
+	for i, alias := range it.Aliases {
+		cols[i].rename(alias)
 	}
-	written := make([]string, len(names))
-	for i, name := range names {
-		f, err := fieldsOf(x, []ast.Ident{{Pos: e.Pos, Name: name}})
-		if err != nil {
-			return err
-		}
-		s.items = append(s.items, &item{raw: f, name: name})
-		for _, part := range e.Table {
-			written[i] += ast.QuoteName(part.Name) + "."
-		}
-		written[i] += ast.QuoteName(name)
-	}
-	s.tell(e.Span(), written)
+	s.columns(cols, it.Span())
 	return nil
 }
 
-// columns adds cols, the expansion of a star or column pattern, to the select list. at is the source span of the star or pattern.
-func (s *block) columns(cols []column, at diag.Span) {
+// columns adds cols, the expansion of a star or column pattern, to the select list. at is the span that they replace.
+func (s *block) columns(cols []starColumn, at diag.Span) {
 	written := make([]string, len(cols))
 	for i, c := range cols {
-		s.items = append(s.items, &item{raw: s.scope.read(c, at), name: c.Name, title: c.Title, table: c.Qualifier})
-		if c.Qualifier != "" {
-			written[i] = ast.QuoteName(c.Qualifier) + "."
+		it := &item{name: c.name, title: c.title, table: c.table, raw: c.bound}
+		if c.computed {
+			it.e, it.raw, it.early = c.e, nil, c.bound
 		}
-		written[i] += ast.QuoteName(c.Name)
+		s.items = append(s.items, it)
+		written[i] = c.sql
+		if c.aliased {
+			written[i] += " as " + ast.QuoteName(c.name)
+		}
 	}
 	s.tell(at, written)
 }
@@ -96,123 +84,48 @@ func (s *block) regexColumns(e *ast.Name) error {
 	if len(found) == 0 {
 		return diag.At(e.Span(), diag.Unknown, "no column matches %q", last.Name)
 	}
-	s.columns(found, e.Span())
+	s.columns(s.scope.starOf(found, e.Pos), e.Span())
 	return nil
 }
 
-// changed adds cols, the expansion of the star e, to the select list after applying its EXCLUDE and REPLACE clauses.
-func (s *block) changed(e *ast.Star, cols []column) error {
-	known := make([]string, len(cols))
-	for i, c := range cols {
-		known[i] = c.Name
-	}
-	instead := map[string]*item{} // nil: the column is left out
-	add := func(name ast.Ident, it *item) error {
-		if !slices.Contains(known, name.Name) {
-			err := diag.At(name.Span(), diag.Unknown, "column %q is not among the columns of *", name.Name)
-			err.Hint = diag.DidYouMean(name.Name, known)
-			return err
-		}
-		if _, twice := instead[name.Name]; twice {
-			return diag.At(name.Span(), diag.Syntax, "column %q is named twice in the modifiers of *", name.Name)
-		}
-		instead[name.Name] = it
-		return nil
-	}
-	for _, name := range e.Exclude {
-		if err := add(name, nil); err != nil {
-			return err
-		}
-	}
-	for _, r := range e.Replace {
-		if err := add(r.Alias, &item{e: r.Expr, name: r.Alias.Name, title: r.Alias.Typed}); err != nil {
-			return err
-		}
-	}
-	for _, r := range e.Rename {
-		name, ok := r.Expr.(*ast.Name)
-		if !ok {
-			return diag.At(r.Span(), diag.Syntax, "RENAME expects column names, as in a AS b")
-		}
-		if err := add(name.Parts[len(name.Parts)-1], &item{e: name, name: r.Alias.Name, title: r.Alias.Typed}); err != nil {
-			return err
-		}
-	}
-	if len(instead) == 0 {
-		s.columns(cols, e.Span())
-		return nil
-	}
-	var written []string
-	for _, c := range cols {
-		it, other := instead[c.Name]
-		switch {
-		case !other:
-			it = &item{raw: s.scope.read(c, e.Span()), name: c.Name, title: c.Title, table: c.Qualifier}
-			written = append(written, ast.QuoteName(c.Name))
-			if c.Qualifier != "" {
-				written[len(written)-1] = ast.QuoteName(c.Qualifier) + "." + ast.QuoteName(c.Name)
-			}
-		case it == nil:
-			continue
-		default:
-			written = append(written, ast.Print(it.e)+" as "+ast.QuoteName(it.name))
-		}
-		s.items = append(s.items, it)
-	}
-	if len(written) == 0 {
-		return diag.At(e.Span(), diag.Syntax, "EXCLUDE cannot remove all columns")
-	}
-	s.tell(e.Span(), written)
-	return nil
-}
-
-// columnsIn returns the COLUMNS(…) in e, or nil.
-func columnsIn(e ast.Expr) *ast.Star {
-	var found *ast.Star
+// columnsIn returns each COLUMNS(…) in e, except those of subqueries.
+func columnsIn(e ast.Expr) (found []*ast.Star) {
 	ast.Walk(e, func(n ast.Node) bool {
-		if star, ok := n.(*ast.Star); ok && star.Each && found == nil {
-			found = star
+		if star, ok := n.(*ast.Star); ok && star.Each {
+			found = append(found, star)
 		}
-		return found == nil
+		_, isQuery := n.(*ast.Query)
+		return !isQuery
 	})
 	return found
 }
 
-// forColumns expands a select item that contains COLUMNS(…), adding one copy of the item for every matching column. The second argument is the
-// COLUMNS(…) expression.
-func (s *block) forColumns(it *ast.SelectItem, each *ast.Star) error {
-	s.noteStar()
-	cols := s.scope.visible(each.Table)
-	cols = slices.DeleteFunc(cols, func(c column) bool {
-		return slices.ContainsFunc(each.Exclude, func(id ast.Ident) bool { return id.Name == c.Name })
-	})
-	var err error
-	cols = slices.DeleteFunc(cols, func(c column) bool {
-		matches := true
-		if each.Match != nil && err == nil {
-			matches, err = s.matches(each.Match, c.Name)
+// forColumns expands a select item that contains COLUMNS(…), adding one copy of the item for every matching column.
+func (s *block) forColumns(it *ast.SelectItem, stars []*ast.Star) error {
+	for _, other := range stars[1:] {
+		if !ast.Equal(stars[0], other) {
+			return diag.At(other.Span(), diag.Syntax, "all COLUMNS(…) in a select item must be the same")
 		}
-		return !matches
-	})
+	}
+	if _, isStar := it.Expr.(*ast.Star); isStar && it.Expr != stars[0] {
+		return diag.At(stars[0].Span(), diag.Syntax, "COLUMNS(…) is not allowed inside a star")
+	}
+	if len(it.Aliases) > 0 {
+		return diag.At(spanOf(it.Aliases), diag.Syntax, "a list of aliases, AS (…), is not allowed after COLUMNS(…)")
+	}
+	cols, err := s.listPlace("the select list", s.windows).expandStar(stars[0])
 	if err != nil {
 		return err
 	}
-	if len(cols) == 0 {
-		return diag.At(each.Span(), diag.Unknown, "COLUMNS matches no column")
-	}
 	var written []string
 	for _, c := range cols {
-		name := &ast.Name{Pos: each.Pos, Parts: []ast.Ident{{Pos: each.Pos, Name: c.Name}}}
-		if c.Qualifier != "" {
-			name.Parts = append([]ast.Ident{{Pos: each.Pos, Name: c.Qualifier}}, name.Parts...)
-		}
 		e := ast.RewriteExpr(it.Expr, func(e ast.Expr) ast.Expr {
 			if star, ok := e.(*ast.Star); ok && star.Each {
-				return name
+				return c.e
 			}
 			return e
 		})
-		one := &item{e: e, name: c.Name, title: c.Title}
+		one := &item{e: e, name: c.name, title: c.title}
 		if it.Alias.Given() {
 			one.name, one.title, one.alias = it.Alias.Name, it.Alias.Typed, it.Alias.Name
 		}
@@ -221,27 +134,6 @@ func (s *block) forColumns(it *ast.SelectItem, each *ast.Star) error {
 	}
 	s.tell(it.Span(), written)
 	return nil
-}
-
-// matches reports whether the argument of COLUMNS, a regular expression or a lambda, selects the column called name.
-func (s *block) matches(match ast.Expr, name string) (bool, error) {
-	p := &exprContext{b: s.binder, clause: onlyConstants, scope: &scope{}}
-	var x expr.Expr
-	var err error
-	if l, ok := match.(*ast.Lambda); ok && len(l.Params) == 1 {
-		p.params = map[string]expr.Expr{l.Params[0].Name: expr.String(name)}
-		x, err = p.condition(l.Body)
-	} else if x, err = p.expr(match); err == nil {
-		x, err = expr.NewCall("rlike", []expr.Expr{expr.String(name), x}, match.Span())
-	}
-	if err != nil {
-		return false, err
-	}
-	lit, ok := s.constant(x)
-	if !ok {
-		return false, diag.At(match.Span(), diag.Syntax, "COLUMNS takes a constant pattern, or a condition on a name")
-	}
-	return expr.IsTrue(lit), nil
 }
 
 func (b *binder) noteStar() {

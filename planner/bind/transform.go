@@ -22,21 +22,11 @@ func (s *block) transform() (logical.Node, error) {
 	}
 	n := &logical.Transform{At: t.Span()}
 	p := s.sourcePlace("the arguments of " + strings.ToUpper(t.Verb))
-	for _, e := range t.Args {
-		if star, ok := e.(*ast.Star); ok {
-			for _, c := range s.scope.visible(star.Table) {
-				n.Args = append(n.Args, c.Column(star.Span()))
-			}
-			continue
-		}
-		x, err := p.expr(e)
-		if err != nil {
-			return nil, err
-		}
-		n.Args = append(n.Args, x)
+	var err error
+	if n.Args, err = p.argumentList(t.Args); err != nil {
+		return nil, err
 	}
 	n.Input = s.node
-	var err error
 	if n.Command, err = commandLine(t.Command, t.Span()); err != nil {
 		return nil, err
 	}
@@ -52,6 +42,9 @@ func (s *block) transform() (logical.Node, error) {
 		if c.Type != nil {
 			if typ, err = Type(c.Type); err != nil {
 				return nil, err
+			}
+			if err := datatype.CheckMapKeys(typ); err != nil {
+				return nil, diag.Place(err, c.Type.Span())
 			}
 			if datatype.HasTimeOfDay(typ) {
 				return nil, diag.At(c.Type.Span(), diag.Unsupported, "TRANSFORM does not support output columns of type time").WithHint("declare a string, and CAST it to time")

@@ -34,8 +34,6 @@ func trinoCall(e *ast.Call) ast.Expr {
 	}
 	args := e.Args
 	switch name := e.Name.Name(); {
-	case name == "map_concat" && len(args) > 1:
-		return call("map_join", call("array", args...))
 	case name == "map_union" && len(args) == 1:
 		return call("map_join", collected(args[0], args[0]))
 	case name == "multimap_agg" && len(args) == 2:
@@ -51,9 +49,6 @@ func trinoCall(e *ast.Call) ast.Expr {
 		}
 		start = &ast.Cast{Pos: e.Pos, X: start, Type: &ast.Type{Pos: e.Pos, Name: "bigint"}}
 		return call("reduce", collected(args[0], args[0]), start, lambda(call(name[:len(name)-len("_agg")], ref("s"), ref("x")), "s", "x"), lambda(ref("s"), "s"))
-	case name == "split_to_multimap" && len(args) == 3:
-		pair := call("row", call("split_part", ref("x"), args[2], number("1")), call("split_part", ref("x"), args[2], number("2")))
-		return call("multimap_from_entries", call("transform", call("split", args[0], args[1]), lambda(pair, "x")))
 	case name == "normalize" && len(args) == 2: // the form is written as a name
 		if form, ok := args[1].(*ast.Name); ok && len(form.Parts) == 1 {
 			return call("normalize", args[0], &ast.Literal{Pos: e.Pos, Kind: ast.LitString, Text: strings.ToUpper(form.Parts[0].Name)})
@@ -72,10 +67,6 @@ func trinoCall(e *ast.Call) ast.Expr {
 	case name == "width_bucket" && len(args) == 2: // the bounds are an array
 		reached := call("filter", args[1], lambda(&ast.Binary{Pos: e.Pos, Op: ast.OpGe, L: args[0], R: ref("$bound")}, "$bound"))
 		return call("if", &ast.Is{Pos: e.Pos, X: args[0], What: ast.IsNull, Not: true}, call("cardinality", reached))
-	case name == "array_first" && len(args) == 1:
-		return call("element_at", args[0], number("1"))
-	case name == "array_last" && len(args) == 1:
-		return call("element_at", args[0], &ast.Unary{Pos: e.Pos, Op: ast.OpNeg, X: number("1")})
 	}
 	return nil
 }

@@ -22,9 +22,6 @@ func Type(t *ast.Type) (arrow.DataType, error) {
 		if err != nil {
 			return nil, err
 		}
-		if datatype.IsNested(key) {
-			return nil, diag.At(t.Elems[0].Span(), diag.Type, "a map's key must be a primitive type, not %s", datatype.Name(key))
-		}
 		value, err := Type(t.Elems[1])
 		if err != nil {
 			return nil, err

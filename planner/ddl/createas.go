@@ -44,6 +44,9 @@ func (e *Env) ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) er
 			return diag.At(st.Name.Span(), diag.Unsupported, "column %s is of type %s, which a table cannot store", c.Name, datatype.Name(c.Type)).
 				WithHint("store CAST(x AS varchar), and read it with CAST(x AS time)")
 		}
+		if err := checkMapKeys(c, st.Name.Span()); err != nil {
+			return err
+		}
 		if keys[c.Name] {
 			t.Partition = append(t.Partition, c)
 		} else {

@@ -87,7 +87,7 @@ func (e *Env) Locate(written string, at diag.Span) (string, error) {
 
 // Type returns the Arrow type of t.
 func Type(t *ast.Type) (arrow.DataType, error) {
-	typ, err := datatype.Parse(ast.Print(t))
+	typ, err := datatype.ParseStored(ast.Print(t))
 	if err != nil {
 		d := diag.Errorf(diag.KindOf(err), "%w", err)
 		if of, ok := err.(*diag.Error); ok {

@@ -33,7 +33,8 @@ func (e *Env) bare(location string, fields []logical.Field) *catalog.Table {
 		},
 	}
 	for _, f := range fields {
-		t.Columns = append(t.Columns, catalog.Column{Name: f.Name, Type: datatype.MapLeaves(storable(f.T), timeAsText)})
+		typ := datatype.MapLeaves(datatype.MapLeaves(f.T, storable), timeAsText)
+		t.Columns = append(t.Columns, catalog.Column{Name: f.Name, Type: typ})
 	}
 	return t
 }

@@ -45,7 +45,7 @@ func describeLog(t *catalog.Table, l *infer.Log) error {
 		t.Format.Props[property.LogFields.Key] = fields
 	}
 	for _, c := range l.Columns {
-		typ, err := datatype.Parse(c.Type)
+		typ, err := datatype.ParseStored(c.Type)
 		if err != nil {
 			return err
 		}

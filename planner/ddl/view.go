@@ -27,6 +27,15 @@ func storable(t arrow.DataType) arrow.DataType {
 	return t
 }
 
+// checkMapKeys returns an error if the catalog cannot hold the type of c because of the keys of a map.
+func checkMapKeys(c catalog.Column, at diag.Span) error {
+	if datatype.CheckMapKeys(c.Type) != nil {
+		return diag.At(at, diag.Unsupported, "column %s cannot be stored, because the keys of its map are nested", c.Name).
+			WithHint("store map_entries(m), and read it with map_from_entries")
+	}
+	return nil
+}
+
 func nestedKey(c catalog.Column) bool { return datatype.IsNested(c.Type) }
 
 // CreateView validates CREATE VIEW and returns the catalog change. The query must be valid at the time the view is created.
@@ -83,13 +92,16 @@ func (e *Env) viewQuery(q *ast.Query, text string, end int) (logical.Node, catal
 		return nil, catalog.ViewDef{}, err
 	}
 	begin := end - len(text)
-	expanded := text
-	last := func(a, b diag.Span) int { return b.Start - a.Start }
 	places := slices.Collect(maps.Keys(stars))
-	sortby.Func(places, last)
+	sortby.Func(places, func(a, b diag.Span) int { return a.Start - b.Start })
+	expanded, done := "", begin
 	for _, at := range places {
-		expanded = expanded[:at.Start-begin] + stars[at] + expanded[at.End-begin:]
+		if insideStar := at.Start < done; !insideStar {
+			expanded += text[done-begin:at.Start-begin] + stars[at]
+			done = at.End
+		}
 	}
+	expanded += text[done-begin:]
 	def := catalog.ViewDef{Original: text, Text: expanded, Database: e.Bind.Session.Database, Dialect: written(e.Bind.Session.Settings)}
 	d, _ := dialect.Named(def.Dialect)
 	def.TrinoForms = d.TrinoForms
@@ -113,6 +125,9 @@ func viewColumns(names []ast.ColumnDef, fields []logical.Field, at diag.Span) ([
 		out[i] = catalog.Column{Name: f.Name, Type: storable(f.T)}
 		if len(names) > 0 {
 			out[i].Name, out[i].Comment = strings.ToLower(names[i].Name.Name), names[i].Comment
+		}
+		if err := checkMapKeys(out[i], at); err != nil {
+			return nil, err
 		}
 	}
 	return out, nil

@@ -89,7 +89,7 @@ func trinoType(t arrow.DataType) string { return trinoTypeBy(t, trinoSimpleType)
 
 // trinoTypeBy returns Trino's name for t, or "" if Trino has no such type. It calls simple to name non-nested types.
 func trinoTypeBy(t arrow.DataType, simple func(arrow.DataType) string) string {
-	if datatype.HasUnion(t) {
+	if datatype.HasUnion(t) || datatype.CheckMapKeys(t) != nil { // results have no readable form for nested keys
 		return ""
 	}
 	return datatype.TrinoNameFunc(t, simple, trinoIdentifier)
@@ -134,7 +134,7 @@ func within(format string, names ...any) string {
 }
 
 func trinoLiteral(a arrow.Array, i int) string {
-	if a.IsNull(i) {
+	if a.IsNull(i) || a.DataType().ID() == arrow.NULL {
 		return "NULL"
 	}
 	if datatype.IsNested(a.DataType()) {

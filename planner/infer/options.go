@@ -280,7 +280,7 @@ func (o *Options) setTypes(given ast.FileOption) (err error) {
 		if err != nil {
 			return err
 		}
-		if _, err := datatype.Parse(t.String()); err != nil {
+		if _, err := datatype.ParseStored(t.String()); err != nil {
 			return err
 		}
 		if pair[0] == "" || slices.ContainsFunc(o.Types, func(before StatedType) bool { return strings.EqualFold(before.Name, pair[0]) }) {

@@ -136,7 +136,7 @@ func (g *Guess) byKey() bool {
 
 // stateType applies a type that the user has specified to the column that t names.
 func (g *Guess) stateType(t StatedType, o Options) error {
-	if typ, err := datatype.Parse(t.Type); err != nil {
+	if typ, err := datatype.ParseStored(t.Type); err != nil {
 		return err
 	} else if datatype.IsNested(typ) && g.Format() != FormatJSON {
 		return diag.Errorf(diag.Type, "column %s cannot be of type %s: only JSON has nested values", t.Name, t.Type).WithHint("read it as a string, and split that")

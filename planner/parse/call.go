@@ -242,7 +242,18 @@ func (p *parser) argument() ast.Expr {
 	if n := p.lambdaParams(); n > 0 {
 		return p.lambda(n)
 	}
-	return p.expr()
+	start := p.here()
+	return p.orFields(start, p.expr())
+}
+
+// orFields returns a star for the fields of e if .* is next, and otherwise e, which begins at start.
+func (p *parser) orFields(start int, e ast.Expr) ast.Expr {
+	if p.err != nil || !p.at(".", "*") {
+		return e
+	}
+	s := &ast.Star{Row: e, RowText: ast.SourceText(p.src[start:p.from(start).End])}
+	p.i += 2
+	return p.starParts(start, s)
 }
 
 // star reads * or t.*, or returns nil.
@@ -276,6 +287,17 @@ func (p *parser) starParts(start int, s *ast.Star) ast.Expr {
 		}
 		return it
 	}
+	replacement := func() ast.SelectItem {
+		it := as()
+		if p.err == nil {
+			last := p.i - 2 // before the alias
+			if p.toks[last].is("as") {
+				last--
+			}
+			s.ReplaceText = append(s.ReplaceText, ast.SourceText(p.src[it.Start:p.toks[last].end]))
+		}
+		return it
+	}
 	for {
 		switch {
 		case p.at("exclude", "("), p.at("except", "(") && !beginsQuery(p.ahead(2)) && !p.ahead(2).is("("):
@@ -286,7 +308,7 @@ func (p *parser) starParts(start int, s *ast.Star) ast.Expr {
 			s.Exclude = append(s.Exclude, p.columnName())
 		case p.at("replace", "("):
 			p.next()
-			s.Replace = append(s.Replace, parens(p, as)...)
+			s.Replace = append(s.Replace, parens(p, replacement)...)
 		case p.at("rename", "("):
 			p.next()
 			s.Rename = append(s.Rename, parens(p, as)...)
@@ -299,11 +321,10 @@ func (p *parser) starParts(start int, s *ast.Star) ast.Expr {
 
 // columns parses COLUMNS('pattern'), COLUMNS(*) or COLUMNS(name -> condition). The keyword and the opening parenthesis have already been consumed.
 func (p *parser) columns(t token) ast.Expr {
-	s := &ast.Star{}
-	if star, ok := p.star().(*ast.Star); ok {
-		s = star
-	} else {
-		s.Match = p.argument()
+	match := p.argument()
+	s, isStar := match.(*ast.Star)
+	if !isStar {
+		s = &ast.Star{Match: match}
 	}
 	p.expect(")")
 	s.Each, s.Pos = true, p.from(t.start)

@@ -300,6 +300,8 @@ func (p *parser) postfix() ast.Expr {
 			p.leave()
 			p.expect("]")
 			e = &ast.Index{Pos: p.from(start), X: e, I: i}
+		case p.at(".", "*"): // see orFields
+			return e
 		case p.accept("."):
 			name := p.afterDot()
 			e = &ast.Field{Pos: p.from(start), X: e, Name: name}

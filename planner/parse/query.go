@@ -258,16 +258,16 @@ func (p *parser) selectItem() ast.SelectItem {
 	p.item = p.i
 	it := ast.SelectItem{Expr: p.star()}
 	if it.Expr == nil {
-		it.Expr = p.expr()
-		if p.at("as", "(") {
-			p.next()
-			it.Aliases = p.columnNames()
-		} else {
-			if p.d.TrinoForms && p.afterConstant() {
-				it.Unit = ast.SourceText(unit(p.peek()))
-			}
-			it.Alias = p.columnAlias()
+		it.Expr = p.orFields(start, p.expr())
+	}
+	if star, isStar := it.Expr.(*ast.Star); p.at("as", "(") {
+		p.next()
+		it.Aliases = p.columnNames()
+	} else if !isStar || star.Each {
+		if p.d.TrinoForms && p.afterConstant() {
+			it.Unit = ast.SourceText(unit(p.peek()))
 		}
+		it.Alias = p.columnAlias()
 	}
 	it.Pos = p.from(start)
 	return it

@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -53,7 +54,14 @@ func (p *parser) typ() *ast.Type {
 		p.arity(t, word)
 	case "struct":
 		end := p.openType()
-		t.Fields = list(p, p.structField)
+		position := 0
+		t.Fields = list(p, func() ast.StructField {
+			position++
+			if end == ")" && p.atUnnamedField() {
+				return p.unnamedField(position)
+			}
+			return p.structField()
+		})
 		p.expect(end)
 	}
 	t.Pos = p.from(start)
@@ -121,6 +129,23 @@ func (p *parser) typeParam() int {
 	}
 	p.next()
 	return n
+}
+
+// atUnnamedField reports whether a type is next, and not the name of a field, which can be the same word.
+func (p *parser) atUnnamedField() bool {
+	if !isType(p.peek()) && datatype.AthenaKeyword(p.peek().text) == "" {
+		return false
+	}
+	afterTypeWord := []string{",", ")", "(", "<", "precision", "with", "without", "year", "day"}
+	return slices.ContainsFunc(afterTypeWord, p.ahead(1).is)
+}
+
+// unnamedField parses a field of row(integer, varchar). It is named like those of the value row(1, 'a').
+func (p *parser) unnamedField(position int) ast.StructField {
+	start := p.here()
+	t := p.typ()
+	at := p.from(start)
+	return ast.StructField{Pos: at, Name: ast.Ident{Pos: at, Name: "col" + strconv.Itoa(position)}, Type: t}
 }
 
 func (p *parser) structField() ast.StructField {

@@ -45,7 +45,7 @@ func newFormat(spec *winnowpb.Write, slot *slots.Slot) (format, error) {
 	}
 	var columns []serde.Column
 	for _, f := range spec.Columns {
-		t, err := datatype.Parse(f.Type)
+		t, err := datatype.ParseStored(f.Type)
 		if err != nil {
 			return format{}, err
 		}
