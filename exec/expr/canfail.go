@@ -16,6 +16,7 @@ var total = nameSet(`
 	= <> < <= > >= <=> in and or not isnull isnotnull istrue isfalse isnottrue isnotfalse compare_parts
 	+ - * / % div pmod negative positive abs round floor ceil & | ^ ~ coalesce nullif greatest least
 	lower upper length octet_length substr concat concat_ws trim ltrim rtrim replace locate starts_with ends_with
+	athena:lower athena:upper athena:trim athena:ltrim athena:rtrim athena:concat_ws athena:plain_like
 	substring_index hash md5 crc32 getfield index size array struct named_struct array_contains map_keys map_values
 	year quarter month day hour minute second dayofweek weekofyear datediff
 	get_json_object parse_url url_extract_host url_extract_path transform filter any_match all_match none_match

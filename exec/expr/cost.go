@@ -32,7 +32,7 @@ func callCost(e *Call) int {
 	case "=", "<>", "<", "<=", ">", ">=", "<=>", "isnull", "isnotnull", "getfield", "size", "cardinality", "octet_length":
 		return cheapCost
 	case CastName, "in", "like", "lower", "upper", "length", "substr", "substring", "trim", "ltrim", "rtrim", "concat", "instr", "locate", "strpos",
-		"starts_with", "coalesce", "nullif", "index", "element_at":
+		"plain_like", "starts_with", "coalesce", "nullif", "index", "element_at":
 		return textCost
 	case "rlike", "parse_user_agent", "grok", "cel":
 		return patternCost

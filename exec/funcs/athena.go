@@ -1,7 +1,6 @@
 package funcs
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
@@ -18,15 +17,6 @@ import (
 // all other functions are Hive's. A value that cannot be computed is an error, not NULL.
 var athenas = slices.Concat(athenaOperators, athenaRounding, athenaEqual, athenaCasts, athenaTimes, athenaZoned, athenaJSON, sqlJSON, athenaTexts, athenaURLs, athenaMaps, []Scalar{
 	{Name: "split", Bind: strictBind(datatype.Array(datatype.String), splitByText, onlyText, onlyText, whole.optional())},
-	{Name: "split_part", Bind: checkedArg(2, func(v int64) error {
-		if v < 1 {
-			return diag.Errorf(diag.BadValue, "the index of split_part must be at least 1, not %d", v)
-		}
-		return nil
-	}, nullWhere(strictBind(datatype.String, splitPart, onlyText, onlyText, whole), func(args []Vec) func(i int) bool {
-		s, d, k := bytesOf(args[0]), bytesOf(args[1]), fixedOf[int64](args[2])
-		return func(i int) bool { return k.at(i) > int64(bytes.Count(s.at(i), d.at(i))+1) }
-	}))},
 	{Name: "element_at", Bind: bindElementOrNull},
 	{Name: "cardinality", Bind: func(args []Arg) (Bound, error) {
 		b, err := hiveScalar("size").Bind(args)
@@ -291,8 +281,8 @@ func regexpFind(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
 			return nil, false, err
 		}
 		m, err := r.Find(s.at(i))
-		if tooHard(c, err) || m == nil || m[2*g] < 0 {
-			return dst, false, nil
+		if m == nil || m[2*g] < 0 {
+			return dst, false, err
 		}
 		return append(dst, s.at(i)[m[2*g]:m[2*g+1]]...), true, nil
 	})
@@ -307,8 +297,7 @@ func bindAthenaSubstr(args []Arg) (Bound, error) {
 	k := b.Kernel
 	b.Kernel = func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		out, err := k(c, args, n)
-		text, ok := out.(*array.String)
-		if err != nil || !ok {
+		if err != nil {
 			return out, err
 		}
 		from := fixedOf[int64](args[1])
@@ -316,11 +305,12 @@ func bindAthenaSubstr(args []Arg) (Bound, error) {
 			return out, nil
 		}
 		defer out.Release()
-		return textRows(c, b.Type, append(slices.Clone(args), Vec{Array: text}), n, func(dst []byte, i int) ([]byte, bool) {
+		text := bytesOf(Vec{Array: out})
+		return textRows(c, b.Type, append(slices.Clone(args), Vec{Array: out}), n, func(dst []byte, i int) ([]byte, bool) {
 			if from.at(i) == 0 {
 				return dst, true
 			}
-			return append(dst, text.Value(i)...), true
+			return append(dst, text.at(i)...), true
 		})
 	}
 	return b, nil

@@ -45,6 +45,9 @@ func isJSON(t arrow.DataType) bool { return datatype.Equal(t, datatype.JSON) }
 
 // athenaCast returns the kernel of a cast, or nil if there is no such cast. The kernel returns an error for a value that the type cannot represent.
 func athenaCast(from, to arrow.DataType) Kernel {
+	if padding := paddedCharTo(from, to); padding != nil {
+		return padding
+	}
 	var k Kernel
 	switch {
 	case datatype.Equal(from, to):

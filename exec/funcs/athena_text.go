@@ -2,6 +2,7 @@ package funcs
 
 import (
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -13,7 +14,7 @@ import (
 )
 
 // athenaTexts are the string and URL functions that differ between Athena and Hive.
-var athenaTexts = []Scalar{
+var athenaTexts = slices.Concat(athenaStrings, athenaBytes, []Scalar{
 	{Name: "format_number", Bind: func(args []Arg) (Bound, error) {
 		if len(args) != 1 {
 			return hiveScalar("format_number").Bind(args)
@@ -26,7 +27,8 @@ var athenaTexts = []Scalar{
 		}
 		return []arrow.DataType{datatype.Array(datatype.String)}, nil
 	}, Bind: bindReplaceByLambda},
-	{Name: JavaPattern, Bind: strictBind(datatype.String, mapText(datatype.String, AppendJavaPattern), anyText)},
+	{Name: JavaPattern, Bind: bindJavaPattern},
+	regexFunc("regexp_split", "", datatype.Array(datatype.String), splitAtEveryMatch, anyText, anyText),
 	{Name: "regexp_groups", Bind: bindRegexGroups(false)},
 	{Name: "regexp_like", Bind: func(args []Arg) (Bound, error) { // the empty pattern is in every text
 		if p, ok := constText(args, 1); ok && p == "" && len(args) == 2 {
@@ -53,12 +55,13 @@ var athenaTexts = []Scalar{
 		}
 		return Bound{Type: datatype.BigInt, Kernel: textToFixed(datatype.BigInt, func([]byte) (int64, bool) { return int64(char.N), true })}, nil
 	}},
-}
+})
 
 // appendShortNumber appends v with three significant digits and a magnitude suffix, such as 123K or 1.23M.
 func appendShortNumber(dst []byte, v float64) []byte {
 	units := []string{"", "K", "M", "B", "T", "Q"}
-	if v < 0 {
+	negative := v < 0
+	if negative {
 		dst, v = append(dst, '-'), -v
 	}
 	unit := 0
@@ -67,6 +70,7 @@ func appendShortNumber(dst []byte, v float64) []byte {
 	}
 	places := 2
 	switch {
+	case negative: // Trino gives them two places
 	case v >= 100:
 		places = 0
 	case v >= 10:
@@ -107,7 +111,7 @@ func bindReplaceByLambda(args []Arg) (Bound, error) {
 			if r == nil {
 				continue
 			}
-			tooHard(c, r.Each(text, func(m []int) bool {
+			err := r.Each(text, func(m []int) bool {
 				b.Append(true)
 				for g := 2; g+1 < len(m); g += 2 {
 					if m[g] < 0 {
@@ -118,7 +122,10 @@ func bindReplaceByLambda(args []Arg) (Bound, error) {
 				}
 				rows, places = append(rows, int32(i)), append(places, span{m[0], m[1]})
 				return true
-			}))
+			})
+			if err != nil {
+				return nil, err
+			}
 		}
 		made, err := l.eval(c, []Vec{{Array: b.NewArray()}}, args[2:], rows)
 		if err != nil {
@@ -133,9 +140,10 @@ func bindReplaceByLambda(args []Arg) (Bound, error) {
 			}
 			for ; at < len(rows) && int(rows[at]) == i; at++ {
 				dst = append(dst, text[from:places[at].from]...)
-				if made.IsValid(at) {
-					dst = append(dst, by.at(at)...)
+				if made.IsNull(at) {
+					return dst, false
 				}
+				dst = append(dst, by.at(at)...)
 				from = places[at].to
 			}
 			return append(dst, text[from:]...), true

@@ -16,6 +16,8 @@ var athenaURLs = []Scalar{
 	{Name: "url_extract_fragment", Bind: ofURI(func(u *url) string { return u.ref })},
 	{Name: "url_extract_port", Bind: strictBind(datatype.BigInt, urlPort(parseURI), anyText)},
 	{Name: "url_extract_parameter", Bind: strictBind(datatype.String, urlParameter(parseURI), anyText, anyText)},
+	strict("url_decode", "", datatype.String,
+		orFail(then(tryText(datatype.Binary, appendURLDecoded), fromUTF8), "%[1]q has an invalid % escape"), anyText),
 }
 
 // ofURI binds a function that returns a percent-decoded component of a URI. A plus sign is not decoded. A component with an invalid percent escape is
@@ -34,6 +36,9 @@ func ofURI(part func(u *url) string) bindFunc {
 func parseURI(s string) (u url, ok bool) {
 	s = strings.TrimSpace(s)
 	if u, ok = parseURL(s); ok {
+		if isOpaque := !u.hasAuthority && !strings.Contains(u.path, "/"); isOpaque { // as in mailto:a@b
+			u.path = ""
+		}
 		return u, true
 	}
 	u, _ = splitURL("", s)

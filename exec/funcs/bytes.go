@@ -3,13 +3,14 @@ package funcs
 import (
 	"crypto/sha256"
 	"crypto/sha512"
+	"encoding/binary"
 	"math"
 	"math/bits"
 	"strconv"
-	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
+	murmur "github.com/twmb/murmur3"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -18,8 +19,12 @@ import (
 // byteTexts lists the Trino functions that convert strings to bytes and numbers to digits.
 var byteTexts = []Scalar{
 	strict("to_utf8", "to_utf8(s): the UTF-8 bytes of s; hex(to_utf8('ab')) is '6162'", datatype.Binary, relabelKernel(datatype.Binary), anyText),
-	strict("from_utf8", "from_utf8(b): decodes UTF-8 bytes to a string, replacing invalid sequences with �; from_utf8(unhex('6162')) is 'ab'", datatype.String,
-		mapText(datatype.String, func(dst, v []byte) []byte { return append(dst, strings.ToValidUTF8(string(v), "�")...) }), onlyBytes),
+	strict("from_utf8", "from_utf8(b[, c]): decodes UTF-8 bytes to a string. Each invalid sequence becomes �, or the "+
+		"character or code point c, which may be ''; from_utf8(unhex('61FF'), '?') is 'a?'",
+		datatype.String, fromUTF8, onlyBytes, aCharacter.optional()),
+	strict("murmur3", "murmur3(b): the 128-bit Murmur3 hash of a string or binary, as binary; "+
+		"hex(murmur3('a')) is '897859F6655555855A890E51483AB5E6'",
+		datatype.Binary, mapText(datatype.Binary, appendMurmur128), onlyBytes),
 	strict("sha256", "sha256(b): the SHA-256 hash of a string or binary, as binary; hex(sha256('a')) is 'CA978112CA1BBDCAFAC231B39A23DC4DA786EFF8147C4E72B9807785AFEE48BB'", datatype.Binary,
 		mapText(datatype.Binary, func(dst, v []byte) []byte { sum := sha256.Sum256(v); return append(dst, sum[:]...) }), onlyBytes),
 	strict("sha512", "sha512(b): the SHA-512 hash of a string or binary, as binary", datatype.Binary,
@@ -85,6 +90,11 @@ func bitCount(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o.vals[i] = int64(bits.OnesCount64(uint64(x.at(i)) << (64 - w)))
 	}
 	return o.finish(), nil
+}
+
+func appendMurmur128(dst, v []byte) []byte {
+	low, high := murmur.Sum128(v)
+	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(dst, low), high)
 }
 
 func fromBase(c *Ctx, args []Vec, n int) (arrow.Array, error) {

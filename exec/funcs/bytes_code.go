@@ -28,13 +28,13 @@ var byteCodes = []Scalar{
 	hmacOf("hmac_sha512", "hmac_sha512(b, key): the HMAC with SHA-512, as binary", sha512.New),
 	strict("to_base64url", "to_base64url(b): encodes a string or binary in URL-safe base64; to_base64url('a?>') is 'YT8-'", datatype.String,
 		mapText(datatype.String, func(dst, v []byte) []byte { return base64.URLEncoding.AppendEncode(dst, v) }), onlyBytes),
-	strict("from_base64url", "from_base64url(s): decodes URL-safe base64 to binary; string(from_base64url('YT8-')) is 'a?>'", datatype.Binary, mapText(datatype.Binary, appendUnbase64), onlyText),
+	strict("from_base64url", "from_base64url(s): decodes URL-safe base64 to binary; string(from_base64url('YT8-')) is 'a?>'", datatype.Binary, mapText(datatype.Binary, appendUnbase64), onlyBytes),
 	strict("to_base32", "to_base32(b): encodes a string or binary in base32; to_base32('abc') is 'MFRGG==='", datatype.String,
 		mapText(datatype.String, func(dst, v []byte) []byte { return base32.StdEncoding.AppendEncode(dst, v) }), onlyBytes),
 	strict("from_base32", "from_base32(s): decodes base32 to binary, or returns NULL if s is invalid; string(from_base32('MFRGG===')) is 'abc'", datatype.Binary, tryText(datatype.Binary, func(dst, v []byte) ([]byte, bool) {
 		out, err := base32.StdEncoding.WithPadding(base32.NoPadding).AppendDecode(dst, bytes.TrimRight(v, "="))
 		return out, err == nil
-	}), onlyText),
+	}), onlyBytes),
 	strict("to_big_endian_64", "to_big_endian_64(n): a bigint as 8 big-endian bytes; hex(to_big_endian_64(258)) is '0000000000000102'", datatype.Binary,
 		fixedToText(datatype.Binary, func(dst []byte, v int64) []byte { return binary.BigEndian.AppendUint64(dst, uint64(v)) }), whole),
 	fromBytes("from_big_endian_64", "from_big_endian_64(b): decodes 8 big-endian bytes to a bigint; from_big_endian_64(to_big_endian_64(258)) is 258", datatype.BigInt, 8,
@@ -44,7 +44,12 @@ var byteCodes = []Scalar{
 	fromBytes("from_big_endian_32", "from_big_endian_32(b): decodes 4 big-endian bytes to an int; from_big_endian_32(to_big_endian_32(258)) is 258", datatype.Int, 4,
 		func(b []byte) int32 { return int32(binary.BigEndian.Uint32(b)) }),
 	strict("to_ieee754_64", "to_ieee754_64(x): a double as 8 bytes in IEEE 754 format; hex(to_ieee754_64(1)) is '3FF0000000000000'", datatype.Binary,
-		fixedToText(datatype.Binary, func(dst []byte, v float64) []byte { return binary.BigEndian.AppendUint64(dst, math.Float64bits(v)) }), numeric),
+		fixedToText(datatype.Binary, func(dst []byte, v float64) []byte {
+			if math.IsNaN(v) {
+				v = math.Float64frombits(0x7ff8 << 48) // that of Java
+			}
+			return binary.BigEndian.AppendUint64(dst, math.Float64bits(v))
+		}), numeric),
 	fromBytes("from_ieee754_64", "from_ieee754_64(b): decodes 8 bytes in IEEE 754 format to a double; from_ieee754_64(to_ieee754_64(2.5)) is 2.5", datatype.Double, 8,
 		func(b []byte) float64 { return math.Float64frombits(binary.BigEndian.Uint64(b)) }),
 	strict("to_ieee754_32", "to_ieee754_32(x): a float as 4 bytes in IEEE 754 format; hex(to_ieee754_32(1)) is '3F800000'", datatype.Binary,

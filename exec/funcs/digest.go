@@ -9,7 +9,6 @@ import (
 	"crypto/sha256"
 	"crypto/sha512"
 	"encoding/binary"
-	"encoding/hex"
 	"hash/crc32"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -196,12 +195,7 @@ func bindUUID(args []Arg) (Bound, error) {
 		for range n {
 			rand.Read(id[:]) // crypto/rand's Read never fails
 			id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
-			for k, b := range id {
-				if k == 4 || k == 6 || k == 8 || k == 10 {
-					o.data = append(o.data, '-')
-				}
-				o.data = hex.AppendEncode(o.data, []byte{b})
-			}
+			o.data, _ = appendUUID(o.data, id[:])
 			o.end()
 		}
 		return o.finish()

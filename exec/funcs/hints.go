@@ -121,7 +121,7 @@ var foreignNames = []foreignName{
 	{"tdigest_agg qdigest_agg value_at_quantile values_at_quantiles quantile_at_value", "percentile_approx(x, p), straight from the rows"},
 	{"make_set_digest merge_set_digest intersection_cardinality jaccard_index hash_counts empty_approx_set", "approx_distinct(x), straight from the rows"},
 	{"parse_data_size parse_presto_data_size", "parse_bytes(s), in which MB is a million and MiB 1048576 bytes"},
-	{"murmur3 spooky_hash_v2_32 spooky_hash_v2_64", "murmur_hash(x), which returns different values"},
+	{"spooky_hash_v2_32 spooky_hash_v2_64", "murmur_hash(x), which returns different values"},
 	{"cosine_distance", "1 - cosine_similarity(a, b)"}, {"dot_product", "reduce(zip_with(a, b, (x, y) -> x * y), 0.0, (s, x) -> s + x)"},
 	{"euclidean_distance", "sqrt(reduce(zip_with(a, b, (x, y) -> (x - y) * (x - y)), 0.0, (s, x) -> s + x))"},
 	{"char2hexint", "hex(encode(s, 'UTF-16BE'))"}, {"word_stem", "soundex(s), which is the same for words that sound alike"},

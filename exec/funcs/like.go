@@ -22,6 +22,12 @@ var likes = []Scalar{
 	{Name: "likeall", Aliases: []string{"like all"}, Doc: "s LIKE ALL (p, …): whether s matches all of the patterns, or NULL if a pattern is NULL", Bind: bindLikeMany("likeall", false)},
 }
 
+// These escapes stand for a LIKE without ESCAPE.
+const (
+	HiveEscape rune = -1 // a backslash, which does not escape itself
+	noEscape   rune = -2
+)
+
 // likePattern is a compiled pattern: the literal segments between the % wildcards. It can be compiled again without allocations, so patterns may differ
 // from row to row.
 type likePattern struct {
@@ -46,6 +52,10 @@ func (p *likePattern) compile(source []byte, escape rune) *likePattern {
 		return p
 	}
 	p.source, p.escape, p.segments = source, escape, p.segments[:0]
+	escapesItself := escape != HiveEscape
+	if !escapesItself {
+		escape = '\\'
+	}
 	text, holes := p.text[:0], p.holes[:0]
 	start, firstHole := 0, 0 // of the current segment
 	for rest := source; len(rest) > 0; {
@@ -54,7 +64,7 @@ func (p *likePattern) compile(source []byte, escape rune) *likePattern {
 			r, size = utf8.DecodeRune(rest)
 		}
 		switch {
-		case r == escape && len(rest) > size && (rest[size] == '%' || rest[size] == '_' || (escape != '\\' && bytes.HasPrefix(rest[size:], rest[:size]))):
+		case r == escape && len(rest) > size && (rest[size] == '%' || rest[size] == '_' || (escapesItself && bytes.HasPrefix(rest[size:], rest[:size]))):
 			rest = rest[size:]
 			_, size = utf8.DecodeRune(rest)
 			text = append(text, rest[:size]...)
@@ -217,7 +227,7 @@ func bindLike(name string, anyCase bool) func([]Arg) (Bound, error) {
 			return Bound{}, err
 		}
 		casts, err := textArgs(name, args)
-		kernel := likeKernel
+		kernel := likeKernel(HiveEscape)
 		if anyCase {
 			casts, err = takes(name, args, []param{anyText, anyText, anyText.optional()})
 			kernel = ilikeKernel
@@ -250,7 +260,12 @@ func textArgs(name string, args []Arg) ([]arrow.DataType, error) {
 	return casts, nil
 }
 
-func likeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+// likeKernel returns the kernel of LIKE. The escape counts unless a third argument gives one.
+func likeKernel(escape rune) Kernel {
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) { return likeRows(c, args, n, escape) }
+}
+
+func likeRows(c *Ctx, args []Vec, n int, escape rune) (arrow.Array, error) {
 	o := newBools(c, n, args...)
 	in, pat := bytesOf(args[0]), bytesOf(args[1])
 	var esc byteView
@@ -264,7 +279,6 @@ func likeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	}
 	var p *likePattern
 	compile := func(i int) {
-		escape := '\\'
 		if len(args) == 3 {
 			escape, _ = utf8.DecodeRune(esc.at(i))
 		}
@@ -309,7 +323,7 @@ func ilikeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		defer text.Release()
 		folded[k] = Vec{Array: text, Const: a.Const}
 	}
-	return likeKernel(c, folded, n)
+	return likeRows(c, folded, n, HiveEscape)
 }
 
 // bindLikeMany binds LIKE ANY if any is set, and LIKE ALL otherwise.
@@ -335,7 +349,7 @@ func bindLikeMany(name string, any bool) func([]Arg) (Bound, error) {
 				}
 				hit := !any
 				for k := 1; k < len(args) && hit != any; k++ {
-					hit = compiled[k].compile(pats[k].at(i), '\\').matches(in.at(i))
+					hit = compiled[k].compile(pats[k].at(i), HiveEscape).matches(in.at(i))
 				}
 				if hit {
 					o.set(i)

@@ -182,9 +182,9 @@ func namedGroups(re *javaregex.Regexp, names []string) Kernel {
 		s := stringsOf(args[0])
 		var p pairList
 		return textMapRows(c, args[:1], n, func(keys, values *textItems, i int) (bool, error) {
-			m, err := re.fixed.Find(s.at(i))
-			if tooHard(c, err) || m == nil {
-				return false, nil
+			m, err := re.at(c, "").Find(s.at(i))
+			if m == nil {
+				return false, err
 			}
 			p.reset()
 			for g, name := range names {

@@ -95,7 +95,7 @@ func ipPrefix(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 
 func isAddress(t arrow.DataType) bool { _, ok := t.(*datatype.IPAddressType); return ok }
 
-// castAddress returns the kernel of a cast between ipaddress and a string or a 16-byte binary value. It returns nil if there is no such cast.
+// castAddress returns the kernel of a cast between ipaddress and a string or 4 or 16 bytes. It returns nil if there is no such cast.
 func castAddress(from, to arrow.DataType) Kernel {
 	switch {
 	case datatype.IsText(from):
@@ -106,7 +106,9 @@ func castAddress(from, to arrow.DataType) Kernel {
 		return relabelKernel(datatype.Binary)
 	case datatype.Equal(from, datatype.Binary):
 		return tryText(datatype.IPAddress, func(dst, b []byte) ([]byte, bool) {
-			return append(dst, b...), len(b) == 16
+			a, ok := netip.AddrFromSlice(b)
+			wide := a.As16()
+			return append(dst, wide[:]...), ok
 		})
 	}
 	return nil
@@ -123,14 +125,15 @@ func bindContainsAddress([]Arg) (Bound, error) {
 			if o.null(i) {
 				continue
 			}
-			if text := cidr.at(i); text != last {
+			if text := cidr.at(i); text != last || !network.IsValid() {
 				p, err := netip.ParsePrefix(text)
 				if err != nil {
+					o.finish().Release()
 					return nil, diag.Errorf(diag.BadValue, "%q is not a network such as 10.0.0.0/8", text)
 				}
 				network, last = p, text
 			}
-			if a, ok := netip.AddrFromSlice(addresses.at(i)); ok && network.Contains(a.Unmap()) {
+			if a, ok := netip.AddrFromSlice(addresses.at(i)); ok && (network.Contains(a.Unmap()) || network.Contains(a)) {
 				o.set(i)
 			}
 		}

@@ -19,8 +19,10 @@ import (
 // formatSpec is one % specifier of a format, together with the literal text that precedes it.
 type formatSpec struct {
 	literal                                       string
-	arg                                           int  // index among the arguments; -1 for %% and %n
-	verb                                          byte // lower case; 0: only the literal
+	arg                                           int    // index among the arguments; -1 for %% and %n
+	verb                                          byte   // lower case; 0: only the literal
+	field                                         byte   // the letter after %t
+	written                                       string // the flags
 	upper                                         bool
 	width                                         int
 	precision                                     int // -1: none
@@ -34,20 +36,21 @@ const maxFormatWidth = 1 << 20
 func parseFormat(format string) ([]formatSpec, error) {
 	var specs []formatSpec
 	next, last := 0, 0
-	for {
-		at := strings.IndexByte(format, '%')
+	for unread := format; ; {
+		at := strings.IndexByte(unread, '%')
 		if at < 0 {
-			return append(specs, formatSpec{literal: format, arg: -1}), nil
+			return append(specs, formatSpec{literal: unread, arg: -1}), nil
 		}
-		s := formatSpec{literal: format[:at], precision: -1}
-		rest := format[at+1:]
+		s := formatSpec{literal: unread[:at], precision: -1}
+		rest := unread[at+1:]
 		explicit := -1
 		if n, after, ok := leadingInt(rest); ok && strings.HasPrefix(after, "$") && n > 0 {
 			explicit, rest = n-1, after[1:]
-		} else if strings.HasPrefix(rest, "<") {
-			explicit, rest = last, rest[1:]
 		}
 		rest = s.flags(rest)
+		if strings.Contains(s.written, "<") {
+			explicit = last
+		}
 		if n, after, ok := leadingInt(rest); ok {
 			s.width, rest = n, after
 		}
@@ -66,7 +69,7 @@ func parseFormat(format string) ([]formatSpec, error) {
 		switch {
 		case rest[0] == '%' || rest[0] == 'n':
 			s.verb, s.arg, s.upper = rest[0], -1, false
-		case strings.IndexByte("bhscdoxefga", s.verb) < 0 || s.upper && strings.IndexByte("dof", s.verb) >= 0:
+		case strings.IndexByte("bhscdoxefgat", s.verb) < 0 || s.upper && strings.IndexByte("dof", s.verb) >= 0:
 			return nil, diag.Errorf(diag.BadValue, "invalid format %q: unknown conversion %%%s", format, rest[:1])
 		case explicit >= 0:
 			s.arg, last = explicit, explicit
@@ -77,34 +80,44 @@ func parseFormat(format string) ([]formatSpec, error) {
 		if s.width > maxFormatWidth || s.precision > maxFormatWidth {
 			return nil, diag.Errorf(diag.Limit, "invalid format %q: the width exceeds the limit of %d", format, maxFormatWidth)
 		}
+		if s.verb == 't' {
+			if rest = rest[1:]; strings.IndexAny(rest, allTimeFields) != 0 {
+				return nil, diag.Errorf(diag.BadValue, "invalid format %q: %%t needs one of the letters %s", format, allTimeFields)
+			}
+			s.field = rest[0]
+		}
 		specs = append(specs, s)
-		format = rest[1:]
+		unread = rest[1:]
 	}
 }
 
-func (s *formatSpec) flags(rest string) string {
-	for rest != "" {
-		switch rest[0] {
-		case '-':
-			s.minus = true
-		case '+':
-			s.plus = true
-		case ' ':
-			s.space = true
-		case '0':
-			s.zero = true
-		case ',':
-			s.comma = true
-		case '(':
-			s.paren = true
-		case '#':
-			s.sharp = true
-		default:
-			return rest
-		}
-		rest = rest[1:]
-	}
+// flags reads the flags at the start of text, and returns the rest.
+func (s *formatSpec) flags(text string) string {
+	rest := strings.TrimLeft(text, "-+ 0,(#<")
+	s.written = text[:len(text)-len(rest)]
+	has := func(flag string) bool { return strings.Contains(s.written, flag) }
+	s.minus, s.plus, s.space, s.zero = has("-"), has("+"), has(" "), has("0")
+	s.comma, s.paren, s.sharp = has(","), has("("), has("#")
 	return rest
+}
+
+// flagVerbs lists the conversions for which Java allows each flag.
+var flagVerbs = map[rune]string{
+	'-': "bhscdoxefgat%", '<': "bhscdoxefgat", '+': "defga", ' ': "defga", '0': "doxefga", ',': "dfg", '(': "defg",
+	'#': "oxefa",
+}
+
+// isLegal reports whether Java allows the flags, width and precision of s.
+func (s *formatSpec) isLegal() bool {
+	for i, flag := range s.written {
+		if strings.IndexByte(flagVerbs[flag], s.verb) < 0 || strings.ContainsRune(s.written[:i], flag) {
+			return false
+		}
+	}
+	conflicts := s.minus && s.zero || s.plus && s.space
+	badWidth := s.width == 0 && (s.minus || s.zero) || s.width > 0 && s.verb == 'n'
+	badPrecision := s.precision >= 0 && strings.IndexByte("cdoxtn%", s.verb) >= 0
+	return !conflicts && !badWidth && !badPrecision
 }
 
 func leadingInt(s string) (n int, rest string, ok bool) {
@@ -119,73 +132,93 @@ func leadingInt(s string) (n int, rest string, ok bool) {
 	return n, s[end:], err == nil && s[0] != '0' || s[:end] == "0" && end == 1
 }
 
-func bindPrintf(args []Arg) (Bound, error) {
-	if err := wantArgs("printf", args, 1, -1); err != nil {
-		return Bound{}, err
-	}
-	casts := make([]arrow.DataType, len(args))
-	for i, a := range args {
-		if datatype.IsNested(a.Type) {
-			return Bound{}, badArg("printf", i, "a primitive value", a.Type)
+// bindFormat binds Hive's printf or Athena's format, which give Java other objects for some types.
+func bindFormat(athena bool) bindFunc {
+	return func(args []Arg) (Bound, error) {
+		p := printer{name: "printf", athena: athena}
+		if athena {
+			p.name = "format"
 		}
-	}
-	casts[0] = textType(args[0].Type)
-	if text, ok := constText(args, 0); ok {
-		specs, err := parseFormat(text)
-		if err != nil {
+		if err := wantArgs(p.name, args, 1, -1); err != nil {
 			return Bound{}, err
 		}
-		for _, s := range specs {
-			if err := s.check(typesOf(args[1:])); err != nil {
+		casts := make([]arrow.DataType, len(args))
+		for i, a := range args {
+			if datatype.IsNested(a.Type) {
+				return Bound{}, badArg(p.name, i, "a primitive value", a.Type)
+			}
+		}
+		casts[0] = textType(args[0].Type)
+		p.types = typesOf(args[1:])
+		if text, ok := constText(args, 0); ok && !athena { // TRY must see the errors of format
+			if _, err := p.parse(text); err != nil {
 				return Bound{}, err
 			}
 		}
+		return Bound{Casts: casts, Type: datatype.String, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+			own := p
+			own.c, own.args = c, args[1:]
+			return own.rows(args[:1], n)
+		}}, nil
 	}
-	return Bound{Casts: casts, Type: datatype.String, Kernel: printfKernel}, nil
+}
+
+// parse parses a format and checks it against the types of the arguments.
+func (p *printer) parse(format string) ([]formatSpec, error) {
+	specs, err := parseFormat(format)
+	for _, s := range specs {
+		if p.athena && !s.isLegal() {
+			return nil, diag.Errorf(diag.BadValue,
+				"invalid format %q: %%%c does not take these flags, width and precision", format, s.verb)
+		}
+		if err := p.check(&s); err != nil {
+			return nil, err
+		}
+	}
+	return specs, err
 }
 
 // check returns an error if the argument is missing or the conversion does not accept its type.
-func (s *formatSpec) check(types []arrow.DataType) error {
+func (p *printer) check(s *formatSpec) error {
+	kind, conversion := diag.Type, string(s.verb)
+	if p.athena {
+		kind = diag.BadValue
+	}
 	if s.arg < 0 {
 		return nil
 	}
-	if s.arg >= len(types) {
-		return diag.Errorf(diag.Type, "printf: %%%c has no argument", s.verb)
+	if s.arg >= len(p.types) {
+		return diag.Errorf(kind, "%s: %%%s has no argument", p.name, conversion)
 	}
-	t, ok := types[s.arg], true
+	t, ok := p.types[s.arg], true
 	switch s.verb {
 	case 'd', 'o', 'x':
 		ok = datatype.IsInteger(t)
 	case 'e', 'f', 'g', 'a':
 		ok = datatype.IsFloating(t) || datatype.IsDecimal(t)
+	case 't':
+		conversion += string(s.field)
+		ok = strings.IndexByte(timeFieldsOf(t), s.field) >= 0
 	case 'c':
 		ok = datatype.IsInteger(t)
 	}
 	if !ok && !isVoid(t) {
-		return diag.Errorf(diag.Type, "printf: %%%c cannot format a value of type %s", s.verb, datatype.Name(t)).WithHint("cast the argument, or use %%s")
+		return diag.Errorf(kind, "%s: %%%s cannot format a value of type %s", p.name, conversion, datatype.Name(t)).
+			WithHint("cast the argument, or use %%s")
 	}
 	return nil
 }
 
-func printfKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+// rows formats n rows. args has the format.
+func (p *printer) rows(args []Vec, n int) (arrow.Array, error) {
 	format := stringsOf(args[0])
 	var specs []formatSpec
 	last := ""
-	p := printer{c: c, args: args[1:]}
-	types := make([]arrow.DataType, len(args)-1)
-	for k, a := range args[1:] {
-		types[k] = a.DataType()
-	}
-	return tryTextRows(c, datatype.String, args[:1], n, func(dst []byte, i int) ([]byte, bool, error) {
+	return tryTextRows(p.c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
 		if specs == nil || format.at(i) != last {
 			var err error
-			if specs, err = parseFormat(format.at(i)); err != nil {
+			if specs, err = p.parse(format.at(i)); err != nil {
 				return nil, false, err
-			}
-			for _, s := range specs {
-				if err := s.check(types); err != nil {
-					return nil, false, err
-				}
 			}
 			last = format.at(i)
 		}
@@ -198,10 +231,15 @@ func printfKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 
 // printer formats the arguments of one printf call. Its fields text and num are scratch buffers.
 type printer struct {
-	c    *Ctx
-	args []Vec
-	text []byte
-	num  digitText
+	name   string
+	athena bool
+	types  []arrow.DataType // of args
+
+	zones zoneCache
+	c     *Ctx
+	args  []Vec
+	text  []byte
+	num   digitText
 }
 
 func (p *printer) append(dst []byte, s *formatSpec, i int) []byte {
@@ -233,17 +271,29 @@ func (p *printer) append(dst []byte, s *formatSpec, i int) []byte {
 		p.text = utf8.AppendRune(p.text[:0], rune(int64At(v.Array, v.At(i))))
 		return p.words(dst, s)
 	case s.verb == 's':
-		if b, ok := v.Array.(*array.Binary); ok {
-			p.text = appendSpacedHex(p.text[:0], b.Value(v.At(i)))
-		} else {
-			p.text = datatype.AppendTextIn(p.text[:0], v.Array, v.At(i), p.c.Session.Zone)
-		}
+		p.text = p.appendValue(p.text[:0], v, i)
+		return p.words(dst, s)
+	case s.verb == 't':
+		p.text = appendTimeField(p.text[:0], p.timeAt(v, i), s.field)
 		return p.words(dst, s)
 	case s.verb == 'h':
 		p.text = strconv.AppendUint(p.text[:0], uint64(uint32(valueHash(v.Array, v.At(i)))), 16)
 		return p.words(dst, s)
 	}
 	return p.float(dst, s, v, i)
+}
+
+// appendValue appends row i of v as %s shows it.
+func (p *printer) appendValue(dst []byte, v Vec, i int) []byte {
+	switch t := v.DataType(); {
+	case datatype.Equal(t, datatype.Binary):
+		return appendSpacedHex(dst, v.Array.(*array.Binary).Value(v.At(i)))
+	case !p.athena || datatype.IsFloating(t):
+		return datatype.AppendTextIn(dst, v.Array, v.At(i), p.c.Session.Zone)
+	case isTime(t), isTimestamp(t), isTZ(t), isLTZ(t):
+		return appendJavaTimeText(dst, p.timeAt(v, i), t)
+	}
+	return appendAthenaText(dst, p.c, v.Array, v.At(i))
 }
 
 // appendSpacedHex appends v the way Hive formats a binary value: as hexadecimal bytes separated by spaces.
@@ -325,7 +375,7 @@ func (s *formatSpec) pad(dst, text []byte) []byte {
 // bits appends the integer in row i of v in two's complement, in octal (%o) or hexadecimal (%x).
 func (p *printer) bits(dst []byte, s *formatSpec, v Vec, i int) []byte {
 	bits := uint64(int64At(v.Array, v.At(i)))
-	if w := v.DataType().(arrow.FixedWidthDataType).BitWidth(); w < 64 {
+	if w := v.DataType().(arrow.FixedWidthDataType).BitWidth(); w < 64 && !p.athena {
 		bits &= 1<<w - 1
 	}
 	base, prefix := 8, "0"
@@ -401,7 +451,11 @@ func (p *printer) float(dst []byte, s *formatSpec, v Vec, i int) []byte {
 	case *array.Float64:
 		p.text = floatDigits(p.text[:0], a.Value(v.At(i)), 64)
 	case *array.Float32:
-		p.text = floatDigits(p.text[:0], float64(a.Value(v.At(i))), 32)
+		bits := 32
+		if p.athena {
+			bits = 64
+		}
+		p.text = floatDigits(p.text[:0], float64(a.Value(v.At(i))), bits)
 	default:
 		p.text = datatype.AppendText(p.text[:0], v.Array, v.At(i))
 	}

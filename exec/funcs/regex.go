@@ -10,7 +10,6 @@ import (
 	"github.com/winnowdb/winnow/exec/javaregex"
 	"github.com/winnowdb/winnow/exec/textsearch"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // regexes lists the functions that match Java regular expressions; see package javaregex.
@@ -58,38 +57,35 @@ func regexFunc(names, doc string, t arrow.DataType, k regexKernel, params ...par
 	return f
 }
 
-// tooHard reports whether a regular expression match has failed with an error, and if so records err as a warning. The result for such a row is NULL.
-func tooHard(c *Ctx, err error) bool {
-	if err != nil {
-		c.Warn(warning.FunctionFailed.New(err.Error()))
-	}
-	return err != nil
-}
-
 func rlikeKernel(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
 	s, pattern := stringsOf(args[0]), stringsOf(args[1])
 	o := newBools(c, n, args...)
 	var literals *textsearch.Set
 	sufficient := false
+	var failure error
 	if re.fixed != nil {
 		literals, sufficient = re.fixed.Required()
 	}
 	rowsWith(literals, args[0], n, func(i int, has bool) {
 		switch {
-		case o.null(i) || pattern.at(i) == "":
+		case failure != nil || o.null(i) || pattern.at(i) == "":
 		case has && sufficient:
 			o.set(i)
 		default:
 			r := re.at(c, pattern.at(i))
 			if r == nil {
 				o.setNull(i)
-			} else if ok, err := r.Match(s.at(i)); tooHard(c, err) {
-				o.setNull(i)
+			} else if ok, err := r.Match(s.at(i)); err != nil {
+				failure = err
 			} else if ok {
 				o.set(i)
 			}
 		}
 	})
+	if failure != nil {
+		o.finish().Release()
+		return nil, failure
+	}
 	return o.finish(), nil
 }
 
@@ -105,8 +101,8 @@ func regexpExtract(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error
 			return dst, false, nil
 		}
 		m, err := r.Find(s.at(i))
-		if tooHard(c, err) || m == nil {
-			return dst, err == nil, nil
+		if m == nil {
+			return dst, true, err
 		}
 		g := group(i)
 		if err := groupInRange("regexp_extract", r.Regexp, g); err != nil {
@@ -123,7 +119,7 @@ func groupInRange(name string, re *javaregex.Regexp, group int64) error {
 	if group >= 0 && group <= int64(re.NumGroups()) {
 		return nil
 	}
-	return diag.Errorf(diag.BadValue, "%s: no group %d in %q, which has %d", name, group, re.String(), re.NumGroups()).
+	return diag.Errorf(diag.BadValue, "%s: no group %d in %q, which has %d", name, group, re.Written, re.NumGroups()).
 		WithHint("group 0 is the whole match")
 }
 
@@ -149,7 +145,7 @@ func regexpExtractAll(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, er
 			items.end(m[2*g] >= 0)
 			return true
 		})
-		return !tooHard(c, err), nil
+		return true, err
 	})
 }
 
@@ -165,21 +161,20 @@ func regexpReplace(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error
 		}
 		if rep == nil || r != last || text.at(i) != lastText {
 			// Java reads the replacement at the first match only.
-			if ok, err := r.Match(s.at(i)); !ok && err == nil {
-				return append(dst, s.at(i)...), true, nil
+			if ok, err := r.Match(s.at(i)); !ok {
+				return append(dst, s.at(i)...), true, err
 			}
 			var err error
 			if rep, err = r.Replacement(text.at(i)); err != nil {
+				if c.Session.Athena() {
+					err = badPattern(err)
+				}
 				return nil, false, err
 			}
 			last, lastText = r, text.at(i)
 		}
-		start := len(dst)
 		dst, err := r.AppendReplaceAll(dst, s.at(i), rep, c.room)
-		if tooHard(c, err) {
-			return dst[:start], false, nil
-		}
-		return dst, true, nil
+		return dst, true, err
 	})
 }
 
@@ -191,8 +186,11 @@ func regexpCount(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) 
 			continue
 		}
 		r, count := re.at(c, pattern.at(i)), int32(0)
-		if r == nil || tooHard(c, r.Each(s.at(i), func([]int) bool { count++; return true })) {
+		if r == nil {
 			o.setNull(i)
+		} else if err := r.Each(s.at(i), func([]int) bool { count++; return true }); err != nil {
+			o.discard()
+			return nil, err
 		}
 		o.vals[i] = count
 	}
@@ -217,20 +215,23 @@ func regexpPosition(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, erro
 		}
 		o.vals[i] = -1
 		r := re.at(c, pattern.at(i))
-		if from > int64(utf8.RuneCountInString(text)) && r != nil {
+		if r == nil {
+			o.setNull(i)
+			continue
+		}
+		if from > int64(utf8.RuneCountInString(text)) {
 			continue
 		}
 		start := textsearch.RuneOffset([]byte(text), int(from-1))
-		if r == nil || tooHard(c, r.Each(text, func(m []int) bool {
-			if m[0] < start {
-				return true
-			}
+		err := r.EachFrom(text, start, func(m []int) bool {
 			if nth--; nth == 0 {
 				o.vals[i] = int32(utf8.RuneCountInString(text[:m[0]])) + 1
 			}
 			return nth > 0
-		})) {
-			o.setNull(i)
+		})
+		if err != nil {
+			o.discard()
+			return nil, err
 		}
 	}
 	return o.finish(), nil
@@ -252,7 +253,7 @@ func splitKernel(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) 
 		for _, p := range pieces {
 			items.add(p)
 		}
-		return !tooHard(c, err), nil
+		return true, err
 	})
 }
 
@@ -298,8 +299,8 @@ func strToMap(pairs, keyEnds *regexArg) Kernel {
 			}
 			var err error
 			pieces, err = outer.Split(pieces[:0], s.at(i))
-			if tooHard(c, err) {
-				return false, nil
+			if err != nil {
+				return false, err
 			}
 			for len(pieces) > 1 && pieces[len(pieces)-1] == "" || len(pieces) == 1 && pieces[0] == "" && s.at(i) != "" {
 				pieces = pieces[:len(pieces)-1]
@@ -308,8 +309,8 @@ func strToMap(pairs, keyEnds *regexArg) Kernel {
 			vals, found = vals[:0], found[:0]
 			for _, p := range pieces {
 				m, err := inner.Find(p)
-				if tooHard(c, err) {
-					return false, nil
+				if err != nil {
+					return false, err
 				}
 				key, value, has := p, "", m != nil && m[1] > 0
 				if has {

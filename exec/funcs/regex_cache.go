@@ -35,7 +35,7 @@ func (r *regexArg) borrow() *searchers {
 	}
 	s = &searchers{owner: r, byPattern: map[string]*javaregex.Searcher{}}
 	if r.fixed != nil {
-		s.fixed = r.fixed.Searcher()
+		s.fixed = s.searcher(r.fixed)
 	}
 	return s
 }
@@ -58,6 +58,7 @@ const maxSearcherBytes = 64 << 20
 // searchers caches a searcher for each recent pattern of a regexArg.
 type searchers struct {
 	owner     *regexArg
+	c         *Ctx // of the borrower
 	fixed     *javaregex.Searcher
 	byPattern map[string]*javaregex.Searcher // nil value: the pattern is bad
 	last      *javaregex.Searcher
@@ -65,11 +66,22 @@ type searchers struct {
 	bytes     int
 }
 
-func (s *searchers) release() { s.owner.idle.Put(s) }
+func (s *searchers) release() {
+	s.c = nil
+	s.owner.idle.Put(s)
+}
+
+// searcher returns a searcher whose long searches end with the query.
+func (s *searchers) searcher(re *javaregex.Regexp) *javaregex.Searcher {
+	made := re.Searcher()
+	made.Pause = func() { s.c.Alive() }
+	return made
+}
 
 // at returns the searcher for pattern. If the pattern is invalid, it records a warning and returns nil.
 func (s *searchers) at(c *Ctx, pattern string) *javaregex.Searcher {
-	c.Alive() // a match may take half a second
+	c.Alive()
+	s.c = c
 	if s.fixed != nil {
 		return s.fixed
 	}
@@ -91,7 +103,7 @@ func (s *searchers) at(c *Ctx, pattern string) *javaregex.Searcher {
 		if re, err := javaregex.Compile(pattern, 0); err != nil {
 			c.Warn(warning.FunctionFailed.New(err.Error()))
 		} else {
-			found = re.Searcher()
+			found = s.searcher(re)
 			s.bytes += found.Size()
 		}
 		s.byPattern[pattern] = found

@@ -49,7 +49,10 @@ func bindRegexGroups(orEmpty bool) bindFunc {
 				if valid {
 					var err error
 					m, err = re.at(c, "").Find(s.at(i))
-					valid = !tooHard(c, err)
+					if err != nil {
+						releaseItems(columns)
+						return nil, err
+					}
 				}
 				for k, g := range groups {
 					if m != nil && m[2*g] >= 0 {

@@ -48,15 +48,28 @@ func bindConcat(args []Arg) (Bound, error) {
 			return Bound{}, badArg("concat", i, "a string or binary", a.Type)
 		}
 	}
-	return Bound{Casts: casts, Type: datatype.String, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+	return Bound{Casts: casts, Type: datatype.String, Kernel: concatKernel(datatype.String)}, nil
+}
+
+func concatKernel(t arrow.DataType) Kernel {
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		views := viewsOf(args)
-		return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
+		return textRows(c, t, args, n, func(dst []byte, i int) ([]byte, bool) {
 			for k := range views {
 				dst = append(dst, views[k].at(i)...)
 			}
 			return dst, true
 		})
-	}}, nil
+	}
+}
+
+// textOr returns a reader of the optional argument k, or of its default.
+func textOr(args []Vec, k int, otherwise string) func(i int) []byte {
+	if k < len(args) {
+		return bytesReader(args[k])
+	}
+	text := []byte(otherwise)
+	return func(int) []byte { return text }
 }
 
 func viewsOf(args []Vec) []byteView {
@@ -90,7 +103,10 @@ func bindConcatWS(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.String, Kernel: concatWS}, nil
 }
 
-func concatWS(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+func concatWS(c *Ctx, args []Vec, n int) (arrow.Array, error) { return joinTexts(c, args, args[:1], n) }
+
+// joinTexts computes concat_ws. The result is NULL if one of the required arguments is.
+func joinTexts(c *Ctx, args, required []Vec, n int) (arrow.Array, error) {
 	views := viewsOf(args)
 	lists := make([]textLists, len(args))
 	nulls := make([]nullView, len(args))
@@ -100,7 +116,7 @@ func concatWS(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 			lists[k] = textListsOf(a)
 		}
 	}
-	return textRows(c, datatype.String, args[:1], n, func(dst []byte, i int) ([]byte, bool) {
+	return textRows(c, datatype.String, required, n, func(dst []byte, i int) ([]byte, bool) {
 		sep := views[0].at(i)
 		first := true
 		put := func(s []byte) {
@@ -278,10 +294,7 @@ func appendInitcap(dst, v []byte) []byte {
 func trimKernel(left, right bool) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		s := bytesOf(args[0])
-		cut := func(int) []byte { return []byte(" ") }
-		if len(args) > 1 {
-			cut = bytesReader(args[1])
-		}
+		cut := textOr(args, 1, " ")
 		return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
 			v, chars := s.at(i), cut(i)
 			for left && len(v) > 0 {
@@ -306,10 +319,7 @@ func trimKernel(left, right bool) Kernel {
 func padKernel(left bool) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		s, length := bytesOf(args[0]), fixedOf[int64](args[1])
-		pad := func(int) []byte { return []byte(" ") }
-		if len(args) > 2 {
-			pad = bytesReader(args[2])
-		}
+		pad := textOr(args, 2, " ")
 		lengths := s.runeCounts()
 		return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
 			v, want, fill := s.at(i), length.at(i), pad(i)

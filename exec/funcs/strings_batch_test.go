@@ -58,7 +58,7 @@ func TestWholeBatchKernels(t *testing.T) {
 		model := "(?s)^" + strings.NewReplacer("%", ".*", "_", ".").Replace(pattern) + "$"
 		exact, anyCase := regexp.MustCompile(model), regexp.MustCompile("(?i)"+model)
 		outs := []arrow.Array{call("like", s, constant(pattern)), call("like", s, funcs.Vec{Array: column(s.Len(), pattern)}),
-			call("rlike", s, constant(funcs.LikeRegex(pattern, '\\'))), call("ilike", s, constant(pattern)),
+			call("rlike", s, constant(funcs.LikeRegex(pattern, funcs.HiveEscape))), call("ilike", s, constant(pattern)),
 			call("lower", s), call("upper", s), call("split", s, constant(","))}
 		for i := range s.Len() {
 			if slices.ContainsFunc(outs, func(o arrow.Array) bool { return o.IsNull(i) != s.IsNull(i) }) {

@@ -47,6 +47,18 @@ var (
 	})}
 )
 
+// Athena maps each character to one character, whatever its neighbours.
+var (
+	simpleLowerCase = simpleCase(textsearch.Lower, unicode.ToLower)
+	simpleUpperCase = simpleCase(textsearch.Upper, unicode.ToUpper)
+)
+
+func simpleCase(ascii func([]byte), convert func(rune) rune) letterCase {
+	return letterCase{ascii, sync.OnceValue(func() *textsearch.CaseMap {
+		return textsearch.NewCaseMap(func(r rune) string { return string(convert(r)) })
+	})}
+}
+
 // kernel converts the strings of its argument. It copies many rows at a time and converts them in place. A row for
 // which that fails is converted on its own.
 func (to letterCase) kernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {

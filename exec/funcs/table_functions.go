@@ -341,6 +341,10 @@ func bindURLTuple(args []Arg) (TableBound, error) {
 				cols[k].end(ok)
 			}
 		}
+		if p.err != nil {
+			releaseItems(cols)
+			return nil, nil, p.err
+		}
 		out, err := finishAll(cols)
 		return oneToOne(n), out, err
 	}}, err

@@ -182,3 +182,9 @@ func textMapRows(c *Ctx, args []Vec, n int, f func(keys, values *textItems, i in
 func mapArray(mem memory.Allocator, t *arrow.MapType, ends []int32, valid []bool, keys, values arrow.Array) arrow.Array {
 	return listArray(mem, t, ends, valid, structArray(t.Elem(), keys.Len(), keys, values))
 }
+
+func releaseItems(all []textItems) {
+	for k := range all {
+		all[k].release()
+	}
+}

@@ -154,18 +154,17 @@ func (u *url) part(name string) (string, bool) {
 	return "", false
 }
 
-// parameter returns the value of the first key=value pair with the given key in the query string. If there is no such pair and bare is true, it also
-// accepts the key without "=" and returns an empty value for it.
+// parameter returns the value of the first key=value pair with the given key in the query string. If bare is true, the
+// key without "=" counts as a pair with an empty value.
 func (u *url) parameter(key string, bare bool) (_ string, found bool) {
 	for rest, more := u.query, u.hasQuery; more; {
 		var pair string
 		pair, rest, more = strings.Cut(rest, "&")
-		if k, v, ok := strings.Cut(pair, "="); ok && k == key {
+		if k, v, ok := strings.Cut(pair, "="); k == key && (ok || bare) {
 			return v, true
 		}
-		found = found || bare && pair == key
 	}
-	return "", found
+	return "", false
 }
 
 // urlParser caches the last parsed URL and the last query key, because parse_url is often called several times for the same URL.
@@ -176,6 +175,7 @@ type urlParser struct {
 
 	key   string
 	keyRE *javaregex.Searcher // nil: the key is plain text
+	err   error               // of the first search that failed
 }
 
 func (p *urlParser) parse(s string) (*url, bool) {
@@ -191,13 +191,13 @@ func bindParseURL(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.String, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		s, part := stringsOf(args[0]), stringsOf(args[1])
 		var p urlParser
-		return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
+		return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
 			key, keyed := "", len(args) > 2
 			if keyed {
 				key = stringsOf(args[2]).at(i)
 			}
 			v, ok := p.get(s.at(i), part.at(i), key, keyed)
-			return append(dst, v...), ok
+			return append(dst, v...), ok, p.err
 		})
 	}}, err
 }
@@ -225,11 +225,12 @@ func (p *urlParser) parameter(u *url, key string) (string, bool) {
 			p.keyRE = re.Searcher()
 		}
 	}
-	if p.keyRE == nil {
+	if p.keyRE == nil || p.err != nil {
 		return u.parameter(key, false)
 	}
 	m, err := p.keyRE.Find(u.query)
-	if m == nil || err != nil {
+	if m == nil {
+		p.err = err
 		return "", false
 	}
 	last := 2 * p.keyRE.NumGroups()

@@ -52,6 +52,7 @@ func Compile(text, custom string, flags javaregex.Flags) (*Expression, error) {
 	if err != nil {
 		return nil, err
 	}
+	re.Written = text
 	for i := range c.groups {
 		c.groups[i].Index = re.GroupIndex(groupName(i))
 	}

@@ -96,3 +96,9 @@ func anchored(n *node) bool {
 	}
 	return false
 }
+
+// endsLine reports whether s ends with one of Java's line terminators.
+func endsLine(s string) bool {
+	last, _ := utf8.DecodeLastRuneInString(s)
+	return last == '\n' || last == '\r' || last >= utf8.RuneSelf && terminators.has(last)
+}

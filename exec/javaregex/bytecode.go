@@ -1,12 +1,14 @@
 package javaregex
 
-import "unicode/utf8"
-
-// Limits of a program.
-const (
-	maxCode   = 8000 // instructions
-	maxBehind = 1000 // bytes that a look-behind may match
+import (
+	"math"
+	"slices"
+	"sync"
+	"unicode/utf8"
 )
+
+// maxCode is the size of the largest pattern that gets a tagNFA, and whose program is analysed thoroughly.
+const maxCode = 8000
 
 // byteSet records for each byte whether it is in a set.
 type byteSet [256]bool
@@ -32,17 +34,23 @@ func bytesOf(s set) (out *byteSet, high, all bool) {
 type opcode uint8
 
 const (
-	codeText    opcode = iota // text
-	codeByte                  // one byte of set
-	codeRun                   // min to max bytes of a set
-	codeRunes                 // min to max characters of node's set, for which bytes are not enough
-	codeSplit                 // try at first, then at second
-	codeJump                  // to first
-	codeSave                  // the position in slot
-	codeAssert                // node
-	codeInner                 // node, a look-around or an atomic group; its body follows, and the pattern continues at first
-	codeReturn                // the end of the body of node
-	codeBackref               // the text of the group in slot
+	codeText      opcode = iota // text
+	codeByte                    // one byte of set
+	codeRun                     // min to max bytes of a set
+	codeRunes                   // min to max characters of node's set, for which bytes are not enough
+	codeSplit                   // try at first, then at second
+	codeJump                    // to first
+	codeSave                    // the position in slot
+	codeAssert                  // node
+	codeInner                   // node, a look-around or an atomic group; its body follows, and the pattern continues at first
+	codeReturn                  // the end of the body of node
+	codeBackref                 // the text of the group in slot
+	codeCopy                    // the slot first to slot
+	codeProgress                // to first if the position is that in slot
+	codeGrapheme                // \X
+	codeResume                  // \G
+	codeMemoSplit               // codeSplit that remembers failures
+	codeMemoRun                 // codeRun or codeRunes that does so
 	codeMatch
 )
 
@@ -51,6 +59,7 @@ type instruction struct {
 	text          string
 	first, second int // targets
 	slot          int
+	round         int // the slot with the start of the enclosing round, if that can be empty; else 0
 	node          *node
 
 	// These fields describe a run.
@@ -65,66 +74,73 @@ type instruction struct {
 	endsHere bool     // the text may end after the run
 }
 
+func (in *instruction) isRun() bool { return in.op == codeRun || in.op == codeRunes }
+
 // program is a pattern compiled to instructions for a Matcher.
 type program struct {
 	code  []instruction
 	full  bool     // a match must reach the end of the text
 	first *byteSet // the bytes that a match can begin with; nil if it can be empty
 	lead  int      // the run without a limit that every match begins with, or -1
-	spare int      // budget besides that for the length of the text
+	// A slot holds a position. The first are the offsets of the groups.
+	groupSlots, allSlots int
+
+	// For hard texts; built on first use.
+	memoCode  func() []instruction
+	automaton func() *tagNFA
 }
 
 // compiler translates a parsed pattern into instructions for a Matcher.
 type compiler struct {
-	code []instruction
-	want func(group int) bool
-	ok   bool
+	code   []instruction
+	want   func(group int) bool
+	groups int
+	slots  int
+	round  int // of the next instruction
+	sets   byteSets
 }
 
-// compile compiles the pattern to a program for a Matcher. The program matches whole strings if full is set, and substrings otherwise. The function want
-// selects the groups to capture. compile returns nil if the pattern uses a construct that a Matcher does not support, such as \G, \X, or the repetition
-// of a subpattern that can match the empty string.
-func (re *Regexp) compile(full bool, want func(group int) bool) *program {
-	if re.looping {
-		return nil
+// byteSets lets instructions share equal sets.
+type byteSets map[byteSet]*byteSet
+
+func (all byteSets) shared(s *byteSet) *byteSet {
+	if known := all[*s]; known != nil {
+		return known
 	}
+	all[*s] = s
+	return s
+}
+
+// compile compiles the pattern to a program for a Matcher. The program matches whole strings if full is set, and
+// substrings otherwise. The function want selects the groups to capture.
+func (re *Regexp) compile(full bool, want func(group int) bool) *program {
 	backrefs := re.root.any(func(n *node) bool { return n.op == opBackref })
 	if backrefs {
 		want = everyGroup
 	}
-	c := &compiler{want: want, ok: !re.root.any(re.unusualBackref)}
+	p := &program{full: full, lead: -1, groupSlots: 2*re.groups + 2}
+	c := &compiler{want: want, groups: re.groups, slots: p.groupSlots, sets: byteSets{}}
 	c.node(re.root)
 	c.add(instruction{op: codeMatch})
-	if !c.ok {
-		return nil
-	}
-	p := &program{code: c.code, full: full, lead: -1}
-	p.analyse(backrefs)
+	p.code, p.allSlots = c.code, c.slots
+	p.analyse(c.sets, backrefs || re.looping)
+	p.memoCode = sync.OnceValue(p.remembering)
+	p.automaton = sync.OnceValue(func() *tagNFA { return re.simulation(full) })
 	return p
 }
 
-// unusualBackref reports whether n involves a back-reference that a Matcher does not support. That is the case if n is a case-insensitive
-// back-reference, a back-reference to a group that does not exist, or a group that contains a reference to itself.
-func (re *Regexp) unusualBackref(n *node) bool {
-	if n.op == opCapture {
-		return n.any(func(s *node) bool { return s.op == opBackref && s.group == n.group })
-	}
-	return n.op == opBackref && (n.foldCase || n.group > re.groups)
-}
-
 func (c *compiler) add(in instruction) int {
-	if len(c.code) >= maxCode {
-		c.ok = false
-	} else {
-		c.code = append(c.code, in)
-	}
+	in.round = c.round
+	c.code = append(c.code, in)
 	return len(c.code) - 1
 }
 
+func (c *compiler) newSlot() int {
+	c.slots++
+	return c.slots - 1
+}
+
 func (c *compiler) node(n *node) {
-	if !c.ok {
-		return
-	}
 	switch n.op {
 	case opEmpty:
 	case opSet:
@@ -136,23 +152,42 @@ func (c *compiler) node(n *node) {
 	case opRepeat:
 		c.repeat(n)
 	case opCapture:
-		if !c.want(n.group) {
-			c.node(n.subs[0])
-			return
-		}
-		c.add(instruction{op: codeSave, slot: 2 * n.group})
-		c.node(n.subs[0])
-		c.add(instruction{op: codeSave, slot: 2*n.group + 1})
+		c.capture(n)
 	case opAssert:
-		c.ok = n.assert != searchFrom
-		c.add(instruction{op: codeAssert, node: n})
+		if n.assert == searchFrom {
+			c.add(instruction{op: codeResume})
+		} else {
+			c.add(instruction{op: codeAssert, node: n})
+		}
 	case opLook, opAtomic:
 		c.inner(n)
 	case opBackref:
-		c.add(instruction{op: codeBackref, slot: 2 * n.group})
-	default:
-		c.ok = false
+		if n.group > c.groups { // in Java it never matches
+			c.node(setNode(nil))
+		} else {
+			c.add(instruction{op: codeBackref, slot: 2 * n.group, node: n})
+		}
+	case opGrapheme:
+		c.add(instruction{op: codeGrapheme})
 	}
+}
+
+func (c *compiler) capture(n *node) {
+	if !c.want(n.group) {
+		c.node(n.subs[0])
+		return
+	}
+	start := 2 * n.group
+	refersToItself := n.any(func(s *node) bool { return s.op == opBackref && s.group == n.group })
+	if refersToItself { // the group keeps its old text until it ends
+		start = c.newSlot()
+	}
+	c.add(instruction{op: codeSave, slot: start})
+	c.node(n.subs[0])
+	if refersToItself {
+		c.add(instruction{op: codeCopy, first: start, slot: 2 * n.group})
+	}
+	c.add(instruction{op: codeSave, slot: 2*n.group + 1})
 }
 
 // sequence compiles a concatenation of subpatterns, combining consecutive literal characters into one instruction.
@@ -194,6 +229,7 @@ func (c *compiler) set(n *node, min, max int, g greed) {
 			in.stop = int(r)
 		}
 	}
+	in.set = c.sets.shared(in.set)
 	c.add(in)
 }
 
@@ -201,13 +237,7 @@ func (c *compiler) set(n *node, min, max int, g greed) {
 func (c *compiler) inner(n *node) {
 	in := instruction{op: codeInner, node: n}
 	if n.behind() {
-		// These parts give other results if the body is matched from the right, as regexp2 does.
-		ordered := n.any(func(s *node) bool {
-			return s.op == opCapture || s.op == opAtomic || s.op == opBackref || s.greed == possessive
-		})
-		if in.min, in.max = width(n.subs[0]); ordered || in.max > maxBehind {
-			c.ok = false
-		}
+		in.min, in.max = width(n.subs[0])
 	}
 	at := c.add(in)
 	c.node(n.subs[0])
@@ -217,10 +247,15 @@ func (c *compiler) inner(n *node) {
 
 func (n *node) behind() bool { return n.op == opLook && !n.ahead }
 
-// width returns lower and upper bounds on the number of bytes that n matches. If there is no upper bound, most is greater than maxBehind.
+// endless is the greatest width.
+const endless = math.MaxInt32
+
+// width returns lower and upper bounds on the number of bytes that n matches.
 func width(n *node) (least, most int) {
 	switch n.op {
 	case opLook:
+	case opBackref, opGrapheme:
+		return 0, endless
 	case opSet:
 		if len(n.set) > 0 && n.set[len(n.set)-1] >= utf8.RuneSelf {
 			return 1, utf8.UTFMax
@@ -228,15 +263,15 @@ func width(n *node) (least, most int) {
 		return 1, 1
 	case opRepeat:
 		if least, most = width(n.subs[0]); n.max < 0 {
-			return least * n.min, maxBehind + 1
+			return least * n.min, endless
 		}
-		return least * n.min, most * n.max
+		return least * n.min, min(most*n.max, endless)
 	default:
 		for i, s := range n.subs {
 			if lo, hi := width(s); n.op == opAlternate && i > 0 {
 				least, most = min(least, lo), max(most, hi)
 			} else {
-				least, most = least+lo, most+hi
+				least, most = least+lo, min(most+hi, endless)
 			}
 		}
 	}
@@ -253,9 +288,6 @@ func (c *compiler) alternate(subs []*node) {
 		split := c.add(instruction{op: codeSplit})
 		c.node(s)
 		ends = append(ends, c.add(instruction{op: codeJump}))
-		if !c.ok {
-			return
-		}
 		c.code[split].first, c.code[split].second = split+1, len(c.code)
 	}
 	for _, e := range ends {
@@ -274,31 +306,56 @@ func (c *compiler) repeat(n *node) {
 		c.inner(&node{op: opAtomic, subs: []*node{rounds}})
 		return
 	}
-	if (nullable(body) && n.max != 1) || max(n.min, n.max) > maxCode {
-		c.ok = false
+	if body.op == opCapture && n.min == 0 && n.max != 1 && onlyAsserts(body.subs[0]) { // Java leaves the group unset
 		return
 	}
-	for range n.min {
-		c.node(body)
+	outer, start := c.round, 0
+	if mayLoopEmpty(n) {
+		start = c.newSlot()
 	}
-	var splits []int
-	for range max(n.max-n.min, 0) {
-		splits = append(splits, c.add(instruction{op: codeSplit}))
+	rounds := n.max
+	if n.max < 0 {
+		rounds = max(n.min, 1)
+	}
+	var exits []int
+	last := 0
+	for i := range rounds {
+		if i >= n.min {
+			exits = append(exits, c.add(instruction{op: codeSplit, first: len(c.code) + 1}))
+		}
+		last = len(c.code)
+		if start == 0 {
+			c.node(body)
+			continue
+		}
+		c.add(instruction{op: codeSave, slot: start})
+		c.round = start
 		c.node(body)
+		c.round = outer
+		exits = append(exits, c.add(instruction{op: codeProgress, slot: start}))
 	}
 	if n.max < 0 {
-		split := c.add(instruction{op: codeSplit})
-		splits = append(splits, split)
-		c.node(body)
-		c.add(instruction{op: codeJump, first: split})
+		exits = append(exits, c.add(instruction{op: codeSplit, first: last}))
 	}
-	if !c.ok {
-		return
-	}
-	for _, s := range splits {
-		in := &c.code[s]
-		if in.first, in.second = s+1, len(c.code); n.greed == lazy {
+	for _, exit := range exits {
+		in := &c.code[exit]
+		in.second = len(c.code)
+		if in.op == codeProgress || n.greed == lazy {
 			in.first, in.second = in.second, in.first
 		}
 	}
+}
+
+// mayLoopEmpty reports whether n repeats something that can be empty. Java ends a repetition after an empty round.
+func mayLoopEmpty(n *node) bool {
+	return n.op == opRepeat && n.max != 1 && n.max != 0 && nullable(n.subs[0])
+}
+
+// onlyAsserts reports whether n is a sequence of assertions and look-arounds that sets no group.
+func onlyAsserts(n *node) bool {
+	if n.op == opConcat {
+		return !slices.ContainsFunc(n.subs, func(s *node) bool { return !onlyAsserts(s) })
+	}
+	captures := n.any(func(s *node) bool { return s.op == opCapture })
+	return n.op == opEmpty || n.op == opAssert || n.op == opLook && !captures
 }

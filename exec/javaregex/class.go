@@ -28,6 +28,10 @@ func (p *parser) class(consume bool) (set, error) {
 		case c < 0:
 			return nil, p.fail(start, "unclosed character class")
 		case c == '[':
+			if t, ok := p.posixBracket(); ok {
+				s, any = s.union(t), true
+				continue
+			}
 			t, err := p.class(true)
 			if err != nil {
 				return nil, err
@@ -128,7 +132,7 @@ func (p *parser) escapeNode() (*node, error) {
 	p.i++
 	assert := func(a assertion) (*node, error) {
 		p.i++
-		return &node{op: opAssert, assert: a, unix: p.flags.unix}, nil
+		return &node{op: opAssert, assert: a, unix: a == finalEnd && p.unixLines()}, nil
 	}
 	switch c := p.look(0); c {
 	case 'A':
@@ -160,7 +164,7 @@ func (p *parser) escapeNode() (*node, error) {
 			group = group*10 + int(p.look(0)-'0')
 			p.i++
 		}
-		return &node{op: opBackref, group: group, foldCase: p.flags.icase}, nil
+		return &node{op: opBackref, group: group, foldCase: p.flags.icase, foldAll: p.flags.ucase}, nil
 	case 'k':
 		if p.look(1) != '<' {
 			return nil, p.fail(start, `\k is not followed by <name>`)
@@ -174,7 +178,7 @@ func (p *parser) escapeNode() (*node, error) {
 		if !ok {
 			return nil, p.fail(start, "group <%s> is not defined before this reference", name)
 		}
-		return &node{op: opBackref, group: group, foldCase: p.flags.icase}, nil
+		return &node{op: opBackref, group: group, foldCase: p.flags.icase, foldAll: p.flags.ucase}, nil
 	}
 	if s, ok, err := p.escapeSet(); ok || err != nil {
 		return setNode(s), err
@@ -244,16 +248,16 @@ func (p *parser) propertyClass() (set, error) {
 	}
 	p.i++
 	s, ok := property(name, p.flags.uclass)
+	if t, known := trinoClass(name); p.extension(known) {
+		s, ok = t, true
+	}
 	if !ok {
 		return nil, p.fail(start, "unknown character class %q", name).WithHint("blocks such as InGreek are not supported; write a script (IsGreek) or a range")
 	}
 	if p.flags.icase {
 		switch name {
 		case "Lower", "Upper", "Lu", "Ll", "Lt", "IsLu", "IsLl", "IsLt", "javaLowerCase", "javaUpperCase", "javaTitleCase", "IsLowercase", "IsUppercase", "IsTitlecase":
-			s = s.fold(true)
-			if name == "Lower" || name == "Upper" {
-				s = set{'A', 'Z', 'a', 'z'}
-			}
+			s = s.fold(s[len(s)-1] > unicode.MaxASCII)
 		}
 	}
 	if negative {

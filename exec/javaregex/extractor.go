@@ -13,6 +13,7 @@ type Extractor struct {
 	tracer   *tracer // nil if the pattern needs backtracking
 	group    []int
 	unset    []int // -1 for each offset
+	err      error
 }
 
 // Extractor returns an extractor of the groups for which want returns true. The offsets of the other groups, and of
@@ -25,15 +26,15 @@ func (re *Regexp) Extractor(full bool, want func(group int) bool) *Extractor {
 	if a := newTagNFA(re, full, want); a != nil {
 		x.tracer = &tracer{tagDFA: *newTagDFA(a), portable: !hasVectors()}
 	} else if full {
-		x.searcher.whole = re.compile(true, want).matcher()
+		x.searcher.whole = x.searcher.matcher(re.compile(true, want))
 	} else {
-		x.searcher.part = re.compile(false, want).matcher()
+		x.searcher.part = x.searcher.matcher(re.compile(false, want))
 	}
 	return x
 }
 
 // Match returns the offsets of the groups in text, which are valid until the next call. It returns nil if there is no
-// match, or if the search takes too long (see ErrTooHard).
+// match, or if the search fails (see Err).
 func (x *Extractor) Match(text []byte) []int {
 	all := Span{0, len(text)}
 	if x.tracer != nil {
@@ -69,13 +70,17 @@ func (x *Extractor) match(lane int, b []byte, s Span) []int {
 }
 
 func (x *Extractor) search(text []byte) []int {
+	if x.err != nil {
+		return nil
+	}
 	match := x.searcher.Find
 	if x.full {
 		match = x.searcher.FullMatch
 	}
 	m, err := match(unsafe.String(unsafe.SliceData(text), len(text)))
-	if err != nil {
-		return nil
-	}
+	x.err = err
 	return m
 }
+
+// Err returns the error of the first text that needed too many steps. Results from that text on are not valid.
+func (x *Extractor) Err() error { return x.err }

@@ -7,7 +7,8 @@ import (
 // This file finds the bytes that can come next at each choice of a program, so that a Matcher does not try branches that would fail immediately.
 
 // analyse runs after code generation and precomputes facts that speed up matching, such as the bytes that can follow each repetition.
-func (p *program) analyse(backrefs bool) {
+// readsSlots says that a match can depend on where an earlier part began.
+func (p *program) analyse(sets byteSets, readsSlots bool) {
 	for i := range p.code {
 		switch in := &p.code[i]; in.op {
 		case codeSplit:
@@ -16,15 +17,15 @@ func (p *program) analyse(backrefs bool) {
 			in.next, in.endsHere = p.follow(i + 1)
 			in.sure = in.greed == possessive || in.min == in.max || !in.set.overlaps(in.next)
 		}
-		if in := &p.code[i]; in.op == codeInner || in.op == codeBackref || in.greed == possessive {
-			p.spare = spareBudget
+		if in := &p.code[i]; in.next != nil {
+			in.next = sets.shared(in.next)
 		}
 	}
 	if first, empty := p.follow(0); !empty {
 		p.first = first
 	}
 	lead := slices.IndexFunc(p.code, func(in instruction) bool { return in.op != codeSave })
-	if in := &p.code[lead]; (in.op == codeRun || in.op == codeRunes) && in.max < 0 && !backrefs {
+	if in := &p.code[lead]; in.isRun() && in.max < 0 && !readsSlots {
 		p.lead = lead
 	}
 }
@@ -41,7 +42,10 @@ func (s *byteSet) overlaps(t *byteSet) bool {
 // follow returns the set of bytes with which a match of the code at instruction start can begin. atEnd reports whether that code can match at the end of
 // the text.
 func (p *program) follow(start int) (next *byteSet, atEnd bool) {
-	const maxVisited = 200 // keeps the time for all instructions linear
+	maxVisited := 200 // keeps the time for all instructions linear
+	if len(p.code) > maxCode {
+		maxVisited = 4
+	}
 	next = &byteSet{}
 	anything := false
 	var visited []int
@@ -66,13 +70,16 @@ func (p *program) follow(start int) (next *byteSet, atEnd bool) {
 			visit(in.second)
 		case codeJump:
 			visit(in.first)
+		case codeProgress:
+			visit(in.first)
+			visit(pc + 1)
 		case codeInner:
 			if in.node.op == opLook {
 				visit(in.first)
 			} else {
 				visit(pc + 1)
 			}
-		case codeReturn, codeBackref:
+		case codeReturn, codeBackref, codeGrapheme:
 			anything = true
 		case codeMatch:
 			atEnd, anything = true, !p.full

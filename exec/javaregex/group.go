@@ -68,7 +68,7 @@ func (p *parser) groupKind(start int) (n *node, onlyFlags bool, err error) {
 // groupName reads a group name and the closing ">".
 func (p *parser) groupName() (string, error) {
 	start := p.i
-	for isLetter(p.look(0)) || p.i > start && isDigit(p.look(0)) {
+	for isLetter(p.look(0)) || p.i > start && isDigit(p.look(0)) || p.extension(p.look(0) == '_') {
 		p.i++
 	}
 	name := string(p.in[start:p.i])
@@ -91,6 +91,9 @@ func (p *parser) inlineFlags(start int) (onlyFlags bool, err error) {
 		switch c {
 		case 'i':
 			p.flags.icase = on
+			p.uses.ucase = true
+		case 'T':
+			p.flags.trino = on
 		case 'm':
 			p.flags.multi = on
 		case 's':

@@ -39,6 +39,7 @@ func TestJava(t *testing.T) {
 			t.Errorf("%q: %v", pattern, err)
 			continue
 		}
+		agree(t, re.Searcher(), text)
 		var finds []string
 		err = re.Searcher().Each(text, func(m []int) bool {
 			finds = append(finds, ranges(m))

@@ -8,45 +8,19 @@ import (
 // Longest returns the match of POSIX: the longest of those that begin first, at or after from. start is -1 if there is
 // none. A pattern with back-references gets the end that Java finds.
 func (s *Searcher) Longest(text string, from int) (start, end int, err error) {
-	start, end, err = s.firstFrom(text, from)
-	if start < 0 || !s.root.any(offersChoice) || s.root.any(dependsOnOrder) {
-		return start, end, err
+	s.begin(text)
+	m, err := s.result(s.part, s.next(text, from, true), text)
+	if m == nil {
+		return -1, -1, err
+	}
+	start, end = m[0], m[1]
+	if !s.root.any(offersChoice) || s.root.any(dependsOnOrder) {
+		return start, end, nil
 	}
 	for _, other := range s.root.ends(bytesIn(text), []int{start}) {
 		end = max(end, other)
 	}
 	return start, end, nil
-}
-
-// firstFrom returns one of the matches that begin first, at or after from.
-func (s *Searcher) firstFrom(text string, from int) (start, end int, err error) {
-	if s.begin(text) {
-		switch s.next(text, from) {
-		case Matched:
-			return s.group[0], s.group[1], nil
-		case NotMatched:
-			return -1, -1, nil
-		}
-	}
-	if s.refutes(text, from) {
-		return -1, -1, nil
-	}
-	if from > 0 && !s.root.any(dependsOnOrder) { // the other engines cannot begin in the middle
-		for at := from; at <= len(text); at = nextRune(bytesIn(text), at) {
-			if ends := s.root.ends(bytesIn(text), []int{at}); len(ends) > 0 {
-				return at, slices.Max(ends), nil
-			}
-		}
-		return -1, -1, nil
-	}
-	start, end = -1, -1
-	err = s.plainEach(text, func(m []int) bool {
-		if m[0] >= from {
-			start, end = m[0], m[1]
-		}
-		return start < 0
-	})
-	return start, end, err
 }
 
 // offersChoice reports whether the first way to match n may be shorter than another.

@@ -4,35 +4,50 @@ import (
 	"bytes"
 	"slices"
 	"unicode/utf8"
+
+	"github.com/rivo/uniseg"
 )
 
-// Matcher is a backtracking matcher with Java's semantics. In most patterns for logs, a repetition simply ends at the first character outside its set,
-// so little backtracking is needed. If a match takes too many steps, the Matcher gives up, and the caller must use another engine for that string. A
-// Matcher is not safe for concurrent use.
+// Matcher is a backtracking matcher with Java's semantics. In most patterns for logs, a repetition simply ends at the
+// first character outside its set, so little backtracking is needed. A Matcher is not safe for concurrent use.
 type Matcher struct {
 	*program
-	b        []byte
-	from, to int // the text at hand
-	budget   int // remaining budget for the string, in bytes read
-	behind   int // where the body of the look-behind at hand must end
-	retries  []retry
+	code    []instruction // that of the program, or its memoCode
+	b       []byte        // the text at hand
+	slots   []int
+	group   []int // the first slots
+	behind  int   // where the body of the look-behind at hand must end
+	resume  int   // where the last match ended
+	retries []retry
+
+	budget      int   // steps until the next refill
+	reserve     int64 // steps that are left for the text besides budget
+	steps       int64 // maxSteps, except in tests
+	mostRetries int
+	pause       func() // see Searcher.Pause
+	remembers   bool
+	memo
 }
 
-// matcher returns a Matcher for p, or nil if p is nil.
-func (p *program) matcher() *Matcher {
-	if p == nil {
-		return nil
-	}
-	return &Matcher{program: p}
-}
-
-// retry is an entry of the backtracking stack. It records alternative end positions of a repetition, the untried branch of a split instruction, or the
-// previous value of a capture slot.
+// retry is an entry of the backtracking stack.
 type retry struct {
-	pc     int
-	pos    int // of a split; of a run the first end to try; of a slot its value
-	last   int // of a run the last end to try, going on or back
-	isSlot bool
+	kind          retryKind
+	pc, pos, last int32
+}
+
+type retryKind uint8
+
+const (
+	restoreSlot   retryKind = iota // the slot pc had the value pos
+	tryBranch                      // go on at pc and pos
+	tryEnds                        // the run at pc can still end from pos to last
+	recordFailure                  // pc has failed from pos to last
+	tryShorter                     // the codeMemoRun at pc, whose first end is pos, has failed with the end last
+	tryLonger                      // the same for a lazy run
+)
+
+func (m *Matcher) push(kind retryKind, pc, pos, last int) {
+	m.retries = append(m.retries, retry{kind, int32(pc), int32(pos), int32(last)})
 }
 
 // Verdict is the result of a Matcher.
@@ -42,46 +57,54 @@ type Verdict uint8
 const (
 	Matched Verdict = iota
 	NotMatched
-	Unsure // undecided: use a Searcher
+	Unsure // a limit was reached
 )
 
-// These constants limit the work of a Matcher. The unit of cost is one byte read by a repetition.
+// These constants limit the work of a Matcher on one text. A step is one byte read by a repetition.
 const (
-	retryCost     = 8       // of an attempt, a branch, or going back
-	budgetPerByte = 96      // Go's regexp takes about as long
-	spareBudget   = 1 << 22 // for patterns that Go's regexp cannot run, because regexp2 is no faster than a Matcher
-	maxRetries    = 1 << 16 // backtracking points stored at one time
+	retryCost = 8 // the steps of an attempt, a branch, or going back
+
+	// Before it remembers failures.
+	quickPerByte = 96
+	quickRetries = 1 << 16
+
+	// Afterwards.
+	maxSteps     = 1_000_000_000
+	stepsPerByte = 200 // in addition
+	maxRetries   = 4_000_000
 )
 
-// Match matches the pattern against m.b[from:to]. For each capturing group that it finds, it stores the start and
-// end offsets in group, as FullMatch does; the offsets of other groups are left unchanged.
-//
-// A Matcher for prefixes returns Unsure instead of NotMatched, because the pattern might still match later in the text.
-func (m *Matcher) Match(group []int, from, to int) Verdict {
-	m.begin(from, to)
-	v := m.attempt(group, from)
-	if v == NotMatched && !m.full {
-		return Unsure
+// begin prepares for a text. All matches in it share the limits.
+func (m *Matcher) begin(text string) {
+	if m.remembers {
+		m.forget()
 	}
-	return v
+	m.b, m.resume, m.budget = bytesIn(text), 0, quickPerByte*(len(text)+8)
 }
 
-func (m *Matcher) begin(from, to int) {
-	m.from, m.to, m.budget = from, to, budgetPerByte*(to-from+8)+m.spare
+// refill moves steps from the reserve to the budget, which is used up. It reports whether there were enough.
+func (m *Matcher) refill() bool {
+	const portion = 1 << 20
+	m.pause()
+	steps := min(m.reserve, int64(portion-m.budget))
+	m.reserve -= steps
+	m.budget += int(steps)
+	return m.budget >= 0
 }
 
 // attempt looks for a match that begins at position at.
-func (m *Matcher) attempt(group []int, at int) Verdict {
-	if m.budget -= retryCost; m.budget < 0 {
+func (m *Matcher) attempt(at int) Verdict {
+	if m.budget -= retryCost; m.budget < 0 && !m.refill() {
 		return Unsure
 	}
 	m.retries = m.retries[:0]
+	group := m.group
 	for i := range group {
 		group[i] = -1
 	}
-	end, v := m.run(group, 0, at)
+	end, v := m.run(0, at)
 	if v == Matched {
-		group[0], group[1] = at, end
+		group[0], group[1], m.resume = at, end, end
 	}
 	return v
 }
@@ -91,19 +114,19 @@ func (m *Matcher) attempt(group []int, at int) Verdict {
 func (m *Matcher) afterFailure(at int) int {
 	if m.lead >= 0 {
 		if in := &m.code[m.lead]; in.op == codeRun {
-			at = m.end(in, at, m.to)
+			at = m.end(in, at, len(m.b))
 		} else {
 			at, _ = m.runes(in, at, -1)
 		}
 	}
-	return nextRune(m.b[:m.to], at)
+	return nextRune(m.b, at)
 }
 
 // run executes the program from instruction pc at text position p, and returns the position reached. It stops at the end of the pattern, or at the end
 // of the current look-around or atomic group. It uses only the backtracking points that it pushed itself.
-func (m *Matcher) run(group []int, pc, p int) (int, Verdict) {
-	code, to, base := m.code, m.to, len(m.retries)
-	b := m.b[:to]
+func (m *Matcher) run(pc, p int) (int, Verdict) {
+	code, b, slots := m.code, m.b, m.slots
+	to, base := len(b), len(m.retries)
 	for {
 		in := &code[pc]
 		ok := false
@@ -133,12 +156,19 @@ func (m *Matcher) run(group []int, pc, p int) (int, Verdict) {
 			}
 		case codeRunes:
 			p, ok = m.runOfRunes(pc, p)
+		case codeMemoRun:
+			p, ok = m.memoRun(pc, p)
+		case codeMemoSplit:
+			if !m.enter(pc, p) {
+				break
+			}
+			fallthrough
 		case codeSplit:
-			if m.budget -= retryCost; m.budget < 0 || len(m.retries) > maxRetries {
+			if m.budget -= retryCost; m.budget < 0 && !m.refill() || len(m.retries) > m.mostRetries {
 				return 0, Unsure
 			}
 			if pc = in.second; m.canEnd(in, p) {
-				m.retries = append(m.retries, retry{pc: in.second, pos: p, last: -1})
+				m.push(tryBranch, in.second, p, 0)
 				pc = in.first
 			}
 			continue
@@ -147,19 +177,19 @@ func (m *Matcher) run(group []int, pc, p int) (int, Verdict) {
 			continue
 		case codeSave:
 			if len(m.retries) > 0 {
-				m.retries = append(m.retries, retry{pos: group[in.slot], pc: in.slot, isSlot: true})
+				m.push(restoreSlot, in.slot, slots[in.slot], 0)
 			}
-			group[in.slot] = p
+			slots[in.slot] = p
 			pc++
 			continue
 		case codeAssert:
-			if p == to && (in.node.assert == finalEnd || in.node.assert == textEnd) || p == m.from && in.node.assert == textStart {
+			if p == to && (in.node.assert == finalEnd || in.node.assert == textEnd) || p == 0 && in.node.assert == textStart {
 				pc++
 				continue
 			}
-			ok = in.node.holdsAt(b[m.from:], p-m.from)
+			ok = in.node.holdsAt(b, p)
 		case codeInner:
-			end, v := m.inner(group, pc, p)
+			end, v := m.inner(pc, p)
 			if v == Unsure {
 				return 0, Unsure
 			}
@@ -169,10 +199,24 @@ func (m *Matcher) run(group []int, pc, p int) (int, Verdict) {
 				return p, Matched
 			}
 		case codeBackref:
-			if start, end := group[in.slot], group[in.slot+1]; end >= 0 {
-				m.budget -= end - start
-				p, ok = p+end-start, bytes.HasPrefix(b[p:], b[start:end])
+			m.tainted = len(m.retries)
+			p, ok = m.backref(in, p)
+		case codeResume:
+			m.tainted = len(m.retries)
+			ok = p == m.resume
+		case codeCopy:
+			m.push(restoreSlot, in.slot, slots[in.slot], 0)
+			slots[in.slot], ok = slots[in.first], true
+		case codeProgress:
+			if p == slots[in.slot] {
+				pc = in.first
+				continue
 			}
+			ok = true
+		case codeGrapheme:
+			cluster, _, _, _ := uniseg.FirstGraphemeCluster(b[p:], -1)
+			m.budget -= len(cluster)
+			p, ok = p+len(cluster), len(cluster) > 0
 		case codeMatch:
 			if p == to || !m.full {
 				return p, Matched
@@ -183,44 +227,72 @@ func (m *Matcher) run(group []int, pc, p int) (int, Verdict) {
 			if n < base {
 				return 0, NotMatched
 			}
-			if m.budget -= retryCost; m.budget < 0 {
+			if m.budget -= retryCost; m.budget < 0 && !m.refill() {
 				return 0, Unsure
 			}
 			r := m.retries[n]
 			m.retries = m.retries[:n]
-			switch {
-			case r.isSlot:
-				group[r.pc] = r.pos
-			case r.last < 0:
-				pc, p, ok = r.pc-1, r.pos, true
-			default:
-				pc = r.pc
-				p, ok = m.choose(pc, r.pos, r.last)
+			pc, p = int(r.pc), int(r.pos)
+			switch last := int(r.last); r.kind {
+			case restoreSlot:
+				slots[pc] = p
+			case tryBranch:
+				pc, ok = pc-1, true
+			case tryEnds:
+				p, ok = m.choose(pc, p, last)
+			case recordFailure:
+				m.fail(pc, p, last)
+			case tryShorter:
+				m.fail(pc, last, last)
+				p, ok = m.shorten(pc, p, last-1)
+			case tryLonger:
+				p, ok = m.lengthen(pc, p, last, true)
 			}
 		}
 		pc++
 	}
 }
 
+// backref matches the text of a group again at p, and returns the position after it.
+func (m *Matcher) backref(in *instruction, p int) (int, bool) {
+	start, end := m.slots[in.slot], m.slots[in.slot+1]
+	if end < 0 || !in.node.foldCase && end-start > len(m.b)-p {
+		return 0, false
+	}
+	for rest := m.b[start:end]; len(rest) > 0; m.budget-- {
+		want, wantSize := utf8.DecodeRune(rest)
+		got, size := utf8.DecodeRune(m.b[p:])
+		folds := in.node.foldCase && (in.node.foldAll || want|got < utf8.RuneSelf)
+		same := want == got || folds && bytes.EqualFold(rest[:wantSize], m.b[p:p+size])
+		if size == 0 || !same {
+			return 0, false
+		}
+		rest, p = rest[wantSize:], p+size
+	}
+	return p, true
+}
+
 // inner matches the look-around or atomic group at pc, and returns the position after it.
-func (m *Matcher) inner(group []int, pc, p int) (int, Verdict) {
+func (m *Matcher) inner(pc, p int) (int, Verdict) {
 	in, base := &m.code[pc], len(m.retries)
-	m.retries = append(m.retries, retry{pos: -1, isSlot: true}) // changes nothing, but makes the body record the groups that it sets
+	m.push(restoreSlot, 0, -1, 0) // changes nothing, but makes the body record the groups that it sets
 	end, v := p, NotMatched
 	if in.node.behind() {
 		outer := m.behind
 		m.behind = p
-		for start := p - in.min; start >= max(p-in.max, m.from) && v == NotMatched; start-- {
-			if m.budget--; !insideRune(m.b[:m.to], start) {
-				_, v = m.run(group, pc+1, start)
+		for start := p - in.min; start >= max(p-in.max, 0) && v == NotMatched; start-- {
+			if m.budget--; m.budget < 0 && !m.refill() {
+				v = Unsure
+			} else if !insideRune(m.b, start) {
+				_, v = m.run(pc+1, start)
 			}
 		}
 		m.behind = outer
 	} else {
-		end, v = m.run(group, pc+1, p)
+		end, v = m.run(pc+1, p)
 	}
 	// The match never goes back into the body, but it may have to restore the groups.
-	kept := slices.DeleteFunc(m.retries[base+1:], func(r retry) bool { return !r.isSlot })
+	kept := slices.DeleteFunc(m.retries[base+1:], func(r retry) bool { return r.kind != restoreSlot })
 	m.retries = append(m.retries[:base], kept...)
 	switch {
 	case v == Unsure || in.node.op == opAtomic:
@@ -248,7 +320,7 @@ func (m *Matcher) runOfRunes(pc, p int) (int, bool) {
 // runes consumes the characters that the given repetition instruction accepts, starting at p. limit is the maximum number of characters, or -1 for no
 // limit. It returns the end position and the number of characters consumed.
 func (m *Matcher) runes(in *instruction, p, limit int) (end, count int) {
-	b, set := m.b[:m.to], in.set
+	b, set := m.b, in.set
 	if limit < 0 {
 		limit = len(b)
 	}
@@ -294,20 +366,20 @@ func (m *Matcher) choose(pc, lo, hi int) (int, bool) {
 	if in.greed == lazy {
 		q := m.firstEnd(in, lo, hi)
 		if q < hi {
-			m.retries = append(m.retries, retry{pc: pc, pos: q + 1, last: hi})
+			m.push(tryEnds, pc, q+1, hi)
 		}
 		return q, q <= hi
 	}
 	q := m.lastEnd(in, lo, hi)
 	if q > lo {
-		m.retries = append(m.retries, retry{pc: pc, pos: lo, last: q - 1})
+		m.push(tryEnds, pc, lo, q-1)
 	}
 	return q, q >= lo
 }
 
 // lastEnd returns the last position in [lo, hi] at which the pattern after the given repetition can begin, or lo-1 if there is none.
 func (m *Matcher) lastEnd(in *instruction, lo, hi int) int {
-	b, next := m.b[:m.to], in.next
+	b, next := m.b, in.next
 	if hi == len(b) {
 		if in.endsHere {
 			return hi
@@ -322,14 +394,14 @@ func (m *Matcher) lastEnd(in *instruction, lo, hi int) int {
 
 // firstEnd returns the first position in [lo, hi] at which the pattern after the given repetition can begin, or hi+1 if there is none.
 func (m *Matcher) firstEnd(in *instruction, lo, hi int) int {
-	for lo <= hi && (!m.canEnd(in, lo) || insideRune(m.b[:m.to], lo)) {
+	for lo <= hi && (!m.canEnd(in, lo) || insideRune(m.b, lo)) {
 		lo++
 	}
 	return lo
 }
 
 func (m *Matcher) canEnd(in *instruction, p int) bool {
-	if p == m.to {
+	if p == len(m.b) {
 		return in.endsHere
 	}
 	return in.next[m.b[p]]

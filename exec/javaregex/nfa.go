@@ -36,10 +36,16 @@ func newNFA(root *node) *nfa {
 	if size(root) > maxNFA {
 		return nil
 	}
-	a := &nfa{states: make([]nfaState, 1), anchored: anchored(root), exact: true}
+	a := &nfa{states: make([]nfaState, 1), anchored: anchored(root), exact: !root.any(isApproximated)}
 	a.start = a.compile(root, 0)
 	a.classify()
 	return a
+}
+
+// isApproximated reports whether an nfa cannot express the operator of n.
+func isApproximated(n *node) bool {
+	endsEarly := n.min > 1 && mayLoopEmpty(n)
+	return endsEarly || n.op == opLook || n.greed == possessive || needsBacktracking(n)
 }
 
 func (a *nfa) add(s nfaState) int32 {
@@ -51,13 +57,9 @@ func (a *nfa) add(s nfaState) int32 {
 func (a *nfa) compile(n *node, next int32) int32 {
 	switch {
 	case n.op == opBackref || n.op == opGrapheme:
-		a.exact = false
 		n = &node{op: opRepeat, subs: []*node{setNode(anyRune)}, max: -1}
 	case n.op == opLook || n.assert == searchFrom:
-		a.exact = false
 		return next
-	case n.op == opAtomic || n.greed == possessive:
-		a.exact = false
 	case n.op == opAssert:
 		a.asserts = true
 		a.finalEnd = a.finalEnd || n.assert == finalEnd

@@ -65,9 +65,10 @@ type node struct {
 	ahead    bool // opLook
 	negative bool // opLook
 	foldCase bool // opBackref
+	foldAll  bool // opBackref: foldCase counts beyond ASCII
 }
 
-type flagSet struct{ icase, multi, dotall, ucase, comments, unix, uclass bool }
+type flagSet struct{ icase, multi, dotall, ucase, comments, unix, uclass, trino bool }
 
 type parser struct {
 	pattern string
@@ -75,6 +76,7 @@ type parser struct {
 	at      []int  // byte offset in pattern of each rune of in
 	i       int
 	flags   flagSet
+	uses    flagSet // of unix, ucase and trino, those on which the meaning depends
 	groups  int
 	names   map[string]int
 	depth   int
@@ -230,7 +232,7 @@ func (p *parser) sequence() (*node, error) {
 		}
 		n := &node{op: opEmpty}
 		var err error
-		if c != '{' { // a brace without an atom repeats the empty string
+		if c != '{' || p.literalBrace() { // a brace without an atom repeats the empty string
 			if n, err = p.atom(); err != nil {
 				return nil, err
 			}
@@ -265,21 +267,21 @@ func (p *parser) atom() (*node, error) {
 	case '^':
 		p.i++
 		if p.flags.multi {
-			return &node{op: opAssert, assert: lineStart, unix: p.flags.unix}, nil
+			return &node{op: opAssert, assert: lineStart, unix: p.unixLines()}, nil
 		}
 		return &node{op: opAssert, assert: textStart}, nil
 	case '$':
 		p.i++
 		if p.flags.multi {
-			return &node{op: opAssert, assert: lineEnd, unix: p.flags.unix}, nil
+			return &node{op: opAssert, assert: lineEnd, unix: p.unixLines()}, nil
 		}
-		return &node{op: opAssert, assert: finalEnd, unix: p.flags.unix}, nil
+		return &node{op: opAssert, assert: finalEnd, unix: p.unixLines()}, nil
 	case '.':
 		p.i++
 		switch {
 		case p.flags.dotall:
 			return setNode(anyRune), nil
-		case p.flags.unix:
+		case p.unixLines():
 			return setNode(newline.negate()), nil
 		}
 		return setNode(terminators.negate()), nil
@@ -310,6 +312,9 @@ func (p *parser) closure(n *node) (*node, error) {
 	case '+':
 		r.min = 1
 	case '{':
+		if p.literalBrace() {
+			return n, nil
+		}
 		if err := p.braces(r); err != nil {
 			return nil, err
 		}

@@ -4,8 +4,10 @@
 //   - A search for literals that every match needs, or begins with, skips most text (literals.go).
 //   - A DFA that is built on demand decides whether there is a match (nfa.go, dfa.go).
 //   - A backtracking matcher finds the match and its groups, within a budget that is linear in the length of the text (bytecode.go, matcher.go).
-//   - If the budget does not suffice, Go's regexp finds them in linear time. Parts that it does not support (look-around, back-references,
-//     possessive quantifiers, atomic groups, \G, \X, long repetitions) run on regexp2, with limited time and memory for each match (plain.go).
+//   - If the budget does not suffice, the matcher goes on and remembers what has failed (memo.go). That makes its time
+//     linear for nearly all patterns without back-references.
+//   - If it reaches its limit of steps or memory, an automaton is simulated (simulate.go). For a pattern that has none,
+//     the search fails with an error. Whether it does depends only on the pattern and the text.
 //
 // An Extractor, for the records of a table, first tries a DFA that also finds groups (tagdfa.go, tracer.go).
 //
@@ -17,8 +19,6 @@ import (
 	"strings"
 	"sync"
 	"unicode/utf8"
-
-	"github.com/dlclark/regexp2/v2"
 
 	"github.com/winnowdb/winnow/exec/textsearch"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -35,12 +35,11 @@ const (
 	UnicodeCase                       // CaseInsensitive counts for all letters
 )
 
-// ErrTooHard is the error of a match that exceeded the limits of the backtracking engine.
-var ErrTooHard = diag.Errorf(diag.Limit, "regular expression took too long on one value").
-	WithHint("look-around, back-references and possessive quantifiers run on a slow engine; rewrite the pattern without them")
-
 // Regexp is a compiled pattern. It is safe for concurrent use.
 type Regexp struct {
+	// Written is the pattern as errors quote it. Code that generates patterns may set it before the first search.
+	Written string
+
 	pattern  string
 	groups   int
 	names    map[string]int
@@ -48,19 +47,15 @@ type Regexp struct {
 	size     int
 	literal  string // the text itself, if the pattern is nothing but literal characters
 	anchored bool   // matches only at the start of a string
-	nullable bool   // can match the empty string
-	leftward bool   // looks at the text to the left of the match: ^, \b, …
-	looping  bool   // a repetition of something nullable: where its last round ends differs between engines
+	looping  bool   // a repetition of something nullable, which ends after an empty round
 
 	prefixes     *textsearch.Set // every match begins with one of them; nil: not known
 	required     *textsearch.Set // every text with a match has one of them; nil: not known
 	onlyLiterals bool            // the pattern matches the prefixes and nothing else
 
-	// The engines are built on first use. Each is nil if it cannot run the pattern.
+	// The engines are built on first use. nfa returns nil if the pattern is too large.
 	nfa                       func() *nfa
 	partProgram, wholeProgram func() *program
-	fast, fastFull            func() *linearEngine
-	slow, slowFull            func() *regexp2.Regexp
 }
 
 // Compile parses pattern, a regular expression in Java's syntax. The error is a *diag.Error with the code Syntax (including the position in the
@@ -71,24 +66,15 @@ func Compile(pattern string, flags Flags) (*Regexp, error) {
 	if err != nil {
 		return nil, err
 	}
-	re := &Regexp{pattern: pattern, groups: p.groups, names: p.names, root: root, nullable: nullable(root)}
+	re := &Regexp{pattern: pattern, groups: p.groups, names: p.names, root: root}
+	re.Written, _ = ToTrino(pattern)
 	re.literal, _ = literal(root)
-	re.leftward = root.any(func(n *node) bool {
-		return n.op == opAssert && n.assert != textEnd && n.assert != finalEnd && n.assert != lineEnd
-	})
-	re.looping = root.any(func(n *node) bool { return n.op == opRepeat && n.max != 1 && n.max != 0 && nullable(n.subs[0]) })
+	re.looping = root.any(mayLoopEmpty)
 	re.size, re.anchored = size(root), anchored(root)
 	re.findLiterals()
 	re.nfa = sync.OnceValue(func() *nfa { return newNFA(root) })
 	re.partProgram = sync.OnceValue(func() *program { return re.compile(false, everyGroup) })
 	re.wholeProgram = sync.OnceValue(func() *program { return re.compile(true, everyGroup) })
-	re.fast = sync.OnceValue(func() *linearEngine { return re.linearEngine("", "") })
-	re.fastFull = sync.OnceValue(func() *linearEngine { return re.linearEngine(`\A(?:`, `)\z`) })
-	re.slow = sync.OnceValue(func() *regexp2.Regexp { return re.backtracking("", "") })
-	re.slowFull = sync.OnceValue(func() *regexp2.Regexp { return re.backtracking(`\A(?:`, `)\z`) })
-	if re.partProgram() == nil && re.fast() == nil && re.slow() == nil {
-		return nil, diag.Errorf(diag.Unsupported, "regular expression %s uses a combination of features that is not supported", quoteShort(pattern))
-	}
 	return re, nil
 }
 
@@ -121,16 +107,23 @@ func (re *Regexp) Literal() string { return re.literal }
 // String returns the pattern.
 func (re *Regexp) String() string { return re.pattern }
 
-// Engine returns the name of the engine for the pattern: "literal", "linear" or "backtracking". Even if the result is "linear", some input strings may
-// need the backtracking engine; see plain.go.
+// Engine returns the kind of the pattern: "literal", "linear", or "backtracking" if a DFA alone cannot decide whether
+// it matches.
 func (re *Regexp) Engine() string {
 	switch {
 	case re.literal != "":
 		return "literal"
-	case re.fast() != nil:
-		return "linear"
+	case re.size > maxNFA || re.root.any(isApproximated):
+		return "backtracking"
 	}
-	return "backtracking"
+	return "linear"
+}
+
+// tooHard returns the error for a text on which a search has reached its limits.
+func (re *Regexp) tooHard(text string) error {
+	return diag.Errorf(diag.Limit, "regular expression %s needs too many steps for a value of %d bytes",
+		quoteShort(re.Written), len(text)).
+		WithHint("avoid back-references and repetitions inside of repetitions, or begin the pattern with ^")
 }
 
 // NumGroups returns the number of capturing groups, without group 0.

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -94,7 +93,7 @@ func TestErrors(t *testing.T) {
 func TestEngines(t *testing.T) {
 	for pattern, want := range map[string]string{
 		"GET": "literal", `a\.b`: "literal", `\d+`: "linear", `^a.*b$`: "linear", `\bx\b`: "linear", "(?=x)": "backtracking",
-		`(a)\1`: "backtracking", "a*+": "backtracking", "[ab]{1001}": "backtracking", `\G`: "backtracking",
+		`(a)\1`: "backtracking", "a*+": "backtracking", "[ab]{60000}": "backtracking", `\G`: "backtracking",
 	} {
 		re, err := Compile(pattern, 0)
 		if err != nil {
@@ -103,38 +102,6 @@ func TestEngines(t *testing.T) {
 		if re.Engine() != want {
 			t.Errorf("%s runs on %s, want %s", pattern, re.Engine(), want)
 		}
-	}
-}
-
-// TestHard pins what a pattern with exponentially many ways costs on either engine.
-func TestHard(t *testing.T) {
-	text := strings.Repeat("a", 40) + "!"
-	easy, _ := Compile("^([a-z0-9]+)+$", 0)
-	if ok, err := easy.Searcher().Match(text); ok || err != nil {
-		t.Errorf("linear: %v, %v", ok, err)
-	}
-	hard, _ := Compile(`^([a-z0-9]+)+(?!.)`, 0)
-	start := time.Now()
-	if _, err := hard.Searcher().Match(text); !errors.Is(err, ErrTooHard) {
-		t.Errorf("backtracking: %v", err)
-	}
-	if took := time.Since(start); took > 5*time.Second {
-		t.Errorf("took %v", took)
-	}
-}
-
-// A search during which the process stands still for longer than the bound finds each match once.
-func TestPauseIsNotTooHard(t *testing.T) {
-	re, _ := Compile(`(\w)\1`, 0)
-	var starts []int
-	err := re.plainEach("aa bb cc", func(m []int) bool {
-		if starts = append(starts, m[0]); len(starts) == 2 {
-			time.Sleep(matchTimeout + time.Millisecond)
-		}
-		return true
-	})
-	if err != nil || !slices.Equal(starts, []int{0, 3, 6}) {
-		t.Errorf("matches at %v, error %v", starts, err)
 	}
 }
 

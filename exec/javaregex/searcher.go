@@ -9,15 +9,30 @@ import (
 // returns are valid until its next call.
 type Searcher struct {
 	*Regexp
+	// Pause, if set, is called now and then during a long search. It may end the search with a panic.
+	Pause func()
+
 	part, whole *Matcher // built on first use, like dfa
 	dfa         *dfa
-	dfaFirst    bool // the last text had no match, and the matcher was slow to find that out
-	group       []int
+	dfaFirst    bool   // the last text had no match, and the matcher was slow to find that out
+	place       [2]int // of a literal
 }
 
 // Searcher returns a new searcher for the pattern.
 func (re *Regexp) Searcher() *Searcher {
-	return &Searcher{Regexp: re, group: make([]int, 2*re.groups+2)}
+	return &Searcher{Regexp: re}
+}
+
+func (s *Searcher) matcher(p *program) *Matcher {
+	m := &Matcher{program: p, slots: make([]int, p.allSlots), steps: maxSteps}
+	m.group = m.slots[:p.groupSlots]
+	m.pause = func() {
+		if s.Pause != nil {
+			s.Pause()
+		}
+	}
+	m.forget()
+	return m
 }
 
 // bytesIn returns the bytes of s without copying them. The caller must not modify them.
@@ -29,6 +44,9 @@ func (s *Searcher) Size() int {
 	n := fixed + perPart*s.size
 	if s.dfa != nil {
 		n += s.dfa.bytes
+	}
+	if m := s.part; m != nil {
+		n += 8*m.words + cap(m.retries)*int(unsafe.Sizeof(retry{}))
 	}
 	return n
 }
@@ -68,17 +86,12 @@ func (s *Searcher) Match(text string) (bool, error) {
 			return found, nil
 		}
 	}
-	if s.begin(text) {
-		if v := s.next(text, 0); v != Unsure {
-			return v == Matched, nil
-		}
+	s.begin(text)
+	v := s.next(text, 0, false)
+	if v == Unsure {
+		return false, s.tooHard(text)
 	}
-	if d := s.decider(text); d != nil {
-		if _, found := d.search(bytesIn(text), 0); !found || d.exact {
-			return found, nil
-		}
-	}
-	return s.plainMatch(text)
+	return v == Matched, nil
 }
 
 // Find returns the byte offsets of the first match in text, or nil if there is no match. The result holds a start and an end offset for each group,
@@ -89,75 +102,68 @@ func (s *Searcher) Find(text string) ([]int, error) {
 		if at < 0 {
 			return nil, nil
 		}
-		s.group[0], s.group[1] = at, at+len(s.literal)
-		return s.group, nil
+		s.place = [2]int{at, at + len(s.literal)}
+		return s.place[:], nil
 	}
 	if s.required != s.prefixes && s.lacksLiterals(text) {
 		return nil, nil
 	}
-	if s.begin(text) {
-		switch s.next(text, 0) {
-		case Matched:
-			return s.group, nil
-		case NotMatched:
-			return nil, nil
-		}
-	}
-	if s.refutes(text, 0) {
+	s.begin(text)
+	return s.result(s.part, s.next(text, 0, true), text)
+}
+
+func (s *Searcher) result(m *Matcher, v Verdict, text string) ([]int, error) {
+	switch v {
+	case Matched:
+		return m.group, nil
+	case NotMatched:
 		return nil, nil
 	}
-	return s.plainFind(s.group[:0], text)
+	return nil, s.tooHard(text)
 }
 
 // FullMatch is like Find, but the pattern must match all of text (Java's Matcher.matches).
 func (s *Searcher) FullMatch(text string) ([]int, error) {
 	if s.whole == nil {
-		s.whole = s.wholeProgram().matcher()
+		s.whole = s.matcher(s.wholeProgram())
 	}
-	if s.whole != nil {
-		s.whole.b = bytesIn(text)
-		switch s.whole.Match(s.group, 0, len(text)) {
-		case Matched:
-			return s.group, nil
-		case NotMatched:
+	m := s.whole
+	m.begin(text)
+	v := m.attempt(0)
+	if v == Unsure {
+		if s.earliest(text, 0) != 0 {
 			return nil, nil
 		}
+		m.remember()
+		v = m.attempt(0)
 	}
-	if s.refutes(text, 0) {
-		return nil, nil
+	if v == Unsure {
+		v = m.simulate(0)
 	}
-	return s.plainFullMatch(s.group[:0], text)
+	return s.result(m, v, text)
 }
 
 // Each calls f with the offsets of every match in text, from left to right, until f returns false. It finds the same matches as repeated calls of Java's
 // Matcher.find, so an empty match may directly follow another match. f must not retain m.
-func (s *Searcher) Each(text string, f func(m []int) bool) error {
+func (s *Searcher) Each(text string, f func(m []int) bool) error { return s.EachFrom(text, 0, f) }
+
+// EachFrom is like Each, but begins the search at a byte offset.
+func (s *Searcher) EachFrom(text string, at int, f func(m []int) bool) error {
 	if s.required != s.prefixes && s.lacksLiterals(text) {
 		return nil
 	}
-	done, at := 0, 0
-	for usable := s.begin(text); usable; done++ {
-		v := s.next(text, at)
-		if v == Unsure {
-			break
+	s.begin(text)
+	s.part.resume = at
+	for at <= len(text) {
+		m, err := s.result(s.part, s.next(text, at, true), text)
+		if m == nil || !f(m) {
+			return err
 		}
-		if v == NotMatched || !f(s.group) {
-			return nil
-		}
-		if at = s.group[1]; at == s.group[0] {
+		if at = m[1]; at == m[0] {
 			at = nextRune(bytesIn(text), at)
 		}
-		if at > len(text) {
-			return nil
-		}
 	}
-	if s.refutes(text, at) {
-		return nil
-	}
-	return s.plainEach(text, func(m []int) bool {
-		done--
-		return done >= 0 || f(m)
-	})
+	return nil
 }
 
 // Split appends to dst the parts of text between matches, as Java's Pattern.split(text, -1) does. It keeps empty parts at the end, and an empty
@@ -184,61 +190,73 @@ func (s *Searcher) Split(dst []string, text string) ([]string, error) {
 	return append(dst, text[from:]), err
 }
 
-// refutes reports whether the DFA shows that no match begins at or after from.
-func (s *Searcher) refutes(text string, from int) bool {
+// earliest returns the DFA's lower bound on the start of a match at or after from, or -1 if there is no such match.
+func (s *Searcher) earliest(text string, from int) int {
 	d := s.decider(text)
 	if d == nil {
-		return false
+		return from
 	}
-	_, found := d.search(bytesIn(text), from)
-	return !found
+	at, found := d.search(bytesIn(text), from)
+	if s.dfaFirst = !found; !found {
+		return -1
+	}
+	return at
 }
 
-// begin prepares the backtracking matcher for text. All matches in text share one work budget. It returns false if a Matcher cannot run the pattern.
-func (s *Searcher) begin(text string) bool {
+// begin prepares the backtracking matcher for text.
+func (s *Searcher) begin(text string) {
 	if s.part == nil {
-		if s.part = s.partProgram().matcher(); s.part == nil {
-			return false
+		s.part = s.matcher(s.partProgram())
+	}
+	s.part.begin(text)
+}
+
+// next finds the first match at or after from, and its groups if locate is set. It runs the backtracking matcher at
+// each position where a match can begin, which is fastest as long as attempts succeed or fail early. Once they have
+// cost more than a DFA scan would, the DFA decides whether any match remains, and skips text that cannot contain one.
+func (s *Searcher) next(text string, from int, locate bool) Verdict {
+	const allowance, perByte = 8 * retryCost, 4
+	m, b := s.part, bytesIn(text)
+	budget, earliest := m.budget, -1
+	if s.dfaFirst { // it skips nothing yet, because the steps for a text must not depend on earlier texts
+		if earliest = s.earliest(text, from); earliest < 0 {
+			return NotMatched
 		}
 	}
-	s.part.b = bytesIn(text)
-	s.part.begin(0, len(text))
-	return true
-}
-
-// next finds the first match at or after the given position. It runs the backtracking matcher at each position where a match can begin, which is fastest
-// as long as attempts succeed or fail early. Once the attempts have cost more than a DFA scan would, it uses the DFA to decide whether any match remains
-// and to skip text that cannot contain one.
-func (s *Searcher) next(text string, at int) Verdict {
-	m, b := s.part, bytesIn(text)
-	from, budget, decided := at, m.budget, false
-	for slow := s.dfaFirst; ; {
-		if slow && !decided {
-			decided = true
-			if d := s.decider(text); d != nil {
-				var found bool
-				at, found = d.search(b, at)
-				if s.dfaFirst = !found; !found {
-					return NotMatched
-				}
+	for at := from; at <= len(b); {
+		if at = s.candidate(b, at); at < 0 {
+			break
+		}
+		v := m.attempt(at)
+		switch {
+		case v == Matched:
+			return v
+		case v == NotMatched && s.anchored:
+			s.dfaFirst = earliest < 0 && budget-m.budget > allowance+perByte*len(b)
+			return v
+		case v == NotMatched:
+			at = m.afterFailure(at)
+			if isQuick := !m.remembers && budget-m.budget <= allowance+perByte*(at-from); isQuick {
+				continue
 			}
 		}
-		if at = s.candidate(b, at); at < 0 {
-			return NotMatched
+		if earliest < 0 {
+			if earliest = s.earliest(text, from); earliest < 0 {
+				break
+			}
 		}
-		if v := m.attempt(s.group, at); v != NotMatched {
-			return v
+		at = max(at, earliest)
+		switch {
+		case v != Unsure:
+		case !locate && s.decider(text) != nil && s.dfa.exact:
+			return Matched
+		case m.remembers:
+			return m.simulate(at)
+		default:
+			m.remember()
 		}
-		const allowance, perByte = 8 * retryCost, 4
-		if s.anchored {
-			s.dfaFirst = !decided && budget-m.budget > allowance+perByte*len(b)
-			return NotMatched
-		}
-		if at = m.afterFailure(at); at > len(b) {
-			return NotMatched
-		}
-		slow = budget-m.budget > allowance+perByte*(at-from)
 	}
+	return NotMatched
 }
 
 // candidate returns the first position in b where a match may begin, or -1 if there is none. The search starts at the given offset.

@@ -3,6 +3,7 @@ package javaregex
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -25,65 +26,103 @@ func anyPattern(r *rand.Rand, depth int) string {
 		case n < 14 && depth > 0:
 			b.WriteString(pick("(?=", "(?!", "(?<=", "(?<!") + anyPattern(r, depth-1) + ")")
 		default:
-			b.WriteString(pick(`\b`, `\B`, "^", "$", `\z`, "(?m:^)", "(?m:$)", "(?d:$)", "(?dm:^)", `\1`))
+			b.WriteString(pick(`\b`, `\B`, "^", "$", `\z`, "(?m:^)", "(?m:$)", "(?d:$)", "(?dm:^)", `\1`, `(?i:\1)`, `\G`))
 		}
 	}
 	return b.String()
 }
 
-func allMatches(each func(string, func([]int) bool) error, text string) string {
-	var out []string
-	err := each(text, func(m []int) bool {
-		out = append(out, ranges(m))
-		return true
-	})
-	return fmt.Sprint(out, err)
+// attempts returns the matches that find gives, which is called for each position until it finds one.
+func attempts(m *Matcher, find func(at int) Verdict) (all []string, decided bool) {
+	for at := 0; at <= len(m.b); {
+		v := find(at)
+		if v == Matched {
+			all = append(all, ranges(m.group))
+			at = m.group[1]
+		}
+		if v == Unsure || m.full {
+			return all, v != Unsure
+		}
+		if v == NotMatched || m.group[0] == at {
+			at = nextRune(m.b, at)
+		}
+	}
+	return all, true
 }
 
-// TestSearcherProperty compares a Searcher, and its literals and DFA alone, with the plain engines.
+// agree compares each way to match with plain backtracking, and reports whether text has a match.
+func agree(t *testing.T, s *Searcher, text string) (found bool) {
+	t.Helper()
+	for _, p := range []*program{s.wholeProgram(), s.partProgram()} {
+		m := s.matcher(p)
+		m.begin(text)
+		m.reserve = 1 << 20
+		want, decided := attempts(m, m.attempt)
+		if !decided {
+			continue
+		}
+		found = want != nil
+		check := func(way string, got []string, ok bool) {
+			if !ok || !slices.Equal(got, want) {
+				t.Fatalf("%s of %q (full %t) in %q: %v, %t; want %v", way, s, p.full, text, got, ok, want)
+			}
+		}
+		m.begin(text)
+		m.remember()
+		got, decided := attempts(m, m.attempt)
+		check("remembering", got, decided)
+		if got, decided = attempts(m, m.simulate); decided {
+			check("simulation", got, true)
+		}
+		got = nil
+		collect := func(m []int) bool {
+			if m != nil {
+				got = append(got, ranges(m))
+			}
+			return true
+		}
+		if p.full {
+			m, err := s.FullMatch(text)
+			collect(m)
+			check("FullMatch", got, err == nil)
+			continue
+		}
+		err := s.Each(text, collect)
+		check("Each", got, err == nil)
+		matches, err := s.Match(text)
+		check("Match", got, err == nil && matches == found)
+		first, err := s.Find(text)
+		check("Find", got, err == nil && (first != nil) == found && (!found || ranges(first) == want[0]))
+		if d := s.decider(text); d != nil && (found || d.exact) {
+			check("DFA", got, s.earliest(text, 0) >= 0 == found)
+		}
+	}
+	return found
+}
+
 func TestSearcherProperty(t *testing.T) {
-	var matched, missed int
-	for seed := range uint64(600) {
+	count := map[bool]int{}
+	for seed := range uint64(1000) {
 		r := rand.New(rand.NewPCG(seed, 2))
-		re, err := Compile(anyPattern(r, 2), 0)
+		pattern := anyPattern(r, 2)
+		if seed%3 == 0 {
+			pattern = "(?s)" + randomPattern(r, 3)
+		}
+		re, err := Compile(pattern, 0)
 		if err != nil {
 			t.Fatal(err)
-		}
-		if re.looping && seed%8 != 0 { // regexp2 is slow on many of them
-			continue
 		}
 		s := re.Searcher()
 		for range 12 {
 			text := randomText(r)
-			text = text[:min(len(text), 16)] + []string{"", "", "", "\r\n", "\rAB", "É"}[r.IntN(6)]
-			want, err := re.plainMatch(text)
-			if err != nil {
-				continue
-			}
-			check := func(what string, got, want any) {
-				if want := fmt.Sprint(want); fmt.Sprint(got) != want && !strings.Contains(want, ErrTooHard.Error()) {
-					t.Fatalf("seed %d: %s of %q in %q: %v, want %v", seed, what, re, text, got, want)
-				}
-			}
-			if want {
-				matched++
-				check("lack of literals", s.lacksLiterals(text), false)
-			} else {
-				missed++
-			}
-			if d := s.decider(text); d != nil && (want || d.exact) {
-				d.limit = r.IntN(4000)
-				check("DFA", !s.refutes(text, 0), want)
-			}
+			text = text[:min(len(text), 24)] + []string{"", "", "", "\r\n", "\rAB", "É"}[r.IntN(6)]
+			s.decider("").limit = r.IntN(4000)
 			s.dfaFirst = r.IntN(2) == 0
-			check("Match", fmt.Sprint(s.Match(text)), fmt.Sprint(want, nil))
-			check("Find", fmt.Sprint(s.Find(text)), fmt.Sprint(re.plainFind(nil, text)))
-			check("FullMatch", fmt.Sprint(s.FullMatch(text)), fmt.Sprint(re.plainFullMatch(nil, text)))
-			check("Each", allMatches(s.Each, text), allMatches(re.plainEach, text))
+			count[agree(t, s, text)]++
 		}
 	}
-	if matched < 1000 || missed < 1000 {
-		t.Errorf("%d matched and %d did not: the patterns are no test", matched, missed)
+	if count[true] < 1000 || count[false] < 1000 {
+		t.Errorf("matches %v: the patterns are no test", count)
 	}
 }
 
@@ -108,15 +147,73 @@ func TestExplodingDFA(t *testing.T) {
 	}
 }
 
-// TestBudgetEnds has a first match that the matcher finds, and a second one on which it gives up.
-func TestBudgetEnds(t *testing.T) {
-	re, err := Compile(`(a*)(a*)(a*)(a*)b|a+c`, 0)
+// limited returns a searcher that has only the steps for the length of a text.
+func limited(t *testing.T, pattern string) *Searcher {
+	re, err := Compile(pattern, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, text := re.Searcher(), "ab "+strings.Repeat("a", 300)+"c ab"
-	if got, want := allMatches(s.Each, text), allMatches(re.plainEach, text); got != want || s.part.budget >= 0 {
-		t.Errorf("%s with a budget of %d left, want %s", got, s.part.budget, want)
+	s := re.Searcher()
+	s.begin("")
+	s.part.steps = 0
+	return s
+}
+
+// TestLinearSteps has patterns on which plain backtracking takes exponential or quadratic time.
+func TestLinearSteps(t *testing.T) {
+	long := strings.Repeat("a", 20_000)
+	for _, c := range []struct{ pattern, text, last string }{
+		{`(a*)(a*)(a*)(a*)b|a+c`, "ab " + long + "c ab", "ab"},
+		{`\b([a-z]+[.-]?)+@(?!x)\w`, long + "@x Jürgen k@m", "k@m"},
+		{`(\w+\.?)+Error(?=:)`, long + "Error io.Error:", "io.Error"},
+		{`(\w+\s?)+$`, long + "!b\n", "b\n"},
+		{`(a*)*b(?!c)`, long + "bc ab", "ab"},
+		{`(a+?)+?b(?!c)`, long + "bc ab", "ab"},
+		{`(?:a|aa)+(?<!a)|z`, long + "z", "z"},
+		{`(?=(a+)+b)\w+`, long + " ab", "ab"},
+		{`(?>(a+)+b)(?!c)|a(?=!)`, long + "!", "a"},
+		{`a?a++b(?!c)`, long + "bc ab", "ab"},
+		{`(a+)+b(?!c)\1`, long + "bc aba", "aba"},
+		{`(é+)+b(?!c)`, strings.Repeat("é", 9000) + "bc éb", "éb"},
+		{`a.*?a`, long, "aa"},
+	} {
+		s, last := limited(t, c.pattern), ""
+		s.part.automaton = func() *tagNFA { return nil }
+		err := s.Each(c.text, func(m []int) bool {
+			last = c.text[m[0]:m[1]]
+			return true
+		})
+		if err != nil || last != c.last || !s.part.remembers {
+			t.Errorf("%s: %.20q, remembers %t, error %v", c.pattern, last, s.part.remembers, err)
+		}
+	}
+}
+
+func TestAutomatonTakesOver(t *testing.T) {
+	s := limited(t, `(?:(?=.*z)(a))+`)
+	m, err := s.Find("b" + strings.Repeat("a", 5000) + "z")
+	if ranges(m) != "1:5001,5000:5001" || s.part.reserve > 0 {
+		t.Errorf("%v with %d steps left, error %v", m, s.part.reserve, err)
+	}
+}
+
+func TestTooHardWhateverCameBefore(t *testing.T) {
+	const pattern = `(a+)+\1b`
+	used, failures, pauses := limited(t, pattern), 0, 0
+	used.Pause = func() { pauses++ }
+	for n := range 30 {
+		text := strings.Repeat("a", n) + "!b aab"
+		_, want := limited(t, pattern).Find(text)
+		used.dfaFirst = true
+		if _, err := used.Find(text); fmt.Sprint(err) != fmt.Sprint(want) {
+			t.Errorf("%s: %v, want %v", text, err, want)
+		}
+		if want != nil && strings.Contains(want.Error(), pattern) {
+			failures++
+		}
+	}
+	if failures == 0 || failures == 30 || pauses == 0 {
+		t.Errorf("%d failures, %d pauses", failures, pauses)
 	}
 }
 

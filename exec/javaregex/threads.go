@@ -35,12 +35,15 @@ const (
 // stepper advances a list of threads by one character. The threads are in the order in which Java would try them.
 type stepper struct {
 	*tagNFA
-	looks   []look
-	lookIDs map[string]rune
-	visits  int
+	looks      []look
+	lookIDs    map[string]rune
+	visits     int
+	mostVisits int
 
 	// The step at hand.
 	before, r rune
+	text      []byte          // nil if the step must be valid in any text
+	at        int             // of r in text
 	seen      map[thread]bool // of those with pending look-aheads
 	reached   []int           // for each state, the stamp of the last search that reached it with nothing pending
 	stamp     int
@@ -58,6 +61,7 @@ type stepper struct {
 func newStepper(a *tagNFA) *stepper {
 	return &stepper{
 		tagNFA: a, lookIDs: map[string]rune{}, seen: map[thread]bool{}, reached: make([]int, len(a.states)),
+		mostVisits: maxVisits,
 	}
 }
 
@@ -120,7 +124,7 @@ func (s *stepper) visit(id int32, t thread) {
 
 // isFirst reports whether no earlier thread of this step has the same future.
 func (s *stepper) isFirst(id int32, pending string) bool {
-	if s.visits++; s.visits > maxVisits || len(s.seen) > maxLooks {
+	if s.visits++; s.visits > s.mostVisits || len(s.seen) > maxLooks {
 		s.doubtful = true
 	}
 	switch t := (thread{state: id, pending: pending}); {
@@ -160,6 +164,9 @@ func (s *stepper) reads(id int32) bool {
 func (s *stepper) holds(n *node) bool {
 	if n.behind() {
 		return n.subs[0].set.has(s.before) != n.negative
+	}
+	if s.text != nil {
+		return n.holdsAt(s.text, s.at)
 	}
 	s.asserted = true
 	holds := n.holds(s.before, s.r)

@@ -2,6 +2,7 @@ package serde
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -168,7 +169,7 @@ func (d *events) Decode(rec []byte, out *colbuf.Columns) error {
 	rec = d.withNewlines(rec)
 	d.addEvent(rec, d.extractor.Match(d.own.subject(rec)), out)
 	out.CountBadUTF8(row)
-	return nil
+	return d.err()
 }
 
 // DecodeChunk implements ChunkDecoder.
@@ -191,7 +192,23 @@ func (d *events) DecodeChunk(b []byte, out *colbuf.Columns) error {
 		d.addEvent(rec, m, out)
 	})
 	out.CountBadUTF8(row)
-	return nil
+	return d.err()
+}
+
+// err returns the error of a pattern that needed too many steps.
+func (d *events) err() error {
+	err := cmp.Or(d.extractor.Err(), d.own.err())
+	for i := range d.others {
+		err = cmp.Or(err, d.others[i].err())
+	}
+	return err
+}
+
+func (p *eventPattern) err() error {
+	if p.all == nil {
+		return nil
+	}
+	return p.all.Err()
 }
 
 // addEvent appends the row of rec to out. m is the result of d.extractor.

@@ -164,12 +164,12 @@ func (d *regex) needs(group int) bool {
 	return isColumn && d.place[group-1] >= 0 || d.further != nil && group == d.re.NumGroups()
 }
 
-// Decode implements Decoder. A record that does not match, or on which the pattern takes too long, is a row of NULLs.
+// Decode implements Decoder. A record that does not match is a row of NULLs.
 func (d *regex) Decode(rec []byte, out *colbuf.Columns) error {
 	row := out.Rows()
 	d.addMatch(rec, d.extractor.Match(rec), out)
 	out.CountBadUTF8(row)
-	return nil
+	return d.extractor.Err()
 }
 
 // DecodeChunk implements ChunkDecoder.
@@ -177,7 +177,7 @@ func (d *regex) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	row, spans := out.Rows(), d.records.of(b)
 	d.extractor.Each(b, spans, func(i int, m []int) { d.addMatch(b[spans[i].From:spans[i].To], m, out) })
 	out.CountBadUTF8(row)
-	return nil
+	return d.extractor.Err()
 }
 
 // addMatch appends the row of rec to out. m holds the offsets of its groups, or is nil if it does not match.

@@ -104,6 +104,7 @@ type Type struct {
 	Params []int   // length of char and varchar; precision and scale of decimal; digits of time and timestamp; empty if none written
 	Elems  []*Type // element of array; key and value of map; members of uniontype
 	Fields []StructField
+	UUID   bool // a string that was written as uuid
 }
 
 // StructField is one field of a struct type.

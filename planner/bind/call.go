@@ -100,6 +100,10 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	if p.b.d.Functions != "" && name == "coalesce" && len(args) > 1 && slices.ContainsFunc(args[1:], isComputed) {
 		return p.b.firstPresent(args, e.Span())
 	}
+	m := build(e.Span())
+	if x := p.b.textOverload(m, name, args); x != nil || m.Err != nil {
+		return x, m.Err
+	}
 	call, err := p.b.callOnInstants(name, args, e.Span())
 	if err == nil && name == "in_file" && p.b.env.Place != nil {
 		path := args[1].(*expr.Literal) // the function accepts only a literal

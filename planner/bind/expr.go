@@ -133,6 +133,10 @@ func (p *exprContext) callOf(name string, at diag.Span, args ...ast.Expr) (expr.
 	if err != nil {
 		return nil, err
 	}
+	m := build(at)
+	if x := p.b.textOverload(m, p.b.own(name), bound); x != nil || m.Err != nil {
+		return x, m.Err
+	}
 	return expr.NewCall(p.b.own(name), bound, at)
 }
 
@@ -308,13 +312,13 @@ func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, e
 		if c, ok := x.(*expr.Call); ok && c.Name == "concat" && c.At.Start == at.Start {
 			// a || b || c is one call, however long the chain.
 			e = m.Call("concat", append(c.Args[:len(c.Args):len(c.Args)], y)...)
-		} else {
+		} else if e = b.textOverload(m, b.own("concat"), []expr.Expr{x, y}); e == nil {
 			e = m.Call(b.own("concat"), x, y)
 		}
 	case ast.OpDistinct:
-		e = m.Call("not", m.Call("<=>", x, y))
+		e = m.Call("not", m.Call("<=>", m.unpadded(x, y), m.unpadded(y, x)))
 	case ast.OpSame:
-		e = m.Call("<=>", x, y)
+		e = m.Call("<=>", m.unpadded(x, y), m.unpadded(y, x))
 	case ast.OpEq, ast.OpNe, ast.OpLt, ast.OpLe, ast.OpGt, ast.OpGe:
 		switch equal := b.equality(x); {
 		case op != ast.OpEq && op != ast.OpNe:
@@ -443,6 +447,9 @@ func (p *exprContext) trim(e *ast.Trim) (expr.Expr, error) {
 }
 
 func (p *exprContext) cast(e *ast.Cast) (expr.Expr, error) {
+	if x, err := p.castToTextAlias(e); x != nil || err != nil {
+		return x, err
+	}
 	t, err := Type(e.Type)
 	if err != nil {
 		return nil, err

@@ -7,7 +7,6 @@ import (
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
-	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -111,11 +110,12 @@ func (p *exprContext) like(e *ast.Like) (expr.Expr, error) {
 			return nil, err
 		}
 	}
-	if escape == nil && p.b.d.PlainTexts && e.Op != ast.OpRLike {
-		escape = []expr.Expr{expr.String("\x00")} // there is no escape: a backslash is an ordinary character
-	}
 	m := build(e.Span())
-	if e.Quant != "" && e.Op == ast.OpLike && escape == nil { // of its own: a NULL among the patterns makes it NULL
+	if p.b.d.PlainTexts && e.Op != ast.OpRLike {
+		x = p.b.padded(m, x)
+	}
+	isPlain := escape == nil && p.b.d.PlainTexts && e.Op != ast.OpRLike
+	if e.Quant != "" && e.Op == ast.OpLike && escape == nil && !isPlain { // of its own: a NULL among the patterns makes it NULL
 		like := m.Call("like"+string(e.Quant), append([]expr.Expr{x}, patterns...)...)
 		if e.Not {
 			like = m.Call("not", like)
@@ -124,11 +124,11 @@ func (p *exprContext) like(e *ast.Like) (expr.Expr, error) {
 	}
 	each := make([]expr.Expr, len(patterns))
 	for i, pat := range patterns {
-		name, v := string(e.Op), x
-		if e.Op == ast.OpILike && funcs.FindScalar(name) == nil {
-			name, v, pat = "like", m.Call("lower", x), m.Call("lower", pat)
+		if isPlain {
+			each[i] = p.b.plainLike(m, e.Op, x, pat)
+		} else {
+			each[i] = m.Call(string(e.Op), append([]expr.Expr{x, pat}, escape...)...)
 		}
-		each[i] = m.Call(name, append([]expr.Expr{v, pat}, escape...)...)
 	}
 	if m.Err != nil {
 		return nil, m.Err

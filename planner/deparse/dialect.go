@@ -38,7 +38,7 @@ type dialect struct {
 	groupingID   string // the function that identifies the grouping set; "": a join repeats each row for the sets
 	inIsFalse    bool   // x IN (SELECT …) outside of WHERE is false where it should be NULL
 	equalMarks   bool   // a subquery outside of a plain WHERE must be correlated by = alone, or rows come several times
-	unicodeCase  bool   // (?i) counts for all letters, and (?u) is not allowed
+	trinoRegex   bool   // regular expressions have Trino's syntax, not Java's
 	limitFirst   bool   // LIMIT precedes OFFSET
 	lateral      string // word before a table function that reads columns of other tables
 	plainOver    bool   // calls with OVER support neither FILTER nor DISTINCT, and GROUPS frames are unsupported

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/javaregex"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -43,12 +44,13 @@ func (p *printer) expr(e expr.Expr, from source) (string, error) {
 	if c.Name == expr.CastName {
 		return p.cast(args[0], c.Args[0].Type(), c.T, c.At)
 	}
-	if p.unicodeCase && funcs.TakesPattern(c.Name) {
-		if text, ok := translatedPattern(c.Args[1]); ok {
-			args[1] = p.literal(expr.String(text).Value, 0)
-		}
-	}
 	h := p.call(c)
+	switch written, translated, onlyTrino := trinoPattern(c); {
+	case translated && p.trinoRegex:
+		args[1] = p.literal(expr.String(written).Value, 0)
+	case onlyTrino:
+		h = how{refuse: "the pattern has syntax that Java lacks"}
+	}
 	if h == (how{}) {
 		h = p.functions().find("scalar", c.Name, c.Args)
 	}
@@ -58,12 +60,18 @@ func (p *printer) expr(e expr.Expr, from source) (string, error) {
 	return p.write(h, use{name: c.Name, args: args, exprs: c.Args, t: c.T, at: c.At})
 }
 
-// translatedPattern returns the original of a constant that funcs.AppendJavaPattern has changed.
-func translatedPattern(e expr.Expr) (string, bool) {
-	if l, ok := e.(*expr.Literal); ok && !expr.IsNull(l) {
-		return strings.CutPrefix(datatype.Text(l.Value, 0), funcs.UnicodeCase)
+// trinoPattern returns the original of the pattern of c, if that is a constant that javaregex.FromTrino has changed.
+func trinoPattern(c *expr.Call) (written string, translated, onlyTrino bool) {
+	if !funcs.TakesPattern(c.Name) {
+		return "", false, false
 	}
-	return "", false
+	l, ok := c.Args[1].(*expr.Literal)
+	if !ok || expr.IsNull(l) {
+		return "", false, false
+	}
+	java := datatype.Text(l.Value, 0)
+	written, onlyTrino = javaregex.ToTrino(java)
+	return written, written != java, onlyTrino
 }
 
 // args returns the SQL text of the arguments of c, and then of its lambdas.

@@ -26,16 +26,16 @@ var trinoFunctions = sync.OnceValue(func() functions { return readFunctions(trin
 // Trino returns the target for Trino, and for PrestoSQL from version 350 on.
 func Trino() *Target {
 	return &Target{dialect: dialect{
-		title:       "Trino",
-		unicodeCase: true,
-		functions:   trinoFunctions,
-		name:        trinoIdentifier,
-		typeName:    trinoType,
-		column:      trinoColumn,
-		literal:     trinoLiteral,
-		cast:        trinoCast,
-		call:        trinoCall,
-		offset:      trinoOffset,
+		title:      "Trino",
+		trinoRegex: true,
+		functions:  trinoFunctions,
+		name:       trinoIdentifier,
+		typeName:   trinoType,
+		column:     trinoColumn,
+		literal:    trinoLiteral,
+		cast:       trinoCast,
+		call:       trinoCall,
+		offset:     trinoOffset,
 		virtual: map[logical.ColumnSource]virtualColumn{
 			logical.FileName: {`"$path"`, "regexp_replace($1, '^file:/+', '/')"}, logical.FileSize: {`"$file_size"`, "$1"},
 		},

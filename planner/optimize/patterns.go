@@ -134,11 +134,12 @@ func searchOf(e expr.Expr, negated bool) (value expr.Expr, pattern string) {
 	}
 	switch strings.TrimPrefix(call.Name, dialect.Athena.Functions) {
 	case "like":
-		escape := `\`
+		r := funcs.HiveEscape
 		if len(call.Args) == 3 {
+			var escape string
 			escape, ok = stringLiteral(call.Args[2])
+			r, _ = utf8.DecodeRuneInString(escape)
 		}
-		r, _ := utf8.DecodeRuneInString(escape)
 		pattern, ok = funcs.LikeRegex(text, r), ok && text[0] == '%' && text[len(text)-1] == '%'
 	case "contains":
 		pattern, ok = regexp.QuoteMeta(text), datatype.IsText(call.Args[0].Type())

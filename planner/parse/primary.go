@@ -144,6 +144,7 @@ func (p *parser) castLiteral(t token) ast.Expr {
 		return nil
 	}
 	typ := &ast.Type{Pos: ast.Pos(t.span()), Name: cmp.Or(datatype.Keyword(t.text), datatype.AthenaKeyword(t.text))}
+	typ.UUID = t.text == "uuid"
 	if typ.Name == "varchar" { // it has no length
 		typ.Name = "string"
 	}

@@ -28,6 +28,7 @@ func (p *parser) typ() *ast.Type {
 	t := &ast.Type{Name: datatype.Keyword(word.text)}
 	if p.d.Literals && t.Name == "" {
 		t.Name = datatype.AthenaKeyword(word.text)
+		t.UUID = word.text == "uuid"
 	}
 	if word.kind != kWord || t.Name == "" {
 		p.unknownType(word)
