@@ -94,6 +94,12 @@ func (p *printer) tail(q *Query) {
 	p.optExprs(" cluster by ", q.ClusterBy)
 	p.optExprs(" distribute by ", q.DistributeBy)
 	p.order(" sort by ", q.SortBy)
+	if q.Ties {
+		p.optExpr(" offset ", q.Offset)
+		p.optExpr(" fetch first ", q.Limit)
+		p.WriteString(" rows with ties")
+		return
+	}
 	p.optExpr(" limit ", q.Limit)
 	p.optExpr(" offset ", q.Offset)
 }
@@ -196,6 +202,7 @@ func (p *printer) transform(t *Transform) {
 
 func (p *printer) groupBy(g *GroupBy) {
 	p.WriteString(" group by ")
+	p.when(g.Distinct, "distinct ")
 	switch {
 	case g.Mode == GroupAll:
 		p.WriteString("all")

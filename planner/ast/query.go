@@ -12,6 +12,7 @@ type Query struct {
 	ClusterBy    []Expr
 	Limit        Expr // a LitInt or LitBigint literal or a Param; nil if not written
 	Offset       Expr // the same
+	Ties         bool // WITH TIES: Limit also keeps the rows that tie with the last one
 }
 
 // CTE is one common table expression of a WITH clause.
@@ -86,6 +87,8 @@ type GroupBy struct {
 	Mode  GroupMode
 	Exprs []Expr
 	Sets  [][]Expr // GroupSets only; an empty set is ()
+
+	Distinct bool // equal grouping sets count once
 }
 
 // WindowDef is one named window in the WINDOW clause.
@@ -261,8 +264,9 @@ type Join struct {
 	Pos
 	Kind        JoinKind
 	Left, Right TableRef
-	On          Expr    // nil if not written
-	Using       []Ident // empty if not written
+	On          Expr       // nil if not written
+	Using       []Ident    // empty if not written
+	Comma       SourceText // set if a CrossJoin was written as a comma
 }
 
 // Pivot is left PIVOT (aggregates FOR by IN (values) [GROUP BY keys]): a column for each value and aggregate.

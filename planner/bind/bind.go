@@ -3,7 +3,7 @@
 //
 // A SELECT is bound in the order in which SQL defines it. FROM and WHERE make the source rows. The select list, HAVING, QUALIFY and ORDER
 // BY are bound over the source rows; aggregates and window calls in them become columns. If the SELECT groups, these expressions are then
-// rewritten to read the groups. Subqueries become joins; decorrelate.go removes the columns of the enclosing query from them.
+// rewritten to read the groups. Subqueries become joins; package decorrelate removes the columns of the enclosing query from them.
 //
 // Read Env and Query, then block in select.go.
 package bind
@@ -196,7 +196,6 @@ type queryCtx struct {
 	top    bool      // the outermost query: SORT BY orders its rows
 	feeds  bool      // the order of its rows matters, as for TRANSFORM: DISTRIBUTE BY and SORT BY order them
 	source *relation // the common source of a multi-insert, in place of FROM
-	groups *grouping // the grouping of the query whose HAVING contains this one
 	// oneStruct is set if the rows are inserted into a single struct column. A row in VALUES is then the value of that column.
 	oneStruct bool
 }

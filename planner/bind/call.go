@@ -293,33 +293,15 @@ func invalidMacro(m *catalog.Macro, at diag.Span, err error) error {
 
 // aggregate adds the call of an aggregate to the grouping and returns its column.
 func (p *exprContext) aggregate(f *funcs.Aggregate, e *ast.Call) (expr.Expr, error) {
-	if p.groups == nil && p.enclosing != nil && !p.readsOwn(e) {
-		return p.enclosing.aggregate(f, e)
-	}
-	if p.groups == nil {
+	groups := p.groupsOf(e)
+	if groups == nil {
 		err := diag.At(e.Span(), diag.Syntax, "aggregate %s is not allowed in %s", f.Name, p.clause)
 		if p.clause == "WHERE" {
 			err.Hint = "use HAVING"
 		}
 		return nil, err
 	}
-	return p.groups.aggregate(f, e)
-}
-
-// readsOwn reports whether the aggregate call e belongs to this query. It is false only if the arguments reference columns and none of those columns
-// belong to this query.
-func (p *exprContext) readsOwn(e *ast.Call) bool {
-	own, names := &scope{cols: p.scope.cols}, 0
-	found := e.Star
-	ast.Walk(e, func(n ast.Node) bool {
-		if name, ok := n.(*ast.Name); ok {
-			names++
-			_, _, known, err := own.resolve(name.Parts)
-			found = found || known || err != nil
-		}
-		return !found
-	})
-	return found || names == 0
+	return groups.aggregate(f, e)
 }
 
 // grouping binds a call such as grouping(a, b). The result has one bit per argument, and the first argument has the most significant bit. A bit is 1 if

@@ -82,8 +82,8 @@ func (b *binder) readCTE(c *cte, alias string) (relation, error) {
 		defer func() { c.busy = false }()
 		var n logical.Node
 		var err error
-		if first, union := readsItself(c); union != nil {
-			n, err = b.stepwise(c, first, union)
+		if union := recursiveUnion(c); union != nil {
+			n, err = b.stepwise(c, union)
 		} else {
 			n, err = b.query(c.def.Query, queryCtx{outer: c.outer, with: c.with})
 		}

@@ -22,7 +22,7 @@ type exprContext struct {
 	aliases    func(name string) expr.Expr
 	aliasFirst func(name string) bool
 	groups     *grouping // nil: aggregates are not allowed
-	enclosing  *grouping // the grouping of the enclosing query, if its HAVING contains this expression: aggregates of its columns belong to it
+	keysOf     *grouping // the grouping whose key this expression is, or nil
 	windows    *windows  // nil: window calls are not allowed
 	// neighbour binds lag and lead without OVER. Hive allows that inside another window function, whose window they use. It may be nil.
 	neighbour func(*ast.Call) (expr.Expr, error)

@@ -65,7 +65,7 @@ func (b *binder) subqueryTable(t *ast.SubqueryTable, c fromCtx) (relation, error
 		return relation{}, err
 	}
 	unlike(rel.cols)
-	return b.sampled(rel, t.Sample, c)
+	return b.sampled(rel, t.Sample)
 }
 
 // unlike makes the column names of a subquery unique by renaming each column that has the same name as an earlier one. As in Hive, the new name is _col
@@ -102,11 +102,11 @@ func (b *binder) rename(cols []column, names []ast.Ident, at diag.Span) error {
 }
 
 // sampled adds TABLESAMPLE to a subquery.
-func (b *binder) sampled(rel relation, s *ast.Sample, c fromCtx) (relation, error) {
+func (b *binder) sampled(rel relation, s *ast.Sample) (relation, error) {
 	if s == nil {
 		return rel, nil
 	}
-	sample, err := b.sample(s, rel, c)
+	sample, err := b.sample(s, rel)
 	if err != nil {
 		return relation{}, err
 	}
@@ -119,7 +119,7 @@ func (b *binder) sampled(rel relation, s *ast.Sample, c fromCtx) (relation, erro
 }
 
 // sample binds TABLESAMPLE (…) over the columns of rel.
-func (b *binder) sample(s *ast.Sample, rel relation, c fromCtx) (*logical.Sample, error) {
+func (b *binder) sample(s *ast.Sample, rel relation) (*logical.Sample, error) {
 	out := &logical.Sample{}
 	switch s.Kind {
 	case ast.SamplePercent, ast.SampleEach:
@@ -137,7 +137,7 @@ func (b *binder) sample(s *ast.Sample, rel relation, c fromCtx) (*logical.Sample
 		}
 		out.Bucket, out.Buckets = int(s.N), int(s.Buckets)
 	}
-	p := &exprContext{b: b, clause: "TABLESAMPLE", scope: &scope{cols: rel.cols, outer: c.outer}}
+	p := &exprContext{b: b, clause: "TABLESAMPLE", scope: &scope{cols: rel.cols}}
 	for _, e := range s.On {
 		x, err := p.expr(e)
 		if err != nil {

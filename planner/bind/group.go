@@ -23,6 +23,9 @@ type grouping struct {
 	sets     [][]int // grouping sets as indexes of keys; nil: one set with all keys
 	gid      logical.Field
 	source   map[uint32]bool // columns of the source rows
+
+	totals     int             // how often the grouping set () was written; sets has it once
+	subqueries []boundSubquery // in the keys
 }
 
 // groupKey is an expression of GROUP BY.

@@ -6,6 +6,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 )
@@ -25,6 +26,7 @@ func (g *grouping) bindKeys(by *ast.GroupBy) error {
 	}
 	g.explicit = true
 	if by.Mode == ast.GroupAll {
+		g.joinKeySubqueries()
 		return nil
 	}
 	units, err := g.units(by)
@@ -38,6 +40,7 @@ func (g *grouping) bindKeys(by *ast.GroupBy) error {
 	if err := g.bindSets(by, units); err != nil {
 		return err
 	}
+	g.dropRepeatedSets(by.Distinct)
 	if len(g.keys) > maxRepeatedKeys && g.repeated() {
 		return diag.At(by.Span(), diag.Limit, "a grouping set is repeated and there are %d keys; with repeated sets the limit is %d", len(g.keys), maxRepeatedKeys)
 	}
@@ -82,19 +85,58 @@ func (g *grouping) addKey(x expr.Expr) int {
 	return len(g.keys) - 1
 }
 
-// itemKey binds an item of the select list as a key. An item with a subquery is bound only once, since each binding makes new columns.
-func (g *grouping) itemKey(it *item) (expr.Expr, error) {
-	x, err := g.s.itemExpr(it, g.s.sourcePlace("GROUP BY"))
-	if err == nil && it.raw == nil && hasSubquery(it.e) {
-		it.raw = x
+// keyPlace returns the context of the keys.
+func (g *grouping) keyPlace() *exprContext {
+	p := g.s.sourcePlace("GROUP BY")
+	p.keysOf = g
+	return p
+}
+
+// itemKey binds an item of the select list as a key.
+func (g *grouping) itemKey(it *item) (expr.Expr, error) { return g.s.itemExpr(it, g.keyPlace()) }
+
+// joinKeySubqueries joins the subqueries of the items that GROUP BY ALL makes keys, which must precede the grouping.
+func (g *grouping) joinKeySubqueries() {
+	for _, it := range g.s.items {
+		if it.raw != nil || !hasSubquery(it.e) {
+			continue
+		}
+		rows, known := g.s.node, g.subqueries
+		if _, err := g.itemKey(it); err != nil { // it has an aggregate, or else binding the select list reports the error
+			g.s.node, g.subqueries = rows, known
+		}
 	}
-	return x, err
+}
+
+// dropRepeatedSets keeps one of the empty grouping sets, and with distinct one of all sets that are equal.
+func (g *grouping) dropRepeatedSets(distinct bool) {
+	seen := map[int64]bool{}
+	g.sets = slices.DeleteFunc(g.sets, func(set []int) bool {
+		again := seen[g.idOf(set)]
+		seen[g.idOf(set)] = true
+		if len(set) == 0 && !distinct {
+			g.totals++
+		}
+		return again && (distinct || len(set) == 0)
+	})
+}
+
+// repeatTotal repeats the row of the grouping set () in groups as often as that set was written.
+func (g *grouping) repeatTotal(groups logical.Node) (logical.Node, error) {
+	if g.totals < 2 {
+		return groups, nil
+	}
+	id, at := g.s.field("", "total", datatype.BigInt), g.s.sel.GroupBy.Span()
+	rows := slices.Repeat([][]expr.Expr{{expr.BigInt(g.idOf(nil))}}, g.totals)
+	copies := &logical.Values{Rows: rows, Out: []logical.Field{id}}
+	isTotal, err := expr.NewCall("=", []expr.Expr{g.gid.Column(at), id.Column(at)}, at)
+	return &logical.Join{Kind: logical.Left, Left: groups, Right: copies, On: []expr.Expr{isTotal}, At: at}, err
 }
 
 // keyExpr binds one expression of GROUP BY. It can be a position in the select list, an expression over the source rows, or an alias from the select
 // list. An alias is used only if no column has that name.
 func (g *grouping) keyExpr(e ast.Expr) (expr.Expr, error) {
-	p := g.s.sourcePlace("GROUP BY")
+	p := g.keyPlace()
 	if n, ok := literalInt(e); ok && settings.GroupByPosition.Get(g.s.env.Session.Settings) {
 		item, err := g.s.position("GROUP BY", n, e.Span())
 		if err != nil {
@@ -182,7 +224,7 @@ func (g *grouping) namedSets(by *ast.GroupBy) error {
 
 // groupAll implements GROUP BY ALL. It adds a grouping key for each select item that contains neither an aggregate nor a window call.
 func (g *grouping) groupAll() {
-	made := map[uint32]bool{}
+	made := marks(g.s.pending)
 	for _, c := range g.calls {
 		made[c.Out.ID] = true
 	}

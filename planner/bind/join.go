@@ -5,6 +5,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/decorrelate"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -27,11 +28,39 @@ func (b *binder) joins(j *ast.Join, c fromCtx) (relation, error) {
 	c.feeds = false
 	rel, err := b.from(chain[len(chain)-1].Left, c)
 	for i := len(chain) - 1; i >= 0 && err == nil; i-- {
+		if whole, count := commaOperand(chain[:i+1]); whole != nil && b.d.TrinoWords {
+			// This fails if the joins read tables before the comma, which only Hive's order allows.
+			if joined, err := b.join(rel, whole, c); err == nil {
+				rel, i = joined, i-count
+				continue
+			}
+		}
 		width := len(rel.cols)
 		rel, err = b.join(rel, chain[i], c)
 		b.nullExtended(rel.cols, width, chain[i])
 	}
 	return rel, err
+}
+
+// commaOperand regroups "…, a RIGHT JOIN b" as "…, (a RIGHT JOIN b)", which is Trino's order. chain holds joins from the
+// last to the first. It returns nil if the first is no comma or the order does not matter, and else also the number of
+// joins in the parentheses.
+func commaOperand(chain []*ast.Join) (*ast.Join, int) {
+	comma, count, matters := *chain[len(chain)-1], 0, false
+	if comma.Comma == "" {
+		return nil, 0
+	}
+	for i := len(chain) - 2; i >= 0 && chain[i].Comma == ""; i-- {
+		next := *chain[i]
+		next.Left = comma.Right
+		comma.Right = &next
+		matters = matters || next.Kind == ast.RightJoin || next.Kind == ast.FullJoin
+		count++
+	}
+	if !matters {
+		return nil, 0
+	}
+	return &comma, count
 }
 
 // join joins left to the right side of j.
@@ -47,7 +76,7 @@ func (b *binder) join(left relation, j *ast.Join, c fromCtx) (relation, error) {
 	if err != nil {
 		return relation{}, err
 	}
-	if err := sameAlias(left, right, j.Right.Span()); err != nil {
+	if err := sameAlias(left, right, j.Right.Span()); err != nil && len(j.Using) == 0 {
 		return relation{}, err
 	}
 	var on []expr.Expr
@@ -94,8 +123,9 @@ func (b *binder) join(left relation, j *ast.Join, c fromCtx) (relation, error) {
 				}
 				n.On = append(n.On, x)
 			default:
-				return relation{}, diag.At(cond.Span(), diag.Unsupported, "a subquery that uses columns of both sides is not supported in the ON clause of a %s", j.Kind).
-					WithHint("join a subquery that has the condition in its WHERE")
+				if err := b.onEitherSide(n, j.Kind, cond, both, c); err != nil {
+					return relation{}, err
+				}
 			}
 		}
 		j = &ast.Join{Pos: j.Pos, Kind: j.Kind, Left: j.Left, Right: j.Right}
@@ -118,6 +148,35 @@ func (b *binder) join(left relation, j *ast.Join, c fromCtx) (relation, error) {
 		return b.filtered(relation{node: n, cols: both}, above, c)
 	}
 	return relation{node: n, cols: both}, nil
+}
+
+// onEitherSide adds a condition to n, and joins each of its subqueries to the side whose columns that subquery needs.
+func (b *binder) onEitherSide(n *logical.Join, kind ast.JoinKind, cond ast.Expr, cols []column, c fromCtx) error {
+	needsBoth := false
+	sideFor := func(list []expr.Expr) *logical.Node {
+		reads := func(side logical.Node) bool {
+			return slices.ContainsFunc(list, func(e expr.Expr) bool { return decorrelate.ReadsAny(e, side.Fields()) })
+		}
+		if !reads(n.Right) {
+			return &n.Left
+		}
+		needsBoth = needsBoth || reads(n.Left)
+		return &n.Right
+	}
+	p := &exprContext{b: b, clause: "ON", scope: &scope{cols: cols, outer: c.outer}, with: c.with}
+	p.values = func(list []expr.Expr) (logical.Node, bool) { return b.valuesOf(sideFor(list))(list) }
+	p.attach = func(a subqueryJoin) {
+		side := sideFor(a.on)
+		*side = a.join(*side)
+	}
+	x, err := p.condition(cond)
+	if needsBoth {
+		return diag.At(cond.Span(), diag.Unsupported,
+			"a subquery that uses columns of both sides is not supported in the ON clause of a %s", kind).
+			WithHint("join a subquery that has the condition in its WHERE")
+	}
+	n.On = append(n.On, x)
+	return err
 }
 
 // filtered returns the rows of rel for which conds are true. The conditions may have subqueries.

@@ -172,6 +172,9 @@ func (b *binder) funcTable(t *ast.FuncTable, c fromCtx) (relation, error) {
 	if alias == "" {
 		alias = t.Call.Name.Name()
 	}
+	if t.Call.Name.Name() == "sequence" {
+		return b.sequenceTable(t, alias)
+	}
 	return b.generate(single(), t.Call, false, alias, t.Columns, c)
 }
 
@@ -180,12 +183,15 @@ func (b *binder) funcTable(t *ast.FuncTable, c fromCtx) (relation, error) {
 func (b *binder) lateralFunction(j *ast.Join) *ast.FuncTable {
 	switch ref := j.Right.(type) {
 	case *ast.FuncTable:
-		if ref.Lateral {
+		if ref.Lateral && ref.Call.Name.Name() != "sequence" {
 			return ref
 		}
 	case *ast.SubqueryTable:
 		v, ok := ref.Query.Body.(*ast.Values)
 		if !ok || !ref.Lateral || len(ref.Query.With) > 0 || !ordersNothing(ref.Query) || len(v.Columns) > 0 || len(j.Using) > 0 {
+			return nil
+		}
+		if ref.Sample != nil || j.Kind == ast.RightJoin || j.Kind == ast.FullJoin {
 			return nil
 		}
 		if hasSubquery(&ast.Tuple{Items: slices.Concat(v.Rows...)}) || j.On != nil && (hasSubquery(j.On) || j.Kind == ast.LeftJoin && !isTrue(j.On)) {

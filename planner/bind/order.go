@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // orderKey is a key of ORDER BY. If the key refers to a select item by position, the item field is the index of that item; otherwise it is -1.
@@ -38,6 +39,9 @@ func (b *binder) sortKey(x expr.Expr, o ast.OrderItem) logical.SortKey {
 // collect_list. In the last case, the DISTRIBUTE BY keys are included too.
 func (b *binder) orderItems(q *ast.Query, c queryCtx) []ast.OrderItem {
 	if len(q.OrderBy) > 0 {
+		if len(q.SortBy)+len(q.ClusterBy)+len(q.DistributeBy) > 0 {
+			b.warn(warning.NoEffect.New("SORT BY, CLUSTER BY and DISTRIBUTE BY have no effect in a query with ORDER BY"))
+		}
 		return q.OrderBy
 	}
 	c.feeds = c.feeds || !c.top && !settings.RemoveSubqueryOrder.Get(b.env.Session.Settings)
@@ -169,25 +173,59 @@ func (b *binder) limited(n logical.Node, q *ast.Query, c queryCtx) (logical.Node
 			return nil, err
 		}
 	}
+	if q.Ties && limit.Count > 0 {
+		if limit.Input, err = b.withTies(n, limit.Offset+min(limit.Count, math.MaxInt64-limit.Offset)); err != nil {
+			return nil, err
+		}
+		limit.Count = -1
+	}
 	if limit.Count < 0 && limit.Offset == 0 {
-		return n, nil
+		return limit.Input, nil
 	}
 	return limit, nil
 }
 
+// withTies returns the first count rows of the sorted plan n, and those that tie with the last of them.
+func (b *binder) withTies(n logical.Node, count int64) (logical.Node, error) {
+	sorted, ok := n.(*logical.Sort)
+	if !ok { // all keys are constants
+		return n, nil
+	}
+	rank := logical.WindowCall{Name: "rank", Out: b.field("", "rank", datatype.Int)}
+	rank.Frame = logical.Frame{Unit: logical.Range, End: logical.FrameBound{Kind: logical.CurrentRow}}
+	ranked := &logical.Window{Input: sorted.Input, OrderBy: sorted.Keys, Calls: []logical.WindowCall{rank}}
+	m := build(diag.Span{})
+	kept := m.Call("<=", rank.Out.Column(m.At), expr.Int(int32(min(count, math.MaxInt32))))
+	return sorted.With(keepFirst(&logical.Filter{Input: ranked, Conds: []expr.Expr{kept}}, len(n.Fields()))), m.Err
+}
+
 // rowCount returns the value of LIMIT or OFFSET: a non-negative integer.
 func (b *binder) rowCount(e ast.Expr, clause string) (int64, error) {
+	if param, ok := e.(*ast.Param); ok && clause == "LIMIT" && param.Index < len(b.env.Params) {
+		if value := b.env.Params[param.Index]; value != nil && expr.IsNull(value) {
+			return math.MaxInt64, nil // as in PostgreSQL
+		}
+	}
+	n, err := b.wholeNumber(e, clause)
+	if n < 0 {
+		return 0, diag.At(e.Span(), diag.Syntax, "%s cannot be negative", clause)
+	}
+	return n, err
+}
+
+// wholeNumber returns the value of a constant integer expression, or 1 for a parameter that has no value yet.
+func (b *binder) wholeNumber(e ast.Expr, clause string) (int64, error) {
 	p := &exprContext{b: b, clause: clause, scope: &scope{}}
 	x, err := p.expr(e)
 	if err != nil {
 		return 0, err
 	}
 	lit, ok := b.constant(x)
-	if _, isParam := e.(*ast.Param); isParam && ok && expr.IsNull(lit) {
+	if param, isParam := e.(*ast.Param); isParam && b.env.Params[param.Index] == nil {
 		if lit.OnCast != nil {
 			lit.OnCast(datatype.BigInt)
 		}
-		return math.MaxInt64, nil // the value is not known yet
+		return 1, nil
 	}
 	if !ok || expr.IsNull(lit) || !datatype.IsInteger(lit.Type()) {
 		return 0, diag.At(e.Span(), diag.Syntax, "%s takes a whole number", clause)
@@ -196,9 +234,5 @@ func (b *binder) rowCount(e ast.Expr, clause string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	n := big.(*expr.Literal).Value.(*array.Int64).Value(0)
-	if n < 0 {
-		return 0, diag.At(e.Span(), diag.Syntax, "%s cannot be negative", clause)
-	}
-	return n, nil
+	return big.(*expr.Literal).Value.(*array.Int64).Value(0), nil
 }

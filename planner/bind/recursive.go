@@ -5,103 +5,198 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/hashtable"
+	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// readsItself splits a recursive CTE, which is a UNION whose second operand refers to c. It returns the first operand and the whole UNION. next is nil
-// if c is not recursive.
-func readsItself(c *cte) (first ast.QueryExpr, next *ast.SetOp) {
-	if !c.def.Recursive {
-		return nil, nil
-	}
+// recursiveUnion returns the body of c if it is a UNION whose second operand reads c, and otherwise nil.
+func recursiveUnion(c *cte) *ast.SetOp {
 	union, ok := c.def.Query.Body.(*ast.SetOp)
-	if !ok || union.Op != ast.Union {
-		return nil, nil
+	if !ok || !c.def.Recursive || union.Op != ast.Union {
+		return nil
 	}
-	reads := false
-	ast.Walk(union.Right, func(n ast.Node) bool {
-		if t, ok := n.(*ast.Table); ok && len(t.Name.Parts) == 1 && t.Name.Name() == c.def.Name.Name {
-			reads = true
-		}
-		return !reads
-	})
-	if !reads {
-		return nil, nil
+	if !readsTable(&ast.Query{With: c.def.Query.With, Body: union.Right}, c.def.Name.Name) {
+		return nil
 	}
-	return union.Left, union
+	return union
 }
 
-// stepwise evaluates the recursive CTE c by iteration. Each step reads the rows that the previous step produced. With UNION, as opposed to UNION ALL,
-// rows that were already produced are removed, so that cycles terminate.
-func (b *binder) stepwise(c *cte, first ast.QueryExpr, union *ast.SetOp) (logical.Node, error) {
+// readsTable reports whether q reads the table called name where no WITH in q hides it.
+func readsTable(q *ast.Query, name string) (found bool) {
+	ast.Walk(q, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.Table:
+			found = found || n.Path == "" && len(n.Name.Parts) == 1 && n.Name.Name() == name
+		case *ast.Query:
+			if i := slices.IndexFunc(n.With, func(c ast.CTE) bool { return c.Name.Name == name }); i >= 0 {
+				reads := func(c ast.CTE) bool { return !c.Recursive && readsTable(c.Query, name) }
+				found = found || slices.ContainsFunc(n.With[:i+1], reads)
+				return false
+			}
+		}
+		return !found
+	})
+	return found
+}
+
+// recursion evaluates a recursive CTE by iteration. Each step reads the rows that the previous step produced.
+type recursion struct {
+	*binder
+	cte    *cte
+	union  *ast.SetOp
+	fields []logical.Field
+	seen   hashtable.Set // the rows so far, for UNION, which ends a cycle by not producing them again
+	steps  []arrow.Array // the rows of each step, as structs
+	total  int64         // their number
+	bytes  int64
+}
+
+const (
+	maxRecursiveBytes = 1 << 30 // of all rows, which become part of the plan
+	rowsPerLiteral    = 1 << 16 // steps are merged until they have this many rows
+	maxWidenings      = 8       // a type such as that of array(x) could grow for ever
+)
+
+// stepwise returns a plan with the rows of the recursive CTE c.
+func (b *binder) stepwise(c *cte, union *ast.SetOp) (logical.Node, error) {
 	if union.ByName {
 		return nil, diag.At(union.Span(), diag.Unsupported, "WITH RECURSIVE does not support UNION BY NAME").WithHint("leave out BY NAME")
 	}
-	most := int(settings.MaxRecursion.Get(b.env.Session.Settings))
-	start, err := b.body(first, queryCtx{with: c.with})
+	q := c.def.Query
+	step, err := b.query(&ast.Query{With: q.With, Body: union.Left}, queryCtx{with: c.with})
 	if err != nil {
 		return nil, err
 	}
-	fields := slices.Clone(start.Fields())
-	for i, name := range c.def.Columns[:min(len(c.def.Columns), len(fields))] {
-		fields[i].Name, fields[i].Title = name.Name, name.Typed
+	r := &recursion{binder: b, cte: c, union: union, fields: slices.Clone(step.Fields())}
+	for i, name := range c.def.Columns[:min(len(c.def.Columns), len(r.fields))] {
+		r.fields[i].Name, r.fields[i].Title = name.Name, name.Typed
 	}
-	types := make([]arrow.DataType, len(fields))
-	for i, f := range fields {
-		types[i] = f.T
+	if err := r.widenTypes(); err != nil {
+		return nil, err
 	}
-	if !union.All {
-		start = b.distinct(start)
+	// The clauses after the UNION are bound first, because a LIMIT without an order ends the iteration.
+	all := &logical.Union{Out: b.renewed(r.fields)}
+	out, err := b.ordered(all, q, queryCtx{})
+	if err != nil {
+		return nil, err
 	}
-	var all []logical.Node
-	for step := start; ; {
-		if len(all) > most {
-			return nil, diag.At(c.def.Name.Span(), diag.Limit, "recursive query %s did not finish within %d iterations", c.def.Name.Name, most).
-				WithHint("the recursive part must eventually return no rows; winnow.max.recursion sets the limit")
-		}
-		rows, err := b.rows(step, c.def.Span())
+	limit, limited := out.(*logical.Limit)
+	limited = limited && limit.Input == all && limit.Count >= 0
+	for {
+		rows, err := r.run(step)
 		if err != nil {
 			return nil, err
 		}
-		if rows.Value.(*array.List).ListValues().Len() == 0 {
-			break
+		if rows.Len() == 0 || limited && r.total-limit.Offset >= limit.Count {
+			all.In = r.result()
+			return out, nil
 		}
-		all = append(all, b.given(rows, fields))
-		own := &cte{def: &ast.CTE{Pos: c.def.Pos, Name: c.def.Name}, id: b.id(), node: b.given(rows, fields)}
-		with := &ctes{list: []*cte{own}, outer: c.with}
-		if step, err = b.body(union.Right, queryCtx{with: with}); err != nil {
+		if step, err = r.next(r.given(rows)); err != nil {
 			return nil, err
-		}
-		if len(step.Fields()) != len(fields) {
-			return nil, diag.At(union.Span(), diag.Type, "both sides of UNION must have the same number of columns, but they have %d and %d", len(fields), len(step.Fields()))
-		}
-		for i, f := range step.Fields() { // a step can have more digits of a second than the rows before it
-			types[i] = funcs.WithRoomFor(types[i], f.T)
-			fields[i].T = types[i]
-		}
-		if !slices.EqualFunc(all[0].Fields(), types, func(f logical.Field, t arrow.DataType) bool { return datatype.Equal(f.T, t) }) {
-			for i := range all {
-				if all[i], err = b.castTo(all[i], types, union.Span()); err != nil {
-					return nil, err
-				}
-			}
-		}
-		if step, err = b.castTo(step, types, union.Right.Span()); err != nil {
-			return nil, err
-		}
-		if !union.All {
-			seen := &logical.Union{In: all, Out: b.renewed(fields)}
-			step = &logical.SetOp{Left: step, Right: seen, Except: true, Out: b.renewed(fields)}
 		}
 	}
-	return &logical.Union{In: all, Out: b.renewed(fields)}, nil
+}
+
+// next binds the step that follows the given rows.
+func (r *recursion) next(rows logical.Node) (logical.Node, error) {
+	defer func(parts, macros int) { r.parts, r.innerMacros = parts, macros }(r.parts, r.innerMacros) // a plan of its own
+	def := r.cte.def
+	own := &cte{def: &ast.CTE{Pos: def.Pos, Name: def.Name}, id: r.id(), node: rows}
+	with := &ctes{list: []*cte{own}, outer: r.cte.with}
+	step, err := r.query(&ast.Query{With: def.Query.With, Body: r.union.Right}, queryCtx{with: with})
+	if err == nil && len(step.Fields()) != len(r.fields) {
+		return nil, diag.At(r.union.Span(), diag.Type,
+			"both sides of UNION must have the same number of columns, but they have %d and %d",
+			len(r.fields), len(step.Fields()))
+	}
+	return step, err
+}
+
+// widenTypes makes room in the columns for the values of the later steps.
+func (r *recursion) widenTypes() error {
+	for changed, round := true, 0; changed && round < maxWidenings; round++ {
+		step, err := r.next(&logical.Values{Out: r.renewed(r.fields)})
+		if err != nil {
+			return err
+		}
+		changed = false
+		for i, f := range step.Fields() {
+			t := funcs.WithRoomFor(r.fields[i].T, f.T)
+			if t.ID() == arrow.NULL || datatype.IsInteger(t) && datatype.IsInteger(f.T) {
+				if t, err = funcs.CommonBranch(t, f.T); err != nil {
+					return diag.Place(err, r.union.Span())
+				}
+			}
+			changed = changed || !datatype.Equal(t, r.fields[i].T)
+			r.fields[i].T = t
+		}
+	}
+	return nil
+}
+
+// run computes a step, and records and returns its new rows.
+func (r *recursion) run(step logical.Node) (arrow.Array, error) {
+	name := r.cte.def.Name
+	if most := settings.MaxRecursion.Get(r.env.Session.Settings); int64(len(r.steps)) > most {
+		return nil, diag.At(name.Span(), diag.Limit, "recursive query %s did not finish within %d iterations", name.Name, most).
+			WithHint("the recursive part must eventually return no rows; winnow.max.recursion sets the limit")
+	}
+	types := make([]arrow.DataType, len(r.fields))
+	for i, f := range r.fields {
+		types[i] = f.T
+	}
+	step, err := r.castTo(step, types, r.union.Right.Span())
+	if err != nil {
+		return nil, err
+	}
+	if !r.union.All {
+		step = r.distinct(step)
+	}
+	list, err := r.rows(step, r.cte.def.Span())
+	if err != nil {
+		return nil, err
+	}
+	rows := list.Value.(*array.List).ListValues()
+	if !r.union.All && rows.Len() > 0 {
+		rows = r.unseen(rows.(*array.Struct))
+	}
+	r.steps = append(r.steps, rows)
+	r.total += int64(rows.Len())
+	if r.bytes += vec.ArraySize(rows); r.bytes > maxRecursiveBytes {
+		return nil, diag.At(name.Span(), diag.Limit, "the rows of recursive query %s take more than 1 GiB", name.Name).
+			WithHint("select fewer columns in it, and join the others afterwards")
+	}
+	return rows, nil
+}
+
+// unseen returns the rows that no earlier step has produced.
+func (r *recursion) unseen(rows *array.Struct) arrow.Array {
+	columns := make([]arrow.Array, rows.NumField())
+	for i := range columns {
+		columns[i] = rows.Field(i)
+	}
+	return vec.Take(memory.DefaultAllocator, rows, r.seen.Add(columns, make([]uint32, rows.Len())))
+}
+
+// result returns plans that together have the rows of all steps.
+func (r *recursion) result() (parts []logical.Node) {
+	first, count := 0, 0
+	for i, rows := range r.steps {
+		if count += rows.Len(); count >= rowsPerLiteral || i == len(r.steps)-1 {
+			parts = append(parts, r.given(vec.Concat(memory.DefaultAllocator, r.steps[first:i+1])))
+			first, count = i+1, 0
+		}
+	}
+	return parts
 }
 
 // renewed returns fields with new IDs.
@@ -127,7 +222,10 @@ func (b *binder) rows(n logical.Node, at diag.Span) (*expr.Literal, error) {
 	return b.env.Rows(n)
 }
 
-// given returns a plan that produces precomputed rows, which are passed as a literal array of structs.
-func (b *binder) given(rows *expr.Literal, fields []logical.Field) logical.Node {
-	return &logical.Generate{Input: single().node, Function: "inline", Args: []expr.Expr{rows}, Out: b.renewed(fields)}
+// given returns a plan that produces rows, which are structs.
+func (r *recursion) given(rows arrow.Array) logical.Node {
+	offsets := memory.NewBufferBytes(arrow.Int32Traits.CastToBytes([]int32{0, int32(rows.Len())}))
+	t, buffers := datatype.Array(rows.DataType()), []*memory.Buffer{nil, offsets}
+	list := &expr.Literal{Value: array.MakeFromData(array.NewData(t, 1, buffers, []arrow.ArrayData{rows.Data()}, 0, 0))}
+	return &logical.Generate{Input: single().node, Function: "inline", Args: []expr.Expr{list}, Out: r.renewed(r.fields)}
 }

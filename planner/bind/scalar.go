@@ -1,6 +1,9 @@
 package bind
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -10,36 +13,100 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// scalar binds (select …) as a value.
+// scalar binds (select …) as a value. In Trino's dialect, several columns make a row.
 func (p *exprContext) scalar(q *ast.Query, at diag.Span) (expr.Expr, error) {
-	sub, err := p.sub(q, at)
+	n, err := p.subPlan(q, at)
 	if err != nil {
 		return nil, err
 	}
-	if sub.Width != 1 {
-		return nil, diag.At(q.Span(), diag.Type, "a scalar subquery must return one column, not %d", sub.Width)
-	}
-	switch {
-	case sub.EmptyGroup != nil:
-		values, passed, err := p.aggregated(sub, at)
-		if err != nil || passed == nil {
-			return values[0], err
+	if cols := columnsOf(n, ""); len(cols) != 1 {
+		if !p.b.d.TrinoWords {
+			return nil, diag.At(q.Span(), diag.Type, "a scalar subquery must return one column, not %d", len(cols))
 		}
-		m := build(at)
-		out := m.When(passed, values[0], expr.Null(values[0].Type()))
-		return out, m.Err
-	case sub.AtMostOneRow:
+		unlike(cols)
+		var names []string
+		for _, c := range cols {
+			names = append(names, c.Name)
+		}
+		if n, err = p.b.asRows(n, names, at); err != nil {
+			return nil, err
+		}
+	}
+	list, ok := n.(*logical.Project)
+	if ok && needsOuterRow(list.Exprs[0], list.Input.Fields()) && len(decorrelate.OuterColumns(n)) > 0 {
+		return p.afterJoin(list.Exprs[0], list.Input, at)
+	}
+	row, err := p.onlyRow(n, at)
+	if err != nil {
+		return nil, err
+	}
+	return row[0], nil
+}
+
+// afterJoin returns the value of item for the only row of n, computed in the enclosing query.
+func (p *exprContext) afterJoin(item expr.Expr, n logical.Node, at diag.Span) (expr.Expr, error) {
+	operands, ids := &logical.Project{Input: n}, expr.Columns(item)
+	for _, f := range n.Fields() {
+		if slices.Contains(ids, f.ID) {
+			operands.Exprs, operands.Out = append(operands.Exprs, f.Column(at)), append(operands.Out, f)
+		}
+	}
+	m := build(at)
+	if !isOneRow(n) || len(operands.Out) == 0 {
+		found := p.b.field("", "found", datatype.Bool)
+		operands.Exprs, operands.Out = append(operands.Exprs, expr.Bool(true)), append(operands.Out, found)
+		item = m.When(found.Column(at), item, expr.Null(item.Type()))
+	}
+	row, err := p.onlyRow(operands, at)
+	if err = cmp.Or(err, m.Err); err != nil {
+		return nil, err
+	}
+	return expr.Rewrite(item, func(x expr.Expr) expr.Expr {
+		for i, f := range operands.Out {
+			if c, ok := x.(*expr.Column); ok && c.ID == f.ID {
+				return row[i]
+			}
+		}
+		return x
+	}), nil
+}
+
+// onlyRow joins the subquery n and returns the values of its row, which are NULL if it has none.
+func (p *exprContext) onlyRow(n logical.Node, at diag.Span) ([]expr.Expr, error) {
+	var row []expr.Expr
+	for _, f := range n.Fields() {
+		row = append(row, f.Column(at))
+	}
+	if len(decorrelate.OuterColumns(n)) == 0 {
+		if !isOneRow(n) {
+			n = &logical.EnforceSingleRow{Input: n, At: at}
+		}
+		p.attach(subqueryJoin{kind: logical.Inner, right: n, at: at})
+		return row, nil
+	}
+	if !decorrelate.AtMostOneRow(n) {
+		return p.checkedRow(n, at)
+	}
+	sub, err := decorrelate.Pull(p.b.decorrelation(p.scope.outer), n, p.values)
+	if err != nil {
+		return nil, err
+	}
+	if sub.EmptyGroup == nil {
 		p.attach(subqueryJoin{kind: logical.Left, right: sub.Node, on: sub.Conds, at: at})
-		return sub.Node.Fields()[0].Column(at), nil
-	case !sub.Independent():
-		return p.correlated(sub, at)
+		return row, nil
 	}
-	n := sub.Node
-	if !isOneRow(n) {
-		n = &logical.EnforceSingleRow{Input: n, At: at}
+	row, passed, err := p.aggregated(sub, at)
+	if err != nil || passed == nil {
+		return row, err
 	}
-	p.attach(subqueryJoin{kind: logical.Inner, right: n, at: at})
-	return n.Fields()[0].Column(at), nil
+	return onlyIf(passed, row, at)
+}
+
+// onlyIf returns expressions that have the values of row where cond is true, and are NULL elsewhere.
+func onlyIf(cond expr.Expr, row []expr.Expr, at diag.Span) ([]expr.Expr, error) {
+	m := build(at)
+	row = logical.MapList(row, func(x expr.Expr) expr.Expr { return m.When(cond, x, expr.Null(x.Type())) })
+	return row, m.Err
 }
 
 // isOneRow reports whether n always has exactly one row.
@@ -62,7 +129,7 @@ func (p *exprContext) aggregated(sub decorrelate.Subquery, at diag.Span) (values
 	right, m := sub.Node, build(at)
 	var found expr.Expr
 	value := func(f logical.Field) expr.Expr {
-		empty := expr.Fold(sub.EmptyGroup[f.ID], p.b.env.Session)
+		empty := sub.EmptyGroup[f.ID]
 		if expr.IsNull(empty) {
 			return f.Column(at)
 		}
@@ -89,29 +156,31 @@ func (p *exprContext) aggregated(sub decorrelate.Subquery, at diag.Span) (values
 	return values, passed, m.Err
 }
 
-// correlated joins a correlated scalar subquery that has no aggregate. The query fails only if a row of the enclosing query actually matches more than
-// one row.
-func (p *exprContext) correlated(sub decorrelate.Subquery, at diag.Span) (expr.Expr, error) {
-	f := sub.Node.Fields()[0]
-	n := &logical.Aggregate{Input: sub.Node}
-	on, err := decorrelate.KeyBy(p.b.decorrelation(p.scope.outer), n, sub.Conds, p.values)
+// checkedRow is onlyRow for a correlated subquery that may have several rows. The query fails only if a row of the
+// enclosing query matches more than one.
+func (p *exprContext) checkedRow(n logical.Node, at diag.Span) ([]expr.Expr, error) {
+	rows := logical.AggCall{Name: "count", Out: p.b.field("", "rows", datatype.BigInt), At: at}
+	one := &logical.Aggregate{Input: n, Calls: []logical.AggCall{rows}}
+	pick := funcs.FindAggregate("any_value")
+	var row []expr.Expr
+	for _, f := range n.Fields() {
+		bound, err := pick.Bind([]funcs.Arg{{Type: f.T}})
+		if err != nil {
+			return nil, diag.Place(err, at)
+		}
+		out, args := p.b.field("", f.Name, bound.Type), []expr.Expr{f.Column(at)}
+		p.b.carryPicked(out, pick.Name, args)
+		one.Calls = append(one.Calls, logical.AggCall{Name: pick.Name, Args: args, Out: out, At: at})
+		row = append(row, out.Column(at))
+	}
+	sub, err := decorrelate.Pull(p.b.decorrelation(p.scope.outer), one, p.values)
 	if err != nil {
 		return nil, err
 	}
-	pick := funcs.FindAggregate("any_value")
-	if pick == nil {
-		return nil, diag.At(at, diag.Internal, "the aggregate function any_value is not registered")
-	}
-	bound, err := pick.Bind([]funcs.Arg{{Type: f.T}})
+	p.attach(subqueryJoin{kind: logical.Left, right: sub.Node, on: sub.Conds, at: at})
+	checked, err := expr.NewCall("sq_count_check", []expr.Expr{rows.Out.Column(at)}, at)
 	if err != nil {
-		return nil, diag.Place(err, at)
+		return nil, err
 	}
-	rows := logical.AggCall{Name: "count", Out: p.b.field("", "rows", datatype.BigInt), At: at}
-	value := logical.AggCall{Name: pick.Name, Args: []expr.Expr{f.Column(at)}, Out: p.b.field("", f.Name, bound.Type), At: at}
-	p.b.carryPicked(value.Out, value.Name, value.Args)
-	n.Calls = []logical.AggCall{rows, value}
-	p.attach(subqueryJoin{kind: logical.Left, right: n, on: on, at: at})
-	m := build(at)
-	out := m.When(m.Call("sq_count_check", rows.Out.Column(at)), value.Out.Column(at), nil)
-	return out, m.Err
+	return onlyIf(checked, row, at)
 }

@@ -15,6 +15,8 @@ import (
 type scope struct {
 	cols  []column
 	outer *scope
+	// groups is set for the scope around a subquery in a clause that allows aggregates.
+	groups *grouping
 }
 
 // column is one column of a table in FROM.
@@ -93,7 +95,7 @@ func (s *scope) resolve(name []ast.Ident) (col *expr.Column, fields []ast.Ident,
 // has reports whether id is a column of s or of a scope around it. s may be nil.
 func (s *scope) has(id uint32) bool {
 	for ; s != nil; s = s.outer {
-		if slices.ContainsFunc(s.cols, func(c column) bool { return c.ID == id }) {
+		if slices.ContainsFunc(s.cols, func(c column) bool { return c.ID == id }) || s.groups.computes(id) {
 			return true
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // block is a SELECT that is being bound, with its ORDER BY.
@@ -22,6 +23,7 @@ type block struct {
 	groups  *grouping
 	windows *windows
 	pending []subqueryJoin // subqueries that are joined after the grouping
+	wanted  valueRequests  // of the pending subqueries
 }
 
 // item is one column of the select list.
@@ -39,6 +41,7 @@ type item struct {
 // selectBlock binds a SELECT together with the ORDER BY and LIMIT of q, the query around it.
 func (b *binder) selectBlock(sel *ast.Select, q *ast.Query, c queryCtx) (logical.Node, error) {
 	s := &block{binder: b, sel: sel, order: q, ctx: c}
+	s.warnRepeatedWindows()
 	if err := s.source(); err != nil {
 		return nil, err
 	}
@@ -88,6 +91,7 @@ func (s *block) finishBlock() (logical.Node, error) {
 			return nil, err
 		}
 	}
+	s.node = s.supply(s.wanted, s.node)
 	s.join(false)
 	s.filter(having)
 	s.node = s.windows.build(s.node)
@@ -126,7 +130,7 @@ func (s *block) sourcePlace(clause string) *exprContext {
 
 // listPlace returns the context of expressions in the select list and later clauses, which are computed over the groups if there are any.
 func (s *block) listPlace(clause string, w *windows) *exprContext {
-	return &exprContext{b: s.binder, clause: clause, scope: s.scope, with: s.ctx.with, groups: s.groups, windows: w, values: s.valuesOf(&s.node),
+	return &exprContext{b: s.binder, clause: clause, scope: s.scope, with: s.ctx.with, groups: s.groups, windows: w, values: s.valuesLater(&s.wanted),
 		attach: func(a subqueryJoin) { s.pending = append(s.pending, a) }}
 }
 
@@ -212,11 +216,17 @@ func (s *block) group(having, qualify []expr.Expr, order []orderKey) error {
 			return err
 		}
 	}
+	for _, w := range s.wanted {
+		if err := g.rewriteAll(w.list); err != nil {
+			return err
+		}
+	}
 	if err := s.windows.regroup(g); err != nil {
 		return err
 	}
-	s.node = g.build(s.node)
-	return nil
+	var err error
+	s.node, err = g.repeatTotal(g.build(s.node))
+	return err
 }
 
 // join adds the joins for the pending subqueries of the select list and later clauses. If all is false, subqueries that depend on window calls stay
@@ -251,4 +261,15 @@ func (s *block) hinted(n logical.Node) logical.Node {
 		return n
 	}
 	return broadcast(n, tables)
+}
+
+// warnRepeatedWindows warns about the definitions in WINDOW that an earlier one hides.
+func (s *block) warnRepeatedWindows() {
+	seen := map[string]bool{}
+	for _, w := range s.sel.Windows {
+		if seen[w.Name.Name] {
+			s.warn(warning.NoEffect.Newf("WINDOW defines %q twice: the second definition has no effect", w.Name.Name))
+		}
+		seen[w.Name.Name] = true
+	}
 }

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -54,10 +55,10 @@ func (s *block) where() error {
 		return nil
 	}
 	p := s.sourcePlace("WHERE")
-	p.enclosing = s.ctx.groups
 	var plain, late []expr.Expr
 	var joins []subqueryJoin
-	p.attach = func(a subqueryJoin) { joins = append(joins, a) }
+	var wanted valueRequests
+	p.attach, p.values = func(a subqueryJoin) { joins = append(joins, a) }, s.valuesLater(&wanted)
 	for _, part := range splitAnd(s.sel.Where, nil) {
 		known := len(joins)
 		direct, err := p.direct(part, false)
@@ -67,17 +68,20 @@ func (s *block) where() error {
 		if direct {
 			continue
 		}
+		joins = joins[:known]
 		x, err := p.condition(part)
 		if err != nil {
 			return err
 		}
-		if len(joins) > known {
+		guarded := known > 0 && decorrelate.FailsOnRows(x) && !decorrelate.Links(x, s.node)
+		if len(joins) > known || guarded {
 			late = append(late, x)
 		} else {
 			plain = append(plain, x)
 		}
 	}
 	s.filter(plain)
+	s.node = s.supply(wanted, s.node)
 	for _, a := range joins {
 		s.node = a.join(s.node)
 	}
@@ -159,8 +163,28 @@ func (p *exprContext) directIn(e *ast.InQuery, x []expr.Expr, sub decorrelate.Su
 	return m.Err
 }
 
-// subquery binds a subquery anywhere in an expression.
+// boundSubquery is a subquery of GROUP BY and its value.
+type boundSubquery struct {
+	text  ast.Expr
+	value expr.Expr
+}
+
+// subquery binds a subquery anywhere in an expression. One that occurs in GROUP BY is bound only once, so that the key is
+// recognized in the later clauses.
 func (p *exprContext) subquery(e ast.Expr) (expr.Expr, error) {
+	if g := cmp.Or(p.keysOf, p.groups); g != nil {
+		if i := slices.IndexFunc(g.subqueries, func(s boundSubquery) bool { return ast.Equal(s.text, e) }); i >= 0 {
+			return g.subqueries[i].value, nil
+		}
+	}
+	x, err := p.newSubquery(e)
+	if err == nil && p.keysOf != nil {
+		p.keysOf.subqueries = append(p.keysOf.subqueries, boundSubquery{e, x})
+	}
+	return x, err
+}
+
+func (p *exprContext) newSubquery(e ast.Expr) (expr.Expr, error) {
 	switch e := e.(type) {
 	case *ast.Subquery:
 		return p.scalar(e.Query, e.Span())
@@ -186,30 +210,92 @@ func (p *exprContext) subquery(e ast.Expr) (expr.Expr, error) {
 	return nil, diag.At(e.Span(), diag.Internal, "subquery %T", e)
 }
 
-// sub binds a subquery and decorrelates it, removing its references to the columns of the enclosing query.
-func (p *exprContext) sub(q *ast.Query, at diag.Span) (decorrelate.Subquery, error) {
+// subPlan binds a subquery. Its plan may read columns of the enclosing queries.
+func (p *exprContext) subPlan(q *ast.Query, at diag.Span) (logical.Node, error) {
 	if p.attach == nil {
-		return decorrelate.Subquery{}, diag.At(at, diag.Unsupported, "a subquery is not allowed in %s", p.clause)
+		return nil, diag.At(at, diag.Unsupported, "a subquery is not allowed in %s", p.clause)
 	}
 	if err := p.b.count(at); err != nil {
-		return decorrelate.Subquery{}, err
+		return nil, err
 	}
 	defer func(n int) { p.b.withheld = p.b.withheld[:n] }(len(p.b.withheld))
-	n, err := p.b.query(q, queryCtx{outer: p.scope, with: p.with, groups: p.groups})
+	outer := *p.scope
+	outer.groups = p.groups
+	n, err := p.b.query(q, queryCtx{outer: &outer, with: p.with})
+	if err != nil || p.groups == nil {
+		return n, err
+	}
+	return decorrelate.MapCorrelated(n, p.groups.overKeys), nil
+}
+
+// pullSet decorrelates the subquery of EXISTS, IN, ANY or ALL.
+func (p *exprContext) pullSet(n logical.Node) (decorrelate.Subquery, error) {
+	return decorrelate.PullSet(p.b.decorrelation(p.scope.outer), n, p.values)
+}
+
+// comparedSet binds the subquery with whose rows x is compared. If x is one row, the columns become its fields.
+func (p *exprContext) comparedSet(q *ast.Query, x []expr.Expr, at diag.Span) (decorrelate.Subquery, error) {
+	n, err := p.subPlan(q, at)
 	if err != nil {
 		return decorrelate.Subquery{}, err
 	}
-	return decorrelate.Pull(p.b.decorrelation(p.scope.outer), n, p.values)
+	mayBeRow := func(t arrow.DataType) bool { return t.ID() == arrow.STRUCT || t.ID() == arrow.NULL }
+	fields, t := n.Fields(), x[0].Type()
+	several := len(fields) > 1 && mayBeRow(t)
+	oneField := t.ID() == arrow.STRUCT && !mayBeRow(fields[0].T)
+	if p.b.d.TrinoWords && len(x) == 1 && (several || oneField) {
+		names, _ := structFields(t)
+		if n, err = p.b.asRows(n, names, at); err != nil {
+			return decorrelate.Subquery{}, err
+		}
+	}
+	return p.pullSet(n)
+}
+
+// asRows returns n with its columns as the fields of one struct. They have no names unless there is one for each.
+func (b *binder) asRows(n logical.Node, names []string, at diag.Span) (logical.Node, error) {
+	fields, maker := n.Fields(), "struct"
+	var args []expr.Expr
+	for i, f := range fields {
+		if len(names) == len(fields) {
+			maker, args = "named_struct", append(args, expr.String(names[i]))
+		}
+		args = append(args, f.Column(at))
+	}
+	row, err := expr.NewCall(maker, args, at)
+	if err != nil {
+		return nil, err
+	}
+	return &logical.Project{Input: n, Exprs: []expr.Expr{row}, Out: []logical.Field{b.field("", "row", row.Type())}}, nil
+}
+
+// needsOuterRow reports whether a select item over the given columns is better not computed before a correlated subquery
+// is joined, because it reads outer columns or can fail.
+func needsOuterRow(item expr.Expr, fields []logical.Field) bool {
+	return decorrelate.FailsOnRows(item) || !computable([]expr.Expr{item}, fields)
 }
 
 // exists binds the query of EXISTS. Its ORDER BY has no effect, and neither does its LIMIT unless the limit is 0.
 func (p *exprContext) exists(e *ast.Exists) (decorrelate.Subquery, error) {
 	q := *e.Query
-	q.OrderBy, q.SortBy, q.ClusterBy = nil, nil, nil
+	q.OrderBy, q.SortBy, q.ClusterBy, q.Ties = nil, nil, nil, false
 	if n, ok := literalInt(e.Query.Limit); ok && n > 0 && q.Offset == nil {
 		q.Limit = nil
 	}
-	sub, err := p.sub(&q, e.Span())
+	n, err := p.subPlan(&q, e.Span())
+	if err != nil {
+		return decorrelate.Subquery{}, err
+	}
+	if list, ok := n.(*logical.Project); ok {
+		fields := list.Input.Fields()
+		n = logical.MapExprs(list, func(item expr.Expr) expr.Expr {
+			if needsOuterRow(item, fields) { // nothing reads its value
+				return expr.Null(item.Type())
+			}
+			return item
+		})
+	}
+	sub, err := p.pullSet(n)
 	if err == nil && sub.Independent() && sub.EmptyGroup == nil {
 		sub.Node = &logical.Limit{Input: sub.Node, Count: 1}
 	}
@@ -223,7 +309,7 @@ func (p *exprContext) in(e *ast.InQuery) ([]expr.Expr, decorrelate.Subquery, err
 	if err != nil {
 		return nil, decorrelate.Subquery{}, err
 	}
-	sub, err := p.sub(e.Query, e.Span())
+	sub, err := p.comparedSet(e.Query, x, e.Span())
 	if err == nil && isRow && sub.Width == 1 && sub.Node.Fields()[0].T.ID() == arrow.STRUCT { // the subquery has the rows in one column
 		row, err := expr.NewCall("struct", x, e.X.Span())
 		return []expr.Expr{row}, sub, err
@@ -240,7 +326,7 @@ func (p *exprContext) quantified(e *ast.Quantified) (expr.Expr, decorrelate.Subq
 	if err != nil {
 		return nil, decorrelate.Subquery{}, err
 	}
-	sub, err := p.sub(e.Query, e.Span())
+	sub, err := p.comparedSet(e.Query, []expr.Expr{x}, e.Span())
 	if err != nil {
 		return nil, decorrelate.Subquery{}, err
 	}
@@ -364,30 +450,6 @@ func (p *exprContext) mark(n logical.Node, on []expr.Expr, at diag.Span) (expr.E
 	mark := p.b.field("", "exists", datatype.Bool)
 	p.attach(subqueryJoin{kind: logical.Mark, right: n, on: on, mark: mark, exists: true, at: at})
 	return expr.NewCall("istrue", []expr.Expr{mark.Column(at)}, at)
-}
-
-// valuesOf returns the decorrelate.OuterValues of the rows of *n. If it is called, these rows are read twice, and *n is replaced.
-// It is not inlined, because each caller would get a copy of the closure.
-//
-//go:noinline
-func (b *binder) valuesOf(n *logical.Node) decorrelate.OuterValues {
-	return func(columns []logical.Field) (logical.Node, bool) {
-		rows := *n
-		fields := rows.Fields()
-		if slices.ContainsFunc(columns, func(c logical.Field) bool { return !logical.HasField(fields, c.ID) }) {
-			return nil, false
-		}
-		id := b.id()
-		again := b.share(rows, id)
-		again.Follows = true
-		p := &logical.Project{Input: again}
-		for _, c := range columns {
-			f := again.Out[slices.IndexFunc(fields, func(f logical.Field) bool { return f.ID == c.ID })]
-			p.Exprs, p.Out = append(p.Exprs, f.Column(diag.Span{})), append(p.Out, f)
-		}
-		*n = renamed(b.share(rows, id), fields)
-		return b.distinct(p), true
-	}
 }
 
 // joinTo configures p so that each subquery in its expressions is joined to the plan *n, which is updated in place.

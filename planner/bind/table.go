@@ -35,11 +35,11 @@ func (b *binder) table(t *ast.Table, c fromCtx) (relation, error) {
 		return relation{}, err
 	}
 	if !isScan || t.Sample != nil && t.Sample.Kind == ast.SampleEach {
-		return b.sampled(rel, t.Sample, c)
+		return b.sampled(rel, t.Sample)
 	}
 	if t.Sample != nil {
 		scan := rel.node.(*logical.Scan)
-		if scan.Sample, err = b.sample(t.Sample, rel, c); err != nil {
+		if scan.Sample, err = b.sample(t.Sample, rel); err != nil {
 			return relation{}, err
 		}
 		if s := scan.Sample; s.Buckets > 0 && len(t.Sample.On) == 0 {

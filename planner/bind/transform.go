@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // transform binds SELECT TRANSFORM(…) USING 'command', MAP and REDUCE over the source rows.
@@ -19,6 +20,11 @@ func (s *block) transform() (logical.Node, error) {
 	}
 	if s.env.Rights != nil && !s.env.Rights.Admin() {
 		return nil, diag.At(t.Span(), diag.Denied, "only administrators may use %s, because it runs a command on the server", strings.ToUpper(t.Verb))
+	}
+	for _, class := range []string{t.Writer, t.Reader} {
+		if class != "" && !strings.Contains(class, ".TextRecord") {
+			s.warn(warning.NoEffect.Newf("the class %s has no effect: the command reads and writes lines", class))
+		}
 	}
 	n := &logical.Transform{At: t.Span()}
 	p := s.sourcePlace("the arguments of " + strings.ToUpper(t.Verb))

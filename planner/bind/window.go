@@ -42,7 +42,9 @@ func (p *exprContext) windowCall(e *ast.Call) (expr.Expr, error) {
 	}
 	inner := *p
 	inner.clause, inner.windows, inner.aliasFirst = "a window function", nil, nil
-	if p.aliases != nil {
+	if p.b.d.TrinoWords && p.clause == "ORDER BY" {
+		inner.aliasFirst = p.aliasFirst
+	} else if p.aliases != nil {
 		// In ORDER BY and QUALIFY, OVER can also use an alias, unless it is a window call itself.
 		inner.aliases = func(name string) expr.Expr {
 			x := p.aliases(name)
@@ -64,7 +66,7 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 	c := windowCall{}
 	for _, x := range def.PartitionBy {
 		p.warnQuotedName(x)
-		k, err := p.expr(x)
+		k, err := p.windowPart(len(e.Over.PartitionBy) == 0).expr(x)
 		if err != nil {
 			return nil, err
 		}
@@ -74,7 +76,7 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 	}
 	for _, o := range def.OrderBy {
 		p.warnQuotedName(o.Expr)
-		k, err := p.expr(o.Expr)
+		k, err := p.windowPart(len(e.Over.OrderBy) == 0).expr(o.Expr)
 		if err == nil {
 			err = mustOrder(k, "ORDER BY")
 		}
@@ -107,6 +109,15 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 	p.b.carryPicked(c.call.Out, c.call.Name, c.call.Args)
 	w.calls = append(w.calls, c)
 	return c.call.Out.Column(e.Span()), nil
+}
+
+// windowPart returns the context of PARTITION BY or ORDER BY. If it is inherited from WINDOW, columns hide aliases.
+func (p *exprContext) windowPart(inherited bool) *exprContext {
+	part := *p
+	if inherited {
+		part.aliasFirst = nil
+	}
+	return &part
 }
 
 // in reports whether e reads a window call.

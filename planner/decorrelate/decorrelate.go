@@ -1,8 +1,9 @@
 // Package decorrelate removes references to the columns of an enclosing query from the plan of a subquery, so that the subquery can be replaced by a
 // join.
 //
-// Read Pull first. It moves correlated conditions up the plan where possible. PerValue handles all other subqueries, and Inline handles LATERAL
-// subqueries that need no join.
+// Read Pull first. PerValue is the general method. Pull is a shortcut that moves correlated conditions up the plan, and
+// falls back to PerValue at any node for which that is not known to keep the rows. Inline handles LATERAL subqueries that
+// need no join.
 package decorrelate
 
 import (
@@ -28,14 +29,14 @@ type Subquery struct {
 	// for which they are true.
 	Conds []expr.Expr
 	// EmptyGroup is set for an aggregate without GROUP BY, which has keys now. If there is no row for a key, the subquery has one row with
-	// these values, by column ID.
+	// these constants, by column ID.
 	EmptyGroup map[uint32]expr.Expr
 	// HavingPassed is a boolean column for an aggregate with HAVING: false means that HAVING has removed the row. Its ID is 0 if there is no HAVING.
 	HavingPassed logical.Field
-	// AtMostOneRow is set if there is at most one row for each row of the enclosing query, and EmptyGroup is nil.
-	AtMostOneRow bool
 	// Open is set if Node still reads columns of a query around the enclosing one. They are removed together with those of the enclosing query.
 	Open bool
+
+	applied int // how many of Conds restrict has applied to Node
 }
 
 // Independent reports whether the subquery is uncorrelated, so that it returns the same rows for every row of the enclosing queries.
@@ -50,10 +51,16 @@ type Env struct {
 	Further func(id uint32) bool
 }
 
+// OuterValues returns a plan with the distinct values that expressions have in the rows of the enclosing query, in one
+// column for each. ok is false if those rows lack a column.
+type OuterValues func(list []expr.Expr) (values logical.Node, ok bool)
+
 // decorrelator changes the plan of one subquery.
 type decorrelator struct {
 	env   Env
 	outer OuterValues
+	// loose is a DISTINCT that may let duplicates through, or nil.
+	loose *logical.Aggregate
 }
 
 func (d *decorrelator) field(name string, t arrow.DataType) logical.Field {
@@ -63,31 +70,28 @@ func (d *decorrelator) field(name string, t arrow.DataType) logical.Field {
 // Pull decorrelates n by pulling up the conditions that refer to columns of an enclosing query. Such conditions are removed from their filters, and the
 // nodes above are extended to pass on the columns that the conditions need: a projection gains columns, an aggregate gains keys, and a window gains
 // partition columns. If a condition cannot be moved, or if other parts of n refer to outer columns, Pull falls back to PerValue.
-//
-// outer supplies the values that columns have in the enclosing query. It is nil if they are not known. See decorrelator.tied.
 func Pull(env Env, n logical.Node, outer OuterValues) (Subquery, error) {
-	s, err := (&decorrelator{env, outer}).pullUp(n)
-	stays := err != nil && (errors.Is(err, errStays) || diag.KindOf(err) == diag.Unsupported)
-	if stays || err == nil && len(OuterColumns(s.Node)) > 0 {
-		return PerValue(env, n, outer)
+	return (&decorrelator{env: env, outer: outer}).pull(n)
+}
+
+// PullSet is like Pull for EXISTS, IN, ANY and ALL, to which it does not matter how often a row occurs.
+func PullSet(env Env, n logical.Node, outer OuterValues) (Subquery, error) {
+	return (&decorrelator{env: env, outer: outer, loose: lastDistinct(n)}).pull(n)
+}
+
+func (d *decorrelator) pull(n logical.Node) (Subquery, error) {
+	if len(OuterColumns(n)) == 0 {
+		return Subquery{Node: n, Width: len(n.Fields())}, nil
+	}
+	s, err := d.pullUp(n)
+	if errors.Is(err, errStays) || err == nil && len(OuterColumns(s.Node)) > 0 {
+		return PerValue(d.env, n, d.outer)
 	}
 	if err != nil {
 		return Subquery{}, err
 	}
 	s.Width = len(n.Fields())
 	return s, nil
-}
-
-// free returns the first column that e references and that is not in fields, or nil if there is none.
-func free(e expr.Expr, fields []logical.Field) *expr.Column {
-	var found *expr.Column
-	expr.Walk(e, func(x expr.Expr) bool {
-		if c, ok := x.(*expr.Column); ok && found == nil && !logical.HasField(fields, c.ID) {
-			found = c
-		}
-		return found == nil
-	})
-	return found
 }
 
 // errStays indicates that a reference to a column of the enclosing query cannot be pulled up out of the subquery.
@@ -120,23 +124,21 @@ func (d *decorrelator) pullUp(n logical.Node) (Subquery, error) {
 	case *logical.Window:
 		return d.pullWindow(n)
 	case *logical.Sort:
-		in, err := d.pullUp(n.Input)
+		in, err := d.pullInput(n)
 		if err != nil {
 			return Subquery{}, err
 		}
-		if len(in.Conds) == 0 {
-			in.Node = n.With(in.Node)
-		} // otherwise the order of all rows has no effect
+		in.Node = n.With(in.Node)
 		return in, nil
 	case *logical.Generate:
-		in, err := d.pullUp(n.Input)
+		in, err := d.pullInput(n)
 		if err != nil {
 			return Subquery{}, err
 		}
 		if in.EmptyGroup != nil {
 			return Subquery{}, errStays
 		}
-		in.Node, in.AtMostOneRow = n.With(in.Node), false
+		in.Node = n.With(in.Node)
 		return in, nil
 	case *logical.Values, *logical.Scan, *logical.Shared:
 		return Subquery{Node: n}, nil
@@ -166,34 +168,45 @@ func (d *decorrelator) pullFilter(n *logical.Filter) (Subquery, error) {
 		return Subquery{}, err
 	}
 	// An equality that is in all branches of an OR is treated as a separate condition.
-	var parts, own []expr.Expr
+	var parts []expr.Expr
 	for _, c := range n.Conds {
 		parts = append(parts, expr.Factor(c)...)
 	}
-	for _, c := range parts {
-		if free(c, in.Node.Fields()) == nil {
-			own = append(own, c)
-			continue
-		}
-		if in.EmptyGroup != nil {
-			return Subquery{}, errStays
-		}
-		in.Conds = append(in.Conds, c)
+	if in.EmptyGroup != nil {
+		return d.pullHaving(in, parts)
 	}
-	if len(own) == 0 {
-		return in, nil
+	own, lifted := lift(in, parts)
+	in.Conds = slices.Concat(in.Conds, lifted)
+	in.Node = filtered(in.Node, own)
+	return d.guardKeys(in, lifted)
+}
+
+func filtered(n logical.Node, conds []expr.Expr) logical.Node {
+	if len(conds) == 0 {
+		return n
 	}
-	if in.EmptyGroup == nil {
-		in.Node = &logical.Filter{Input: in.Node, Conds: own}
-		return in, nil
+	return &logical.Filter{Input: n, Conds: conds}
+}
+
+// pullHaving applies conditions to the one row of an aggregate without GROUP BY.
+func (d *decorrelator) pullHaving(in Subquery, own []expr.Expr) (Subquery, error) {
+	if len(outerIn(own, in.Node.Fields())) > 0 {
+		return Subquery{}, errStays
+	}
+	in, err := d.protect(in, own)
+	if err != nil {
+		return Subquery{}, err
 	}
 	m := expr.Builder{}
 	if in.HavingPassed.ID != 0 {
 		own = append(own, in.HavingPassed.Column(diag.Span{}))
 	}
-	overNothing := expr.Fold(m.Call("istrue", m.All(substitute(own, in.EmptyGroup))), d.env.Session)
+	overNothing, err := d.constant(m.Call("istrue", m.All(own)), in.EmptyGroup)
+	if err != nil {
+		return Subquery{}, err
+	}
 	if expr.IsFalse(overNothing) {
-		return Subquery{Node: &logical.Filter{Input: in.Node, Conds: own}, Conds: in.Conds, AtMostOneRow: true}, m.Err
+		return Subquery{Node: &logical.Filter{Input: in.Node, Conds: own}, Conds: in.Conds, applied: in.applied}, m.Err
 	}
 	// A row that HAVING removes must not count as a missing row, which would mean the values over no rows.
 	out := &logical.Project{Input: in.Node}
@@ -208,22 +221,17 @@ func (d *decorrelator) pullFilter(n *logical.Filter) (Subquery, error) {
 	return in, m.Err
 }
 
-// substitute returns exprs with columns replaced by values.
-func substitute(exprs []expr.Expr, values map[uint32]expr.Expr) []expr.Expr {
-	out := make([]expr.Expr, len(exprs))
-	for i, e := range exprs {
-		out[i] = expr.Rewrite(e, func(x expr.Expr) expr.Expr {
-			if c, ok := x.(*expr.Column); ok && values[c.ID] != nil {
-				return values[c.ID]
-			}
-			return x
-		})
+// constant returns the value of e for a row of constants, or errStays if it cannot be computed in advance.
+func (d *decorrelator) constant(e expr.Expr, row map[uint32]expr.Expr) (expr.Expr, error) {
+	e, _ = expr.Inline(e, func(c *expr.Column) expr.Expr { return row[c.ID] })
+	if value, ok := expr.Fold(e, d.env.Session).(*expr.Literal); ok {
+		return value, nil
 	}
-	return out
+	return nil, errStays
 }
 
 func (d *decorrelator) pullProject(n *logical.Project) (Subquery, error) {
-	in, err := d.pullUp(n.Input)
+	in, err := d.pullInput(n)
 	if err != nil {
 		return Subquery{}, err
 	}
@@ -245,8 +253,10 @@ func (d *decorrelator) pullProject(n *logical.Project) (Subquery, error) {
 			pass(id)
 			values[id] = in.EmptyGroup[id]
 		}
-		for i, e := range substitute(n.Exprs, in.EmptyGroup) {
-			values[n.Out[i].ID] = e
+		for i, e := range n.Exprs {
+			if values[n.Out[i].ID], err = d.constant(e, in.EmptyGroup); err != nil {
+				return Subquery{}, err
+			}
 		}
 		in.EmptyGroup = values
 	}
@@ -273,19 +283,20 @@ func (d *decorrelator) pullJoin(n *logical.Join) (Subquery, error) {
 	if left.EmptyGroup != nil || right.EmptyGroup != nil {
 		return Subquery{}, errStays
 	}
-	out := *n
-	out.Left, out.Right, out.On = left.Node, right.Node, nil
-	both := append(slices.Clone(left.Node.Fields()), right.Node.Fields()...)
-	conds := append(left.Conds, right.Conds...)
-	for _, c := range n.On {
-		switch {
-		case free(c, both) == nil:
-			out.On = append(out.On, c)
-		case inner:
-			conds = append(conds, c)
-		default:
-			return Subquery{}, errStays
-		}
+	if !inner && len(readsOuter(n)) > 0 {
+		return Subquery{}, errStays
 	}
-	return Subquery{Node: &out, Conds: conds}, nil
+	if left, err = d.protect(left, n.On); err != nil {
+		return Subquery{}, err
+	}
+	if right, err = d.protect(right, n.On); err != nil {
+		return Subquery{}, err
+	}
+	out := *n
+	out.Left, out.Right = left.Node, right.Node
+	var lifted []expr.Expr
+	if inner {
+		out.On, lifted = lift(Subquery{Node: &out}, n.On)
+	}
+	return d.guardKeys(Subquery{Node: &out, Conds: slices.Concat(left.Conds, right.Conds, lifted)}, lifted)
 }

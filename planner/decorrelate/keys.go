@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -20,10 +21,8 @@ func equality(cond expr.Expr, fields []logical.Field) (op string, inner, outer e
 	if !isCall || c.Name != "=" && c.Name != "<=>" {
 		return "", nil, nil, false
 	}
-	isInner := func(e expr.Expr) bool { return free(e, fields) == nil && len(expr.Columns(e)) > 0 }
-	isOuter := func(e expr.Expr) bool {
-		return !slices.ContainsFunc(expr.Columns(e), func(id uint32) bool { return logical.HasField(fields, id) })
-	}
+	isInner := func(e expr.Expr) bool { return readsOnly(e, fields) && ReadsAny(e, fields) }
+	isOuter := func(e expr.Expr) bool { return !ReadsAny(e, fields) }
 	switch {
 	case isInner(c.Args[0]) && isOuter(c.Args[1]):
 		return c.Name, c.Args[0], c.Args[1], true
@@ -33,21 +32,44 @@ func equality(cond expr.Expr, fields []logical.Field) (op string, inner, outer e
 	return "", nil, nil, false
 }
 
-// KeyBy adds the subquery side of each equality in conds to the grouping keys of n. It returns the conditions rewritten to refer to those keys. A
-// condition that refers only to outer columns is unchanged.
-func KeyBy(env Env, n *logical.Aggregate, conds []expr.Expr, outer OuterValues) ([]expr.Expr, error) {
-	return (&decorrelator{env, outer}).keyBy(n, conds)
+// grouped prepares the input of a node that works on all rows that belong to one outer row. It returns errStays unless
+// those rows are exactly one group of rows with equal values on the inner sides of the conditions.
+func (d *decorrelator) grouped(in Subquery) (Subquery, error) {
+	if in.EmptyGroup != nil {
+		return Subquery{}, errStays
+	}
+	fields, delayed := in.Node.Fields(), false
+	for _, c := range in.Conds {
+		_, inner, outer, isEquality := equality(c, fields)
+		switch {
+		case readsOnly(c, fields):
+			delayed = true
+		case expr.IsVolatile(c):
+			return Subquery{}, errStays
+		case !ReadsAny(c, fields):
+		case !isEquality || !groupsAlike(inner.Type(), outer.Type()):
+			return Subquery{}, errStays
+		}
+	}
+	if delayed {
+		return d.restrict(in)
+	}
+	return in, nil
 }
 
+// groupsAlike reports whether the inner values that equal one outer value also equal each other. The strings '1' and
+// '01' do not, although both equal the number 1.
+func groupsAlike(inner, outer arrow.DataType) bool {
+	exact := func(t arrow.DataType) bool { return datatype.IsInteger(t) || datatype.IsDecimal(t) }
+	return inner.ID() == outer.ID() || exact(inner) && exact(outer)
+}
+
+// keyBy adds the inner side of each equality in conds to the keys of n, and returns the conditions on those keys.
 func (d *decorrelator) keyBy(n *logical.Aggregate, conds []expr.Expr) ([]expr.Expr, error) {
-	var err error
-	if n.Input, conds, err = d.tied(n.Input, conds); err != nil {
-		return nil, err
-	}
 	fields := n.Input.Fields()
 	var on []expr.Expr
 	for _, cond := range conds {
-		if !slices.ContainsFunc(expr.Columns(cond), func(id uint32) bool { return logical.HasField(fields, id) }) {
+		if !ReadsAny(cond, fields) {
 			on = append(on, cond)
 			continue
 		}
@@ -68,109 +90,47 @@ func (d *decorrelator) keyBy(n *logical.Aggregate, conds []expr.Expr) ([]expr.Ex
 	return on, nil
 }
 
-// OuterValues returns a plan that produces the distinct values of the given columns in the enclosing query. The plan's fields are in the same order as
-// the columns. ok is false if the enclosing query does not provide all of them.
-type OuterValues func(columns []logical.Field) (values logical.Node, ok bool)
-
-// tied rewrites conds so that every condition on the columns of n is an equality with columns of the enclosing query. To eliminate any other condition,
-// it joins n with the distinct values of the outer columns that the condition uses, and returns equalities on those values instead.
-func (d *decorrelator) tied(n logical.Node, conds []expr.Expr) (logical.Node, []expr.Expr, error) {
-	fields := n.Fields()
-	var out, rest []expr.Expr
-	var columns []logical.Field
-	for _, cond := range conds {
-		reads := slices.ContainsFunc(expr.Columns(cond), func(id uint32) bool { return logical.HasField(fields, id) })
-		if _, _, _, ok := equality(cond, fields); ok || !reads {
-			out = append(out, cond)
-			continue
-		}
-		rest = append(rest, cond)
-		expr.Walk(cond, func(e expr.Expr) bool {
-			if c, ok := e.(*expr.Column); ok && !logical.HasField(fields, c.ID) && !logical.HasField(columns, c.ID) {
-				columns = append(columns, logical.Field{ID: c.ID, Name: c.Name, T: c.Type()})
-			}
-			return true
-		})
-	}
-	if len(rest) == 0 {
-		return n, conds, nil
-	}
-	if d.outer == nil {
-		return nil, nil, notEquality(rest[0], fields)
-	}
-	values, ok := d.outer(columns)
-	if !ok {
-		return nil, nil, notEquality(rest[0], fields)
-	}
-	for i, f := range values.Fields() {
-		same, err := expr.NewCall("<=>", []expr.Expr{f.Column(rest[0].Span()), columns[i].Column(rest[0].Span())}, rest[0].Span())
-		if err != nil {
-			return nil, nil, err
-		}
-		out = append(out, same)
-	}
-	return &logical.Join{Kind: logical.Inner, Left: n, Right: values, On: logical.Renumber(rest, columns, values.Fields())}, out, nil
-}
-
-func notEquality(cond expr.Expr, fields []logical.Field) error {
-	err := diag.At(cond.Span(), diag.Unsupported, "this kind of correlated subquery can compare outer columns only with =, not %s", expr.Print(cond))
-	if c := free(cond, fields); c != nil && err.Span == (diag.Span{}) {
-		err.Span = c.At
-	}
-	return err
-}
-
 func (d *decorrelator) pullAggregate(n *logical.Aggregate) (Subquery, error) {
-	in, err := d.pullUp(n.Input)
+	in, err := d.pullInput(n)
 	if err != nil {
 		return Subquery{}, err
 	}
-	fields := in.Node.Fields()
-	out := *n
-	out.Input = in.Node
-	out.Keys, out.Out = slices.Clone(n.Keys), slices.Clone(n.Out)
 	if len(in.Conds) == 0 {
-		in.Node = &out
-		return in, nil
+		return Subquery{Node: n.With(in.Node)}, nil
 	}
-	if in.HavingPassed.ID != 0 {
-		if len(n.Keys) > 0 {
-			return Subquery{}, errStays
-		}
-		// If HAVING has removed the row, the calls must see no input.
-		m := expr.Builder{}
-		out.Calls = slices.Clone(n.Calls)
-		for i, c := range n.Calls {
-			passed := in.HavingPassed.Column(diag.Span{})
-			if out.Calls[i].Filter = passed; c.Filter != nil {
-				out.Calls[i].Filter = m.All([]expr.Expr{c.Filter, passed})
-			}
-		}
-		if m.Err != nil {
-			return Subquery{}, m.Err
-		}
+	out := *n
+	out.Keys, out.Out = slices.Clone(n.Keys), slices.Clone(n.Out)
+	if n == d.loose && in.EmptyGroup == nil {
+		out.Input = in.Node
+		return Subquery{Node: &out, Conds: d.passThrough(&out, in.Conds, in.Node.Fields()), applied: in.applied}, nil
 	}
-	if len(n.Calls) == 0 && len(n.Keys) > 0 && in.EmptyGroup == nil {
-		// For DISTINCT, additional key columns do not change the result.
-		return Subquery{Node: &out, Conds: d.passThrough(&out, in.Conds, fields)}, nil
-	}
-	conds, err := d.keyBy(&out, in.Conds)
-	if err != nil {
+	if in, err = d.grouped(in); err != nil {
 		return Subquery{}, err
 	}
-	res := Subquery{Node: &out, Conds: conds}
-	if len(n.Keys) == 0 || in.EmptyGroup != nil {
-		res.EmptyGroup = map[uint32]expr.Expr{}
-		for i, key := range substitute(n.Keys, in.EmptyGroup) {
-			res.EmptyGroup[n.Out[i].ID] = key
-		}
-		for _, c := range out.Calls {
-			if res.EmptyGroup[c.Out.ID], err = d.overNothing(c, in.EmptyGroup); err != nil {
-				return Subquery{}, err
-			}
+	out.Input, in.Node = in.Node, &out
+	if in.Conds, err = d.keyBy(&out, in.Conds); err != nil || len(n.Keys) > 0 {
+		return in, err
+	}
+	in.EmptyGroup = map[uint32]expr.Expr{}
+	for _, c := range out.Calls {
+		if in.EmptyGroup[c.Out.ID], err = d.overNothing(c); err != nil {
+			return Subquery{}, err
 		}
 	}
-	return res, nil
+	return in, nil
+}
+
+// lastDistinct returns the DISTINCT after which n treats each row by itself, or nil.
+func lastDistinct(n logical.Node) *logical.Aggregate {
+	switch n := n.(type) {
+	case *logical.Project, *logical.Filter, *logical.Sort:
+		return lastDistinct(n.Inputs()[0])
+	case *logical.Aggregate:
+		if len(n.Calls) == 0 && len(n.Keys) > 0 {
+			return n
+		}
+	}
+	return nil
 }
 
 // passThrough adds the subquery columns that conds refer to as grouping keys of n. It returns conds rewritten to refer to those keys.
@@ -191,9 +151,8 @@ func (d *decorrelator) passThrough(n *logical.Aggregate, conds []expr.Expr, fiel
 	return logical.Renumber(conds, from, to)
 }
 
-// overNothing returns the value of the aggregate call c for an outer row that matches nothing. If row is nil, c is evaluated over no rows. Otherwise it
-// is evaluated over that single row. This case arises because a nested aggregate produces a row even for empty input.
-func (d *decorrelator) overNothing(c logical.AggCall, row map[uint32]expr.Expr) (expr.Expr, error) {
+// overNothing returns the value of the aggregate call c over no rows.
+func (d *decorrelator) overNothing(c logical.AggCall) (expr.Expr, error) {
 	f := funcs.FindAggregate(c.Name)
 	bound, err := f.Bind(expr.Args(c.Args))
 	if err != nil {
@@ -201,11 +160,6 @@ func (d *decorrelator) overNothing(c logical.AggCall, row map[uint32]expr.Expr) 
 	}
 	state := bound.New(&funcs.Ctx{Mem: memory.DefaultAllocator, Session: d.env.Session, Warn: d.env.Warn})
 	state.Grow(1)
-	if row != nil {
-		if err := d.feedRow(state, c, row); err != nil {
-			return nil, diag.Place(err, c.At)
-		}
-	}
 	a, err := state.Final(memory.DefaultAllocator)
 	if err != nil {
 		return nil, diag.Place(err, c.At)
@@ -214,56 +168,36 @@ func (d *decorrelator) overNothing(c logical.AggCall, row map[uint32]expr.Expr) 
 	return expr.NewLiteral(a, c.Out.T, c.At)
 }
 
-// feedRow adds a row of constant values to state.
-func (d *decorrelator) feedRow(state funcs.State, c logical.AggCall, row map[uint32]expr.Expr) error {
-	exprs := c.Args
-	if c.Filter != nil {
-		exprs = append(slices.Clone(exprs), c.Filter)
-	}
-	var args []funcs.Vec
-	for i, e := range substitute(exprs, row) {
-		lit, ok := expr.Fold(e, d.env.Session).(*expr.Literal)
-		switch {
-		case !ok:
-			return diag.At(c.At, diag.Unsupported, "in a correlated subquery, %s over an aggregate can only use values that are the same for all rows, not %s", c.Name, expr.Print(exprs[i]))
-		case i < len(c.Args):
-			args = append(args, funcs.Vec{Array: lit.Value, Const: true})
-		case !expr.IsTrue(lit):
-			return nil
-		}
-	}
-	return state.Update([]uint32{0}, args)
-}
-
 // pullLimit implements pullUp for a LIMIT. If the input has correlated conditions, it groups the rows by the subquery-side operands of those conditions
 // and applies the limit to each group.
 func (d *decorrelator) pullLimit(n *logical.Limit) (Subquery, error) {
-	input, order := n.Input, []logical.SortKey(nil)
-	if s, ok := input.(*logical.Sort); ok {
-		if !canPull(s) {
-			return Subquery{}, errStays
-		}
-		input, order = s.Input, s.Keys
+	sort := orderOf(n)
+	if !canPull(sort) {
+		return Subquery{}, errStays
 	}
-	in, err := d.pullUp(input)
+	in, err := d.pullInput(sort)
 	if err != nil {
 		return Subquery{}, err
 	}
 	if len(in.Conds) == 0 {
-		return Subquery{Node: n.With(n.Input), EmptyGroup: in.EmptyGroup}, nil
+		return Subquery{Node: n}, nil
 	}
-	if in.EmptyGroup != nil {
-		// There is one row, which LIMIT keeps.
-		if n.Count > 0 && n.Offset == 0 {
-			return in, nil
-		}
-		return Subquery{}, errStays
+	if keepsFirst := n.Count != 0 && n.Offset == 0; keepsFirst && in.EmptyGroup != nil {
+		return in, nil
 	}
-	if in.Node, in.Conds, err = d.tied(in.Node, in.Conds); err != nil {
+	if in, err = d.grouped(in); err != nil {
 		return Subquery{}, err
 	}
-	in.Node, err = d.limitEach(in.Node, innerSides(in.Conds, in.Node.Fields()), order, n)
+	in.Node, err = d.limitEach(in.Node, innerSides(in.Conds, in.Node.Fields()), sort.Keys, n)
 	return in, err
+}
+
+// orderOf returns the input of n as a Sort, which may have no keys.
+func orderOf(n *logical.Limit) *logical.Sort {
+	if sort, ok := n.Input.(*logical.Sort); ok {
+		return sort
+	}
+	return &logical.Sort{Input: n.Input}
 }
 
 // limitEach applies the limit n to each group of rows of input with equal keys.
@@ -278,7 +212,7 @@ func (d *decorrelator) limitEach(input logical.Node, keys []expr.Expr, order []l
 		keep = append(keep, m.Call(">", at, rankLimit(n.Offset)))
 	}
 	if n.Count >= 0 {
-		keep = append(keep, m.Call("<=", at, rankLimit(n.Offset+min(n.Count, 1<<62))))
+		keep = append(keep, m.Call("<=", at, rankLimit(n.Offset+min(n.Count, math.MaxInt64-n.Offset))))
 	}
 	return &logical.Filter{Input: w, Conds: keep}, m.Err
 }
@@ -303,14 +237,11 @@ func innerSides(conds []expr.Expr, fields []logical.Field) []expr.Expr {
 }
 
 func (d *decorrelator) pullWindow(n *logical.Window) (Subquery, error) {
-	in, err := d.pullUp(n.Input)
+	in, err := d.pullInput(n)
 	if err != nil {
 		return Subquery{}, err
 	}
-	if in.EmptyGroup != nil {
-		return Subquery{}, errStays
-	}
-	if in.Node, in.Conds, err = d.tied(in.Node, in.Conds); err != nil {
+	if in, err = d.grouped(in); err != nil {
 		return Subquery{}, err
 	}
 	out := *n

@@ -3,8 +3,12 @@ package decorrelate
 import (
 	"slices"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // OuterColumns returns the outer references of the plan n: the columns that it reads but does not produce. Each column is listed once.
@@ -33,93 +37,96 @@ func OuterColumns(n logical.Node) []*expr.Column {
 // readsOuter returns the columns that n itself reads and its inputs do not have.
 func readsOuter(n logical.Node) []*expr.Column {
 	var fields []logical.Field
+	if scan, ok := n.(*logical.Scan); ok {
+		fields = scan.Fields()
+	}
 	for _, in := range n.Inputs() {
 		fields = append(fields, in.Fields()...)
 	}
-	var found []*expr.Column
-	withExprs(n, func(e expr.Expr) expr.Expr {
+	return outerIn(exprsOf(n), fields)
+}
+
+func exprsOf(n logical.Node) (list []expr.Expr) {
+	logical.MapExprs(n, func(e expr.Expr) expr.Expr {
+		list = append(list, e)
+		return e
+	})
+	return list
+}
+
+// outerIn returns the references in list to columns that are not among fields.
+func outerIn(list []expr.Expr, fields []logical.Field) (found []*expr.Column) {
+	for _, e := range list {
 		expr.Walk(e, func(x expr.Expr) bool {
 			if c, ok := x.(*expr.Column); ok && !logical.HasField(fields, c.ID) {
 				found = append(found, c)
 			}
 			return true
 		})
-		return e
-	})
+	}
 	return found
 }
 
-// withExprs returns a copy of n with f applied to each expression in which the binder allows columns of an enclosing query.
-func withExprs(n logical.Node, f func(expr.Expr) expr.Expr) logical.Node {
-	all := func(list []expr.Expr) []expr.Expr {
-		list = slices.Clone(list)
-		for i, e := range list {
-			list[i] = f(e)
+func readsOnly(e expr.Expr, fields []logical.Field) bool {
+	return len(outerIn([]expr.Expr{e}, fields)) == 0
+}
+
+// ReadsAny reports whether e reads one of fields.
+func ReadsAny(e expr.Expr, fields []logical.Field) bool {
+	return slices.ContainsFunc(expr.Columns(e), func(id uint32) bool { return logical.HasField(fields, id) })
+}
+
+// fieldsOf returns a field for each distinct column.
+func fieldsOf(columns []*expr.Column) (fields []logical.Field) {
+	for _, c := range columns {
+		if !logical.HasField(fields, c.ID) {
+			fields = append(fields, logical.Field{ID: c.ID, Name: c.Name, T: c.T})
 		}
-		return list
 	}
-	optional := func(e expr.Expr) expr.Expr {
-		if e == nil {
-			return nil
+	return fields
+}
+
+// identities returns the columns, followed by what tells their equal values apart: a subquery can have other rows for
+// the same instant in another zone.
+func identities(columns []logical.Field) []expr.Expr {
+	list := read(columns)
+	for _, c := range columns {
+		zoned := false
+		datatype.MapLeaves(c.T, func(t arrow.DataType) arrow.DataType {
+			zoned = zoned || datatype.IsTimestampTZ(t) || datatype.IsTimeOfDay(t)
+			return t
+		})
+		if !zoned {
+			continue
 		}
-		return f(e)
+		texts := datatype.MapLeaves(c.T, func(arrow.DataType) arrow.DataType { return datatype.String })
+		if text, err := expr.NewCast(c.Column(diag.Span{}), texts, diag.Span{}); err == nil {
+			list = append(list, text)
+		}
 	}
-	order := func(keys []logical.SortKey) []logical.SortKey {
-		keys = slices.Clone(keys)
-		for i := range keys {
-			keys[i].Expr = f(keys[i].Expr)
+	return list
+}
+
+// MapCorrelated returns the plan n with f applied to the expressions of all nodes that read outer columns.
+func MapCorrelated(n logical.Node, f func(expr.Expr) expr.Expr) logical.Node {
+	done := map[logical.Node]logical.Node{}
+	var walk func(logical.Node) logical.Node
+	walk = func(n logical.Node) logical.Node {
+		if done[n] != nil {
+			return done[n]
 		}
-		return keys
+		out, inputs := n, slices.Clone(n.Inputs())
+		for i, in := range inputs {
+			inputs[i] = walk(in)
+		}
+		if !slices.Equal(inputs, n.Inputs()) {
+			out = n.With(inputs...)
+		}
+		if len(readsOuter(n)) > 0 {
+			out = logical.MapExprs(out, f)
+		}
+		done[n] = out
+		return out
 	}
-	//exhaustive:logical.Node
-	switch n := n.(type) {
-	case *logical.Values:
-		c := logical.Values{Out: n.Out}
-		for _, row := range n.Rows {
-			c.Rows = append(c.Rows, all(row))
-		}
-		return &c
-	case *logical.Filter:
-		return &logical.Filter{Input: n.Input, Conds: all(n.Conds)}
-	case *logical.Project:
-		c := *n
-		c.Exprs = all(n.Exprs)
-		return &c
-	case *logical.Generate:
-		c := *n
-		c.Args = all(n.Args)
-		return &c
-	case *logical.Transform:
-		c := *n
-		c.Args = all(n.Args)
-		return &c
-	case *logical.SampleRows:
-		c := *n
-		c.Sample.On = all(n.Sample.On)
-		return &c
-	case *logical.Join:
-		c := *n
-		c.On = all(n.On)
-		return &c
-	case *logical.Sort:
-		c := *n
-		c.Keys = order(n.Keys)
-		return &c
-	case *logical.Aggregate:
-		c := *n
-		c.Keys, c.Calls = all(n.Keys), slices.Clone(n.Calls)
-		for i, call := range n.Calls {
-			c.Calls[i].Args, c.Calls[i].Filter = all(call.Args), optional(call.Filter)
-		}
-		return &c
-	case *logical.Window:
-		c := *n
-		c.PartitionBy, c.OrderBy, c.Calls = all(n.PartitionBy), order(n.OrderBy), slices.Clone(n.Calls)
-		for i, call := range n.Calls {
-			c.Calls[i].Args, c.Calls[i].Filter = all(call.Args), optional(call.Filter)
-		}
-		return &c
-	case *logical.Scan, *logical.GroupingSets, *logical.Limit, *logical.Union, *logical.SetOp, *logical.EnforceSingleRow, *logical.Shared, *logical.Write:
-	}
-	return n
+	return walk(n)
 }

@@ -28,11 +28,12 @@ func PerValue(env Env, n logical.Node, outer OuterValues) (Subquery, error) {
 	if len(p.columns) == 0 {
 		return s, nil
 	}
-	ok := outer != nil
-	if ok {
-		p.values, ok = outer(p.columns)
+	sources := identities(p.columns)
+	for _, e := range sources[len(p.columns):] {
+		p.columns = append(p.columns, p.field("text", e.Type()))
 	}
-	if !ok {
+	var ok bool
+	if p.values, ok = outer(sources); !ok {
 		return Subquery{}, diag.At(p.first.At, diag.Unsupported, "a subquery in this place can read %s of the enclosing query only in its WHERE", p.first.Name).
 			WithHint("compute the enclosing rows in WITH, and put the subquery into the select list of a query over them")
 	}
@@ -41,7 +42,13 @@ func PerValue(env Env, n logical.Node, outer OuterValues) (Subquery, error) {
 	if err != nil {
 		return Subquery{}, err
 	}
-	s.Node, s.Conds, s.AtMostOneRow = out.only(n.Fields()), p.same(out.keys, p.columns), atMostOneRow(n)
+	s.Node = out.only(n.Fields())
+	for i, source := range sources {
+		if c, ok := source.(*expr.Column); ok {
+			c.At = p.m.At
+		}
+		s.Conds = append(s.Conds, p.m.Call("<=>", out.keys[i].Column(p.m.At), source))
+	}
 	return s, p.m.Err
 }
 
@@ -107,7 +114,7 @@ func (p *perValue) depends(n logical.Node) bool {
 
 // over returns a copy of n that reads keys in place of the columns of the enclosing query.
 func (p *perValue) over(n logical.Node, keys []logical.Field) logical.Node {
-	return withExprs(n, func(e expr.Expr) expr.Expr { return logical.Renumber([]expr.Expr{e}, p.columns, keys)[0] })
+	return logical.MapExprs(n, func(e expr.Expr) expr.Expr { return logical.Renumber([]expr.Expr{e}, p.columns, keys)[0] })
 }
 
 // node rewrites n so that it produces its rows once for each distinct combination of values from the enclosing query. The result has the columns of n,
@@ -145,12 +152,9 @@ func (p *perValue) node(n logical.Node) (keyed, error) {
 	case *logical.Aggregate:
 		return p.aggregate(n, in.keys)
 	}
-	return keyed{}, p.refuse("TRANSFORM or TABLESAMPLE", "apply it to a table in WITH")
-}
-
-func (p *perValue) refuse(what, hint string) error {
-	return diag.At(p.first.At, diag.Unsupported, "%s over rows that depend on %s of the enclosing query is not supported", what, p.first.Name).
-		WithHint("%s", hint)
+	return keyed{}, diag.At(p.first.At, diag.Unsupported,
+		"TRANSFORM or TABLESAMPLE over rows that depend on %s of the enclosing query is not supported", p.first.Name).
+		WithHint("apply it to a table in WITH")
 }
 
 // rows rewrites the VALUES node n so that its rows are computed for each distinct combination of values from the enclosing query.
@@ -172,41 +176,44 @@ func (p *perValue) rows(n *logical.Values) keyed {
 	return keyed{union, keys}
 }
 
-// aggregate adds inputKeys, the columns that hold the enclosing query's values, to the grouping keys of n. If n had no grouping keys, the result has a
-// row for every combination of these values, even for a combination without input rows.
+// aggregate adds inputKeys, the columns that hold the enclosing query's values, to the grouping keys of n. If n has a row
+// even without input, the result has that row for every combination of these values.
 func (p *perValue) aggregate(n *logical.Aggregate, inputKeys []logical.Field) (keyed, error) {
-	if n.Always != nil {
-		return keyed{}, p.refuse("ROLLUP, CUBE or the grouping set ()", "compute the total in a query of its own, and add it with UNION ALL")
-	}
-	keys, global := p.newKeys(), len(n.Keys) == 0
-	n.Keys, n.Out = append(n.Keys, read(inputKeys)...), slices.Concat(n.Out, keys)
-	if !global {
+	own, total, keys := n.Fields(), slices.Clone(n.Always), p.newKeys()
+	width := len(n.Keys)
+	n.Keys, n.Out, n.Always = append(n.Keys, read(inputKeys)...), slices.Concat(n.Out, keys), nil
+	if width > 0 && total == nil {
 		return keyed{n, keys}, nil
 	}
-	all, found := p.all(), p.field("found", datatype.Bool)
-	out := &logical.Project{}
-	for i, c := range n.Calls {
-		empty, err := p.overNothing(c, nil)
+	for _, c := range n.Calls {
+		empty, err := p.overNothing(c)
 		if err != nil {
 			return keyed{}, err
 		}
-		n.Calls[i].Out = p.field(c.Out.Name, c.Out.T)
-		value := expr.Expr(n.Calls[i].Out.Column(c.At))
-		if !expr.IsNull(empty) {
-			value = p.m.When(p.m.Call("isnull", found.Column(c.At)), empty, value)
-		}
-		out.Exprs, out.Out = append(out.Exprs, value), append(out.Out, c.Out)
+		total = append(total, empty)
 	}
-	groups := passing(&logical.Project{Input: n, Exprs: []expr.Expr{expr.Bool(true)}, Out: []logical.Field{found}}, n.Fields())
+	all, found := p.all(), p.field("found", datatype.Bool)
+	out := &logical.Project{Out: own}
+	for i, f := range own {
+		if f.ID = p.env.NewID(); i < width {
+			n.Out[i] = f
+		} else {
+			n.Calls[i-width].Out = f
+		}
+		value := expr.Expr(f.Column(p.m.At))
+		if !expr.IsNull(total[i]) {
+			value = p.m.When(p.m.Call("isnull", found.Column(p.m.At)), total[i], value)
+		}
+		out.Exprs = append(out.Exprs, value)
+	}
+	marked := &logical.Project{Input: n, Exprs: []expr.Expr{expr.Bool(true)}, Out: []logical.Field{found}}
+	groups := passing(marked, n.Fields())
 	out.Input = &logical.Join{Kind: logical.Left, Left: all.Node, Right: groups, On: p.same(all.keys, keys)}
 	return keyed{passing(out, all.keys), all.keys}, p.m.Err
 }
 
 func (p *perValue) limit(n *logical.Limit) (keyed, error) {
-	sort, sorted := n.Input.(*logical.Sort)
-	if !sorted {
-		sort = &logical.Sort{Input: n.Input}
-	}
+	sort := orderOf(n)
 	in, err := p.node(sort.Input)
 	if err != nil {
 		return keyed{}, err
@@ -287,13 +294,13 @@ func (p *perValue) sharedNode(n *logical.Shared) (keyed, error) {
 	return keyed{&use, keys}, nil
 }
 
-// atMostOneRow reports whether n never has more than one row.
-func atMostOneRow(n logical.Node) bool {
+// AtMostOneRow reports whether n never has more than one row.
+func AtMostOneRow(n logical.Node) bool {
 	switch n := n.(type) {
 	case *logical.Project, *logical.Filter, *logical.Sort:
-		return atMostOneRow(n.Inputs()[0])
+		return AtMostOneRow(n.Inputs()[0])
 	case *logical.Limit:
-		return n.Count == 0 || n.Count == 1 || atMostOneRow(n.Input)
+		return n.Count == 0 || n.Count == 1 || AtMostOneRow(n.Input)
 	case *logical.Aggregate:
 		return len(n.Keys) == 0
 	case *logical.Values:

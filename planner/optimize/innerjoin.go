@@ -3,7 +3,9 @@ package optimize
 import (
 	"context"
 	"slices"
+	"strings"
 
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
 )
@@ -66,8 +68,22 @@ func neededBy(conds []expr.Expr) (columns []expr.Expr) {
 			args = args[:1]
 		}
 		for _, a := range args {
-			if _, ok := a.(*expr.Column); ok {
-				columns = append(columns, a)
+			columns = append(columns, nullingColumns(a)...)
+		}
+	}
+	return columns
+}
+
+// nullingColumns returns columns whose NULL makes e NULL.
+func nullingColumns(e expr.Expr) (columns []expr.Expr) {
+	switch e := e.(type) {
+	case *expr.Column:
+		return []expr.Expr{e}
+	case *expr.Call:
+		arithmetic := slices.Contains([]string{"+", "-", "*", "/", expr.CastName}, strings.TrimPrefix(e.Name, "athena:"))
+		if arithmetic && datatype.IsNumeric(e.T) {
+			for _, a := range e.Args {
+				columns = append(columns, nullingColumns(a)...)
 			}
 		}
 	}

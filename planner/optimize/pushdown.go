@@ -231,7 +231,7 @@ func (p *pusher) join(n *logical.Join, conds []expr.Expr) logical.Node {
 			on = append(on, e)
 		case (inner || n.Kind == logical.Right || n.Kind == logical.Semi) && covers(left, e):
 			toLeft = append(toLeft, on.pass(e, guarded))
-		case (inner || n.Kind == logical.Left || n.Kind == logical.Semi || n.Kind == logical.Anti) && covers(right, e):
+		case (inner || n.Kind == logical.Left || n.Kind == logical.Semi || n.Kind == logical.Anti || n.Exists) && covers(right, e):
 			toRight = append(toRight, on.pass(e, guarded))
 		default:
 			on = append(on, e)

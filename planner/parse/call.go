@@ -23,7 +23,7 @@ func (p *parser) special(t token) (e ast.Expr, ok bool) {
 		p.i += 2
 		return p.extract(t), true
 	case "exists":
-		if !beginsQuery(third) && !third.is("(") {
+		if !p.queryAhead(2) && !third.is("(") {
 			return nil, false
 		}
 		p.next()

@@ -210,7 +210,7 @@ func (p *parser) like(start int, l ast.Expr, op ast.Op, not bool) ast.Expr {
 
 // in reads the list or the query of IN.
 func (p *parser) in(start int, l ast.Expr, not bool) ast.Expr {
-	if p.at("(") && beginsQuery(p.ahead(1)) {
+	if p.at("(") && p.queryAhead(1) {
 		q := p.parenQuery()
 		return &ast.InQuery{Pos: p.from(start), X: l, Query: q, Not: not}
 	}

@@ -129,6 +129,7 @@ func (p *parser) join(start int, left ast.TableRef, kind ast.JoinKind, comma boo
 	}
 	switch {
 	case comma:
+		j.Comma = ","
 	case p.accept("on"):
 		j.On = p.expr()
 	case p.accept("using"):
@@ -287,17 +288,17 @@ func (p *parser) tableAlone() ast.TableRef {
 func (p *parser) queryInParens() bool {
 	second := p.ahead(1)
 	if !second.is("(") {
-		return beginsQuery(second) || p.atSummarize(1) || !second.free && (second.is("map") || second.is("reduce"))
+		return p.queryAhead(1) || p.atSummarize(1) || !second.free && (second.is("map") || second.is("reduce"))
 	}
 	n := 1
 	for p.ahead(n).is("(") && n <= maxDepth {
 		n++
 	}
-	if t := p.ahead(n); !beginsQuery(t) && (t.free || !t.is("map") && !t.is("reduce")) {
+	if t := p.ahead(n); !p.queryAhead(n) && (t.free || !t.is("map") && !t.is("reduce")) {
 		return false
 	}
 	after := p.toks[min(p.closing(1)+1, len(p.toks)-1)]
-	for _, w := range []string{"union", "intersect", "except", "minus", ")", "order", "limit", "offset", "sort", "cluster", "distribute"} {
+	for _, w := range []string{"union", "intersect", "except", "minus", ")", "order", "limit", "offset", "fetch", "sort", "cluster", "distribute"} {
 		if after.is(w) {
 			return true
 		}
@@ -323,7 +324,16 @@ func (p *parser) tableFunction(start int, lateral bool) ast.TableRef {
 		return p.subqueryTable(start, lateral)
 	}
 	p.next()
-	f := &ast.FuncTable{Call: p.tableCall(), Lateral: lateral}
+	p.accept("system", ".", "builtin", ".")
+	f := &ast.FuncTable{Lateral: lateral}
+	switch {
+	case p.at("exclude_columns", "("):
+		return p.excludeColumns(start)
+	case p.at("sequence", "("):
+		f.Call = p.sequenceCall()
+	default:
+		f.Call = p.tableCall()
+	}
 	p.expect(")")
 	f.Alias, f.Columns = p.aliasAndColumns()
 	f.Pos = p.from(start)

@@ -188,7 +188,7 @@ func (p *parser) nameOrCall() ast.Expr {
 // paren reads (expr), (a, b), (query), and (1) day.
 func (p *parser) paren() ast.Expr {
 	start := p.here()
-	if beginsQuery(p.ahead(1)) {
+	if p.queryAhead(1) {
 		q := p.parenQuery()
 		return &ast.Subquery{Pos: p.from(start), Query: q}
 	}

@@ -3,7 +3,6 @@ package parse
 import (
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -16,6 +15,11 @@ func beginsQuery(t token) bool {
 		return t.kind == kWord
 	}
 	return false
+}
+
+// queryAhead is like beginsQuery for the token n ahead, but also knows TABLE name.
+func (p *parser) queryAhead(n int) bool {
+	return beginsQuery(p.ahead(n)) || p.ahead(n).is("table") && isName(p.ahead(n+1))
 }
 
 // parenQuery reads a query in parentheses.
@@ -172,7 +176,7 @@ func (p *parser) values() *ast.Values {
 
 // atRow reports whether a list of values in parentheses is next, and not an expression that begins with a parenthesis.
 func (p *parser) atRow() bool {
-	if !p.at("(") || beginsQuery(p.ahead(1)) {
+	if !p.at("(") || p.queryAhead(1) {
 		return false
 	}
 	after := p.toks[min(p.closing(0)+1, len(p.toks)-1)]
@@ -302,28 +306,9 @@ func (p *parser) groupBy() *ast.GroupBy {
 	if p.at(",") && g.Mode != ast.GroupAll {
 		p.combined(g)
 	}
-	if distinct && g.Mode != ast.GroupPlain && p.err == nil {
-		g.Mode, g.Sets = ast.GroupSets, distinctSets(p.setsOf(g))
-		g.Exprs = keysOf(g.Sets)
-	}
+	g.Distinct = distinct && g.Mode != ast.GroupPlain
 	g.Pos = p.from(start)
 	return g
-}
-
-// distinctSets removes duplicate grouping sets. A set is a duplicate if it has the same keys as an earlier one.
-func distinctSets(sets [][]ast.Expr) [][]ast.Expr {
-	seen := map[string]bool{}
-	return slices.DeleteFunc(sets, func(set []ast.Expr) bool {
-		keys := make([]string, len(set))
-		for i, e := range set {
-			keys[i] = ast.Print(e)
-		}
-		slices.Sort(keys)
-		text := strings.Join(slices.Compact(keys), ", ")
-		again := seen[text]
-		seen[text] = true
-		return again
-	})
 }
 
 // groupingAhead reports whether ROLLUP (…), CUBE (…) or GROUPING SETS begins n tokens ahead.
@@ -583,36 +568,11 @@ func (p *parser) fetch(q *ast.Query) {
 		q.Limit = p.count("FETCH FIRST")
 	}
 	_ = p.accept("rows") || p.accept("row")
-	if p.accept("with", "ties") {
-		p.ties(q)
-		return
+	if q.Ties = p.accept("with", "ties"); !q.Ties {
+		p.expect("only")
+	} else if len(q.OrderBy) == 0 {
+		p.failAt(p.toks[p.i-1].span(), diag.Unsupported, "WITH TIES needs ORDER BY")
 	}
-	p.expect("only")
-}
-
-// ties implements WITH TIES. It replaces the row limit of q by a limit on the rank, so that rows that tie with the last row are kept too.
-func (p *parser) ties(q *ast.Query) {
-	s, ok := q.Body.(*ast.Select)
-	if !ok || len(q.OrderBy) == 0 || q.Offset != nil || s.Distinct {
-		p.failAt(p.toks[p.i-1].span(), diag.Unsupported, "WITH TIES needs a SELECT with ORDER BY, and neither DISTINCT nor OFFSET").
-			WithHint("write QUALIFY rank() OVER (ORDER BY …) <= n")
-		return
-	}
-	at := ast.Pos(p.toks[p.i-1].span())
-	order := slices.Clone(q.OrderBy)
-	for i, o := range order {
-		if lit, ok := o.Expr.(*ast.Literal); ok && lit.Kind == ast.LitInt {
-			if n, err := strconv.Atoi(lit.Text); err == nil && n >= 1 && n <= len(s.Items) {
-				order[i].Expr = s.Items[n-1].Expr
-			}
-		}
-	}
-	rank := &ast.Call{Pos: at, Name: plainName(at, "rank"), Over: &ast.Window{Pos: at, OrderBy: order}}
-	kept := ast.Expr(&ast.Binary{Pos: at, Op: ast.OpLe, L: rank, R: q.Limit})
-	if s.Qualify != nil {
-		kept = &ast.Logical{Pos: at, Op: ast.OpAnd, Args: []ast.Expr{s.Qualify, kept}}
-	}
-	s.Qualify, q.Limit = kept, nil
 }
 
 // count parses a row count or a ? parameter. word is the preceding keyword, for use in error messages.

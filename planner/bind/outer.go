@@ -1,0 +1,116 @@
+package bind
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/decorrelate"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// This file gives subqueries what they need from the enclosing query: its values, grouping keys and aggregates.
+
+// valueRequests are projections of rows whose plan is not complete yet. supply gives them their input.
+type valueRequests []valueRequest
+
+type valueRequest struct {
+	list []expr.Expr
+	plan *logical.Project
+}
+
+// valuesLater returns a decorrelate.OuterValues that adds to wanted.
+func (b *binder) valuesLater(wanted *valueRequests) decorrelate.OuterValues {
+	return func(list []expr.Expr) (logical.Node, bool) {
+		plan := &logical.Project{Input: single().node}
+		for _, e := range list {
+			plan.Out = append(plan.Out, b.field("", expr.Print(e), e.Type()))
+		}
+		*wanted = append(*wanted, valueRequest{slices.Clone(list), plan})
+		return b.distinct(plan), true
+	}
+}
+
+// supply makes the requests read rows, and returns the plan through which everything else must read them.
+func (b *binder) supply(wanted valueRequests, rows logical.Node) logical.Node {
+	if len(wanted) == 0 {
+		return rows
+	}
+	id, fields := b.id(), rows.Fields()
+	for _, w := range wanted {
+		again := b.share(rows, id)
+		again.Follows = true
+		w.plan.Input, w.plan.Exprs = again, logical.Renumber(w.list, fields, again.Out)
+	}
+	return renamed(b.share(rows, id), fields)
+}
+
+// valuesOf returns the decorrelate.OuterValues of the rows of *n. If it is called, *n is replaced.
+// It is not inlined, because each caller would get a copy of the closure.
+//
+//go:noinline
+func (b *binder) valuesOf(n *logical.Node) decorrelate.OuterValues {
+	return func(list []expr.Expr) (logical.Node, bool) {
+		if !computable(list, (*n).Fields()) {
+			return nil, false
+		}
+		var wanted valueRequests
+		values, ok := b.valuesLater(&wanted)(list)
+		*n = b.supply(wanted, *n)
+		return values, ok
+	}
+}
+
+// computable reports whether list reads only the given columns.
+func computable(list []expr.Expr, fields []logical.Field) bool {
+	missing := func(id uint32) bool { return !logical.HasField(fields, id) }
+	return !slices.ContainsFunc(list, func(e expr.Expr) bool { return slices.ContainsFunc(expr.Columns(e), missing) })
+}
+
+// overKeys replaces the computed grouping keys in e by their columns. A subquery may use lower(a) although the groups
+// have no column a.
+func (g *grouping) overKeys(e expr.Expr) expr.Expr {
+	for _, k := range g.keys {
+		if isComputed(k.raw) && expr.Equal(e, k.raw) && len(expr.Columns(e)) > 0 {
+			return k.out.Column(e.Span())
+		}
+	}
+	out, _ := mapChildren(e, func(x expr.Expr) (expr.Expr, error) { return g.overKeys(x), nil })
+	return out
+}
+
+// computes reports whether id is the column of an aggregate of g, which may be nil.
+func (g *grouping) computes(id uint32) bool {
+	return g != nil && slices.ContainsFunc(g.calls, func(c logical.AggCall) bool { return c.Out.ID == id })
+}
+
+// groupsOf returns the grouping to which the aggregate call e belongs, or nil. That is the grouping of the innermost query
+// whose columns it reads, provided that the subquery is in a clause that allows aggregates.
+func (p *exprContext) groupsOf(e *ast.Call) *grouping {
+	if p.scope.outer == nil || e.Star || p.groups != nil && hasSubquery(e) {
+		return p.groups
+	}
+	for s := p.scope; s != nil; s = s.outer {
+		if s.isReadBy(e) {
+			return cmp.Or(s.groups, p.groups)
+		}
+	}
+	return p.groups
+}
+
+// isReadBy reports whether e names a column of s itself, as opposed to the scopes around it.
+func (s *scope) isReadBy(e ast.Expr) (found bool) {
+	own := &scope{cols: s.cols}
+	ast.Walk(e, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.Star:
+			found = true
+		case *ast.Name:
+			_, _, known, err := own.resolve(n.Parts)
+			found = found || known || err != nil
+		}
+		return !found
+	})
+	return found
+}
