@@ -72,7 +72,10 @@ func sqlCommand() *cobra.Command {
 			"  winnow sql -e 'select day, count(*) from logs group by day' --format csv\n" +
 			"  winnow sql --server 127.0.0.1:32010 -f report.sql",
 		Args: noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return f.withShell(cmd.Context(), f.run) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			f.warnIgnored(cmd.Flags())
+			return f.withShell(cmd.Context(), f.run)
+		},
 	}
 	fs := cmd.Flags()
 	f.registerSession(fs)
@@ -93,6 +96,22 @@ func sqlCommand() *cobra.Command {
 	fs.BoolVar(&f.stdioJSON, "stdio-json", false, "machine mode: read one {\"sql\": …} request per line and write one JSON response per line")
 	fs.StringVar(&f.pageFile, "profile-html", "", "write the plan of the last query, with the metrics of each operator, to this HTML file")
 	return cmd
+}
+
+// warnIgnored names the flags that have no effect because of another one.
+func (f *sqlFlags) warnIgnored(fs *pflag.FlagSet) {
+	var cause, ignored string
+	switch {
+	case f.stdioJSON:
+		cause, ignored = "stdio-json", "execute file output format no-header null for-spreadsheets progress color ask"
+	case len(f.execute) > 0:
+		cause, ignored = "execute", "file"
+	}
+	for name := range strings.FieldsSeq(ignored) {
+		if fs.Changed(name) {
+			fmt.Fprintf(os.Stderr, "warning: --%s has no effect with --%s\n", name, cause)
+		}
+	}
 }
 
 // registerSession adds the flags that winnow sql shares with grep and tail. grep and tail get no short forms of these flags, because those letters have
@@ -233,7 +252,7 @@ func (f *sqlFlags) dial(ctx context.Context) (_ *engine.DB, _ *engine.Conn, err 
 func (f *sqlFlags) run(ctx context.Context, sh *shell.Shell) error {
 	switch {
 	case f.stdioJSON:
-		return shell.StdioJSON(ctx, sh.Client(), os.Stdin, os.Stdout)
+		return sh.StdioJSON(ctx, os.Stdin, os.Stdout)
 	case len(f.execute) > 0:
 		return told(sh.Run(ctx, strings.Join(f.execute, ";\n")))
 	case f.file != "" && f.file != "-":
@@ -274,7 +293,7 @@ func (f *sqlFlags) shell(cl client.Client) (*shell.Shell, error) {
 	if f.server != "" {
 		opts.Speed = "" // another machine's
 	}
-	if f.output != "" {
+	if f.output != "" && !f.stdioJSON {
 		file, err := os.Create(f.output)
 		if err != nil {
 			return nil, diag.Errorf(diag.Config, "--output: %w", err)

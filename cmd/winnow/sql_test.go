@@ -51,6 +51,27 @@ func TestStdioJSONSettings(t *testing.T) {
 	}
 }
 
+// TestStdioJSONFlags: each request has its time limit, and a flag that does not apply is named and does no harm.
+func TestStdioJSONFlags(t *testing.T) {
+	output := filepath.Join(t.TempDir(), "rows")
+	cmd := exec.Command(os.Args[0], "sql", "--stdio-json", "--warehouse", t.TempDir(), "--timeout", "1ms", "-v", "-o", output)
+	cmd.Env = append(os.Environ(), "WINNOW_TEST_MAIN=1")
+	const endless = "select sum(n) from table(sequence(1, 50000000000)) t(n)"
+	cmd.Stdin = strings.NewReader(strings.Repeat(`{"sql": "`+endless+`"}`+"\n", 2))
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatal(err, string(out))
+	}
+	for text, want := range map[string]int{`{"error":"TIMEOUT`: 2, endless + ";": 2, "--output has no effect": 1} {
+		if strings.Count(string(out), text) != want {
+			t.Errorf("want %q %d times in:\n%s", text, want, out)
+		}
+	}
+	if _, err := os.Stat(output); err == nil {
+		t.Error("the file of --output was created")
+	}
+}
+
 // TestStdioJSONValues: cells are what Hive prints, a point in time by the session's clock, and valid JSON whatever the bytes.
 func TestStdioJSONValues(t *testing.T) {
 	cmd := exec.Command(os.Args[0], "sql", "--stdio-json", "--warehouse", t.TempDir(), "--set", "hive.local.time.zone=America/New_York")

@@ -281,7 +281,10 @@ func (c *cause) byStdio(ctx context.Context, _ map[string]string, script []strin
 	for _, sql := range script {
 		request, err := json.Marshal(map[string]string{"sql": sql})
 		var line bytes.Buffer
-		c.must(errors.Join(err, shell.StdioJSON(ctx, cl, bytes.NewReader(request), &line)))
+		c.must(err)
+		sh, err := shell.New(shell.Options{Client: cl, Out: io.Discard, Err: io.Discard})
+		c.must(err)
+		c.must(sh.StdioJSON(ctx, bytes.NewReader(request), &line))
 		var answer struct {
 			Error   any
 			Details warning.List `json:"warning_details"`

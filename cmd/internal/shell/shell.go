@@ -155,6 +155,15 @@ type printer func(ctx context.Context, rows client.Rows, bar *progress) error
 func (s *Shell) statement(ctx context.Context, sql string, show printer) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
+	err := s.supervised(ctx, sql, func(ctx context.Context) error { return s.answer(ctx, sql, show) })
+	if err != nil && !errors.Is(err, syscall.EPIPE) && !errors.Is(err, errInterrupted) {
+		s.show(sql, err)
+	}
+	return err
+}
+
+// supervised calls run, which runs sql, with the options Timeout and Verbose.
+func (s *Shell) supervised(ctx context.Context, sql string, run func(context.Context) error) error {
 	late := error(diag.Errorf(diag.Timeout, "the statement ran longer than %s", s.opts.Timeout).WithHint("raise --timeout"))
 	if s.opts.Timeout > 0 {
 		var cancel context.CancelFunc
@@ -164,7 +173,7 @@ func (s *Shell) statement(ctx context.Context, sql string, show printer) error {
 	if s.opts.Verbose {
 		fmt.Fprintln(s.opts.Err, redact.SQL(strings.TrimSpace(sql))+";")
 	}
-	err := s.answer(ctx, sql, show)
+	err := run(ctx)
 	if err == nil || errors.Is(err, syscall.EPIPE) || errors.Is(err, errInterrupted) {
 		return err
 	}
@@ -178,7 +187,6 @@ func (s *Shell) statement(ctx context.Context, sql string, show printer) error {
 			err = diag.Errorf(diag.Cancelled, "cancelled")
 		}
 	}
-	s.show(sql, err)
 	return err
 }
 

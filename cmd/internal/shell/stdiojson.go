@@ -28,7 +28,7 @@ const pipeSize = 1 << 20
 
 // StdioJSON reads one request {"sql": "…"} per line of input and writes one JSON response per line of output, until the input ends. A response has
 // either the member "error" or the members "columns", "types" and "rows", plus "warnings" if there are any. Values are formatted as in Hive.
-func StdioJSON(ctx context.Context, c client.Client, in io.Reader, out io.Writer) error {
+func (s *Shell) StdioJSON(ctx context.Context, in io.Reader, out io.Writer) error {
 	if f, ok := out.(*os.File); ok {
 		growPipe(f, pipeSize)
 	}
@@ -39,7 +39,7 @@ func StdioJSON(ctx context.Context, c client.Client, in io.Reader, out io.Writer
 		if len(bytes.TrimSpace(lines.Bytes())) == 0 {
 			continue
 		}
-		line = appendAnswer(ctx, line[:0], c, lines.Bytes())
+		line = s.appendAnswer(ctx, line[:0], lines.Bytes())
 		if _, err := out.Write(line); err != nil {
 			return fmt.Errorf("write a response: %w", err)
 		}
@@ -51,7 +51,7 @@ func StdioJSON(ctx context.Context, c client.Client, in io.Reader, out io.Writer
 }
 
 // appendAnswer runs one JSON request and appends the response line to dst.
-func appendAnswer(ctx context.Context, dst []byte, c client.Client, request []byte) []byte {
+func (s *Shell) appendAnswer(ctx context.Context, dst []byte, request []byte) []byte {
 	var req struct {
 		SQL string `json:"sql"`
 	}
@@ -60,7 +60,10 @@ func appendAnswer(ctx context.Context, dst []byte, c client.Client, request []by
 	if err != nil {
 		err = fmt.Errorf("PROTOCOL: a line must be {\"sql\": \"…\"}: %w", err)
 	} else {
-		dst, err = appendResult(ctx, dst, c, req.SQL)
+		err = s.supervised(ctx, req.SQL, func(ctx context.Context) (err error) {
+			dst, err = appendResult(ctx, dst, s.opts.Client, req.SQL)
+			return err
+		})
 	}
 	if err != nil {
 		dst = append(render.AppendJSONString(append(dst[:start], `{"error":`...), []byte(err.Error())), '}')
