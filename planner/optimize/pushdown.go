@@ -58,7 +58,9 @@ func (p *pusher) push(n logical.Node, conds []expr.Expr) logical.Node {
 	case *logical.Aggregate:
 		return p.aggregate(*n, conds)
 	case *logical.Window:
-		return p.split(n, conds, func(e expr.Expr) (expr.Expr, bool) { return e, partitionOnly(n, e) })
+		return p.split(n, conds, func(e expr.Expr) (expr.Expr, bool) {
+			return e, partitionOnly(n, e) && !readsZones(e, n.Input)
+		})
 	case *logical.Generate:
 		return p.split(n, conds, func(e expr.Expr) (expr.Expr, bool) { return e, covers(n.Input.Fields(), e) })
 	case *logical.Sort:
@@ -90,7 +92,7 @@ func innerFirst(inner, outer []expr.Expr) []expr.Expr {
 func (p *pusher) aggregate(n logical.Aggregate, conds []expr.Expr) logical.Node {
 	return p.split(&n, conds, func(e expr.Expr) (expr.Expr, bool) {
 		moved, ok := inline(e, n.Out, n.Keys)
-		if !ok || len(n.Keys) == 0 || !covers(n.Out, e) || expr.IsVolatile(moved) {
+		if !ok || len(n.Keys) == 0 || !covers(n.Out, e) || expr.IsVolatile(moved) || readsZones(e, &n) {
 			return e, false
 		}
 		if n.Always != nil {
