@@ -180,7 +180,10 @@ func bindDiffOfTimes(name string, args []Arg) (Bound, error) {
 	}
 	u, err := timeUnitArg(name, args)
 	b := timeDifference(datatype.BigInt, types[0], types[1], u.between)
-	b.Casts = append([]arrow.DataType{nil}, b.Casts...)
+	b.Casts = append([]arrow.DataType{args[0].Type}, b.Casts...)
+	if err == nil && isLTZ(b.Casts[1]) { // bound again, these would be taken for timestamps
+		return castInside(b, args, len(args))
+	}
 	return b, err
 }
 
