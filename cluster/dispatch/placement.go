@@ -102,7 +102,7 @@ func typeHasEqualVariants(t arrow.DataType) bool {
 // rounding.
 func dependsOnOrder(call *winnowpb.AggCall) bool {
 	switch call.Name {
-	case "count", "count_if", "min", "max", "bool_and", "bool_or":
+	case "count", "count_if", "min", "max", "athena:max", "bool_and", "bool_or":
 		return false
 	case "sum":
 		return call.Type != "bigint" && !strings.HasPrefix(call.Type, "decimal")

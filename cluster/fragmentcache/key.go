@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
@@ -115,7 +116,7 @@ func digest(s *winnowpb.Stage, session *winnowpb.Session) (sum [sha256.Size]byte
 // rows, because its functions may produce warnings.
 func removeBounds(e *winnowpb.Expr) {
 	call := e.GetCall()
-	switch call.GetName() {
+	switch dialect.PlainName(call.GetName()) {
 	case "=", "<>", "<", "<=", ">", ">=", "in":
 		call.Args = slices.DeleteFunc(call.Args, func(a *winnowpb.Expr) bool { return a.GetLiteral() != nil })
 	case "and", "or", "not":

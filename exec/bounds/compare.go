@@ -69,6 +69,28 @@ func (t *tester) compare(op string, x, y expr.Expr) []outcome {
 	})
 }
 
+// withNaN returns out, the truth values of e if NaN is the largest number. If e compares by IEEE 754, it adds the value
+// for NaN in the zones that may have one.
+func (t *tester) withNaN(e *expr.Call, out []outcome) []outcome {
+	if !e.IsIEEE() {
+		return out
+	}
+	ofNaN := isFalse
+	switch e.Operator() {
+	case "<>":
+		ofNaN = isTrue
+	case "in":
+		ofNaN |= isNull
+	}
+	for _, x := range e.Args {
+		largest := t.summarize(x).largest
+		for i := range out {
+			out[i] |= when(!has(largest, i) || vec.IsNaN(largest.Array, largest.At(i)), ofNaN)
+		}
+	}
+	return out
+}
+
 // hidesErrors reports whether a comparison has a computed expression (value) on one side and the NULL literal (other) on the other. Such a comparison is
 // never true, but skipping its rows could hide an error in the computed expression.
 func hidesErrors(value, other expr.Expr) bool {

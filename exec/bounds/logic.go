@@ -65,7 +65,7 @@ func (t *tester) outcomes(e expr.Expr) []outcome {
 	case *expr.Case:
 		return t.branches(e)
 	case *expr.Call:
-		return t.call(e)
+		return t.withNaN(e, t.call(e))
 	}
 	return t.unknown()
 }

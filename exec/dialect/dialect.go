@@ -96,3 +96,11 @@ func (d Dialect) Definitions() Dialect {
 func (d Dialect) Attached() bool {
 	return d.Catalog != "" && strings.HasPrefix(d.Database, d.Catalog+".")
 }
+
+// PlainName returns the name that a function has in plans without the prefix of its dialect.
+func PlainName(function string) string { return strings.TrimPrefix(function, Athena.Functions) }
+
+// DoubleLiterals reports whether 1.5 is a double in the statements of a session with the given settings.
+func DoubleLiterals(values map[string]string) bool {
+	return Of(values) == Athena && settings.DecimalLiterals.Get(values) != settings.AsDecimal
+}

@@ -4,6 +4,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -34,6 +35,9 @@ func NewCall(name string, args []Expr, at diag.Span) (Expr, error) {
 	cast, err := CastArgs(args, bound.Casts, at)
 	if err != nil {
 		return nil, err
+	}
+	if bound.Plain {
+		f = funcs.FindScalar(dialect.PlainName(f.Name))
 	}
 	if f.Name == "if" {
 		return &Case{Whens: []When{{Cond: cast[0], Then: cast[1]}}, Else: cast[2], T: bound.Type, At: at}, nil

@@ -20,6 +20,7 @@ var total = nameSet(`
 	substring_index hash md5 crc32 getfield index size array struct named_struct array_contains map_keys map_values
 	year quarter month day hour minute second dayofweek weekofyear datediff
 	get_json_object parse_url url_extract_host url_extract_path transform filter any_match all_match none_match
+	athena:<> athena:< athena:<= athena:> athena:>= athena:in athena:greatest athena:nullif
 	athena:= athena:substr athena:substring athena:cardinality athena:try athena:try_cast`)
 
 // totalWithConstants lists functions that fail only for a bad pattern, path or unit. If all arguments but the first are

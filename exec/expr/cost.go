@@ -79,14 +79,14 @@ func (in *input) harmless(e Expr) bool {
 	if notesOf(e) == nil {
 		return false
 	}
-	switch call.Name {
+	switch call.Operator() {
 	case "and", "or", "not", "isnull", "isnotnull":
 	case CastName:
 		from := call.Args[0].Type()
 		if !(datatype.IsDecimal(from) && datatype.IsDecimal(call.T) || datatype.IsInteger(from) && datatype.IsNumeric(call.T)) {
 			return false
 		}
-	case "=", dialect.Athena.Functions + "=", "<>", "<", "<=", ">", ">=", "in":
+	case "=", "<>", "<", "<=", ">", ">=", "in":
 		if datatype.IsText(call.Args[0].Type()) != datatype.IsText(call.Args[1].Type()) || datatype.IsNested(call.Args[0].Type()) {
 			return false
 		}

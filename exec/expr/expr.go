@@ -7,6 +7,8 @@ package expr
 import (
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -58,6 +60,21 @@ type Call struct {
 
 // countsRows reports whether the kernel must get every row, even if the arguments repeat.
 func (c *Call) countsRows() bool { return c.Name == funcs.Assign }
+
+// Operator returns Name, except that a comparison by IEEE 754 has the name of Hive's comparison. The two differ only if
+// an operand is NaN: the former is then false, or true for <>.
+func (c *Call) Operator() string {
+	switch plain := dialect.PlainName(c.Name); plain {
+	case "=", "<>", "<", "<=", ">", ">=", "in":
+		if datatype.IsFloating(c.Args[0].Type()) {
+			return plain
+		}
+	}
+	return c.Name
+}
+
+// IsIEEE reports whether c is a comparison by IEEE 754; see Operator.
+func (c *Call) IsIEEE() bool { return c.Operator() != c.Name }
 
 // JSONKeys returns the keys that lead to the only part of its first argument, a JSON text, that the call reads. It
 // returns nil for other calls.

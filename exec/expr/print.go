@@ -57,7 +57,7 @@ func writeCase(b *strings.Builder, e *Case) {
 }
 
 func writeCall(b *strings.Builder, e *Call, inner bool) {
-	op, isInfix := infix[e.Name]
+	op, isInfix := infix[e.Operator()]
 	parens := func(f func()) {
 		if inner {
 			b.WriteByte('(')

@@ -93,7 +93,7 @@ func TestExtremeLoops(t *testing.T) {
 			}
 			return r.IntN(20) - 10
 		})
-		byRow := extremeByRow(args[0].DataType(), sign)
+		byRow := extremeByRow(args[0].DataType(), sign, sameKernel)
 		var results [2]arrow.Array
 		for k, kernel := range []Kernel{extremeKernel(args[0].DataType(), sign > 0, byRow), byRow} {
 			var err error

@@ -215,23 +215,33 @@ func bindArrayExtreme(name string, sign int) func([]Arg) (Bound, error) {
 			return Bound{}, err
 		}
 		t, err := elementType(name, args, 0)
-		return Bound{Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-			values, offset := listOf(args[0].Array)
-			nulls, take := nullsOf(args[0]), make([]int32, n)
-			for i := range take {
-				take[i] = -1
-				if nulls.at(i) {
-					continue
-				}
-				from, to := offset(args[0].At(i))
-				for j := from; j < to; j++ {
-					if !vec.IsNull(values, j) && (take[i] < 0 || sign*vec.Compare(values, j, values, int(take[i])) > 0) {
-						take[i] = int32(j)
-					}
+		return Bound{Type: t, Kernel: arrayExtreme(sign, sameKernel)}, err
+	}
+}
+
+// arrayExtreme returns the kernel of array_max or array_min that orders the elements by the results of rank.
+func arrayExtreme(sign int, rank Kernel) Kernel {
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		values, offset := listOf(args[0].Array)
+		keys, err := rank(c, []Vec{{Array: values}}, values.Len())
+		if err != nil {
+			return nil, err
+		}
+		defer keys.Release()
+		nulls, take := nullsOf(args[0]), make([]int32, n)
+		for i := range take {
+			take[i] = -1
+			if nulls.at(i) {
+				continue
+			}
+			from, to := offset(args[0].At(i))
+			for j := from; j < to; j++ {
+				if !vec.IsNull(values, j) && (take[i] < 0 || sign*vec.Compare(keys, j, keys, int(take[i])) > 0) {
+					take[i] = int32(j)
 				}
 			}
-			return vec.Take(c.Mem, values, take), nil
-		}}, err
+		}
+		return vec.Take(c.Mem, values, take), nil
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 
 // athenas lists the functions and operators that behave differently in the Athena dialect. The binder finds them by the dialect's function name prefix;
 // all other functions are Hive's. A value that cannot be computed is an error, not NULL.
-var athenas = slices.Concat(athenaOperators, athenaRounding, athenaEqual, athenaCasts, athenaTimes, athenaZoned, athenaJSON, sqlJSON, athenaTexts, athenaURLs, athenaMaps, []Scalar{
+var athenas = slices.Concat(athenaNumbers, athenaRounding, athenaEqual, athenaCasts, athenaTimes, athenaZoned, athenaJSON, sqlJSON, athenaTexts, athenaURLs, athenaMaps, []Scalar{
 	{Name: "split", Bind: strictBind(datatype.Array(datatype.String), splitByText, onlyText, onlyText, whole.optional())},
 	{Name: "element_at", Bind: bindElementOrNull},
 	{Name: "cardinality", Bind: func(args []Arg) (Bound, error) {
@@ -31,7 +31,6 @@ var athenas = slices.Concat(athenaOperators, athenaRounding, athenaEqual, athena
 	{Name: "strpos", Bind: strict("strpos", "", datatype.BigInt, strposKernel[int64](datatype.BigInt), onlyText, onlyText, whole.optional()).Bind},
 	{Name: "map", Bind: bindMapOfArrays},
 	{Name: "repeat", Bind: bindRepeatArray},
-	{Name: "array_max", Bind: nullWhere(hiveBind("array_max"), hasNullElement)},
 	{Name: "array_min", Bind: nullWhere(hiveBind("array_min"), hasNullElement)},
 	{Name: "ngrams", Bind: bindArrayNgrams},
 	{Name: "xxhash64", Bind: xxhash64},

@@ -2,6 +2,7 @@ package funcs
 
 import (
 	"math"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -9,15 +10,14 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
+// athenaNumbers lists what computes with numbers and compares them.
+var athenaNumbers = slices.Concat(athenaOperators, athenaComparisons, athenaGreatest, athenaMathematics)
+
 // athenaOperators are the arithmetic operators for numbers and times. The result for integers is an integer. Overflow and division by zero are errors.
 // Doubles follow IEEE 754, and decimals have the precision and scale of Trino.
 var athenaOperators = []Scalar{
 	{Name: "+", Bind: bindAthenaArith("+")}, {Name: "-", Bind: bindAthenaArith("-")}, {Name: "*", Bind: bindAthenaArith("*")},
 	{Name: "/", Bind: bindAthenaArith("/")}, {Name: "%", Bind: bindAthenaArith("%")}, {Name: "mod", Bind: bindAthenaArith("%")},
-	{Name: "sqrt", Bind: strictBind(datatype.Double, mapFixed(datatype.Double, math.Sqrt), numeric)},
-	{Name: "ln", Bind: strictBind(datatype.Double, mapFixed(datatype.Double, math.Log), numeric)},
-	{Name: "log2", Bind: strictBind(datatype.Double, mapFixed(datatype.Double, math.Log2), numeric)},
-	{Name: "log10", Bind: strictBind(datatype.Double, mapFixed(datatype.Double, math.Log10), numeric)},
 }
 
 // bindAthenaArith binds an arithmetic operator of Athena's dialect.
@@ -65,7 +65,9 @@ func bindAthenaArith(op string) bindFunc {
 			return Bound{Casts: castsTo(t, 2), Type: t, Kernel: k}, nil
 		case datatype.IsDecimal(a) || datatype.IsDecimal(b):
 			a, b = wideDecimal(a), wideDecimal(b)
-			t = athenaDecimal(op, a, b)
+			if t, err = athenaDecimal(op, a, b); err != nil {
+				return Bound{}, err
+			}
 			return Bound{Casts: []arrow.DataType{a, b}, Type: t, Kernel: orFail(decimalArith(op, a, b, t), problem)}, nil
 		}
 		var k Kernel
@@ -118,7 +120,7 @@ func wideDecimal(t arrow.DataType) arrow.DataType {
 }
 
 // athenaDecimal returns the result type of the operator op for decimals of types a and b, by Trino's rules.
-func athenaDecimal(op string, a, b arrow.DataType) arrow.DataType {
+func athenaDecimal(op string, a, b arrow.DataType) (arrow.DataType, error) {
 	p1, s1 := precision(a)
 	p2, s2 := precision(b)
 	s, p := max(s1, s2), 0
@@ -132,7 +134,11 @@ func athenaDecimal(op string, a, b arrow.DataType) arrow.DataType {
 	default:
 		p = max(p1-s1, p2-s2) + s + 1
 	}
-	return datatype.Decimal(max(min(p, datatype.MaxPrecision), s, 1), min(s, datatype.MaxPrecision))
+	if s > datatype.MaxPrecision {
+		return nil, diag.Errorf(diag.Type, "the product of %s and %s would have %d digits after the point",
+			athenaName(a), athenaName(b), s).WithHint("cast a factor to double, or to a decimal with a smaller scale")
+	}
+	return datatype.Decimal(max(min(p, datatype.MaxPrecision), s, 1), s), nil
 }
 
 // bindSubscript binds the subscripts a[i] (one-based) of an array, m[k] of a map and r[i] of a row. A missing element is an error.

@@ -70,6 +70,10 @@ func athenaCast(from, to arrow.DataType) Kernel {
 		k = valueToText(from, to)
 	case datatype.IsInteger(to):
 		k = roundedTo(from, to)
+	case datatype.IsDecimal(to) && from.ID() == arrow.FLOAT32:
+		k = shortestDecimal[float32](to, 32)
+	case datatype.IsDecimal(to) && from.ID() == arrow.FLOAT64:
+		k = shortestDecimal[float64](to, 64)
 	}
 	if k == nil {
 		if k = castKernel(from, to); k == nil {
@@ -102,14 +106,14 @@ func toJSON(result arrow.DataType) Kernel {
 	}
 }
 
-// textTo returns a kernel that parses strings as Java does. The kernel rejects spaces, and rejects a fraction instead of dropping it. textTo returns nil
+// textTo returns a kernel that parses strings as Java does. The kernel rejects a fraction instead of dropping it. textTo returns nil
 // if the target type is parsed as in Hive.
 func textTo(to arrow.DataType) Kernel {
 	switch {
 	case datatype.IsInteger(to):
 		bits := to.(arrow.FixedWidthDataType).BitWidth()
 		whole := textToFixed(datatype.BigInt, func(b []byte) (int64, bool) {
-			v, err := strconv.ParseInt(string(b), 10, bits)
+			v, err := strconv.ParseInt(string(datatype.TrimBlanks(b)), 10, bits)
 			return v, err == nil
 		})
 		if to.ID() == arrow.INT64 {
@@ -197,6 +201,15 @@ func roundedTo(from, to arrow.DataType) Kernel {
 	return then(number, castKernel(datatype.BigInt, to))
 }
 
+// shortestDecimal returns a kernel that casts by the fewest digits that identify a value. Hive may use more.
+func shortestDecimal[T floating](to arrow.DataType, bits int) Kernel {
+	p, s := precision(to)
+	return tryFixed(to, func(v T) (decimal128.Num, bool) {
+		var buf [32]byte
+		return datatype.ParseDecimal(strconv.AppendFloat(buf[:0], float64(v), 'E', -1, bits), p, s)
+	})
+}
+
 // valueToText returns a kernel that formats a value as Trino does. A result too long for varchar(n) is NULL.
 func valueToText(from, to arrow.DataType) Kernel {
 	most := math.MaxInt
@@ -220,9 +233,9 @@ func appendAthenaText(dst []byte, c *Ctx, a arrow.Array, i int) []byte {
 	case *array.Boolean:
 		return strconv.AppendBool(dst, v.Value(i))
 	case *array.Float64:
-		return appendExponent(dst, v.Value(i), 64)
+		return appendExponent(dst, v.Value(i))
 	case *array.Float32:
-		return appendExponent(dst, float64(v.Value(i)), 32)
+		return appendExponent(dst, sevenDigits(v.Value(i)))
 	}
 	if v, ok := a.(*array.Decimal128); ok && isTimestamp(a.DataType()) {
 		return datatype.AppendTimestampAs(dst, v.Value(i), a.DataType())
@@ -234,8 +247,15 @@ func appendAthenaText(dst []byte, c *Ctx, a arrow.Array, i int) []byte {
 	return dst
 }
 
+// sevenDigits rounds v to the digits that Trino shows of a real.
+func sevenDigits(v float32) float64 {
+	var buf [16]byte
+	rounded, _ := strconv.ParseFloat(string(strconv.AppendFloat(buf[:0], float64(v), 'e', 6, 64)), 64) // always valid
+	return rounded
+}
+
 // appendExponent writes a floating value with one digit before the point and an exponent: 2.0E1.
-func appendExponent(dst []byte, v float64, bits int) []byte {
+func appendExponent(dst []byte, v float64) []byte {
 	switch {
 	case math.IsNaN(v):
 		return append(dst, "NaN"...)
@@ -245,9 +265,9 @@ func appendExponent(dst []byte, v float64, bits int) []byte {
 		}
 		return append(dst, "Infinity"...)
 	}
-	digits, exp, _ := bytes.Cut(strconv.AppendFloat(nil, v, 'e', -1, bits), []byte("e"))
+	digits, exp, _ := bytes.Cut(strconv.AppendFloat(nil, v, 'e', -1, 64), []byte("e"))
 	dst = append(dst, digits...)
-	if !bytes.Contains(digits, []byte(".")) {
+	if v != 0 && !bytes.Contains(digits, []byte(".")) {
 		dst = append(dst, ".0"...)
 	}
 	n, _ := strconv.Atoi(string(exp)) // as AppendFloat wrote it

@@ -8,13 +8,13 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// athenaEqual implements = and the operators based on it, such as nullif, for arrays, maps and rows. A nested NULL is unknown, so the result is NULL
+// athenaEqual implements = and the operators based on it, such as nullif. NaN equals nothing. A nested NULL is unknown, so the result is NULL
 // unless some other element differs. IS DISTINCT FROM, GROUP BY and DISTINCT treat NULLs as equal, as in the Hive dialect.
 var athenaEqual = []Scalar{
 	{Name: "=", Bind: func(args []Arg) (Bound, error) {
-		b, err := bindCompare("=")(args)
+		b, err := bindIEEE("=")(args)
 		if err == nil && b.Casts != nil && datatype.IsNested(b.Casts[0]) {
-			b.Kernel = equalParts
+			b.Kernel, b.Plain = equalParts, false
 		}
 		return b, err
 	}},
@@ -23,7 +23,7 @@ var athenaEqual = []Scalar{
 			if datatype.IsNested(t) {
 				return equalParts
 			}
-			return compareKernel("=", t)
+			return ieeeKernel("=", t)
 		})
 	}},
 }
@@ -100,7 +100,7 @@ func equality(a arrow.Array, i int, b arrow.Array, j int) likeness {
 		}
 		return out
 	}
-	if vec.Equal(a, i, b, j) {
+	if vec.Equal(a, i, b, j) && !vec.IsNaN(a, i) {
 		return equal
 	}
 	return different

@@ -107,6 +107,9 @@ func bindAthenaWhole(name string, f func(float64) float64) bindFunc {
 
 // bindAthenaRound binds round(x[, d]), which keeps the type of a decimal and rounds a double by its binary value.
 func bindAthenaRound(args []Arg) (Bound, error) {
+	if len(args) == 1 && datatype.IsFloating(args[0].Type) {
+		return bindAthenaWhole("round", math.Round)(args)
+	}
 	if len(args) != 2 || !datatype.IsInteger(args[1].Type) && !isVoid(args[1].Type) {
 		return hiveScalar("round").Bind(args)
 	}
@@ -126,7 +129,7 @@ func bindAthenaRound(args []Arg) (Bound, error) {
 	case datatype.IsDecimal(t):
 		p, s := precision(t)
 		to := datatype.Decimal(min(p+1, datatype.MaxPrecision), s)
-		return Bound{Casts: casts, Type: to, Kernel: tryFixed2(to, func(v decimal128.Num, d int64) (decimal128.Num, bool) {
+		k := tryFixed2(to, func(v decimal128.Num, d int64) (decimal128.Num, bool) {
 			drop := int64(s) - d
 			if drop <= 0 {
 				return v, true
@@ -135,8 +138,10 @@ func bindAthenaRound(args []Arg) (Bound, error) {
 				return decimal128.Num{}, true
 			}
 			r, ok := datatype.RescaleDecimal(v, int(drop), datatype.MaxPrecision, 0)
-			return r.Mul(datatype.Pow10(int(drop))), ok
-		})}, nil
+			r = r.Mul(datatype.Pow10(int(drop)))
+			return r, ok && r.FitsInPrecision(datatype.MaxPrecision)
+		})
+		return Bound{Casts: casts, Type: to, Kernel: orFail(k, "round of %[1]s does not fit in "+athenaName(to))}, nil
 	}
 	return hiveScalar("round").Bind(args)
 }
@@ -144,7 +149,7 @@ func bindAthenaRound(args []Arg) (Bound, error) {
 // roundBinary rounds v to d digits after the decimal point, using floating-point arithmetic.
 func roundBinary(v float64, d int64) float64 {
 	scale := math.Pow(10, float64(d))
-	r := math.Floor(math.Abs(v)*scale+0.5) / scale
+	r := math.Round(math.Abs(v)*scale) / scale
 	if math.IsNaN(r) || math.IsInf(r, 0) {
 		return v
 	}
@@ -158,7 +163,7 @@ func roundInteger(v, d int64) (r int64, ok bool) {
 	case d >= 0:
 		return v, true
 	case d < -digits:
-		return 0, true
+		return 0, d < -digits-1 || magnitude(v) < 5e18
 	}
 	unit := int64(math.Pow10(int(-d)))
 	n, rest := v/unit, v%unit
@@ -174,6 +179,9 @@ func roundInteger(v, d int64) (r int64, ok bool) {
 
 // bindAthenaTruncate binds truncate(x[, d]), which keeps the type of a decimal if d is given.
 func bindAthenaTruncate(args []Arg) (Bound, error) {
+	if len(args) == 1 && datatype.IsFloating(args[0].Type) {
+		return bindAthenaWhole("trunc", math.Trunc)(args)
+	}
 	if len(args) != 2 || !datatype.IsDecimal(args[0].Type) || !datatype.IsInteger(args[1].Type) {
 		return hiveScalar("trunc").Bind(args)
 	}

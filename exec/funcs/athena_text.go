@@ -60,17 +60,15 @@ var athenaTexts = slices.Concat(athenaStrings, athenaBytes, []Scalar{
 // appendShortNumber appends v with three significant digits and a magnitude suffix, such as 123K or 1.23M.
 func appendShortNumber(dst []byte, v float64) []byte {
 	units := []string{"", "K", "M", "B", "T", "Q"}
-	negative := v < 0
-	if negative {
-		dst, v = append(dst, '-'), -v
+	if isFiniteDouble(v) {
+		v = float64(saturate(v, 64))
 	}
 	unit := 0
-	for ; v >= 1000 && unit < len(units)-1; unit++ {
+	for ; math.Abs(v) >= 1000 && unit < len(units)-1; unit++ {
 		v /= 1000
 	}
 	places := 2
 	switch {
-	case negative: // Trino gives them two places
 	case v >= 100:
 		places = 0
 	case v >= 10:

@@ -187,7 +187,7 @@ func equalLoop[T comparable](dst []byte, a, b []T, n int) {
 		c := b[0]
 		for ; len(a) >= 8; a, dst = a[8:], dst[1:] { // a byte is written once
 			v := (*[8]T)(a)
-			dst[0] = bit(v[0] == c) | bit(v[1] == c)<<1 | bit(v[2] == c)<<2 | bit(v[3] == c)<<3 |
+			dst[0] |= bit(v[0] == c) | bit(v[1] == c)<<1 | bit(v[2] == c)<<2 | bit(v[3] == c)<<3 |
 				bit(v[4] == c)<<4 | bit(v[5] == c)<<5 | bit(v[6] == c)<<6 | bit(v[7] == c)<<7
 		}
 		for i, v := range a {
@@ -199,7 +199,7 @@ func equalLoop[T comparable](dst []byte, a, b []T, n int) {
 }
 
 // lessLoop is equalLoop for a < b.
-func lessLoop[T integer](dst []byte, a, b []T, n int) {
+func lessLoop[T realNumber](dst []byte, a, b []T, n int) {
 	switch {
 	case n == 0:
 	case len(a) == n && len(b) == n:

@@ -216,7 +216,7 @@ func bindExtremeOf(name string, sign int) func([]Arg) (Bound, error) {
 		if isVoid(t) {
 			return Bound{Type: t, Kernel: nullKernel(t)}, nil
 		}
-		k := extremeByRow(t, sign)
+		k := extremeByRow(t, sign, sameKernel)
 		if len(args) > 1 {
 			k = extremeKernel(t, sign > 0, k)
 		}
@@ -224,8 +224,16 @@ func bindExtremeOf(name string, sign int) func([]Arg) (Bound, error) {
 	}
 }
 
-func extremeByRow(t arrow.DataType, sign int) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+// extremeByRow returns the kernel of greatest or least that orders the arguments by the results of rank.
+func extremeByRow(t arrow.DataType, sign int, rank Kernel) Kernel {
+	return func(c *Ctx, args []Vec, n int) (_ arrow.Array, err error) {
+		keys := make([]Vec, len(args))
+		for k, a := range args {
+			if keys[k], err = castVec(c, rank, a, n); err != nil {
+				return nil, err
+			}
+			defer keys[k].Release()
+		}
 		valid := strictValidity(c.Mem, n, args...)
 		defer valid.release()
 		return choose(c, t, args, n, func(i int) int {
@@ -234,7 +242,7 @@ func extremeByRow(t arrow.DataType, sign int) Kernel {
 			}
 			best := 0
 			for k := 1; k < len(args); k++ {
-				if sign*vec.Compare(args[k].Array, args[k].At(i), args[best].Array, args[best].At(i)) > 0 {
+				if sign*vec.Compare(keys[k].Array, keys[k].At(i), keys[best].Array, keys[best].At(i)) > 0 {
 					best = k
 				}
 			}

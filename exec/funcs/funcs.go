@@ -106,6 +106,9 @@ type Bound struct {
 	// JSON is set if the function reads a constant path of its first argument, a JSON text. A JSONReader computes several such calls in one pass. Code
 	// that replaces Kernel must clear it.
 	JSON *JSONQuery
+	// Plain is set by a function of a dialect if, after Casts, Hive's function of that name has the same results for
+	// these arguments. The plan then names Hive's, which the optimizer, other engines and older workers know.
+	Plain bool
 }
 
 // Scalar is a scalar function, which returns one value for each row.
@@ -152,6 +155,7 @@ type AggBound struct {
 	Type    arrow.DataType   // of Final
 	Partial arrow.DataType   // of Partial
 	New     func(c *Ctx) State
+	Plain   bool // as in Bound
 	// Adds is set if the value of a group is the sum of its partial states, which are BIGINT and never negative.
 	Adds bool
 	// Core, if set, names the contents of the states. Calls with the same Core and the same first argument can share a state and a partial result.

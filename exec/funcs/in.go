@@ -17,7 +17,9 @@ var membership = []Scalar{
 	{Name: "in", Doc: "x IN (v, …): whether x equals one of the values, or NULL if there is no match and one of the values is NULL; 2 in (1, 2) is true", Bind: bindIn},
 }
 
-func bindIn(args []Arg) (Bound, error) {
+func bindIn(args []Arg) (Bound, error) { return bindInSet(args, &inSet{}) }
+
+func bindInSet(args []Arg, s *inSet) (Bound, error) {
 	if err := wantArgs("in", args, 2, -1); err != nil {
 		return Bound{}, err
 	}
@@ -28,7 +30,6 @@ func bindIn(args []Arg) (Bound, error) {
 	if isVoid(t) {
 		return Bound{Type: datatype.Bool, Kernel: nullKernel(datatype.Bool)}, nil
 	}
-	s := &inSet{}
 	for i, a := range args[1:] {
 		if a.Const == nil { // a CASE can be constant for one batch and not for the next
 			s.varia = append(s.varia, i+1)
@@ -131,6 +132,8 @@ type inSet struct {
 	ints    map[int64]struct{}
 	null    bool // a constant is NULL
 	varia   []int
+
+	withoutNaN bool // NaN is in no list
 }
 
 func (s *inSet) collect(args []Vec) {
@@ -187,7 +190,8 @@ func (s *inSet) kernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		if o.null(i) {
 			continue
 		}
-		is := !vec.IsNull(x.Array, x.At(i))
+		excluded := s.withoutNaN && vec.IsNaN(x.Array, x.At(i))
+		is := !excluded && !vec.IsNull(x.Array, x.At(i))
 		found, null := is && find(i), s.null
 		for _, k := range s.varia {
 			if found {

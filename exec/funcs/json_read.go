@@ -251,7 +251,7 @@ func (r *jsonReader) scalar(c *jsonColumn, k int32, kind byte) bool {
 		r.text = strconv.AppendInt(r.text[:0], int64(x), 10)
 	case isNumber && datatype.IsText(c.t) && hasFraction(r.text):
 		x, _ := datatype.ParseDouble(r.text)
-		r.text = appendExponent(r.text[:0], x, 64)
+		r.text = appendExponent(r.text[:0], x)
 	case isNumber && c.t.ID() == arrow.BOOL:
 		x, _ := datatype.ParseDouble(r.text)
 		if math.IsInf(x, 0) {

@@ -22,10 +22,10 @@ var mathematics = []Scalar{
 	positiveOnly("log2", "log2(x): the logarithm to base 2, NULL unless x > 0; log2(8) is 3.0", math.Log2),
 	{Name: "log", Doc: "log(b, x): the logarithm of x to base b, NULL unless b > 1 and x > 0; log(2, 8) is 3.0", Bind: bindLog},
 	{Name: "power", Aliases: []string{"pow"}, Doc: "power(a, b): a to the power b; power(2, 3) is 8.0",
-		Bind: doubles("power", 2, datatype.Double, tryFixed2(datatype.Double, func(a, b float64) (float64, bool) { return math.Pow(a, b), true }))},
-	inDomain("sin", "sin(x): the sine of x radians; sin(0) is 0.0", math.Sin),
-	inDomain("cos", "cos(x): the cosine of x radians; cos(0) is 1.0", math.Cos),
-	inDomain("tan", "tan(x): the tangent of x radians; tan(0) is 0.0", math.Tan),
+		Bind: doubles("power", 2, datatype.Double, tryFixed2(datatype.Double, func(a, b float64) (float64, bool) { return javaPow(a, b), true }))},
+	anyDouble("sin", "sin(x): the sine of x radians; sin(0) is 0.0", math.Sin),
+	anyDouble("cos", "cos(x): the cosine of x radians; cos(0) is 1.0", math.Cos),
+	anyDouble("tan", "tan(x): the tangent of x radians; tan(0) is 0.0", math.Tan),
 	inDomain("asin", "asin(x): the arc sine in radians, NULL outside -1 to 1; asin(0) is 0.0", math.Asin),
 	inDomain("acos", "acos(x): the arc cosine in radians, NULL outside -1 to 1; acos(1) is 0.0", math.Acos),
 	inDomain("atan", "atan(x): the arc tangent in radians; atan(0) is 0.0", math.Atan),
@@ -56,6 +56,19 @@ func doubles(name string, n int, t arrow.DataType, k Kernel) func([]Arg) (Bound,
 		}
 		return Bound{Casts: castsTo(datatype.Double, n), Type: t, Kernel: k}, nil
 	}
+}
+
+// javaPow is math.Pow, except that 1 and -1 have no power for NaN and the infinities.
+func javaPow(a, b float64) float64 {
+	if math.Abs(a) == 1 && !isFiniteDouble(b) {
+		return math.NaN()
+	}
+	return math.Pow(a, b)
+}
+
+// anyDouble returns the definition of a SQL function of one double, whose result may be NaN.
+func anyDouble(name, doc string, f func(float64) float64) Scalar {
+	return Scalar{Name: name, Doc: doc, Bind: oneDouble(name, datatype.Double, mapFixed(datatype.Double, f))}
 }
 
 // inDomain returns the definition of a SQL function of one double. The result is NULL outside the function's domain, that is, if f returns NaN for an

@@ -30,7 +30,7 @@ func hiveFamilies() []family[Scalar] {
 	return []family[Scalar]{
 		{"Operators", slices.Concat(arithmetic, bitwise, comparisons, logic, membership, likes)},
 		{"Conditions", conditionals},
-		{"Mathematics", slices.Concat(mathematics, rounding, numerals, floatTests, distributions)},
+		{"Mathematics", slices.Concat(mathematics, rounding, numerals, floatTests, distributions, betaDistributions, vectors)},
 		{"Hashes and ciphers", slices.Concat(hashes, digests, bloomTests)},
 		{"Conversion", slices.Concat(conversions, formattedCasts)},
 		{"Dates and times", slices.Concat(dateParts, dateShifts, dateFloors, dateFormats, dateZones)},
@@ -40,7 +40,7 @@ func hiveFamilies() []family[Scalar] {
 		{"Arrays, maps, structs", slices.Concat(containers, unions, arrays, arrayParts, arrayOrders, mapMakers)},
 		{"With lambdas", lambdas},
 		{"URLs and addresses", slices.Concat(urls, networks, enrichment)},
-		{"Log lines and units", slices.Concat(logLines, units)},
+		{"Log lines and units", slices.Concat(logLines, units, dataSizes)},
 		{"Other languages", userCode},
 		{"Session", sessionInfo},
 		{internal, lets},
@@ -50,7 +50,7 @@ func hiveFamilies() []family[Scalar] {
 }
 
 func aggregateFamilies() []family[Aggregate] {
-	return append(hiveAggregates(), family[Aggregate]{internal, slices.Concat(athenaAggregates, severalBest)})
+	return append(hiveAggregates(), family[Aggregate]{internal, slices.Concat(athenaAggregates, athenaMaxima, severalBest)})
 }
 
 // hiveAggregates returns the aggregates of Hive's dialect. Athena's dialect has them too, unless it has its own aggregate of that name.

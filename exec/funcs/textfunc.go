@@ -181,6 +181,29 @@ func intRows(c *Ctx, args []Vec, n int, f func(i int) int32) (arrow.Array, error
 	return o.finish(), nil
 }
 
+// numberRows is like tryTextRows for a column whose values are stored as T.
+func numberRows[T int64 | float64](
+	c *Ctx, t arrow.DataType, args []Vec, n int, f func(i int) (T, bool, error),
+) (arrow.Array, error) {
+	o := newFixed[T](c, t, n, args...)
+	for i := range o.vals {
+		c.everyFewRows(i)
+		if o.null(i) {
+			continue
+		}
+		v, ok, err := f(i)
+		if err != nil {
+			o.discard()
+			return nil, err
+		}
+		o.vals[i] = v
+		if !ok {
+			o.setNull(i)
+		}
+	}
+	return o.finish(), nil
+}
+
 // boolRows returns a boolean column with the values of f, which is not called for rows with a NULL argument.
 func boolRows(c *Ctx, args []Vec, n int, f func(i int) bool) (arrow.Array, error) {
 	o := newBools(c, n, args...)

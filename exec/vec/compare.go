@@ -3,6 +3,7 @@ package vec
 import (
 	"bytes"
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -17,6 +18,17 @@ func emptyOf(mem memory.Allocator, t arrow.DataType) arrow.Array { return dataty
 
 // IsNull reports whether value i of a is NULL. Unlike a.IsNull it also returns true for all values of type void.
 func IsNull(a arrow.Array, i int) bool { return a.IsNull(i) || a.DataType().ID() == arrow.NULL }
+
+// IsNaN reports whether value i of a is a floating-point NaN.
+func IsNaN(a arrow.Array, i int) bool {
+	switch a := a.(type) {
+	case *array.Float32:
+		return math.IsNaN(float64(a.Value(i))) && a.IsValid(i)
+	case *array.Float64:
+		return math.IsNaN(a.Value(i)) && a.IsValid(i)
+	}
+	return false
+}
 
 // Equal reports whether value i of a and value j of b, of one type, are the same by the rules of GROUP BY: NULL equals NULL, NaN equals NaN, -0 equals
 // 0, and the zone of a time does not matter.

@@ -62,6 +62,18 @@ type Literal struct {
 	Text string
 	// Quoted is the source text of a string in double quotes, which other dialects read as an identifier.
 	Quoted SourceText
+	// Fraction is the source text of a decimal with a point and no suffix, which Athena reads as a double.
+	Fraction SourceText
+}
+
+// HasFraction reports whether n contains a Literal with a Fraction.
+func HasFraction(n Node) (found bool) {
+	Walk(n, func(n Node) bool {
+		lit, ok := n.(*Literal)
+		found = found || ok && lit.Fraction != ""
+		return !found
+	})
+	return found
 }
 
 // Interval is INTERVAL value unit [TO unit], or a number before a unit (`3 day`).

@@ -46,7 +46,7 @@ func (b *binder) asof(left, right relation, j *ast.Join, c fromCtx) (relation, e
 	}
 	for _, p := range pairs {
 		l, r := column(lefts, p.left), column(rights, p.right)
-		present.Conds, join.On = append(present.Conds, m.Call("isnotnull", r)), append(join.On, m.Call(asofCalls[p.op].begins, l, r))
+		present.Conds, join.On = append(present.Conds, m.Call("isnotnull", r)), append(join.On, m.Call(b.own(asofCalls[p.op].begins), l, r))
 		if p.op == ast.OpEq {
 			intervals.PartitionBy = append(intervals.PartitionBy, r)
 			continue

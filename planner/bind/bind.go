@@ -54,6 +54,9 @@ type Env struct {
 	// Star is called for each * and each pattern of column names in a select list, with its span in the statement and its columns as HiveQL. It is
 	// not called for those in a view. It may be nil.
 	Star func(at diag.Span, columns string)
+	// Fraction is called for literals such as 1.5 that may be doubles, with the offset of their end in the statement.
+	// The last call for a literal holds. It may be nil.
+	Fraction func(end int, isDouble bool)
 	// Rows runs a plan whose rows are needed to bind the rest: a step of WITH RECURSIVE, or the values of PIVOT. The rows are returned as
 	// one value, an array of structs. It may be nil.
 	Rows func(n logical.Node) (*expr.Literal, error)
@@ -135,7 +138,8 @@ type binder struct {
 	closed      int             // tables read so far that the user may not read as they are stored
 	timed       bool            // the statement names the event time, so tables get that column
 	// session is that of the statement, also while env is that of a view or rule.
-	session *funcs.Session
+	session   *funcs.Session
+	fractions fractions
 	// partial are the full names of the tables that were read through a filter or mask.
 	partial []string
 	// foreignText is set while a row filter, a mask or a view of another user is being bound.
@@ -151,7 +155,8 @@ type binder struct {
 
 func newBinder(env *Env) *binder {
 	return &binder{env: env, d: dialect.Of(env.Session.Settings), db: strings.ToLower(env.Session.Database),
-		compared: map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{}, partitionKeys: map[uint32]bool{},
+		fractions: newFractions(),
+		compared:  map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{}, partitionKeys: map[uint32]bool{},
 		textTimes: map[uint32]bool{}, session: env.Session, decimalParams: map[*ast.Param]bool{},
 		mostly: map[uint32]*mostly{}}
 }

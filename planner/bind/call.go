@@ -295,7 +295,7 @@ func invalidMacro(m *catalog.Macro, at diag.Span, err error) error {
 func (p *exprContext) aggregate(f *funcs.Aggregate, e *ast.Call) (expr.Expr, error) {
 	groups := p.groupsOf(e)
 	if groups == nil {
-		err := diag.At(e.Span(), diag.Syntax, "aggregate %s is not allowed in %s", f.Name, p.clause)
+		err := diag.At(e.Span(), diag.Syntax, "aggregate %s is not allowed in %s", dialect.PlainName(f.Name), p.clause)
 		if p.clause == "WHERE" {
 			err.Hint = "use HAVING"
 		}

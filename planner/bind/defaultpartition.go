@@ -13,6 +13,9 @@ func (b *binder) inherit(to, from uint32) {
 	if b.partitionKeys[from] {
 		b.partitionKeys[to] = true
 	}
+	if b.fractions.tenthColumns[from] {
+		b.fractions.tenthColumns[to] = true
+	}
 	if b.textTimes[from] {
 		b.textTimes[to] = true
 	}

@@ -1,8 +1,11 @@
 package bind
 
 import (
+	"math"
 	"slices"
 	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
@@ -52,6 +55,7 @@ func (p *exprContext) exprByKind(e ast.Expr) (expr.Expr, error) {
 		x, err := p.b.literal(e)
 		return p.b.watched(e, x), err
 	case *ast.Interval:
+		p.b.keepDigits(e.Value)
 		return p.interval(e)
 	case *ast.Name:
 		return p.name(e.Parts)
@@ -137,7 +141,7 @@ func (p *exprContext) callOf(name string, at diag.Span, args ...ast.Expr) (expr.
 	if x := p.b.textOverload(m, p.b.own(name), bound); x != nil || m.Err != nil {
 		return x, m.Err
 	}
-	return expr.NewCall(p.b.own(name), bound, at)
+	return p.b.newCall(p.b.own(name), bound, at)
 }
 
 // own returns winnow's internal name for the scalar function that has the given name in the current dialect.
@@ -260,6 +264,8 @@ func (p *exprContext) unary(e *ast.Unary) (expr.Expr, error) {
 	switch {
 	case e.Op == ast.OpNot:
 		return p.callOf("not", e.Span(), e.X)
+	case p.b.d.Literals && isLeastBigint(e):
+		return expr.NewLiteral(int64(math.MinInt64), datatype.BigInt, e.Span())
 	case e.Op == ast.OpNeg:
 		return p.callOf("negative", e.Span(), e.X)
 	case e.Op == ast.OpBitNot:
@@ -316,15 +322,15 @@ func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, e
 			e = m.Call(b.own("concat"), x, y)
 		}
 	case ast.OpDistinct:
-		e = m.Call("not", m.Call("<=>", m.unpadded(x, y), m.unpadded(y, x)))
+		e = m.Call("not", m.Call("<=>", b.comparedFractions(m.unpadded(x, y), m.unpadded(y, x))...))
 	case ast.OpSame:
-		e = m.Call("<=>", m.unpadded(x, y), m.unpadded(y, x))
+		e = m.Call("<=>", b.comparedFractions(m.unpadded(x, y), m.unpadded(y, x))...)
 	case ast.OpEq, ast.OpNe, ast.OpLt, ast.OpLe, ast.OpGt, ast.OpGe:
 		switch equal := b.equality(x); {
 		case op != ast.OpEq && op != ast.OpNe:
-			e = m.order(string(op), m.unpadded(x, y), m.unpadded(y, x))
+			e = b.order(m, string(op), m.unpadded(x, y), m.unpadded(y, x))
 		case equal == "=":
-			e = m.Call(string(op), m.unpadded(x, y), m.unpadded(y, x))
+			e = m.Call(b.own(string(op)), m.unpadded(x, y), m.unpadded(y, x))
 		case op == ast.OpEq:
 			e = m.Call(equal, x, y)
 		default:
@@ -368,7 +374,13 @@ func (b *binder) equality(x expr.Expr) string {
 
 // equal returns x = y for the forms that imply it, such as IN and USING. Words are allowed where NULL counts as false.
 func (b *binder) equal(m *exprBuilder, rule wordRule, x, y expr.Expr) expr.Expr {
-	return m.Call(b.equality(x), b.comparedBy(rule, ast.OpEq, x, y)...)
+	return m.Call(b.own("="), b.comparedBy(rule, ast.OpEq, x, y)...)
+}
+
+// equalsAsKey reports whether x = y, for a y of type t, is true for all values that a join takes as the same key.
+func (b *binder) equalsAsKey(x expr.Expr, t arrow.DataType) bool {
+	hasNaN := b.d.Functions != "" && datatype.IsFloating(x.Type()) && datatype.IsFloating(t)
+	return b.equality(x) == "=" && !hasNaN
 }
 
 // allEqual returns x[0] = y[0] AND x[1] = y[1] …
@@ -450,9 +462,12 @@ func (p *exprContext) cast(e *ast.Cast) (expr.Expr, error) {
 	if x, err := p.castToTextAlias(e); x != nil || err != nil {
 		return x, err
 	}
-	t, err := Type(e.Type)
+	t, err := Type(p.b.withPrecision(e.Type))
 	if err != nil {
 		return nil, err
+	}
+	if hasDecimal(t) {
+		p.b.keepDigits(e.X)
 	}
 	x, err := p.expr(e.X)
 	if err != nil {

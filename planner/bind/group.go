@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -39,7 +40,7 @@ func (g *grouping) active() bool { return g.explicit || len(g.calls) > 0 }
 
 // aggregate adds a call and returns its column. Equal calls share one column.
 func (g *grouping) aggregate(f *funcs.Aggregate, e *ast.Call) (expr.Expr, error) {
-	call, err := g.s.aggregateCall(f, e, g.s.sourcePlace("the arguments of aggregate "+f.Name))
+	call, err := g.s.aggregateCall(f, e, g.s.sourcePlace("the arguments of aggregate "+dialect.PlainName(f.Name)))
 	if err != nil {
 		return nil, err
 	}
@@ -75,6 +76,10 @@ func (b *binder) aggregateCall(f *funcs.Aggregate, e *ast.Call, p *exprContext) 
 	if err != nil {
 		return call, diag.Place(err, e.Span())
 	}
+	if bound.Plain {
+		call.Name = dialect.PlainName(f.Name)
+	}
+	b.warnRoundedAverage(call.Name, args)
 	if call.Args, err = expr.CastArgs(args, bound.Casts, e.Span()); err != nil {
 		return call, err
 	}
@@ -105,7 +110,7 @@ func callText(c logical.AggCall) string {
 func (p *exprContext) aggregateArgs(f *funcs.Aggregate, e *ast.Call) ([]expr.Expr, error) {
 	if e.Star {
 		if f.Name != "count" {
-			return nil, diag.At(e.Span(), diag.Syntax, "%s(*) is not allowed; only count accepts *", f.Name)
+			return nil, diag.At(e.Span(), diag.Syntax, "%s(*) is not allowed; only count accepts *", dialect.PlainName(f.Name))
 		}
 		if !e.Distinct {
 			return nil, nil

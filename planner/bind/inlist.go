@@ -47,7 +47,7 @@ func (p *exprContext) inList(e *ast.InList) (expr.Expr, error) {
 				args[i+1] = p.textForBigint(item)
 			}
 		}
-		any = m.memberships(p.b.equality(args[0]), args[0], args[1:])
+		any = p.b.memberships(m, args[0], args[1:])
 	}
 	in := any[0]
 	if len(any) > 1 {
@@ -75,16 +75,16 @@ func (p *exprContext) textForBigint(item expr.Expr) expr.Expr {
 	return item
 }
 
-// memberships returns conditions whose disjunction is equivalent to x IN (list). equal is the name of the equality function for the type of x.
-func (m *exprBuilder) memberships(equal string, x expr.Expr, list []expr.Expr) (any []expr.Expr) {
-	if equal != "=" {
+// memberships returns conditions whose disjunction is equivalent to x IN (list).
+func (b *binder) memberships(m *exprBuilder, x expr.Expr, list []expr.Expr) (any []expr.Expr) {
+	if equal := b.equality(x); equal != "=" {
 		for _, item := range list {
 			any = append(any, m.Call(equal, x, item))
 		}
 		return any
 	}
 	for _, group := range splitList(x, list) {
-		name := "in"
+		name := b.own("in")
 		if len(group) == 1 && isTextColumnForBigint(x, group[0]) {
 			name = "="
 		}

@@ -176,6 +176,7 @@ func (b *binder) insert(t *ast.InsertTarget, q *ast.Query, c queryCtx) (*Target,
 	if t.Table != nil {
 		c.oneStruct = oneStruct(t, out)
 		b.wantColumns(t, out.Table, q)
+		b.keepDigits(q)
 	}
 	if out.Plan, err = b.query(q, c); err != nil {
 		return nil, err

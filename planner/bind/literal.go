@@ -40,7 +40,7 @@ func (b *binder) literal(e *ast.Literal) (expr.Expr, error) {
 		}
 		return expr.NewLiteral(v, datatype.Double, e.Span())
 	case ast.LitDecimal:
-		return decimalLiteral(e, b.d.ExactDecimals)
+		return b.decimal(e)
 	case ast.LitDate:
 		if b.hasLongYear(e) {
 			return b.longYearLiteral(e)
@@ -54,6 +54,12 @@ func (b *binder) literal(e *ast.Literal) (expr.Expr, error) {
 		return timeLiteral(e, datatype.TimestampLTZ, s)
 	}
 	return integerLiteral(e)
+}
+
+// isLeastBigint reports whether e is -9223372036854775808, whose digits alone do not fit in a bigint.
+func isLeastBigint(e *ast.Unary) bool {
+	lit, ok := e.X.(*ast.Literal)
+	return ok && e.Op == ast.OpNeg && lit.Kind == ast.LitDecimal && lit.Text == "9223372036854775808"
 }
 
 func integerLiteral(e *ast.Literal) (expr.Expr, error) {

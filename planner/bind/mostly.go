@@ -202,6 +202,7 @@ func (m *mostly) withoutNotation() *mostly {
 
 // carry notes that the column with the given ID has values of e.
 func (b *binder) carry(id uint32, e expr.Expr) {
+	b.carryTenths(id, e)
 	if m := b.mostlyOf(e); m != nil {
 		b.mostly[id] = b.mostly[id].joined(m)
 	}
@@ -214,6 +215,7 @@ var picking = []string{
 
 // carryPicked is carry for the result of an aggregate or a window function.
 func (b *binder) carryPicked(out logical.Field, name string, args []expr.Expr) {
+	b.carryTenths(out.ID, args...)
 	if slices.Contains(picking, b.usualName(name)) {
 		b.carry(out.ID, args[0])
 	}

@@ -105,6 +105,7 @@ func (b *binder) comparedValues(op ast.Op, args ...expr.Expr) []expr.Expr {
 }
 
 func (b *binder) comparedBy(rule wordRule, op ast.Op, args ...expr.Expr) []expr.Expr {
+	args = b.comparedFractions(args...)
 	at := slices.IndexFunc(args, func(x expr.Expr) bool { return b.mostlyText(x) != nil })
 	if at < 0 {
 		return args
@@ -152,7 +153,7 @@ func (b *binder) exactValues(args []expr.Expr) []expr.Expr {
 // call binds a scalar function or an operator. Those that it names compute with strings without casting them.
 func (b *binder) call(name string, args []expr.Expr, at diag.Span) (expr.Expr, error) {
 	if !b.anyMostly(args) {
-		return expr.NewCall(name, args, at)
+		return b.newCall(name, args, at)
 	}
 	asTime := func(x expr.Expr) expr.Expr { return b.castOperand(x, datatype.Timestamp, warnOfWords) }
 	switch b.usualName(name) {
@@ -177,7 +178,7 @@ func (b *binder) call(name string, args []expr.Expr, at diag.Span) (expr.Expr, e
 			return bound.Casts, err
 		})
 	}
-	return expr.NewCall(name, args, at)
+	return b.newCall(name, args, at)
 }
 
 // wantedValues returns the arguments for a function, whose casts for some arguments castsOf returns. It gets the values
@@ -233,7 +234,7 @@ func (b *binder) newCase(whens []expr.When, els expr.Expr, at diag.Span) (expr.E
 	if els != nil {
 		branches = append(branches, els)
 	}
-	for i, x := range b.blended(branches) {
+	for i, x := range b.blended(b.alikeFractions(branches)) {
 		if i < len(whens) {
 			whens[i].Then = x
 		} else {

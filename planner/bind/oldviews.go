@@ -1,6 +1,9 @@
 package bind
 
 import (
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -34,4 +37,12 @@ func (b *binder) checkOldSyntax(q *ast.Query, text string) {
 	if anew, err := b.env.ParseStored(today, text); err != nil || !ast.Equal(q, anew) {
 		b.warnOldForm("a number before a unit")
 	}
+}
+
+// gainedDigits reports whether the column of a view may have been stored when a cast to decimal gave 10 digits in
+// Athena's dialect. The stored type would turn larger values into NULL.
+func gainedDigits(written string, stored, today arrow.DataType) bool {
+	old, ok := stored.(*arrow.Decimal128Type)
+	isWidest := ok && datatype.Equal(today, datatype.Decimal(datatype.MaxPrecision, int(old.Scale)))
+	return isWidest && written == dialect.Athena.Name
 }

@@ -88,7 +88,7 @@ func (p *exprContext) severalBest(e *ast.Call) (x expr.Expr, ok bool, err error)
 	if n, ok := literalInt(count); ok && n > 0 && n <= math.MaxInt32 && p.groups != nil {
 		best := call("several "+base, e.Args...)
 		best.Filter, best.Distinct = e.Filter, e.Distinct
-		x, err = p.aggregate(funcs.FindAggregate(best.Name.Name()), best)
+		x, err = p.aggregate(p.b.aggregateNamed(best.Name.Name()), best)
 		return x, true, err
 	}
 	all := call("array_agg", e.Args[0])

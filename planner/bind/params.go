@@ -63,7 +63,7 @@ var comparisons = []string{"=", "!=", "<>", "<", "<=", ">", ">=", "<=>", "in"}
 
 // Call is like expr.Builder.Call, but compares parameters exactly.
 func (m *exprBuilder) Call(name string, args ...expr.Expr) expr.Expr {
-	if m.Err == nil && slices.Contains(comparisons, name) {
+	if m.Err == nil && slices.Contains(comparisons, dialect.PlainName(name)) {
 		args = exactParams(args)
 	}
 	return m.Builder.Call(name, args...)

@@ -40,6 +40,7 @@ func (b *binder) pivot(t *ast.Pivot, c fromCtx) (relation, error) {
 		sel.GroupBy = &ast.GroupBy{Pos: t.Pos, Exprs: keys}
 	}
 	for _, v := range values {
+		b.keepDigits(v.Expr) // its text names the column
 		is, err := equals(t.By, v.Expr)
 		if err != nil {
 			return relation{}, err

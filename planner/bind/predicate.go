@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// between binds x BETWEEN lo AND hi where its result is used as a value. It follows Hive's rules for NULL bounds. If lo is NULL, the result is NULL even
-// if x > hi. If hi is NULL, the result is still false if x < lo.
+// between binds x BETWEEN lo AND hi where its result is used as a value. It is two comparisons, except that in Hive's
+// dialect the result is NULL if lo is NULL, even if x > hi.
 func (p *exprContext) between(e *ast.Between) (expr.Expr, error) {
 	args, err := p.exprs([]ast.Expr{e.X, e.Lo, e.Hi})
 	if err != nil {
@@ -21,8 +21,9 @@ func (p *exprContext) between(e *ast.Between) (expr.Expr, error) {
 	m := build(e.Span())
 	args = p.b.comparedValues(ast.OpLe, args...)
 	args[0] = p.b.comparedWith(m, args[0], args[1])
-	in := m.within(args)
-	if _, constant := args[1].(*expr.Literal); !constant || expr.IsNull(args[1]) {
+	in := p.b.inBounds(m, args)
+	_, constant := args[1].(*expr.Literal)
+	if mayBeNull := !constant || expr.IsNull(args[1]); mayBeNull && p.b.d.Functions == "" {
 		in = m.When(m.Call("isnull", args[1]), expr.Null(datatype.Bool), in)
 	}
 	if e.Not {
@@ -41,13 +42,21 @@ func (p *exprContext) inRange(e *ast.Between) (expr.Expr, error) {
 	m := build(e.Span())
 	args = p.b.comparedValues(ast.OpLe, args...)
 	args[0] = p.b.comparedWith(m, args[0], args[1])
-	in := m.within(args)
+	in := p.b.inBounds(m, args)
 	return in, m.Err
 }
 
-// within returns args[0] >= args[1] and args[0] <= args[2].
-func (m *exprBuilder) within(args []expr.Expr) expr.Expr {
-	return m.Call("and", m.order(">=", args[0], args[1]), m.order("<=", args[0], args[2]))
+// inBounds returns args[0] >= args[1] and args[0] <= args[2].
+func (b *binder) inBounds(m *exprBuilder, args []expr.Expr) expr.Expr {
+	return m.Call("and", b.order(m, ">=", args[0], args[1]), b.order(m, "<=", args[0], args[2]))
+}
+
+// order is exprBuilder.order with the dialect's operator. Within rows and arrays, all dialects order NaN last.
+func (b *binder) order(m *exprBuilder, op string, x, y expr.Expr) expr.Expr {
+	if m.Err == nil && !datatype.IsNested(x.Type()) && !datatype.IsNested(y.Type()) {
+		op = b.own(op)
+	}
+	return m.order(op, x, y)
 }
 
 // order returns x op y for <, <=, > and >=. Rows and arrays are compared by the first pair of elements that differ; a NULL before that pair makes the

@@ -95,12 +95,17 @@ func (b *binder) values(v *ast.Values, c queryCtx) (logical.Node, error) {
 	}
 	at := func(i, k int) diag.Span { return rows[i][min(k, len(rows[i])-1)].Span() }
 	for k := range width {
-		t, err := commonType(len(n.Rows), func(i int) arrow.DataType { return n.Rows[i][k].Type() })
+		column := make([]expr.Expr, len(n.Rows))
+		for i, row := range n.Rows {
+			column[i] = row[k]
+		}
+		column = b.alikeFractions(column)
+		t, err := commonType(len(column), func(i int) arrow.DataType { return column[i].Type() })
 		if err != nil {
 			return nil, diag.Place(err, at(0, k))
 		}
 		for i, row := range n.Rows {
-			if row[k], err = expr.NewCast(row[k], t, at(i, k)); err != nil {
+			if row[k], err = expr.NewCast(column[i], t, at(i, k)); err != nil {
 				return nil, err
 			}
 		}

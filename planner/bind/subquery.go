@@ -154,7 +154,7 @@ func (p *exprContext) directIn(e *ast.InQuery, x []expr.Expr, sub decorrelate.Su
 	case m.Err != nil:
 	case !not:
 		p.semi(sub, append(eqs, sub.Conds...), false, e.Span())
-	case len(x) == 1 && sub.Independent() && p.b.equality(x[0]) == "=":
+	case len(x) == 1 && sub.Independent() && p.b.equalsAsKey(x[0], sub.Node.Fields()[0].T):
 		p.attach(subqueryJoin{kind: logical.NullAwareAnti, right: sub.Node, on: eqs, at: e.Span()})
 	default:
 		// No row may be equal, or possibly equal because of a NULL.
@@ -356,7 +356,7 @@ func (p *exprContext) inQuery(e *ast.InQuery) (expr.Expr, error) {
 		if out = m.All(eqs); passed != nil {
 			out = m.When(passed, out, expr.Bool(false))
 		}
-	case len(x) == 1 && sub.Independent() && p.b.equality(x[0]) == "=":
+	case len(x) == 1 && sub.Independent() && p.b.equalsAsKey(x[0], sub.Node.Fields()[0].T):
 		mark := p.b.field("", "in", datatype.Bool)
 		eq := p.b.equal(m, warnOfWords, x[0], readField(sub.Node.Fields()[0], e.Span()))
 		if m.Err != nil {

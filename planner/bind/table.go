@@ -332,7 +332,7 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 	}
 	p := &logical.Project{Input: n, Barrier: b.closed > closed}
 	for i, c := range t.AllColumns() {
-		if c.Type = funcs.WithRoomFor(c.Type, fields[i].T); inferred {
+		if c.Type = funcs.WithRoomFor(c.Type, fields[i].T); inferred || gainedDigits(t.View.Dialect, c.Type, fields[i].T) {
 			c.Type = fields[i].T
 		}
 		e, err := expr.NewCast(fields[i].Column(diag.Span{}), c.Type, diag.Span{})

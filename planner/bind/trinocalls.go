@@ -64,9 +64,6 @@ func trinoCall(e *ast.Call) ast.Expr {
 	case (name == "to_char" || name == "to_date" || name == "to_timestamp") && len(args) == 2: // Teradata's patterns
 		types := map[string]string{"to_char": "string", "to_date": "date", "to_timestamp": "timestamp"}
 		return call(funcs.TeradataFormat, args[0], args[1], &ast.Literal{Pos: e.Pos, Kind: ast.LitString, Text: types[name]})
-	case name == "width_bucket" && len(args) == 2: // the bounds are an array
-		reached := call("filter", args[1], lambda(&ast.Binary{Pos: e.Pos, Op: ast.OpGe, L: args[0], R: ref("$bound")}, "$bound"))
-		return call("if", &ast.Is{Pos: e.Pos, X: args[0], What: ast.IsNull, Not: true}, call("cardinality", reached))
 	}
 	return nil
 }

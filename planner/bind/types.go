@@ -1,6 +1,8 @@
 package bind
 
 import (
+	"slices"
+
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -58,4 +60,23 @@ func Type(t *ast.Type) (arrow.DataType, error) {
 		return nil, diag.Place(err, t.Span())
 	}
 	return out, nil
+}
+
+// withPrecision returns the target type of a cast. In Athena's dialect, a decimal without a precision has 38 digits.
+func (b *binder) withPrecision(t *ast.Type) *ast.Type {
+	if !b.d.ExactDecimals {
+		return t
+	}
+	out := *t
+	if t.Name == "decimal" && len(t.Params) == 0 {
+		out.Params = []int{datatype.MaxPrecision, 0}
+	}
+	out.Elems, out.Fields = slices.Clone(t.Elems), slices.Clone(t.Fields)
+	for i, elem := range t.Elems {
+		out.Elems[i] = b.withPrecision(elem)
+	}
+	for i, f := range t.Fields {
+		out.Fields[i].Type = b.withPrecision(f.Type)
+	}
+	return &out
 }

@@ -308,6 +308,7 @@ func (p *exprContext) bound(b ast.Bound, unit logical.FrameUnit, order []logical
 	if b.Offset == nil {
 		return out, nil
 	}
+	p.b.keepDigits(b.Offset)
 	x, err := p.expr(b.Offset)
 	if err != nil {
 		return out, err

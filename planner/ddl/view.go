@@ -102,10 +102,43 @@ func (e *Env) viewQuery(q *ast.Query, text string, end int) (logical.Node, catal
 		}
 	}
 	expanded += text[done-begin:]
+	if dialect.DoubleLiterals(env.Session.Settings) && ast.HasFraction(q) {
+		if expanded, err = e.withExponents(expanded); err != nil {
+			return nil, catalog.ViewDef{}, err
+		}
+	}
 	def := catalog.ViewDef{Original: text, Text: expanded, Database: e.Bind.Session.Database, Dialect: written(e.Bind.Session.Settings)}
 	d, _ := dialect.Named(def.Dialect)
 	def.TrinoForms = d.TrinoForms
 	return n, def, nil
+}
+
+// withExponents rewrites the literals of a query that the session reads as doubles, such as 1.5, to 1.5E0. The text
+// then means the same to every session, to earlier versions and to other engines.
+func (e *Env) withExponents(query string) (string, error) {
+	env, d := *e.Bind, dialect.Athena
+	d.Database = env.Session.Database
+	st, err := env.ParseStored(d, query)
+	if err != nil {
+		return "", err
+	}
+	q, ok := st.(*ast.Query)
+	if !ok {
+		return "", diag.Errorf(diag.Syntax, "the definition of a view must be a query")
+	}
+	doubles := map[int]bool{}
+	env.Fraction = func(end int, isDouble bool) { doubles[end] = isDouble }
+	if _, err := bind.Query(&env, q); err != nil {
+		return "", err
+	}
+	var out []byte
+	for i := range len(query) {
+		out = append(out, query[i])
+		if doubles[i+1] {
+			out = append(out, "E0"...)
+		}
+	}
+	return string(out), nil
 }
 
 // written returns the dialect name to store with a view that is created under the given settings. It returns "" for the Hive dialect.

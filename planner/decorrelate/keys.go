@@ -18,7 +18,7 @@ import (
 // false for other conditions.
 func equality(cond expr.Expr, fields []logical.Field) (op string, inner, outer expr.Expr, ok bool) {
 	c, isCall := cond.(*expr.Call)
-	if !isCall || c.Name != "=" && c.Name != "<=>" {
+	if !isCall || c.Operator() != "=" && c.Name != "<=>" {
 		return "", nil, nil, false
 	}
 	isInner := func(e expr.Expr) bool { return readsOnly(e, fields) && ReadsAny(e, fields) }

@@ -212,6 +212,7 @@ func sourceOf(body string) (language, returns, code string) {
 // view adds the CREATE VIEW statement for v. It first switches to the view's dialect and to the database in which the names in its query are resolved.
 func (d *dump) view(v *catalog.Table) {
 	d.use(d.existing(cmp.Or(strings.ToLower(v.View.Database), v.Database)), v.View.Dialect)
+	defer d.withDecimals(v.View.Text)()
 	l := d.layout()
 	columns := make([]string, len(v.Columns))
 	for i, c := range v.Columns {
@@ -223,6 +224,16 @@ func (d *dump) view(v *catalog.Table) {
 	}
 	d.add("CREATE VIEW %s.%s %s%s%s%s AS %s", l.Name(v.Database), l.Name(v.Name), l.List(columns), l.Comment(v.Comment), security,
 		l.Properties(" TBLPROPERTIES", v.Props), v.View.Text)
+}
+
+// withDecimals makes literals such as 1.5 decimals, as they are in stored text, until reset is called. It adds nothing
+// if that makes no difference to sql.
+func (d *dump) withDecimals(sql string) (reset func()) {
+	if d.dialect != dialect.Athena.Name || !parse.MayHaveFraction(sql) {
+		return func() {}
+	}
+	d.add("SET %s=%s", settings.DecimalLiterals.Key, settings.AsDecimal)
+	return func() { d.add("RESET %s", settings.DecimalLiterals.Key) }
 }
 
 // existing returns database, or the default database if database has been dropped. This is safe because no valid query refers to a dropped database.
@@ -297,6 +308,9 @@ func (d *dump) schedule(q *schedule.Query) {
 	}
 	for _, key := range keys {
 		d.add("SET %s=%s", key, q.Settings[key])
+	}
+	if !slices.Contains(keys, settings.DecimalLiterals.Key) {
+		defer d.withDecimals(q.Statement)()
 	}
 	props := map[string]string{property.ScheduleZone.Key: q.Zone} // otherwise it is the zone of the session that runs the script
 	maps.Copy(props, q.Props)

@@ -20,7 +20,7 @@ func cannotFail(e expr.Expr) bool {
 			if _, fixed := e.Args[1].(*expr.Literal); !fixed {
 				return false
 			}
-		} else if !slices.Contains(harmless, e.Name) {
+		} else if !slices.Contains(harmless, e.Operator()) {
 			return false
 		}
 		return allOf(e.Args, cannotFail)

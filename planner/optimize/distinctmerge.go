@@ -15,6 +15,7 @@ import (
 // mergers maps each aggregate that can be computed from partial results to the aggregate that merges those results.
 var mergers = map[string]string{
 	"count": "sum", "count_if": "sum", "sum": "sum", "min": "min", "max": "max", "bool_and": "bool_and", "bool_or": "bool_or", "any_value": "any_value",
+	"athena:max": "athena:max",
 }
 
 // mergesDistinct reports whether mergeDistinct applies to agg. The aggregate must have no grouping keys, its DISTINCT calls must all have the same

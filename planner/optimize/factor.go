@@ -14,7 +14,7 @@ func factor(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		switch n := n.(type) {
 		case *logical.Filter:
-			return &logical.Filter{Input: n.Input, Conds: factored(unguarded(n.Conds))}, nil
+			return &logical.Filter{Input: n.Input, Conds: keyed(factored(unguarded(n.Conds)))}, nil
 		case *logical.Join:
 			c := *n
 			if c.On = factored(n.On); n.Exists || n.Kind != logical.Mark && n.Kind != logical.NullAwareAnti { // these kinds distinguish NULL from false
@@ -26,12 +26,12 @@ func factor(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	})
 }
 
-// keyed rewrites Athena's equalities of arrays, maps and rows so that they can be join keys. Such an equality is NULL if a nested NULL makes it
-// undecidable. As a condition, it is true exactly when both values are identical and the value equals itself, so it is replaced by these two tests.
+// keyed rewrites Athena's equalities so that they can be join keys. Such an equality is not true for NaN or a nested
+// NULL. It is true exactly when both values are identical and the value equals itself, so these two tests replace it.
 func keyed(conds []expr.Expr) []expr.Expr {
 	var out []expr.Expr
 	for _, c := range conds {
-		if call, ok := c.(*expr.Call); ok && call.Name == dialect.Athena.Functions+"=" && !expr.IsVolatile(c) {
+		if call, ok := c.(*expr.Call); ok && mayBeKey(call) {
 			b := expr.Builder{At: call.At}
 			same, whole := b.Call("=", call.Args...), b.Call(call.Name, call.Args[0], call.Args[0])
 			if b.Err == nil {
@@ -42,6 +42,14 @@ func keyed(conds []expr.Expr) []expr.Expr {
 		out = append(out, c)
 	}
 	return out
+}
+
+func mayBeKey(call *expr.Call) bool {
+	if call.Name != dialect.Athena.Functions+"=" || expr.IsVolatile(call) {
+		return false
+	}
+	x, y := call.Args[0], call.Args[1]
+	return !expr.Equal(x, y) && (call.IsIEEE() || len(expr.Columns(x)) > 0 && len(expr.Columns(y)) > 0)
 }
 
 // unguarded replaces conditions of the form CASE WHEN a IS NULL THEN NULL ELSE b END, which BETWEEN produces, by a IS NOT NULL AND b. Both forms are

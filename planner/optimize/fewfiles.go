@@ -83,7 +83,7 @@ func wantsOf(n logical.Node) (input logical.Node, wants []want) {
 				return nil, nil
 			}
 			input = n.Input
-			wants = append(wants, want{1, []logical.SortKey{{Expr: call.Args[0], Descending: call.Name == "max"}}})
+			wants = append(wants, want{1, []logical.SortKey{{Expr: call.Args[0], Descending: call.Name != "min"}}})
 		}
 	}
 	return input, wants

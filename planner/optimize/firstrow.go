@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/textvalue"
@@ -54,7 +55,7 @@ func readFirstRows(ctx context.Context, env *Env, n logical.Node) (logical.Node,
 }
 
 func isExtreme(c logical.AggCall) bool {
-	return (c.Name == "min" || c.Name == "max") && len(c.Args) == 1
+	return (c.Name == "min" || dialect.PlainName(c.Name) == "max") && len(c.Args) == 1
 }
 
 // onlyPartitionValues reports whether each row of n is computed from the partition columns of one row of a scan.

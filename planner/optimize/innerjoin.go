@@ -60,11 +60,11 @@ func withoutNulls(n logical.Node, needed set) logical.Node {
 func neededBy(conds []expr.Expr) (columns []expr.Expr) {
 	for _, c := range expr.Conjuncts(conds...) {
 		call, ok := c.(*expr.Call)
-		if !ok || !slices.Contains([]string{"=", "<>", "<", "<=", ">", ">=", "like", "isnotnull", "in"}, call.Name) {
+		if !ok || !slices.Contains([]string{"=", "<>", "<", "<=", ">", ">=", "like", "isnotnull", "in"}, call.Operator()) {
 			continue
 		}
 		args := call.Args
-		if call.Name == "in" {
+		if call.Operator() == "in" {
 			args = args[:1]
 		}
 		for _, a := range args {

@@ -142,7 +142,7 @@ func (s *estimator) adds(in logical.Node, c logical.AggCall) bool {
 		return false
 	}
 	if c.Name != "sum" {
-		return c.Name == "count" || c.Name == "min" || c.Name == "max" || c.Name == "avg" && c.Args[0].Type().ID() == arrow.FLOAT64
+		return c.Name == "count" || isExtreme(c) || c.Name == "avg" && c.Args[0].Type().ID() == arrow.FLOAT64
 	}
 	// No part of the sum may overflow.
 	if d, ok := c.Out.T.(*arrow.Decimal128Type); ok {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
@@ -54,6 +55,9 @@ func (c *chooser) probe(ctx context.Context, s *logical.Scan, w want, origin log
 	}
 	if w.keys != nil {
 		p.timed, p.worst = value(2).(*array.Int64).Value(0), row[3]
+		if vec.IsNaN(value(3), 0) { // it sorts last, but is not the max of Athena's dialect
+			return nil, nil
+		}
 	}
 	return p, nil
 }

@@ -1,6 +1,7 @@
 package optimize
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -55,7 +56,7 @@ const leastShare = 1e-4
 // between the column's minimum (0) and maximum (1). lower is true if the constant is a lower bound.
 func (s *estimator) position(n logical.Node, c expr.Expr) (id uint32, at float64, lower, ok bool) {
 	call, _ := c.(*expr.Call)
-	if call == nil || call.Name != "<" && call.Name != "<=" && call.Name != ">" && call.Name != ">=" {
+	if call == nil || !slices.Contains([]string{"<", "<=", ">", ">="}, call.Operator()) {
 		return 0, 0, false, false
 	}
 	col, isColumn := call.Args[0].(*expr.Column)
@@ -68,10 +69,10 @@ func (s *estimator) position(n logical.Node, c expr.Expr) (id uint32, at float64
 	if !isNumber || o.lo >= o.hi {
 		return 0, 0, false, false
 	}
-	if o.whole && (call.Name == "<=" || call.Name == ">") {
+	if o.whole && (call.Operator() == "<=" || call.Operator() == ">") {
 		v++
 	}
-	return col.ID, min(max((v-o.lo)/(o.hi-o.lo), 0), 1), call.Name[0] == '>', true
+	return col.ID, min(max((v-o.lo)/(o.hi-o.lo), 0), 1), call.Operator()[0] == '>', true
 }
 
 // number returns the single value of the Arrow array a as a float64. It returns false unless the value is a finite number or a date.
@@ -94,7 +95,7 @@ func (s *estimator) selectivityOf(n logical.Node, e expr.Expr) float64 {
 	if !ok {
 		return otherSelectivity
 	}
-	switch call.Name {
+	switch call.Operator() {
 	case "=", "<=>":
 		return s.oneValue(n, call.Args[0])
 	case "<", "<=", ">", ">=":

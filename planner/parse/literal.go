@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // constant reads a number or a string, and an interval without the keyword INTERVAL (`3 day`).
@@ -67,6 +68,9 @@ func (p *parser) number() *ast.Literal {
 		lit.Kind = ast.LitDouble
 	default:
 		lit.Kind = plainNumber(lit.Text, whole)
+		if lit.Kind == ast.LitDecimal && !whole {
+			lit.Fraction = ast.SourceText(t.text)
+		}
 	}
 	if bits > 0 {
 		if _, err := strconv.ParseInt(lit.Text, 10, bits); err != nil {
@@ -74,6 +78,32 @@ func (p *parser) number() *ast.Literal {
 		}
 	}
 	return lit
+}
+
+// Trino's spellings of integers, which the lexer takes for words.
+var (
+	groupedDigits = lazyregexp.New(`^\d+(_\d+)+$`)
+	otherBase     = lazyregexp.New(`^(?i)0(x(_?[\da-f])+|o(_?[0-7])+|b(_?[01])+)$`)
+)
+
+func isSpelledInteger(t token) bool {
+	mayBe := (t.kind == kWord || t.kind == kHex) && isDigit(t.text[0])
+	return mayBe && (groupedDigits().MatchString(t.text) || otherBase().MatchString(t.text))
+}
+
+// spelledInteger reads an integer such as 1_000 or 0xFF.
+func (p *parser) spelledInteger() ast.Expr {
+	t, base := p.next(), 10
+	if otherBase().MatchString(t.text) {
+		base = 0 // by its prefix
+	}
+	n, err := strconv.ParseInt(strings.ReplaceAll(t.text, "_", ""), base, 64)
+	if err != nil {
+		p.failAt(t.span(), diag.Syntax, "%s is out of the range of bigint", t.text)
+		return nil
+	}
+	digits := strconv.FormatInt(n, 10)
+	return &ast.Literal{Pos: ast.Pos(t.span()), Kind: plainNumber(digits, true), Text: digits}
 }
 
 // maxDecimalDigits is the precision of the widest decimal; a number with more digits before its point is a double in Hive.

@@ -17,3 +17,10 @@ func One(d dialect.Dialect, sql string) (ast.Statement, error) {
 	}
 	return list[0], nil
 }
+
+// MayHaveFraction is like ast.HasFraction for a statement in Athena's dialect. It is true if sql cannot be parsed,
+// which can happen while its variables have no values.
+func MayHaveFraction(sql string) bool {
+	st, err := One(dialect.Athena, sql)
+	return err != nil || ast.HasFraction(st)
+}

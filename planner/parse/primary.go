@@ -14,6 +14,9 @@ import (
 // primary reads a literal, a name, a call or something in parentheses.
 func (p *parser) primary() ast.Expr {
 	t := p.peek()
+	if p.d.Literals && isSpelledInteger(t) {
+		return p.spelledInteger()
+	}
 	switch t.kind {
 	case kNumber, kString:
 		return p.constant()
@@ -45,6 +48,10 @@ func (p *parser) primary() ast.Expr {
 // word parses an expression that begins with a word.
 func (p *parser) word() ast.Expr {
 	t, n := p.peek(), p.ahead(1)
+	if p.d.Literals && p.at("double", "precision") && p.ahead(2).kind == kString {
+		p.next()
+		return p.castLiteral(t)
+	}
 	if n.kind == kString {
 		if t.is("json") && p.d.Literals {
 			p.next()

@@ -9,6 +9,7 @@ var All = ListOf(
 	Cache, Dialect, Engine, AutoBilled, AutoBytes, ForceOverwrite, GeoDatabase, ExistingPartitions,
 	MaxPartitions, MaxPlanNodes, MaxRecursion, RunTime, MaxScanBytes, OnBadFile, PartitionFilter, RulesOff, RunID, SplitBytes, Strict, Attempts,
 	InferTime, PruneNullTimes, FileBytes,
+	DecimalLiterals,
 )
 
 // The values of the Archived setting. In order, they mean: read all objects and fail if one is archived; skip archived objects; and skip only the
@@ -26,6 +27,16 @@ const (
 	EncryptKMSTwice = "dsse-kms"
 	EncryptS3       = "aes256"
 )
+
+// The values of the DecimalLiterals setting.
+const (
+	AsDouble  = "double"
+	AsDecimal = "decimal"
+)
+
+// DecimalLiterals chooses between Athena's and Trino's type for 1.5.
+var DecimalLiterals = Enum("winnow.decimal.literals", AsDouble, []string{AsDouble, AsDecimal},
+	"the type of a literal such as 1.5 in the Athena dialect; sessions over Trino's protocol start with decimal")
 
 // The settings of S3. Read them with OfBucket or ReadOfBucket.
 var (

@@ -94,6 +94,7 @@ var (
 	PrunedByPath     = advice("PRUNED_BY_PATH", "files were skipped by the dates in their paths")
 	QuotesKept       = advice("QUOTES_KEPT", "quotes were kept as part of values")
 	RenamedColumn    = advice("RENAMED_COLUMN", "a note: a column of the result was renamed, because its name is taken")
+	RoundedQuotient  = advice("ROUNDED_QUOTIENT", "a quotient has only the one digit of a literal such as 1.0")
 	Schedule         = advice("SCHEDULE", "advice about a scheduled query")
 	SearchOrder      = advice("SEARCH_ORDER", "advice about when and in which order grep prints records")
 	SharedFolder     = advice("SHARED_FOLDER", "another table, warehouse or program uses the same folder")

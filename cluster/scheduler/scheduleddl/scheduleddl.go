@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/cluster/sessions"
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
@@ -179,6 +180,9 @@ func (r Runner) newQuery(ctx context.Context, st *ast.CreateSchedule) (*schedule
 // setStatement stores the statement text in q, together with the session's current database and settings, on which the statement's meaning depends.
 func (r Runner) setStatement(q *schedule.Query, text ast.Definition) {
 	q.Statement, q.Database, q.Settings = text.Text, r.Session.Database(), r.Session.State().Settings
+	if dialect.DoubleLiterals(q.Settings) && parse.MayHaveFraction(q.Statement) { // see StateOf
+		q.Settings[settings.DecimalLiterals.Key] = settings.AsDouble
+	}
 }
 
 func props(list []ast.Property) map[string]string {
@@ -253,6 +257,9 @@ func (r Runner) alter(state schedule.State, q *schedule.Query, st *ast.AlterSche
 // process. The given overrides take precedence over the settings of q.
 func StateOf(q *schedule.Query, overrides map[string]string) sessions.State {
 	all := map[string]string{settings.Dialect.Key: settings.Dialect.Default}
+	if dialect.Of(q.Settings) == dialect.Athena { // earlier versions had only this rule, and stored none
+		all[settings.DecimalLiterals.Key] = settings.AsDecimal
+	}
 	maps.Copy(all, q.Settings)
 	maps.Copy(all, overrides)
 	return sessions.State{Database: q.Database, Zone: q.Zone, Settings: all}

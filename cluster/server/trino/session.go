@@ -115,6 +115,7 @@ func (s *session) connect(ctx context.Context, c *coord.Coordinator) (n *coord.C
 	n = c.Connect(s.user)
 	n.SetClient(s.source)
 	n.Session.Option(settings.Dialect.Key, "athena")
+	n.Session.Option(settings.DecimalLiterals.Key, settings.AsDecimal)
 	n.Session.Option(settings.TimeZone.Key, s.zone)
 	base = n.Session.State().Settings
 	keys, inserts := map[string]string{}, 0

@@ -138,10 +138,10 @@ var mirrored = map[string]string{"=": "=", "<=>": "<=>", "<": ">", "<=": ">=", "
 // operator, mirrored if necessary so that the left input's operand comes first. Column indexes in the right operand are relative to the right input.
 func (a analyzer) comparison(c expr.Expr) (left, right expr.Expr, name string, ok bool) {
 	call, isCall := c.(*expr.Call)
-	if !isCall || mirrored[call.Name] == "" || len(call.Args) != 2 {
+	if !isCall || mirrored[call.Operator()] == "" || len(call.Args) != 2 {
 		return nil, nil, "", false
 	}
-	left, right, name = call.Args[0], call.Args[1], call.Name
+	left, right, name = call.Args[0], call.Args[1], call.Operator()
 	if a.side(left) == rightSide {
 		left, right, name = right, left, mirrored[name]
 	}

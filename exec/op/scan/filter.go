@@ -26,9 +26,11 @@ func (s *scan) pushFilters() error {
 		}
 		if ok && s.table.Pushes(p) && !s.times.mustSee(p.Column) {
 			s.columns.need.Where = append(s.columns.need.Where, p)
-		} else {
-			stay = append(stay, f)
+			if !f.(*expr.Call).IsIEEE() { // else the decoder also passes NaN, as the largest number
+				continue
+			}
 		}
+		stay = append(stay, f)
 	}
 	s.filters = stay
 	return nil
@@ -51,7 +53,10 @@ func (s *scan) predicate(f expr.Expr) (p colbuf.Predicate, ok bool, err error) {
 		return p, false, nil
 	}
 	args := call.Args
-	cmp, compares := comparisons[call.Name]
+	cmp, compares := comparisons[call.Operator()]
+	if call.IsIEEE() && call.Operator() == "<>" { // the decoder would drop NaN <> NaN
+		return p, false, nil
+	}
 	if compares && len(args) == 2 {
 		p.Op = cmp.op
 		if _, swap := args[0].(*expr.Literal); swap {

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/hashtable"
@@ -71,6 +72,8 @@ func (s *slider) method() func() values {
 	case name == "count":
 		return s.countDistinct
 	case s.c.distinct:
+		return nil
+	case s.c.name == athenaMax && datatype.IsNested(s.x.DataType()):
 		return nil
 	case name == "min" || name == "max":
 		return s.extreme
@@ -257,12 +260,23 @@ func (s *slider) moments() values {
 	return s.results(arrow.GetBytes(out), func(k int) bool { return valid[k] })
 }
 
+// athenaMax is the max that prefers any number to NaN.
+var athenaMax = dialect.Athena.Functions + "max"
+
 // extreme computes min and max with a monotonic queue. The queue holds the rows of the frame for which no later row has a more extreme value, so its
 // first row is the result.
 func (s *slider) extreme() values {
 	compare, sign := vec.Comparator(s.x, s.x), 1
 	if s.c.name == "min" {
 		sign = -1
+	}
+	if nanLast := compare; s.c.name == athenaMax {
+		compare = func(i, j int) int {
+			if vec.IsNaN(s.x, i) || vec.IsNaN(s.x, j) {
+				return nanLast(j, i)
+			}
+			return nanLast(i, j)
+		}
 	}
 	queue, head := []int32(nil), 0
 	move := s.mover(func(i int32) {

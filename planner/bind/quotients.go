@@ -1,0 +1,75 @@
+package bind
+
+import (
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/proto/warning"
+)
+
+// In Trino a quotient of decimals has the larger scale of its operands, so errors * 1.0 / total is 0.0 for 1 of 25.
+// This file warns of that.
+
+func hasTenths(t arrow.DataType) bool {
+	d, ok := t.(*arrow.Decimal128Type)
+	return ok && d.Scale == 1
+}
+
+// inTenths reports whether x has one digit after the point because of a literal such as 1.0.
+func (b *binder) inTenths(x expr.Expr) bool {
+	if !hasTenths(x.Type()) {
+		return false
+	}
+	switch x := x.(type) {
+	case *expr.Literal:
+		return b.fractions.tenths[x.At]
+	case *expr.Column:
+		return b.fractions.tenthColumns[x.ID]
+	case *expr.Call:
+		if isChosen := x.Name == b.own("cast") || x.Name == b.own("try_cast"); isChosen {
+			return false
+		}
+	}
+	return slices.ContainsFunc(expr.Children(x), b.inTenths)
+}
+
+// carryTenths notes that the column with the given ID is computed from sources.
+func (b *binder) carryTenths(id uint32, sources ...expr.Expr) {
+	if slices.ContainsFunc(sources, b.inTenths) {
+		b.fractions.tenthColumns[id] = true
+	}
+}
+
+// warnRoundedQuotient warns if x is such a quotient.
+func (b *binder) warnRoundedQuotient(x expr.Expr) {
+	call, ok := x.(*expr.Call)
+	if ok && call.Name == dialect.Athena.Functions+"/" && b.inTenths(x) && !b.dividesExactly(call) {
+		b.warnTenths()
+	}
+}
+
+// warnRoundedAverage is warnRoundedQuotient for an aggregate.
+func (b *binder) warnRoundedAverage(name string, args []expr.Expr) {
+	if name == dialect.Athena.Functions+"avg" && b.inTenths(args[0]) {
+		b.warnTenths()
+	}
+}
+
+func (b *binder) warnTenths() {
+	b.warn(warning.RoundedQuotient.New("a quotient is rounded to one digit after the point, " +
+		"because a literal such as 1.0 is a decimal here: write 1e0 for a double, or more zeros for more digits"))
+}
+
+// dividesExactly reports whether a quotient is never rounded, like 9.0 / 3 or n / 2.0.
+func (b *binder) dividesExactly(quotient *expr.Call) bool {
+	x, y := quotient.Args[0], quotient.Args[1]
+	if isAnyInteger := !hasTenths(x.Type()) && len(expr.Columns(x)) > 0; isAnyInteger {
+		x = expr.Int(1)
+	}
+	m := build(quotient.At)
+	same := m.Call("=", m.Call("*", m.Call(quotient.Name, x, y), y), x)
+	return m.Err == nil && expr.IsTrue(expr.Fold(same, b.env.Session))
+}
