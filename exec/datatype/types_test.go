@@ -24,8 +24,8 @@ func TestParseName(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{"", "intt", "decimal(39)", "map<array<int>,int>", "array<int", "int)", "varchar(0)", "struct<a>", "uniontype<>", "uniontype<int"} {
-		if got, err := Parse(bad); err == nil {
-			t.Errorf("Parse(%q) = %s, want an error", bad, Name(got))
+		if got, err := ParseStored(bad); err == nil {
+			t.Errorf("ParseStored(%q) = %s, want an error", bad, Name(got))
 		}
 	}
 }

@@ -63,7 +63,7 @@ func nullForNulls(k Kernel) Kernel {
 	}
 }
 
-// bindMapJoin binds map_join, which merges an array of maps into one map. If a key occurs several times, the last value wins.
+// bindMapJoin binds map_join, which merges an array of maps into one map. For duplicate keys, the last value wins.
 func bindMapJoin(args []Arg) (Bound, error) {
 	if err := wantArgs("map_concat", args, 1, 1); err != nil {
 		return Bound{}, err

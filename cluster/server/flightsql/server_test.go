@@ -121,6 +121,8 @@ func TestStatements(t *testing.T) {
 		{"select time '03:04:05.678', time '03:04:05.123456789', time '03:04+01:00'", "03:04:05.678000|03:04:05.123456789|03:04:00+01:00\n"},
 		{"select map('k', 1), array(1, 2), named_struct('x', cast(1.5 as decimal(3,1)))",
 			`[{"key":"k","value":1}]|[1,2]|{"x":"1.5"}` + "\n"},
+		{"select array(null), array_histogram(array(null)), array_histogram(array(array(7)))",
+			`[null]|[]|[{"key":[7],"value":1}]` + "\n"},
 		{"select interval '1' day", "1 00:00:00.000000000\n"},
 		{"show tables", "t\n"},
 		{"select a from t where a > 5", ""},
