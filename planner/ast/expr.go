@@ -294,6 +294,8 @@ type Call struct {
 	WithinGroup []OrderItem
 	Filter      Expr    // FILTER (WHERE …), nil if not written
 	Over        *Window // nil if it is not a window function
+	Measure     bool    // name OVER w, without parentheses: a measure of the window
+	Semantics   string  // "running" or "final" before a call in a row pattern, or ""
 }
 
 // Lambda is x -> body or (x, y) -> body, only as an argument of a call.
@@ -323,7 +325,8 @@ type Window struct {
 	Base        Ident // OVER w, or (w …)
 	PartitionBy []Expr
 	OrderBy     []OrderItem
-	Frame       *Frame // nil if not written
+	Frame       *Frame      // nil if not written
+	Pattern     *RowPattern // nil if not written
 }
 
 // FrameUnit is the unit in which the bounds of a window frame are measured.

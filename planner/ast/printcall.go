@@ -1,6 +1,13 @@
 package ast
 
 func (p *printer) call(e *Call) {
+	if e.Measure {
+		p.qname(e.Name)
+		p.WriteString(" over ")
+		p.window(e.Over)
+		return
+	}
+	p.when(e.Semantics != "", e.Semantics+" ")
 	if n := e.Name.Parts; len(n) == 1 && callable[n[0].Name] {
 		p.WriteString(n[0].Name)
 	} else {
@@ -56,6 +63,11 @@ func (p *printer) windowBody(w *Window) {
 		p.order(blank+"order by ", w.OrderBy)
 		blank = " "
 	}
+	if r := w.Pattern; r != nil && len(r.Measures) > 0 {
+		p.words(blank, "measures ")
+		sep(p, r.Measures, p.selectItem)
+		blank = " "
+	}
 	if f := w.Frame; f != nil {
 		p.words(blank, string(f.Unit), " between ")
 		p.bound(f.From)
@@ -64,6 +76,11 @@ func (p *printer) windowBody(w *Window) {
 		if f.Exclude != ExcludeNothing {
 			p.words(" exclude ", string(f.Exclude))
 		}
+		blank = " "
+	}
+	if r := w.Pattern; r != nil {
+		p.words(blank, r.Search(), " define ")
+		sep(p, r.Defines, p.define)
 	}
 	p.WriteByte(')')
 }

@@ -343,6 +343,8 @@ func (p *printer) tableLeaf(t TableRef) {
 		p.unnest(t)
 	case *LateralView:
 		p.lateralView(t)
+	case *MatchRecognize:
+		p.matchRecognize(t)
 	case *UniqueJoin:
 		p.WriteString("uniquejoin ")
 		sep(p, t.Sources, func(s UniqueSource) {

@@ -119,6 +119,7 @@ func eachCallPart(c *Call, g func(*Expr)) {
 			g(&w.PartitionBy[i])
 		}
 		order(w.OrderBy)
+		w.Pattern.eachPart(g)
 		if w.Frame != nil {
 			g(&w.Frame.From.Offset)
 			g(&w.Frame.To.Offset)
@@ -198,6 +199,7 @@ func cloneCall(e *Call) *Call {
 		w := *c.Over
 		w.PartitionBy = copyOf(w.PartitionBy)
 		w.OrderBy = copyOf(w.OrderBy)
+		w.Pattern = w.Pattern.clone()
 		if w.Frame != nil {
 			w.Frame = ref(*w.Frame)
 		}

@@ -61,14 +61,15 @@ func (*SetOp) queryExpr()     {}
 func (*Values) queryExpr()    {}
 func (*Summarize) queryExpr() {}
 
-func (*Table) tableRef()         {}
-func (*SubqueryTable) tableRef() {}
-func (*FuncTable) tableRef()     {}
-func (*Unnest) tableRef()        {}
-func (*LateralView) tableRef()   {}
-func (*Join) tableRef()          {}
-func (*UniqueJoin) tableRef()    {}
-func (*Pivot) tableRef()         {}
+func (*Table) tableRef()          {}
+func (*SubqueryTable) tableRef()  {}
+func (*FuncTable) tableRef()      {}
+func (*Unnest) tableRef()         {}
+func (*LateralView) tableRef()    {}
+func (*Join) tableRef()           {}
+func (*UniqueJoin) tableRef()     {}
+func (*MatchRecognize) tableRef() {}
+func (*Pivot) tableRef()          {}
 
 func (*Literal) expr()    {}
 func (*Interval) expr()   {}

@@ -117,6 +117,7 @@ func below(n Node, f func(Node) bool) {
 	case *Window:
 		walkAll(n.PartitionBy, f)
 		walkOrder(n.OrderBy, f)
+		n.Pattern.eachPart(func(e *Expr) { walkExpr(*e, f) })
 		if n.Frame != nil {
 			walkExpr(n.Frame.From.Offset, f)
 			walkExpr(n.Frame.To.Offset, f)
@@ -290,6 +291,9 @@ func belowTable(t TableRef, f func(Node) bool) {
 		}
 		walkAll(t.By, f)
 		walkAll(t.GroupBy, f)
+	case *MatchRecognize:
+		walkTable(t.Input, f)
+		Walk(t.Window, f)
 	case *UniqueJoin:
 		for _, s := range t.Sources {
 			walkTable(s.Table, f)

@@ -17,6 +17,9 @@ import (
 
 // call binds a call of a window function, a macro, an aggregate or a scalar function.
 func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
+	if e.Semantics != "" {
+		return nil, diag.At(e.Span(), diag.Syntax, "RUNNING and FINAL apply only to the rows of a match")
+	}
 	if e.Name.Name() == keyValue && len(e.Args) == 1 {
 		return p.keyValue(e)
 	}
@@ -293,6 +296,9 @@ func invalidMacro(m *catalog.Macro, at diag.Span, err error) error {
 
 // aggregate adds the call of an aggregate to the grouping and returns its column.
 func (p *exprContext) aggregate(f *funcs.Aggregate, e *ast.Call) (expr.Expr, error) {
+	if p.match != nil {
+		return p.match.aggregate(p, f, e)
+	}
 	groups := p.groupsOf(e)
 	if groups == nil {
 		err := diag.At(e.Span(), diag.Syntax, "aggregate %s is not allowed in %s", dialect.PlainName(f.Name), p.clause)

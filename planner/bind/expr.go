@@ -33,6 +33,7 @@ type exprContext struct {
 	attach func(subqueryJoin)
 	values decorrelate.OuterValues // values of the rows to which attach joins, or nil
 	params map[string]expr.Expr    // arguments of the macro, within its body
+	match  *matchContext           // nil outside DEFINE and MEASURES
 }
 
 // expr binds e.
@@ -50,6 +51,11 @@ func (p *exprContext) expr(e ast.Expr) (expr.Expr, error) {
 func (p *exprContext) exprByKind(e ast.Expr) (expr.Expr, error) {
 	e = p.defaultPartition(e)
 	defer p.checkComparison(e)()
+	if p.match != nil {
+		if x, err := p.match.expr(p, e); x != nil || err != nil {
+			return x, err
+		}
+	}
 	switch e := e.(type) {
 	case *ast.Literal:
 		x, err := p.b.literal(e)

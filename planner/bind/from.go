@@ -40,6 +40,8 @@ func (b *binder) from(ref ast.TableRef, c fromCtx) (relation, error) {
 		return b.funcTable(ref, c)
 	case *ast.UniqueJoin:
 		return b.uniqueJoin(ref, c)
+	case *ast.MatchRecognize:
+		return b.matchRecognize(ref, c)
 	case *ast.Pivot:
 		return b.pivot(ref, c)
 	}

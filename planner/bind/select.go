@@ -232,10 +232,7 @@ func (s *block) group(having, qualify []expr.Expr, order []orderKey) error {
 // join adds the joins for the pending subqueries of the select list and later clauses. If all is false, subqueries that depend on window calls stay
 // pending.
 func (s *block) join(all bool) {
-	late := map[uint32]bool{}
-	for _, c := range s.windows.calls {
-		late[c.call.Out.ID] = true
-	}
+	late := s.windows.columns()
 	var rest []subqueryJoin
 	for _, a := range s.pending {
 		if !all && (a.reads(late) || len(rest) > 0 && a.reads(marks(rest))) {

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -15,8 +16,9 @@ import (
 
 // windows holds the window calls of a SELECT. Each call produces a column.
 type windows struct {
-	s     *block
-	calls []windowCall
+	s        *block
+	calls    []windowCall
+	patterns []patternWindow
 }
 
 // windowCall is a call with its window.
@@ -83,7 +85,7 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
-		if def.Frame != nil { // a range needs a single key
+		if def.Frame != nil && def.Pattern == nil { // a range needs a single key
 			k = p.b.asValue(k, allowWords)
 		}
 		c.orderBy = append(c.orderBy, w.s.sortKey(k, o))
@@ -94,6 +96,11 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 		inner.windows, inner.neighbour = w, nil
 		call.Over = &ast.Window{Pos: e.Pos, PartitionBy: def.PartitionBy, OrderBy: def.OrderBy}
 		return inner.windowCall(&call)
+	}
+	if def.Pattern != nil || e.Measure {
+		if x, err := w.overPattern(e, def, c, p); x != nil || err != nil {
+			return x, err
+		}
 	}
 	if err := p.windowFunction(e, &c.call); err != nil {
 		return nil, err
@@ -122,8 +129,20 @@ func (p *exprContext) windowPart(inherited bool) *exprContext {
 
 // in reports whether e reads a window call.
 func (w *windows) in(e expr.Expr) bool {
-	ids := expr.Columns(e)
-	return slices.ContainsFunc(w.calls, func(c windowCall) bool { return slices.Contains(ids, c.call.Out.ID) })
+	made := w.columns()
+	return slices.ContainsFunc(expr.Columns(e), func(id uint32) bool { return made[id] })
+}
+
+// columns returns the IDs of the columns that the windows add.
+func (w *windows) columns() map[uint32]bool {
+	ids := map[uint32]bool{}
+	for _, c := range w.calls {
+		ids[c.call.Out.ID] = true
+	}
+	for _, r := range w.patterns {
+		maps.Copy(ids, r.own)
+	}
+	return ids
 }
 
 // definition returns def with its references to named windows of the WINDOW clause resolved.
@@ -152,7 +171,7 @@ func (w *windows) definition(def *ast.Window, depth int) (*ast.Window, error) {
 			out.OrderBy = def.OrderBy
 		}
 		if def.Frame != nil {
-			out.Frame = def.Frame
+			out.Frame, out.Pattern = def.Frame, def.Pattern
 		}
 		return &out, nil
 	}
@@ -370,10 +389,7 @@ func (c windowCall) reads(ids map[uint32]bool) bool {
 // calls.
 func (w *windows) build(input logical.Node) logical.Node {
 	done := make([]bool, len(w.calls))
-	above := map[uint32]bool{} // columns of calls that are not computed yet
-	for _, c := range w.calls {
-		above[c.call.Out.ID] = true
-	}
+	above := w.columns() // those that are not computed yet
 	for i, c := range w.calls {
 		if done[i] {
 			continue
@@ -390,11 +406,19 @@ func (w *windows) build(input logical.Node) logical.Node {
 		}
 		input = n
 	}
+	for _, r := range w.patterns {
+		input = r.build(input, r.keys.partitionBy, r.keys.orderBy)
+	}
 	return input
 }
 
 // regroup rewrites the window calls to refer to the output of the aggregation g.
 func (w *windows) regroup(g *grouping) error {
+	for _, r := range w.patterns {
+		if err := r.regroup(g); err != nil {
+			return err
+		}
+	}
 	for i := range w.calls {
 		c := &w.calls[i]
 		if err := g.rewriteAll(c.call.Args); err != nil {

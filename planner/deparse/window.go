@@ -8,9 +8,13 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 func (p *printer) window(b *block, n *logical.Window) (*block, error) {
+	if n.Pattern != nil {
+		return nil, p.refuse(diag.Span{}, "a row pattern", "it is not translated")
+	}
 	es := append([]expr.Expr{}, n.PartitionBy...)
 	for _, k := range n.OrderBy {
 		es = append(es, k.Expr)

@@ -44,6 +44,14 @@ func (c *cutter) window(n *logical.Window, conds []expr.Expr) (*stageBuilder, er
 		w.Calls = append(w.Calls, pb)
 		fields = append(fields, call.Out)
 	}
+	if n.Pattern != nil {
+		if w.Pattern, err = rowPattern(n.Pattern, in.fields); err != nil {
+			return nil, err
+		}
+		for _, v := range n.Pattern.Measures {
+			fields = append(fields, v.Out)
+		}
+	}
 	p, node := c.on(in, fields)
 	node.Op = &winnowpb.Node_Window{Window: w}
 	return p, nil

@@ -189,7 +189,7 @@ func (cols columns) window(n *Window) error {
 	if err := cols.sorts(n.OrderBy); err != nil {
 		return err
 	}
-	return cols.check(n.PartitionBy...)
+	return cols.check(append(n.Pattern.Exprs(), n.PartitionBy...)...)
 }
 
 func sameTypes(in []Node, out []Field) error {

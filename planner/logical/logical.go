@@ -346,6 +346,8 @@ type Window struct {
 	PartitionBy []expr.Expr
 	OrderBy     []SortKey
 	Calls       []WindowCall
+	// Pattern, if not nil, takes the place of Calls. The window may then drop and repeat rows.
+	Pattern *RowPattern
 }
 
 // Union returns the rows of all inputs. Column i of each input has the same type.

@@ -55,6 +55,7 @@ func MapExprs(n Node, f func(expr.Expr) expr.Expr) Node {
 func mapWindow(n *Window, f func(expr.Expr) expr.Expr) Node {
 	c := *n
 	c.PartitionBy, c.OrderBy = MapList(n.PartitionBy, f), mapKeys(n.OrderBy, f)
+	c.Pattern = n.Pattern.Map(f)
 	c.Calls = make([]WindowCall, len(n.Calls))
 	for i, call := range n.Calls {
 		call.Args = MapList(call.Args, f)

@@ -65,6 +65,11 @@ func (n *Window) Fields() []Field {
 	for _, c := range n.Calls {
 		out = append(out, c.Out)
 	}
+	if n.Pattern != nil {
+		for _, v := range n.Pattern.Measures {
+			out = append(out, v.Out)
+		}
+	}
 	return out
 }
 

@@ -264,6 +264,9 @@ func describeWindow(n *Window) string {
 	if len(n.OrderBy) > 0 {
 		s += " order by " + sortKeys(n.OrderBy)
 	}
+	if n.Pattern != nil {
+		return s + " " + n.Pattern.describe()
+	}
 	return s + " [" + strings.Join(calls, ", ") + "]"
 }
 

@@ -235,10 +235,11 @@ func (p *pruner) aggregate(n *logical.Aggregate, want set) logical.Node {
 func (p *pruner) window(n *logical.Window, want set) logical.Node {
 	c := *n
 	c.Calls = slices.DeleteFunc(slices.Clone(n.Calls), func(call logical.WindowCall) bool { return !want[call.Out.ID] })
-	if len(c.Calls) == 0 {
+	c.Pattern = n.Pattern.Keep(want)
+	if len(c.Calls) == 0 && c.Pattern == nil {
 		return p.prune(n.Input, want)
 	}
-	need := want.add(n.PartitionBy...).add(keyExprs(n.OrderBy)...)
+	need := want.add(c.Pattern.Exprs()...).add(n.PartitionBy...).add(keyExprs(n.OrderBy)...)
 	for _, call := range c.Calls {
 		need = need.add(call.Args...).add(call.Filter)
 	}

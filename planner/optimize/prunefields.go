@@ -122,6 +122,7 @@ func (u uses) node(n logical.Node) {
 		u.exprs(keyExprs(n.Keys)...)
 	case *logical.Window:
 		u.exprs(append(keyExprs(n.OrderBy), n.PartitionBy...)...)
+		u.exprs(n.Pattern.Exprs()...)
 		for _, c := range n.Calls {
 			u.exprs(append(slices.Clone(c.Args), c.Filter)...)
 		}

@@ -400,7 +400,8 @@ func (p *parser) behindCall(c *ast.Call) {
 		p.expect(")")
 	}
 	p.nullsMode(c)
-	if !(p.peek().free && p.endsAlias(1)) && p.accept("over") {
+	if p.atOver() {
+		p.next()
 		c.Over = p.over()
 	}
 }
@@ -425,12 +426,16 @@ func (p *parser) window() *ast.Window {
 	}
 	defer p.leave()
 	p.expect("(")
-	if isName(p.peek()) && !p.ahead(1).is("by") && !p.atFrame() {
+	if isName(p.peek()) && !p.ahead(1).is("by") && !p.atFrame() && !p.atMeasures() {
 		w.Base = p.anyWord()
 	}
 	p.windowParts(w)
+	measures := p.measures()
 	if unit := p.acceptAny("rows", "range", "groups"); unit != "" {
 		w.Frame = p.frame(ast.FrameUnit(unit))
+	}
+	if measures != nil || p.atRowPattern() {
+		w.Pattern = p.windowPattern(measures, w.Frame)
 	}
 	p.expect(")")
 	w.Pos = p.from(start)

@@ -3,7 +3,6 @@ package parse
 import (
 	"math"
 	"strconv"
-	"strings"
 
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -23,6 +22,9 @@ func (p *parser) joins() ast.TableRef {
 	var left ast.TableRef
 	if p.at("unnest", "(") {
 		left = p.unnest(start)
+		if p.at("match_recognize", "(") {
+			left = p.matchRecognize(start, left)
+		}
 	} else {
 		left = p.tablePart()
 	}
@@ -239,10 +241,13 @@ func (p *parser) tableCall() *ast.Call {
 	return c
 }
 
-// tablePart parses one table, subquery, table function, or joins in parentheses, and any PIVOT after it.
+// tablePart parses one table, subquery, table function, or joins in parentheses, and any MATCH_RECOGNIZE or PIVOT after it.
 func (p *parser) tablePart() ast.TableRef {
 	start := p.here()
 	t := p.tableAlone()
+	if p.at("match_recognize", "(") {
+		t = p.matchRecognize(start, t)
+	}
 	for p.at("pivot", "(") {
 		t = p.pivot(start, t)
 	}
@@ -387,9 +392,6 @@ func (p *parser) table(start int) ast.TableRef {
 	}
 	if t.Sample == nil {
 		t.Sample = p.sample()
-	}
-	if w := p.peek(); w.is("match_recognize") && p.ahead(1).is("(") {
-		p.failAt(w.span(), diag.Unsupported, "%s is not supported", strings.ToUpper(w.text))
 	}
 	t.Pos = p.from(start)
 	return t

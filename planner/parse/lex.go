@@ -29,6 +29,7 @@ type lexer struct {
 	err   *diag.Error
 
 	statements bool
+	inPattern  bool // between PATTERN ( and DEFINE, where $ is a symbol
 }
 
 // lex returns the tokens of src. The last one has kind kEOF, or kBad if there is an error. If statements is set, SET and similar commands are one
@@ -156,6 +157,10 @@ func (l *lexer) symbol(start, tkEnd int) bool {
 	c := l.src[start]
 	end, text := tkEnd, l.src[start:tkEnd]
 	switch {
+	case c == '$' && l.inPattern:
+		end, text = start+1, "$"
+	case c == '(' && len(l.out) > 0 && l.out[len(l.out)-1].is("pattern"):
+		l.inPattern = true
 	case strings.IndexByte("=,;()+*%^~&|/-<>.?![]{}", c) < 0:
 		return l.strange(start)
 	case c == '=' && strings.HasPrefix(l.src[tkEnd:], "="):
@@ -179,6 +184,7 @@ func (l *lexer) word(start, tkEnd int) bool {
 		return l.bytes(start, end, tkEnd)
 	}
 	word := lower(l.src[start:end])
+	l.inPattern = l.inPattern && word != "define"
 	l.push(kWord, start, end, word)
 	l.out[len(l.out)-1].free = l.read.TrinoWords && ast.Reserved(word) && !bothReserve[word]
 	l.take(end, tkEnd)

@@ -85,6 +85,7 @@ type parser struct {
 	// item is the index of the first token of the innermost select item that is being parsed, or 0.
 	item      int
 	allIsName bool // this statement has used ALL as a name
+	patterns  int  // how many expressions of row patterns are being parsed
 }
 
 func newParser(d dialect.Dialect, src string, statements bool) (*parser, error) {

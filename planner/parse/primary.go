@@ -47,6 +47,9 @@ func (p *parser) primary() ast.Expr {
 
 // word parses an expression that begins with a word.
 func (p *parser) word() ast.Expr {
+	if p.patterns > 0 && p.atRunningOrFinal() {
+		return p.runningOrFinal()
+	}
 	t, n := p.peek(), p.ahead(1)
 	if p.d.Literals && p.at("double", "precision") && p.ahead(2).kind == kString {
 		p.next()
@@ -186,6 +189,10 @@ func (p *parser) nameOrCall() ast.Expr {
 	switch {
 	case p.at("(") && len(parts) <= 2:
 		return p.call(start, q)
+	case len(parts) == 1 && p.atOver():
+		p.next()
+		over := p.over()
+		return &ast.Call{Pos: p.from(start), Name: q, Over: over, Measure: true}
 	case bare && len(parts) == 1:
 		return &ast.Call{Pos: p.from(start), Name: q}
 	}

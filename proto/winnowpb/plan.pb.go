@@ -9,12 +9,11 @@
 package winnowpb
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -363,6 +362,227 @@ func (Window_Ranking) EnumDescriptor() ([]byte, []int) {
 	return file_plan_proto_rawDescGZIP(), []int{39, 0}
 }
 
+// ONE_ROW returns the first row of each match. WINDOW returns each row, with the match in its frame.
+type RowPattern_Output int32
+
+const (
+	RowPattern_ONE_ROW        RowPattern_Output = 0
+	RowPattern_ALL_ROWS       RowPattern_Output = 1
+	RowPattern_OMIT_EMPTY     RowPattern_Output = 2
+	RowPattern_WITH_UNMATCHED RowPattern_Output = 3
+	RowPattern_WINDOW         RowPattern_Output = 4
+)
+
+// Enum value maps for RowPattern_Output.
+var (
+	RowPattern_Output_name = map[int32]string{
+		0: "ONE_ROW",
+		1: "ALL_ROWS",
+		2: "OMIT_EMPTY",
+		3: "WITH_UNMATCHED",
+		4: "WINDOW",
+	}
+	RowPattern_Output_value = map[string]int32{
+		"ONE_ROW":        0,
+		"ALL_ROWS":       1,
+		"OMIT_EMPTY":     2,
+		"WITH_UNMATCHED": 3,
+		"WINDOW":         4,
+	}
+)
+
+func (x RowPattern_Output) Enum() *RowPattern_Output {
+	p := new(RowPattern_Output)
+	*p = x
+	return p
+}
+
+func (x RowPattern_Output) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (RowPattern_Output) Descriptor() protoreflect.EnumDescriptor {
+	return file_plan_proto_enumTypes[6].Descriptor()
+}
+
+func (RowPattern_Output) Type() protoreflect.EnumType {
+	return &file_plan_proto_enumTypes[6]
+}
+
+func (x RowPattern_Output) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use RowPattern_Output.Descriptor instead.
+func (RowPattern_Output) EnumDescriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{40, 0}
+}
+
+type RowPattern_Skip int32
+
+const (
+	RowPattern_PAST_LAST RowPattern_Skip = 0
+	RowPattern_TO_NEXT   RowPattern_Skip = 1
+	RowPattern_TO_FIRST  RowPattern_Skip = 2
+	RowPattern_TO_LAST   RowPattern_Skip = 3
+)
+
+// Enum value maps for RowPattern_Skip.
+var (
+	RowPattern_Skip_name = map[int32]string{
+		0: "PAST_LAST",
+		1: "TO_NEXT",
+		2: "TO_FIRST",
+		3: "TO_LAST",
+	}
+	RowPattern_Skip_value = map[string]int32{
+		"PAST_LAST": 0,
+		"TO_NEXT":   1,
+		"TO_FIRST":  2,
+		"TO_LAST":   3,
+	}
+)
+
+func (x RowPattern_Skip) Enum() *RowPattern_Skip {
+	p := new(RowPattern_Skip)
+	*p = x
+	return p
+}
+
+func (x RowPattern_Skip) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (RowPattern_Skip) Descriptor() protoreflect.EnumDescriptor {
+	return file_plan_proto_enumTypes[7].Descriptor()
+}
+
+func (RowPattern_Skip) Type() protoreflect.EnumType {
+	return &file_plan_proto_enumTypes[7]
+}
+
+func (x RowPattern_Skip) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use RowPattern_Skip.Descriptor instead.
+func (RowPattern_Skip) EnumDescriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{40, 1}
+}
+
+type PatternTerm_Kind int32
+
+const (
+	PatternTerm_SEQUENCE    PatternTerm_Kind = 0
+	PatternTerm_VARIABLE    PatternTerm_Kind = 1
+	PatternTerm_ALTERNATION PatternTerm_Kind = 2
+	PatternTerm_PERMUTATION PatternTerm_Kind = 3
+	PatternTerm_REPETITION  PatternTerm_Kind = 4
+	PatternTerm_EXCLUSION   PatternTerm_Kind = 5
+	PatternTerm_START       PatternTerm_Kind = 6
+	PatternTerm_END         PatternTerm_Kind = 7
+)
+
+// Enum value maps for PatternTerm_Kind.
+var (
+	PatternTerm_Kind_name = map[int32]string{
+		0: "SEQUENCE",
+		1: "VARIABLE",
+		2: "ALTERNATION",
+		3: "PERMUTATION",
+		4: "REPETITION",
+		5: "EXCLUSION",
+		6: "START",
+		7: "END",
+	}
+	PatternTerm_Kind_value = map[string]int32{
+		"SEQUENCE":    0,
+		"VARIABLE":    1,
+		"ALTERNATION": 2,
+		"PERMUTATION": 3,
+		"REPETITION":  4,
+		"EXCLUSION":   5,
+		"START":       6,
+		"END":         7,
+	}
+)
+
+func (x PatternTerm_Kind) Enum() *PatternTerm_Kind {
+	p := new(PatternTerm_Kind)
+	*p = x
+	return p
+}
+
+func (x PatternTerm_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (PatternTerm_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_plan_proto_enumTypes[8].Descriptor()
+}
+
+func (PatternTerm_Kind) Type() protoreflect.EnumType {
+	return &file_plan_proto_enumTypes[8]
+}
+
+func (x PatternTerm_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use PatternTerm_Kind.Descriptor instead.
+func (PatternTerm_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{41, 0}
+}
+
+type MatchValue_Column int32
+
+const (
+	MatchValue_FIRST_INPUT MatchValue_Column = 0
+	MatchValue_CLASSIFIER  MatchValue_Column = -1
+	MatchValue_NUMBER      MatchValue_Column = -2
+)
+
+// Enum value maps for MatchValue_Column.
+var (
+	MatchValue_Column_name = map[int32]string{
+		0:  "FIRST_INPUT",
+		-1: "CLASSIFIER",
+		-2: "NUMBER",
+	}
+	MatchValue_Column_value = map[string]int32{
+		"FIRST_INPUT": 0,
+		"CLASSIFIER":  -1,
+		"NUMBER":      -2,
+	}
+)
+
+func (x MatchValue_Column) Enum() *MatchValue_Column {
+	p := new(MatchValue_Column)
+	*p = x
+	return p
+}
+
+func (x MatchValue_Column) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (MatchValue_Column) Descriptor() protoreflect.EnumDescriptor {
+	return file_plan_proto_enumTypes[9].Descriptor()
+}
+
+func (MatchValue_Column) Type() protoreflect.EnumType {
+	return &file_plan_proto_enumTypes[9]
+}
+
+func (x MatchValue_Column) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use MatchValue_Column.Descriptor instead.
+func (MatchValue_Column) EnumDescriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{42, 0}
+}
+
 type Frame_Unit int32
 
 const (
@@ -396,11 +616,11 @@ func (x Frame_Unit) String() string {
 }
 
 func (Frame_Unit) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[6].Descriptor()
+	return file_plan_proto_enumTypes[10].Descriptor()
 }
 
 func (Frame_Unit) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[6]
+	return &file_plan_proto_enumTypes[10]
 }
 
 func (x Frame_Unit) Number() protoreflect.EnumNumber {
@@ -409,7 +629,7 @@ func (x Frame_Unit) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Unit.Descriptor instead.
 func (Frame_Unit) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{41, 0}
+	return file_plan_proto_rawDescGZIP(), []int{44, 0}
 }
 
 // Exclude removes rows from the frame: the current row, it and its ties, or only its ties.
@@ -449,11 +669,11 @@ func (x Frame_Exclude) String() string {
 }
 
 func (Frame_Exclude) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[7].Descriptor()
+	return file_plan_proto_enumTypes[11].Descriptor()
 }
 
 func (Frame_Exclude) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[7]
+	return &file_plan_proto_enumTypes[11]
 }
 
 func (x Frame_Exclude) Number() protoreflect.EnumNumber {
@@ -462,7 +682,7 @@ func (x Frame_Exclude) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Exclude.Descriptor instead.
 func (Frame_Exclude) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{41, 1}
+	return file_plan_proto_rawDescGZIP(), []int{44, 1}
 }
 
 type Frame_Bound_Kind int32
@@ -504,11 +724,11 @@ func (x Frame_Bound_Kind) String() string {
 }
 
 func (Frame_Bound_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[8].Descriptor()
+	return file_plan_proto_enumTypes[12].Descriptor()
 }
 
 func (Frame_Bound_Kind) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[8]
+	return &file_plan_proto_enumTypes[12]
 }
 
 func (x Frame_Bound_Kind) Number() protoreflect.EnumNumber {
@@ -517,7 +737,7 @@ func (x Frame_Bound_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Bound_Kind.Descriptor instead.
 func (Frame_Bound_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{41, 0, 0}
+	return file_plan_proto_rawDescGZIP(), []int{44, 0, 0}
 }
 
 // Field is a column: its name, and its type as Hive writes it ("map<string,int>").
@@ -3762,6 +3982,7 @@ type Window struct {
 	// Only the rows of each partition with a number up to this are needed, and others can be left out; 0: all. A node without calls does nothing else.
 	First         int64          `protobuf:"varint,4,opt,name=first,proto3" json:"first,omitempty"`
 	FirstBy       Window_Ranking `protobuf:"varint,5,opt,name=first_by,json=firstBy,proto3,enum=winnow.v1.Window_Ranking" json:"first_by,omitempty"` // how rows are numbered for first
+	Pattern       *RowPattern    `protobuf:"bytes,6,opt,name=pattern,proto3" json:"pattern,omitempty"`                                               // instead of calls
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3831,6 +4052,300 @@ func (x *Window) GetFirstBy() Window_Ranking {
 	return Window_ROW_NUMBER
 }
 
+func (x *Window) GetPattern() *RowPattern {
+	if x != nil {
+		return x.Pattern
+	}
+	return nil
+}
+
+// RowPattern searches each partition of a Window for matches. Output: input columns, then the measures.
+type RowPattern struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pattern       *PatternTerm           `protobuf:"bytes,1,opt,name=pattern,proto3" json:"pattern,omitempty"`
+	Inputs        []*Expr                `protobuf:"bytes,2,rep,name=inputs,proto3" json:"inputs,omitempty"` // the columns that a MatchValue can read
+	Variables     []*RowPattern_Variable `protobuf:"bytes,3,rep,name=variables,proto3" json:"variables,omitempty"`
+	Measures      []*MatchValue          `protobuf:"bytes,4,rep,name=measures,proto3" json:"measures,omitempty"`
+	Output        RowPattern_Output      `protobuf:"varint,5,opt,name=output,proto3,enum=winnow.v1.RowPattern_Output" json:"output,omitempty"`
+	Skip          RowPattern_Skip        `protobuf:"varint,6,opt,name=skip,proto3,enum=winnow.v1.RowPattern_Skip" json:"skip,omitempty"`
+	SkipTo        []int32                `protobuf:"varint,7,rep,packed,name=skip_to,json=skipTo,proto3" json:"skip_to,omitempty"` // variables
+	Frame         *Frame                 `protobuf:"bytes,8,opt,name=frame,proto3" json:"frame,omitempty"`                         // for WINDOW
+	Seek          bool                   `protobuf:"varint,9,opt,name=seek,proto3" json:"seek,omitempty"`                          // a match need not begin at the first row of the frame
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RowPattern) Reset() {
+	*x = RowPattern{}
+	mi := &file_plan_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RowPattern) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RowPattern) ProtoMessage() {}
+
+func (x *RowPattern) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RowPattern.ProtoReflect.Descriptor instead.
+func (*RowPattern) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *RowPattern) GetPattern() *PatternTerm {
+	if x != nil {
+		return x.Pattern
+	}
+	return nil
+}
+
+func (x *RowPattern) GetInputs() []*Expr {
+	if x != nil {
+		return x.Inputs
+	}
+	return nil
+}
+
+func (x *RowPattern) GetVariables() []*RowPattern_Variable {
+	if x != nil {
+		return x.Variables
+	}
+	return nil
+}
+
+func (x *RowPattern) GetMeasures() []*MatchValue {
+	if x != nil {
+		return x.Measures
+	}
+	return nil
+}
+
+func (x *RowPattern) GetOutput() RowPattern_Output {
+	if x != nil {
+		return x.Output
+	}
+	return RowPattern_ONE_ROW
+}
+
+func (x *RowPattern) GetSkip() RowPattern_Skip {
+	if x != nil {
+		return x.Skip
+	}
+	return RowPattern_PAST_LAST
+}
+
+func (x *RowPattern) GetSkipTo() []int32 {
+	if x != nil {
+		return x.SkipTo
+	}
+	return nil
+}
+
+func (x *RowPattern) GetFrame() *Frame {
+	if x != nil {
+		return x.Frame
+	}
+	return nil
+}
+
+func (x *RowPattern) GetSeek() bool {
+	if x != nil {
+		return x.Seek
+	}
+	return false
+}
+
+// PatternTerm is a regular expression over the variables of a RowPattern.
+type PatternTerm struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          PatternTerm_Kind       `protobuf:"varint,1,opt,name=kind,proto3,enum=winnow.v1.PatternTerm_Kind" json:"kind,omitempty"`
+	Variable      int32                  `protobuf:"varint,2,opt,name=variable,proto3" json:"variable,omitempty"`
+	Terms         []*PatternTerm         `protobuf:"bytes,3,rep,name=terms,proto3" json:"terms,omitempty"`
+	Min           int64                  `protobuf:"varint,4,opt,name=min,proto3" json:"min,omitempty"`
+	Max           int64                  `protobuf:"varint,5,opt,name=max,proto3" json:"max,omitempty"` // -1: no limit
+	Reluctant     bool                   `protobuf:"varint,6,opt,name=reluctant,proto3" json:"reluctant,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PatternTerm) Reset() {
+	*x = PatternTerm{}
+	mi := &file_plan_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PatternTerm) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PatternTerm) ProtoMessage() {}
+
+func (x *PatternTerm) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PatternTerm.ProtoReflect.Descriptor instead.
+func (*PatternTerm) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *PatternTerm) GetKind() PatternTerm_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return PatternTerm_SEQUENCE
+}
+
+func (x *PatternTerm) GetVariable() int32 {
+	if x != nil {
+		return x.Variable
+	}
+	return 0
+}
+
+func (x *PatternTerm) GetTerms() []*PatternTerm {
+	if x != nil {
+		return x.Terms
+	}
+	return nil
+}
+
+func (x *PatternTerm) GetMin() int64 {
+	if x != nil {
+		return x.Min
+	}
+	return 0
+}
+
+func (x *PatternTerm) GetMax() int64 {
+	if x != nil {
+		return x.Max
+	}
+	return 0
+}
+
+func (x *PatternTerm) GetReluctant() bool {
+	if x != nil {
+		return x.Reluctant
+	}
+	return false
+}
+
+// MatchValue is a call over rows of a match, or one column of one row.
+type MatchValue struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Columns       []int32                `protobuf:"zigzag32,1,rep,packed,name=columns,proto3" json:"columns,omitempty"`   // indexes of RowPattern.inputs, or values of Column
+	Call          *WindowCall            `protobuf:"bytes,2,opt,name=call,proto3" json:"call,omitempty"`                   // over columns
+	Variables     []int32                `protobuf:"varint,3,rep,packed,name=variables,proto3" json:"variables,omitempty"` // only their rows count; empty: all rows
+	Final         bool                   `protobuf:"varint,4,opt,name=final,proto3" json:"final,omitempty"`                // rows after the current one count too
+	First         bool                   `protobuf:"varint,5,opt,name=first,proto3" json:"first,omitempty"`                // the row is the first that counts, not the last,
+	Skip          int32                  `protobuf:"varint,6,opt,name=skip,proto3" json:"skip,omitempty"`                  // after skipping this many,
+	Shift         int32                  `protobuf:"zigzag32,7,opt,name=shift,proto3" json:"shift,omitempty"`              // and moving by this many rows of the partition
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MatchValue) Reset() {
+	*x = MatchValue{}
+	mi := &file_plan_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MatchValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MatchValue) ProtoMessage() {}
+
+func (x *MatchValue) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MatchValue.ProtoReflect.Descriptor instead.
+func (*MatchValue) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *MatchValue) GetColumns() []int32 {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *MatchValue) GetCall() *WindowCall {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *MatchValue) GetVariables() []int32 {
+	if x != nil {
+		return x.Variables
+	}
+	return nil
+}
+
+func (x *MatchValue) GetFinal() bool {
+	if x != nil {
+		return x.Final
+	}
+	return false
+}
+
+func (x *MatchValue) GetFirst() bool {
+	if x != nil {
+		return x.First
+	}
+	return false
+}
+
+func (x *MatchValue) GetSkip() int32 {
+	if x != nil {
+		return x.Skip
+	}
+	return 0
+}
+
+func (x *MatchValue) GetShift() int32 {
+	if x != nil {
+		return x.Shift
+	}
+	return 0
+}
+
 type WindowCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -3846,7 +4361,7 @@ type WindowCall struct {
 
 func (x *WindowCall) Reset() {
 	*x = WindowCall{}
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3858,7 +4373,7 @@ func (x *WindowCall) String() string {
 func (*WindowCall) ProtoMessage() {}
 
 func (x *WindowCall) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3871,7 +4386,7 @@ func (x *WindowCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WindowCall.ProtoReflect.Descriptor instead.
 func (*WindowCall) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40}
+	return file_plan_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *WindowCall) GetName() string {
@@ -3935,7 +4450,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3947,7 +4462,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3960,7 +4475,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{41}
+	return file_plan_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Frame) GetUnit() Frame_Unit {
@@ -4000,7 +4515,7 @@ type Union struct {
 
 func (x *Union) Reset() {
 	*x = Union{}
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4012,7 +4527,7 @@ func (x *Union) String() string {
 func (*Union) ProtoMessage() {}
 
 func (x *Union) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4025,7 +4540,7 @@ func (x *Union) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Union.ProtoReflect.Descriptor instead.
 func (*Union) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{42}
+	return file_plan_proto_rawDescGZIP(), []int{45}
 }
 
 // SetOp is INTERSECT or EXCEPT of two inputs with equal schemas.
@@ -4039,7 +4554,7 @@ type SetOp struct {
 
 func (x *SetOp) Reset() {
 	*x = SetOp{}
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4051,7 +4566,7 @@ func (x *SetOp) String() string {
 func (*SetOp) ProtoMessage() {}
 
 func (x *SetOp) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4064,7 +4579,7 @@ func (x *SetOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOp.ProtoReflect.Descriptor instead.
 func (*SetOp) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{43}
+	return file_plan_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SetOp) GetExcept() bool {
@@ -4091,7 +4606,7 @@ type EnforceSingleRow struct {
 
 func (x *EnforceSingleRow) Reset() {
 	*x = EnforceSingleRow{}
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4103,7 +4618,7 @@ func (x *EnforceSingleRow) String() string {
 func (*EnforceSingleRow) ProtoMessage() {}
 
 func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4116,7 +4631,7 @@ func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnforceSingleRow.ProtoReflect.Descriptor instead.
 func (*EnforceSingleRow) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{44}
+	return file_plan_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *EnforceSingleRow) GetWhat() string {
@@ -4138,7 +4653,7 @@ type Generate struct {
 
 func (x *Generate) Reset() {
 	*x = Generate{}
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4150,7 +4665,7 @@ func (x *Generate) String() string {
 func (*Generate) ProtoMessage() {}
 
 func (x *Generate) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4163,7 +4678,7 @@ func (x *Generate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generate.ProtoReflect.Descriptor instead.
 func (*Generate) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{45}
+	return file_plan_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Generate) GetFunction() string {
@@ -4201,7 +4716,7 @@ type Sample struct {
 
 func (x *Sample) Reset() {
 	*x = Sample{}
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4213,7 +4728,7 @@ func (x *Sample) String() string {
 func (*Sample) ProtoMessage() {}
 
 func (x *Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4226,7 +4741,7 @@ func (x *Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sample.ProtoReflect.Descriptor instead.
 func (*Sample) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{46}
+	return file_plan_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Sample) GetRowsPerTask() int64 {
@@ -4280,7 +4795,7 @@ type Transform struct {
 
 func (x *Transform) Reset() {
 	*x = Transform{}
-	mi := &file_plan_proto_msgTypes[47]
+	mi := &file_plan_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4292,7 +4807,7 @@ func (x *Transform) String() string {
 func (*Transform) ProtoMessage() {}
 
 func (x *Transform) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[47]
+	mi := &file_plan_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4305,7 +4820,7 @@ func (x *Transform) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transform.ProtoReflect.Descriptor instead.
 func (*Transform) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{47}
+	return file_plan_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Transform) GetCommand() []string {
@@ -4369,7 +4884,7 @@ type Exchange struct {
 
 func (x *Exchange) Reset() {
 	*x = Exchange{}
-	mi := &file_plan_proto_msgTypes[48]
+	mi := &file_plan_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4381,7 +4896,7 @@ func (x *Exchange) String() string {
 func (*Exchange) ProtoMessage() {}
 
 func (x *Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[48]
+	mi := &file_plan_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4394,7 +4909,7 @@ func (x *Exchange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Exchange.ProtoReflect.Descriptor instead.
 func (*Exchange) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{48}
+	return file_plan_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Exchange) GetStage() uint32 {
@@ -4442,7 +4957,7 @@ type Write struct {
 
 func (x *Write) Reset() {
 	*x = Write{}
-	mi := &file_plan_proto_msgTypes[49]
+	mi := &file_plan_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4454,7 +4969,7 @@ func (x *Write) String() string {
 func (*Write) ProtoMessage() {}
 
 func (x *Write) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[49]
+	mi := &file_plan_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4467,7 +4982,7 @@ func (x *Write) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Write.ProtoReflect.Descriptor instead.
 func (*Write) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{49}
+	return file_plan_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Write) GetFormat() string {
@@ -4580,7 +5095,7 @@ type Run struct {
 
 func (x *Run) Reset() {
 	*x = Run{}
-	mi := &file_plan_proto_msgTypes[50]
+	mi := &file_plan_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4592,7 +5107,7 @@ func (x *Run) String() string {
 func (*Run) ProtoMessage() {}
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[50]
+	mi := &file_plan_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4605,7 +5120,7 @@ func (x *Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Run.ProtoReflect.Descriptor instead.
 func (*Run) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{50}
+	return file_plan_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Run) GetId() string {
@@ -4667,7 +5182,7 @@ type Stats struct {
 
 func (x *Stats) Reset() {
 	*x = Stats{}
-	mi := &file_plan_proto_msgTypes[51]
+	mi := &file_plan_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4679,7 +5194,7 @@ func (x *Stats) String() string {
 func (*Stats) ProtoMessage() {}
 
 func (x *Stats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[51]
+	mi := &file_plan_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4692,7 +5207,7 @@ func (x *Stats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stats.ProtoReflect.Descriptor instead.
 func (*Stats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{51}
+	return file_plan_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Stats) GetFiles() int64 {
@@ -4914,7 +5429,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4926,7 +5441,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4939,7 +5454,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{52}
+	return file_plan_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Header) GetTable() string {
@@ -5008,7 +5523,7 @@ type Warning struct {
 
 func (x *Warning) Reset() {
 	*x = Warning{}
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5020,7 +5535,7 @@ func (x *Warning) String() string {
 func (*Warning) ProtoMessage() {}
 
 func (x *Warning) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5033,7 +5548,7 @@ func (x *Warning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Warning.ProtoReflect.Descriptor instead.
 func (*Warning) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{53}
+	return file_plan_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Warning) GetCode() string {
@@ -5108,7 +5623,7 @@ type Stray struct {
 
 func (x *Stray) Reset() {
 	*x = Stray{}
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5120,7 +5635,7 @@ func (x *Stray) String() string {
 func (*Stray) ProtoMessage() {}
 
 func (x *Stray) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5133,7 +5648,7 @@ func (x *Stray) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stray.ProtoReflect.Descriptor instead.
 func (*Stray) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{54}
+	return file_plan_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Stray) GetColumn() string {
@@ -5197,7 +5712,7 @@ type BadValues struct {
 
 func (x *BadValues) Reset() {
 	*x = BadValues{}
-	mi := &file_plan_proto_msgTypes[55]
+	mi := &file_plan_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5209,7 +5724,7 @@ func (x *BadValues) String() string {
 func (*BadValues) ProtoMessage() {}
 
 func (x *BadValues) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[55]
+	mi := &file_plan_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5222,7 +5737,7 @@ func (x *BadValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadValues.ProtoReflect.Descriptor instead.
 func (*BadValues) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{55}
+	return file_plan_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *BadValues) GetTable() string {
@@ -5268,7 +5783,7 @@ type NodeStats struct {
 
 func (x *NodeStats) Reset() {
 	*x = NodeStats{}
-	mi := &file_plan_proto_msgTypes[56]
+	mi := &file_plan_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5280,7 +5795,7 @@ func (x *NodeStats) String() string {
 func (*NodeStats) ProtoMessage() {}
 
 func (x *NodeStats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[56]
+	mi := &file_plan_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5293,7 +5808,7 @@ func (x *NodeStats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStats.ProtoReflect.Descriptor instead.
 func (*NodeStats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{56}
+	return file_plan_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *NodeStats) GetNode() uint32 {
@@ -5355,7 +5870,7 @@ type GroupingSets_Set struct {
 
 func (x *GroupingSets_Set) Reset() {
 	*x = GroupingSets_Set{}
-	mi := &file_plan_proto_msgTypes[60]
+	mi := &file_plan_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5367,7 +5882,7 @@ func (x *GroupingSets_Set) String() string {
 func (*GroupingSets_Set) ProtoMessage() {}
 
 func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[60]
+	mi := &file_plan_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5397,6 +5912,126 @@ func (x *GroupingSets_Set) GetGroupingId() int64 {
 	return 0
 }
 
+type RowPattern_Variable struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Whole         *RowPattern_Condition  `protobuf:"bytes,2,opt,name=whole,proto3" json:"whole,omitempty"`
+	Fixed         *RowPattern_Condition  `protobuf:"bytes,3,opt,name=fixed,proto3" json:"fixed,omitempty"`          // the conjuncts that read only inputs at fixed distances from the tested row
+	Dependent     bool                   `protobuf:"varint,4,opt,name=dependent,proto3" json:"dependent,omitempty"` // there are other conjuncts
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RowPattern_Variable) Reset() {
+	*x = RowPattern_Variable{}
+	mi := &file_plan_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RowPattern_Variable) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RowPattern_Variable) ProtoMessage() {}
+
+func (x *RowPattern_Variable) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RowPattern_Variable.ProtoReflect.Descriptor instead.
+func (*RowPattern_Variable) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{40, 0}
+}
+
+func (x *RowPattern_Variable) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RowPattern_Variable) GetWhole() *RowPattern_Condition {
+	if x != nil {
+		return x.Whole
+	}
+	return nil
+}
+
+func (x *RowPattern_Variable) GetFixed() *RowPattern_Condition {
+	if x != nil {
+		return x.Fixed
+	}
+	return nil
+}
+
+func (x *RowPattern_Variable) GetDependent() bool {
+	if x != nil {
+		return x.Dependent
+	}
+	return false
+}
+
+type RowPattern_Condition struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Expr          *Expr                  `protobuf:"bytes,1,opt,name=expr,proto3" json:"expr,omitempty"` // over the operands
+	Operands      []*MatchValue          `protobuf:"bytes,2,rep,name=operands,proto3" json:"operands,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RowPattern_Condition) Reset() {
+	*x = RowPattern_Condition{}
+	mi := &file_plan_proto_msgTypes[65]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RowPattern_Condition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RowPattern_Condition) ProtoMessage() {}
+
+func (x *RowPattern_Condition) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[65]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RowPattern_Condition.ProtoReflect.Descriptor instead.
+func (*RowPattern_Condition) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{40, 1}
+}
+
+func (x *RowPattern_Condition) GetExpr() *Expr {
+	if x != nil {
+		return x.Expr
+	}
+	return nil
+}
+
+func (x *RowPattern_Condition) GetOperands() []*MatchValue {
+	if x != nil {
+		return x.Operands
+	}
+	return nil
+}
+
 type Frame_Bound struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          Frame_Bound_Kind       `protobuf:"varint,1,opt,name=kind,proto3,enum=winnow.v1.Frame_Bound_Kind" json:"kind,omitempty"`
@@ -5407,7 +6042,7 @@ type Frame_Bound struct {
 
 func (x *Frame_Bound) Reset() {
 	*x = Frame_Bound{}
-	mi := &file_plan_proto_msgTypes[61]
+	mi := &file_plan_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5419,7 +6054,7 @@ func (x *Frame_Bound) String() string {
 func (*Frame_Bound) ProtoMessage() {}
 
 func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[61]
+	mi := &file_plan_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5432,7 +6067,7 @@ func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame_Bound.ProtoReflect.Descriptor instead.
 func (*Frame_Bound) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{41, 0}
+	return file_plan_proto_rawDescGZIP(), []int{44, 0}
 }
 
 func (x *Frame_Bound) GetKind() Frame_Bound_Kind {
@@ -5770,19 +6405,83 @@ const file_plan_proto_rawDesc = "" +
 	"\x05limit\x18\x02 \x01(\x03R\x05limit\"5\n" +
 	"\x05Limit\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x03R\x06offset\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\x03R\x05count\"\x99\x02\n" +
+	"\x05count\x18\x02 \x01(\x03R\x05count\"\xca\x02\n" +
 	"\x06Window\x122\n" +
 	"\fpartition_by\x18\x01 \x03(\v2\x0f.winnow.v1.ExprR\vpartitionBy\x12-\n" +
 	"\border_by\x18\x02 \x03(\v2\x12.winnow.v1.SortKeyR\aorderBy\x12+\n" +
 	"\x05calls\x18\x03 \x03(\v2\x15.winnow.v1.WindowCallR\x05calls\x12\x14\n" +
 	"\x05first\x18\x04 \x01(\x03R\x05first\x124\n" +
-	"\bfirst_by\x18\x05 \x01(\x0e2\x19.winnow.v1.Window.RankingR\afirstBy\"3\n" +
+	"\bfirst_by\x18\x05 \x01(\x0e2\x19.winnow.v1.Window.RankingR\afirstBy\x12/\n" +
+	"\apattern\x18\x06 \x01(\v2\x15.winnow.v1.RowPatternR\apattern\"3\n" +
 	"\aRanking\x12\x0e\n" +
 	"\n" +
 	"ROW_NUMBER\x10\x00\x12\b\n" +
 	"\x04RANK\x10\x01\x12\x0e\n" +
 	"\n" +
-	"DENSE_RANK\x10\x02\"\xe9\x01\n" +
+	"DENSE_RANK\x10\x02\"\xb9\x06\n" +
+	"\n" +
+	"RowPattern\x120\n" +
+	"\apattern\x18\x01 \x01(\v2\x16.winnow.v1.PatternTermR\apattern\x12'\n" +
+	"\x06inputs\x18\x02 \x03(\v2\x0f.winnow.v1.ExprR\x06inputs\x12<\n" +
+	"\tvariables\x18\x03 \x03(\v2\x1e.winnow.v1.RowPattern.VariableR\tvariables\x121\n" +
+	"\bmeasures\x18\x04 \x03(\v2\x15.winnow.v1.MatchValueR\bmeasures\x124\n" +
+	"\x06output\x18\x05 \x01(\x0e2\x1c.winnow.v1.RowPattern.OutputR\x06output\x12.\n" +
+	"\x04skip\x18\x06 \x01(\x0e2\x1a.winnow.v1.RowPattern.SkipR\x04skip\x12\x17\n" +
+	"\askip_to\x18\a \x03(\x05R\x06skipTo\x12&\n" +
+	"\x05frame\x18\b \x01(\v2\x10.winnow.v1.FrameR\x05frame\x12\x12\n" +
+	"\x04seek\x18\t \x01(\bR\x04seek\x1a\xaa\x01\n" +
+	"\bVariable\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x125\n" +
+	"\x05whole\x18\x02 \x01(\v2\x1f.winnow.v1.RowPattern.ConditionR\x05whole\x125\n" +
+	"\x05fixed\x18\x03 \x01(\v2\x1f.winnow.v1.RowPattern.ConditionR\x05fixed\x12\x1c\n" +
+	"\tdependent\x18\x04 \x01(\bR\tdependent\x1ac\n" +
+	"\tCondition\x12#\n" +
+	"\x04expr\x18\x01 \x01(\v2\x0f.winnow.v1.ExprR\x04expr\x121\n" +
+	"\boperands\x18\x02 \x03(\v2\x15.winnow.v1.MatchValueR\boperands\"S\n" +
+	"\x06Output\x12\v\n" +
+	"\aONE_ROW\x10\x00\x12\f\n" +
+	"\bALL_ROWS\x10\x01\x12\x0e\n" +
+	"\n" +
+	"OMIT_EMPTY\x10\x02\x12\x12\n" +
+	"\x0eWITH_UNMATCHED\x10\x03\x12\n" +
+	"\n" +
+	"\x06WINDOW\x10\x04\"=\n" +
+	"\x04Skip\x12\r\n" +
+	"\tPAST_LAST\x10\x00\x12\v\n" +
+	"\aTO_NEXT\x10\x01\x12\f\n" +
+	"\bTO_FIRST\x10\x02\x12\v\n" +
+	"\aTO_LAST\x10\x03\"\xc3\x02\n" +
+	"\vPatternTerm\x12/\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x1b.winnow.v1.PatternTerm.KindR\x04kind\x12\x1a\n" +
+	"\bvariable\x18\x02 \x01(\x05R\bvariable\x12,\n" +
+	"\x05terms\x18\x03 \x03(\v2\x16.winnow.v1.PatternTermR\x05terms\x12\x10\n" +
+	"\x03min\x18\x04 \x01(\x03R\x03min\x12\x10\n" +
+	"\x03max\x18\x05 \x01(\x03R\x03max\x12\x1c\n" +
+	"\treluctant\x18\x06 \x01(\bR\treluctant\"w\n" +
+	"\x04Kind\x12\f\n" +
+	"\bSEQUENCE\x10\x00\x12\f\n" +
+	"\bVARIABLE\x10\x01\x12\x0f\n" +
+	"\vALTERNATION\x10\x02\x12\x0f\n" +
+	"\vPERMUTATION\x10\x03\x12\x0e\n" +
+	"\n" +
+	"REPETITION\x10\x04\x12\r\n" +
+	"\tEXCLUSION\x10\x05\x12\t\n" +
+	"\x05START\x10\x06\x12\a\n" +
+	"\x03END\x10\a\"\x8e\x02\n" +
+	"\n" +
+	"MatchValue\x12\x18\n" +
+	"\acolumns\x18\x01 \x03(\x11R\acolumns\x12)\n" +
+	"\x04call\x18\x02 \x01(\v2\x15.winnow.v1.WindowCallR\x04call\x12\x1c\n" +
+	"\tvariables\x18\x03 \x03(\x05R\tvariables\x12\x14\n" +
+	"\x05final\x18\x04 \x01(\bR\x05final\x12\x14\n" +
+	"\x05first\x18\x05 \x01(\bR\x05first\x12\x12\n" +
+	"\x04skip\x18\x06 \x01(\x05R\x04skip\x12\x14\n" +
+	"\x05shift\x18\a \x01(\x11R\x05shift\"G\n" +
+	"\x06Column\x12\x0f\n" +
+	"\vFIRST_INPUT\x10\x00\x12\x17\n" +
+	"\n" +
+	"CLASSIFIER\x10\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01\x12\x13\n" +
+	"\x06NUMBER\x10\xfe\xff\xff\xff\xff\xff\xff\xff\xff\x01\"\xe9\x01\n" +
 	"\n" +
 	"WindowCall\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12#\n" +
@@ -5976,212 +6675,236 @@ func file_plan_proto_rawDescGZIP() []byte {
 	return file_plan_proto_rawDescData
 }
 
-var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
+var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 13)
+var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
 var file_plan_proto_goTypes = []any{
-	(Output_Kind)(0),         // 0: winnow.v1.Output.Kind
-	(TimeForm_Clock)(0),      // 1: winnow.v1.TimeForm.Clock
-	(ScanColumn_Source)(0),   // 2: winnow.v1.ScanColumn.Source
-	(Aggregate_Phase)(0),     // 3: winnow.v1.Aggregate.Phase
-	(Join_Kind)(0),           // 4: winnow.v1.Join.Kind
-	(Window_Ranking)(0),      // 5: winnow.v1.Window.Ranking
-	(Frame_Unit)(0),          // 6: winnow.v1.Frame.Unit
-	(Frame_Exclude)(0),       // 7: winnow.v1.Frame.Exclude
-	(Frame_Bound_Kind)(0),    // 8: winnow.v1.Frame.Bound.Kind
-	(*Field)(nil),            // 9: winnow.v1.Field
-	(*Expr)(nil),             // 10: winnow.v1.Expr
-	(*Literal)(nil),          // 11: winnow.v1.Literal
-	(*Call)(nil),             // 12: winnow.v1.Call
-	(*Lambda)(nil),           // 13: winnow.v1.Lambda
-	(*Case)(nil),             // 14: winnow.v1.Case
-	(*When)(nil),             // 15: winnow.v1.When
-	(*Session)(nil),          // 16: winnow.v1.Session
-	(*Plan)(nil),             // 17: winnow.v1.Plan
-	(*Stage)(nil),            // 18: winnow.v1.Stage
-	(*Output)(nil),           // 19: winnow.v1.Output
-	(*ScanSource)(nil),       // 20: winnow.v1.ScanSource
-	(*PartitionDir)(nil),     // 21: winnow.v1.PartitionDir
-	(*TimeRange)(nil),        // 22: winnow.v1.TimeRange
-	(*TimeColumn)(nil),       // 23: winnow.v1.TimeColumn
-	(*TimeForm)(nil),         // 24: winnow.v1.TimeForm
-	(*PartitionValue)(nil),   // 25: winnow.v1.PartitionValue
-	(*Split)(nil),            // 26: winnow.v1.Split
-	(*Caching)(nil),          // 27: winnow.v1.Caching
-	(*WantedSummary)(nil),    // 28: winnow.v1.WantedSummary
-	(*FileSummary)(nil),      // 29: winnow.v1.FileSummary
-	(*FileRange)(nil),        // 30: winnow.v1.FileRange
-	(*Excerpt)(nil),          // 31: winnow.v1.Excerpt
-	(*Task)(nil),             // 32: winnow.v1.Task
-	(*Node)(nil),             // 33: winnow.v1.Node
-	(*Scan)(nil),             // 34: winnow.v1.Scan
-	(*ScanColumn)(nil),       // 35: winnow.v1.ScanColumn
-	(*HandlerScan)(nil),      // 36: winnow.v1.HandlerScan
-	(*Values)(nil),           // 37: winnow.v1.Values
-	(*Row)(nil),              // 38: winnow.v1.Row
-	(*Filter)(nil),           // 39: winnow.v1.Filter
-	(*Project)(nil),          // 40: winnow.v1.Project
-	(*Aggregate)(nil),        // 41: winnow.v1.Aggregate
-	(*AggCall)(nil),          // 42: winnow.v1.AggCall
-	(*GroupingSets)(nil),     // 43: winnow.v1.GroupingSets
-	(*Join)(nil),             // 44: winnow.v1.Join
-	(*SortKey)(nil),          // 45: winnow.v1.SortKey
-	(*Sort)(nil),             // 46: winnow.v1.Sort
-	(*Limit)(nil),            // 47: winnow.v1.Limit
-	(*Window)(nil),           // 48: winnow.v1.Window
-	(*WindowCall)(nil),       // 49: winnow.v1.WindowCall
-	(*Frame)(nil),            // 50: winnow.v1.Frame
-	(*Union)(nil),            // 51: winnow.v1.Union
-	(*SetOp)(nil),            // 52: winnow.v1.SetOp
-	(*EnforceSingleRow)(nil), // 53: winnow.v1.EnforceSingleRow
-	(*Generate)(nil),         // 54: winnow.v1.Generate
-	(*Sample)(nil),           // 55: winnow.v1.Sample
-	(*Transform)(nil),        // 56: winnow.v1.Transform
-	(*Exchange)(nil),         // 57: winnow.v1.Exchange
-	(*Write)(nil),            // 58: winnow.v1.Write
-	(*Run)(nil),              // 59: winnow.v1.Run
-	(*Stats)(nil),            // 60: winnow.v1.Stats
-	(*Header)(nil),           // 61: winnow.v1.Header
-	(*Warning)(nil),          // 62: winnow.v1.Warning
-	(*Stray)(nil),            // 63: winnow.v1.Stray
-	(*BadValues)(nil),        // 64: winnow.v1.BadValues
-	(*NodeStats)(nil),        // 65: winnow.v1.NodeStats
-	nil,                      // 66: winnow.v1.Session.SettingsEntry
-	nil,                      // 67: winnow.v1.Scan.PropertiesEntry
-	nil,                      // 68: winnow.v1.HandlerScan.PropertiesEntry
-	(*GroupingSets_Set)(nil), // 69: winnow.v1.GroupingSets.Set
-	(*Frame_Bound)(nil),      // 70: winnow.v1.Frame.Bound
-	nil,                      // 71: winnow.v1.Transform.InFormatEntry
-	nil,                      // 72: winnow.v1.Transform.OutFormatEntry
-	nil,                      // 73: winnow.v1.Write.PropertiesEntry
-	nil,                      // 74: winnow.v1.Write.HandlerPropertiesEntry
-	nil,                      // 75: winnow.v1.Stats.BadTextsEntry
-	nil,                      // 76: winnow.v1.Stats.FilesRuledOutEntry
-	nil,                      // 77: winnow.v1.Stray.FilesEntry
+	(Output_Kind)(0),             // 0: winnow.v1.Output.Kind
+	(TimeForm_Clock)(0),          // 1: winnow.v1.TimeForm.Clock
+	(ScanColumn_Source)(0),       // 2: winnow.v1.ScanColumn.Source
+	(Aggregate_Phase)(0),         // 3: winnow.v1.Aggregate.Phase
+	(Join_Kind)(0),               // 4: winnow.v1.Join.Kind
+	(Window_Ranking)(0),          // 5: winnow.v1.Window.Ranking
+	(RowPattern_Output)(0),       // 6: winnow.v1.RowPattern.Output
+	(RowPattern_Skip)(0),         // 7: winnow.v1.RowPattern.Skip
+	(PatternTerm_Kind)(0),        // 8: winnow.v1.PatternTerm.Kind
+	(MatchValue_Column)(0),       // 9: winnow.v1.MatchValue.Column
+	(Frame_Unit)(0),              // 10: winnow.v1.Frame.Unit
+	(Frame_Exclude)(0),           // 11: winnow.v1.Frame.Exclude
+	(Frame_Bound_Kind)(0),        // 12: winnow.v1.Frame.Bound.Kind
+	(*Field)(nil),                // 13: winnow.v1.Field
+	(*Expr)(nil),                 // 14: winnow.v1.Expr
+	(*Literal)(nil),              // 15: winnow.v1.Literal
+	(*Call)(nil),                 // 16: winnow.v1.Call
+	(*Lambda)(nil),               // 17: winnow.v1.Lambda
+	(*Case)(nil),                 // 18: winnow.v1.Case
+	(*When)(nil),                 // 19: winnow.v1.When
+	(*Session)(nil),              // 20: winnow.v1.Session
+	(*Plan)(nil),                 // 21: winnow.v1.Plan
+	(*Stage)(nil),                // 22: winnow.v1.Stage
+	(*Output)(nil),               // 23: winnow.v1.Output
+	(*ScanSource)(nil),           // 24: winnow.v1.ScanSource
+	(*PartitionDir)(nil),         // 25: winnow.v1.PartitionDir
+	(*TimeRange)(nil),            // 26: winnow.v1.TimeRange
+	(*TimeColumn)(nil),           // 27: winnow.v1.TimeColumn
+	(*TimeForm)(nil),             // 28: winnow.v1.TimeForm
+	(*PartitionValue)(nil),       // 29: winnow.v1.PartitionValue
+	(*Split)(nil),                // 30: winnow.v1.Split
+	(*Caching)(nil),              // 31: winnow.v1.Caching
+	(*WantedSummary)(nil),        // 32: winnow.v1.WantedSummary
+	(*FileSummary)(nil),          // 33: winnow.v1.FileSummary
+	(*FileRange)(nil),            // 34: winnow.v1.FileRange
+	(*Excerpt)(nil),              // 35: winnow.v1.Excerpt
+	(*Task)(nil),                 // 36: winnow.v1.Task
+	(*Node)(nil),                 // 37: winnow.v1.Node
+	(*Scan)(nil),                 // 38: winnow.v1.Scan
+	(*ScanColumn)(nil),           // 39: winnow.v1.ScanColumn
+	(*HandlerScan)(nil),          // 40: winnow.v1.HandlerScan
+	(*Values)(nil),               // 41: winnow.v1.Values
+	(*Row)(nil),                  // 42: winnow.v1.Row
+	(*Filter)(nil),               // 43: winnow.v1.Filter
+	(*Project)(nil),              // 44: winnow.v1.Project
+	(*Aggregate)(nil),            // 45: winnow.v1.Aggregate
+	(*AggCall)(nil),              // 46: winnow.v1.AggCall
+	(*GroupingSets)(nil),         // 47: winnow.v1.GroupingSets
+	(*Join)(nil),                 // 48: winnow.v1.Join
+	(*SortKey)(nil),              // 49: winnow.v1.SortKey
+	(*Sort)(nil),                 // 50: winnow.v1.Sort
+	(*Limit)(nil),                // 51: winnow.v1.Limit
+	(*Window)(nil),               // 52: winnow.v1.Window
+	(*RowPattern)(nil),           // 53: winnow.v1.RowPattern
+	(*PatternTerm)(nil),          // 54: winnow.v1.PatternTerm
+	(*MatchValue)(nil),           // 55: winnow.v1.MatchValue
+	(*WindowCall)(nil),           // 56: winnow.v1.WindowCall
+	(*Frame)(nil),                // 57: winnow.v1.Frame
+	(*Union)(nil),                // 58: winnow.v1.Union
+	(*SetOp)(nil),                // 59: winnow.v1.SetOp
+	(*EnforceSingleRow)(nil),     // 60: winnow.v1.EnforceSingleRow
+	(*Generate)(nil),             // 61: winnow.v1.Generate
+	(*Sample)(nil),               // 62: winnow.v1.Sample
+	(*Transform)(nil),            // 63: winnow.v1.Transform
+	(*Exchange)(nil),             // 64: winnow.v1.Exchange
+	(*Write)(nil),                // 65: winnow.v1.Write
+	(*Run)(nil),                  // 66: winnow.v1.Run
+	(*Stats)(nil),                // 67: winnow.v1.Stats
+	(*Header)(nil),               // 68: winnow.v1.Header
+	(*Warning)(nil),              // 69: winnow.v1.Warning
+	(*Stray)(nil),                // 70: winnow.v1.Stray
+	(*BadValues)(nil),            // 71: winnow.v1.BadValues
+	(*NodeStats)(nil),            // 72: winnow.v1.NodeStats
+	nil,                          // 73: winnow.v1.Session.SettingsEntry
+	nil,                          // 74: winnow.v1.Scan.PropertiesEntry
+	nil,                          // 75: winnow.v1.HandlerScan.PropertiesEntry
+	(*GroupingSets_Set)(nil),     // 76: winnow.v1.GroupingSets.Set
+	(*RowPattern_Variable)(nil),  // 77: winnow.v1.RowPattern.Variable
+	(*RowPattern_Condition)(nil), // 78: winnow.v1.RowPattern.Condition
+	(*Frame_Bound)(nil),          // 79: winnow.v1.Frame.Bound
+	nil,                          // 80: winnow.v1.Transform.InFormatEntry
+	nil,                          // 81: winnow.v1.Transform.OutFormatEntry
+	nil,                          // 82: winnow.v1.Write.PropertiesEntry
+	nil,                          // 83: winnow.v1.Write.HandlerPropertiesEntry
+	nil,                          // 84: winnow.v1.Stats.BadTextsEntry
+	nil,                          // 85: winnow.v1.Stats.FilesRuledOutEntry
+	nil,                          // 86: winnow.v1.Stray.FilesEntry
 }
 var file_plan_proto_depIdxs = []int32{
-	11,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
-	12,  // 1: winnow.v1.Expr.call:type_name -> winnow.v1.Call
-	14,  // 2: winnow.v1.Expr.case:type_name -> winnow.v1.Case
-	10,  // 3: winnow.v1.Call.args:type_name -> winnow.v1.Expr
-	13,  // 4: winnow.v1.Call.lambdas:type_name -> winnow.v1.Lambda
-	9,   // 5: winnow.v1.Lambda.params:type_name -> winnow.v1.Field
-	10,  // 6: winnow.v1.Lambda.body:type_name -> winnow.v1.Expr
-	15,  // 7: winnow.v1.Case.whens:type_name -> winnow.v1.When
-	10,  // 8: winnow.v1.Case.else:type_name -> winnow.v1.Expr
-	10,  // 9: winnow.v1.When.cond:type_name -> winnow.v1.Expr
-	10,  // 10: winnow.v1.When.then:type_name -> winnow.v1.Expr
-	66,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
-	18,  // 12: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
-	16,  // 13: winnow.v1.Plan.session:type_name -> winnow.v1.Session
-	33,  // 14: winnow.v1.Stage.root:type_name -> winnow.v1.Node
-	9,   // 15: winnow.v1.Stage.schema:type_name -> winnow.v1.Field
-	19,  // 16: winnow.v1.Stage.output:type_name -> winnow.v1.Output
-	20,  // 17: winnow.v1.Stage.scans:type_name -> winnow.v1.ScanSource
+	15,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
+	16,  // 1: winnow.v1.Expr.call:type_name -> winnow.v1.Call
+	18,  // 2: winnow.v1.Expr.case:type_name -> winnow.v1.Case
+	14,  // 3: winnow.v1.Call.args:type_name -> winnow.v1.Expr
+	17,  // 4: winnow.v1.Call.lambdas:type_name -> winnow.v1.Lambda
+	13,  // 5: winnow.v1.Lambda.params:type_name -> winnow.v1.Field
+	14,  // 6: winnow.v1.Lambda.body:type_name -> winnow.v1.Expr
+	19,  // 7: winnow.v1.Case.whens:type_name -> winnow.v1.When
+	14,  // 8: winnow.v1.Case.else:type_name -> winnow.v1.Expr
+	14,  // 9: winnow.v1.When.cond:type_name -> winnow.v1.Expr
+	14,  // 10: winnow.v1.When.then:type_name -> winnow.v1.Expr
+	73,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
+	22,  // 12: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
+	20,  // 13: winnow.v1.Plan.session:type_name -> winnow.v1.Session
+	37,  // 14: winnow.v1.Stage.root:type_name -> winnow.v1.Node
+	13,  // 15: winnow.v1.Stage.schema:type_name -> winnow.v1.Field
+	23,  // 16: winnow.v1.Stage.output:type_name -> winnow.v1.Output
+	24,  // 17: winnow.v1.Stage.scans:type_name -> winnow.v1.ScanSource
 	0,   // 18: winnow.v1.Output.kind:type_name -> winnow.v1.Output.Kind
-	10,  // 19: winnow.v1.Output.keys:type_name -> winnow.v1.Expr
-	21,  // 20: winnow.v1.ScanSource.partitions:type_name -> winnow.v1.PartitionDir
-	25,  // 21: winnow.v1.PartitionDir.values:type_name -> winnow.v1.PartitionValue
-	22,  // 22: winnow.v1.PartitionDir.time:type_name -> winnow.v1.TimeRange
-	24,  // 23: winnow.v1.TimeColumn.forms:type_name -> winnow.v1.TimeForm
+	14,  // 19: winnow.v1.Output.keys:type_name -> winnow.v1.Expr
+	25,  // 20: winnow.v1.ScanSource.partitions:type_name -> winnow.v1.PartitionDir
+	29,  // 21: winnow.v1.PartitionDir.values:type_name -> winnow.v1.PartitionValue
+	26,  // 22: winnow.v1.PartitionDir.time:type_name -> winnow.v1.TimeRange
+	28,  // 23: winnow.v1.TimeColumn.forms:type_name -> winnow.v1.TimeForm
 	1,   // 24: winnow.v1.TimeForm.clock:type_name -> winnow.v1.TimeForm.Clock
-	30,  // 25: winnow.v1.Split.files:type_name -> winnow.v1.FileRange
-	27,  // 26: winnow.v1.Split.caching:type_name -> winnow.v1.Caching
-	28,  // 27: winnow.v1.Caching.summaries:type_name -> winnow.v1.WantedSummary
-	28,  // 28: winnow.v1.FileSummary.of:type_name -> winnow.v1.WantedSummary
-	62,  // 29: winnow.v1.FileSummary.flaws:type_name -> winnow.v1.Warning
-	61,  // 30: winnow.v1.FileSummary.header:type_name -> winnow.v1.Header
-	25,  // 31: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
-	22,  // 32: winnow.v1.FileRange.time:type_name -> winnow.v1.TimeRange
-	31,  // 33: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
-	18,  // 34: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
-	26,  // 35: winnow.v1.Task.splits:type_name -> winnow.v1.Split
-	16,  // 36: winnow.v1.Task.session:type_name -> winnow.v1.Session
-	33,  // 37: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
-	9,   // 38: winnow.v1.Node.schema:type_name -> winnow.v1.Field
-	34,  // 39: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
-	37,  // 40: winnow.v1.Node.values:type_name -> winnow.v1.Values
-	39,  // 41: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
-	40,  // 42: winnow.v1.Node.project:type_name -> winnow.v1.Project
-	41,  // 43: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
-	44,  // 44: winnow.v1.Node.join:type_name -> winnow.v1.Join
-	46,  // 45: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
-	47,  // 46: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
-	48,  // 47: winnow.v1.Node.window:type_name -> winnow.v1.Window
-	51,  // 48: winnow.v1.Node.union:type_name -> winnow.v1.Union
-	54,  // 49: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
-	56,  // 50: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
-	57,  // 51: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
-	58,  // 52: winnow.v1.Node.write:type_name -> winnow.v1.Write
-	43,  // 53: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
-	36,  // 54: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
-	52,  // 55: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
-	53,  // 56: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
-	55,  // 57: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
-	67,  // 58: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
-	9,   // 59: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
-	9,   // 60: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
-	35,  // 61: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
-	10,  // 62: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
-	23,  // 63: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
+	34,  // 25: winnow.v1.Split.files:type_name -> winnow.v1.FileRange
+	31,  // 26: winnow.v1.Split.caching:type_name -> winnow.v1.Caching
+	32,  // 27: winnow.v1.Caching.summaries:type_name -> winnow.v1.WantedSummary
+	32,  // 28: winnow.v1.FileSummary.of:type_name -> winnow.v1.WantedSummary
+	69,  // 29: winnow.v1.FileSummary.flaws:type_name -> winnow.v1.Warning
+	68,  // 30: winnow.v1.FileSummary.header:type_name -> winnow.v1.Header
+	29,  // 31: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
+	26,  // 32: winnow.v1.FileRange.time:type_name -> winnow.v1.TimeRange
+	35,  // 33: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
+	22,  // 34: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
+	30,  // 35: winnow.v1.Task.splits:type_name -> winnow.v1.Split
+	20,  // 36: winnow.v1.Task.session:type_name -> winnow.v1.Session
+	37,  // 37: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
+	13,  // 38: winnow.v1.Node.schema:type_name -> winnow.v1.Field
+	38,  // 39: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
+	41,  // 40: winnow.v1.Node.values:type_name -> winnow.v1.Values
+	43,  // 41: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
+	44,  // 42: winnow.v1.Node.project:type_name -> winnow.v1.Project
+	45,  // 43: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
+	48,  // 44: winnow.v1.Node.join:type_name -> winnow.v1.Join
+	50,  // 45: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
+	51,  // 46: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
+	52,  // 47: winnow.v1.Node.window:type_name -> winnow.v1.Window
+	58,  // 48: winnow.v1.Node.union:type_name -> winnow.v1.Union
+	61,  // 49: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
+	63,  // 50: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
+	64,  // 51: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
+	65,  // 52: winnow.v1.Node.write:type_name -> winnow.v1.Write
+	47,  // 53: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
+	40,  // 54: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
+	59,  // 55: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
+	60,  // 56: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
+	62,  // 57: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
+	74,  // 58: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
+	13,  // 59: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
+	13,  // 60: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
+	39,  // 61: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
+	14,  // 62: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
+	27,  // 63: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
 	2,   // 64: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
-	68,  // 65: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
-	38,  // 66: winnow.v1.Values.rows:type_name -> winnow.v1.Row
-	10,  // 67: winnow.v1.Row.values:type_name -> winnow.v1.Expr
-	10,  // 68: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
-	10,  // 69: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
+	75,  // 65: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
+	42,  // 66: winnow.v1.Values.rows:type_name -> winnow.v1.Row
+	14,  // 67: winnow.v1.Row.values:type_name -> winnow.v1.Expr
+	14,  // 68: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
+	14,  // 69: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
 	3,   // 70: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
-	10,  // 71: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
-	42,  // 72: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
-	10,  // 73: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
-	10,  // 74: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
-	10,  // 75: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
-	10,  // 76: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
-	69,  // 77: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
-	41,  // 78: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
+	14,  // 71: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
+	46,  // 72: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
+	14,  // 73: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
+	14,  // 74: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
+	14,  // 75: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
+	14,  // 76: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
+	76,  // 77: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
+	45,  // 78: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
 	4,   // 79: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
-	10,  // 80: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
-	10,  // 81: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
-	10,  // 82: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
-	10,  // 83: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
-	45,  // 84: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
-	10,  // 85: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
-	45,  // 86: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
-	49,  // 87: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
+	14,  // 80: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
+	14,  // 81: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
+	14,  // 82: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
+	14,  // 83: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
+	49,  // 84: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
+	14,  // 85: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
+	49,  // 86: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
+	56,  // 87: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
 	5,   // 88: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
-	10,  // 89: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
-	50,  // 90: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
-	10,  // 91: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
-	6,   // 92: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
-	70,  // 93: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
-	70,  // 94: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
-	7,   // 95: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
-	10,  // 96: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
-	10,  // 97: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
-	10,  // 98: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
-	71,  // 99: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
-	72,  // 100: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
-	45,  // 101: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
-	73,  // 102: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
-	9,   // 103: winnow.v1.Write.columns:type_name -> winnow.v1.Field
-	74,  // 104: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
-	59,  // 105: winnow.v1.Write.run:type_name -> winnow.v1.Run
-	64,  // 106: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
-	65,  // 107: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
-	75,  // 108: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
-	29,  // 109: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
-	63,  // 110: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
-	76,  // 111: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
-	62,  // 112: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
-	61,  // 113: winnow.v1.Stats.headers:type_name -> winnow.v1.Header
-	77,  // 114: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
-	8,   // 115: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	10,  // 116: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	22,  // 117: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
-	118, // [118:118] is the sub-list for method output_type
-	118, // [118:118] is the sub-list for method input_type
-	118, // [118:118] is the sub-list for extension type_name
-	118, // [118:118] is the sub-list for extension extendee
-	0,   // [0:118] is the sub-list for field type_name
+	53,  // 89: winnow.v1.Window.pattern:type_name -> winnow.v1.RowPattern
+	54,  // 90: winnow.v1.RowPattern.pattern:type_name -> winnow.v1.PatternTerm
+	14,  // 91: winnow.v1.RowPattern.inputs:type_name -> winnow.v1.Expr
+	77,  // 92: winnow.v1.RowPattern.variables:type_name -> winnow.v1.RowPattern.Variable
+	55,  // 93: winnow.v1.RowPattern.measures:type_name -> winnow.v1.MatchValue
+	6,   // 94: winnow.v1.RowPattern.output:type_name -> winnow.v1.RowPattern.Output
+	7,   // 95: winnow.v1.RowPattern.skip:type_name -> winnow.v1.RowPattern.Skip
+	57,  // 96: winnow.v1.RowPattern.frame:type_name -> winnow.v1.Frame
+	8,   // 97: winnow.v1.PatternTerm.kind:type_name -> winnow.v1.PatternTerm.Kind
+	54,  // 98: winnow.v1.PatternTerm.terms:type_name -> winnow.v1.PatternTerm
+	56,  // 99: winnow.v1.MatchValue.call:type_name -> winnow.v1.WindowCall
+	14,  // 100: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
+	57,  // 101: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
+	14,  // 102: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
+	10,  // 103: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
+	79,  // 104: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
+	79,  // 105: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
+	11,  // 106: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
+	14,  // 107: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
+	14,  // 108: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
+	14,  // 109: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
+	80,  // 110: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
+	81,  // 111: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
+	49,  // 112: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
+	82,  // 113: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
+	13,  // 114: winnow.v1.Write.columns:type_name -> winnow.v1.Field
+	83,  // 115: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
+	66,  // 116: winnow.v1.Write.run:type_name -> winnow.v1.Run
+	71,  // 117: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
+	72,  // 118: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
+	84,  // 119: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
+	33,  // 120: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
+	70,  // 121: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
+	85,  // 122: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
+	69,  // 123: winnow.v1.Stats.coded_warnings:type_name -> winnow.v1.Warning
+	68,  // 124: winnow.v1.Stats.headers:type_name -> winnow.v1.Header
+	86,  // 125: winnow.v1.Stray.files:type_name -> winnow.v1.Stray.FilesEntry
+	78,  // 126: winnow.v1.RowPattern.Variable.whole:type_name -> winnow.v1.RowPattern.Condition
+	78,  // 127: winnow.v1.RowPattern.Variable.fixed:type_name -> winnow.v1.RowPattern.Condition
+	14,  // 128: winnow.v1.RowPattern.Condition.expr:type_name -> winnow.v1.Expr
+	55,  // 129: winnow.v1.RowPattern.Condition.operands:type_name -> winnow.v1.MatchValue
+	12,  // 130: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	14,  // 131: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	26,  // 132: winnow.v1.Stray.FilesEntry.value:type_name -> winnow.v1.TimeRange
+	133, // [133:133] is the sub-list for method output_type
+	133, // [133:133] is the sub-list for method input_type
+	133, // [133:133] is the sub-list for extension type_name
+	133, // [133:133] is the sub-list for extension extendee
+	0,   // [0:133] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -6229,8 +6952,8 @@ func file_plan_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
-			NumEnums:      9,
-			NumMessages:   69,
+			NumEnums:      13,
+			NumMessages:   74,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

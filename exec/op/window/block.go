@@ -28,6 +28,7 @@ type block struct {
 	chunk    *partitionChunk // nil: the partitions are whole
 	last     bool            // the chunk is the last of its partition
 	memory   op.Reservation  // of the call under way
+	given    *frameBounds    // if not nil, from and to count these frames instead of rows
 
 	values []values                   // per call
 	at     int32                      // the next row to return

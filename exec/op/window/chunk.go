@@ -41,7 +41,7 @@ func (p *partitionChunk) release() {
 
 // chunkable reports whether all calls can be computed chunk by chunk.
 func (w *window) chunkable() bool {
-	return !slices.ContainsFunc(w.calls, func(c *boundCall) bool { return c.needs.partition })
+	return !w.whole && !slices.ContainsFunc(w.calls, func(c *boundCall) bool { return c.needs.partition })
 }
 
 // startChunks prepares to compute the first partition of the block in chunks.

@@ -20,6 +20,9 @@ type frame [3]span
 
 // frame returns the frame of row i. [from, to) are its bounds before EXCLUDE.
 func (p *block) frame(c *boundCall, i, from, to int32) frame {
+	if p.given != nil {
+		return frame{{from, to}}
+	}
 	group := span{p.peers[i], p.ends[i]}
 	var f frame
 	switch c.frame.GetExclude() {
@@ -60,8 +63,14 @@ func defaultFrame() *winnowpb.Frame {
 	}
 }
 
+// frameBounds lists the frames [from[i], to[i]).
+type frameBounds struct{ from, to []int32 }
+
 // bounds returns the frame of each row as [from, to).
 func (p *block) bounds(f *winnowpb.Frame) (from, to []int32, err error) {
+	if p.given != nil {
+		return p.given.from, p.given.to, nil
+	}
 	if f == nil {
 		f = defaultFrame()
 	}

@@ -1,5 +1,6 @@
 // Package window computes window functions over partitions of sorted rows, or over partitions found by hash if the order does not matter. A
-// partition that does not fit in memory is computed in chunks if no function needs all of its rows at once.
+// partition that does not fit in memory is computed in chunks if no function needs all of its rows at once. The files match*.go
+// search partitions for row patterns.
 //
 // Read New first.
 package window
@@ -31,6 +32,7 @@ type window struct {
 	order  sorting.Keys
 	calls  []*boundCall
 	sorted *replay
+	whole  bool // partitions are never computed in chunks
 
 	block  []arrow.Record  // the next rows to compute
 	rows   int             // number of rows in block
@@ -59,7 +61,7 @@ type boundCall struct {
 	needs       frameNeeds
 }
 
-// New returns the operator of a Window node. If the node has no window function calls, the operator only filters for the top rows of each partition; see
+// New returns the operator of a Window node. If the node has neither calls nor a pattern, the operator only filters for the top rows of each partition; see
 // sorting.NewPrefilter.
 func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 	schema, err := op.SchemaOf(n.Schema)
@@ -98,12 +100,15 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 	if env.Plain {
 		first = vec.First{}
 	}
-	if len(pb.Calls) == 0 {
+	if len(pb.Calls) == 0 && pb.Pattern == nil {
 		return sorting.NewPrefilter(env, in, all, first), nil
 	}
 	rows := &replay{in: in}
 	if w.sorted = rows; len(all.Exprs) > 0 {
 		w.sorted = &replay{in: sorting.Open(env, rows, all, first)}
+	}
+	if pb.Pattern != nil {
+		return newRecognizer(w, pb.Pattern)
 	}
 	if w.needsNoOrder() {
 		return &unordered{w: w, rows: rows, memory: op.NewReservation(env.Budget)}, nil
@@ -164,7 +169,7 @@ func (w *window) Next(ctx context.Context) (arrow.Record, error) {
 				return nil, err
 			}
 		case p.at < p.to:
-			return w.nextBatch(p)
+			return w.nextBatch(&p.at, p.to, func(from, to int32) (arrow.Record, error) { return w.rowsOf(p, from, to) })
 		default:
 			w.current = nil
 			if err := w.finish(p); err != nil {
@@ -222,7 +227,7 @@ const streamBatches = 4
 
 // streams reports whether every call needs only a row's peers and a fixed number of rows around it.
 func (w *window) streams() bool {
-	return !slices.ContainsFunc(w.calls, func(c *boundCall) bool {
+	return !w.whole && !slices.ContainsFunc(w.calls, func(c *boundCall) bool {
 		return c.needs.partition || c.needs.partialState() || c.needs.count || c.needs.reach
 	})
 }
@@ -334,6 +339,10 @@ func (w *window) newBlock(ctx context.Context, rec arrow.Record, starts []int32)
 func (w *window) compute(ctx context.Context, n int) error {
 	rec, starts := w.takeRows(n)
 	p := w.newBlock(ctx, rec, starts)
+	if len(w.calls) == 0 {
+		w.current = p
+		return nil
+	}
 	err := p.findPeers(w.order)
 	if err == nil {
 		err = p.prepare(w.calls)
@@ -360,13 +369,16 @@ func (w *window) compute(ctx context.Context, n int) error {
 	return nil
 }
 
-// nextBatch returns the next rows of p with the values of all calls.
-func (w *window) nextBatch(p *block) (out arrow.Record, err error) {
+// rowRange returns the output rows [from, to).
+type rowRange func(from, to int32) (arrow.Record, error)
+
+// nextBatch returns as many of the rows from *at up to end as fit in a batch, and advances *at.
+func (w *window) nextBatch(at *int32, end int32, rows rowRange) (out arrow.Record, err error) {
 	for {
-		to := min(p.at+int32(w.batch.Rows), p.to)
-		n := int(to - p.at)
+		to := min(*at+int32(w.batch.Rows), end)
+		n := int(to - *at)
 		err := w.Env.Funcs.Quota.Within(n, func() (err error) {
-			out, err = w.rowsOf(p, p.at, to)
+			out, err = rows(*at, to)
 			return err
 		})
 		if w.batch.Shrink(int64(n), err) {
@@ -376,7 +388,7 @@ func (w *window) nextBatch(p *block) (out arrow.Record, err error) {
 			return nil, err
 		}
 		w.batch.Adapt(int64(n), 0, vec.Size(out))
-		p.at = to
+		*at = to
 		return out, nil
 	}
 }
