@@ -2,6 +2,7 @@ package funcs
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -12,17 +13,21 @@ import (
 // sqlJSON are the JSON functions of the SQL standard. The parser removes the keywords between their arguments. The first argument of json_object and
 // json_array says whether NULLs are left out.
 var sqlJSON = []Scalar{
-	{Name: "json_object", Bind: bindJSONMade("json_object", '{', '}')},
-	{Name: "json_array", Bind: bindJSONMade("json_array", '[', ']')},
+	{Name: "json_object", Bind: bindJSONMade("json_object", '{', '}', false)},
+	{Name: JSONUniqueObject, Bind: bindJSONMade("json_object", '{', '}', true)},
+	{Name: "json_array", Bind: bindJSONMade("json_array", '[', ']', false)},
 	{Name: "json_exists", Bind: bindJSONExists},
 	{Name: "json_value", Bind: bindPlainPath("json_value")},
 	{Name: "json_query", Bind: bindPlainPath("json_query")},
 	{Name: JSONByPath, Bind: bindJSONByPath},
 }
 
+// JSONUniqueObject is JSON_OBJECT(… WITH UNIQUE KEYS).
+const JSONUniqueObject = "json_unique_object"
+
 // bindJSONMade binds json_object, which takes alternating names and values, or json_array, which takes values. open and shut are the brackets that
-// enclose the result.
-func bindJSONMade(name string, open, shut byte) bindFunc {
+// enclose the result. If unique is set, a repeated name is an error.
+func bindJSONMade(name string, open, shut byte, unique bool) bindFunc {
 	object := open == '{'
 	return func(args []Arg) (Bound, error) {
 		if object && len(args)%2 == 0 {
@@ -47,13 +52,18 @@ func bindJSONMade(name string, open, shut byte) bindFunc {
 				texts[k].Array = out
 			}
 			absent := fixedTruth(args[0])
-			return textRows(c, datatype.String, nil, n, func(dst []byte, i int) ([]byte, bool) {
+			var keys [][]byte
+			return tryTextRows(c, datatype.String, nil, n, func(dst []byte, i int) ([]byte, bool, error) {
+				keys = keys[:0]
 				dst = append(dst, open)
 				step, first := 1, len(dst)
 				if object {
 					step = 2
 				}
 				for k := step; k < len(args); k += step {
+					if object && texts[k-1].Null(i) {
+						return dst, false, diag.Errorf(diag.BadValue, "a key of json_object is NULL")
+					}
 					null := texts[k].DataType().ID() == arrow.NULL || texts[k].Null(i)
 					if null && absent {
 						continue
@@ -62,7 +72,12 @@ func bindJSONMade(name string, open, shut byte) bindFunc {
 						dst = append(dst, ',')
 					}
 					if object {
-						dst = append(datatype.AppendJSONString(dst, string(bytesReader(texts[k-1])(i))), ':')
+						key := bytesReader(texts[k-1])(i)
+						if unique && slices.ContainsFunc(keys, func(other []byte) bool { return bytes.Equal(other, key) }) {
+							return dst, false, diag.Errorf(diag.BadValue, "json_object has the key %q twice", key)
+						}
+						keys = append(keys, key)
+						dst = append(datatype.AppendJSONString(dst, string(key)), ':')
 					}
 					if null {
 						dst = append(dst, "null"...)
@@ -70,7 +85,7 @@ func bindJSONMade(name string, open, shut byte) bindFunc {
 						dst = append(dst, bytesReader(texts[k])(i)...)
 					}
 				}
-				return append(dst, shut), true
+				return append(dst, shut), true, nil
 			})
 		}}, nil
 	}

@@ -69,22 +69,25 @@ type matchState struct {
 	mem     memory.Allocator
 	t       arrow.DataType
 	symbols []symbol
-	conds   [][]bool // per argument that is a condition, and row of the partition
+	conds   [][]int32 // per argument that is a condition, and row: for how many rows from there on it holds
 }
 
 // evalConds sets conds for a partition of n rows.
 func (s *matchState) evalConds(args []Vec, n int) {
-	conds := make([][]bool, len(args))
+	conds := make([][]int32, len(args))
 	for _, sym := range s.symbols {
 		if conds[sym.cond] != nil {
 			continue
 		}
 		v := args[sym.cond]
 		b, _ := v.Array.(*array.Boolean)
-		conds[sym.cond] = make([]bool, n)
-		for i := range n {
-			conds[sym.cond][i] = b != nil && !v.Null(i) && b.Value(v.At(i))
+		runs := make([]int32, n+1)
+		for i := n - 1; i >= 0; i-- {
+			if b != nil && !v.Null(i) && b.Value(v.At(i)) {
+				runs[i] = runs[i+1] + 1
+			}
 		}
+		conds[sym.cond] = runs
 	}
 	s.conds = conds
 }
@@ -129,9 +132,9 @@ func (s *matchState) match(i, n int) int {
 			}
 			continue
 		}
-		next := row
-		for next < n && cond[next] && (sym.many != 0 || next == row) {
-			next++
+		next := min(row+int(cond[row]), n)
+		if sym.many == 0 {
+			next = min(next, row+1)
 		}
 		switch {
 		case sym.many == '*':

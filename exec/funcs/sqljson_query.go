@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
@@ -37,7 +38,9 @@ type pathCall struct {
 	onEmpty, onError string
 	t                arrow.DataType
 	variables        []string
-	isJSON           []bool // for each variable, whether its text is JSON
+	isJSON           []bool   // for each variable, whether its text is JSON
+	constant         *sqlPath // nil: the path differs from row to row
+	cast             Kernel   // from a string to t
 }
 
 // pathOutcome identifies which clause decides the result of a row.
@@ -49,6 +52,14 @@ const (
 	pathEmpty
 	pathFailed
 )
+
+// jsonDocument is a string, or UTF-8 in a binary value.
+var jsonDocument = param{what: onlyText.what, cast: func(t arrow.DataType) arrow.DataType {
+	if datatype.Equal(t, datatype.Binary) {
+		return datatype.String
+	}
+	return onlyText.cast(t)
+}}
 
 // bindPlainPath binds JSON_VALUE or JSON_QUERY without clauses. A JSONReader can evaluate such a call together with other calls on the same document.
 func bindPlainPath(function string) bindFunc {
@@ -75,54 +86,98 @@ func bindPlainPath(function string) bindFunc {
 				return write(s, dst, items, fault)
 			},
 		}, nil
-	}, strict(function, "", datatype.String, nil, onlyText, onlyText)).Bind
+	}, strict(function, "", datatype.String, nil, jsonDocument, onlyText)).Bind
 }
 
 // bindJSONExists binds JSON_EXISTS without clauses.
 func bindJSONExists(args []Arg) (Bound, error) {
-	casts, err := takes("json_exists", args, []param{onlyText, onlyText})
+	casts, err := takes("json_exists", args, []param{jsonDocument, onlyText})
 	if err != nil {
 		return Bound{}, err
 	}
-	return (&pathCall{function: "json_exists", t: datatype.Bool}).bind(args, casts)
+	call := &pathCall{function: "json_exists", t: datatype.Bool}
+	return Bound{Casts: casts, Type: call.t, Kernel: call.kernel}, call.prepare(args)
 }
 
 func bindJSONByPath(args []Arg) (Bound, error) {
-	word := func(i int) string { s, _ := constText(args, i); return s }
-	call := &pathCall{function: word(ByPathFunction), shape: word(ByPathShape), onEmpty: word(ByPathOnEmpty), onError: word(ByPathOnError)}
-	if len(args) < ByPathPassing || (len(args)-ByPathPassing)%3 != 0 || isVoid(args[ByPathType].Type) {
-		return Bound{}, diag.Errorf(diag.Type, "%s cannot be called directly", JSONByPath).WithHint("write json_value, json_query or json_exists")
-	}
-	casts, err := takes(call.function, args[:2], []param{onlyBytes, onlyText})
+	call, casts, err := newPathCall(args)
 	if err != nil {
 		return Bound{}, err
 	}
+	return Bound{Casts: casts, Type: call.t, Kernel: call.kernel}, nil
+}
+
+// JSONProblem takes the arguments of JSONByPath followed by "empty" or "error", and returns whether the clause ON EMPTY
+// or ON ERROR applies.
+const JSONProblem = "json problem"
+
+var jsonProblems = []Scalar{{Name: JSONProblem, Bind: func(args []Arg) (Bound, error) {
+	last := max(0, len(args)-1)
+	problem, _ := constText(args, last)
+	call, casts, err := newPathCall(args[:last])
+	kernel := func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		out, outcomes, err := call.values(c, args, n)
+		if err != nil {
+			return nil, err
+		}
+		out.Release()
+		b := array.NewBooleanBuilder(c.Mem)
+		defer b.Release()
+		for _, outcome := range outcomes {
+			b.Append(problemNames[outcome] == problem)
+		}
+		return b.NewArray(), nil
+	}
+	return Bound{Casts: append(casts, nil), Type: datatype.Bool, Kernel: kernel}, err
+}}}
+
+var problemNames = [...]string{pathEmpty: "empty", pathFailed: "error"}
+
+// newPathCall binds the arguments of JSONByPath, and returns their casts too.
+func newPathCall(args []Arg) (*pathCall, []arrow.DataType, error) {
+	word := func(i int) string { s, _ := constText(args, i); return s }
+	call := &pathCall{function: word(ByPathFunction), shape: word(ByPathShape), onEmpty: word(ByPathOnEmpty), onError: word(ByPathOnError)}
+	if len(args) < ByPathPassing || (len(args)-ByPathPassing)%3 != 0 || isVoid(args[ByPathType].Type) {
+		return nil, nil, diag.Errorf(diag.Type, "%s cannot be called directly", JSONByPath).WithHint("write json_value, json_query or json_exists")
+	}
+	casts, err := takes(call.function, args[:2], []param{onlyBytes, onlyText})
+	if err != nil {
+		return nil, nil, err
+	}
 	call.t = args[ByPathType].Type
 	if datatype.IsNested(call.t) || call.function == "json_query" && onlyBytes.cast(call.t) == nil && !isJSON(call.t) {
-		return Bound{}, diag.Errorf(diag.Type, "%s cannot return %s", call.function, athenaName(call.t)).
+		return nil, nil, diag.Errorf(diag.Type, "%s cannot return %s", call.function, athenaName(call.t)).
 			WithHint("write CAST(json_parse(json_query(j, path)) AS %s)", athenaName(call.t))
 	}
 	casts = append(casts, make([]arrow.DataType, len(args)-2)...)
 	casts[ByPathEmptyDefault], casts[ByPathErrorDefault] = call.t, call.t
-	for k := ByPathPassing; k < len(args); k += 3 {
-		t, json := args[k+2].Type, word(k+1) == "json"
-		if json || isVoid(t) {
-			if casts[k+2] = onlyBytes.cast(t); casts[k+2] == nil {
-				return Bound{}, diag.Errorf(diag.Type, "FORMAT JSON takes a string, not %s", athenaName(t)).WithHint("leave out FORMAT JSON")
-			}
-		}
-		call.variables, call.isJSON = append(call.variables, word(k)), append(call.isJSON, json || isJSON(t))
+	if err := call.bindPassing(args[ByPathPassing:], casts[ByPathPassing:]); err != nil {
+		return nil, nil, err
 	}
-	return call.bind(args, casts)
+	return call, casts, call.prepare(args)
 }
 
-// bind returns the Bound for the call. Its kernel writes the result of each row as a string, casts the strings to the result type, and fills in the
-// DEFAULT values of ON EMPTY and ON ERROR.
-func (p *pathCall) bind(args []Arg, casts []arrow.DataType) (_ Bound, err error) {
-	var constant *sqlPath
+// bindPassing declares the variables in args, and sets their casts.
+func (p *pathCall) bindPassing(args []Arg, casts []arrow.DataType) error {
+	for k := 0; k < len(args); k += 3 {
+		name, _ := constText(args, k)
+		format, _ := constText(args, k+1)
+		t, json := args[k+2].Type, format == "json"
+		if json || isVoid(t) {
+			if casts[k+2] = onlyBytes.cast(t); casts[k+2] == nil {
+				return diag.Errorf(diag.Type, "FORMAT JSON takes a string, not %s", athenaName(t)).WithHint("leave out FORMAT JSON")
+			}
+		}
+		p.variables, p.isJSON = append(p.variables, name), append(p.isJSON, json || isJSON(t))
+	}
+	return nil
+}
+
+// prepare sets p.constant and p.cast.
+func (p *pathCall) prepare(args []Arg) (err error) {
 	if text, ok := constText(args, ByPathPath); ok {
-		if constant, err = parseSQLPath(text, p.variables); err != nil {
-			return Bound{}, err
+		if p.constant, err = parseSQLPath(text, p.variables); err != nil {
+			return err
 		}
 	}
 	cast := athenaCast(datatype.String, p.t)
@@ -130,58 +185,86 @@ func (p *pathCall) bind(args []Arg, casts []arrow.DataType) (_ Bound, err error)
 		cast = relabelKernel(p.t)
 	} else if cast == nil {
 		if cast, err = CastKernel(datatype.String, p.t); err != nil {
-			return Bound{}, err
+			return err
 		}
 	}
 	if p.onError != "error" {
 		cast = Guarded(p.t, cast)
 	}
-	return Bound{Casts: casts, Type: p.t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		outcomes := make([]pathOutcome, n)
-		texts, err := p.texts(c, args, constant, outcomes)
-		if err != nil {
-			return nil, err
-		}
-		defer texts.Release()
-		out, err := cast(c, []Vec{{Array: texts}}, n)
-		if err != nil || p.onEmpty != "default" && p.onError != "default" {
-			return out, err
-		}
-		defer out.Release()
-		empty, failed := args[ByPathEmptyDefault], args[ByPathErrorDefault]
-		refs := make([]vec.Ref, n)
-		for i, outcome := range outcomes {
-			switch refs[i].Row = int32(i); {
-			case outcome == pathEmpty:
-				refs[i] = vec.Ref{Batch: 1, Row: int32(empty.At(i))}
-			case outcome == pathFailed, texts.IsValid(i) && out.IsNull(i):
-				refs[i] = vec.Ref{Batch: 2, Row: int32(failed.At(i))}
-			}
-		}
-		return vec.Interleave(c.Mem, p.t, []arrow.Array{out, empty.Array, failed.Array}, refs), nil
-	}}, nil
+	p.cast = cast
+	return nil
 }
 
-// texts returns the results as strings and sets their outcomes. path is nil if it differs from row to row.
-func (p *pathCall) texts(c *Ctx, args []Vec, path *sqlPath, outcomes []pathOutcome) (arrow.Array, error) {
-	values := make([]Vec, len(p.variables))
-	for k := range values {
-		if values[k] = args[ByPathPassing+3*k+2]; p.isJSON[k] {
-			continue
-		}
-		out, err := toJSON(datatype.JSON)(c, []Vec{{Array: values[k].Array}}, values[k].Len())
-		if err != nil {
-			return nil, err
-		}
-		defer out.Release()
-		values[k].Array = out
+func (p *pathCall) hasDefault() bool { return p.onEmpty == "default" || p.onError == "default" }
+
+// kernel returns the values of the call, with the DEFAULT values of ON EMPTY and ON ERROR filled in.
+func (p *pathCall) kernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+	out, outcomes, err := p.values(c, args, n)
+	if err != nil || !p.hasDefault() {
+		return out, err
 	}
-	views := make([]byteView, len(values))
-	for k, v := range values {
-		views[k] = bytesOf(v)
+	defer out.Release()
+	empty, failed := args[ByPathEmptyDefault], args[ByPathErrorDefault]
+	refs := make([]vec.Ref, n)
+	for i, outcome := range outcomes {
+		switch refs[i].Row = int32(i); outcome {
+		case pathEmpty:
+			refs[i] = vec.Ref{Batch: 1, Row: int32(empty.At(i))}
+		case pathFailed:
+			refs[i] = vec.Ref{Batch: 2, Row: int32(failed.At(i))}
+		}
 	}
+	return vec.Interleave(c.Mem, p.t, []arrow.Array{out, empty.Array, failed.Array}, refs), nil
+}
+
+// values writes the result of each row as a string, and casts the strings to the result type. It leaves NULL in the
+// place of a DEFAULT.
+func (p *pathCall) values(c *Ctx, args []Vec, n int) (arrow.Array, []pathOutcome, error) {
+	outcomes := make([]pathOutcome, n)
+	texts, err := p.texts(c, args, outcomes)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer texts.Release()
+	out, err := p.cast(c, []Vec{{Array: texts}}, n)
+	if err != nil || !p.hasDefault() {
+		return out, outcomes, err
+	}
+	for i := range outcomes {
+		if texts.IsValid(i) && out.IsNull(i) {
+			outcomes[i] = pathFailed
+		}
+	}
+	return out, outcomes, nil
+}
+
+// passed returns the values of the variables in args as JSON. The caller calls release, also after an error.
+func (p *pathCall) passed(c *Ctx, args []Vec) (views []byteView, release func(), err error) {
+	var made []arrow.Array
+	release = func() { vec.ReleaseAll(made) }
+	for k := range p.variables {
+		v := args[3*k+2]
+		if !p.isJSON[k] {
+			if v.Array, err = toJSON(datatype.JSON)(c, []Vec{{Array: v.Array}}, v.Len()); err != nil {
+				return nil, release, err
+			}
+			made = append(made, v.Array)
+		}
+		views = append(views, bytesOf(v))
+	}
+	return views, release, nil
+}
+
+// texts returns the results as strings and sets their outcomes.
+func (p *pathCall) texts(c *Ctx, args []Vec, outcomes []pathOutcome) (arrow.Array, error) {
+	views, release, err := p.passed(c, args[min(ByPathPassing, len(args)):])
+	defer release()
+	if err != nil {
+		return nil, err
+	}
+	path := p.constant
 	docs, paths, constant, last := bytesOf(args[ByPathDocument]), bytesOf(args[ByPathPath]), path != nil, ""
-	s := jsonScratch{path: pathRun{variables: make([][]byte, len(values))}}
+	s := jsonScratch{path: pathRun{variables: make([][]byte, len(views))}}
 	return tryTextRows(c, datatype.String, args[:2], len(outcomes), func(dst []byte, i int) (_ []byte, _ bool, err error) {
 		if text := paths.at(i); !constant && (path == nil || string(text) != last) {
 			last = string(text)

@@ -28,7 +28,7 @@ var textCodes = []Scalar{
 	strict("base64 to_base64", "base64(x): encodes a string or binary in base64; base64('abc') is 'YWJj'", datatype.String,
 		mapText(datatype.String, func(dst, v []byte) []byte { return base64.StdEncoding.AppendEncode(dst, v) }), textOrBinary),
 	strict("unbase64 from_base64", "unbase64(s): decodes base64 to binary, ignoring invalid characters; string(unbase64('YWJj')) is 'abc'", datatype.Binary, mapText(datatype.Binary, appendUnbase64), anyText),
-	strict("encode", "encode(s, charset): s as bytes in US-ASCII, ISO-8859-1, UTF-8, UTF-16, UTF-16BE or UTF-16LE; hex(encode('é', 'ISO-8859-1')) is 'E9'", datatype.Binary, encodeKernel, anyText, onlyText),
+	strict("encode", "encode(s, charset): s as bytes in US-ASCII, ISO-8859-1, UTF-8, UTF-16, UTF-16BE, UTF-16LE or UTF-32LE; hex(encode('é', 'ISO-8859-1')) is 'E9'", datatype.Binary, encodeKernel, anyText, onlyText),
 	strict("decode", "decode(bytes, charset): decodes bytes in the given charset to a string; decode(encode('é', 'UTF-16'), 'UTF-16') is 'é'", datatype.String, decodeKernel, textOrBinary, onlyText),
 	strict("levenshtein levenshtein_distance", "levenshtein(a, b): the edit distance: the number of insertions, deletions and substitutions that turn a into b; levenshtein('kitten', 'sitting') is 3", datatype.Int, levenshteinKernel, anyText, anyText),
 	strict("soundex", "soundex(s): the Soundex code of an English word; soundex('Miller') is 'M460'", datatype.String, tryText(datatype.String, appendSoundex), anyText),
@@ -78,6 +78,7 @@ const (
 	utf16Set
 	utf16BE
 	utf16LE
+	utf32LE
 )
 
 func charsetOf(name string) (charset, error) {
@@ -94,8 +95,10 @@ func charsetOf(name string) (charset, error) {
 		return utf16BE, nil
 	case "UTF-16LE":
 		return utf16LE, nil
+	case "UTF-32LE":
+		return utf32LE, nil
 	}
-	return 0, diag.Errorf(diag.BadValue, "unknown charset %q", name).WithHint("use US-ASCII, ISO-8859-1, UTF-8, UTF-16, UTF-16BE or UTF-16LE")
+	return 0, diag.Errorf(diag.BadValue, "unknown charset %q", name).WithHint("use US-ASCII, ISO-8859-1, UTF-8, UTF-16, UTF-16BE, UTF-16LE or UTF-32LE")
 }
 
 // encodeKernel computes encode. It returns NULL for a string with characters that the charset cannot represent.
@@ -117,6 +120,11 @@ func encodeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 					return dst, false, nil
 				}
 				dst = append(dst, byte(r))
+			}
+			return dst, true, nil
+		case utf32LE:
+			for _, r := range string(v) {
+				dst = binary.LittleEndian.AppendUint32(dst, uint32(r))
 			}
 			return dst, true, nil
 		case utf16Set:
@@ -141,6 +149,11 @@ func decodeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		}
 		v := s.at(i)
 		switch set {
+		case utf32LE:
+			for ; len(v) >= 4 && utf8.ValidRune(rune(binary.LittleEndian.Uint32(v))); v = v[4:] {
+				dst = utf8.AppendRune(dst, rune(binary.LittleEndian.Uint32(v)))
+			}
+			return dst, len(v) == 0, nil
 		case utf8Set:
 			return append(dst, v...), utf8.Valid(v), nil
 		case asciiSet:

@@ -44,6 +44,7 @@ func hiveFamilies() []family[Scalar] {
 		{"Other languages", userCode},
 		{"Session", sessionInfo},
 		{internal, lets},
+		{internal, jsonProblems},
 		{internal, slices.Concat(subqueryChecks, partOrders, computedIntervals, regexGroups, sortElements, parseJSONAs, jsonMembers, eventTimes)},
 		{internal, slices.Concat(serverSettings, assignments, writtenValues)},
 	}
@@ -65,7 +66,7 @@ func windowFamilies() []family[Window] {
 }
 
 func tableFamilies() []family[Table] {
-	return []family[Table]{{"Table functions", tableFunctions}, {internal, zipElements}}
+	return []family[Table]{{"Table functions", tableFunctions}, {internal, zipElements}, {internal, jsonTables}}
 }
 
 var (

@@ -115,6 +115,9 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c, ok := call.(*expr.Call); ok && p.b.usualName(name) == funcs.JSONByPath {
+		return p.b.guardDefaults(c)
+	}
 	return p.b.widePart(call)
 }
 

@@ -267,7 +267,11 @@ func (b *binder) inlineLateral(left, right relation, j *ast.Join, c fromCtx) (re
 	if len(j.Using) > 0 || j.Kind != ast.CrossJoin && j.Kind != ast.InnerJoin && (j.Kind != ast.LeftJoin || !all) {
 		return relation{}, false, nil
 	}
-	n, ok := decorrelate.Inline(right.node, left.node, j.Kind == ast.LeftJoin)
+	keepsRows := j.Kind == ast.LeftJoin
+	if outer := outerJSONTable(right.node); outer != nil && keepsRows {
+		right.node, keepsRows = outer, false
+	}
+	n, ok := decorrelate.Inline(right.node, left.node, keepsRows)
 	if !ok {
 		return relation{}, false, nil
 	}

@@ -20,6 +20,10 @@ func trinoCall(c *expr.Call) how {
 	switch c.Name {
 	case "athena:" + funcs.JSONByPath:
 		return trinoJSONByPath(c)
+	case funcs.JSONProblem: // it guards a DEFAULT, which the engine evaluates when it sees fit
+		return how{text: "true"}
+	case "athena:" + funcs.JSONUniqueObject: // the engine always refuses repeated keys
+		return trinoJSONMade(c, "json_object")
 	case "athena:" + funcs.JavaPattern:
 		return how{text: "$1"}
 	case "athena:json_object", "athena:json_array":

@@ -280,6 +280,8 @@ func (p *parser) tableAlone() ast.TableRef {
 		return &ast.SubqueryTable{Pos: p.from(start), Query: allOf(t, p.from(start)), Alias: alias, Columns: columns}
 	case p.at("table", "("):
 		return p.tableFunction(start, lateral)
+	case p.at("json_table", "("):
+		return p.jsonTable(start)
 	case p.at("generate_series", "("):
 		return p.series(start)
 	case lateral:
@@ -402,11 +404,6 @@ func (p *parser) notATable() {
 	if p.ahead(1).is("on") {
 		p.failAt(p.peek().span(), diag.Unsupported, "matchpath is the only supported partitioned table function").
 			WithHint("use window functions")
-		return
-	}
-	if p.toks[max(p.i-1, 0)].is("json_table") {
-		p.failAt(p.toks[p.i-1].span(), diag.Unsupported, "JSON_TABLE is not supported").
-			WithHint("in Athena's dialect write UNNEST(CAST(json_extract(j, '$.path') AS array(json))) AS t(item), and JSON_VALUE for the columns")
 		return
 	}
 	p.failAt(p.peek().span(), diag.Syntax, "a function is not allowed in FROM").

@@ -15,7 +15,8 @@ import (
 func (p *parser) jsonMade(t token) ast.Expr {
 	absent := t.text == "json_array"
 	var args []ast.Expr
-	var typ *ast.Type
+	var output jsonOutput
+	function := t.text
 	for more := !p.at(")") && !p.at("returning"); more && p.err == nil; more = p.accept(",") {
 		if t.text == "json_object" {
 			if p.at("key") && !p.ahead(1).is("value") && !p.ahead(1).is(":") {
@@ -39,8 +40,10 @@ func (p *parser) jsonMade(t token) ast.Expr {
 		case p.accept("null", "on", "null"):
 			absent = false
 		case p.accept("returning"):
-			typ = p.typ()
-			p.formatJSON()
+			output = p.jsonOutput()
+		case t.text == "json_object" && p.accept("with", "unique"):
+			p.accept("keys")
+			function = "json_unique_object"
 		case p.accept("without", "unique"):
 			p.accept("keys")
 		default:
@@ -48,53 +51,111 @@ func (p *parser) jsonMade(t token) ast.Expr {
 		}
 	}
 	p.expect(")")
-	e := p.plainCall(t, t.text, append([]ast.Expr{&ast.Literal{Pos: ast.Pos(t.span()), Kind: ast.LitBool, Text: strconv.FormatBool(absent)}}, args...)...)
-	if typ != nil {
-		e = &ast.Cast{Pos: p.from(t.start), X: e, Type: typ}
-	}
-	return e
+	e := p.plainCall(t, function, append([]ast.Expr{&ast.Literal{Pos: ast.Pos(t.span()), Kind: ast.LitBool, Text: strconv.FormatBool(absent)}}, args...)...)
+	return p.encoded(t, output.typed(t, e), output)
 }
 
 // jsonInput reads a value, and reports whether it is JSON text, that is, marked FORMAT JSON or produced by a call that returns JSON.
 func (p *parser) jsonInput() (e ast.Expr, isJSON bool) {
 	made := p.at("json_object", "(") || p.at("json_array", "(") || p.at("json_query", "(")
+	first := p.peek()
 	e = p.expr()
 	_, call := e.(*ast.Call)
-	return e, p.formatJSON() || made && call
+	isJSON, charset := p.formatJSON()
+	if charset != "" {
+		e = p.plainCall(first, "decode", e, wordAt(first, charset))
+	}
+	return e, isJSON || made && call
 }
 
-// formatJSON reads FORMAT JSON [ENCODING UTF8] if it is next.
-func (p *parser) formatJSON() bool {
-	if !p.accept("format", "json") {
-		return false
+// formatJSON reads FORMAT JSON [ENCODING …] if it is next. The charset is "" for UTF8.
+func (p *parser) formatJSON() (ok bool, charset string) {
+	ok = p.accept("format", "json")
+	switch {
+	case !ok, !p.accept("encoding"), p.accept("utf8"):
+	case p.accept("utf16"):
+		charset = "UTF-16LE"
+	case p.accept("utf32"):
+		charset = "UTF-32LE"
+	default:
+		p.unexpected("UTF8, UTF16 or UTF32")
 	}
-	if p.accept("encoding") && !p.accept("utf8") {
-		p.failAt(p.peek().span(), diag.Unsupported, "JSON is read and written in UTF8 only").WithHint("write FORMAT JSON ENCODING UTF8")
+	return ok, charset
+}
+
+// jsonOutput is the type and format of a result.
+type jsonOutput struct {
+	typ     *ast.Type // nil: a string
+	isJSON  bool
+	charset string // in which that string is then encoded, or ""
+}
+
+func (p *parser) jsonOutput() jsonOutput {
+	o := jsonOutput{typ: p.typ()}
+	if o.isJSON, o.charset = p.formatJSON(); o.charset == "" {
+		return o
 	}
-	return true
+	if o.typ.Name != "binary" {
+		p.failAt(o.typ.Span(), diag.Type, "JSON in %s must have the type varbinary", o.charset)
+	}
+	o.typ = nil
+	return o
+}
+
+// typed casts e, or NULL if e is nil, to the type of o. t is the name of the function.
+func (o jsonOutput) typed(t token, e ast.Expr) ast.Expr {
+	if e == nil {
+		e = &ast.Literal{Pos: ast.Pos(t.span()), Kind: ast.LitNull}
+	}
+	if o.typ == nil {
+		return e
+	}
+	return &ast.Cast{Pos: ast.Pos(e.Span().Join(o.typ.Span())), X: e, Type: o.typ}
+}
+
+// encoded converts the string e to the charset of o, if it has one.
+func (p *parser) encoded(t token, e ast.Expr, o jsonOutput) ast.Expr {
+	if o.charset == "" {
+		return e
+	}
+	return p.plainCall(t, "encode", e, wordAt(t, o.charset))
+}
+
+// wordAt returns a string literal at the position of t.
+func wordAt(t token, s string) *ast.Literal {
+	return &ast.Literal{Pos: ast.Pos(t.span()), Kind: ast.LitString, Text: s}
 }
 
 // pathClauses are the clauses of JSON_EXISTS, JSON_VALUE and JSON_QUERY, as the strings that the function json_by_path expects.
 type pathClauses struct {
-	typ      *ast.Type
+	jsonOutput
 	shape    string
 	on       [2]string // ON EMPTY and ON ERROR
 	defaults [2]ast.Expr
-	passing  []ast.Expr
 }
 
 // jsonByPath reads JSON_EXISTS, JSON_VALUE or JSON_QUERY(json, path …). The function name t and the opening parenthesis have already been consumed. With
 // clauses it becomes a call of json_by_path.
 func (p *parser) jsonByPath(t token) ast.Expr {
-	word := func(s string) ast.Expr { return &ast.Literal{Pos: ast.Pos(t.span()), Kind: ast.LitString, Text: s} }
-	doc := p.expr()
-	format := p.formatJSON()
+	doc, isJSON := p.jsonInput()
 	p.expect(",")
 	path := p.expr()
-	if !format && p.accept(")") {
+	if !isJSON && p.accept(")") {
 		return p.plainCall(t, t.text, doc, path)
 	}
+	passing := p.passing(t)
 	var c pathClauses
+	for !p.at(")") && p.err == nil {
+		p.pathClause(t.text, &c)
+	}
+	p.expect(")")
+	defaults := []ast.Expr{c.typed(t, c.defaults[0]), c.typed(t, c.defaults[1])}
+	args := slices.Concat([]ast.Expr{doc, path}, c.arguments(t, t.text), defaults, passing)
+	return p.encoded(t, p.plainCall(t, "json_by_path", args...), c.jsonOutput)
+}
+
+// passing parses the optional PASSING clause, and returns the name, format and value of each variable.
+func (p *parser) passing(t token) (args []ast.Expr) {
 	for more := p.accept("passing"); more && p.err == nil; more = p.accept(",") {
 		value, isJSON := p.jsonInput()
 		p.expect("as")
@@ -102,29 +163,24 @@ func (p *parser) jsonByPath(t token) ast.Expr {
 		if isJSON {
 			format = "json"
 		}
-		c.passing = append(c.passing, word(p.ident("the name of a variable").Name), word(format), value)
-	}
-	for !p.at(")") && p.err == nil {
-		p.pathClause(t.text, &c)
-	}
-	p.expect(")")
-	typed := func(e ast.Expr) ast.Expr {
-		if e == nil {
-			e = &ast.Literal{Pos: ast.Pos(t.span()), Kind: ast.LitNull}
+		name := p.ident("the name of a variable")
+		if name.Quoted {
+			name.Name = name.Standard()
 		}
-		if c.typ == nil {
-			return e
-		}
-		return &ast.Cast{Pos: p.from(t.start), X: e, Type: c.typ}
+		args = append(args, wordAt(t, name.Name), wordAt(t, format), value)
 	}
-	sample := word("")
+	return args
+}
+
+// arguments returns the arguments of json_by_path from the function to ON ERROR.
+func (c *pathClauses) arguments(t token, function string) []ast.Expr {
+	var sample ast.Expr = wordAt(t, "")
 	if c.typ != nil {
-		sample = typed(nil)
-	} else if t.text == "json_exists" {
+		sample = c.typed(t, nil)
+	} else if function == "json_exists" {
 		sample = &ast.Literal{Pos: ast.Pos(t.span()), Kind: ast.LitBool, Text: "true"}
 	}
-	args := []ast.Expr{doc, path, word(t.text), sample, word(c.shape), word(c.on[0]), word(c.on[1]), typed(c.defaults[0]), typed(c.defaults[1])}
-	return p.plainCall(t, "json_by_path", append(args, c.passing...)...)
+	return []ast.Expr{wordAt(t, function), sample, wordAt(t, c.shape), wordAt(t, c.on[0]), wordAt(t, c.on[1])}
 }
 
 // pathClause parses one clause of the named SQL/JSON function into c.
@@ -132,8 +188,7 @@ func (p *parser) pathClause(function string, c *pathClauses) {
 	at, query := p.peek().span(), function == "json_query"
 	switch {
 	case function != "json_exists" && p.accept("returning"):
-		c.typ = p.typ()
-		p.formatJSON()
+		c.jsonOutput = p.jsonOutput()
 	case p.at("with"), p.at("without"), p.at("keep"), p.at("omit"):
 		shape := p.jsonShape()
 		if shape != "" && !query {
