@@ -37,7 +37,7 @@ type matchCall struct {
 func (m matchContext) enter(p *exprContext, clause string) *exprContext {
 	inner := *p
 	inner.match, inner.clause = &m, clause
-	inner.groups, inner.enclosing, inner.windows, inner.neighbour = nil, nil, nil, nil
+	inner.groups, inner.windows, inner.neighbour = nil, nil, nil
 	return &inner
 }
 
