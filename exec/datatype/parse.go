@@ -96,6 +96,8 @@ func (p *typeParser) parse(depth int) (arrow.DataType, error) {
 		return p.mapType(depth)
 	case "struct":
 		return p.structType(depth)
+	case "qdigest":
+		return p.qdigest(depth)
 	case unionMark:
 		return p.union(depth)
 	case "decimal", "varchar", "char", "timestamp", "time":

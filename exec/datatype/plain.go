@@ -16,7 +16,7 @@ func plainLeaf(t arrow.DataType) arrow.DataType {
 		return String
 	case *TimestampType, *TimestampLTZType, *DayTimeType, *TimeType, *TimeTZType:
 		return nanos
-	case *TimestampTZType, *IPAddressType:
+	case *TimestampTZType, *IPAddressType, *SketchType:
 		return Binary
 	}
 	return t

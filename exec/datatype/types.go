@@ -19,6 +19,7 @@
 //	time(p)                        *TimeType                          Decimal128: nanoseconds since midnight
 //	time(p) with time zone         *TimeTZType                        Decimal128: see ZonedTimeOf
 //	ipaddress                      *IPAddressType                     Binary: 16 bytes; of Athena's dialect only
+//	hyperloglog, tdigest, …        *SketchType                        Binary: see package sketch
 //	interval year to month         arrow.MonthInterval
 //	interval day to second         *DayTimeType                       Decimal128: nanoseconds
 //	array, map, struct             List, Map, Struct

@@ -32,7 +32,9 @@ const (
 )
 
 // add adds the value v to the histogram, which is limited to the given number of bins.
-func (h *histogram) add(v float64, bins int) {
+func (h *histogram) add(v float64, bins int) { h.addWeighted(v, 1, bins) }
+
+func (h *histogram) addWeighted(v, weight float64, bins int) {
 	if len(h.chunks) == 0 {
 		h.chunks, h.rng = []binChunk{{}}, newJavaRandom(histogramSeed)
 	}
@@ -40,10 +42,10 @@ func (h *histogram) add(v float64, bins int) {
 	chunk := &h.chunks[c]
 	i := sort.SearchFloat64s(chunk.x, v)
 	if i < len(chunk.x) && chunk.x[i] == v {
-		chunk.y[i]++
+		chunk.y[i] += weight
 		return
 	}
-	chunk.x, chunk.y = slices.Insert(chunk.x, i, v), slices.Insert(chunk.y, i, 1)
+	chunk.x, chunk.y = slices.Insert(chunk.x, i, v), slices.Insert(chunk.y, i, weight)
 	h.n++
 	h.measureFrom(c, i)
 	if len(chunk.x) > chunkBins {

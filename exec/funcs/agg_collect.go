@@ -1,54 +1,56 @@
 package funcs
 
 import (
-	"math"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/hashtable"
 	"github.com/winnowdb/winnow/exec/vec"
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // collections are the aggregates that build an array, map or string from the values of a group. Values appear in the order in which the rows arrived.
 var collections = []Aggregate{
 	{
-		Name: "collect_list", Doc: "collect_list(x): an array of all non-NULL values of x, or [] if there are none",
+		Name: "collect_list", UsesOrder: true,
+		Doc: "collect_list(x): an array of all non-NULL values of x, or [] if there are none",
 		Bind: func(args []Arg) (AggBound, error) {
 			return bindCollect("collect_list", args, collectState{empty: true})
 		},
 	},
 	{
-		Name: "collect_set", IgnoresDistinct: true,
+		Name: "collect_set", IgnoresDistinct: true, UsesOrder: true,
 		Doc: "collect_set(x): an array of the distinct non-NULL values of x, or [] if there are none",
 		Bind: func(args []Arg) (AggBound, error) {
 			return bindCollect("collect_set", args, collectState{empty: true, distinct: true})
 		},
 	},
 	{
-		Name: "array_agg", Doc: "array_agg(x): an array of all values of x, including NULLs, or NULL if there are no rows",
+		Name: "set_agg", IgnoresDistinct: true, UsesOrder: true,
+		Doc:  "set_agg(x): an array of the distinct non-NULL values of x, or NULL if there are none",
+		Bind: func(args []Arg) (AggBound, error) { return bindCollect("set_agg", args, collectState{distinct: true}) },
+	},
+	{
+		Name: "array_agg", UsesOrder: true, KeepsNulls: 1,
+		Doc:  "array_agg(x): an array of all values of x, including NULLs, or NULL if there are no rows",
 		Bind: func(args []Arg) (AggBound, error) { return bindCollect("array_agg", args, collectState{nulls: true}) },
 	},
 	{
-		Name: "map_agg", Doc: "map_agg(k, v): a map from each non-NULL k to its v. For duplicate keys, the first value is used",
+		Name: "map_agg", UsesOrder: true, KeepsNulls: 2,
+		Doc: "map_agg(k, v): a map from each non-NULL k to its v. For duplicate keys, the first value is used",
 		Bind: func(args []Arg) (AggBound, error) {
 			if err := wantArgs("map_agg", args, 2, 2); err != nil {
 				return AggBound{}, err
-			}
-			if datatype.IsNested(args[0].Type) || args[0].Type.ID() == arrow.NULL {
-				return AggBound{}, badArg("map_agg", 0, "a key of a primitive type", args[0].Type)
 			}
 			t := arrow.MapOf(args[0].Type, args[1].Type)
 			return AggBound{Type: t, Partial: t, New: func(*Ctx) State { return newMapState(t) }}, nil
 		},
 	},
-	joinAggregate("string_agg", nil, "string_agg(x, separator): the non-NULL values of x, concatenated with the separator", ""),
-	joinAggregate("listagg", nil, "listagg(x[, separator]): the non-NULL values of x, concatenated with the optional separator", ""),
-	joinAggregate("group_concat", nil, "group_concat(x[, separator]): the non-NULL values of x, concatenated with the separator (default ',')", ","),
+	joinAggregate("string_agg", "string_agg(x, separator): the non-NULL values of x, concatenated with the separator", ""),
+	joinAggregate("listagg", "listagg(x[, separator]): the non-NULL values of x, concatenated with the optional separator", ""),
+	joinAggregate("group_concat", "group_concat(x[, separator]): the non-NULL values of x, concatenated with the separator (default ',')", ","),
 }
 
 func bindCollect(name string, args []Arg, s collectState) (AggBound, error) {
@@ -182,78 +184,3 @@ func (s *mapState) Final(mem memory.Allocator) (arrow.Array, error) {
 }
 
 func (s *mapState) Size() int64 { return s.keys.Size() + s.values.bytes }
-
-func joinAggregate(name string, aliases []string, doc, separator string) Aggregate {
-	return Aggregate{Name: name, Aliases: aliases, Doc: doc, Bind: func(args []Arg) (AggBound, error) {
-		least := 1
-		if name == "string_agg" {
-			least = 2
-		}
-		if err := wantArgs(name, args, least, 2); err != nil {
-			return AggBound{}, err
-		}
-		if datatype.IsNested(args[0].Type) {
-			return AggBound{}, badArg(name, 0, "text", args[0].Type)
-		}
-		sep := separator
-		if len(args) == 2 {
-			c := args[1].Const
-			if c == nil || !datatype.IsText(c.DataType()) || c.IsNull(0) {
-				return AggBound{}, badArg(name, 1, "a constant string", args[1].Type)
-			}
-			sep = string(bytesReader(Vec{Array: c, Const: true})(0))
-		}
-		return AggBound{
-			Casts: []arrow.DataType{datatype.String, nil}[:len(args)], Type: datatype.String, Partial: datatype.Array(datatype.String),
-			New: func(*Ctx) State {
-				s := &joinState{sep: []byte(sep)}
-				s.t = datatype.String
-				return s
-			},
-		}, nil
-	}}
-}
-
-// joinState is the state of an aggregate that concatenates a group's strings with a separator.
-type joinState struct {
-	collectState
-	sep []byte
-}
-
-func (s *joinState) Update(groups []uint32, args []Vec) error {
-	return s.collectState.Update(groups, args[:1])
-}
-
-func (s *joinState) Final(mem memory.Allocator) (arrow.Array, error) {
-	idx, ends := s.order()
-	at, total := s.texts(), len(idx)*len(s.sep)
-	for _, i := range idx {
-		total += len(at(i))
-	}
-	if total > math.MaxInt32 {
-		return nil, diag.Errorf(diag.Limit, "the string aggregate produces %d MiB, more than one column of a batch can hold", total>>20)
-	}
-	joined, offsets := memory.NewResizableBuffer(mem), make([]int32, 1, len(ends)+1)
-	defer joined.Release()
-	joined.Resize(total)
-	n, from := 0, 0
-	for _, end := range ends {
-		for k := from; k < int(end); k++ {
-			if k > from {
-				n += copy(joined.Bytes()[n:], s.sep)
-			}
-			n += copy(joined.Bytes()[n:], at(idx[k]))
-		}
-		offsets, from = append(offsets, int32(n)), int(end)
-	}
-	joined.Resize(n)
-	places := bufferOf(mem, arrow.GetBytes(offsets))
-	defer places.Release()
-	mask, nulls := validityOf(mem, filled(ends))
-	if mask != nil {
-		defer mask.Release()
-	}
-	d := array.NewData(datatype.String, len(ends), []*memory.Buffer{mask, places, joined}, nil, nulls, 0)
-	defer d.Release()
-	return array.MakeFromData(d), nil
-}

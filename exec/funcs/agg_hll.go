@@ -10,14 +10,15 @@ import (
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/hashtable"
+	"github.com/winnowdb/winnow/exec/sketch"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sketch is a HyperLogLog sketch, which estimates the number of distinct hashes. While there are few hashes, it uses a sparse representation, a set of
+// distinctSketch is a HyperLogLog sketch, which estimates the number of distinct hashes. While there are few hashes, it uses a sparse representation, a set of
 // shortened hashes called codes, and is nearly exact. Its contents depend only on the set of hashes, so the estimate does not depend on their order or
 // on how sketches were merged.
-type sketch struct {
+type distinctSketch struct {
 	// codes is a hash set with open addressing. A code is the first codeBits of a hash and, below them, the rank of the bits after the
 	// register's index. 0 is a free slot.
 	codes     []uint32
@@ -30,7 +31,6 @@ const (
 	registers = 1 << indexBits
 	rankBits  = 6
 	codeBits  = 32 - rankBits
-	maxRank   = 64 - indexBits + 1
 	// maxCodes is the maximum number of codes in a sketch. At that point, their slots use as much memory as the registers would.
 	maxCodes = registers / 4 * 3 / 4
 )
@@ -40,13 +40,13 @@ func codeOf(hash uint64) uint32 {
 	return uint32(hash>>(64-codeBits))<<rankBits | uint32(rank)
 }
 
-func (s *sketch) raise(code uint32) {
+func (s *distinctSketch) raise(code uint32) {
 	r := &s.registers[code>>(32-indexBits)]
 	*r = max(*r, uint8(code&(1<<rankBits-1)))
 }
 
 // add adds a code (a shortened hash) to the sketch and returns the number of bytes by which the sketch has grown.
-func (s *sketch) add(code uint32) (grown int) {
+func (s *distinctSketch) add(code uint32) (grown int) {
 	if s.registers != nil {
 		s.raise(code)
 		return 0
@@ -66,20 +66,20 @@ func (s *sketch) add(code uint32) (grown int) {
 	case s.n > maxCodes:
 		return s.useRegisters()
 	case 4*s.n > 3*len(s.codes):
-		return s.moveTo(sketch{codes: make([]uint32, 2*len(s.codes))})
+		return s.moveTo(distinctSketch{codes: make([]uint32, 2*len(s.codes))})
 	}
 	return grown
 }
 
-func (s *sketch) useRegisters() (grown int) {
+func (s *distinctSketch) useRegisters() (grown int) {
 	if s.registers != nil {
 		return 0
 	}
-	return s.moveTo(sketch{registers: new([registers]uint8)})
+	return s.moveTo(distinctSketch{registers: new([registers]uint8)})
 }
 
 // moveTo copies the codes of s into the given empty sketch and then replaces s with that sketch. It returns the number of bytes by which s has grown.
-func (s *sketch) moveTo(to sketch) (grown int) {
+func (s *distinctSketch) moveTo(to distinctSketch) (grown int) {
 	for _, code := range s.codes {
 		if code != 0 {
 			to.add(code)
@@ -92,34 +92,18 @@ func (s *sketch) moveTo(to sketch) (grown int) {
 	return grown
 }
 
-// estimate returns the estimated number of distinct hashes. For the sparse representation, it uses linear counting. For registers, it uses Ertl's
-// improved estimator ("New cardinality estimation algorithms for HyperLogLog sketches", 2017), without the correction for counts near 2^64.
-func (s *sketch) estimate() int64 {
+// estimate returns the estimated number of distinct hashes.
+func (s *distinctSketch) estimate() int64 {
 	if s.registers == nil {
-		const kinds = 1 << codeBits
-		return int64(math.Round(-kinds * math.Log1p(-float64(s.n)/kinds)))
+		return sketch.LinearCount(s.n, 1<<codeBits)
 	}
-	var withRank [1 << rankBits]float64
-	for _, r := range s.registers {
-		withRank[r&(1<<rankBits-1)]++
-	}
-	sum := 0.0
-	for rank := maxRank; rank > 0; rank-- {
-		sum = (sum + withRank[rank]) / 2
-	}
-	x := withRank[0] / registers
-	sum += registers * x
-	for weight := float64(registers); x > 0 && x < 1; weight *= 2 {
-		x *= x
-		sum += x * weight
-	}
-	return int64(math.Round(registers * registers / (2 * math.Ln2) / sum))
+	return sketch.Estimate(s.registers[:])
 }
 
 // distinctState is the state of approx_distinct: one HyperLogLog sketch per group. A partial state contains either the sketch's registers or its
 // smaller, sparse set of codes.
 type distinctState struct {
-	s     []sketch
+	s     []distinctSketch
 	bytes int // of codes and registers
 	keys  hashtable.Keys
 }

@@ -25,7 +25,7 @@ func lawArgs() map[string][][]string {
 		"sum": {{"bigint"}, {"string"}, {"timestamp"}, {"double"}, {"decimal(20,3)"}, {"decimal(38,2)"}},
 		"avg": {{"double"}, {"decimal(20,3)"}}, "athena:avg": {{"double"}, {"decimal(20,3)"}}, "athena:sum": {{"bigint"}, {"decimal(20,3)"}},
 		"athena:stddev": num, "athena:variance": num,
-		"athena:approx_percentile": {{"double", "*double: 0.3"}, {"bigint", "*double: 0.3"}}, "athena:percentile_disc": {{"double", "*double: 0.3"}, {"bigint", "*double: 0.3"}},
+		"athena:approx_percentile": {{"bigint", "double", "*double: 0.3"}, {"double", "*double: 0.3"}, {"bigint", "*double: 0.3"}}, "athena:percentile_disc": {{"double", "*double: 0.3"}, {"bigint", "*double: 0.3"}},
 		"min": {{"bigint"}, {"tinyint"}, {"float"}, {"double"}, {"string"}, {"date"}, {"timestamp"}, {"boolean"}, {"array<int>"}, {"struct<a:int,b:string>"}},
 		"max": {{"bigint"}, {"smallint"}, {"int"}, {"double"}, {"string"}, {"decimal(20,3)"}, {"interval_day_time"}, {"interval_year_month"}, {"array<string>"}},
 
@@ -37,6 +37,15 @@ func lawArgs() map[string][][]string {
 		"percentile_cont":   {{"double", "*double: 0.3"}, {"bigint", "*double: 0.3", "*int: 0"}},
 		"percentile_disc":   {{"double", "*double: 0.3"}, {"bigint", "*double: 0.3", "*int: 0"}},
 		"percentile_approx": {{"double", "*double: 0.3"}, {"double", "*array<double>: 0.1;0.9", "*int: 1000"}},
+		"bitwise_and_agg":   {{"bigint"}}, "bitwise_or_agg": {{"bigint"}}, "bitwise_xor_agg": {{"bigint"}},
+		"set_agg": {{"string"}}, "multimap_agg": {{"bigint", "string"}}, "map_union": {{"map_agg of bigint bigint"}},
+		"numeric_histogram": {{"*int: 100", "double", "double"}}, "approx_most_frequent": {{"*int: 3", "string", "*int: 9"}},
+		"approx_set": {{"string"}, {"double"}}, "merge": {{"approx_set of bigint"}},
+		"tdigest_agg": {{"*double: NULL"}}, "qdigest_agg": {{"*bigint: 7"}}, // other bytes depend on the order; see package sketch
+		"athena:checksum": {{"array<string>"}, {"timestamp"}}, "athena:geometric_mean": num,
+		"athena:corr": pair, "athena:regr_slope": pair, "athena:regr_intercept": pair,
+		TruncatedList: {{"string", "*string: ,", "*string: ...", "*int: 1"}}, PercentileOfOrder: {{"date", "*double: 0.3"}},
+
 		"histogram_numeric": {{"double", "*int: 1000"}},
 		"collect_list":      {{"bigint"}, {"string"}, {"struct<a:int,b:string>"}, {"timestamp"}},
 		"collect_set":       {{"bigint"}, {"string"}, {"array<string>"}}, "array_agg": {{"string"}},
@@ -52,6 +61,9 @@ func lawArgs() map[string][][]string {
 
 // genColumn makes n values of a type, one in five NULL and many twice, and all NULL in group 1.
 func genColumn(t testing.TB, r *rand.Rand, typ string, groups []uint32) arrow.Array {
+	if name, kinds, ok := strings.Cut(typ, " of "); ok {
+		return aggregateOfEachRow(t, r, name, strings.Fields(kinds), groups)
+	}
 	out := make([]string, len(groups))
 	var one func(typ string) string
 	one = func(typ string) string {
@@ -88,6 +100,28 @@ func genColumn(t testing.TB, r *rand.Rand, typ string, groups []uint32) arrow.Ar
 		}
 	}
 	return typed(t, typ, out...)
+}
+
+// aggregateOfEachRow makes a column of maps or sketches.
+func aggregateOfEachRow(t testing.TB, r *rand.Rand, name string, kinds []string, groups []uint32) arrow.Array {
+	var args []Arg
+	var cols []arrow.Array
+	for i, kind := range kinds {
+		cols = append(cols, genColumn(t, r, kind, groups))
+		args = append(args, Arg{Type: cols[i].DataType()})
+	}
+	s := bindAgg(t, name, args).New(newTestCtx())
+	s.Grow(len(groups))
+	for i := range groups {
+		if err := s.Update([]uint32{uint32(i)}, argsAt(cols, []int32{int32(i)})); err != nil {
+			t.Fatal(err)
+		}
+	}
+	out, err := s.Final(heap)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out
 }
 
 // TestMergeLaw: over every aggregate, merging the partials of any division of the rows gives what one

@@ -291,7 +291,10 @@ func (s *pairAvg) updateRun(groups []uint32, x Vec, from, to int) error {
 }
 
 // geometricMean is the state of the geometric mean, which it computes by averaging logarithms.
-type geometricMean struct{ avgDouble }
+type geometricMean struct {
+	avgDouble
+	keepsNaN bool
+}
 
 func (s *geometricMean) Update(groups []uint32, args []Vec) error {
 	in := fixedOf[float64](args[0])
@@ -309,7 +312,7 @@ func (s *geometricMean) Final(mem memory.Allocator) (arrow.Array, error) {
 	for g, n := range s.n {
 		if n > 0 {
 			out[g] = math.Exp(s.sum[g] / float64(n))
-			valid[g] = !math.IsNaN(out[g])
+			valid[g] = s.keepsNaN || !math.IsNaN(out[g])
 		}
 	}
 	return fixedArray(mem, datatype.Double, out, valid), nil

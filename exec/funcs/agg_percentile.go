@@ -1,12 +1,15 @@
 package funcs
 
 import (
+	"cmp"
 	"math"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/vec"
 )
 
 // exactPercentiles are the exact percentile aggregates. They count every distinct value.
@@ -28,7 +31,7 @@ var exactPercentiles = []Aggregate{
 	},
 	{
 		Name: "percentile_disc",
-		Doc:  "percentile_disc(p) WITHIN GROUP (ORDER BY x), percentile_disc(x, p): the smallest x whose cumulative distribution is at least p",
+		Doc:  "percentile_disc(p) WITHIN GROUP (ORDER BY x), percentile_disc(x, p): the exact percentile, rounded up to one of the values",
 		Bind: func(args []Arg) (AggBound, error) { return bindPercentile("percentile_disc", args, least) },
 	},
 	{
@@ -43,6 +46,50 @@ var exactPercentiles = []Aggregate{
 			return tallyBound(args, []float64{0.5}, false, false, interpolate), nil
 		},
 	},
+}
+
+// PercentileOfOrder names percentile_disc for values of any type. It takes the value and the percentile, and needs an
+// Ordering.
+const PercentileOfOrder = "percentile in order"
+
+var percentilesOfOrder = []Aggregate{{Name: PercentileOfOrder, UsesOrder: true, Bind: bindPercentileOfOrder}}
+
+func bindPercentileOfOrder(args []Arg) (AggBound, error) {
+	const name = "percentile_disc"
+	if err := wantArgs(name, args, 2, 2); err != nil {
+		return AggBound{}, err
+	}
+	return perGroup(name, args, 1, samplePercentile(datatype.Double), func(args []Arg) (AggBound, error) {
+		ps, _, err := percentArg(name, args, 1)
+		return buffered(args, nil, args[0].Type, func(s *bufferedRows, mem memory.Allocator) (arrow.Array, error) {
+			values, picked := s.columns()[0], slices.Repeat([]int32{-1}, s.groups)
+			for g, rows := range s.eachGroup {
+				rows = slices.DeleteFunc(rows, func(row int32) bool { return values.IsNull(int(row)) })
+				if len(rows) > 0 {
+					picked[g] = rows[discretePlace(ps[0], int64(len(rows)))]
+				}
+			}
+			return vec.Take(mem, values, picked), nil
+		}), cmp.Or(doubleArg(name, args, 1), err)
+	})
+}
+
+// discretePlace returns the index of the first of n sorted values whose cumulative distribution is at least p.
+func discretePlace(p float64, n int64) int64 {
+	place := int64(math.Ceil(p*float64(n))) - 1
+	if float64(place)/float64(n) >= p { // the product was rounded up, as 0.07 * 100 is
+		place--
+	}
+	return max(place, 0)
+}
+
+// samplePercentile returns a sample for perGroup, which is an array if t is.
+func samplePercentile(t arrow.DataType) arrow.Array {
+	one := fixedArray(heap, datatype.Double, []float64{1}, nil)
+	if t.ID() == arrow.LIST {
+		return listArray(heap, datatype.Array(datatype.Double), []int32{1}, nil, one)
+	}
+	return one
 }
 
 // descending is the value that selects descending order in the third argument of percentile_cont and percentile_disc. Hive adds that argument for WITHIN
@@ -94,6 +141,12 @@ func tallyBound(args []Arg, ps []float64, many, desc bool, pick pickFunc) AggBou
 			return percentile
 		})
 	}
+	return withTally(b, ofSorted)
+}
+
+// withTally completes b, whose results ofSorted computes.
+func withTally(b AggBound, ofSorted sortedFunc) AggBound {
+	doubles := b.Casts[0].ID() == arrow.FLOAT64
 	b.Partial, b.Core, b.OfSorted = tallyType, "distinct values and their counts", ofSorted
 	b.New = func(c *Ctx) State {
 		return &tally{ctx: c, doubles: doubles, sample: map[uint64]struct{}{}, result: ofSorted}

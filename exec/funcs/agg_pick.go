@@ -15,7 +15,7 @@ import (
 // anyValueFuncs are the aggregates that return one of the values of a group.
 var anyValueFuncs = []Aggregate{
 	{
-		Name: "any_value", Aliases: []string{"arbitrary"}, IgnoresDistinct: true,
+		Name: "any_value", Aliases: []string{"arbitrary"}, IgnoresDistinct: true, UsesOrder: true,
 		Doc: "any_value(x): the first x that is not NULL",
 		Bind: func(args []Arg) (AggBound, error) {
 			if err := wantArgs("any_value", args, 1, 1); err != nil {
@@ -54,7 +54,7 @@ func (s *anyState) Final(mem memory.Allocator) (arrow.Array, error)   { return s
 func (s *anyState) Size() int64                                       { return s.size() }
 
 func bestAggregate(name string, aliases []string, doc string, greatest bool) Aggregate {
-	return Aggregate{Name: name, Aliases: aliases, Doc: doc, Bind: func(args []Arg) (AggBound, error) {
+	return Aggregate{Name: name, Aliases: aliases, Doc: doc, UsesOrder: true, KeepsNulls: 1, Bind: func(args []Arg) (AggBound, error) {
 		if err := wantArgs(name, args, 2, 2); err != nil {
 			return AggBound{}, err
 		}

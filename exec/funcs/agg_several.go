@@ -2,6 +2,7 @@ package funcs
 
 import (
 	"bytes"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -11,21 +12,19 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// severalBest implements max(x, n), min(x, n), max_by(x, y, n) and min_by(x, y, n) for a positive constant n. The result is an array of the x values
+// severalBest implements max(x, n), min(x, n), max_by(x, y, n) and min_by(x, y, n) for a positive n. The result is an array of the x values
 // from the n rows with the greatest (or least) non-NULL y, best first. It is NULL if there is no such row. If rows tie, the earlier row comes first.
 var severalBest = []Aggregate{severalAggregate("several max", true), severalAggregate("several min", false)}
 
 func severalAggregate(name string, greatest bool) Aggregate {
-	return Aggregate{Name: name, Bind: func(args []Arg) (AggBound, error) {
-		if err := wantArgs(name, args, 2, 3); err != nil {
-			return AggBound{}, err
-		}
-		most, err := constInt(name, args, len(args)-1)
+	written := name[strings.LastIndexByte(name, ' ')+1:]
+	bind := func(args []Arg) (AggBound, error) {
+		most, err := constInt(written, args, len(args)-1)
 		if err != nil {
 			return AggBound{}, err
 		}
 		if most < 1 {
-			return AggBound{}, diag.Errorf(diag.Type, "%s takes a positive number as argument %d", name, len(args))
+			return AggBound{}, diag.Errorf(diag.BadValue, "%s takes a positive number as argument %d", written, len(args))
 		}
 		x, y := args[0].Type, args[len(args)-2].Type
 		pair := datatype.Struct(arrow.Field{Name: "x", Type: x}, arrow.Field{Name: "y", Type: y})
@@ -34,6 +33,16 @@ func severalAggregate(name string, greatest bool) Aggregate {
 			s.t = x
 			return s
 		}}, nil
+	}
+	return Aggregate{Name: name, UsesOrder: true, KeepsNulls: 1, Bind: func(args []Arg) (AggBound, error) {
+		if err := wantArgs(written, args, 2, 3); err != nil {
+			return AggBound{}, err
+		}
+		last := len(args) - 1
+		if whole.cast(args[last].Type) == nil {
+			return AggBound{}, badArg(written, last, whole.what, args[last].Type)
+		}
+		return perGroup(written, args, last, fixedArray(heap, datatype.BigInt, []int64{1}, nil), bind)
 	}}
 }
 

@@ -27,7 +27,8 @@ var sketches = []Aggregate{
 		},
 	},
 	{
-		Name: "checksum", Doc: "checksum(x): a checksum of all values of x, including NULLs, that does not depend on the order of the rows",
+		Name: "checksum", KeepsNulls: 1,
+		Doc: "checksum(x): a checksum of all values of x, including NULLs, that does not depend on the order of the rows",
 		Bind: func(args []Arg) (AggBound, error) {
 			if err := wantArgs("checksum", args, 1, -1); err != nil {
 				return AggBound{}, err
@@ -36,13 +37,11 @@ var sketches = []Aggregate{
 		},
 	},
 	{
-		Name: "histogram", Doc: "histogram(x): a map from each distinct value of x to the number of times it occurs",
+		Name: "histogram", UsesOrder: true,
+		Doc: "histogram(x): a map from each distinct value of x to the number of times it occurs",
 		Bind: func(args []Arg) (AggBound, error) {
 			if err := wantArgs("histogram", args, 1, 1); err != nil {
 				return AggBound{}, err
-			}
-			if datatype.IsNested(args[0].Type) || args[0].Type.ID() == arrow.NULL {
-				return AggBound{}, badArg("histogram", 0, "values of a primitive type", args[0].Type)
 			}
 			t := arrow.MapOf(args[0].Type, datatype.BigInt)
 			return AggBound{Type: t, Partial: t, New: func(*Ctx) State { return &histogramMap{newFrequency(args[0].Type, 0), t} }}, nil

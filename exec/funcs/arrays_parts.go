@@ -202,7 +202,7 @@ func bindMapEntries(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// sortElements is the internal function that implements ORDER BY inside an aggregate. It sorts an array of structs by all fields but the first, and
+// sortElements implements ORDER BY inside an aggregate in the plans of version 0.1.0. It sorts an array of structs by all fields but the first, and
 // returns an array of the first fields. A constant string gives two letters per sort field: "a" or "d" for ascending or descending, then "f" or "l" for
 // NULLs first or last. A final "n" omits NULLs from the result.
 var sortElements = []Scalar{{Name: "sort elements", Bind: func(args []Arg) (Bound, error) {

@@ -20,7 +20,7 @@ var athenas = slices.Concat(athenaNumbers, athenaRounding, athenaEqual, athenaCa
 	{Name: "element_at", Bind: bindElementOrNull},
 	{Name: "cardinality", Bind: func(args []Arg) (Bound, error) {
 		b, err := hiveScalar("size").Bind(args)
-		if err == nil {
+		if err == nil && !isHyperLogLog(args[0].Type) {
 			b.Type, b.Kernel = datatype.BigInt, then(b.Kernel, tryFixed(datatype.BigInt, func(v int32) (int64, bool) { return int64(v), v >= 0 }))
 		}
 		return b, err

@@ -32,12 +32,19 @@ var athenaAggregates = []Aggregate{
 		}
 		return b, err
 	}},
-	{Name: dialect.Athena.Functions + "approx_percentile", Bind: func(args []Arg) (AggBound, error) {
-		return percentileAsIs("approx_percentile", args, func(p float64, n int64) int64 { return min(int64(p*float64(n)), n-1) })
-	}},
+	{Name: dialect.Athena.Functions + "approx_percentile", Bind: bindApproxPercentile},
 	{Name: dialect.Athena.Functions + "percentile_disc", Bind: func(args []Arg) (AggBound, error) {
-		return percentileAsIs("percentile_disc", args, func(p float64, n int64) int64 { return max(int64(math.Ceil(p*float64(n)))-1, 0) })
+		return percentileAsIs("percentile_disc", args, discretePlace)
 	}},
+	{Name: dialect.Athena.Functions + "checksum", KeepsNulls: 1, Bind: bindAthenaChecksum},
+	{Name: dialect.Athena.Functions + "geometric_mean", Bind: func(args []Arg) (AggBound, error) {
+		b, err := hiveAggregate("geometric_mean")(args)
+		b.New = func(*Ctx) State { return &geometricMean{keepsNaN: true} }
+		return b, err
+	}},
+	finiteMoment("corr"),
+	finiteMoment("regr_slope"),
+	finiteMoment("regr_intercept"),
 }
 
 // hiveAggregate returns the bind function of the named aggregate in the Hive dialect.
@@ -47,19 +54,18 @@ func hiveAggregate(name string) func(args []Arg) (AggBound, error) {
 	}
 }
 
-// percentileAsIs binds a percentile aggregate that returns one of the input values instead of interpolating. For integer input, the result is bigint.
-// The callback returns the index of percentile p among n sorted values.
-func percentileAsIs(name string, args []Arg, place func(p float64, n int64) int64) (AggBound, error) {
-	pick := func(p float64, n int64, at func(i int64) float64) float64 { return at(place(p, n)) }
-	b, err := bindPercentile(name, args, pick)
-	if err != nil || !datatype.Equal(b.Casts[0], datatype.BigInt) {
-		return b, err
-	}
-	to := datatype.BigInt
-	if b.Type.ID() == arrow.LIST {
-		to = datatype.Array(to)
-	}
-	return recast(b, to), nil
+// finiteMoment returns Hive's aggregate of pairs with NULL for NaN and the infinities.
+func finiteMoment(name string) Aggregate {
+	return Aggregate{Name: dialect.Athena.Functions + name, Bind: func(args []Arg) (AggBound, error) {
+		hive, err := hiveAggregate(name)(args)
+		if err != nil {
+			return hive, err
+		}
+		return bindMoment(name, args, 2, func(m Moment) (float64, bool) {
+			v, ok := hive.OfMoment(m)
+			return v, ok && math.Abs(v) <= math.MaxFloat64
+		})
+	}}
 }
 
 // recast returns b with its results cast to the given type.
@@ -74,7 +80,7 @@ func recast(b AggBound, to arrow.DataType) AggBound {
 // withResult returns b with k applied to its results. to is the new result type.
 func withResult(b AggBound, to arrow.DataType, k Kernel) AggBound {
 	result, start := b, b.New
-	b.Type, b.Core, b.Read = to, "", nil
+	b = AggBound{Casts: b.Casts, Type: to, Partial: b.Partial} // the other ways to the result would bypass k
 	b.New = func(c *Ctx) State { return &recastState{State: start(c), c: c, of: result, k: k} }
 	return b
 }

@@ -54,6 +54,10 @@ func athenaCast(from, to arrow.DataType) Kernel {
 		return sameKernel
 	case isVoid(from):
 		return nullKernel(to)
+	case datatype.IsSketch(to) && datatype.Equal(from, datatype.Binary):
+		return checkedSketch(to)
+	case datatype.IsSketch(from), datatype.IsSketch(to):
+		return castSketch(from, to)
 	case isJSON(to):
 		return castToJSON
 	case isJSON(from), datatype.IsText(from) && datatype.IsNested(to):

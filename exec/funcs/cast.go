@@ -42,6 +42,8 @@ func castKernel(from, to arrow.DataType) Kernel {
 		return sameKernel
 	case isVoid(from):
 		return nullKernel(to)
+	case datatype.IsSketch(from), datatype.IsSketch(to):
+		return castSketch(from, to)
 	case datatype.IsTimeOfDay(from), datatype.IsTimeOfDay(to):
 		return castTime(from, to)
 	case hasDigits(to):

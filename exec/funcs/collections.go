@@ -332,6 +332,9 @@ func bindSize(args []Arg) (Bound, error) {
 	if err := wantArgs("size", args, 1, 1); err != nil {
 		return Bound{}, err
 	}
+	if isHyperLogLog(args[0].Type) {
+		return sketchCardinality(), nil
+	}
 	switch t := args[0].Type; t.ID() {
 	case arrow.NULL:
 	case arrow.LIST, arrow.MAP:

@@ -186,7 +186,11 @@ type Aggregate struct {
 	Doc     string
 	// IgnoresDistinct is set if the function has the same result with DISTINCT (min, max).
 	IgnoresDistinct bool
-	Bind            func(args []Arg) (AggBound, error)
+	// UsesOrder is set if the result shows the order of the rows, so that ORDER BY in a call has to sort them.
+	UsesOrder bool
+	// KeepsNulls is the number, from 1, of the argument whose NULLs count unless the call has IGNORE NULLS; 0: none.
+	KeepsNulls int
+	Bind       func(args []Arg) (AggBound, error)
 }
 
 // WindowState computes a pure window function (rank, lag, …) over partitions of ordered rows.

@@ -41,6 +41,8 @@ func hiveFamilies() []family[Scalar] {
 		{"With lambdas", lambdas},
 		{"URLs and addresses", slices.Concat(urls, networks, enrichment)},
 		{"Log lines and units", slices.Concat(logLines, units, dataSizes)},
+		{"Sketches", sketchFuncs},
+		{internal, windowChecks},
 		{"Other languages", userCode},
 		{"Session", sessionInfo},
 		{internal, lets},
@@ -51,18 +53,21 @@ func hiveFamilies() []family[Scalar] {
 }
 
 func aggregateFamilies() []family[Aggregate] {
-	return append(hiveAggregates(), family[Aggregate]{internal, slices.Concat(athenaAggregates, athenaMaxima, severalBest)})
+	inPlans := slices.Concat(athenaAggregates, athenaMaxima, severalBest, truncatedLists, percentilesOfOrder)
+	return append(hiveAggregates(), family[Aggregate]{internal, inPlans})
 }
 
 // hiveAggregates returns the aggregates of Hive's dialect. Athena's dialect has them too, unless it has its own aggregate of that name.
 func hiveAggregates() []family[Aggregate] {
 	return []family[Aggregate]{
 		{"Aggregates", slices.Concat(counts, sums, extremes, moments, shapes, histograms, exactPercentiles, collections, anyValueFuncs, sketches, blooms, ngrams)},
+		{"Aggregates", slices.Concat(bitAggregates, mapAggregates)},
+		{"Sketches", sketchAggregates},
 	}
 }
 
 func windowFamilies() []family[Window] {
-	return []family[Window]{{"Window functions", slices.Concat(ranking, paths)}, {internal, notNull}}
+	return []family[Window]{{"Window functions", slices.Concat(ranking, paths)}, {internal, slices.Concat(notNull, athenaRanking())}}
 }
 
 func tableFamilies() []family[Table] {
@@ -98,7 +103,12 @@ func index[F any](families []family[F], names func(F) []string) map[string]*F {
 func FindScalar(name string) *Scalar { return scalars()[strings.ToLower(name)] }
 
 // FindAggregate returns the aggregate called name (any case), or nil.
-func FindAggregate(name string) *Aggregate { return aggregates()[strings.ToLower(name)] }
+func FindAggregate(name string) *Aggregate {
+	if IsOrdered(name) {
+		return findOrdered(name)
+	}
+	return aggregates()[strings.ToLower(name)]
+}
 
 // FindWindow returns the window function called name (in any case), or nil. It does not return aggregates.
 func FindWindow(name string) *Window { return windows()[strings.ToLower(name)] }

@@ -147,28 +147,43 @@ func placeInts(mem memory.Allocator, at WindowRows, f func(i int, p partition) i
 }
 
 func bindNtile(args []Arg) (WindowBound, error) {
-	if err := wantArgs("ntile", args, 1, 1); err != nil {
-		return WindowBound{}, err
-	}
-	parts, err := constInt("ntile", args, 0)
+	_, err := takes("ntile", args, []param{whole})
 	if err != nil {
 		return WindowBound{}, err
 	}
-	if parts < 1 {
-		return WindowBound{}, diag.Errorf(diag.BadValue, "the number of buckets of ntile must be at least 1, not %d", parts)
+	if parts, ok := constNumberAt(args, 0); ok && parts < 1 {
+		return WindowBound{}, badTiles(int64(parts))
 	}
-	return WindowBound{Type: datatype.Int, Part: WindowPart{Parts: true, Total: true}, New: func(c *Ctx) WindowState {
-		return placeState{c.Mem, func(mem memory.Allocator, at WindowRows) arrow.Array {
-			return placeInts(mem, at, func(i int, p partition) int32 {
-				size, longer := int64(p.total)/parts, int64(p.total)%parts // the first `longer` parts have size+1 rows
-				k := int64(p.place(i))
-				if k >= longer*(size+1) {
-					return int32(longer + (k-longer*(size+1))/size + 1)
-				}
-				return int32(k/(size+1) + 1)
-			})
-		}}
-	}}, nil
+	start := func(c *Ctx) WindowState { return ntileState{c.Mem} }
+	return WindowBound{Type: datatype.Int, Part: WindowPart{Parts: true, Total: true}, New: start}, nil
+}
+
+func badTiles(parts int64) error {
+	return diag.Errorf(diag.BadValue, "the number of buckets of ntile must be at least 1, not %d", parts)
+}
+
+type ntileState struct{ mem memory.Allocator }
+
+func (s ntileState) Eval(args []Vec, at WindowRows) (arrow.Array, error) {
+	nulls, out, valid := nullsOf(args[0]), make([]int32, at.To-at.From), make([]bool, at.To-at.From)
+	for i, p := range at.each {
+		if nulls.at(i) {
+			continue
+		}
+		parts := int64At(args[0].Array, args[0].At(i))
+		if parts < 1 {
+			return nil, badTiles(parts)
+		}
+		size, longer := int64(p.total)/parts, int64(p.total)%parts // the first `longer` parts have size+1 rows
+		k := int64(p.place(i))
+		if k >= longer*(size+1) {
+			k -= longer
+		} else {
+			size++
+		}
+		out[i-at.From], valid[i-at.From] = int32(k/size+1), true
+	}
+	return fixedArray(s.mem, datatype.Int, out, valid), nil
 }
 
 func bindShift(name string, args []Arg, sign int) (WindowBound, error) {

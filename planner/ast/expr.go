@@ -289,6 +289,7 @@ type Call struct {
 	Args        []Expr
 	Star        bool // f(*)
 	Distinct    bool
+	Truncate    *Truncation // nil if not written
 	OrderBy     []OrderItem // f(x ORDER BY y)
 	Nulls       NullsMode   // inside or after the parentheses
 	WithinGroup []OrderItem
@@ -296,6 +297,12 @@ type Call struct {
 	Over        *Window // nil if it is not a window function
 	Measure     bool    // name OVER w, without parentheses: a measure of the window
 	Semantics   string  // "running" or "final" before a call in a row pattern, or ""
+}
+
+// Truncation is ON OVERFLOW TRUNCATE 'filler' WITH|WITHOUT COUNT in listagg.
+type Truncation struct {
+	Filler string
+	Count  bool
 }
 
 // Lambda is x -> body or (x, y) -> body, only as an argument of a call.

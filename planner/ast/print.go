@@ -171,6 +171,10 @@ func (p *printer) typ(t *Type) {
 			p.number(int64(n))
 		}
 		p.WriteByte(')')
+	case t.Name == "qdigest":
+		p.WriteByte('(')
+		sep(p, t.Elems, p.typ)
+		p.WriteByte(')')
 	case len(t.Elems) > 0:
 		p.WriteByte('<')
 		for i, e := range t.Elems {

@@ -17,6 +17,12 @@ func (p *printer) call(e *Call) {
 	p.when(e.Star, "*")
 	p.when(e.Distinct, "distinct ")
 	sep(p, e.Args, func(a Expr) { p.expr(a, 0) })
+	if t := e.Truncate; t != nil {
+		p.WriteString(" on overflow truncate ")
+		p.expr(&Literal{Kind: LitString, Text: t.Filler}, 0)
+		p.when(t.Count, " with count")
+		p.when(!t.Count, " without count")
+	}
 	p.order(" order by ", e.OrderBy)
 	p.WriteByte(')')
 	if e.Nulls != NullsUnsaid {

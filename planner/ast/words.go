@@ -31,7 +31,7 @@ var reserved = words(`all alter and any array as authorization between bigint bi
 	update user using values varchar when where window with`)
 
 var callable = words(`if array map bigint binary boolean current_date current_timestamp date double float grouping
-	int integer smallint timestamp decimal char varchar user left right floor current any some transform reduce`)
+	int integer smallint timestamp decimal char varchar user left right floor current any some transform reduce merge`)
 
 // shy is the set of non-reserved words that Print quotes anyway, because they can begin a clause, a call or a literal.
 var shy = words(`anti cluster column distribute escape fetch filter for ignore ilike limit match_recognize natural nulls

@@ -90,7 +90,7 @@ func (b *binder) topQuery(q *ast.Query) (logical.Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n = b.addressesAsText(n)
+	n = b.withPortableTypes(n)
 	if !b.env.Shown || !b.d.NamesAsTyped {
 		n = b.uniqueNames(n)
 	}

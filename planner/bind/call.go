@@ -1,10 +1,9 @@
 package bind
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
-
-	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -20,22 +19,20 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	if e.Semantics != "" {
 		return nil, diag.At(e.Span(), diag.Syntax, "RUNNING and FINAL apply only to the rows of a match")
 	}
-	if e.Name.Name() == keyValue && len(e.Args) == 1 {
-		return p.keyValue(e)
-	}
-	e = p.b.valueKeys(e)
 	name := e.Name.Name()
-	if place := p.placeInOrder(e); place != nil {
-		return p.call(place)
-	}
-	if up := ascending(e); up != nil {
-		return p.binary(up)
+	if made, err := p.composedAggregate(e); err != nil {
+		return nil, err
+	} else if made != nil {
+		return p.expr(made)
 	}
 	if e.Over != nil {
 		return p.windowCall(e)
 	}
-	if x, ok, err := p.severalBest(e); ok {
-		return x, err
+	if p.neighbour != nil && (name == "lag" || name == "lead") && p.macro(e.Name) == nil {
+		return p.neighbour(e)
+	}
+	if hasClauses(e) && (p.macro(e.Name) != nil || p.b.aggregateNamed(name) == nil) {
+		return nil, p.misplacedClauses(e)
 	}
 	if p.b.d.Functions != "" {
 		if made := trinoCall(e); made != nil {
@@ -52,34 +49,16 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	if m := p.macro(e.Name); m != nil {
 		return p.expand(m, e)
 	}
-	if counts, err := p.hypothetical(e); err != nil || counts != nil {
-		if err != nil {
-			return nil, err
-		}
-		return p.expr(counts)
-	}
 	if name == "grouping" {
 		return p.grouping(e)
 	}
 	scalar := funcs.FindScalar(p.b.own(name))
-	if agg := p.b.aggregateNamed(name); agg != nil && (scalar == nil || e.Distinct || e.Star || e.Filter != nil) {
+	if agg := p.b.aggregateNamed(name); agg != nil && (scalar == nil || e.Star || hasClauses(e)) {
 		p.warnQuotedName(e)
-		if len(e.OrderBy) > 0 || len(e.WithinGroup) > 0 && !isPercentile(agg) {
-			return p.ordered(agg, e)
-		}
 		return p.aggregate(agg, e)
-	}
-	if scalar == nil && p.neighbour != nil && (name == "lag" || name == "lead") {
-		return p.neighbour(e)
 	}
 	if scalar == nil {
 		return nil, p.notScalar(e)
-	}
-	if e.Distinct || e.Filter != nil || len(e.OrderBy) > 0 || len(e.WithinGroup) > 0 || e.Nulls != ast.NullsUnsaid {
-		return nil, diag.At(e.Span(), diag.Syntax, "%s is not an aggregate: it cannot have DISTINCT, FILTER, ORDER BY or IGNORE NULLS", name)
-	}
-	if empty := p.b.emptyCollection(e); empty != nil {
-		return empty, nil
 	}
 	if scalar.Guards && len(e.Args) == 1 {
 		guarded := *e
@@ -121,30 +100,20 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	return p.b.widePart(call)
 }
 
-// placeInOrder rewrites percentile_disc(p) WITHIN GROUP (ORDER BY x) as a lookup in a sorted array if x is not a number. It returns nil for other calls.
-// Hive supports the function only for numbers, and converts strings to numbers.
-func (p *exprContext) placeInOrder(e *ast.Call) *ast.Call {
-	if e.Name.Name() != "percentile_disc" || len(e.WithinGroup) != 1 || len(e.Args) != 1 {
-		return nil
-	}
-	inner := *p
-	inner.groups, inner.windows = nil, nil
-	key := e.WithinGroup[0]
-	x, err := inner.expr(key.Expr)
-	if err != nil || datatype.IsNumeric(x.Type()) || x.Type().ID() == arrow.NULL || datatype.IsText(x.Type()) && p.b.d.Functions == "" {
-		return nil
-	}
-	call := func(name string, args ...ast.Expr) *ast.Call {
-		return &ast.Call{Pos: e.Pos, Name: ast.QName{Pos: e.Pos, Parts: []ast.Ident{{Pos: e.Pos, Name: name}}}, Args: args}
-	}
-	there := ast.Expr(&ast.Is{Pos: e.Pos, X: key.Expr, What: ast.IsNull, Not: true})
-	if e.Filter != nil {
-		there = &ast.Logical{Pos: e.Pos, Op: ast.OpAnd, Args: []ast.Expr{e.Filter, there}}
-	}
-	all, count := call("array_agg", key.Expr), call("count")
-	all.OrderBy, all.Filter, count.Star, count.Filter = e.WithinGroup, there, true, there
-	at := call("greatest", call("ceil", &ast.Binary{Pos: e.Pos, Op: ast.OpMul, L: e.Args[0], R: count}), &ast.Literal{Pos: e.Pos, Kind: ast.LitInt, Text: "1"})
-	return call("element_at", all, &ast.Cast{Pos: e.Pos, X: at, Type: &ast.Type{Pos: e.Pos, Name: "bigint"}})
+// hasClauses reports whether e has a clause of aggregates, other than OVER.
+func hasClauses(e *ast.Call) bool {
+	return e.Distinct || e.Filter != nil || len(e.OrderBy)+len(e.WithinGroup) > 0 || e.Nulls != ast.NullsUnsaid
+}
+
+// misplacedClauses returns the error for a call with such clauses, unless it has another one, such as a misspelt name.
+func (p *exprContext) misplacedClauses(e *ast.Call) error {
+	_, err := p.call(&ast.Call{Pos: e.Pos, Name: e.Name, Args: e.Args, Star: e.Star})
+	return cmp.Or(err, notAggregate(e))
+}
+
+func notAggregate(e *ast.Call) error {
+	const clauses = "DISTINCT, FILTER, ORDER BY or IGNORE NULLS"
+	return diag.At(e.Span(), diag.Syntax, "%s is not an aggregate: it cannot have %s", e.Name.Name(), clauses)
 }
 
 // aggregateNamed returns the aggregate function that has the given name in the current dialect, or nil.

@@ -3,8 +3,6 @@ package bind
 import (
 	"slices"
 
-	"github.com/apache/arrow/go/v15/arrow"
-
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
@@ -40,17 +38,17 @@ func (g *grouping) active() bool { return g.explicit || len(g.calls) > 0 }
 
 // aggregate adds a call and returns its column. Equal calls share one column.
 func (g *grouping) aggregate(f *funcs.Aggregate, e *ast.Call) (expr.Expr, error) {
-	call, err := g.s.aggregateCall(f, e, g.s.sourcePlace("the arguments of aggregate "+dialect.PlainName(f.Name)))
+	call, t, err := g.s.sourcePlace("the arguments of aggregate "+dialect.PlainName(f.Name)).aggregateCall(f, e)
 	if err != nil {
 		return nil, err
 	}
 	for _, c := range g.calls {
 		if sameCall(c, call) {
-			return c.Out.Column(e.Span()), nil
+			return expr.NewCast(c.Out.Column(e.Span()), t, e.Span())
 		}
 	}
 	g.calls = append(g.calls, call)
-	return call.Out.Column(e.Span()), nil
+	return expr.NewCast(call.Out.Column(e.Span()), t, e.Span())
 }
 
 func sameCall(a, b logical.AggCall) bool {
@@ -58,44 +56,6 @@ func sameCall(a, b logical.AggCall) bool {
 		return false
 	}
 	return (a.Filter == nil || expr.Equal(a.Filter, b.Filter)) && !slices.ContainsFunc(a.Args, expr.IsVolatile)
-}
-
-// aggregateCall binds a call of aggregate f. p is the context of its arguments.
-func (b *binder) aggregateCall(f *funcs.Aggregate, e *ast.Call, p *exprContext) (logical.AggCall, error) {
-	call := logical.AggCall{Distinct: e.Distinct && !f.IgnoresDistinct, At: e.Span()}
-	args, err := p.aggregateArgs(f, e)
-	if err != nil {
-		return call, err
-	}
-	args = b.wantedValues(b.aggregateValues(f, args), func(args []funcs.Arg) ([]arrow.DataType, error) {
-		bound, err := f.Bind(args)
-		return bound.Casts, err
-	})
-	call.Name = f.Name
-	bound, err := f.Bind(expr.Args(args))
-	if err != nil {
-		return call, diag.Place(err, e.Span())
-	}
-	if bound.Plain {
-		call.Name = dialect.PlainName(f.Name)
-	}
-	b.warnRoundedAverage(call.Name, args)
-	if call.Args, err = expr.CastArgs(args, bound.Casts, e.Span()); err != nil {
-		return call, err
-	}
-	for i, arg := range call.Args {
-		if call.Args[i], err = b.withValues(arg); err != nil {
-			return call, err
-		}
-	}
-	if e.Filter != nil {
-		if call.Filter, err = p.condition(e.Filter); err != nil {
-			return call, err
-		}
-	}
-	call.Out = b.field("", callText(call), bound.Type)
-	b.carryPicked(call.Out, call.Name, call.Args)
-	return call, nil
 }
 
 // callText returns the name of an aggregate's column in EXPLAIN.
@@ -106,7 +66,7 @@ func callText(c logical.AggCall) string {
 	return c.Name
 }
 
-// aggregateArgs binds the arguments of the aggregate call e. The expressions of WITHIN GROUP come first in the result.
+// aggregateArgs binds the arguments of the aggregate call e.
 func (p *exprContext) aggregateArgs(f *funcs.Aggregate, e *ast.Call) ([]expr.Expr, error) {
 	if e.Star {
 		if f.Name != "count" {
@@ -129,57 +89,10 @@ func (p *exprContext) aggregateArgs(f *funcs.Aggregate, e *ast.Call) ([]expr.Exp
 	if err != nil {
 		return nil, err
 	}
-	if len(e.OrderBy) > 0 {
-		return nil, diag.At(e.OrderBy[0].Span(), diag.Unsupported, "ORDER BY inside %s is not supported", f.Name).
-			WithHint("sort_array(collect_list(x)) orders the elements")
-	}
-	var front []expr.Expr
-	for _, o := range e.WithinGroup {
-		x, err := p.expr(o.Expr)
-		if err != nil {
-			return nil, err
-		}
-		front = append(front, x)
-	}
-	if len(front) > 0 {
-		if args, err = withinGroup(f, e, front, args); err != nil {
-			return nil, err
-		}
-	}
 	for i, a := range args {
 		args[i] = expr.FoldAndWarn(a, p.b.env.Session, p.b.warn)
 	}
 	return args, nil
-}
-
-// withinGroup rewrites percentile_cont(p) WITHIN GROUP (ORDER BY x) as percentile_cont(x, p), a form that Hive also accepts.
-func withinGroup(f *funcs.Aggregate, e *ast.Call, order, args []expr.Expr) ([]expr.Expr, error) {
-	if !isPercentile(f) {
-		return nil, diag.At(e.Span(), diag.Unsupported, "%s does not accept WITHIN GROUP", f.Name)
-	}
-	if len(order) != 1 {
-		return nil, diag.At(e.Span(), diag.Syntax, "WITHIN GROUP of %s must order by one expression, not %d", f.Name, len(order))
-	}
-	if e.WithinGroup[0].Desc {
-		return nil, diag.At(e.WithinGroup[0].Span(), diag.Unsupported, "DESC in WITHIN GROUP of %s is not supported", f.Name)
-	}
-	return append(order, args...), nil
-}
-
-// ascending rewrites percentile_cont(p) WITHIN GROUP (ORDER BY x DESC) as the equivalent expression 0 - percentile_cont(p) WITHIN GROUP (ORDER BY 0 -
-// x). It returns nil for other calls.
-func ascending(e *ast.Call) *ast.Binary {
-	name := e.Name.Name()
-	if name != "percentile_cont" && name != "percentile_disc" || len(e.WithinGroup) != 1 || !e.WithinGroup[0].Desc {
-		return nil
-	}
-	negated := func(x ast.Expr) *ast.Binary {
-		return &ast.Binary{Pos: e.Pos, Op: ast.OpSub, L: &ast.Literal{Pos: e.Pos, Kind: ast.LitInt, Text: "0"}, R: x}
-	}
-	up, key := *e, e.WithinGroup[0]
-	key.Expr, key.Desc = negated(key.Expr), false
-	up.WithinGroup = []ast.OrderItem{key}
-	return negated(&up)
 }
 
 // rewrite converts e from an expression over the source rows to an expression over the output of the aggregation. It returns an error if e uses a source

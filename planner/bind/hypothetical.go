@@ -1,6 +1,8 @@
 package bind
 
 import (
+	"cmp"
+
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -9,11 +11,14 @@ import (
 // values v would have in its group. The rewritten expression counts the rows that sort before the hypothetical row. The result is nil for other calls.
 func (p *exprContext) hypothetical(e *ast.Call) (ast.Expr, error) {
 	name := e.Name.Name()
-	if len(e.WithinGroup) == 0 || e.Over != nil || name != "rank" && name != "dense_rank" && name != "percent_rank" && name != "cume_dist" {
+	if len(e.WithinGroup) == 0 || name != "rank" && name != "dense_rank" && name != "percent_rank" && name != "cume_dist" {
 		return nil, nil
 	}
 	if len(e.Args) != len(e.WithinGroup) {
 		return nil, diag.At(e.Span(), diag.Type, "%s takes a value for each of the %d expressions that WITHIN GROUP orders by, not %d", name, len(e.WithinGroup), len(e.Args))
+	}
+	if e.Distinct || len(e.OrderBy) > 0 || e.Nulls != ast.NullsUnsaid {
+		return nil, diag.At(e.Span(), diag.Syntax, "%s cannot have DISTINCT, ORDER BY or IGNORE NULLS", name)
 	}
 	m := writer{e.Pos}
 	var before, same []ast.Expr // conditions for rows before the values, and for rows whose first keys are equal to them
@@ -22,8 +27,14 @@ func (p *exprContext) hypothetical(e *ast.Call) (ast.Expr, error) {
 		same = append(same, m.binary(ast.OpNullEq, o.Expr, e.Args[i]))
 	}
 	earlier := m.any(before)
-	rows := func(where ast.Expr) ast.Expr {
-		return &ast.Call{Pos: e.Pos, Name: m.name("count"), Star: true, Filter: where}
+	rows := func(where ast.Expr) *ast.Call {
+		if where != nil && e.Filter != nil {
+			where = m.all([]ast.Expr{e.Filter, where})
+		}
+		return &ast.Call{Pos: e.Pos, Name: m.name("count"), Star: true, Filter: cmp.Or(where, e.Filter), Over: e.Over}
+	}
+	fraction := func(some, all ast.Expr) ast.Expr {
+		return m.binary(ast.OpDivide, &ast.Cast{Pos: e.Pos, X: some, Type: &ast.Type{Pos: e.Pos, Name: "double"}}, all)
 	}
 	switch name {
 	case "rank":
@@ -33,14 +44,14 @@ func (p *exprContext) hypothetical(e *ast.Call) (ast.Expr, error) {
 		for _, o := range e.WithinGroup {
 			key.Args = append(key.Args, o.Expr)
 		}
-		kinds := m.call("count", key)
-		kinds.Distinct, kinds.Filter = true, earlier
+		kinds := rows(earlier)
+		kinds.Star, kinds.Distinct, kinds.Args = false, true, []ast.Expr{key}
 		return m.binary(ast.OpAdd, kinds, m.number("1")), nil
 	case "percent_rank": // 0 without rows
-		return m.call("coalesce", m.binary(ast.OpDivide, rows(earlier), rows(nil)), m.number("0")), nil
+		return fraction(rows(earlier), m.call("greatest", rows(nil), m.number("1"))), nil
 	default:
 		upTo := m.any([]ast.Expr{earlier, m.all(same)})
-		return m.binary(ast.OpDivide, m.binary(ast.OpAdd, rows(upTo), m.number("1")), m.binary(ast.OpAdd, rows(nil), m.number("1"))), nil
+		return fraction(m.binary(ast.OpAdd, rows(upTo), m.number("1")), m.binary(ast.OpAdd, rows(nil), m.number("1"))), nil
 	}
 }
 

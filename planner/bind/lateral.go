@@ -102,6 +102,9 @@ func (p *exprContext) tableFunction(input logical.Node, call *ast.Call, names []
 	if f == nil {
 		return nil, diag.Place(funcs.NoFunction("table function", call.Name.Name(), functionNames("table")), call.Name.Span())
 	}
+	if hasClauses(call) || call.Over != nil {
+		return nil, notAggregate(call)
+	}
 	args, err := p.arguments(call)
 	if err != nil {
 		return nil, err

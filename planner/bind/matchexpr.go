@@ -148,7 +148,7 @@ func (m matchContext) call(p *exprContext, e *ast.Call) (expr.Expr, error) {
 	case name == "first", name == "last":
 		return m.navigate(p, e)
 	case e.Semantics != "":
-		if p.b.aggregateNamed(name) == nil {
+		if !p.b.isAggregateCall(e) {
 			return nil, diag.At(e.Span(), diag.Syntax, "RUNNING and FINAL apply only to first, last and aggregates")
 		}
 		plain := *e
@@ -275,13 +275,12 @@ func (m matchContext) aggregate(p *exprContext, f *funcs.Aggregate, e *ast.Call)
 		m.inside.hasColumn = true
 		call.Args, call.Star = nil, true
 	}
-	c, err := p.b.aggregateCall(f, &call, m.enter(p, p.clause))
+	over, t, err := m.enter(p, p.clause).framedAggregate(f, &call)
 	if err != nil {
 		return nil, err
 	}
-	over := logical.WindowCall{Name: c.Name, Args: c.Args, Distinct: c.Distinct, Filter: c.Filter, Out: c.Out, At: c.At}
 	m.nav.Variables = m.inside.variables
-	return m.pattern.aggregate(m.values(), over, m.nav), nil
+	return expr.NewCast(m.pattern.aggregate(m.values(), over, m.nav), t, e.Span())
 }
 
 // subquery joins a subquery to the input, and reads its result like a column of the input.

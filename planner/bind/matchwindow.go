@@ -42,14 +42,15 @@ func (w *windows) overPattern(e *ast.Call, def *ast.Window, keys windowCall, p *
 		return nil, nil
 	}
 	var call logical.WindowCall
-	if err := p.windowFunction(e, &call); err != nil {
+	t, err := p.windowed(e, &call)
+	if err != nil {
 		return nil, err
 	}
 	if name == "nth_value" && len(expr.Columns(call.Args[1])) > 0 {
 		return nil, diag.At(e.Args[1].Span(), diag.Unsupported, "over a row pattern, nth_value takes a constant number")
 	}
 	p.b.carryPicked(call.Out, call.Name, call.Args)
-	return r.aggregate(&r.Measures, call, logical.Navigation{}), nil
+	return expr.NewCast(r.aggregate(&r.Measures, call, logical.Navigation{}), t, e.Span())
 }
 
 func noMeasure(e *ast.Call) error {

@@ -287,39 +287,6 @@ func (b *binder) aggregateValues(f *funcs.Aggregate, args []expr.Expr) []expr.Ex
 	return args
 }
 
-// keyValue is the name of the calls that valueKeys adds.
-const keyValue = "key value"
-
-// valueKeys returns e with each key by which it orders rows marked to be read as a value. It works on the syntax,
-// because such calls are bound by rewriting them.
-func (b *binder) valueKeys(e *ast.Call) *ast.Call {
-	isSeveral := len(e.Args) > 1 && len(e.Args) == severalArgs[e.Name.Name()]
-	if hasKeys := isSeveral || len(e.OrderBy)+len(e.WithinGroup) > 0; !hasKeys || len(b.mostly) == 0 {
-		return e
-	}
-	mark := func(key *ast.Expr) { *key = writer{e.Pos}.call(keyValue, *key) }
-	c := *e
-	c.Args, c.OrderBy, c.WithinGroup = slices.Clone(e.Args), slices.Clone(e.OrderBy), slices.Clone(e.WithinGroup)
-	for _, order := range [][]ast.OrderItem{c.OrderBy, c.WithinGroup} {
-		for i := range order {
-			mark(&order[i].Expr)
-		}
-	}
-	if isSeveral {
-		mark(&c.Args[len(c.Args)-2])
-	}
-	return &c
-}
-
-// keyValue binds a key that valueKeys has marked.
-func (p *exprContext) keyValue(e *ast.Call) (expr.Expr, error) {
-	key, err := p.exprs(e.Args)
-	if err != nil {
-		return nil, err
-	}
-	return p.b.exactValues(key)[0], nil
-}
-
 // byValues returns keys that sort such columns by their values. The words follow them in either direction.
 func (b *binder) byValues(keys []logical.SortKey) (out []logical.SortKey) {
 	for _, k := range keys {

@@ -244,18 +244,27 @@ func broadcast(n logical.Node, tables []string) logical.Node {
 	return n
 }
 
-// addressesAsText converts the IP address columns of the input node to strings, because no table, file or client supports the type.
-func (b *binder) addressesAsText(in logical.Node) logical.Node {
+// portableType replaces the types that no table, file or client supports: addresses by strings, sketches by binary.
+func portableType(t arrow.DataType) arrow.DataType {
+	if datatype.Equal(t, datatype.IPAddress) {
+		return datatype.String
+	}
+	return datatype.WithoutSketches(t)
+}
+
+// withPortableTypes casts the columns of the input node to their portableType.
+func (b *binder) withPortableTypes(in logical.Node) logical.Node {
 	fields := in.Fields()
-	if !slices.ContainsFunc(fields, func(f logical.Field) bool { return datatype.Equal(f.T, datatype.IPAddress) }) {
+	changes := func(f logical.Field) bool { return !datatype.Equal(f.T, portableType(f.T)) }
+	if !slices.ContainsFunc(fields, changes) {
 		return in
 	}
 	p := &logical.Project{Input: in}
 	for _, f := range fields {
 		var e expr.Expr = f.Column(diag.Span{})
-		if datatype.Equal(f.T, datatype.IPAddress) {
-			if text, err := expr.NewCast(e, datatype.String, diag.Span{}); err == nil {
-				e, f.T, f.ID = text, datatype.String, b.id()
+		if changes(f) {
+			if cast, err := expr.NewCast(e, portableType(f.T), diag.Span{}); err == nil {
+				e, f.T, f.ID = cast, cast.Type(), b.id()
 			}
 		}
 		p.Exprs, p.Out = append(p.Exprs, e), append(p.Out, f)

@@ -117,7 +117,7 @@ func (b *binder) filteredItem(it ast.SelectItem, is ast.Expr) (ast.SelectItem, e
 	found := false
 	it.Expr = ast.RewriteExpr(it.Expr, func(e ast.Expr) ast.Expr {
 		call, ok := e.(*ast.Call)
-		if !ok || call.Over != nil || b.aggregateNamed(call.Name.Name()) == nil {
+		if !ok || !b.isAggregateCall(call) {
 			return e
 		}
 		found = true

@@ -332,7 +332,8 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 	}
 	p := &logical.Project{Input: n, Barrier: b.closed > closed}
 	for i, c := range t.AllColumns() {
-		if c.Type = funcs.WithRoomFor(c.Type, fields[i].T); inferred || gainedDigits(t.View.Dialect, c.Type, fields[i].T) {
+		c.Type = funcs.WithRoomFor(c.Type, fields[i].T)
+		if inferred || gainedDigits(t.View.Dialect, c.Type, fields[i].T) || outranksStored(fields[i].T, c.Type) {
 			c.Type = fields[i].T
 		}
 		e, err := expr.NewCast(fields[i].Column(diag.Span{}), c.Type, diag.Span{})
@@ -344,6 +345,13 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 		b.inherit(b.last, fields[i].ID)
 	}
 	return b.withTime(t, relation{node: p, cols: columnsOf(p, alias)}, alias), nil
+}
+
+// outranksStored reports whether a column of a view has the type t of its query instead of the stored one. The catalog
+// has binary for a sketch, and bigint for a checksum in a view of version 0.1.0.
+func outranksStored(t, stored arrow.DataType) bool {
+	isSketch := !datatype.Equal(t, stored) && datatype.Equal(datatype.WithoutSketches(t), stored)
+	return isSketch || datatype.Equal(t, datatype.Binary) && datatype.Equal(stored, datatype.BigInt)
 }
 
 // byName returns the fields that have the given names, in the order of names. A name that matches no field is assumed to be another engine's name for an

@@ -39,6 +39,15 @@ func Type(t *ast.Type) (arrow.DataType, error) {
 			fields[i] = arrow.Field{Name: f.Name.Name, Type: ft}
 		}
 		return datatype.Struct(fields...), nil
+	case "qdigest":
+		of, err := Type(t.Elems[0])
+		if err != nil {
+			return nil, err
+		}
+		if of, err = datatype.QDigest(of); err != nil {
+			return nil, diag.Place(err, t.Span())
+		}
+		return of, nil
 	case "uniontype":
 		members := make([]arrow.DataType, len(t.Elems))
 		for i, e := range t.Elems {

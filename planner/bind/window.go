@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -102,7 +103,8 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 			return x, err
 		}
 	}
-	if err := p.windowFunction(e, &c.call); err != nil {
+	t, err := p.windowed(e, &c.call)
+	if err != nil {
 		return nil, err
 	}
 	if err := p.frame(def, &c); err != nil {
@@ -110,12 +112,12 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 	}
 	for _, known := range w.calls {
 		if c.sameAs(known) {
-			return known.call.Out.Column(e.Span()), nil
+			return expr.NewCast(known.call.Out.Column(e.Span()), t, e.Span())
 		}
 	}
 	p.b.carryPicked(c.call.Out, c.call.Name, c.call.Args)
 	w.calls = append(w.calls, c)
-	return c.call.Out.Column(e.Span()), nil
+	return expr.NewCast(c.call.Out.Column(e.Span()), t, e.Span())
 }
 
 // windowPart returns the context of PARTITION BY or ORDER BY. If it is inherited from WINDOW, columns hide aliases.
@@ -202,20 +204,43 @@ func (c windowCall) sameWindow(d windowCall) bool {
 	})
 }
 
-// windowFunction binds the function of e and its arguments into call.
+// windowed binds the function of e and its arguments into call, and returns the type to which the result is cast.
+func (p *exprContext) windowed(e *ast.Call, call *logical.WindowCall) (t arrow.DataType, err error) {
+	agg := p.b.aggregateNamed(e.Name.Name())
+	if agg == nil {
+		err = p.windowFunction(e, call)
+		return call.Out.T, err
+	}
+	*call, t, err = p.framedAggregate(agg, e)
+	return t, err
+}
+
+// framedAggregate is aggregateCall for a frame or a match.
+func (p *exprContext) framedAggregate(f *funcs.Aggregate, e *ast.Call) (logical.WindowCall, arrow.DataType, error) {
+	c, t, err := p.aggregateCall(f, e)
+	if err != nil {
+		return logical.WindowCall{}, nil, err
+	}
+	for i, x := range c.Args {
+		if c.Filter != nil && expr.CanFail(x) { // a window computes the arguments of all rows
+			whens := []expr.When{{Cond: c.Filter, Then: x}}
+			c.Args[i] = &expr.Case{Whens: whens, Else: expr.Null(x.Type()), T: x.Type(), At: x.Span()}
+		}
+	}
+	call := logical.WindowCall{Name: c.Name, Args: c.Args, Distinct: c.Distinct, Filter: c.Filter, Out: c.Out, At: c.At}
+	return call, t, nil
+}
+
+// windowFunction is windowed for a function that is no aggregate.
 func (p *exprContext) windowFunction(e *ast.Call, call *logical.WindowCall) error {
 	name := e.Name.Name()
 	call.At, call.IgnoreNulls = e.Span(), e.Nulls == ast.NullsIgnore
-	if agg := p.b.aggregateNamed(name); agg != nil && funcs.FindWindow(name) == nil {
-		c, err := p.b.aggregateCall(agg, e, p)
-		if err != nil {
-			return err
-		}
-		call.Name, call.Args, call.Distinct, call.Filter, call.Out = c.Name, c.Args, c.Distinct, c.Filter, c.Out
-		return nil
-	}
 	if e.Distinct || e.Star || e.Filter != nil || len(e.WithinGroup) > 0 {
 		return diag.At(e.Span(), diag.Syntax, "%s cannot have *, DISTINCT, FILTER or WITHIN GROUP", name)
+	}
+	if len(e.OrderBy) > 0 {
+		return diag.At(e.OrderBy[0].Span(), diag.Syntax, "%s cannot have ORDER BY among its arguments", name).
+			WithHint("write it inside OVER (…)")
 	}
 	args, err := p.exprs(e.Args)
 	if err != nil {
@@ -227,8 +252,11 @@ func (p *exprContext) windowFunction(e *ast.Call, call *logical.WindowCall) erro
 	if isFrameFunction(name) {
 		return p.frameFunction(e, name, args, call)
 	}
-	f := funcs.FindWindow(name)
-	if f != nil && call.IgnoreNulls && f.NotNull != "" {
+	f := cmp.Or(funcs.FindWindow(p.b.d.Functions+name), funcs.FindWindow(name))
+	if f != nil && call.IgnoreNulls {
+		if f.NotNull == "" {
+			return diag.At(e.Span(), diag.Syntax, "%s cannot have IGNORE NULLS", name)
+		}
 		f, call.IgnoreNulls = funcs.FindWindow(f.NotNull), false
 	}
 	if f == nil {
@@ -237,6 +265,11 @@ func (p *exprContext) windowFunction(e *ast.Call, call *logical.WindowCall) erro
 		}
 		return diag.Place(funcs.NoFunction("window function", name, functionNames("window", "aggregate")), e.Name.Span())
 	}
+	if hasDefault := len(args) == 3 && (name == "lag" || name == "lead"); hasDefault && p.b.d.Functions != "" {
+		if args[0], err = withRoomForDefault(args[0], args[2].Type()); err != nil {
+			return err
+		}
+	}
 	bound, err := f.Bind(expr.Args(args))
 	if err != nil {
 		return diag.Place(err, e.Span())
@@ -244,8 +277,18 @@ func (p *exprContext) windowFunction(e *ast.Call, call *logical.WindowCall) erro
 	if call.Args, err = expr.CastArgs(args, bound.Casts, e.Span()); err != nil {
 		return err
 	}
-	call.Name, call.Out = f.Name, p.b.field("", f.Name, bound.Type)
+	call.Name, call.Out = f.Name, p.b.field("", p.b.usualName(f.Name), bound.Type)
 	return nil
+}
+
+// withRoomForDefault casts x to its common type with the default of lag or lead, as Trino does. Where Trino has none,
+// the default is cast instead, as in Hive.
+func withRoomForDefault(x expr.Expr, other arrow.DataType) (expr.Expr, error) {
+	t, err := funcs.CommonBranch(x.Type(), other)
+	if hasCommon := err == nil && datatype.IsText(x.Type()) == datatype.IsText(other); !hasCommon {
+		return x, nil
+	}
+	return expr.NewCast(x, t, x.Span())
 }
 
 // frameFunction binds first_value(x[, true]), last_value(x[, true]) and nth_value(x, n).
@@ -253,11 +296,7 @@ func (p *exprContext) frameFunction(e *ast.Call, name string, args []expr.Expr, 
 	call.Name = name
 	switch {
 	case name == "nth_value" && len(args) == 2:
-		n, ok := args[1].(*expr.Literal)
-		if !ok || !datatype.IsInteger(n.Type()) {
-			return diag.At(e.Args[1].Span(), diag.Type, "the second argument of nth_value must be a constant whole number")
-		}
-		x, err := expr.NewCast(n, datatype.BigInt, n.Span())
+		x, err := p.b.nthRow(args[1], e.Args[1].Span())
 		if err != nil {
 			return err
 		}
@@ -332,16 +371,13 @@ func (p *exprContext) bound(b ast.Bound, unit logical.FrameUnit, order []logical
 	if err != nil {
 		return out, err
 	}
-	lit, ok := p.b.constant(x)
-	if !ok || expr.IsNull(lit) {
-		return out, diag.At(b.Span(), diag.Syntax, "the offset of a frame must be a constant")
+	x = expr.FoldAndWarn(x, p.b.env.Session, p.b.warn)
+	if expr.IsNull(x) {
+		return out, diag.At(b.Span(), diag.BadValue, "%s, not NULL", offsetRule)
 	}
-	out.Offset = lit
+	out.Offset = x
 	if unit != logical.Range {
-		if !datatype.IsInteger(lit.Type()) {
-			return out, diag.At(b.Span(), diag.Type, "ROWS and GROUPS take a whole number, not %s", datatype.Name(lit.Type()))
-		}
-		out.Offset, err = expr.NewCast(lit, datatype.BigInt, b.Span())
+		out.Offset, err = p.b.rowsOffset(x, b.Span())
 		return out, err
 	}
 	if len(order) != 1 {
@@ -353,13 +389,17 @@ func (p *exprContext) bound(b ast.Bound, unit logical.FrameUnit, order []logical
 			return out, err
 		}
 	}
-	if t := (*key).Type(); datatype.IsNumeric(lit.Type()) && (datatype.IsTimestamp(t) || datatype.Equal(t, datatype.TimestampLTZ)) {
+	if t := (*key).Type(); datatype.IsNumeric(x.Type()) && (datatype.IsTimestamp(t) || datatype.Equal(t, datatype.TimestampLTZ)) {
 		// Hive interprets a numeric offset between timestamps as seconds.
 		if out.Offset, err = p.interval(&ast.Interval{Pos: b.Pos, Value: b.Offset, Unit: "second"}); err != nil {
 			return out, err
 		}
 	}
-	return out, rangeOffset((*key).Type(), out.Offset.Type(), b.Span())
+	if err := rangeOffset((*key).Type(), out.Offset.Type(), b.Span()); err != nil {
+		return out, err
+	}
+	out.Offset, err = p.b.frameOffset(out.Offset, b.Span())
+	return out, err
 }
 
 // rangeOffset returns an error if offset cannot be added to the sort key.
@@ -380,8 +420,8 @@ func rangeOffset(key, offset arrow.DataType, at diag.Span) error {
 
 // reads reports whether the arguments of c read one of ids.
 func (c windowCall) reads(ids map[uint32]bool) bool {
-	return slices.ContainsFunc(append(slices.Clone(c.call.Args), c.call.Filter), func(e expr.Expr) bool {
-		return e != nil && slices.ContainsFunc(expr.Columns(e), func(id uint32) bool { return ids[id] })
+	return slices.ContainsFunc(c.call.Exprs(), func(e expr.Expr) bool {
+		return slices.ContainsFunc(expr.Columns(e), func(id uint32) bool { return ids[id] })
 	})
 }
 
@@ -434,12 +474,15 @@ func (w *windows) regroup(g *grouping) error {
 			}
 			c.orderBy[j].Expr = x
 		}
-		if c.call.Filter != nil {
-			x, err := g.rewrite(c.call.Filter)
+		for _, part := range []*expr.Expr{&c.call.Filter, &c.call.Frame.Start.Offset, &c.call.Frame.End.Offset} {
+			if *part == nil {
+				continue
+			}
+			x, err := g.rewrite(*part)
 			if err != nil {
 				return err
 			}
-			c.call.Filter = x
+			*part = x
 		}
 	}
 	return nil

@@ -97,6 +97,10 @@ func Type(t *ast.Type) (arrow.DataType, error) {
 		d.Span = t.Span()
 		return nil, d
 	}
+	if !datatype.Equal(typ, datatype.WithoutSketches(typ)) {
+		return nil, diag.At(t.Span(), diag.Unsupported, "a table cannot store the type %s", datatype.Name(typ)).
+			WithHint("declare varbinary, and cast the column when you read it")
+	}
 	if datatype.HasTimeOfDay(typ) {
 		return nil, diag.At(t.Span(), diag.Unsupported, "a table cannot store the type time").WithHint("declare a string, and read it with CAST(x AS time)")
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
@@ -105,6 +106,9 @@ const athenaOthers = "athena:others"
 
 // find returns the translation of a call of the function with the given kind, name and arguments.
 func (f functions) find(kind, name string, args []expr.Expr) how {
+	if funcs.IsOrdered(name) {
+		return how{refuse: "winnow does not translate ORDER BY inside an aggregate"}
+	}
 	entries := f[kind+" "+name]
 	if entries == nil && strings.HasPrefix(name, "athena:") {
 		entries = f[kind+" "+athenaOthers]

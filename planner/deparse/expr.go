@@ -224,7 +224,8 @@ type use struct {
 var writtenAs = map[string]string{
 	"interval_of_seconds": "an INTERVAL that is not constant", "interval_of_months": "an INTERVAL that is not constant",
 	"athena:teradata_format": "to_char, to_date or to_timestamp",
-	"athena:index":           "a subscript", "athena:map_join": "map_concat or map_union",
+	"athena:index":           "a subscript", "athena:map_join": "map_concat",
+	"checked offset": "an offset that is not constant",
 }
 
 // write expands the template of h for the call u and returns the SQL text.

@@ -20,10 +20,7 @@ func (p *printer) window(b *block, n *logical.Window) (*block, error) {
 		es = append(es, k.Expr)
 	}
 	for _, c := range n.Calls {
-		es = append(es, c.Args...)
-		if c.Filter != nil {
-			es = append(es, c.Filter)
-		}
+		es = append(es, c.Exprs()...)
 	}
 	b, err := p.readable(b, n.Input, es)
 	if err != nil {
@@ -85,6 +82,8 @@ func (p *printer) windowCall(c logical.WindowCall, order []logical.SortKey, rows
 		if funcs.FindAggregate(c.Name) != nil {
 			kind = "aggregate"
 		}
+	} else {
+		u.name = strings.TrimPrefix(u.name, "athena:") // it differs only in the type
 	}
 	if p.plainOver && (u.distinct || c.Filter != nil || c.Frame.Unit == logical.Groups) {
 		return "", p.refuse(c.At, c.Name+" with OVER and DISTINCT, FILTER or GROUPS", "the engine has no equivalent")

@@ -1,6 +1,9 @@
 package fragment
 
 import (
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -66,7 +69,7 @@ var rankings = map[string]winnowpb.Window_Ranking{
 // rank is known only if n computes nothing but ranking functions and a condition compares one of them with a constant. Otherwise it is 0.
 func firstRows(n *logical.Window, conds []expr.Expr) (first int64, by winnowpb.Window_Ranking) {
 	for _, call := range n.Calls {
-		ranking, ok := rankings[call.Name]
+		ranking, ok := rankings[strings.TrimPrefix(call.Name, dialect.Athena.Functions)]
 		if !ok {
 			return 0, 0
 		}
@@ -110,11 +113,11 @@ func windowCall(call logical.WindowCall, fields []logical.Field) (*winnowpb.Wind
 	if err != nil {
 		return nil, err
 	}
-	start, err := frameBound(call.Frame.Start)
+	start, err := frameBound(call.Frame.Start, fields)
 	if err != nil {
 		return nil, err
 	}
-	end, err := frameBound(call.Frame.End)
+	end, err := frameBound(call.Frame.End, fields)
 	if err != nil {
 		return nil, err
 	}
@@ -132,10 +135,10 @@ func windowCall(call logical.WindowCall, fields []logical.Field) (*winnowpb.Wind
 	return pb, nil
 }
 
-func frameBound(b logical.FrameBound) (*winnowpb.Frame_Bound, error) {
+func frameBound(b logical.FrameBound, fields []logical.Field) (*winnowpb.Frame_Bound, error) {
 	pb := &winnowpb.Frame_Bound{Kind: winnowpb.Frame_Bound_Kind(b.Kind)}
 	if b.Offset != nil {
-		e, err := toProto(expr.Expr(b.Offset), nil)
+		e, err := toProto(b.Offset, fields)
 		if err != nil {
 			return nil, err
 		}

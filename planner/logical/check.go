@@ -182,7 +182,7 @@ func checkSets(n *GroupingSets, cols columns) error {
 
 func (cols columns) window(n *Window) error {
 	for _, c := range n.Calls {
-		if err := cols.check(append(c.Args[:len(c.Args):len(c.Args)], c.Filter)...); err != nil {
+		if err := cols.check(c.Exprs()...); err != nil {
 			return err
 		}
 	}

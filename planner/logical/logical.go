@@ -300,6 +300,12 @@ type WindowCall struct {
 	At          diag.Span
 }
 
+// Exprs returns what c computes from the input: its arguments, its filter and the offsets of its frame.
+func (c WindowCall) Exprs() []expr.Expr {
+	all := append(slices.Clone(c.Args), c.Filter, c.Frame.Start.Offset, c.Frame.End.Offset)
+	return slices.DeleteFunc(all, func(e expr.Expr) bool { return e == nil })
+}
+
 // BoundKind is the kind of a frame bound. The values are those of winnowpb.Frame_Bound_Kind.
 type BoundKind int32
 
@@ -330,7 +336,7 @@ const (
 // FrameBound is one end of a frame.
 type FrameBound struct {
 	Kind   BoundKind
-	Offset expr.Expr // a literal; Preceding and Following only
+	Offset expr.Expr // over the input; Preceding and Following only
 }
 
 // Frame defines the rows that a window call uses.

@@ -241,7 +241,7 @@ func (p *pruner) window(n *logical.Window, want set) logical.Node {
 	}
 	need := want.add(c.Pattern.Exprs()...).add(n.PartitionBy...).add(keyExprs(n.OrderBy)...)
 	for _, call := range c.Calls {
-		need = need.add(call.Args...).add(call.Filter)
+		need = need.add(call.Exprs()...)
 	}
 	c.Input = p.prune(n.Input, need)
 	return &c

@@ -124,7 +124,7 @@ func (u uses) node(n logical.Node) {
 		u.exprs(append(keyExprs(n.OrderBy), n.PartitionBy...)...)
 		u.exprs(n.Pattern.Exprs()...)
 		for _, c := range n.Calls {
-			u.exprs(append(slices.Clone(c.Args), c.Filter)...)
+			u.exprs(c.Exprs()...)
 		}
 	case *logical.Generate:
 		u.generate(n)

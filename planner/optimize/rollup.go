@@ -52,6 +52,6 @@ func readsSetsAsKeys(agg *logical.Aggregate, sets *logical.GroupingSets) bool {
 
 // ignoresOrder reports whether an aggregate is known to give the same value, apart from rounding, whatever the order of its rows.
 func ignoresOrder(name string) bool {
-	return mergers[name] != "" && name != "any_value" || slices.Contains([]string{"avg", "approx_distinct", "corr", "median"}, name) ||
+	return mergers[name] != "" && name != "any_value" || slices.Contains([]string{"avg", "approx_distinct", "approx_set", "corr", "athena:corr", "median"}, name) ||
 		slices.ContainsFunc([]string{"stddev", "var", "covar"}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }

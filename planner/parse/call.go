@@ -218,7 +218,7 @@ func (p *parser) arguments(c *ast.Call) {
 	}
 	c.Args = list(p, p.argument)
 	if c.Name.Name() == "listagg" && p.accept("on", "overflow") {
-		p.overflow()
+		c.Truncate = p.overflow()
 	}
 	if p.at("order", "by") {
 		c.OrderBy = p.orderBy()
@@ -226,12 +226,18 @@ func (p *parser) arguments(c *ast.Call) {
 	p.nullsMode(c)
 }
 
-// overflow parses the ON OVERFLOW clause of listagg. Only the default behaviour is supported.
-func (p *parser) overflow() {
-	if !p.accept("error") {
-		p.failAt(p.peek().span(), diag.Unsupported, "listagg supports only ON OVERFLOW ERROR").
-			WithHint("leave the clause out, and shorten the result with substr(listagg(…), 1, n)")
+// overflow parses the part after ON OVERFLOW in listagg. It returns nil for ERROR, the default.
+func (p *parser) overflow() *ast.Truncation {
+	if p.accept("error") {
+		return nil
 	}
+	p.expect("truncate")
+	t := &ast.Truncation{Filler: "..."}
+	if p.peek().kind == kString {
+		t.Filler = p.joined()
+	}
+	t.Count = p.accept("with", "count") || !p.accept("without", "count")
+	return t
 }
 
 // argument reads an expression, a star, or a lambda.

@@ -48,7 +48,7 @@ func (p *parser) typ() *ast.Type {
 		} else if t.Name == "char" && p.d.PlainTexts {
 			t.Params = []int{1}
 		}
-	case "array", "map", "uniontype":
+	case "array", "map", "uniontype", "qdigest":
 		end := p.openType()
 		t.Elems = list(p, p.typ)
 		p.expect(end)
@@ -96,7 +96,7 @@ func (p *parser) openType() string {
 
 // arity checks the number of types between < and >.
 func (p *parser) arity(t *ast.Type, at token) {
-	want := map[string]int{"array": 1, "map": 2}[t.Name]
+	want := map[string]int{"array": 1, "map": 2, "qdigest": 1}[t.Name]
 	if p.err == nil && want > 0 && len(t.Elems) != want {
 		p.failAt(at.span(), diag.Syntax, "%s needs %d type parameters, found %d", t.Name, want, len(t.Elems)).
 			WithHint("write array<type> or map<key type, value type>")

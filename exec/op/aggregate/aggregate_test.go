@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
@@ -51,5 +53,20 @@ func TestSharedStates(t *testing.T) {
 		if len(different) != c.states {
 			t.Errorf("%s: %d states, want %d", c.name, len(different), c.states)
 		}
+	}
+}
+
+func TestBatchGrowsWhileNoRowPassesFilter(t *testing.T) {
+	env := &op.Env{BatchRows: 1024, Funcs: &funcs.Ctx{Mem: memory.DefaultAllocator, Session: &funcs.Session{}}}
+	call := &boundCall{filter: expr.Bool(false), batch: op.NewBatchSize(env, nil)}
+	call.batch.Rows = 1 // as for a computed string
+	table := &groupTable{groupMemory: &groupMemory{}, env: env, spec: &aggSpec{}}
+	for range 10 {
+		if err := table.update(0, call, array.NewRecord(arrow.NewSchema(nil, nil), nil, call.batch.Rows)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if call.batch.Rows != 1024 {
+		t.Errorf("a batch has %d rows, want 1024", call.batch.Rows)
 	}
 }

@@ -294,6 +294,7 @@ func (g *groupTable) update(i int, c *boundCall, rec arrow.Record) error {
 			return err
 		}
 		if len(sel) == 0 {
+			c.batch.Adapt(0, 0, 0) // it limits the rows of all calls, so it has to grow
 			return nil
 		}
 		if len(sel) < len(ids) {

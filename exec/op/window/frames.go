@@ -1,6 +1,8 @@
 package window
 
 import (
+	"sort"
+
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
@@ -110,19 +112,21 @@ func (p *block) bound(unit winnowpb.Frame_Unit, b *winnowpb.Frame_Bound, start b
 	if unit == winnowpb.Frame_RANGE {
 		return p.rangeBound(b.Kind, offset, start, out)
 	}
-	k, err := rowOffset(p.env, offset)
+	steps, err := p.rowOffsets(offset)
 	if err != nil {
 		return err
 	}
 	if b.Kind == winnowpb.Frame_Bound_PRECEDING {
-		k = -k
+		for i := range steps {
+			steps[i] = -steps[i]
+		}
 	}
 	if unit == winnowpb.Frame_GROUPS {
-		p.partitions(func(from, to int32) { p.groupBound(k, start, out, from, to) })
+		p.partitions(func(from, to int32) { p.groupBound(steps, start, out, from, to) })
 		return nil
 	}
 	for i := range out {
-		at := int64(i) + k
+		at := int64(i) + steps.of(i)
 		if !start {
 			at++
 		}
@@ -155,26 +159,61 @@ func rowOffset(env *op.Env, e expr.Expr) (int64, error) {
 		return 0, err
 	}
 	defer a.Release()
-	if vec.IsNull(a, 0) || !datatype.IsInteger(a.DataType()) {
+	if !datatype.IsInteger(a.DataType()) {
 		return 0, diag.At(e.Span(), diag.Type, "a number of rows must be a whole number, not %s", datatype.Text(a, 0))
 	}
-	var k int64
-	switch a := a.(type) {
-	case *array.Int8:
-		k = int64(a.Value(0))
-	case *array.Int16:
-		k = int64(a.Value(0))
-	case *array.Int32:
-		k = int64(a.Value(0))
-	case *array.Int64:
-		k = a.Value(0)
-	}
-	return max(-maxOffset, min(k, maxOffset)), nil
+	return offsetAt(a, 0), nil
 }
 
-// groupBound computes one bound of a GROUPS frame for each row of the partition [from, to) and stores it in out. k is the offset, counted in groups of
+// varies reports whether an offset has to be computed for each row.
+func varies(offset expr.Expr) bool {
+	_, constant := offset.(*expr.Literal)
+	return !constant
+}
+
+// offsets has a number of rows or groups for each row, or one for all.
+type offsets []int64
+
+func (o offsets) of(row int) int64 { return o[min(row, len(o)-1)] }
+
+func (p *block) rowOffsets(e expr.Expr) (offsets, error) {
+	if !varies(e) {
+		k, err := rowOffset(p.env, e)
+		return offsets{k}, err
+	}
+	a, err := expr.EvalArray(p.env.Funcs, e, p.rec)
+	if err != nil {
+		return nil, err
+	}
+	defer a.Release()
+	out := make(offsets, p.n)
+	for i := range out {
+		out[i] = offsetAt(a, i)
+	}
+	return out, nil
+}
+
+// offsetAt returns an integer of a, limited to maxOffset, or 0 for NULL.
+func offsetAt(a arrow.Array, i int) (k int64) {
+	if a.IsNull(i) {
+		return 0
+	}
+	switch a := a.(type) {
+	case *array.Int8:
+		k = int64(a.Value(i))
+	case *array.Int16:
+		k = int64(a.Value(i))
+	case *array.Int32:
+		k = int64(a.Value(i))
+	case *array.Int64:
+		k = a.Value(i)
+	}
+	return max(-maxOffset, min(k, maxOffset))
+}
+
+// groupBound computes one bound of a GROUPS frame for each row of the partition [from, to) and stores it in out. steps are counted in groups of
 // peers. start selects the start bound rather than the end bound.
-func (p *block) groupBound(k int64, start bool, out []int32, from, to int32) {
+func (p *block) groupBound(steps offsets, start bool, out []int32, from, to int32) {
 	var firsts []int32
 	for i := from; i < to; i++ {
 		if p.peers[i] == i {
@@ -186,7 +225,7 @@ func (p *block) groupBound(k int64, start bool, out []int32, from, to int32) {
 		if p.peers[i] == i {
 			group++
 		}
-		g := group + k
+		g := group + steps.of(int(i))
 		if !start {
 			g++
 		}
@@ -254,12 +293,16 @@ func (p *block) rangeBound(kind winnowpb.Frame_Bound_Kind, offset expr.Expr, sta
 		c := compare(int(j), int(i))
 		return c == 0 && start || c != 0 && c < 0 == order.Desc
 	}
+	jumps := varies(offset)
 	void := p.orders[0].DataType().ID() == arrow.NULL
 	p.partitions(func(from, to int32) {
 		at := from // the bound of the row before, which is near
 		for i := from; i < to; i++ {
 			switch {
 			case !void && !(nulls && p.orders[0].IsNull(int(i))):
+				if jumps {
+					at = from + int32(sort.Search(int(to-from), func(j int) bool { return beyond(from+int32(j), i) }))
+				}
 				for at > from && beyond(at-1, i) {
 					at--
 				}

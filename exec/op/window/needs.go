@@ -48,7 +48,7 @@ func (c *boundCall) findNeeds(env *op.Env, ordered bool) (s frameNeeds, err erro
 	if err != nil {
 		return s, err
 	}
-	if start.partition || end.partition {
+	if start.partition || end.partition || c.nthVaries {
 		return wholePartition, nil
 	}
 	s = frameNeeds{ties: start.ties || end.ties, back: max(start.back, end.back), ahead: max(start.ahead, end.ahead), reach: start.reach || end.reach}
@@ -131,12 +131,15 @@ func boundNeeds(env *op.Env, unit winnowpb.Frame_Unit, b *winnowpb.Frame_Bound, 
 		}
 		return frameNeeds{ties: !rows}, nil
 	}
-	if !rows {
-		return frameNeeds{reach: true, ties: true}, nil
-	}
 	e, err := expr.FromProto(b.Offset)
 	if err != nil {
 		return s, err
+	}
+	if varies(e) {
+		return wholePartition, nil
+	}
+	if !rows {
+		return frameNeeds{reach: true, ties: true}, nil
 	}
 	k, err := rowOffset(env, e)
 	if err != nil {

@@ -86,6 +86,9 @@ func (p *block) pickRows(c *boundCall, args []funcs.Vec, from, to []int32) (valu
 		i := p.from + int32(k)
 		idx[k] = -1
 		left := c.nth // how many rows from here to the wanted one
+		if c.nthVaries {
+			left = offsetAt(args[1].Array, int(i))
+		}
 		for _, s := range p.frame(c, i, from[i], to[i]) {
 			lo, hi := int64(before[s.from]), int64(before[s.to])
 			at := lo + left - 1

@@ -54,6 +54,7 @@ type boundCall struct {
 	ignoreNulls bool
 	distinct    bool
 	nth         int64 // which row of its frame a call picks, from 1
+	nthVaries   bool  // the second argument has it for each row instead
 	frame       *winnowpb.Frame
 	function    *funcs.WindowBound
 	agg         *funcs.AggBound
@@ -130,7 +131,8 @@ func bindWindow(env *op.Env, pb *winnowpb.WindowCall) (*boundCall, error) {
 	var casts []arrow.DataType
 	switch {
 	case isPick(pb.Name):
-		if len(args) > 1 {
+		c.nthVaries = len(args) > 1 && varies(args[1])
+		if len(args) > 1 && !c.nthVaries {
 			if c.nth, err = rowOffset(env, args[1]); err != nil {
 				return nil, err
 			}
@@ -401,8 +403,8 @@ func (w *window) rowsOf(p *block, from, to int32) (arrow.Record, error) {
 	for i, c := range w.calls {
 		a, err := p.values[i].rows(from, to)
 		if err == nil && !op.StoredAlike(a.DataType(), c.out) {
-			a.Release()
 			err = diag.Errorf(diag.Internal, "%s returned values of type %s, want %s", c.name, datatype.Name(a.DataType()), datatype.Name(c.out))
+			a.Release()
 		}
 		if err != nil {
 			vec.ReleaseAll(cols)
