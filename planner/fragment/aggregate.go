@@ -173,7 +173,7 @@ func (c *cutter) partial(n *logical.Aggregate, in *stageBuilder, keys []*winnowp
 		for i, a := range call.Args {
 			merge.ArgTypes = append(merge.ArgTypes, datatype.Name(a.Type()))
 			constant := &winnowpb.Expr{}
-			if _, ok := a.(*expr.Literal); ok {
+			if pb.Args[i].GetLiteral() != nil {
 				constant = pb.Args[i]
 			}
 			merge.ConstArgs = append(merge.ConstArgs, constant)
@@ -220,6 +220,9 @@ func aggCall(call logical.AggCall, fields []logical.Field) (*winnowpb.AggCall, e
 	args, err := toProtos(call.Args, fields)
 	if err != nil {
 		return nil, err
+	}
+	if call.Name == "approx_distinct" { // its partial states hold hashes
+		args = byInstants(args)
 	}
 	pb := &winnowpb.AggCall{Name: call.Name, Args: args, Distinct: call.Distinct, Type: typeName(call.Out)}
 	if call.Filter != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// byInstants returns the keys of an exchange without the zones of their times. Workers of all versions then send
-// equal instants to the same task.
+// byInstants returns keys without the zones of their times. Workers of all versions then compute the same hash for
+// equal instants.
 func byInstants(keys []*winnowpb.Expr) []*winnowpb.Expr {
 	out := slices.Clone(keys)
 	for i, key := range keys {
