@@ -43,6 +43,10 @@ func TestPlansGrowWithTheirStatements(t *testing.T) {
 		"group":    chain + last + "select s from c group by s",
 		"top":      chain + last + "select s from c order by s limit 1",
 		"join":     chain + last + "select s from c join (select 'b' k) d on s = k",
+		"subquery": "select (" + strings.Replace(chain, "s from t", "max(s) s from t where p = o.p", 1) + last +
+			"select s from c) from t o",
+		"derived": "select " + strings.Repeat("(select if(s like '%x%', upper(s), s) s from ", manySteps) +
+			"(select max(s) s from t where p = o.p)" + strings.Repeat(")", manySteps) + " from t o",
 		"semijoin": chain + last + "select s from c where s in (select s from t)",
 		"case":     "select " + nestedSteps("case @ when 'a' then 'a' when 'b' then 'b' end") + " from t",
 		"between":  "select " + nestedSteps("if(@ between 'a' and 'c', 'b', 'z')") + " from t",

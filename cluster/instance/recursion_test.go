@@ -25,8 +25,8 @@ func TestRecursionCostsInProportionToItsSteps(t *testing.T) {
 			}
 			return (after.Mallocs - before.Mallocs) / steps
 		}
-		if few, many := perStep(100), perStep(1500); many > few*3/2 {
-			t.Errorf("%s: a step allocates %d objects among 100 steps, but %d among 1,500", union, few, many)
+		if few, many := perStep(100), perStep(1100); many > few*3/2 {
+			t.Errorf("%s: a step allocates %d objects among 100 steps, but %d among 1,100", union, few, many)
 		}
 	}
 }

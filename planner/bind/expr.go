@@ -194,6 +194,11 @@ func (p *exprContext) conjuncts(e ast.Expr) ([]expr.Expr, error) {
 
 // splitAnd appends the conjuncts of e to list.
 func splitAnd(e ast.Expr, list []ast.Expr) []ast.Expr {
+	if not, ok := e.(*ast.Unary); ok && not.Op == ast.OpNot {
+		if again, ok := not.X.(*ast.Unary); ok && again.Op == ast.OpNot { // it would hide the key of a join
+			return splitAnd(again.X, list)
+		}
+	}
 	if l, ok := e.(*ast.Logical); ok && l.Op == ast.OpAnd {
 		for _, a := range l.Args {
 			list = splitAnd(a, list)

@@ -123,10 +123,15 @@ func (s *block) orderPlace() *exprContext {
 	return p
 }
 
+// aliasesHideColumns reports whether aliases take precedence even inside window functions and subqueries.
+func (p *exprContext) aliasesHideColumns() bool { return p.b.d.TrinoWords && p.clause == "ORDER BY" }
+
 // ordered adds ORDER BY and LIMIT to the result of a set operation. The keys can only name its columns.
 func (b *binder) ordered(n logical.Node, q *ast.Query, c queryCtx) (logical.Node, error) {
 	fields := n.Fields()
-	p := &exprContext{b: b, clause: "ORDER BY of a set operation", scope: &scope{cols: unqualified(fields)}}
+	p := &exprContext{b: b, clause: "ORDER BY of a set operation", with: c.with}
+	p.scope = &scope{cols: unqualified(fields), outer: c.outer}
+	p.joinTo(&n)
 	for i := range p.scope.cols {
 		p.scope.cols[i].Qualifier = ""
 	}
@@ -156,7 +161,11 @@ func (b *binder) ordered(n logical.Node, q *ast.Query, c queryCtx) (logical.Node
 	if len(keys) > 0 {
 		n = &logical.Sort{Input: n, Keys: b.byValues(keys)}
 	}
-	return b.limited(n, q, c)
+	n, err := b.limited(n, q, c)
+	if err == nil && len(n.Fields()) > len(fields) { // the keys have subqueries
+		n = keepFirst(n, len(fields))
+	}
+	return n, err
 }
 
 // limited adds LIMIT and OFFSET to n.

@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/decorrelate"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // This file gives subqueries what they need from the enclosing query: its values, grouping keys and aggregates.
@@ -113,4 +114,38 @@ func (s *scope) isReadBy(e ast.Expr) (found bool) {
 		return !found
 	})
 	return found
+}
+
+// overAliases binds a subquery that can read the aliases of the select list.
+func (s *block) overAliases(q *ast.Query, c queryCtx) (logical.Node, error) {
+	c.outer = &scope{outer: c.outer}
+	values := map[uint32]expr.Expr{}
+	for _, it := range s.items {
+		if it.alias != "" {
+			f := s.field("", it.alias, it.raw.Type())
+			c.outer.cols, values[f.ID] = append(c.outer.cols, column{Field: f}), it.raw
+		}
+	}
+	n, err := s.query(q, c)
+	if err != nil {
+		return nil, err
+	}
+	for _, used := range decorrelate.OuterColumns(n) {
+		x := values[used.ID]
+		if x != nil && (s.windows.in(x) || expr.IsVolatile(x) || readsOneOf(x, marks(s.pending))) {
+			return nil, diag.At(used.At, diag.Unsupported, "a subquery in ORDER BY cannot read the alias %s", used.Name).
+				WithHint("sort in an enclosing query")
+		}
+	}
+	return decorrelate.MapCorrelated(n, func(e expr.Expr) expr.Expr { return replaceColumns(e, values) }), nil
+}
+
+// replaceColumns returns e with the given values in place of columns, by their IDs.
+func replaceColumns(e expr.Expr, values map[uint32]expr.Expr) expr.Expr {
+	return expr.Rewrite(e, func(x expr.Expr) expr.Expr {
+		if c, ok := x.(*expr.Column); ok && values[c.ID] != nil {
+			return values[c.ID]
+		}
+		return x
+	})
 }

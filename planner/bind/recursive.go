@@ -13,9 +13,11 @@ import (
 	"github.com/winnowdb/winnow/exec/hashtable"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/decorrelate"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // recursiveUnion returns the body of c if it is a UNION whose second operand reads c, and otherwise nil.
@@ -72,7 +74,7 @@ func (b *binder) stepwise(c *cte, union *ast.SetOp) (logical.Node, error) {
 		return nil, diag.At(union.Span(), diag.Unsupported, "WITH RECURSIVE does not support UNION BY NAME").WithHint("leave out BY NAME")
 	}
 	q := c.def.Query
-	step, err := b.query(&ast.Query{With: q.With, Body: union.Left}, queryCtx{with: c.with})
+	step, err := b.query(&ast.Query{With: q.With, Body: union.Left}, queryCtx{outer: c.outer, with: c.with})
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +87,7 @@ func (b *binder) stepwise(c *cte, union *ast.SetOp) (logical.Node, error) {
 	}
 	// The clauses after the UNION are bound first, because a LIMIT without an order ends the iteration.
 	all := &logical.Union{Out: b.renewed(r.fields)}
-	out, err := b.ordered(all, q, queryCtx{})
+	out, err := b.ordered(all, q, queryCtx{with: c.with})
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +114,7 @@ func (r *recursion) next(rows logical.Node) (logical.Node, error) {
 	def := r.cte.def
 	own := &cte{def: &ast.CTE{Pos: def.Pos, Name: def.Name}, id: r.id(), node: rows}
 	with := &ctes{list: []*cte{own}, outer: r.cte.with}
-	step, err := r.query(&ast.Query{With: def.Query.With, Body: r.union.Right}, queryCtx{with: with})
+	step, err := r.query(&ast.Query{With: def.Query.With, Body: r.union.Right}, queryCtx{outer: r.cte.outer, with: with})
 	if err == nil && len(step.Fields()) != len(r.fields) {
 		return nil, diag.At(r.union.Span(), diag.Type,
 			"both sides of UNION must have the same number of columns, but they have %d and %d",
@@ -130,17 +132,31 @@ func (r *recursion) widenTypes() error {
 		}
 		changed = false
 		for i, f := range step.Fields() {
-			t := funcs.WithRoomFor(r.fields[i].T, f.T)
-			if t.ID() == arrow.NULL || datatype.IsInteger(t) && datatype.IsInteger(f.T) {
-				if t, err = funcs.CommonBranch(t, f.T); err != nil {
-					return diag.Place(err, r.union.Span())
-				}
+			t, err := r.widened(r.fields[i], f.T)
+			if err != nil {
+				return diag.Place(err, r.union.Span())
 			}
 			changed = changed || !datatype.Equal(t, r.fields[i].T)
 			r.fields[i].T = t
 		}
 	}
 	return nil
+}
+
+// widened returns the type of a column that also gets values of the type next.
+func (r *recursion) widened(column logical.Field, next arrow.DataType) (arrow.DataType, error) {
+	t := funcs.WithRoomFor(column.T, next)
+	both := func(is func(arrow.DataType) bool) bool { return is(t) && is(next) }
+	switch {
+	case t.ID() == arrow.NULL, both(datatype.IsInteger):
+		return funcs.CommonBranch(t, next)
+	case both(datatype.IsText) && !datatype.Equal(t, next):
+		return datatype.String, nil
+	case both(datatype.IsNumeric) && datatype.IsInteger(t):
+		r.warn(warning.SuspiciousSQL.Newf("column %s of recursive query %s is an integer, so it loses the fractions of "+
+			"later steps; cast it in the first part", column.Name, r.cte.def.Name.Name))
+	}
+	return t, nil
 }
 
 // run computes a step, and records and returns its new rows.
@@ -214,6 +230,10 @@ func (b *binder) renewed(fields []logical.Field) []logical.Field {
 func (b *binder) rows(n logical.Node, at diag.Span) (*expr.Literal, error) {
 	if b.env.Rows == nil {
 		return nil, diag.At(at, diag.Unsupported, "a query whose plan depends on the data, such as WITH RECURSIVE or a PIVOT without a list of values, is not allowed here")
+	}
+	if outer := decorrelate.OuterColumns(n); len(outer) > 0 {
+		return nil, diag.At(at, diag.Unsupported,
+			"WITH RECURSIVE and PIVOT without a list of values cannot read %s of the enclosing query", outer[0].Name)
 	}
 	n, err := b.finish(n)
 	if err != nil {

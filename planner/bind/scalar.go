@@ -61,14 +61,11 @@ func (p *exprContext) afterJoin(item expr.Expr, n logical.Node, at diag.Span) (e
 	if err = cmp.Or(err, m.Err); err != nil {
 		return nil, err
 	}
-	return expr.Rewrite(item, func(x expr.Expr) expr.Expr {
-		for i, f := range operands.Out {
-			if c, ok := x.(*expr.Column); ok && c.ID == f.ID {
-				return row[i]
-			}
-		}
-		return x
-	}), nil
+	values := map[uint32]expr.Expr{}
+	for i, f := range operands.Out {
+		values[f.ID] = row[i]
+	}
+	return replaceColumns(item, values), nil
 }
 
 // onlyRow joins the subquery n and returns the values of its row, which are NULL if it has none.

@@ -32,9 +32,11 @@ func (a subqueryJoin) join(n logical.Node) logical.Node {
 
 // reads reports whether the join's conditions read one of ids.
 func (a subqueryJoin) reads(ids map[uint32]bool) bool {
-	return slices.ContainsFunc(a.on, func(e expr.Expr) bool {
-		return slices.ContainsFunc(expr.Columns(e), func(id uint32) bool { return ids[id] })
-	})
+	return slices.ContainsFunc(a.on, func(e expr.Expr) bool { return readsOneOf(e, ids) })
+}
+
+func readsOneOf(e expr.Expr, ids map[uint32]bool) bool {
+	return slices.ContainsFunc(expr.Columns(e), func(id uint32) bool { return ids[id] })
 }
 
 // marks returns the IDs of the columns that the joins in list add to the plan.
@@ -221,7 +223,11 @@ func (p *exprContext) subPlan(q *ast.Query, at diag.Span) (logical.Node, error) 
 	defer func(n int) { p.b.withheld = p.b.withheld[:n] }(len(p.b.withheld))
 	outer := *p.scope
 	outer.groups = p.groups
-	n, err := p.b.query(q, queryCtx{outer: &outer, with: p.with})
+	bind := p.b.query
+	if p.aliasesHideColumns() && p.groups != nil {
+		bind = p.groups.s.overAliases
+	}
+	n, err := bind(q, queryCtx{outer: &outer, with: p.with})
 	if err != nil || p.groups == nil {
 		return n, err
 	}
@@ -238,6 +244,17 @@ func (p *exprContext) comparedSet(q *ast.Query, x []expr.Expr, at diag.Span) (de
 	n, err := p.subPlan(q, at)
 	if err != nil {
 		return decorrelate.Subquery{}, err
+	}
+	params := map[uint32]bool{}
+	for _, param := range p.params {
+		if c, ok := param.(*expr.Column); ok {
+			params[c.ID] = true
+		}
+	}
+	if slices.ContainsFunc(x, func(e expr.Expr) bool { return readsOneOf(e, params) }) {
+		return decorrelate.Subquery{}, diag.At(at, diag.Unsupported,
+			"the parameter of a lambda cannot be compared with the rows of a subquery").
+			WithHint("collect the rows: array_contains((SELECT array_agg(…) …), x)")
 	}
 	mayBeRow := func(t arrow.DataType) bool { return t.ID() == arrow.STRUCT || t.ID() == arrow.NULL }
 	fields, t := n.Fields(), x[0].Type()

@@ -45,7 +45,7 @@ func (p *exprContext) windowCall(e *ast.Call) (expr.Expr, error) {
 	}
 	inner := *p
 	inner.clause, inner.windows, inner.aliasFirst = "a window function", nil, nil
-	if p.b.d.TrinoWords && p.clause == "ORDER BY" {
+	if p.aliasesHideColumns() {
 		inner.aliasFirst = p.aliasFirst
 	} else if p.aliases != nil {
 		// In ORDER BY and QUALIFY, OVER can also use an alias, unless it is a window call itself.

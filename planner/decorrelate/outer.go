@@ -87,10 +87,15 @@ func fieldsOf(columns []*expr.Column) (fields []logical.Field) {
 }
 
 // identities returns the columns, followed by what tells their equal values apart: a subquery can have other rows for
-// the same instant in another zone.
+// the same instant in another zone, or for -0.0 than for 0.0.
 func identities(columns []logical.Field) []expr.Expr {
 	list := read(columns)
 	for _, c := range columns {
+		if datatype.IsFloating(c.T) {
+			m := expr.Builder{}
+			list = append(list, m.Call("sign", m.Call("pow", c.Column(m.At), expr.Int(-1))))
+			continue
+		}
 		zoned := false
 		datatype.MapLeaves(c.T, func(t arrow.DataType) arrow.DataType {
 			zoned = zoned || datatype.IsTimestampTZ(t) || datatype.IsTimeOfDay(t)

@@ -30,7 +30,7 @@ func PerValue(env Env, n logical.Node, outer OuterValues) (Subquery, error) {
 	}
 	sources := identities(p.columns)
 	for _, e := range sources[len(p.columns):] {
-		p.columns = append(p.columns, p.field("text", e.Type()))
+		p.columns = append(p.columns, p.field("identity", e.Type()))
 	}
 	var ok bool
 	if p.values, ok = outer(sources); !ok {
