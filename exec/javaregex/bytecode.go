@@ -235,14 +235,28 @@ func (c *compiler) set(n *node, min, max int, g greed) {
 
 // inner compiles a look-around or an atomic group.
 func (c *compiler) inner(n *node) {
-	in := instruction{op: codeInner, node: n}
+	in, body := instruction{op: codeInner, node: n}, n.subs[0]
 	if n.behind() {
-		in.min, in.max = width(n.subs[0])
+		body = shortestStart(body)
+		in.min, in.max = width(body)
 	}
 	at := c.add(in)
-	c.node(n.subs[0])
+	c.node(body)
 	c.add(instruction{op: codeReturn, node: n})
 	c.code[at].first = len(c.code)
+}
+
+// shortestStart returns the body of a look-behind without the optional part of a run at its start. That part does not
+// change the result, but would make each attempt search all earlier text.
+func shortestStart(n *node) *node {
+	short := *n
+	switch {
+	case n.op == opConcat:
+		short.subs = slices.Concat([]*node{shortestStart(n.subs[0])}, n.subs[1:])
+	case n.op == opRepeat && n.subs[0].op == opSet && n.greed != possessive:
+		short.max = n.min
+	}
+	return &short
 }
 
 func (n *node) behind() bool { return n.op == opLook && !n.ahead }

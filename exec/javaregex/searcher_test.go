@@ -175,6 +175,7 @@ func TestLinearSteps(t *testing.T) {
 		{`a?a++b(?!c)`, long + "bc ab", "ab"},
 		{`(a+)+b(?!c)\1`, long + "bc aba", "aba"},
 		{`(é+)+b(?!c)`, strings.Repeat("é", 9000) + "bc éb", "éb"},
+		{`(?<=\w+=)a|(a+)+b`, long + "=a", "a"},
 		{`a.*?a`, long, "aa"},
 	} {
 		s, last := limited(t, c.pattern), ""
