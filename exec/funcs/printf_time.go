@@ -108,6 +108,9 @@ func regionOf(t time.Time) string {
 // appendJavaTimeText appends a time or timestamp of type typ as toString of java.time does.
 func appendJavaTimeText(dst []byte, t time.Time, typ arrow.DataType) []byte {
 	if !isTime(typ) {
+		if t.Year() > 9999 {
+			dst = append(dst, '+')
+		}
 		dst = t.AppendFormat(dst, "2006-01-02T")
 	}
 	dst = t.AppendFormat(dst, "15:04:05.000000000")
@@ -117,7 +120,7 @@ func appendJavaTimeText(dst []byte, t time.Time, typ arrow.DataType) []byte {
 	if isTime(typ) || isTimestamp(typ) {
 		return dst
 	}
-	dst = t.AppendFormat(dst, "Z07:00")
+	dst = bytes.TrimSuffix(t.AppendFormat(dst, "Z07:00:00"), []byte(":00"))
 	if region := regionOf(t); region != "" {
 		dst = append(append(append(dst, '['), region...), ']')
 	}
