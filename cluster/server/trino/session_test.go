@@ -74,6 +74,8 @@ func TestSessions(t *testing.T) {
 		{"Schema: other", []string{`/* a */ describe t -- b => [["s","varchar","",""]]`, `show schemas from winnow like 'oth*' => [["other"]]`,
 			`show session like 'winnow.on\_bad%' escape '\' => [["winnow.on_bad_file"…`}},
 		{"", []string{`select array[cast('::1' as ipaddress)] => [[["::1"]]]`}},
+		{"", []string{`select typeof(1.5) => [["decimal(2,1)"]]`, "set winnow.decimal.literals=double",
+			`select typeof(1.5) => [["double"]]`, "reset", `select typeof(1.5) => [["decimal(2,1)"]]`}},
 		{"Catalog: tpch", []string{`select 1 => [[1]] warning: there is no catalog "tpch"…`}},
 		{"Time-Zone: GMT+08:00", []string{`select current_timezone() => [["+08:00"]]`, "set /* a */ time zone 'Asia/Tokyo' -- b", `select current_timezone() => [["Asia/Tokyo"]]`,
 			"set time zone interval -'3:30' hour to minute", `select current_timezone() => [["-03:30"]]`, "set time zone local", `select current_timezone() => [["+08:00"]]`,
