@@ -19,7 +19,7 @@ var athenaGreatest = []Scalar{
 
 var athenaMaxima = []Aggregate{
 	{Name: dialect.Athena.Functions + "max", IgnoresDistinct: true, Bind: bindAthenaMax},
-	byRank(bestAggregate("max_by", nil, "", true), 1),
+	byRank(bestAggregate("max_by", []string{dialect.Athena.Functions + "arg_max"}, "", true), 1),
 	byRank(severalAggregate("several max", true), 2),
 }
 
