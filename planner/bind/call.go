@@ -60,6 +60,9 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	if scalar == nil {
 		return nil, p.notScalar(e)
 	}
+	if empty := p.b.emptyCollection(e); empty != nil {
+		return empty, nil
+	}
 	if scalar.Guards && len(e.Args) == 1 {
 		guarded := *e
 		guarded.Args = []ast.Expr{&ast.Lambda{Pos: e.Pos, Body: e.Args[0]}}
