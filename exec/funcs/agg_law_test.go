@@ -12,6 +12,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"github.com/winnowdb/winnow/exec/datatype"
 )
 
 // lawArgs returns the arguments with which the merge law is tried: kinds of column for genColumn, or a
@@ -41,7 +43,7 @@ func lawArgs() map[string][][]string {
 		"set_agg": {{"string"}}, "multimap_agg": {{"bigint", "string"}}, "map_union": {{"map_agg of bigint bigint"}},
 		"numeric_histogram": {{"*int: 100", "double", "double"}}, "approx_most_frequent": {{"*int: 3", "string", "*int: 9"}},
 		"approx_set": {{"string"}, {"double"}}, "merge": {{"approx_set of bigint"}},
-		"tdigest_agg": {{"*double: NULL"}}, "qdigest_agg": {{"*bigint: 7"}}, // other bytes depend on the order; see package sketch
+		"tdigest_agg": pair, "qdigest_agg": num,
 		"athena:checksum": {{"array<string>"}, {"timestamp"}}, "athena:geometric_mean": num,
 		"athena:corr": pair, "athena:regr_slope": pair, "athena:regr_intercept": pair,
 		TruncatedList: {{"string", "*string: ,", "*string: ...", "*int: 1"}}, PercentileOfOrder: {{"date", "*double: 0.3"}},
@@ -230,6 +232,16 @@ func finalOf(t *testing.T, s State) []string {
 	a, err := s.Final(memory.DefaultAllocator)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if datatype.IsSketch(a.DataType()) && !isHyperLogLog(a.DataType()) { // the bytes of digests depend on the order
+		read, err := bindValueAtQuantile([]Arg{{Type: a.DataType()}, {Type: datatype.Double}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, quantile := parseArg(t, "*double: 1")
+		if a, err = read.Kernel(newTestCtx(), []Vec{{Array: a}, quantile}, a.Len()); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return texts(a)
 }

@@ -2,6 +2,7 @@ package funcs
 
 import (
 	"encoding/binary"
+	"math/bits"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -26,10 +27,9 @@ func bindAthenaChecksum(args []Arg) (AggBound, error) {
 type athenaChecksum struct{ checksumState }
 
 func (s *athenaChecksum) Update(groups []uint32, args []Vec) error {
-	const prime = 0x9E3779B185EBCA87
-	hash := trinoHasher(args[0].Array, 1)
+	hash := trinoHash(hashOfLong).hasher(args[0].Array, 1)
 	for i, g := range groups {
-		s.sum[g] += int64(hash(args[0].At(i)) * prime)
+		s.sum[g] += int64(hash(args[0].At(i)) * xxPrime1)
 		s.seen[g] = true
 	}
 	return nil
@@ -39,9 +39,17 @@ func (s *athenaChecksum) Final(mem memory.Allocator) (arrow.Array, error) {
 	return bytesArray(mem, datatype.Binary, slices.Collect(slices.Chunk(arrow.GetBytes(s.sum), 8)), s.seen)
 }
 
-// trinoHasher returns a function that computes Trino's xxHash64 of a value of a.
-func trinoHasher(a arrow.Array, ofNull uint64) func(i int) uint64 {
-	nulls, hash := nullsOf(Vec{Array: a}), trinoValueHasher(a)
+// trinoHash hashes values as Trino does. It is the function for numbers of 64 bits, which is another one inside a row.
+type trinoHash func(int64) uint64
+
+// Two primes of xxHash64.
+const xxPrime1, xxPrime2 = 0x9E3779B185EBCA87, 0xC2B2AE3D27D4EB4F
+
+func mixOfLong(v int64) uint64 { return bits.RotateLeft64(uint64(v)*xxPrime2, 31) * xxPrime1 }
+
+// hasher returns a function that hashes a value of a.
+func (short trinoHash) hasher(a arrow.Array, ofNull uint64) func(i int) uint64 {
+	nulls, hash := nullsOf(Vec{Array: a}), short.valueHasher(a)
 	return func(i int) uint64 {
 		if nulls.at(i) {
 			return ofNull
@@ -50,32 +58,34 @@ func trinoHasher(a arrow.Array, ofNull uint64) func(i int) uint64 {
 	}
 }
 
-func trinoValueHasher(a arrow.Array) func(i int) uint64 {
+func (short trinoHash) valueHasher(a arrow.Array) func(i int) uint64 {
 	switch a := a.(type) {
 	case *array.Map:
-		key, item := trinoHasher(a.Keys(), 0), trinoHasher(a.Items(), 0)
+		key, item := short.hasher(a.Keys(), 0), short.hasher(a.Items(), 0)
 		return elementsHasher(a, func(sum uint64, j int) uint64 { return sum + (key(j) ^ item(j)) })
 	case *array.List:
-		element := trinoHasher(a.ListValues(), 0)
+		element := short.hasher(a.ListValues(), 0)
 		return elementsHasher(a, func(sum uint64, j int) uint64 { return 31*sum + element(j) })
 	case *array.Struct:
 		hash := func(int) uint64 { return 1 }
 		for k := range a.NumField() {
-			before, field := hash, trinoHasher(a.Field(k), 0)
+			before, field := hash, trinoHash(mixOfLong).hasher(a.Field(k), 0)
 			hash = func(i int) uint64 { return 31*before(i) + field(i) }
 		}
 		return hash
+	case *array.Boolean:
+		return func(i int) uint64 { return hashOfLong(int64(b2i(a.Value(i)))) }
 	case *array.String:
 		return func(i int) uint64 { return xxhash.Sum64String(a.Value(i)) }
 	case *array.Binary:
 		if isTZ(a.DataType()) {
-			return func(i int) uint64 { return hashOfTime(datatype.SplitZoned(a.Value(i)).Instant(), 1e6) }
+			return func(i int) uint64 { return short.ofTime(datatype.SplitZoned(a.Value(i)).Instant(), 1e6) }
 		}
 		return func(i int) uint64 { return xxhash.Sum64(a.Value(i)) }
 	case *array.Decimal128:
-		return func(i int) uint64 { return hashOfWide(a.DataType(), a.Value(i)) }
+		return func(i int) uint64 { return short.ofWide(a.DataType(), a.Value(i)) }
 	}
-	return func(i int) uint64 { return hashOfLong(javaLong(a, i)) }
+	return func(i int) uint64 { return short(javaLong(a, i)) }
 }
 
 func elementsHasher(lists arrow.Array, add func(sum uint64, element int) uint64) func(i int) uint64 {
@@ -91,8 +101,6 @@ func elementsHasher(lists arrow.Array, add func(sum uint64, element int) uint64)
 // javaLong returns the number that stands for a value of at most 64 bits. Adding 0 removes the sign of a zero.
 func javaLong(a arrow.Array, i int) int64 {
 	switch a := a.(type) {
-	case *array.Boolean:
-		return int64(b2i(a.Value(i)))
 	case *array.Float32:
 		return int64(javaFloatBits(a.Value(i) + 0))
 	case *array.Float64:
@@ -111,31 +119,31 @@ func hashOfLong(v int64) uint64 {
 	return xxhash.Sum64(b[:])
 }
 
-// hashOfWide hashes the types that have 128 bits here, of which Trino stores most in 64.
-func hashOfWide(t arrow.DataType, v decimal128.Num) uint64 {
+// ofWide hashes the types that have 128 bits here, of which Trino stores most in 64.
+func (short trinoHash) ofWide(t arrow.DataType, v decimal128.Num) uint64 {
 	const shortDigits = 18
 	switch t := t.(type) {
 	case *arrow.Decimal128Type:
 		if t.Precision > shortDigits {
 			return hashOfLong(v.HighBits()) ^ hashOfLong(int64(v.LowBits()))
 		}
-		return hashOfLong(int64(v.LowBits()))
+		return short(int64(v.LowBits()))
 	case *datatype.TimeType:
-		return hashOfLong(1000 * int64(v.LowBits()))
+		return short(1000 * int64(v.LowBits()))
 	case *datatype.TimeTZType:
-		return hashOfLong(1000 * int64(datatype.ZonedTimeInUTC(v).LowBits()))
+		return short(1000 * int64(datatype.ZonedTimeInUTC(v).LowBits()))
 	case *datatype.TimestampType:
-		return hashOfTime(v, 1e3)
+		return short.ofTime(v, 1e3)
 	}
-	return hashOfTime(v, 1e6)
+	return short.ofTime(v, 1e6)
 }
 
-// hashOfTime hashes a time in units of so many nanoseconds, and the picoseconds that remain.
-func hashOfTime(v decimal128.Num, unit int64) uint64 {
+// ofTime hashes a time in units of so many nanoseconds, and the picoseconds that remain.
+func (short trinoHash) ofTime(v decimal128.Num, unit int64) uint64 {
 	second, nano := datatype.SplitTimestamp(v)
-	hash := hashOfLong(second*(1e9/unit) + int64(nano)/unit)
+	units := second*(1e9/unit) + int64(nano)/unit
 	if rest := int64(nano) % unit; rest != 0 {
-		hash ^= hashOfLong(1000 * rest)
+		return hashOfLong(units) ^ hashOfLong(1000*rest)
 	}
-	return hash
+	return short(units)
 }

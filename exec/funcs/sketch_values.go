@@ -15,7 +15,8 @@ import (
 // sketchFuncs read sketches. So do cardinality and the casts in this file.
 var sketchFuncs = []Scalar{
 	strict("empty_approx_set", "empty_approx_set(): a HyperLogLog without values; cardinality(empty_approx_set()) is 0",
-		datatype.HyperLogLog, then(textKernel(string(new(sketch.HyperLogLog).Append(nil))), relabelKernel(datatype.HyperLogLog))),
+		datatype.HyperLogLog,
+		then(textKernel(string(new(sketch.HyperLogLog).Append(nil))), relabelKernel(datatype.HyperLogLog))),
 	{
 		Name: "value_at_quantile", Bind: bindValueAtQuantile,
 		Doc: "value_at_quantile(digest, q): the approximate value at the quantile q, from 0 to 1, of a tdigest or qdigest",
