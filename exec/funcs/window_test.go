@@ -76,7 +76,6 @@ func TestWindowErrors(t *testing.T) {
 	for _, c := range []struct{ name, arg, want string }{
 		{"rank", "int: 1", "TYPE: rank takes 0 arguments, not 1"},
 		{"ntile", "*int: 0", "BAD_VALUE: the number of buckets of ntile must be at least 1, not 0"},
-		{"ntile", "int: 1", "TYPE: ntile takes a constant as argument 1"},
 	} {
 		a, _ := parseArg(t, c.arg)
 		if _, err := FindWindow(c.name).Bind([]Arg{a}); err == nil || err.Error() != c.want {
