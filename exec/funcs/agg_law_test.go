@@ -45,6 +45,7 @@ func lawArgs() map[string][][]string {
 		"approx_set": {{"string"}, {"double"}}, "merge": {{"approx_set of bigint"}},
 		"tdigest_agg": pair, "qdigest_agg": num,
 		"athena:checksum": {{"array<string>"}, {"timestamp"}}, "athena:geometric_mean": num,
+		"athena:max": num, "athena:max_by": pair, "athena:several max": {{"double", "*int: 3"}},
 		"athena:corr": pair, "athena:regr_slope": pair, "athena:regr_intercept": pair,
 		TruncatedList: {{"string", "*string: ,", "*string: ...", "*int: 1"}}, PercentileOfOrder: {{"date", "*double: 0.3"}},
 
