@@ -23,6 +23,8 @@ var spilling = []struct{ name, sql string }{
 	{"semi join", "select k, s from a where s in (select s from b)"},
 	{"sort", "select s, k, v from a order by s desc, v"},
 	{"window", "select k, row_number() over (partition by g order by s), sum(v) over (partition by k order by s) from a"},
+	{"row pattern", "select * from a match_recognize (partition by g order by s, v measures max(y.s) as m " +
+		"all rows per match pattern (x y+) define x as v % 3 = 0, y as k > x.k and v % 5 > 0)"},
 	{"set operation", "select k, s from a intersect select k, s from b"},
 	{"rollup", "select g, k, count(*) from a group by g, k with rollup"},
 }

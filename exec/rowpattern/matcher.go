@@ -103,6 +103,9 @@ func (m *Matcher) Clear() {
 // Match reports whether a match starts at row, and makes it the current match.
 func (m *Matcher) Match(row int32, scope Scope) (bool, error) {
 	m.Clear()
+	if scope.To != m.scope.To { // no entry is valid any more, so they are no reason to grow
+		m.failed.added = 0
+	}
 	m.scope = scope
 	for at := (step{state: m.program.entry}); ; {
 		if m.Steps++; m.Steps >= m.nextPause {

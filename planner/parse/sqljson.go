@@ -63,9 +63,19 @@ func (p *parser) jsonInput() (e ast.Expr, isJSON bool) {
 	_, call := e.(*ast.Call)
 	isJSON, charset := p.formatJSON()
 	if charset != "" {
-		e = p.plainCall(first, "decode", e, wordAt(first, charset))
+		e = p.decoded(first, e, charset)
 	}
 	return e, isJSON || made && call
+}
+
+// decoded converts the bytes e to a string. Invalid bytes become an empty string, which is malformed JSON, not NULL.
+func (p *parser) decoded(t token, e ast.Expr, charset string) ast.Expr {
+	at := ast.Pos(t.span())
+	bytes := &ast.Name{Pos: at, Parts: []ast.Ident{{Pos: at, Name: "bytes"}}}
+	text := p.plainCall(t, "coalesce", p.plainCall(t, "decode", bytes, wordAt(t, charset)), wordAt(t, ""))
+	present := ast.When{Pos: at, Cond: &ast.Is{Pos: at, X: bytes, What: ast.IsNull, Not: true}, Then: text}
+	body := &ast.Case{Pos: at, Whens: []ast.When{present}}
+	return p.plainCall(t, "$let", e, &ast.Lambda{Pos: at, Params: bytes.Parts, Body: body})
 }
 
 // formatJSON reads FORMAT JSON [ENCODING …] if it is next. The charset is "" for UTF8.

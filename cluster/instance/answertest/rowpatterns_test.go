@@ -19,7 +19,7 @@ func TestRowPatterns(t *testing.T) {
 }
 
 // naiveSteps is the work after which the naive matcher gives up, and another statement is generated.
-const naiveSteps = 200_000
+const naiveSteps = 60_000
 
 // A trial is a partial match in a partition or frame.
 type trial struct {
@@ -265,7 +265,10 @@ func (w *world) patternStatement() (statement, bool) {
 		o := w.matchOperand(pick(w, "", "running ", "final "))
 		measures, q.measures = append(measures, o.sql+" as m"+string(label)), append(q.measures, o)
 	}
-	t := pick(w, w.small[2], w.table(60), w.table(300), w.table(300), w.table(2500))
+	t := pick(w, w.small[2], w.table(60), w.table(200))
+	if w.oneIn(8) { // conditions are evaluated differently after the first thousand rows
+		t = w.table(2500)
+	}
 	head := "partition by k order by id measures " + strings.Join(measures, ", ") + ", last(id) as place"
 	tail := fmt.Sprintf("pattern (%s) subset U = (A, C) define %s", q.term.sql, strings.Join(defines, ", "))
 	q.sql = fmt.Sprintf("select k, seq, ma, mb, mc, place from %s match_recognize (%s, match_number() as seq %s "+

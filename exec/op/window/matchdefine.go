@@ -71,6 +71,7 @@ func (r *recognizer) newCondition(pb *winnowpb.RowPattern_Condition) (c conditio
 		}
 		c.operands = append(c.operands, &operand{matchValue: v})
 	}
+	c.anchor.operand = anchorOf(c.operands)
 	c.expr, err = expr.FromProto(pb.GetExpr())
 	return c, err
 }

@@ -20,6 +20,49 @@ type guesses struct {
 	runs    []run
 	courses []course // of the current question
 	version int      // changes with the meaning of locations
+	anchor  anchor
+}
+
+// anchor describes a condition that reads only one row besides those around the tested row, such as the start of a
+// funnel. If that row changes rarely, it stays in place in each run. Otherwise a page has a run for each distance.
+type anchor struct {
+	*operand       // nil: the condition is of another kind
+	row      int32 // in the last question
+	page     int32 // of the start of the last match
+	changes  int   // of row, in that page
+	often    bool  // it changed often in the page before
+}
+
+// anchorOf returns an operand that reads the anchor of a condition, or nil.
+func anchorOf(operands []*operand) (found *operand) {
+	for _, o := range operands {
+		switch {
+		case o.kind != rowValue:
+			return nil
+		case len(o.Variables) == 0 && !o.First:
+		case found == nil:
+			found = o
+		case o.set != found.set || o.First != found.First || o.Skip != found.Skip:
+			return nil
+		}
+	}
+	return found
+}
+
+// observe notes a question, and returns the distance below which the anchor is taken to move with the tested row.
+func (a *anchor) observe(row, start int32) int32 {
+	if page := start / pageRows; page != a.page {
+		a.often = a.changes >= manyAnchors
+		a.page, a.changes = page, 0
+	}
+	if row != a.row {
+		a.row = row
+		a.changes++
+	}
+	if a.often {
+		return anchorRows
+	}
+	return 0
 }
 
 // course predicts the location of an operand from the tested row.
@@ -41,7 +84,9 @@ const (
 	minRunRows = 64
 	// nearRows is the distance up to which an operand is expected to move with the tested row. Short matches then share
 	// their runs, whereas a long match gets runs in which its first rows stay in place.
-	nearRows = 8
+	nearRows    = 4
+	anchorRows  = 48 // the same for an anchor that changes often
+	manyAnchors = 48 // changes in a page
 )
 
 // Test implements rowpattern.Rows.
@@ -49,6 +94,10 @@ func (r *recognizer) Test(variable, row int32) (bool, error) {
 	d := r.defines[variable]
 	c := &d.whole
 	c.courses = c.courses[:0]
+	near := int32(nearRows)
+	if a := &c.anchor; a.operand != nil {
+		near = a.observe(r.locate(a.matchValue, row), r.start)
+	}
 	for _, o := range c.operands {
 		if o.kind == aggregateValue && !o.isCurrent(r.number) {
 			c.version++
@@ -56,7 +105,7 @@ func (r *recognizer) Test(variable, row int32) (bool, error) {
 				return false, err
 			}
 		}
-		c.courses = append(c.courses, r.courseOf(o, variable, row))
+		c.courses = append(c.courses, r.courseOf(o, variable, row, near))
 	}
 	r.matcher.Steps += int64(len(c.operands))
 	if !r.Env.Plain {
@@ -70,13 +119,13 @@ func (r *recognizer) Test(variable, row int32) (bool, error) {
 	return len(passed) > 0, err
 }
 
-func (r *recognizer) courseOf(o *operand, variable, row int32) course {
+func (r *recognizer) courseOf(o *operand, variable, row, near int32) course {
 	at := r.locate(o.matchValue, row)
 	grows := o.set.Has(variable)
 	moves := false
 	switch o.kind {
 	case rowValue:
-		moves = at >= 0 && (grows && !o.First || row-at <= nearRows)
+		moves = at >= 0 && (grows && !o.First || row-at < near)
 	case countValue:
 		moves = at > nearRows
 	case aggregateValue:
@@ -97,18 +146,26 @@ func (c *condition) addRow(row int32) {
 	}
 }
 
+// runFor returns the place in the cache for the current question, and the size of a new run there.
+func (c *condition) runFor(row int32) (u *run, size int32) {
+	if c.runs == nil {
+		c.runs = make([]run, cachedRuns+2*anchorRows)
+	}
+	hash, allMove := uint64(row/pageRows), true
+	for _, k := range c.courses {
+		hash = hash*1_000_003 + uint64(k.base)*2 + uint64(k.slope)
+		allMove = allMove && k.slope == 1
+	}
+	if distance := row - c.anchor.row; allMove && c.anchor.often && distance >= 0 && distance < anchorRows {
+		return &c.runs[cachedRuns+2*distance+row/pageRows%2], pageRows // these are all in use, and must not collide
+	}
+	return &c.runs[rowpattern.Mix(hash)%cachedRuns], minRunRows
+}
+
 // guessed returns the verdict of a row from the run of the current courses, which it computes or extends if necessary.
 func (r *recognizer) guessed(d *define, row int32) rowpattern.Verdict {
 	c := &d.whole
-	if c.runs == nil {
-		c.runs = make([]run, cachedRuns)
-	}
-	hash := uint64(row / pageRows)
-	for _, k := range c.courses {
-		hash = hash*1_000_003 + uint64(k.base)*2 + uint64(k.slope)
-	}
-	u := &c.runs[rowpattern.Mix(hash)%cachedRuns]
-	size := int32(minRunRows)
+	u, size := c.runFor(row)
 	if u.version == c.version && slices.Equal(u.courses, c.courses) {
 		if i := int(row - u.first); i >= 0 && i < len(u.verdicts) {
 			return u.verdicts[i]
@@ -119,13 +176,24 @@ func (r *recognizer) guessed(d *define, row int32) rowpattern.Verdict {
 	rows := r.possibleRows(c, span{u.first, u.first + size})
 	sameFixed := r.frameEnds == nil || d.back == 0 && d.ahead == 0 // no frame can change the verdicts of d.fixed
 	c.clearRows()
+	anchors, distance := r.anchorVerdicts(c), row-c.anchor.row
 	for i := rows.from; i < rows.to; i++ {
-		if !sameFixed || d.verdicts[i] != rowpattern.No {
+		ruledOut := sameFixed && d.verdicts[i] == rowpattern.No || anchors != nil && anchors[i-distance] == rowpattern.No
+		if !ruledOut || i == row {
 			c.addRow(i)
 		}
 	}
 	r.decide(c, 0, len(c.rows), u.verdicts, u.first)
 	return u.verdicts[row-u.first]
+}
+
+// anchorVerdicts returns the verdicts that say which rows can be the anchor of c, if it moves, or nil.
+func (r *recognizer) anchorVerdicts(c *condition) []rowpattern.Verdict {
+	a := c.anchor.operand
+	if a == nil || len(a.Variables) != 1 || a.Shift != 0 || c.courses[slices.Index(c.operands, a)].slope == 0 {
+		return nil
+	}
+	return r.defines[a.Variables[0]].verdicts
 }
 
 // possibleRows returns the part of rows for which the current courses predict locations that exist.
