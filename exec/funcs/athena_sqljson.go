@@ -33,6 +33,11 @@ func bindJSONMade(name string, open, shut byte, unique bool) bindFunc {
 		if object && len(args)%2 == 0 {
 			return Bound{}, diag.Errorf(diag.Type, "%s takes alternating names and values", name)
 		}
+		for i, a := range args {
+			if datatype.IsSketch(a.Type) {
+				return Bound{}, badArg(name, i-1, "a value that JSON can hold", a.Type)
+			}
+		}
 		casts := make([]arrow.DataType, len(args))
 		for i := 1; i < len(args) && object; i += 2 {
 			casts[i] = datatype.String
@@ -44,7 +49,7 @@ func bindJSONMade(name string, open, shut byte, unique bool) bindFunc {
 				if object && k%2 == 1 || isJSON(args[k].DataType()) {
 					continue
 				}
-				out, err := toJSON(datatype.JSON)(c, []Vec{{Array: args[k].Array}}, args[k].Len())
+				out, err := asItems(c, args[k].Array)
 				if err != nil {
 					return nil, err
 				}
@@ -89,6 +94,17 @@ func bindJSONMade(name string, open, shut byte, unique bool) bindFunc {
 			})
 		}}, nil
 	}
+}
+
+// asItems converts SQL values to JSON.
+func asItems(c *Ctx, a arrow.Array) (_ arrow.Array, err error) {
+	if t := a.DataType(); datatype.Equal(t, datatype.DayTime) { // Hive writes it with more digits
+		if a, err = athenaCast(t, datatype.String)(c, []Vec{{Array: a}}, a.Len()); err != nil {
+			return nil, err
+		}
+		defer a.Release()
+	}
+	return toJSON(datatype.JSON)(c, []Vec{{Array: a}}, a.Len())
 }
 
 // fixedTruth returns the value of a constant boolean.

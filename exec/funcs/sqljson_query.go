@@ -245,7 +245,7 @@ func (p *pathCall) passed(c *Ctx, args []Vec) (views []byteView, release func(),
 	for k := range p.variables {
 		v := args[3*k+2]
 		if !p.isJSON[k] {
-			if v.Array, err = toJSON(datatype.JSON)(c, []Vec{{Array: v.Array}}, v.Len()); err != nil {
+			if v.Array, err = asItems(c, v.Array); err != nil {
 				return nil, release, err
 			}
 			made = append(made, v.Array)

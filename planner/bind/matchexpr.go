@@ -279,6 +279,11 @@ func (m matchContext) aggregate(p *exprContext, f *funcs.Aggregate, e *ast.Call)
 	if err != nil {
 		return nil, err
 	}
+	for _, param := range p.params {
+		if col, ok := param.(*expr.Column); ok && (windowCall{call: over}).reads(map[uint32]bool{col.ID: true}) {
+			return nil, diag.At(e.Span(), diag.Syntax, "an aggregate cannot read the parameter of a lambda around it")
+		}
+	}
 	m.nav.Variables = m.inside.variables
 	return expr.NewCast(m.pattern.aggregate(m.values(), over, m.nav), t, e.Span())
 }

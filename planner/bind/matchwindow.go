@@ -65,7 +65,9 @@ func (w *windows) pattern(def *ast.Window, keys windowCall, p *exprContext) (*ro
 			return known.rowPattern, nil
 		}
 	}
-	r, err := p.rowPattern(def.Pattern)
+	rows := *p
+	rows.params = nil // the pattern is shared with uses outside a lambda
+	r, err := rows.rowPattern(def.Pattern)
 	if err != nil {
 		return nil, err
 	}
