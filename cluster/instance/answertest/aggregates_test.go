@@ -61,6 +61,9 @@ func (w *world) argument(kind string) expression {
 		return pick(w, column("s"), strict("lower(%s)", column("s"), func(s string) any { return strings.ToLower(s) }))
 	case "$word":
 		return coalesce(column("digits"), expression{"'none'", func(*scope) any { return "none" }})
+	case "$sketch": // of the one value of k
+		sketches := "(select k, approx_set(k) as sketch from (values (0), (1), (2), (3)) v(k) group by k) s"
+		return expression{"(select s.sketch from " + sketches + " where s.k = t.k)", column("k").eval}
 	case "$key":
 		return pick(w, w.integer("t"), w.argument("$string"), column("big", "dt", "m", "c"))
 	case "$any":
@@ -108,6 +111,9 @@ func (w *world) call(over *window) call {
 		keep = condition.holds
 	}
 	in.ordered = keys != nil
+	if in.ordered && (in.name == "percentile_cont" || in.name == "percentile_disc") {
+		in.descending = keys[0].descending && keys[0].sql == in.args[0].sql
+	}
 	if over != nil {
 		sql += over.String()
 		in.framed = over.total && !unique

@@ -28,7 +28,7 @@ type input struct {
 
 	ordered    bool // by ORDER BY in the call
 	framed     bool // in the order of a window without ties
-	descending bool // in WITHIN GROUP
+	descending bool // for percentiles
 }
 
 var commonModels = []model{
@@ -76,6 +76,9 @@ var models = slices.Concat(commonModels, statisticalModels, []model{
 	{names: "approx_distinct approx_count_distinct ndv", args: "$any", of: func(in input) any {
 		return int64(len(distinct(in.values())))
 	}},
+	{names: "approx_set", args: "$int", read: "cardinality(%s)", of: cardinality},
+	{names: "approx_set", args: "$string", read: "cardinality(%s)", of: cardinality},
+	{names: "merge", args: "$sketch", read: "cardinality(%s)", noDistinct: true, of: cardinality},
 	{names: "bloom_filter", args: "$string, 1000", read: "coalesce(in_bloom_filter('a', %s), false)", of: func(in input) any {
 		return contains(in.values(), "a")
 	}},
@@ -112,6 +115,8 @@ func (in input) first(values []any) any {
 }
 
 func count(in input) any { return int64(len(in.complete())) }
+
+func cardinality(in input) any { return when(len(in.values()) > 0, int64(len(distinct(in.values())))) }
 
 func fold[T any](f func(a, b T) T) func(input) any {
 	return func(in input) (result any) {

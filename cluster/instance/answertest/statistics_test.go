@@ -52,6 +52,9 @@ var statisticalModels = []model{
 	{names: "percentile_cont percentile_disc", args: "0.25", withinGroup: true, of: percentiles(0.25)},
 	{names: "approx_percentile percentile_approx", args: "$finite, 0.5", of: percentiles(0.5)},
 	{names: "approx_percentile percentile_approx", args: "$finite, [0.25, 0.75]", of: percentiles(0.25, 0.75)},
+	{names: "approx_percentile", only: "athena", args: "$finite, $weight, 0.5", of: weighted(percentiles(0.5))},
+	{names: "tdigest_agg qdigest_agg", args: "$int", read: "value_at_quantile(%s, 0.5)", of: nearMedian},
+	{names: "tdigest_agg qdigest_agg", args: "$int, $weight", read: "value_at_quantile(%s, 0.5)", of: weighted(nearMedian)},
 }
 
 func mean(values []any) (total float64) {
@@ -99,6 +102,27 @@ func ofPairs(name string, f func(pairs) any) model {
 		p := pairs{in.moment(), mean(at(rows, 0)), mean(at(rows, 1)), in.moment(2), in.moment(0, 2), in.moment(1, 1)}
 		return when(p.n > 0, f(p))
 	}}
+}
+
+// weighted repeats each value as often as the second argument says.
+func weighted(of func(input) any) func(input) any {
+	return func(in input) any {
+		in.rows = slices.Concat(each(in.complete(), func(r []any) [][]any {
+			return slices.Repeat([][]any{r[:1]}, int(r[1].(int64)))
+		})...)
+		return of(in)
+	}
+}
+
+// nearMedian allows a digest to be off by 5% of the ranks, and by half the greatest weight if it has weights.
+func nearMedian(in input) any {
+	values := each(sorted(in.values()), float)
+	n := len(values)
+	if n == 0 {
+		return nil
+	}
+	slack := n/20 + 2*(len(in.args)-1)
+	return between{values[max((n-1)/2-slack, 0)], values[min(n/2+slack, n-1)]}
 }
 
 // percentiles expects one percentile, or an array of several.
