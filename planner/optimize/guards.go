@@ -18,7 +18,7 @@ func needsGuard(cond expr.Expr) bool { return !expr.IsTentative(cond) && expr.Ca
 // staying collects the conditions that remain at a node while others move below it.
 type staying []expr.Expr
 
-// pass returns what moves down in place of cond. removes is set if the node itself removes rows.
+// pass returns what moves down in place of cond. removes is set if the node, or a later condition that stays, removes rows.
 func (s *staying) pass(cond expr.Expr, removes bool) expr.Expr {
 	overtakes := removes || len(*s) > 0
 	if !overtakes || !needsGuard(cond) {

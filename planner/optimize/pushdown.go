@@ -117,9 +117,16 @@ func (p *pusher) split(n logical.Node, conds []expr.Expr, move func(expr.Expr) (
 	}
 	var down []expr.Expr
 	var stay staying
-	for _, c := range conds {
+	moved := logical.MapList(conds, func(c expr.Expr) expr.Expr {
 		if e, ok := move(c); ok && !expr.IsVolatile(c) {
-			if expr.IsTentative(stay.pass(c, false)) {
+			return e
+		}
+		return nil
+	})
+	someStay := slices.Contains(moved, nil)
+	for i, c := range conds {
+		if e := moved[i]; e != nil {
+			if expr.IsTentative(stay.pass(c, someStay)) {
 				e = expr.Tentative(e)
 			}
 			down = append(down, e)
@@ -240,6 +247,11 @@ func (p *pusher) join(n *logical.Join, conds []expr.Expr) logical.Node {
 		}
 	}
 	keepsAll := slices.Contains([]logical.JoinKind{logical.Left, logical.Right, logical.Mark}, n.Kind)
+	kept := left
+	if n.Kind == logical.Right {
+		kept = right
+	}
+	someStay := slices.ContainsFunc(conds, func(e expr.Expr) bool { return !covers(kept, e) })
 	for i, e := range conds {
 		pass := func(removes bool) expr.Expr {
 			if needsGuard(e) && firstLink(n, conds[:i], e) {
@@ -251,9 +263,9 @@ func (p *pusher) join(n *logical.Join, conds []expr.Expr) logical.Node {
 		case expr.IsVolatile(e):
 			stay = append(stay, e)
 		case n.Kind != logical.Right && n.Kind != logical.Full && covers(left, e):
-			toLeft = append(toLeft, pass(!keepsAll))
+			toLeft = append(toLeft, pass(!keepsAll || someStay))
 		case (inner || n.Kind == logical.Right) && covers(right, e):
-			toRight = append(toRight, pass(!keepsAll))
+			toRight = append(toRight, pass(!keepsAll || someStay))
 		case inner:
 			_, _, isKey := sides(e, left, right) // a key is computed for the rows without a match too
 			on = append(on, pass(isKey))

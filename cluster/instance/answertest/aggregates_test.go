@@ -111,7 +111,7 @@ func (w *world) call(over *window) call {
 		keep = condition.holds
 	}
 	in.ordered = keys != nil
-	if in.ordered && (in.name == "percentile_cont" || in.name == "percentile_disc") {
+	if in.ordered && slices.Contains([]string{"percentile", "percentile_cont", "percentile_disc"}, in.name) {
 		in.descending = keys[0].descending && keys[0].sql == in.args[0].sql
 	}
 	if over != nil {

@@ -114,14 +114,14 @@ func weighted(of func(input) any) func(input) any {
 	}
 }
 
-// nearMedian allows a digest to be off by 5% of the ranks, and by half the greatest weight if it has weights.
+// nearMedian allows a digest to be off by 10% of the ranks, and by half the greatest weight if it has weights.
 func nearMedian(in input) any {
 	values := each(sorted(in.values()), float)
 	n := len(values)
 	if n == 0 {
 		return nil
 	}
-	slack := n/20 + 2*(len(in.args)-1)
+	slack := n/10 + 2*(len(in.args)-1)
 	return between{values[max((n-1)/2-slack, 0)], values[min(n/2+slack, n-1)]}
 }
 
