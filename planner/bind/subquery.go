@@ -82,6 +82,12 @@ func (s *block) where() error {
 			plain = append(plain, x)
 		}
 	}
+	for i, x := range plain {
+		if len(joins) > 0 && s.awaitsSubqueries(x) {
+			plain[i] = expr.Tentative(x)
+			late = append(late, x)
+		}
+	}
 	s.filter(plain)
 	s.node = s.supply(wanted, s.node)
 	for _, a := range joins {
@@ -89,6 +95,15 @@ func (s *block) where() error {
 	}
 	s.filter(late)
 	return nil
+}
+
+// awaitsSubqueries reports whether a later subquery of WHERE may have to remove the rows for which cond fails.
+// Conditions that become the keys of joins cannot wait.
+func (s *block) awaitsSubqueries(cond expr.Expr) bool {
+	if !decorrelate.FailsOnRows(cond) || decorrelate.Links(cond, s.node) {
+		return false
+	}
+	return len(decorrelate.OuterColumns(&logical.Filter{Input: s.node, Conds: []expr.Expr{cond}})) == 0
 }
 
 // direct tries to bind the conjunct e directly as a semi join or anti join. It returns false if e does not have a suitable form.
