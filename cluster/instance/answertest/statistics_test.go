@@ -114,7 +114,8 @@ func weighted(of func(input) any) func(input) any {
 	}
 }
 
-// nearMedian allows a digest to be off by 10% of the ranks, and by half the greatest weight if it has weights.
+// nearMedian allows a digest to be off by 10% of the ranks, and by half the greatest weight if it has weights. It adds
+// 1% of the range of the values, because a t-digest interpolates between means of neighbouring values.
 func nearMedian(in input) any {
 	values := each(sorted(in.values()), float)
 	n := len(values)
@@ -122,7 +123,8 @@ func nearMedian(in input) any {
 		return nil
 	}
 	slack := n/10 + 2*(len(in.args)-1)
-	return between{values[max((n-1)/2-slack, 0)], values[min(n/2+slack, n-1)]}
+	blur := (values[n-1] - values[0]) / 100
+	return between{values[max((n-1)/2-slack, 0)] - blur, values[min(n/2+slack, n-1)] + blur}
 }
 
 // percentiles expects one percentile, or an array of several.
