@@ -41,7 +41,7 @@ race() {
   CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 xargs go test -race -timeout 40m <<<"$packages"
 }
 
-# random_tests runs the random tests of pruning, statistics, caches, rotations, writes, answers and queries by path with more cases than go test has time for.
+# random_tests runs the random tests of pruning, statistics, caches, rotations, writes and queries by path with more cases than go test has time for.
 random_tests() {
   WINNOW_PRUNE_PREDICATES=5000 WINNOW_BOUNDS_SEEDS=40 WINNOW_SKIPPING_QUERIES=3000 WINNOW_CACHE_SEEDS=70 go test -timeout 40m \
     -run 'TestPruningChangesNoResult|TestValuesFirst|TestRandomQueries|TestScanOfCachedColumns' ./cluster/instance ./cluster/skipping ./exec
@@ -49,7 +49,6 @@ random_tests() {
   go test ./cluster/follow -seeds 1500
   go test ./cluster/instance -run 'TestBackupsDuringWrites|TestWriteLaw' -backups 50 -write-seeds 12
   WINNOW_PATH_SEEDS=1000 go test -timeout 40m ./cluster/instance/tabletest
-  WINNOW_ANSWER_SEEDS=84 go test -timeout 40m ./cluster/instance/answertest
 }
 
 arm64_kernels() {

@@ -21,16 +21,14 @@ var total = nameSet(`
 	year quarter month day hour minute second dayofweek weekofyear datediff
 	get_json_object parse_url url_extract_host url_extract_path transform filter any_match all_match none_match
 	athena:<> athena:< athena:<= athena:> athena:>= athena:in athena:greatest athena:nullif
-	athena:= athena:substr athena:substring athena:cardinality athena:try athena:try_cast
-	athena:lower athena:upper athena:length athena:trim athena:ltrim athena:rtrim athena:replace athena:plain_like`)
+	athena:= athena:substr athena:substring athena:cardinality athena:try athena:try_cast athena:replace`)
 
 // totalWithConstants lists functions that fail only for a bad pattern, path or unit. If all arguments but the first are
 // constants, such a call fails for every row or for none.
 var totalWithConstants = nameSet(`
 	like ilike likeany likeall rlike regexp_like regexp_extract regexp_replace split instr strpos search
 	json_extract_scalar json_extract to_date date_format from_unixtime unix_timestamp from_utc_timestamp ip_in_cidr
-	athena:regexp_extract athena:split athena:split_part athena:strpos athena:json_extract_scalar athena:element_at
-	athena:regexp_like`)
+	athena:regexp_extract athena:split athena:split_part athena:strpos athena:json_extract_scalar athena:element_at`)
 
 func nameSet(names string) map[string]bool {
 	set := map[string]bool{}

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // This file binds the arguments and clauses of an aggregate, for groups and windows alike.
@@ -90,7 +91,7 @@ func (b *binder) aggregateType(f *funcs.Aggregate, args []expr.Expr, t arrow.Dat
 // aggregateFilter returns the condition of FILTER and IGNORE NULLS, or nil.
 func (p *exprContext) aggregateFilter(f *funcs.Aggregate, e *ast.Call, args []expr.Expr) (filter expr.Expr, err error) {
 	if e.Nulls == ast.NullsRespect && f.KeepsNulls == 0 {
-		return nil, diag.At(e.Span(), diag.Syntax, "%s skips NULLs: it cannot have RESPECT NULLS", e.Name.Name())
+		p.b.warn(warning.NoEffect.Newf("RESPECT NULLS has no effect: %s skips NULLs", e.Name.Name()))
 	}
 	if e.Filter != nil {
 		filter, err = p.condition(e.Filter)
