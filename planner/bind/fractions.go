@@ -101,9 +101,10 @@ func (b *binder) asDecimals(args []expr.Expr) []expr.Expr {
 }
 
 // comparedFractions returns the operands of a comparison. A fraction does not turn a bigint or a decimal into a double,
-// which would also match nearby values.
+// which would also match nearby values, nor a real, which would then not equal the number that it was read from.
 func (b *binder) comparedFractions(args ...expr.Expr) []expr.Expr {
-	if slices.ContainsFunc(args, isExact) {
+	isReal := func(x expr.Expr) bool { return x.Type().ID() == arrow.FLOAT32 }
+	if slices.ContainsFunc(args, isExact) || slices.ContainsFunc(args, isReal) {
 		return b.asDecimals(args)
 	}
 	return args

@@ -348,8 +348,13 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 }
 
 // outranksStored reports whether a column of a view has the type t of its query instead of the stored one. The catalog
-// has binary for a sketch, and bigint for a checksum in a view of version 0.1.0.
+// has binary for a sketch. A view of version 0.1.0 has bigint for a checksum, and the excluded fields of a struct.
 func outranksStored(t, stored arrow.DataType) bool {
+	if old, ok := stored.(*arrow.StructType); ok && t.ID() == arrow.STRUCT {
+		if t.(*arrow.StructType).NumFields() < old.NumFields() {
+			return true
+		}
+	}
 	isSketch := !datatype.Equal(t, stored) && datatype.Equal(datatype.WithoutSketches(t), stored)
 	return isSketch || datatype.Equal(t, datatype.Binary) && datatype.Equal(stored, datatype.BigInt)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // windows holds the window calls of a SELECT. Each call produces a column.
@@ -255,9 +256,9 @@ func (p *exprContext) windowFunction(e *ast.Call, call *logical.WindowCall) erro
 	f := cmp.Or(funcs.FindWindow(p.b.d.Functions+name), funcs.FindWindow(name))
 	if f != nil && call.IgnoreNulls {
 		if f.NotNull == "" {
-			return diag.At(e.Span(), diag.Syntax, "%s cannot have IGNORE NULLS", name)
+			p.b.warn(warning.NoEffect.Newf("IGNORE NULLS has no effect on %s", name))
 		}
-		f, call.IgnoreNulls = funcs.FindWindow(f.NotNull), false
+		f, call.IgnoreNulls = cmp.Or(funcs.FindWindow(f.NotNull), f), false
 	}
 	if f == nil {
 		if funcs.FindScalar(name) != nil {

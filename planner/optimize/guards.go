@@ -28,6 +28,17 @@ func (s *staying) pass(cond expr.Expr, removes bool) expr.Expr {
 	return expr.Tentative(cond)
 }
 
+// dropsRows reports whether n, a node with one input, may return nothing for a row or a partition.
+func dropsRows(n logical.Node) bool {
+	switch n := n.(type) {
+	case *logical.Generate:
+		return !n.Outer
+	case *logical.Window:
+		return n.Pattern != nil
+	}
+	return false
+}
+
 // withoutCopies removes the tentative conditions that another one makes needless.
 func withoutCopies(conds []expr.Expr) (out []expr.Expr) {
 	for _, c := range conds {

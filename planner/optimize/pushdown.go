@@ -126,7 +126,7 @@ func (p *pusher) split(n logical.Node, conds []expr.Expr, move func(expr.Expr) (
 	someStay := slices.Contains(moved, nil)
 	for i, c := range conds {
 		if e := moved[i]; e != nil {
-			if expr.IsTentative(stay.pass(c, someStay)) {
+			if expr.IsTentative(stay.pass(c, someStay || dropsRows(n))) {
 				e = expr.Tentative(e)
 			}
 			down = append(down, e)
