@@ -14,8 +14,8 @@ import (
 )
 
 // athenas lists the functions and operators that behave differently in the Athena dialect. The binder finds them by the dialect's function name prefix;
-// all other functions are Hive's. A value that cannot be computed is an error, not NULL.
-var athenas = slices.Concat(athenaNumbers, athenaRounding, athenaEqual, athenaCasts, athenaTimes, athenaZoned, athenaJSON, sqlJSON, athenaTexts, athenaURLs, athenaMaps, []Scalar{
+// testdata/athena/functions.tsv accounts for the others. A value that cannot be computed is an error, not NULL.
+var athenas = slices.Concat(athenaWidths, athenaNumbers, athenaRounding, athenaEqual, athenaCasts, athenaTimes, athenaZoned, athenaJSON, sqlJSON, athenaTexts, athenaURLs, athenaMaps, []Scalar{
 	{Name: "split", Bind: strictBind(datatype.Array(datatype.String), splitByText, onlyText, onlyText, whole.optional())},
 	{Name: "element_at", Bind: bindElementOrNull},
 	{Name: "cardinality", Bind: func(args []Arg) (Bound, error) {
