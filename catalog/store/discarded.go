@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"slices"
 	"time"
 
 	"go.etcd.io/bbolt"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // storedDiscarded is the stored form of catalog.Discarded; its number is the key.
@@ -153,7 +153,7 @@ func (s *Store) Discarded(context.Context) (all []*catalog.Discarded, err error)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	sortby.Func(all, func(a, b *catalog.Discarded) int { return int(a.Number) - int(b.Number) })
+	slices.SortFunc(all, func(a, b *catalog.Discarded) int { return int(a.Number) - int(b.Number) })
 	return all, err
 }
 

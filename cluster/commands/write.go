@@ -18,7 +18,6 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
-	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -272,6 +271,6 @@ func (s *Statement) runWrite(ctx context.Context, node *logical.Write) ([]writte
 	if err != nil {
 		return files, err
 	}
-	sortby.Func(files, func(a, b written) int { return strings.Compare(a.final, b.final) })
+	slices.SortFunc(files, func(a, b written) int { return strings.Compare(a.final, b.final) })
 	return files, tooMany(files, node.MaxPartitions)
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Once a damaged file is found, a query can no longer succeed. It continues for a while, so that one run reports all damaged files and not only the
@@ -67,7 +66,7 @@ func (d *damage) err() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	found := slices.Clone(d.found)
-	sortby.Func(found, func(a, b damaged) int { return strings.Compare(a.text, b.text) })
+	slices.SortFunc(found, func(a, b damaged) int { return strings.Compare(a.text, b.text) })
 	found = slices.CompactFunc(found, func(a, b damaged) bool { return a.text == b.text })
 	var msg string
 	switch n := len(found); {

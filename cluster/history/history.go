@@ -18,7 +18,6 @@ import (
 
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/progress"
-	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -230,7 +229,7 @@ func (l *Log) files() ([]fs.FileInfo, error) {
 			out = append(out, st)
 		}
 	}
-	sortby.Func(out, func(a, b fs.FileInfo) int { return a.ModTime().Compare(b.ModTime()) })
+	slices.SortFunc(out, func(a, b fs.FileInfo) int { return a.ModTime().Compare(b.ModTime()) })
 	return out, nil
 }
 

@@ -12,8 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
-
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Parts is a bit set that selects among the large fields of a Statement. These fields make up most of the query history, so a reader requests only the
@@ -46,7 +44,7 @@ func (l *Log) All(parts Parts) ([]*Statement, error) {
 	if err != nil {
 		return nil, err
 	}
-	sortby.StableFunc(out, func(a, b *Statement) int { return cmp.Or(b.Started.Compare(a.Started), cmp.Compare(b.ID, a.ID)) })
+	slices.SortStableFunc(out, func(a, b *Statement) int { return cmp.Or(b.Started.Compare(a.Started), cmp.Compare(b.ID, a.ID)) })
 	return out[:min(len(out), maxListed)], nil
 }
 

@@ -15,7 +15,6 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/settings/property"
-	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -105,7 +104,7 @@ func (d *doctor) partitions(ctx context.Context, files []File) error {
 			days = append(days, day)
 		}
 	}
-	sortby.Func(days, time.Time.Compare)
+	slices.SortFunc(days, time.Time.Compare)
 	days = slices.Compact(days)
 	var gaps []string
 	for i := 1; i < len(days); i++ {

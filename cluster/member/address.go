@@ -15,7 +15,6 @@ import (
 	sockaddr "github.com/hashicorp/go-sockaddr"
 
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // SplitAddress returns the host and the port of an address in any usual notation: "db1", "db1:7946", ":7946", "7946", "10.0.0.1", "[::1]:7946",
@@ -66,7 +65,7 @@ func lookup(host string) ([]netip.Addr, error) {
 	for i := range ips {
 		ips[i] = ips[i].Unmap()
 	}
-	sortby.StableFunc(ips, func(a, b netip.Addr) int { return cmp.Compare(a.BitLen(), b.BitLen()) })
+	slices.SortStableFunc(ips, func(a, b netip.Addr) int { return cmp.Compare(a.BitLen(), b.BitLen()) })
 	return slices.Compact(ips), nil
 }
 

@@ -17,7 +17,6 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Roles of a node.
@@ -202,7 +201,7 @@ func (g *Gossip) Nodes() []Node {
 			out = append(out, m.Node)
 		}
 	}
-	sortby.Func(out, func(a, b Node) int {
+	slices.SortFunc(out, func(a, b Node) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), compareBool(a.Draining, b.Draining), cmp.Compare(b.Born, a.Born))
 	})
 	return slices.CompactFunc(out, func(a, b Node) bool { return a.Name == b.Name })

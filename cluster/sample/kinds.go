@@ -20,7 +20,6 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
-	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -233,7 +232,7 @@ func (s *sorter) kindsOf(groups [][]connectors.Object, looks map[string]look, us
 func (s *sorter) kindOf(files []connectors.Object, looks map[string]look) *kind {
 	k, shown := &kind{files: slices.Clip(files)}, ""
 	bySize := slices.Clone(files)
-	sortby.StableFunc(bySize, func(a, b connectors.Object) int { return cmp.Compare(b.Size, a.Size) })
+	slices.SortStableFunc(bySize, func(a, b connectors.Object) int { return cmp.Compare(b.Size, a.Size) })
 	for _, f := range bySize {
 		l := looks[f.Path]
 		switch {
@@ -278,7 +277,7 @@ func (s *sorter) alike(a, b look) bool {
 // with the same extension, if that extension indicates a format. Unreadable files join the largest kind, so that queries on its table report them.
 func (s *sorter) merge(found []*kind) (kinds []*kind) {
 	bySize := func(a, b *kind) int { return cmp.Compare(b.size(), a.size()) }
-	sortby.StableFunc(found, bySize)
+	slices.SortStableFunc(found, bySize)
 	for _, vague := range []bool{false, true} {
 		for _, k := range found {
 			if k.vague() != vague || k.class == noData {
@@ -304,7 +303,7 @@ func (s *sorter) merge(found []*kind) (kinds []*kind) {
 	for _, k := range kinds {
 		slices.SortFunc(k.files, func(a, b connectors.Object) int { return strings.Compare(a.Path, b.Path) })
 	}
-	sortby.StableFunc(kinds, bySize)
+	slices.SortStableFunc(kinds, bySize)
 	return kinds
 }
 

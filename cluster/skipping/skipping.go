@@ -8,6 +8,7 @@ package skipping
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -21,7 +22,6 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/serde"
-	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -87,7 +87,7 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 	for i, cond := range conds {
 		s.addFilter(i, cond, statistics)
 	}
-	sortby.StableFunc(s.filters, func(a, b filter) int { return int(a.needs) - int(b.needs) })
+	slices.SortStableFunc(s.filters, func(a, b filter) int { return int(a.needs) - int(b.needs) })
 	if cfg.Analyze && statistics {
 		s.wantAll()
 	} else if statistics && len(conds) == 0 {

@@ -6,6 +6,7 @@ package tracker
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,7 +16,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Options holds the limits of a tracker, and specifies where it records statements.
@@ -87,7 +87,7 @@ func (t *Tracker) Running() []*Statement {
 			out = append(out, s)
 		}
 	}
-	sortby.Func(out, func(a, b *Statement) int { return a.Started.Compare(b.Started) })
+	slices.SortFunc(out, func(a, b *Statement) int { return a.Started.Compare(b.Started) })
 	return out
 }
 

@@ -12,7 +12,6 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Entry is an item in the trash that no statement reads any more: either a dropped table or a set of replaced files.
@@ -82,7 +81,7 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 			free = append(free, e)
 		}
 	}
-	sortby.StableFunc(free, func(a, b Entry) int { return a.When.Compare(b.When) })
+	slices.SortStableFunc(free, func(a, b Entry) int { return a.When.Compare(b.When) })
 	return free, nil
 }
 

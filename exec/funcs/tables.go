@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // family is a group of functions that the manual describes together.
@@ -171,6 +169,6 @@ var docs = sync.OnceValue(func() []Doc {
 			list = append(list, Doc{f.Name, f.Aliases, "table", family.title, f.Doc})
 		}
 	}
-	sortby.Func(list, func(a, b Doc) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind)) })
+	slices.SortFunc(list, func(a, b Doc) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind)) })
 	return list
 })

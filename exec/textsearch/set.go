@@ -8,8 +8,6 @@ import (
 	"math/bits"
 	"slices"
 	"strings"
-
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Limits of a Set. They bound the work at one position, so a search takes linear time.
@@ -63,7 +61,7 @@ type Set struct {
 func NewSet(literals []Literal) *Set {
 	// Neighbours in this order are similar, so a bucket of neighbours yields fewer false candidates.
 	literals = slices.Clone(literals)
-	sortby.Func(literals, func(a, b Literal) int { return strings.Compare(a.Text, b.Text) })
+	slices.SortFunc(literals, func(a, b Literal) int { return strings.Compare(a.Text, b.Text) })
 	s := &Set{}
 	reach := maxReach
 	for _, l := range literals {

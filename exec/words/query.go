@@ -7,7 +7,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/exec/textsearch"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Contains reports whether text contains all the words of query. It returns true if query has no words. It allocates nothing; a Query is faster for many
@@ -56,7 +55,7 @@ type term struct {
 // NewQuery prepares the search for the words of query.
 func NewQuery(query string) *Query {
 	all := Of(query)
-	sortby.Func(all, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
+	slices.SortFunc(all, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
 	q := &Query{}
 	for i, w := range slices.Compact(all) {
 		t := term{word: []byte(w)}

@@ -11,7 +11,6 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 
@@ -56,7 +55,7 @@ func (e *Env) ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) er
 	if len(t.Partition) != len(st.PartitionedBy) {
 		return diag.At(st.PartitionedBy[0].Span(), diag.Unknown, "a partition column is not among the query's columns")
 	}
-	sortby.StableFunc(t.Partition, func(a, b catalog.Column) int { return rank(st.PartitionedBy, a.Name) - rank(st.PartitionedBy, b.Name) })
+	slices.SortStableFunc(t.Partition, func(a, b catalog.Column) int { return rank(st.PartitionedBy, a.Name) - rank(st.PartitionedBy, b.Name) })
 	return nil
 }
 

@@ -18,7 +18,6 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Show runs the forms of SHOW that are about the catalog.
@@ -190,7 +189,7 @@ func (e *Env) showColumns(st *ast.Show) (*Rows, error) {
 		}
 	}
 	if st.Sorted {
-		sortby.Func(r.Cells, func(a, b []*string) int { return strings.Compare(*a[0], *b[0]) })
+		slices.SortFunc(r.Cells, func(a, b []*string) int { return strings.Compare(*a[0], *b[0]) })
 	}
 	return r, nil
 }

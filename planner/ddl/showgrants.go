@@ -9,7 +9,6 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // grantColumns are Hive's names for the columns of SHOW GRANT.
@@ -85,7 +84,7 @@ func (e *Env) ShowRights(st *ast.ShowRights) (*Rows, error) {
 	if st.Database.Given() {
 		return nil, e.snapshot().NoDatabase(st.Database.Name)
 	}
-	sortby.Func(out.Cells, func(a, b []*string) int {
+	slices.SortFunc(out.Cells, func(a, b []*string) int {
 		for i := range a {
 			if d := cmp.Compare(*a[i], *b[i]); d != 0 {
 				return d
@@ -137,7 +136,7 @@ func (e *Env) showRoleGrants(st *ast.ShowRights) (*Rows, error) {
 			out.add(name)
 		}
 	}
-	sortby.Func(out.Cells, func(a, b []*string) int { return cmp.Compare(*a[0], *b[0]) })
+	slices.SortFunc(out.Cells, func(a, b []*string) int { return cmp.Compare(*a[0], *b[0]) })
 	out.Cells = slices.CompactFunc(out.Cells, func(a, b []*string) bool { return *a[0] == *b[0] })
 	return out, nil
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // storable returns the type of a column that stores the values of an expression of type t. NULL becomes string, as in Hive.
@@ -93,7 +92,7 @@ func (e *Env) viewQuery(q *ast.Query, text string, end int) (logical.Node, catal
 	}
 	begin := end - len(text)
 	places := slices.Collect(maps.Keys(stars))
-	sortby.Func(places, func(a, b diag.Span) int { return a.Start - b.Start })
+	slices.SortFunc(places, func(a, b diag.Span) int { return a.Start - b.Start })
 	expanded, done := "", begin
 	for _, at := range places {
 		if insideStar := at.Start < done; !insideStar {

@@ -7,7 +7,6 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/settings/property"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // This file judges fields by their names and types.
@@ -112,7 +111,7 @@ func candidates(t *catalog.Table) (all []candidate) {
 	for i, c := range all {
 		all[i].Source = withZone(t, c.Source)
 	}
-	sortby.StableFunc(all, func(a, b candidate) int { return a.rank - b.rank })
+	slices.SortStableFunc(all, func(a, b candidate) int { return a.rank - b.rank })
 	return all
 }
 

@@ -15,7 +15,6 @@ import (
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/settings/property"
-	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -178,7 +177,7 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 		}
 		groups[k] = append(groups[k], s)
 	}
-	sortby.StableFunc(kinds, func(a, b string) int { return len(groups[b]) - len(groups[a]) })
+	slices.SortStableFunc(kinds, func(a, b string) int { return len(groups[b]) - len(groups[a]) })
 	if alike = groups[kinds[0]]; len(kinds) > 1 {
 		note = fmt.Sprintf("unsure: %d of %d sampled files differ: %s is %s",
 			len(samples)-len(alike), len(samples), groups[kinds[1]][0].Path, what[kinds[1]])

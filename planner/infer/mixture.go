@@ -10,7 +10,6 @@ import (
 	"github.com/winnowdb/winnow/exec/logtime"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/settings/property"
-	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -131,7 +130,7 @@ func mixed(g *Guess, s Sample) *Guess {
 	}
 	m.addLayout(s)
 	m.strands = slices.DeleteFunc(m.strands, func(t *strand) bool { return len(t.lines) == 0 })
-	sortby.StableFunc(m.strands, func(a, b *strand) int { return b.weight() - a.weight() })
+	slices.SortStableFunc(m.strands, func(a, b *strand) int { return b.weight() - a.weight() })
 	switch {
 	case len(m.strands) == 0 || m.strands[0].isRefinement():
 		return g

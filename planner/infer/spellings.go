@@ -8,7 +8,6 @@ import (
 
 	"github.com/winnowdb/winnow/exec/logtime"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // This file lets a log write its times in any way that package logtime reads, besides those in stamps.
@@ -71,7 +70,7 @@ func inOrderOfTrial(patterns []string) []string {
 		return -len(pattern)
 	}
 	patterns = slices.Clone(patterns)
-	sortby.StableFunc(patterns, func(a, b string) int { return rank(a) - rank(b) })
+	slices.SortStableFunc(patterns, func(a, b string) int { return rank(a) - rank(b) })
 	return patterns
 }
 

@@ -6,8 +6,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // placement holds the positions of rows on the x axis.
@@ -130,7 +128,7 @@ func (r *result) keepLargest(a *Axis, drawn []Series, limit int, sorted bool) {
 			}
 		}
 	}
-	sortby.StableFunc(order, func(i, j int) int { return cmp.Compare(sizes[j], sizes[i]) })
+	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(sizes[j], sizes[i]) })
 	if len(order) > limit {
 		r.note("The %d largest of %s values of %s are shown.", limit, separated(float64(len(order))), a.Name)
 		order = order[:limit]

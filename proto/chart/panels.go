@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // arrange puts the series in panels, so that no series is flattened by a much larger one.
@@ -49,7 +47,7 @@ func (r *result) byMagnitude(drawn []Series) (sets [][]int) {
 		low, high := s.Values.extremes()
 		sizes[i], order[i] = max(-low, high), i
 	}
-	sortby.StableFunc(order, func(i, j int) int { return cmp.Compare(sizes[j], sizes[i]) })
+	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(sizes[j], sizes[i]) })
 	for _, i := range order {
 		at := slices.IndexFunc(sets, func(set []int) bool {
 			largest := drawn[set[0]]
@@ -75,7 +73,7 @@ func (r *result) byMagnitude(drawn []Series) (sets [][]int) {
 	for _, set := range sets {
 		slices.Sort(set)
 	}
-	sortby.Func(sets, func(a, b []int) int { return a[0] - b[0] })
+	slices.SortFunc(sets, func(a, b []int) int { return a[0] - b[0] })
 	return sets
 }
 

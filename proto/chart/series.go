@@ -7,8 +7,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // palette is the Okabe-Ito palette, whose colours colour-blind people can tell apart. Its yellow is darkened, and its black is replaced by a violet.
@@ -94,7 +92,7 @@ func (r *result) groups(p placement) []group {
 		}
 	}
 	// The order of the rows must not decide the colours.
-	sortby.StableFunc(groups, func(a, b group) int {
+	slices.SortStableFunc(groups, func(a, b group) int {
 		return cmp.Or(cmp.Compare(Cell{Text: a.name}.number(), Cell{Text: b.name}.number()), strings.Compare(a.name, b.name))
 	})
 	return groups
@@ -107,7 +105,7 @@ func (r *result) largest(groups []group) []group {
 		return groups
 	}
 	const kept = 5 // fewer than MaxSeries, because lines of similar size cross each other
-	sortby.StableFunc(groups, func(a, b group) int { return cmp.Compare(b.size, a.size) })
+	slices.SortStableFunc(groups, func(a, b group) int { return cmp.Compare(b.size, a.size) })
 	rest := group{name: "other", rest: true}
 	for _, g := range groups[kept:] {
 		rest.rows = append(rest.rows, g.rows...)

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Nearest returns up to three of names that are close to name by edit distance, nearest first. The comparison is case-insensitive.
@@ -22,7 +20,7 @@ func Nearest(name string, names []string) []string {
 			found = append(found, near{n, d})
 		}
 	}
-	sortby.Func(found, func(a, b near) int {
+	slices.SortFunc(found, func(a, b near) int {
 		return cmp.Or(cmp.Compare(a.d, b.d), strings.Compare(a.name, b.name))
 	})
 	var out []string

@@ -18,7 +18,6 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Traces sends a trace of each statement: a span for the statement, one for each stage and one for each task. It continues the client's trace if
@@ -190,7 +189,7 @@ func validUTF8(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
 func byStage(tasks []history.Task) [][]history.Task {
 	var out [][]history.Task
 	tasks = slices.Clone(tasks)
-	sortby.StableFunc(tasks, func(a, b history.Task) int { return cmp.Compare(a.Stage, b.Stage) })
+	slices.SortStableFunc(tasks, func(a, b history.Task) int { return cmp.Compare(a.Stage, b.Stage) })
 	for _, t := range tasks {
 		if n := len(out); n > 0 && out[n-1][0].Stage == t.Stage {
 			out[n-1] = append(out[n-1], t)

@@ -4,9 +4,8 @@ import (
 	_ "embed"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
-
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 //go:embed page/package-lock.json
@@ -32,6 +31,6 @@ func Packages() ([]Package, error) {
 			out = append(out, Package{name, p.Version})
 		}
 	}
-	sortby.Func(out, func(a, b Package) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(out, func(a, b Package) int { return strings.Compare(a.Name, b.Name) })
 	return out, nil
 }

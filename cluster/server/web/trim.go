@@ -3,8 +3,6 @@ package web
 import (
 	"slices"
 	"time"
-
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // stored describes the result of a run that has ended.
@@ -43,7 +41,7 @@ func (s *Server) trim() {
 // surplus returns the runs whose results must be deleted to stay within the limits. It repeatedly finds the user with the highest usage and picks that
 // user's least recently used result. That way one user cannot evict the results of others.
 func surplus(results []stored) (runs []*run) {
-	sortby.Func(results, func(a, b stored) int { return a.used.Compare(b.used) })
+	slices.SortFunc(results, func(a, b stored) int { return a.used.Compare(b.used) })
 	limitTo := func(limit int64, size func(stored) int64) {
 		var total int64
 		byUser := map[string]int64{}

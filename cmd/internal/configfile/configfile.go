@@ -17,7 +17,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Settings holds the flags of a command and records the source of each value. In order of precedence, the sources are the command line, the environment
@@ -44,7 +43,7 @@ func (s *Settings) Err() error {
 	if len(s.problems) == 0 {
 		return nil
 	}
-	sortby.StableFunc(s.problems, func(a, b problem) int { return cmp.Compare(a.line, b.line) })
+	slices.SortStableFunc(s.problems, func(a, b problem) int { return cmp.Compare(a.line, b.line) })
 	var errs []error
 	for _, m := range s.problems {
 		errs = append(errs, errors.New(m.text))

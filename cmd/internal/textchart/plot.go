@@ -8,7 +8,6 @@ import (
 
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/proto/chart"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // blank is the braille character without dots. A braille character has two columns of four dots.
@@ -148,7 +147,7 @@ func (p *plot) columns() {
 	reach := make([]float64, width)
 	for i, v := range p.axis.Values {
 		pieces := p.panel.Bars(i)
-		sortby.StableFunc(pieces, func(a, b chart.Piece) int { return cmp.Compare(math.Abs(b.End), math.Abs(a.End)) })
+		slices.SortStableFunc(pieces, func(a, b chart.Piece) int { return cmp.Compare(math.Abs(b.End), math.Abs(a.End)) })
 		first := dotColumn(p.axis, v-p.axis.Step/2, width) / 2
 		for x := first; x < max(first+1, dotColumn(p.axis, v+p.axis.Step/2, width)/2); x++ {
 			if chart.Reach(pieces) <= reach[x] {

@@ -9,12 +9,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // A service's circuit breaker opens after failuresToOpen consecutive calls have failed despite retries. It then refuses calls for the duration pause,
@@ -65,7 +65,7 @@ func (s *Services) All() []*Service {
 	for _, x := range s.list {
 		out = append(out, x)
 	}
-	sortby.Func(out, func(a, b *Service) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(out, func(a, b *Service) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name)) })
 	return out
 }
 

@@ -15,7 +15,6 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // ticket returns a ticket-granting ticket that is currently valid. It tries to replace a ticket that will expire soon. If that fails, it continues to
@@ -192,7 +191,7 @@ func (l *Login) logIn(conf conf) (*tgt, error) {
 			types = append(types, e.Key.KeyType)
 		}
 	}
-	sortby.Func(types, func(a, b int32) int { return int(b - a) })
+	slices.SortFunc(types, func(a, b int32) int { return int(b - a) })
 	conf.LibDefaults.DefaultTktEnctypeIDs = types
 	c := client.NewWithKeytab(user, realm, keys, conf.Config, client.DisablePAFXFAST(true)) // Active Directory does not know FAST
 	var got messages.ASRep

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,7 +18,6 @@ import (
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 const (
@@ -181,7 +181,7 @@ func (a *appender) readMarks(ctx context.Context, now time.Time) error {
 		left += len(e.Key) + len(e.Value)
 	}
 	// The oldest entries are deleted, because no rows can be added to a spreadsheet without space for an entry.
-	sortby.Func(others, func(x, y *developerMetadata) int { return strings.Compare(timeOf(x), timeOf(y)) })
+	slices.SortFunc(others, func(x, y *developerMetadata) int { return strings.Compare(timeOf(x), timeOf(y)) })
 	for _, e := range others {
 		if left < maxMarks*2/3 {
 			break

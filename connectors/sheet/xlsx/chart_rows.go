@@ -12,7 +12,6 @@ import (
 
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/chart"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 const (
@@ -141,7 +140,7 @@ func slice(c *chart.Chart) {
 			c.Note = strings.TrimSpace(c.Note + " Negative values are left out.")
 		}
 	}
-	sortby.StableFunc(order, func(i, j int) int { return cmp.Compare(s.Values[j], s.Values[i]) })
+	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(s.Values[j], s.Values[i]) })
 	x := chart.Axis{Scale: chart.Category, Name: c.X.Name}
 	var values chart.Numbers
 	for n, i := range order {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // styles holds the styles part of a workbook, including the cell styles that winnow has added. If the workbook has no styles part, there are no styles,
@@ -137,7 +136,7 @@ type edit struct {
 
 // apply returns data with the edits made. The edits must not overlap.
 func apply(data []byte, edits []edit) []byte {
-	sortby.StableFunc(edits, func(a, b edit) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
+	slices.SortStableFunc(edits, func(a, b edit) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
 	var out []byte
 	last := int64(0)
 	for _, e := range edits {

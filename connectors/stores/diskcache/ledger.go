@@ -8,11 +8,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/winnowdb/winnow/connectors/sys"
-
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 const (
@@ -198,7 +197,7 @@ func (l *ledger) reserve(n int64) error {
 		if err != nil {
 			return err
 		}
-		sortby.Func(entries, func(a, b stored) int { return cmp.Compare(a.used, b.used) })
+		slices.SortFunc(entries, func(a, b stored) int { return cmp.Compare(a.used, b.used) })
 		for _, e := range entries {
 			if l.size+n <= limit/10*9 {
 				break

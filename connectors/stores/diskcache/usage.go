@@ -7,8 +7,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Usage is the space that a table's entries occupy in the cache.
@@ -61,7 +59,7 @@ func (c *Cache) Usage() ([]Usage, error) {
 		byTable[u.Table] = *u
 	}
 	all := slices.Collect(maps.Values(byTable))
-	sortby.Func(all, func(a, b Usage) int { return cmp.Compare(a.Table, b.Table) })
+	slices.SortFunc(all, func(a, b Usage) int { return cmp.Compare(a.Table, b.Table) })
 	return all, err
 }
 

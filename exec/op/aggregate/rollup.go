@@ -12,7 +12,6 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/vec"
-	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -60,7 +59,7 @@ func newRollup(env *op.Env, schema *arrow.Schema, pb *winnowpb.GroupingSets, in 
 			r.sets = append(r.sets, s)
 		}
 	}
-	sortby.StableFunc(r.sets, func(a, b setGroups) int { return cmp.Compare(len(b.columns), len(a.columns)) })
+	slices.SortStableFunc(r.sets, func(a, b setGroups) int { return cmp.Compare(len(b.columns), len(a.columns)) })
 	for i := range r.sets {
 		parent := r.parentOf(i)
 		parent.children = append(parent.children, &r.sets[i])

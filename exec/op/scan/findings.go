@@ -11,7 +11,6 @@ import (
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textvalue"
 	"github.com/winnowdb/winnow/proto/settings/property"
-	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -128,7 +127,7 @@ func (s *scan) warnOfValues(f *openFile, warn warning.Func) {
 	if f.zoned {
 		warn(warning.ConvertedToUTC.Newf("timestamps with a zone in %s are converted to UTC", path))
 	}
-	sortby.Func(f.bad, func(a, b textvalue.Unread) int {
+	slices.SortFunc(f.bad, func(a, b textvalue.Unread) int {
 		return slices.Index(s.columns.names, a.Column) - slices.Index(s.columns.names, b.Column)
 	})
 	causeKnown := len(f.found.Misplaced) > 0 || f.found.Odd // advice about the values would mislead

@@ -13,7 +13,6 @@ import (
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // rowFilter is a filter that a Parquet scan applies before it decodes the columns that the filter does not read.
@@ -144,7 +143,7 @@ func (p *parquetScan) filterRows(rows []int32) ([]int32, error) {
 	for _, f := range p.rowFilters {
 		f.rank = p.cost(f) * (f.asked + 2) / (f.asked - f.kept + 1)
 	}
-	sortby.StableFunc(p.rowFilters, func(a, b *rowFilter) int { return cmp.Compare(a.rank, b.rank) })
+	slices.SortStableFunc(p.rowFilters, func(a, b *rowFilter) int { return cmp.Compare(a.rank, b.rank) })
 	for _, f := range p.rowFilters {
 		if f.rest > 0 || f.failed || f.ready != nil && !f.ready() {
 			f.rest = max(0, f.rest-1)

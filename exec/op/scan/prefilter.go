@@ -9,7 +9,6 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/settings"
-	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -98,7 +97,7 @@ func (s *scan) testsData() bool {
 
 func (s *scan) makeSieves(p *prefilter) {
 	clues := s.cluesOfAll(p.conditions)
-	sortby.StableFunc(clues, longerFirst)
+	slices.SortStableFunc(clues, longerFirst)
 	p.sieves, p.forms, p.stale = nil, s.table.Forms, 0
 	for _, c := range clues[:min(len(clues), mostClues)] {
 		p.sieves = append(p.sieves, newSieve(c))

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"sort"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -14,7 +15,6 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // parallelMerge returns the same rows as a Merge, but uses all free slots. It merges only a sample of the rows itself,
@@ -266,7 +266,7 @@ func (m *parallelMerge) takeConsecutive() (rows []keyedRows) {
 			all = append(all, extent{s, m.order.appendKey(nil, a.keys, a.from), m.order.appendKey(nil, z.keys, z.to-1)})
 		}
 	}
-	sortby.StableFunc(all, func(a, b extent) int { return bytes.Compare(a.first, b.first) })
+	slices.SortStableFunc(all, func(a, b extent) int { return bytes.Compare(a.first, b.first) })
 	for i := 1; i < len(all); i++ {
 		if a, b := all[i-1], all[i]; cmp.Or(bytes.Compare(a.last, b.first), a.index-b.index) > 0 {
 			return nil

@@ -2,9 +2,8 @@ package redact
 
 import (
 	"cmp"
+	"slices"
 	"strings"
-
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // span is the byte range [from, to) of a secret in a string.
@@ -39,7 +38,7 @@ func findAt(text string, sql bool, depth int) []span {
 	if hinted(text) {
 		f.names(!sql)
 	}
-	sortby.Func(f.found, func(a, b span) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(b.to, a.to)) })
+	slices.SortFunc(f.found, func(a, b span) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(b.to, a.to)) })
 	out := f.found[:0]
 	for _, s := range f.found {
 		if n := len(out); n > 0 && s.from <= out[n-1].to {

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,7 +22,6 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Search is the state of the view, as stored in the URL.
@@ -90,7 +90,7 @@ func (p Planner) tables(ctx context.Context, match func(*catalog.Table) bool) (l
 			}
 		}
 	}
-	sortby.Func(list, func(a, b *catalog.Table) int {
+	slices.SortFunc(list, func(a, b *catalog.Table) int {
 		return cmp.Or(strings.Compare(qualifier(a.Database), qualifier(b.Database)), strings.Compare(a.Name, b.Name))
 	})
 	return list, nil
@@ -149,7 +149,7 @@ func (p Planner) source(ctx context.Context, name string) (*source, error) {
 		return nil, diag.Errorf(diag.NotFound, "no table can be searched").WithHint("%s", strings.Join(notes, "; "))
 	}
 	if views != nil {
-		sortby.Func(views, strings.Compare)
+		slices.SortFunc(views, strings.Compare)
 		notes = append(notes, "Views are not searched: "+strings.Join(views, ", ")+".")
 	}
 	return unionSource(logs, notes), nil
