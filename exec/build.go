@@ -54,7 +54,7 @@ func build(env *op.Env, n *winnowpb.Node, m *selfTimer, depth int, selections bo
 		in[i] = o
 	}
 	own := *env
-	own.Budget = env.Budget.Operator()
+	own.Budget = env.Budget.Part(env.Budget.Limit())
 	o, err := newOperator(&own, n, in)
 	if err != nil {
 		closeAll()

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -197,7 +198,7 @@ func TestBroadcastJoin(t *testing.T) {
 		want := nestedLoop(kind, left.rows, right.rows, 3, func(l, r []string) int { return equal(l[0], r[0]) })
 		slices.Sort(want)
 		for _, limit := range []int64{0, 24_000} {
-			shared, budget := op.NewShared(), op.NewBudget(limit)
+			shared, budget := op.NewShared(), budget.New(limit)
 			var spilled atomic.Int64
 			var wg sync.WaitGroup
 			for range 3 {

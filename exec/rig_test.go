@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -86,8 +87,8 @@ func (r *rig) open() *op.Env {
 	if r.shared == nil {
 		r.shared = op.NewShared()
 	}
-	budget := op.NewBudget(r.budget)
-	quota := budget.Quota(r.mem)
+	budget := budget.New(r.budget)
+	quota := op.Quota(budget, r.mem)
 	r.env = &op.Env{
 		Mem: r.mem, Machine: m, Inputs: r, Task: &winnowpb.Task{Index: r.task}, Budget: budget, Counters: op.NewCounters(), Plain: r.plain,
 		Shared: r.shared, BatchRows: r.batch, AllowTransform: r.allow,

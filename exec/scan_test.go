@@ -23,6 +23,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/op/scan"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -43,7 +44,7 @@ func newScanWorld(t testing.TB) *scanWorld {
 	task := &winnowpb.Task{AttemptId: "q1-0-0", Session: &winnowpb.Session{}}
 	env := &op.Env{
 		Mem: memory.DefaultAllocator, Machine: m, Set: &connectors.Set{Stores: map[string]connectors.Store{"": store, "file": store}},
-		Task: task, Budget: op.NewBudget(0), Counters: op.NewCounters(), Shared: op.NewShared(), BatchRows: 16384,
+		Task: task, Budget: budget.New(0), Counters: op.NewCounters(), Shared: op.NewShared(), BatchRows: 16384,
 		Funcs: &funcs.Ctx{Context: context.Background(), Mem: memory.DefaultAllocator, Session: &funcs.Session{Zone: time.UTC}, Warn: warning.Discard},
 	}
 	return &scanWorld{t: t, dir: t.TempDir(), env: env, task: task}

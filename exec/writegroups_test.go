@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/slots"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
@@ -35,7 +35,7 @@ func TestWriteGroupsRows(t *testing.T) {
 			mostFiles int
 		}{{0, "", 1}, {16 << 10, "", 2}, {16 << 10, "1", 1}, {200 << 10, "", 2}} {
 			w := newScanWorld(t)
-			w.env.Budget, w.env.Slot = op.NewBudget(c.memory), slots.NewPool(2).Exempt("", "")
+			w.env.Budget, w.env.Slot = budget.New(c.memory), slots.NewPool(2).Exempt("", "")
 			n := writeOf("", map[string]string{"bucket_count": c.buckets}, "", w.dir, []string{"a"}, []string{"p"})
 			batches := slices.Collect(slices.Chunk(rows, 100+r.IntN(900)))
 			if _, err := w.rows(n, given([]string{"a", "p"}, batches...)); err != nil {

@@ -26,6 +26,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -35,7 +36,7 @@ import (
 type Config struct {
 	QueryID        string
 	MemoryBytes    int64
-	Memory         *op.Budget // of all queries in this process; nil: no limit
+	Memory         *budget.Budget // of the statement; nil: no limit
 	AllowTransform bool
 	WriterBytes    int64 // see planner.Planned
 	BatchRows      int64
@@ -79,7 +80,7 @@ type Query struct {
 	damage damage
 
 	// These are for the tasks and outputs in this process.
-	budget    *op.Budget
+	budget    *budget.Budget
 	shared    *op.Shared
 	store     *exchange.Store
 	storeName string
@@ -104,7 +105,7 @@ func New(plan *winnowpb.Plan, cfg Config) *Query {
 		common: &winnowpb.Task{
 			QueryId: cfg.QueryID, Session: plan.Session, MemoryBytes: cfg.MemoryBytes, BatchRows: cfg.BatchRows, AllowTransform: cfg.AllowTransform,
 		},
-		budget: cfg.Memory.Query(cfg.MemoryBytes), shared: op.NewShared(),
+		budget: cfg.Memory.Part(cfg.MemoryBytes), shared: op.NewShared(),
 		pinned: newVersions(plan), damage: damage{now: cfg.Machine.Now}, failures: make(chan error, 1),
 		progress: firstProgress(plan, cfg.Listed),
 		listed:   map[uint32]*splits.Listing{}, links: map[string]*link{}, readBy: map[string]int64{},

@@ -17,15 +17,15 @@ import (
 	"github.com/winnowdb/winnow/cluster/exchange/exchangetest"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/worker"
-	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 func TestSlowRootKeepsItsPlace(t *testing.T) {
 	var open atomic.Int64
-	budget := op.NewBudget(0)
-	k := exchange.NewStore(exchangetest.Machine(t, &open), budget)
+	account := budget.New(0)
+	k := exchange.NewStore(exchangetest.Machine(t, &open), account)
 	x := newRootInputs(twoStages(1), k)
 	in, err := x.Open(context.Background(), 0, 0, exchangetest.Numbers, false)
 	if err != nil {
@@ -61,8 +61,8 @@ func TestSlowRootKeepsItsPlace(t *testing.T) {
 	}
 	put(underWay)
 	commit(underWay)
-	if budget.Used() != 0 {
-		t.Errorf("%d bytes are in memory", budget.Used())
+	if account.Used() != 0 {
+		t.Errorf("%d bytes are in memory", account.Used())
 	}
 	x.finish(0)
 	if got := exchangetest.Values(t, in[0]); !slices.Equal(got, want[1:]) {

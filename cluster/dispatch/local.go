@@ -7,6 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -20,7 +21,7 @@ type Runner interface {
 type Local struct {
 	Inputs   op.Inputs
 	Shared   *op.Shared
-	Budget   *op.Budget
+	Budget   *budget.Budget
 	Counters *op.Counters
 	// Root marks the root task, which takes no slot because it waits for all other tasks.
 	Root    bool

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -39,8 +40,8 @@ func TestMemoryUsed(t *testing.T) {
 		t.Cleanup(server.Stop)
 		return l.Addr().String()
 	}
-	budget := op.NewBudget(1 << 20)
-	budget.Query(0).Grow(4711)
+	account := budget.NewProcess(budget.Levels{}, nil)
+	account.Statement(nil).Grow(4711)
 	lost, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -51,8 +52,8 @@ func TestMemoryUsed(t *testing.T) {
 		want          int64
 		ok            bool
 	}{
-		{"worker", serve(worker.NewServer(op.Env{Memory: budget}, "a", "test", 2, peers)), 4711, true},
-		{"coordinator", serve(worker.NewServer(op.Env{Memory: budget}, "b", "test", 0, peers)), 4711, true},
+		{"worker", serve(worker.NewServer(op.Env{Memory: account}, "a", "test", 2, peers)), 4711, true},
+		{"coordinator", serve(worker.NewServer(op.Env{Memory: account}, "b", "test", 0, peers)), 4711, true},
 		{"earlier version", serve(earlier{}), 0, false},
 		{"lost", lost.Addr().String(), 0, false},
 	} {

@@ -22,7 +22,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/connectors/sys"
-	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -145,7 +145,7 @@ func (s *simulation) run(t testing.TB, listing *splits.Listing) {
 	}}
 	q := New(plan, Config{
 		Machine: machine, Members: members, Remote: remote, Runner: simulatedRoot{}, MaxAttempts: 50, NoWorkers: time.Minute,
-		Listed: map[uint32]*splits.Listing{0: listing}, Memory: op.NewBudget(0),
+		Listed: map[uint32]*splits.Listing{0: listing}, Memory: budget.New(0),
 	})
 	if err := q.Run(context.Background(), func(uint32, arrow.Record) error { return nil }); err != nil {
 		t.Fatal(err)

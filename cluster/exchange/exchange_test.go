@@ -14,14 +14,15 @@ import (
 	"github.com/winnowdb/winnow/cluster/exchange/exchangetest"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 func TestOutputsBeyondTheBudgetAreSpilled(t *testing.T) {
 	var open atomic.Int64
-	budget := op.NewBudget(4096)
-	s := NewStore(exchangetest.Machine(t, &open), budget)
+	account := budget.New(4096)
+	s := NewStore(exchangetest.Machine(t, &open), account)
 	holder := &winnowpb.Holder{}
 	var want [2][]int64
 	for task := range uint32(10) {
@@ -40,8 +41,8 @@ func TestOutputsBeyondTheBudgetAreSpilled(t *testing.T) {
 		s.Publish(task, o)
 		holder.Outputs = append(holder.Outputs, task)
 	}
-	if budget.Used() > 4096/outputPart {
-		t.Errorf("%d bytes are in memory of a budget of 4096", budget.Used())
+	if account.Used() > 4096/outputPart {
+		t.Errorf("%d bytes are in memory of a budget of 4096", account.Used())
 	}
 	if s.Spilled() == 0 || open.Load() != 1 {
 		t.Errorf("spilled %d bytes to %d files, want one file", s.Spilled(), open.Load())
@@ -61,8 +62,8 @@ func TestOutputsBeyondTheBudgetAreSpilled(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if budget.Used() != 0 || open.Load() != 0 {
-		t.Errorf("after the query %d bytes and %d files are left", budget.Used(), open.Load())
+	if account.Used() != 0 || open.Load() != 0 {
+		t.Errorf("after the query %d bytes and %d files are left", account.Used(), open.Load())
 	}
 	in, _ := inputs.Open(t.Context(), 0, 0, exchangetest.Numbers, false)
 	if _, err := in[0].Next(t.Context()); diag.KindOf(err) != diag.Lost {
@@ -95,7 +96,7 @@ func TestFailedSpillIsALimit(t *testing.T) {
 		}
 		return nil
 	}
-	s := NewStore(m, op.NewBudget(1))
+	s := NewStore(m, budget.New(1))
 	rec := exchangetest.Record(1)
 	defer rec.Release()
 	if err := s.NewOutput().Add(0, rec); diag.KindOf(err) != diag.Limit || !op.IsSpillError(err) {
@@ -122,7 +123,7 @@ func (b breaking) Fetch(ctx context.Context, req *winnowpb.FetchRequest, send fu
 func TestFetchContinuesThroughTheCoordinator(t *testing.T) {
 	const batches, rows = 7, packedBytes / 8 / 3 // two batches share a message
 	var open atomic.Int64
-	s := NewStore(exchangetest.Machine(t, &open), op.NewBudget(0))
+	s := NewStore(exchangetest.Machine(t, &open), budget.New(0))
 	defer s.Close()
 	o := s.NewOutput()
 	var want []int64

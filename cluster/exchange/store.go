@@ -12,6 +12,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -19,7 +20,7 @@ import (
 // spill files, one for each concurrent writer. File space used by failed attempts is not reclaimed until the query ends. A Store is safe for concurrent use.
 type Store struct {
 	machine *sys.Machine
-	budget  *op.Budget
+	budget  *budget.Budget
 	held    atomic.Int64 // bytes in memory
 	onDisk  atomic.Bool  // no more batches are stored in memory
 
@@ -42,7 +43,7 @@ type spillFile struct {
 const outputPart = 2
 
 // NewStore returns an empty store, which takes its memory from budget. The caller closes it.
-func NewStore(machine *sys.Machine, budget *op.Budget) *Store {
+func NewStore(machine *sys.Machine, budget *budget.Budget) *Store {
 	return &Store{machine: machine, budget: budget, published: map[uint32]*Output{}}
 }
 

@@ -25,7 +25,6 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
-	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/privileges"
@@ -43,7 +42,6 @@ type Cluster struct {
 	Runner           dispatch.Runner
 	Remote           *dispatch.Remote // reaches the workers in other processes; nil: there are none
 	MemoryBytes      int64            // of one query in one process; 0: no limit
-	Memory           *op.Budget       // of all queries in this process; nil: no limit
 	AllowTransform   bool             // whether TRANSFORM may be planned; workers hold the list of commands
 	NoWorkers        time.Duration    // how long a query waits for a worker; 0: 10 seconds
 	Splits           splits.Config

@@ -130,7 +130,7 @@ func (s *Statement) newQuery(p *planner.Planned, set *connectors.Set, listed map
 
 func (s *Statement) queryConfig(p *planner.Planned, set *connectors.Set, listed map[uint32]*splits.Listing) dispatch.Config {
 	cfg := dispatch.Config{
-		QueryID: s.Tracked.NextPlanID(), MemoryBytes: s.executor.MemoryBytes, Memory: s.executor.Memory, AllowTransform: s.executor.AllowTransform,
+		QueryID: s.Tracked.NextPlanID(), MemoryBytes: s.executor.MemoryBytes, Memory: s.Tracked.Memory, AllowTransform: s.executor.AllowTransform,
 		BatchRows: s.executor.BatchRows, Splits: s.Splits().For(optimize.Partitions(p.Logical)...), Listed: listed,
 		Set: set, Machine: s.executor.Machine, Members: s.executor.Members, Runner: s.executor.Runner, Remote: s.executor.Remote,
 		WriterBytes: p.WriterBytes, Strict: s.strict(),

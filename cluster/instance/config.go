@@ -21,6 +21,9 @@ type Config struct {
 	// Memory is how much a query may use before it spills to disk, such as "512MiB". The default
 	// depends on the available memory and cores; see docs/tuning.md.
 	Memory string
+	// MaxMemory is the budget from which all statements draw, such as "8GiB". The default is the least of the
+	// container's limit, GOMEMLIMIT and the machine's memory.
+	MaxMemory string
 	// SpillDir is the folder for spilled rows. The default is the system's folder for temporary files.
 	SpillDir string
 	// Slots is the number of tasks that run concurrently, across all queries. The default is the number of CPUs.

@@ -43,6 +43,7 @@ import (
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 )
@@ -68,10 +69,10 @@ func connectorSet(m *sys.Machine, copies *diskcache.Cache, guard *egress.Guard, 
 }
 
 // base returns the part of the operator environment that all tasks of this process share.
-func (c Config) base(m *sys.Machine, set *connectors.Set, cache *diskcache.Cache) op.Env {
+func (c Config) base(m *sys.Machine, set *connectors.Set, cache *diskcache.Cache, memory *budget.Process) op.Env {
 	return op.Env{
 		Mem: vec.UninitializedAllocator{}, Machine: m, Set: set, BatchRows: 16 << 10, AllowTransform: c.AllowTransform,
-		Slots: slots.NewPool(c.TaskSlots()), Memory: op.NewBudget(QueriesMemory()), Cache: cache,
+		Slots: slots.NewPool(c.TaskSlots()), Memory: memory, Cache: cache,
 	}
 }
 
@@ -93,6 +94,8 @@ type Cluster struct {
 	Remote  *dispatch.Remote // reaches the members that are not this process
 	// Runner, if it is set, returns the runner for the tasks in this process. Tests use it to change their environment.
 	Runner func(dispatch.InProcess) dispatch.Runner
+	// Heap is set if the engine has its process to itself.
+	Heap budget.Heap
 
 	Running, Queued int           // most statements that run, and that wait; 0: the coordinator's defaults
 	RunTime         time.Duration // the default limit of a statement's run time; 0: none
@@ -121,6 +124,10 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 		return nil, diag.Errorf(diag.Config, "--dialect must be hive or athena, not %q", c.Dialect)
 	}
 	bytes, err := c.QueryBytes()
+	if err != nil {
+		return nil, err
+	}
+	total, err := c.ProcessBytes()
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +163,7 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 		roots = append([]string{warehouse}, cl.Paths...)
 	}
 	e := &Engine{Warehouse: warehouse, Catalog: source, Machine: m, Set: connectorSet(m, copies, cl.Locations, roots, login)}
-	e.Base = c.base(m, e.Set, cache)
+	e.Base = c.base(m, e.Set, cache, budget.NewProcess(budget.LevelsOf(total), cl.Heap))
 	engines, err := c.openRemotes(m, version)
 	if err != nil {
 		return nil, err
@@ -168,11 +175,12 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 	cfg := coord.Config{
 		Source: tables, Catalog: attached, Warehouse: warehouse, Version: version, Zone: zone, Dialect: c.Dialect, Engine: c.Engine,
 		Cluster: execution.Cluster{
-			Set: e.Set, Machine: m, MemoryBytes: bytes, Memory: e.Base.Memory, Engines: engines, Cache: cache,
+			Set: e.Set, Machine: m, MemoryBytes: bytes, Engines: engines, Cache: cache,
 			AllowTransform: len(c.AllowTransform) > 0, Runner: here, Members: member.Fixed{{Name: "here", Slots: c.TaskSlots()}},
 		},
 		Options: tracker.Options{
 			Audit: cl.Audit, Quota: cl.Quota, Running: cl.Running, Queued: cl.Queued, RunTime: cl.RunTime, History: cl.History, Ended: cl.Ended,
+			Memory: e.Base.Memory,
 		},
 		Rules: access.Rules{Rights: cl.Rights, Paths: cl.Paths},
 	}

@@ -10,12 +10,14 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // Config configures a node. Its fields correspond to the flags of winnow serve, and errors name those flags.
 type Config struct {
 	Engine  instance.Config
+	Heap    budget.Heap  // see instance.Cluster
 	Version string       // shown to clients and other nodes
 	Log     *slog.Logger // nil discards the log
 

@@ -32,6 +32,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/server/web"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/cluster/worker"
+	"github.com/winnowdb/winnow/proto/budget"
 )
 
 // Node is a running node.
@@ -126,6 +127,10 @@ func (n *Node) start() error {
 	if err != nil {
 		return err
 	}
+	memory, err := n.cfg.Engine.ProcessBytes()
+	if err != nil {
+		return err
+	}
 	if text := n.cfg.Engine.TooMuch(); text != "" {
 		n.log.Warn(text)
 	}
@@ -151,7 +156,7 @@ func (n *Node) start() error {
 	}
 	n.gossip, err = member.Join(member.GossipConfig{
 		Name: n.addresses.Name, Bind: n.listeners.gossip, Advertise: at.gossip, Join: n.cfg.Join, Role: n.cfg.Role, RPC: n.addresses.RPC,
-		Flight: n.addresses.Flight, Slots: n.cfg.Engine.TaskSlots(), Memory: instance.QueriesMemory(), Version: n.cfg.Version,
+		Flight: n.addresses.Flight, Slots: n.cfg.Engine.TaskSlots(), Memory: budget.LevelsOf(memory).Spill, Version: n.cfg.Version,
 		Protocol: worker.Protocol, Compatible: worker.Compatible, Keys: gossipKeys, Log: n.log,
 	})
 	if err != nil {

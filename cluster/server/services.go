@@ -25,6 +25,7 @@ func (n *Node) openEngine() (err error) {
 	remote := dispatch.NewRemote(n.addresses.RPC, n.peers)
 	remote.Report = n.gossip.Report
 	cl := instance.Cluster{
+		Heap:    n.cfg.Heap,
 		Members: n.gossip,
 		Remote:  remote, Running: n.cfg.MaxRunning, Queued: n.cfg.MaxQueued, RunTime: n.cfg.MaxRunTime,
 		History: n.history, Ended: n.ended, Paths: sec.AllowPaths,
@@ -95,6 +96,9 @@ func (n *Node) startServices() (err error) {
 	}
 	n.worker = worker.NewServer(n.engine.Base, n.addresses.Name, n.cfg.Version, slots, n.peers)
 	n.worker.Log = n.log
+	if n.cfg.Engine.Memory != "" {
+		n.worker.QueryBytes = n.engine.Coord.Config().MemoryBytes
+	}
 	for _, server := range []*grpc.Server{n.rpc, n.localRPC} {
 		winnowpb.RegisterWorkerServiceServer(server, n.worker)
 		winnowpb.RegisterExchangeServiceServer(server, n.peers.Exchange)

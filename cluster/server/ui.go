@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/server/web"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -24,6 +25,7 @@ const uiHistoryDays = 7
 // UIConfig configures a UI.
 type UIConfig struct {
 	Engine  instance.Config
+	Heap    budget.Heap // see instance.Cluster
 	Version string
 	Log     *slog.Logger // nil discards the log
 
@@ -59,7 +61,7 @@ func (u *UI) start(cfg UIConfig) (err error) {
 	if u.history, err = openHistory(cfg.Engine, uiHistoryDays, log); err != nil {
 		return err
 	}
-	e, err := instance.Open(cfg.Engine, cfg.Version, instance.Cluster{History: u.history})
+	e, err := instance.Open(cfg.Engine, cfg.Version, instance.Cluster{Heap: cfg.Heap, History: u.history})
 	if err != nil {
 		return err
 	}

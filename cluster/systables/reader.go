@@ -17,12 +17,12 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/funcs"
-	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -56,7 +56,7 @@ type Reader struct {
 	Machine   *sys.Machine
 	Members   member.Members
 	Remote    *dispatch.Remote // nil: there are no other nodes
-	Memory    *op.Budget       // of the queries in this process; nil: no limit
+	Memory    *budget.Process  // of the queries in this process; nil: no limit
 }
 
 // Table returns the rows of a system table, or nil if there is no such table. env is the environment of the calling binder.

@@ -36,9 +36,13 @@ func (s *Statement) WaitForSlot(ctx context.Context) error {
 	s.queued = true
 	t.mu.Unlock()
 	err := t.slots.Enter(ctx, s.User)
+	hasSlot := err == nil
+	if hasSlot {
+		err = t.opts.Memory.Admit(ctx)
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s.queued, s.admitted = false, err == nil
+	s.queued, s.admitted = false, hasSlot
 	return err
 }
 

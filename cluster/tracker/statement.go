@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/progress"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -30,7 +31,8 @@ type Statement struct {
 	Origin
 	User    string
 	Started time.Time
-	Rows    atomic.Int64 // number of rows returned so far
+	Rows    atomic.Int64   // number of rows returned so far
+	Memory  *budget.Budget // what it holds in this process
 
 	tracker  *Tracker
 	sql      string // with its secrets: only SQL may be shown
@@ -74,6 +76,8 @@ type Plan struct {
 func (t *Tracker) Begin(ctx context.Context, from Origin, sql string) (context.Context, *Statement) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	s := &Statement{Origin: from, User: from.Session.User(), Started: t.machine.Now(), tracker: t, sql: sql, trace: traceparent(ctx), cancel: cancel}
+	s.Memory = t.opts.Memory.Statement(cancel)
+	ctx = budget.NewContext(ctx, s.Memory)
 	if s.ID == "" {
 		s.ID = t.NewID()
 	}
@@ -100,6 +104,7 @@ func (s *Statement) End(err error) { s.ended.Do(func() { s.end(err) }) }
 
 func (s *Statement) end(err error) {
 	t := s.tracker
+	s.Memory.Close()
 	s.ReleaseSlot()
 	if t.opts.Audit != nil {
 		t.opts.Audit.End(s, s.Rows.Load(), s.Redact(err))

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -26,6 +27,7 @@ type Options struct {
 	Quota   admission.Quota          // of each authenticated user, unless a statement has set another
 	History *history.Log             // nil: the history is stored in memory only
 	Ended   func(*history.Statement) // called soon after each statement has ended; may be nil
+	Memory  *budget.Process          // nil: no limit
 	Audit   Audit                    // nil: there is no audit log
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/exchange"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -23,9 +24,10 @@ type query struct {
 	server  *Server
 	opening *winnowpb.Opening
 	ctx     context.Context
-	cancel  context.CancelFunc
+	cancel  context.CancelCauseFunc
 	shared  *op.Shared
-	budget  *op.Budget
+	memory  *budget.Budget // of the statement
+	budget  *budget.Budget // the part of memory that --memory limits
 	store   *exchange.Store
 	remove  func() // removes store from the node's exchange
 
@@ -67,29 +69,34 @@ func (s *Server) open(stream winnowpb.WorkerService_WorkServer, o *winnowpb.Open
 		return nil, diag.Errorf(diag.Protocol, "the task has batches of %d rows; the limit is %d", t.BatchRows, maxBatchRows)
 	}
 	q := &query{
-		server: s, opening: o, stream: stream, shared: op.NewShared(), budget: s.base.Memory.Query(o.Task.MemoryBytes),
+		server: s, opening: o, stream: stream, shared: op.NewShared(),
 		stages: map[uint32]*winnowpb.Stage{}, running: map[uint32]*attempt{},
 	}
+	q.ctx, q.cancel = context.WithCancelCause(stream.Context())
+	q.memory = s.base.Memory.Statement(q.cancel)
+	q.ctx = budget.NewContext(q.ctx, q.memory)
+	q.budget = q.memory.Part(budget.Lower(o.Task.MemoryBytes, s.QueryBytes))
 	q.store = exchange.NewStore(s.base.Machine, q.budget)
 	var err error
 	if q.remove, err = s.peers.Exchange.Register(o.Store, holder{q}); err != nil {
+		q.cancel(nil)
+		q.memory.Close()
 		return nil, err
 	}
-	q.ctx, q.cancel = context.WithCancel(stream.Context())
 	q.heartbeat.Go(q.beat)
 	return q, nil
 }
 
 // close stops the tasks, and frees their remaining resources.
 func (q *query) close() {
-	q.cancel()
+	q.cancel(nil)
 	q.remove()
 	q.tasks.Wait()
 	q.heartbeat.Wait()
 	if err := errors.Join(q.store.Close(), q.shared.Close()); err != nil {
 		q.server.Log.Warn("cannot remove the spill files of a query", "query", q.opening.Task.QueryId, "err", err)
 	}
-	q.budget.Close()
+	q.memory.Close()
 }
 
 // holder serves the stored task outputs of a query, and logs disk failures.
@@ -225,7 +232,7 @@ func (q *query) run(ctx context.Context, task *winnowpb.Task, a *winnowpb.Assign
 		add = out.AddEncoded
 	}
 	err = Run(ctx, env, func(partition uint32, rec arrow.Record) error {
-		if err := env.Budget.CheckSent(rec); err != nil {
+		if err := op.CheckSent(env.Budget, rec); err != nil {
 			return err
 		}
 		return wire.Encode(rec, partition, add)
@@ -252,7 +259,7 @@ func (q *query) send(reply *winnowpb.WorkReply) error {
 	q.sending.Lock()
 	defer q.sending.Unlock()
 	if err := q.stream.Send(reply); err != nil {
-		q.cancel()
+		q.cancel(nil)
 		return fmt.Errorf("cannot send to the coordinator: %w", err)
 	}
 	return nil

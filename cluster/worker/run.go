@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/exec"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/timezone"
@@ -129,7 +130,7 @@ func SessionProto(s *funcs.Session) *winnowpb.Session {
 
 // NewEnv returns the environment in which task runs in this process. The argument base holds the parts that all tasks of the process share. The
 // arguments inputs and shared belong to the task's query.
-func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inputs, shared *op.Shared, budget *op.Budget, counters *op.Counters) (*op.Env, error) {
+func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inputs, shared *op.Shared, budget *budget.Budget, counters *op.Counters) (*op.Env, error) {
 	session, err := Session(task.Session)
 	if err != nil {
 		return nil, err
@@ -148,7 +149,7 @@ func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inp
 		env.AllowTransform = nil
 	}
 	env.Mem = shared.Allocator(base.Mem)
-	quota := budget.Quota(env.Mem)
+	quota := op.Quota(budget, env.Mem)
 	env.Funcs = &funcs.Ctx{
 		Context: ctx, Mem: quota, Quota: quota, Session: session, Task: int(task.Index), Slot: env.Slot,
 		Open: func(ctx context.Context, path string) (r io.ReadCloser, size int64, err error) {

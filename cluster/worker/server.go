@@ -20,7 +20,10 @@ import (
 type Server struct {
 	winnowpb.UnimplementedWorkerServiceServer
 	// Log receives the failures that this worker has caused. It is set before the server is used.
-	Log     *slog.Logger
+	Log *slog.Logger
+	// QueryBytes lowers the memory limit that coordinators give to their queries, unless it is 0. It is set like Log.
+	QueryBytes int64
+
 	base    op.Env
 	name    string
 	version string

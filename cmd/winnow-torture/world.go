@@ -24,6 +24,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/splits"
+	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/connectors"
@@ -35,6 +36,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -73,7 +75,7 @@ type world struct {
 	peers    []*worker.Peers
 	serving  []rpcServer
 	spills   string
-	memory   *op.Budget // of all queries on all nodes
+	memory   *budget.Process // of all queries on all nodes
 }
 
 // node is a worker that can be killed as if by SIGKILL: its connections break and it no longer responds.
@@ -133,7 +135,7 @@ func (w *world) machine(s settings, number int) *sys.Machine {
 }
 
 func newWorld(out *fence, dir string, s settings) (*world, error) {
-	w := &world{out: out, spills: filepath.Join(dir, "spill"), memory: op.NewBudget(2 * s.memory)}
+	w := &world{out: out, spills: filepath.Join(dir, "spill"), memory: budget.NewProcess(budget.Levels{Spill: 2 * s.memory}, nil)}
 	warehouse := cmp.Or(s.warehouse, filepath.Join(dir, "warehouse"))
 	for _, d := range []string{w.spills, warehouse} {
 		if err := os.MkdirAll(d, 0o755); err != nil {
@@ -150,8 +152,9 @@ func newWorld(out *fence, dir string, s settings) (*world, error) {
 	here := dispatch.InProcess{Base: w.base(s, m, set)}
 	cfg := coord.Config{
 		Source: lax{source, s.off}, Schedules: source, Warehouse: warehouse, Version: "torture",
+		Options: tracker.Options{Memory: w.memory},
 		Cluster: execution.Cluster{
-			Set: set, Machine: m, MemoryBytes: s.memory, Memory: w.memory, Cache: here.Base.Cache, Runner: here,
+			Set: set, Machine: m, MemoryBytes: s.memory, Cache: here.Base.Cache, Runner: here,
 			Members: member.Fixed{{Name: "here", Slots: 2}}, BatchRows: s.batchRows, NoWorkers: 5 * time.Second,
 			Splits: splits.Config{TargetBytes: s.splitSize, MaxFiles: 512, Listings: 4}, BroadcastBytes: 4 << 10,
 			ResultCacheBytes: -1, // every query must run

@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cmd/internal/configfile"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
+	"github.com/winnowdb/winnow/cmd/internal/heap"
 )
 
 // serveFlags are the flags of winnow serve. Most of them set a field of cfg directly; the check method fills in the remaining fields.
@@ -146,6 +147,7 @@ func (f *serveFlags) run(ctx context.Context) (err error) {
 	if err := f.engine.BoundHeap(false); err != nil {
 		return err
 	}
+	cfg.Heap = heap.Meter{}
 	node, err := server.Start(cfg)
 	if err != nil {
 		return err

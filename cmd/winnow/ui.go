@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cluster/server"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
+	"github.com/winnowdb/winnow/cmd/internal/heap"
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/planner/ddl"
 )
@@ -41,6 +42,7 @@ func uiCommand() *cobra.Command {
 			if err := f.BoundHeap(true); err != nil {
 				return err
 			}
+			cfg.Heap = heap.Meter{}
 			ui, err := server.StartUI(cfg)
 			if err != nil {
 				return err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -25,11 +26,11 @@ const (
 )
 
 // BatchBytes returns about how many bytes a batch should have.
-func (b *Budget) BatchBytes() int64 {
-	if b == nil || b.limit == 0 {
+func BatchBytes(b *budget.Budget) int64 {
+	if b.Limit() == 0 {
 		return maxBatchBytes
 	}
-	return min(max(b.limit/batchPart, minBatchBytes), maxBatchBytes)
+	return min(max(b.Limit()/batchPart, minBatchBytes), maxBatchBytes)
 }
 
 // A row that is sent to another task may use only 1/sentRowPart of the query's memory, or minSentRow bytes if that is more. The reason is that about six
@@ -40,11 +41,11 @@ const (
 )
 
 // CheckSent returns an error if rec has a row that is too long to be sent to another task.
-func (b *Budget) CheckSent(rec arrow.Record) error {
-	if b == nil || b.limit == 0 {
+func CheckSent(b *budget.Budget, rec arrow.Record) error {
+	if b.Limit() == 0 {
 		return nil
 	}
-	longest := max(b.limit/sentRowPart, minSentRow)
+	longest := max(b.Limit()/sentRowPart, minSentRow)
 	if vec.Size(rec) <= longest {
 		return nil
 	}
@@ -53,7 +54,7 @@ func (b *Budget) CheckSent(rec arrow.Record) error {
 		n := vec.Size(row)
 		row.Release()
 		if n > longest {
-			return diag.Errorf(diag.Limit, "a row of %d MiB is too large to send to another task: the memory limit of a query is %d MiB", n>>20, b.limit>>20).
+			return diag.Errorf(diag.Limit, "a row of %d MiB is too large to send to another task: the memory limit of a query is %d MiB", n>>20, b.Limit()>>20).
 				WithReason(diag.TooLarge).WithHint(moreMemory)
 		}
 	}
@@ -61,11 +62,11 @@ func (b *Budget) CheckSent(rec arrow.Record) error {
 }
 
 // Quota returns a memory limit for the results that a task computes from one batch.
-func (b *Budget) Quota(mem memory.Allocator) *vec.Quota {
-	if b == nil || b.limit == 0 {
+func Quota(b *budget.Budget, mem memory.Allocator) *vec.Quota {
+	if b.Limit() == 0 {
 		return vec.NewQuota(mem, maxBatchBytes, 0)
 	}
-	return vec.NewQuota(mem, b.BatchBytes(), max(b.limit/rowPart, minRowBytes))
+	return vec.NewQuota(mem, BatchBytes(b), max(b.Limit()/rowPart, minRowBytes))
 }
 
 // RowsPerBatch returns how many rows a batch should have, given a sample with the stated numbers of rows and bytes.
@@ -73,7 +74,7 @@ func (e *Env) RowsPerBatch(rows, bytes int64) int {
 	if rows == 0 || bytes == 0 {
 		return e.BatchRows
 	}
-	return max(1, int(min(float64(e.BatchRows), float64(e.Budget.BatchBytes())*float64(rows)/float64(bytes))))
+	return max(1, int(min(float64(e.BatchRows), float64(BatchBytes(e.Budget))*float64(rows)/float64(bytes))))
 }
 
 // BatchSize adapts how many input rows are processed at a time, so that their results fill about one batch.
@@ -89,7 +90,7 @@ const firstTry = 256
 // NewBatchSize returns the batch size for evaluating es.
 func NewBatchSize(env *Env, es []expr.Expr) BatchSize {
 	most := max(1, int64(env.BatchRows))
-	p := BatchSize{Rows: most, maxRows: most, maxBytes: env.Budget.BatchBytes()}
+	p := BatchSize{Rows: most, maxRows: most, maxBytes: BatchBytes(env.Budget)}
 	if slices.ContainsFunc(es, makesLong) {
 		p.Rows = min(most, firstTry)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -26,7 +27,7 @@ func TestCheckSent(t *testing.T) {
 			b.Field(0).(*array.StringBuilder).Append(strings.Repeat("x", int(c.row)))
 		}
 		rec := b.NewRecord()
-		if err := NewBudget(c.limit).CheckSent(rec); diag.KindOf(err) != c.want && (err != nil || c.want != "") {
+		if err := CheckSent(budget.New(c.limit), rec); diag.KindOf(err) != c.want && (err != nil || c.want != "") {
 			t.Errorf("%d rows of %d bytes with %d: %v", c.rows, c.row, c.limit, err)
 		}
 		rec.Release()

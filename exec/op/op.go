@@ -1,4 +1,4 @@
-// Package op contains the common parts of all operators: the interface Operator, the environment of a task, the memory budget, spilling and statistics.
+// Package op contains the common parts of all operators: the interface Operator, the environment of a task, memory reservations, spilling and statistics.
 // The operators are in the packages below it; package exec connects them.
 //
 // The operators of a task form a tree. One goroutine pulls arrow.Record batches from its root. Tasks run in parallel.
@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/slots"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -52,8 +53,8 @@ type Env struct {
 	Inputs   Inputs
 	Task     *winnowpb.Task
 	Funcs    *funcs.Ctx
-	Budget   *Budget
-	Memory   *Budget // of all queries in this process; nil: no limit
+	Budget   *budget.Budget
+	Memory   *budget.Process // of all queries in this process; nil: no limit
 	Counters *Counters
 	// Shared holds the data that the tasks of the query share in this process, such as the hash table of a broadcast join.
 	Shared *Shared

@@ -1,18 +1,19 @@
 package op
 
 import (
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // Reservation tracks the memory that one operator has reserved from a Budget.
 type Reservation struct {
-	budget       *Budget
+	budget       *budget.Budget
 	held         int64
 	withinBudget bool
 }
 
 // NewReservation returns a reservation of no bytes. b may be nil: then there is no limit.
-func NewReservation(b *Budget) Reservation { return Reservation{budget: b} }
+func NewReservation(b *budget.Budget) Reservation { return Reservation{budget: b} }
 
 // Bytes returns the size of the reservation.
 func (h *Reservation) Bytes() int64 { return h.held }

@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/cluster/scheduler"
 	"github.com/winnowdb/winnow/connectors/client/breaker"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
-	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/slots"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
@@ -39,7 +39,7 @@ type Metrics struct {
 type Node struct {
 	Coordinator *coord.Coordinator // nil on a worker
 	Members     member.Members
-	Memory      *op.Budget
+	Memory      *budget.Process
 	Cache       *diskcache.Cache // nil: none
 	Outside     *breaker.Services
 	Slots       int
@@ -145,7 +145,7 @@ func (n Node) Collect(out chan<- prometheus.Metric) {
 	now(slotsBusy, float64(busy))
 	now(tasksWaiting, float64(waiting))
 	now(memoryUsed, float64(n.Memory.Used()))
-	now(memoryLimit, float64(n.Memory.Limit()))
+	now(memoryLimit, float64(n.Memory.Levels().Spill))
 	now(cacheUsed, float64(n.Cache.Size()))
 	now(cacheLimit, float64(n.Cache.Limit()))
 	seen := map[[2]string]int{}

@@ -41,7 +41,11 @@ func Run(ctx context.Context, out io.Writer, dir string) error {
 		return diag.Errorf(diag.Config, "cannot create the cache of the demo: %w", err)
 	}
 	defer os.RemoveAll(cache)
-	heap.Limit(instance.AvailableMemory(), 0)
+	memory, err := instance.Config{}.ProcessBytes()
+	if err != nil {
+		return err
+	}
+	heap.Limit(memory, 0)
 	nodes, err := startCluster(dir, cache)
 	defer func() {
 		for _, n := range nodes {

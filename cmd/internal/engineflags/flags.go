@@ -29,6 +29,8 @@ type Flags struct {
 func (f *Flags) Register(fs *pflag.FlagSet) {
 	f.RegisterWarehouse(fs)
 	fs.StringVar(&f.Memory, "memory", os.Getenv("WINNOW_MEMORY"), "memory that a query may use in one process before it spills to disk (default: half of the memory beyond 256MiB, at most 4GiB or 1GiB per core)")
+	fs.StringVar(&f.MaxMemory, "max-memory", os.Getenv("WINNOW_MAX_MEMORY"),
+		"memory that the whole process may use (default: the least of the container's limit, $GOMEMLIMIT and the machine's memory)")
 	fs.StringVar(&f.SpillDir, "spill-dir", os.Getenv("WINNOW_SPILL_DIR"), "folder for data spilled to disk (default: the system's temporary folder)")
 	f.registerCache(fs)
 	fs.StringVar(&f.Metastore, "metastore", os.Getenv("WINNOW_METASTORE"),
@@ -71,6 +73,7 @@ func (f *Flags) Open(version string, cl instance.Cluster) (*instance.Engine, err
 	if err != nil {
 		return nil, err
 	}
+	cl.Heap = heap.Meter{}
 	return instance.Open(c, version, cl)
 }
 
@@ -84,7 +87,11 @@ func (f *Flags) BoundHeap(oneQuery bool) error {
 	if !oneQuery {
 		bytes = 0
 	}
-	heap.Limit(instance.AvailableMemory(), bytes)
+	total, err := f.ProcessBytes()
+	if err != nil {
+		return err
+	}
+	heap.Limit(total, bytes)
 	return nil
 }
 

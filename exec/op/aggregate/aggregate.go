@@ -336,7 +336,7 @@ func (a *aggregate) checkMemory(rows int) error {
 	if a.partialInput && a.table.hasDistinct() {
 		rows = a.Env.BatchRows // one state has many values
 	}
-	if a.unmeasured += rows; 2*a.unmeasured < a.Env.BatchRows && a.table.unmeasured < a.Env.Budget.BatchBytes() {
+	if a.unmeasured += rows; 2*a.unmeasured < a.Env.BatchRows && a.table.unmeasured < op.BatchBytes(a.Env.Budget) {
 		return nil
 	}
 	a.unmeasured, a.table.unmeasured = 0, 0

@@ -122,12 +122,12 @@ func (g *generate) expand(rec arrow.Record) (arrow.Record, error) {
 	}
 	// A selection is copied later, outside of the quota, when it is too late to retry with fewer rows.
 	g.step = int64(len(rows))
-	if most := g.Env.Budget.BatchBytes(); mostRepeats(rows)*vec.Size(rec) > most {
+	if most := op.BatchBytes(g.Env.Budget); mostRepeats(rows)*vec.Size(rec) > most {
 		g.step = max(1, most/longestRow(rec))
 	}
 	for _, a := range made {
 		if a.Len() < len(rows) {
-			g.step = min(g.step, max(1, g.Env.Budget.BatchBytes()/max(1, vec.Longest(a))))
+			g.step = min(g.step, max(1, op.BatchBytes(g.Env.Budget)/max(1, vec.Longest(a))))
 		}
 	}
 	out := vec.NewSelection(g.Env.Mem, g.OutSchema, len(rows))

@@ -191,7 +191,7 @@ func (m *parallelMerge) isFull() bool {
 func (m *parallelMerge) passMarks(ctx context.Context) error {
 	rows, size := 0, int64(0)
 	for marks := 0; len(m.open) > 0; marks++ {
-		large := rows >= batchesPerPiece*m.env.BatchRows || size >= m.env.Budget.BatchBytes()
+		large := rows >= batchesPerPiece*m.env.BatchRows || size >= op.BatchBytes(m.env.Budget)
 		if large && marks >= len(m.open) {
 			break
 		}

@@ -61,7 +61,7 @@ func (p *block) aggregate(c *boundCall, args []funcs.Vec, from, to []int32, skip
 		direct, f.distinct = !ok, !ok
 	}
 	if most := f.longestValue(); most > 0 {
-		f.batch.Rows = max(1, min(f.batch.Rows, p.env.Budget.BatchBytes()/most))
+		f.batch.Rows = max(1, min(f.batch.Rows, op.BatchBytes(p.env.Budget)/most))
 	}
 	if !direct && !f.distinct {
 		if err := f.makeTree(bits.Len32(uint32(longest))); err != nil {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"sync"
-	"sync/atomic"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
@@ -12,56 +11,6 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
-
-// Budget is the memory in bytes that the tasks of one query may use in one process. Blocking operators reserve from it as they grow. They spill when the
-// budget of the query or of the whole process is used up.
-type Budget struct {
-	limit int64   // 0: no limit
-	of    *Budget // parent budget: the query's for an operator, the process's for a query; nil: none
-	used  atomic.Int64
-	peak  atomic.Int64
-}
-
-// NewBudget returns a budget of limit bytes; 0 means no limit.
-func NewBudget(limit int64) *Budget { return &Budget{limit: limit} }
-
-// Query returns a child budget of b for one query. b may be nil. Call Close on the result when the query ends.
-func (b *Budget) Query(limit int64) *Budget { return &Budget{limit: limit, of: b} }
-
-// Operator returns a child budget of b that tracks the memory of one operator. It has the same limit as b.
-func (b *Budget) Operator() *Budget {
-	if b == nil {
-		return nil
-	}
-	return b.Query(b.limit)
-}
-
-// Close releases all bytes reserved in a query's budget back to the budget of the process.
-func (b *Budget) Close() { b.Grow(-b.Used()) }
-
-// Grow reserves n bytes, or releases them if n is negative. It returns false if the budget is exceeded. The bytes are counted in any case: the
-// operator should then spill and release them.
-func (b *Budget) Grow(n int64) bool {
-	ok := b.of == nil || b.of.Grow(n)
-	used := b.used.Add(n)
-	for peak := b.peak.Load(); used > peak && !b.peak.CompareAndSwap(peak, used); peak = b.peak.Load() {
-	}
-	return ok && (b.limit == 0 || used <= b.limit)
-}
-
-// Used returns the number of bytes reserved.
-func (b *Budget) Used() int64 { return b.used.Load() }
-
-// Peak returns the highest number of bytes reserved at any one time.
-func (b *Budget) Peak() int64 {
-	if b == nil {
-		return 0
-	}
-	return b.peak.Load()
-}
-
-// Limit returns the limit in bytes; 0 means no limit.
-func (b *Budget) Limit() int64 { return b.limit }
 
 // Shared holds the data that the tasks of a query share within a process.
 type Shared struct {
