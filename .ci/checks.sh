@@ -84,6 +84,7 @@ check metastore "$java jars:metastore jars:metastore3 clients:spark" 'integratio
 check metastore_engines "$java server:hive_server server:presto clients:spark jars:hive3-client" 'integration metastore_engines 4' 'tables shared with Presto, Spark and Hive'
 check kerberos "$java $hosts program:kadmin.local jars:hdfs jars:metastore" 'integration kerberos' 'HDFS and a metastore with Kerberos'
 check fuzz '' '.ci/fuzz 3s' 'every fuzz target, briefly'
+check memory_budget "$bin" 'integration memory_limit --at-once 10 --workers 2' 'ten heavy statements at once stay within the memory budget of each node'
 check hive_suite "$bin" 'suite hive_suite' "Hive's own query tests (external data)"
 check random_tests '' random_tests 'the random Go tests, with more cases'
 check real_servers "$java bench:generator server:s3 jars:hdfs jars:flight-jdbc clients:base program:soffice" \
@@ -114,7 +115,7 @@ stage named
 check vulnerabilities "$bin" 'integration vulnerabilities' 'known vulnerabilities in the binary (downloads the current database)'
 check reproducible "$bin" 'integration reproducible' 'two builds are identical (one without a build cache)'
 check platforms "$bin program:qemu-aarch64 venv:site" 'integration platforms' 'the release files for macOS and arm64, and the archive of the site (cross-compiles)'
-check memory_limit "$bin" 'as_root python3 .ci/integration/memory_limit.py "$winnow"' 'a server survives in 512 MiB (creates a cgroup as root)'
+check memory_limit "$bin" 'as_root python3 .ci/integration/memory_limit.py "$winnow" --cgroup' 'a server survives in 512 MB (creates a cgroup as root)'
 check web_ui_load_time "$browser" 'integration web_ui_load_time' 'measures how long the web UI takes to load'
 check security_overhead "$bin" 'integration security_overhead "$scratch"' 'measures the CPU cost of TLS, authentication and privileges'
 check fair_latency "$bin" 'integration fair_latency "$scratch"' 'measures how much a heavy scan slows the small queries of 100 clients'

@@ -82,7 +82,11 @@ func (q *Query) runHere(ctx context.Context, a *attempt) {
 		inputs.Service, inputs.Coordinator, inputs.Node = r.exchange, q.holder(), a.taker.Name
 	}
 	out, local := q.store.NewOutput(), &Local{Inputs: inputs, Shared: q.shared, Budget: q.budget, Counters: a.counters}
-	err := q.cfg.Runner.Run(ctx, worker.NewTask(q.common, a.task.stage.message, a.Assignment), local, out.Add)
+	end, err := q.budget.StartTask(ctx)
+	if err == nil {
+		err = q.cfg.Runner.Run(ctx, worker.NewTask(q.common, a.task.stage.message, a.Assignment), local, out.Add)
+		end()
+	}
 	q.ended(a, result{out: out, stats: a.counters.Snapshot(), err: err, elsewhere: op.IsSpillError(err)})
 }
 
@@ -130,18 +134,11 @@ func (q *Query) blame(t *taker, r result) (blame, error) {
 		return blameWorker, r.err
 	case r.elsewhere:
 		q.cfg.Remote.Report(t.Name, worker.Trouble(r.err))
-		return blameWorker, onWorker(t, r.err)
+		return blameWorker, wire.OnWorker(t.Name, r.err)
 	case kind == diag.Lost, kind == diag.Unavailable && t.Address != "":
 		return blameLost, r.err
 	}
 	return blameTask, r.err
-}
-
-// onWorker returns err with the name of the worker in its message.
-func onWorker(t *taker, err error) error {
-	fault := wire.Fault(err)
-	fault.Message = "on worker " + t.Name + ": " + fault.Message
-	return wire.Error(fault)
 }
 
 // won commits the output of a, the first attempt of its task to complete. An attempt that found a damaged file is committed with an empty output, so

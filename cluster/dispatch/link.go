@@ -229,10 +229,11 @@ func (l *link) send(stream winnowpb.WorkerService_WorkClient) {
 // broken classifies an error from the worker's stream. The result has the code Lost if the error means that the worker is gone.
 func (l *link) broken(err error) error {
 	name := l.taker.Name
-	if told := wire.FromStatus(err); told != nil {
+	switch told := wire.FromStatus(err); {
+	case diag.KindOf(told) == diag.Limit: // the query was too large, which says nothing against the worker
+		return told
+	case told != nil:
 		return workerFault{told}
-	}
-	switch {
 	case errors.Is(err, io.EOF):
 		return diag.Errorf(diag.Lost, "worker %s closed the query's stream without a response", name)
 	case status.Code(err) == codes.Unimplemented:

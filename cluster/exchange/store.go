@@ -87,11 +87,12 @@ func (s *Store) reserve(n int64) bool {
 	if s.onDisk.Load() {
 		return false
 	}
-	held, fits, limit := s.held.Add(n), s.budget.Grow(n), s.budget.Limit()
-	if fits && (limit == 0 || held <= limit/outputPart) {
+	held, limit := s.held.Add(n), s.budget.Limit()
+	withinPart := limit == 0 || held <= limit/outputPart
+	if withinPart && s.budget.TakeSpare(n) {
 		return true
 	}
-	s.free(n)
+	s.held.Add(-n)
 	return false
 }
 

@@ -112,3 +112,10 @@ func Error(f *winnowpb.Fault) error {
 	}
 	return err
 }
+
+// OnWorker returns err with the name of a worker in its message.
+func OnWorker(name string, err error) error {
+	fault := Fault(err)
+	fault.Message = "on worker " + name + ": " + fault.Message
+	return Error(fault)
+}

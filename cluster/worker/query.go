@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,7 +32,7 @@ type query struct {
 	store   *exchange.Store
 	remove  func() // removes store from the node's exchange
 
-	// Only the goroutine that receives uses these.
+	// Only the goroutine of Work uses these.
 	stages map[uint32]*winnowpb.Stage
 	inputs []*winnowpb.Input // replaced, never changed, because running tasks read it
 	tooNew error             // a message had something that this version does not know
@@ -184,6 +185,9 @@ func (q *query) start(a *winnowpb.Assignment) error {
 		if err == nil {
 			err = q.run(ctx, NewTask(q.opening.Task, stage, a), a, inputs, running.counters, reply)
 		}
+		if err != nil {
+			err = cmp.Or(q.outOfMemory(), err)
+		}
 		reply.Done.Stats, reply.Done.Fault = running.counters.Snapshot(), wire.Fault(err)
 		reply.Done.Stats.AddWarningTexts()
 		if reply.Done.Elsewhere = ctx.Err() == nil && q.isOwn(err); reply.Done.Elsewhere {
@@ -195,6 +199,15 @@ func (q *query) start(a *winnowpb.Assignment) error {
 		q.send(reply) // if that fails, the stream ends
 	})
 	return nil
+}
+
+// outOfMemory returns the error with which this worker has cancelled the query to free its memory, or nil.
+func (q *query) outOfMemory() error {
+	cause := context.Cause(q.ctx)
+	if diag.KindOf(cause) != diag.Limit {
+		return nil
+	}
+	return wire.OnWorker(q.server.name, cause)
 }
 
 // isOwn reports whether err may be this worker's fault, so that the task could succeed elsewhere. For example, a newer coordinator may plan something
@@ -215,6 +228,11 @@ func (q *query) run(ctx context.Context, task *winnowpb.Task, a *winnowpb.Assign
 			err = diag.Errorf(diag.Internal, "task %s: %v\n%s", Name(task), r, debug.Stack())
 		}
 	}()
+	end, err := q.budget.StartTask(ctx)
+	if err != nil {
+		return err
+	}
+	defer end()
 	env, err := NewEnv(ctx, q.server.base, task, inputs, q.shared, q.budget, counters)
 	if err != nil {
 		return err

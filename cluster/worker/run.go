@@ -148,7 +148,7 @@ func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inp
 	if !task.AllowTransform {
 		env.AllowTransform = nil
 	}
-	env.Mem = shared.Allocator(base.Mem)
+	env.Mem = shared.Allocator(base.Mem, budget)
 	quota := op.Quota(budget, env.Mem)
 	env.Funcs = &funcs.Ctx{
 		Context: ctx, Mem: quota, Quota: quota, Session: session, Task: int(task.Index), Slot: env.Slot,

@@ -106,14 +106,34 @@ func (s *Server) Work(stream winnowpb.WorkerService_WorkServer) error {
 		return wire.Status(err)
 	}
 	defer q.close()
-	for ; err == nil; req, err = stream.Recv() {
-		if err := q.handle(req); err != nil {
-			return wire.Status(err)
+	// The stream must end even while the coordinator is silent, so that a cancelled query frees its memory.
+	requests, ended := make(chan *winnowpb.WorkRequest), make(chan error, 1)
+	go func() { ended <- q.receive(req, requests) }()
+	for {
+		select {
+		case req := <-requests:
+			if err := q.handle(req); err != nil {
+				return wire.Status(err)
+			}
+		case <-q.ctx.Done():
+			return wire.Status(q.outOfMemory())
+		case err := <-ended:
+			if errors.Is(err, io.EOF) { // no more tasks follow
+				q.tasks.Wait()
+				return nil
+			}
+			return err
 		}
 	}
-	if errors.Is(err, io.EOF) { // no more tasks follow
-		q.tasks.Wait()
-		return nil
+}
+
+// receive passes on req and the coordinator's further messages, until the stream ends.
+func (q *query) receive(req *winnowpb.WorkRequest, requests chan<- *winnowpb.WorkRequest) (err error) {
+	for ; err == nil; req, err = q.stream.Recv() {
+		select {
+		case requests <- req:
+		case <-q.stream.Context().Done():
+		}
 	}
 	return err
 }

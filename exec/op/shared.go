@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -91,7 +92,7 @@ func (s *Shared) Close() error {
 
 // Allocator returns the query's allocator, which reuses the buffers that its tasks release. Reuse matters because obtaining a new page of memory costs
 // more than filling it with values.
-func (s *Shared) Allocator(mem memory.Allocator) memory.Allocator {
+func (s *Shared) Allocator(mem memory.Allocator, b *budget.Budget) memory.Allocator {
 	if s == nil {
 		return vec.NewPoolAllocator(mem)
 	}
@@ -99,6 +100,7 @@ func (s *Shared) Allocator(mem memory.Allocator) memory.Allocator {
 	defer s.mu.Unlock()
 	if s.mem == nil {
 		s.mem = vec.NewPoolAllocator(mem)
+		s.mem.Budget = b
 	}
 	return s.mem
 }

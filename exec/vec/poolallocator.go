@@ -8,12 +8,16 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/slots"
+	"github.com/winnowdb/winnow/proto/budget"
 )
 
 // PoolAllocator is an allocator that reuses large buffers after they have been freed. This pays off because batches have similar sizes, and because
 // recently freed memory is still in the CPU cache, whereas new memory must be cleared and loaded. The returned memory is not cleared. It is safe for
 // concurrent use.
 type PoolAllocator struct {
+	// Budget, if it is set before the first use, keeps the pool small while its process is short of memory.
+	Budget *budget.Budget
+
 	mem  memory.Allocator
 	free [sizesRecycled]freeList // by class of their capacity
 	most int64                   // bytes in free
@@ -33,6 +37,7 @@ const (
 	minRecycled   = 1 << 11
 	maxRecycled   = 1 << 22
 	heldPerCore   = 1 << 23
+	heldWhenShort = 1 << 20
 	sizesRecycled = 4 * 23
 	fittingSizes  = 3 // classes that may serve a request, since batches vary a little
 )
@@ -103,7 +108,11 @@ func (r *PoolAllocator) Free(b []byte) {
 	free := &r.free[c]
 	free.Lock()
 	defer free.Unlock()
-	if r.held.Load() >= r.most || r.off.Load() {
+	most := r.most
+	if r.Budget.Short() {
+		most = heldWhenShort
+	}
+	if r.held.Load() >= most || r.off.Load() {
 		r.mem.Free(b)
 		return
 	}

@@ -96,6 +96,11 @@ func (b *Budget) TakeSpare(n int64) bool {
 	return false
 }
 
+// Short reports whether the process has no memory to spare.
+func (b *Budget) Short() bool {
+	return b != nil && b.statement != nil && !b.statement.process.hasSpare(0)
+}
+
 func (b *Budget) add(n int64) (within bool) {
 	if b == nil {
 		return true

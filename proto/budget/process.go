@@ -38,24 +38,33 @@ type Process struct {
 
 	mu         sync.Mutex
 	statements map[*statement]struct{}
+	tasks      int64
+	taskEnded  chan struct{} // closed and replaced when a task ends
 	watching   bool
 	measured   measurement
 }
 
 type statement struct {
-	process *Process
-	budget  *Budget
-	cancel  context.CancelCauseFunc
-	failure atomic.Pointer[diag.Error]
-	ended   chan struct{}
-	share   int64 // its estimated part of Process.uncharged; guarded by Process.mu
+	process   *Process
+	budget    *Budget
+	cancel    context.CancelCauseFunc
+	failure   atomic.Pointer[diag.Error]
+	ended     chan struct{}
+	firstTask sync.Once
+
+	// Process.mu guards these.
+	tasks int
+	share int64 // its estimated part of Process.uncharged
 }
 
 func (s *statement) size() int64 { return s.budget.Used() + s.share }
 
 // NewProcess returns the memory of a process. heap is nil if the heap is not winnow's alone.
 func NewProcess(levels Levels, heap Heap) *Process {
-	return &Process{levels: levels, heap: heap, entrance: make(chan struct{}, 1), statements: map[*statement]struct{}{}}
+	return &Process{
+		levels: levels, heap: heap, statements: map[*statement]struct{}{},
+		entrance: make(chan struct{}, 1), taskEnded: make(chan struct{}),
+	}
 }
 
 // Levels returns the levels of p.
@@ -102,27 +111,6 @@ func (p *Process) load() int64 { return p.all.Used() + p.uncharged.Load() }
 func (p *Process) above(level int64) bool { return level > 0 && p.load() > level }
 
 func (p *Process) hasSpare(n int64) bool { return p.levels.Queue == 0 || p.load()+n <= p.levels.Queue }
-
-// A statement that is first in the queue starts after longestTurn even if memory is still short. It may well be small,
-// and those that hold the memory may spill for hours, or wait for the same client.
-const longestTurn = 250 * time.Millisecond
-
-// Admit delays a new statement while memory is short.
-func (p *Process) Admit(ctx context.Context) error {
-	if p == nil || p.hasSpare(0) {
-		return nil
-	}
-	select {
-	case p.entrance <- struct{}{}:
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-	defer func() { <-p.entrance }()
-	for end := time.Now().Add(longestTurn); !p.hasSpare(0) && time.Now().Before(end); {
-		time.Sleep(watchEvery)
-	}
-	return context.Cause(ctx)
-}
 
 // longestUnwind is how long others wait for a cancelled statement to end. It may need a lock that they hold.
 const longestUnwind = 200 * time.Millisecond

@@ -5,6 +5,7 @@ import signal
 import subprocess
 import sys
 import urllib.request
+from collections.abc import Sequence
 from pathlib import Path
 
 from support.serving import wait_until
@@ -13,11 +14,12 @@ Process = subprocess.Popen[bytes]
 Addresses = dict[str, str]
 
 
-def start(winnow: str, work: str, name: str, warehouse: str, role: str, join: str = "", slots: int = 1) -> tuple[Process, Addresses]:
-    """Starts a node, and returns when it listens. Its log is WORK/NAME.log."""
+def start(winnow: str, work: str, name: str, warehouse: str, role: str, join: str = "", slots: int = 1,
+          inside: Sequence[str] = ()) -> tuple[Process, Addresses]:
+    """Starts a node, and returns when it listens. Its log is WORK/NAME.log. inside is a command that runs it."""
     ready, log = Path(work, name + ".json"), Path(work, name + ".log")
     ready.unlink(missing_ok=True)
-    command = [winnow, "serve", "--role", role, "--name", name, "--warehouse", warehouse, "--ready-file", str(ready), "--slots", str(slots)]
+    command = [*inside, winnow, "serve", "--role", role, "--name", name, "--warehouse", warehouse, "--ready-file", str(ready), "--slots", str(slots)]
     command += [x for flag in ("--flight", "--http", "--gossip", "--rpc") for x in (flag, "127.0.0.1:0")]
     if join:
         command += ["--join", join]

@@ -187,7 +187,7 @@ func (s *scan) openDecoder() (err error) {
 // allocator returns the pooling allocator that underlies Env.Mem. Column buffers leave their unused memory to the garbage collector instead of freeing
 // it, so they need an allocator that does not track allocations.
 func (s *scan) allocator() memory.Allocator {
-	return s.env.Shared.Allocator(vec.UninitializedAllocator{})
+	return s.env.Shared.Allocator(vec.UninitializedAllocator{}, s.env.Budget)
 }
 
 // findChunks sets s.chunks if the decoder can decode whole chunks at once and no output column needs the offset or text of individual records.
