@@ -11,3 +11,18 @@ func TestDefaultQueryBytes(t *testing.T) {
 		}
 	}
 }
+
+func TestProcessBytes(t *testing.T) {
+	for _, c := range []struct {
+		flag, runtime string
+		want          int64 // 0: refused
+	}{
+		{"", "", machineMemory()}, {"", "off", machineMemory()}, {"", "200MiB", 200 << 20}, {"", "1MiB", 128e6},
+		{"300MB", "200MiB", 300e6}, {"1000TB", "", machineMemory()}, {"512", "", 0}, {"much", "", 0},
+	} {
+		t.Setenv("GOMEMLIMIT", c.runtime)
+		if got, err := (Config{MaxMemory: c.flag}).ProcessBytes(); got != c.want || (err != nil) != (c.want == 0) {
+			t.Errorf("%+v: %d, %v", c, got, err)
+		}
+	}
+}

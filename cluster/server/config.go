@@ -66,8 +66,12 @@ func (c Config) Check(report func(flag string, err error)) {
 	bad("time-zone", err)
 	_, err = c.Engine.Folder()
 	bad("warehouse", err)
-	_, err = c.Engine.QueryBytes()
-	bad("memory", err)
+	_, err = c.Engine.ProcessBytes()
+	bad("max-memory", err)
+	if c.Engine.Memory != "" {
+		_, err = c.Engine.QueryBytes()
+		bad("memory", err)
+	}
 	_, err = c.Engine.Cache.Limit()
 	bad("cache-bytes", err)
 	if c.Engine.SpillDir != "" {

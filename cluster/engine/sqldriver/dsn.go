@@ -104,6 +104,8 @@ func (s *source) set(key, value string) error {
 // setEngine applies a parameter that configures an in-process engine.
 func (s *source) setEngine(key, value string) (err error) {
 	switch key {
+	case "max-memory":
+		s.config.MaxMemory = value
 	case "memory":
 		s.config.Memory = value
 	case "spill-dir":
@@ -117,7 +119,7 @@ func (s *source) setEngine(key, value string) (err error) {
 			return fmt.Errorf("slots must be a positive number, not %q", value)
 		}
 	default:
-		return fmt.Errorf("unknown parameter %q: valid are database, dialect, time-zone, memory, spill-dir, cache-dir, metastore, slots and the names of settings", key)
+		return fmt.Errorf("unknown parameter %q: valid are database, dialect, time-zone, max-memory, memory, spill-dir, cache-dir, metastore, slots and the names of settings", key)
 	}
 	if s.server != nil {
 		return fmt.Errorf("the parameter %q applies only to an embedded engine; a server uses its own value", key)

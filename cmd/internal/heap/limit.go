@@ -17,7 +17,7 @@ const (
 )
 
 // Limit sets the runtime's memory limit, so that garbage is collected before the process runs out of memory. Without a limit, the heap grows to twice
-// the memory in use. available is the available memory in bytes, or 0 if it is unknown. A process that runs one query at a time passes that query's
+// the memory in use. available is the budget of the process in bytes, or 0 if it is unknown. A process that runs one query at a time passes that query's
 // memory limit as queryBytes; other processes pass 0.
 func Limit(available, queryBytes int64) {
 	limit := int64(math.MaxInt64)
