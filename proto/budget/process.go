@@ -115,18 +115,30 @@ func (p *Process) hasSpare(n int64) bool { return p.levels.Queue == 0 || p.load(
 // longestUnwind is how long others wait for a cancelled statement to end. It may need a lock that they hold.
 const longestUnwind = 200 * time.Millisecond
 
+// A statement with less than 1/harmlessPart of the memory is neither delayed nor cancelled, as that would not help.
+const harmlessPart = 128
+
+func (p *Process) harmless(bytes int64) bool { return bytes < p.levels.Fail/harmlessPart }
+
 // relieve cancels the largest statements while the process is full. caller is the statement that has grown, or nil.
 func (p *Process) relieve(caller *statement) {
-	needed := func() bool { return p.above(p.levels.Fail) && (caller == nil || caller.failure.Load() == nil) }
+	needed := func() bool {
+		excused := caller != nil && (caller.failure.Load() != nil || p.harmless(caller.budget.Used()))
+		return !excused && p.above(p.levels.Fail)
+	}
 	if !needed() {
 		return
 	}
 	p.relieving.Lock()
 	defer p.relieving.Unlock()
-	for needed() {
+	for needed() && p.victim() != nil {
 		p.collect()
-		victim := p.failLargest()
-		if victim == nil || victim == caller {
+		victim := p.victim()
+		if victim == nil {
+			return
+		}
+		victim.fail()
+		if victim == caller {
 			return
 		}
 		select {
@@ -136,11 +148,8 @@ func (p *Process) relieve(caller *statement) {
 	}
 }
 
-// A statement with less than 1/harmlessPart of the memory is not cancelled, because that would not help.
-const harmlessPart = 128
-
-// failLargest cancels the largest statement, unless those that are cancelled already will free enough.
-func (p *Process) failLargest() *statement {
+// victim returns the largest statement, or nil if those that are cancelled already will free enough.
+func (p *Process) victim() *statement {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var largest *statement
@@ -152,13 +161,16 @@ func (p *Process) failLargest() *statement {
 			largest = s
 		}
 	}
-	if remaining <= p.levels.Fail || largest == nil || largest.size() < p.levels.Fail/harmlessPart {
+	if remaining <= p.levels.Fail || largest == nil || p.harmless(largest.size()) {
 		return nil
 	}
-	const text = "out of memory: the process may use %d MiB, and this statement needed the most"
-	err := diag.Errorf(diag.Limit, text, p.levels.Total>>20).WithReason(diag.TooLarge).
-		WithHint("run it when fewer statements are running, or raise --max-memory")
-	largest.failure.Store(err)
-	largest.cancel(err)
 	return largest
+}
+
+func (s *statement) fail() {
+	const text = "out of memory: the process may use %d MiB, and this statement needed the most"
+	err := diag.Errorf(diag.Limit, text, s.process.levels.Total>>20).WithReason(diag.TooLarge).
+		WithHint("run it when fewer statements are running, or raise --max-memory")
+	s.failure.Store(err)
+	s.cancel(err)
 }
