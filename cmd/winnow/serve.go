@@ -3,18 +3,22 @@ package main
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"net"
 	"os"
 	"time"
 
+	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"go.opentelemetry.io/otel"
 
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/cluster/server"
 	"github.com/winnowdb/winnow/cluster/server/auth"
+	"github.com/winnowdb/winnow/cluster/server/monitor"
 	"github.com/winnowdb/winnow/cmd/internal/configfile"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/cmd/internal/heap"
@@ -137,10 +141,18 @@ func (f *serveFlags) check(s *configfile.Settings) error {
 	return nil
 }
 
+// logTraceProblems directs the messages of OpenTelemetry's SDK, which has one log for the process, to log.
+func logTraceProblems(log *slog.Logger) {
+	sink := &monitor.SDKLog{Log: log}
+	otel.SetLogger(logr.New(sink))
+	otel.SetErrorHandler(sink)
+}
+
 // run runs the node until ctx ends.
 func (f *serveFlags) run(ctx context.Context) (err error) {
 	cfg := f.cfg
 	cfg.Version, cfg.Log = version, instance.NewLog(os.Stderr)
+	logTraceProblems(cfg.Log)
 	if cfg.Engine, err = f.engine.Resolve(); err != nil {
 		return err
 	}

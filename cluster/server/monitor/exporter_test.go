@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -14,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-logr/logr"
+	"go.opentelemetry.io/otel"
 	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -33,7 +36,6 @@ type busyCollector struct {
 
 func (c *busyCollector) Export(ctx context.Context, in *collector.ExportTraceServiceRequest) (*collector.ExportTraceServiceResponse, error) {
 	if c.calls++; c.calls == 1 {
-		grpc.SetTrailer(ctx, metadata.Pairs("grpc-retry-pushback-ms", "1"))
 		return nil, status.Error(codes.Unavailable, "busy")
 	}
 	var b strings.Builder
@@ -66,16 +68,12 @@ func TestExporterOptions(t *testing.T) {
 	for name, value := range map[string]string{
 		"EXPORTER_OTLP_TRACES_ENDPOINT": "https://" + l.Addr().String(), "EXPORTER_OTLP_CERTIFICATE": ca, "EXPORTER_OTLP_COMPRESSION": "gzip",
 		"EXPORTER_OTLP_HEADERS": "api-key=other", "EXPORTER_OTLP_TRACES_HEADERS": "Api-Key = a%20b=,Authorization: Basic eA==", "EXPORTER_OTLP_TIMEOUT": "soon",
-		"SERVICE_NAME": "logs", "RESOURCE_ATTRIBUTES": "team=web,service.name=other", "BSP_SCHEDULE_DELAY": "1",
-		"ATTRIBUTE_COUNT_LIMIT": "2", "ATTRIBUTE_VALUE_LENGTH_LIMIT": "9",
+		"SERVICE_NAME": "logs", "RESOURCE_ATTRIBUTES": "team=web,service.name=other,", "BSP_SCHEDULE_DELAY": "1",
+		"EXPORTER_OTLP_INSECURE": "true", "BSP_MAX_QUEUE_SIZE": "-1", "ATTRIBUTE_COUNT_LIMIT": "2", "ATTRIBUTE_VALUE_LENGTH_LIMIT": "9",
 	} {
 		t.Setenv("OTEL_"+name, value)
 	}
-	var log strings.Builder
-	traces, err := NewTraces(t.Context(), "n", "v", slog.New(slog.NewTextHandler(&log, nil)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	traces, log := start(t)
 	traces.Ended(&history.Statement{SQL: "select 'äö'", State: history.Failed, Error: "bad \xff", Started: time.Now()})
 	var got string
 	select {
@@ -86,9 +84,12 @@ func TestExporterOptions(t *testing.T) {
 		t.Error(err)
 	}
 	got += log.String()
+	if strings.Contains(got, "Basic") {
+		t.Errorf("the log shows a header: %s", got)
+	}
 	for _, want := range []string{
 		"service.name=logs;", "team=web;", "service.instance.id=n;", "db.query.text=select 'ä;", "dropped=4;", "error=bad \uFFFD;", "key=[a b=];",
-		"name=OTEL_EXPORTER_OTLP_TIMEOUT", `message="too old"`,
+		"name=OTEL_EXPORTER_OTLP_TIMEOUT", "too old",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%s is missing in %s", want, got)
@@ -96,26 +97,77 @@ func TestExporterOptions(t *testing.T) {
 	}
 }
 
-func TestSampling(t *testing.T) {
-	const low, high, span = "00-ffffffffffffffff3fffffffffffffff-", "00-00000000000000004000000000000000-", "b7ad6b7169203331-"
-	for _, c := range []struct {
-		sampler, parent string
-		want            bool
-	}{
-		{"", "", true}, {"", low + span + "01", true}, {"", low + span + "00", false}, {"unknown", low + span + "00", false},
-		{"always_on", low + span + "00", true}, {"always_off", low + span + "01", false},
-		{"traceidratio", low + span + "00", true}, {"traceidratio", high + span + "01", false}, {"parentbased_traceidratio", high + span + "01", true},
-		{"parentbased_always_off", low + span + "01", true}, {"parentbased_always_off", "01" + low[2:] + span + "05-later", true},
-		// An invalid header is no parent.
-		{"parentbased_always_off", low + span + "01-more", false}, {"parentbased_always_off", strings.ToUpper(low) + span + "01", false},
-		{"parentbased_always_off", low + "0000000000000000-01", false}, {"parentbased_always_off", "ff" + low[2:] + span + "01", false},
-		{"parentbased_always_off", low + span + "0x", false}, {"parentbased_always_off", low, false},
+// start returns the traces of the environment, and the log that they share with the SDK.
+func start(t *testing.T) (*Traces, *strings.Builder) {
+	t.Helper()
+	out := &strings.Builder{}
+	log := &SDKLog{Log: slog.New(slog.NewTextHandler(out, nil))}
+	otel.SetLogger(logr.New(log))
+	otel.SetErrorHandler(log)
+	traces, err := NewTraces(t.Context(), "n", "v", log.Log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return traces, out
+}
+
+// TestVariables checks the first request that a collector gets.
+func TestVariables(t *testing.T) {
+	const overGRPC = "/opentelemetry.proto.collector.trace.v1.TraceService/Export application/grpc"
+	for variables, want := range map[string]string{
+		"_ENDPOINT=http://HOST":                                     overGRPC,
+		"_ENDPOINT=http://HOST _INSECURE=false":                     overGRPC,
+		"_ENDPOINT=HOST _INSECURE=true":                             overGRPC,
+		"_ENDPOINT=http://HOST _PROTOCOL=pigeon":                    overGRPC,
+		"_ENDPOINT=http://HOST/a/ _PROTOCOL=http/protobuf":          "/a/v1/traces application/x-protobuf",
+		"_TRACES_ENDPOINT=http://HOST/a _TRACES_PROTOCOL=http/json": "/a application/json",
+		"_ENDPOINT=https://HOST _INSECURE=true _PROTOCOL=http/json": "",
+		"_ENDPOINT=http://HOST OTEL_SDK_DISABLED=TRUE":              "",
+		"_ENDPOINT=http://HOST OTEL_TRACES_EXPORTER=none":           "",
+		"_ENDPOINT=http://HOST OTEL_TRACES_SAMPLER=always_off":      "",
 	} {
-		t.Setenv("OTEL_TRACES_SAMPLER", c.sampler)
-		t.Setenv("OTEL_TRACES_SAMPLER_ARG", "0.25")
-		parent, _ := parseTraceparent(c.parent)
-		if got := (otelEnv{slog.New(slog.DiscardHandler)}).sampler().samples(parent); got != c.want {
-			t.Errorf("%q with the parent %q: %v", c.sampler, c.parent, got)
-		}
+		t.Run(variables, func(t *testing.T) {
+			requests := make(chan string, 10)
+			server := httptest.NewUnstartedServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+				requests <- r.URL.Path + " " + r.Header.Get("Content-Type")
+			}))
+			server.Config.Protocols = &http.Protocols{}
+			server.Config.Protocols.SetHTTP1(true)
+			server.Config.Protocols.SetUnencryptedHTTP2(true)
+			server.Start()
+			for variable := range strings.FieldsSeq(strings.ReplaceAll(variables, "HOST", server.Listener.Addr().String())) {
+				name, value, _ := strings.Cut(variable, "=")
+				if name[0] == '_' {
+					name = "OTEL_EXPORTER_OTLP" + name
+				}
+				t.Setenv(name, value)
+			}
+			if traces, _ := start(t); traces != nil {
+				traces.Ended(&history.Statement{Started: time.Now()})
+				if err := traces.Close(); err != nil {
+					t.Error(err)
+				}
+			}
+			server.Close()
+			close(requests)
+			if got := <-requests; got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestDroppedSpansAreLogged(t *testing.T) {
+	queued := make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-queued }))
+	defer server.Close()
+	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", server.URL)
+	t.Setenv("OTEL_EXPORTER_OTLP_PROTOCOL", "http/protobuf")
+	t.Setenv("OTEL_BSP_MAX_QUEUE_SIZE", "1")
+	traces, log := start(t)
+	traces.Ended(&history.Statement{Started: time.Now(), Tasks: make([]history.Task, 10)})
+	close(queued)
+	if err := traces.Close(); err != nil || !strings.Contains(log.String(), "dropped spans") {
+		t.Errorf("%v: %s", err, log)
 	}
 }

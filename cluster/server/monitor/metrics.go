@@ -6,9 +6,11 @@ package monitor
 
 import (
 	"context"
+	"net/http"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/history"
@@ -78,6 +80,12 @@ func NewMetrics() *Metrics {
 	m.registry.MustRegister(m.statements, m.errors, m.duration, m.bytes, m.files, m.rows, m.spilled, m.avoidedFiles, m.avoidedBytes,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
+}
+
+// Handler serves the metrics, including the current values of n. A collector that fails does not hide the others.
+func (m *Metrics) Handler(n Node) http.Handler {
+	m.registry.MustRegister(n)
+	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError})
 }
 
 // Ended updates the metrics for a statement that has ended.

@@ -1,9 +1,6 @@
 package monitor
 
 import (
-	"cmp"
-	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"log/slog"
 	"net/url"
@@ -12,11 +9,13 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/credentials/insecure"
+	sdk "go.opentelemetry.io/otel/sdk/trace"
+
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// otelEnv reads the environment variables of OpenTelemetry. As its specification requires, an invalid value is logged and replaced by the default.
+// otelEnv reads those variables of OpenTelemetry that its SDK ignores or does not check. As the specification
+// requires, an invalid value is logged and replaced by the default.
 type otelEnv struct{ log *slog.Logger }
 
 // lookup returns the name and the value of the first of these variables that is set.
@@ -76,60 +75,51 @@ func pairs(list string) (values map[string]string, ok bool) {
 	return values, ok
 }
 
-// target returns the gRPC target of an endpoint, and the credentials to connect to it.
-func (e otelEnv) target(endpoint string) (string, credentials.TransportCredentials) {
-	plain := false
-	if u, err := url.Parse(endpoint); err == nil { // 10.0.0.1:4317 is a target, but not a URL
-		plain = u.Scheme == "http" || u.Scheme == "unix"
-		if u.Scheme == "http" || u.Scheme == "https" || u.Scheme == "" && u.Host != "" {
-			endpoint = u.Host
-		}
+// enabled reports whether traces are to be sent.
+func (e otelEnv) enabled() bool {
+	_, endpoint := lookup(exporterNames("ENDPOINT")...)
+	_, disabled := lookup("OTEL_SDK_DISABLED")
+	if endpoint == "" || strings.EqualFold(disabled, "true") {
+		return false
 	}
-	if _, value := lookup(exporterNames("INSECURE")...); value != "" {
-		plain = strings.EqualFold(value, "true")
+	switch name, exporter := lookup("OTEL_TRACES_EXPORTER"); strings.ToLower(exporter) {
+	case "none":
+		return false
+	case "otlp", "":
+	default:
+		e.invalid(name, "otlp or none")
 	}
-	cfg := &tls.Config{}
-	if name, file := lookup(exporterNames("CERTIFICATE")...); file != "" {
-		pool := x509.NewCertPool()
-		if text, err := os.ReadFile(file); err == nil && pool.AppendCertsFromPEM(text) {
-			cfg.RootCAs = pool
-		} else {
-			e.invalid(name, "a readable file of certificates in PEM")
-		}
-	}
-	if name, file := lookup(exporterNames("CLIENT_CERTIFICATE")...); file != "" {
-		_, key := lookup(strings.TrimSuffix(name, "CERTIFICATE") + "KEY")
-		if pair, err := tls.LoadX509KeyPair(file, key); err == nil {
-			cfg.Certificates = []tls.Certificate{pair}
-		} else {
-			e.invalid(name, "a readable certificate in PEM, with its CLIENT_KEY")
-		}
-	}
-	if plain && cfg.RootCAs == nil && cfg.Certificates == nil {
-		return endpoint, insecure.NewCredentials()
-	}
-	return endpoint, credentials.NewTLS(cfg)
+	return true
 }
 
-// sampler returns the sampler of OTEL_TRACES_SAMPLER. The default is parentbased_always_on.
-func (e otelEnv) sampler() sampler {
-	name, value := lookup("OTEL_TRACES_SAMPLER")
-	root, parentBased := strings.CutPrefix(strings.ToLower(cmp.Or(value, "parentbased_always_on")), "parentbased_")
-	s := sampler{parentBased: parentBased, ratio: 1}
-	switch root {
-	case "always_on":
-	case "always_off":
-		s.ratio = 0
-	case "traceidratio":
-		name, value := lookup("OTEL_TRACES_SAMPLER_ARG")
-		if ratio, err := strconv.ParseFloat(cmp.Or(value, "1"), 64); err == nil && ratio >= 0 && ratio <= 1 {
-			s.ratio = ratio
-		} else {
-			e.invalid(name, "a number from 0 to 1")
+var (
+	headerName  = lazyregexp.New(`^[0-9A-Za-z_.-]+$`)
+	headerValue = lazyregexp.New(`^[ -~]*$`)
+)
+
+// headers returns the headers of exports, without those for which gRPC would refuse every export.
+func (e otelEnv) headers() map[string]string {
+	name, list := lookup(exporterNames("HEADERS")...)
+	headers, ok := pairs(list)
+	for key, value := range headers {
+		validValue := strings.HasSuffix(key, "-bin") || headerValue().MatchString(value)
+		if !validValue || !headerName().MatchString(key) {
+			delete(headers, key)
+			ok = false
 		}
-	default:
-		e.invalid(name, "always_on, always_off or traceidratio, with or without the prefix parentbased_")
-		s.parentBased = true
 	}
-	return s
+	if !ok {
+		e.invalid(name, "key=value,key=value")
+	}
+	return headers
+}
+
+// batching returns the options for which the SDK accepts values that make it panic or spin, such as a negative size.
+func (e otelEnv) batching() []sdk.BatchSpanProcessorOption {
+	queue := e.number(sdk.DefaultMaxQueueSize, 1, "OTEL_BSP_MAX_QUEUE_SIZE")
+	batch := e.number(sdk.DefaultMaxExportBatchSize, 1, "OTEL_BSP_MAX_EXPORT_BATCH_SIZE")
+	return []sdk.BatchSpanProcessorOption{
+		sdk.WithMaxQueueSize(queue), sdk.WithMaxExportBatchSize(min(batch, queue)),
+		sdk.WithBatchTimeout(e.milliseconds(sdk.DefaultScheduleDelay, 1, "OTEL_BSP_SCHEDULE_DELAY")),
+	}
 }

@@ -3,18 +3,19 @@ package monitor
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
+	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
-	"math"
 	"slices"
 	"strings"
 	"time"
 
-	commonpb "go.opentelemetry.io/proto/otlp/common/v1"
-	resourcepb "go.opentelemetry.io/proto/otlp/resource/v1"
-	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/codes"
+	"go.opentelemetry.io/otel/propagation"
+	"go.opentelemetry.io/otel/sdk/resource"
+	sdk "go.opentelemetry.io/otel/sdk/trace"
+	"go.opentelemetry.io/otel/trace"
 
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -22,175 +23,119 @@ import (
 
 // Traces sends a trace of each statement: a span for the statement, one for each stage and one for each task. It continues the client's trace if
 // there is one.
-//
-// The spans are made from the history of a statement after it has ended, so they are written as OTLP messages directly, without OpenTelemetry's SDK.
 type Traces struct {
-	exporter      *exporter
-	sampler       sampler
-	maxAttributes int // of a span
-	maxLength     int // of the value of an attribute, in characters
+	provider *sdk.TracerProvider
+	tracer   trace.Tracer
 }
 
-// NewTraces returns a Traces that exports to the endpoint configured in the OpenTelemetry environment variables, such as OTEL_EXPORTER_OTLP_ENDPOINT. It
-// returns nil if no endpoint is configured. Failed exports are logged.
+// NewTraces returns a Traces that is configured by OpenTelemetry's environment variables. It returns nil if they name
+// no endpoint or turn tracing off. The SDK reports failed exports to the handlers of the process; see SDKLog.
 func NewTraces(ctx context.Context, node, version string, log *slog.Logger) (*Traces, error) {
-	_, endpoint := lookup(exporterNames("ENDPOINT")...)
-	if endpoint == "" {
+	env := otelEnv{log}
+	if !env.enabled() {
 		return nil, nil
 	}
-	resource, err := resourceOf(node, version)
+	about, err := resourceOf(ctx, node, version)
 	if err != nil {
 		return nil, err
 	}
-	env := otelEnv{log}
-	t := &Traces{ // a negative limit is none
-		sampler:       env.sampler(),
-		maxAttributes: env.number(128, math.MinInt32, "OTEL_SPAN_ATTRIBUTE_COUNT_LIMIT", "OTEL_ATTRIBUTE_COUNT_LIMIT"),
-		maxLength:     env.number(-1, math.MinInt32, "OTEL_SPAN_ATTRIBUTE_VALUE_LENGTH_LIMIT", "OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT"),
-	}
-	if t.exporter, err = newExporter(ctx, env, endpoint, resource); err != nil {
+	exporter, err := env.exporter(ctx)
+	if err != nil {
 		return nil, diag.Errorf(diag.Config, "traces over OTLP: %w", err)
 	}
-	return t, nil
+	provider := sdk.NewTracerProvider(sdk.WithBatcher(exporter, env.batching()...), sdk.WithResource(about))
+	return &Traces{provider: provider, tracer: provider.Tracer("winnow")}, nil
 }
 
-// resourceOf returns the OpenTelemetry resource that describes this node. Environment variables override its attributes.
-func resourceOf(node, version string) (*resourcepb.Resource, error) {
-	values := map[string]string{"service.name": "winnow", "service.version": version, "service.instance.id": node}
+// resourceOf describes this node. Environment variables override its attributes.
+func resourceOf(ctx context.Context, node, version string) (*resource.Resource, error) {
 	name, list := lookup("OTEL_RESOURCE_ATTRIBUTES")
-	given, ok := pairs(list)
-	if !ok {
+	if _, ok := pairs(list); !ok {
 		return nil, diag.Errorf(diag.Config, "traces over OTLP: %s must have the form key=value,key=value", name)
 	}
-	maps.Copy(values, given)
-	if _, service := lookup("OTEL_SERVICE_NAME"); service != "" {
-		values["service.name"] = service
+	about, err := resource.New(ctx, resource.WithAttributes(
+		text("service.name", "winnow"), text("service.version", version), text("service.instance.id", node),
+	), resource.WithFromEnv())
+	if errors.Is(err, resource.ErrPartialResource) { // the list has an empty item, as after a final comma
+		return about, nil
 	}
-	resource := &resourcepb.Resource{}
-	for key, value := range values {
-		resource.Attributes = append(resource.Attributes, stringAttribute(validUTF8(key), value, -1))
-	}
-	return resource, nil
+	return about, err
 }
 
 // Ended sends the trace of a statement.
 func (t *Traces) Ended(s *history.Statement) {
-	parent, ok := parseTraceparent(s.Trace)
-	if !ok {
-		rand.Read(parent.trace[:])
-	}
-	if !t.sampler.samples(parent) {
+	ctx := propagation.TraceContext{}.Extract(context.Background(), propagation.MapCarrier{"traceparent": s.Trace})
+	ctx, span := t.tracer.Start(ctx, "statement", trace.WithTimestamp(s.Started), trace.WithSpanKind(trace.SpanKindServer))
+	if !span.IsRecording() {
 		return
 	}
-	statement, id := newSpan(parent, "statement", s.Started, s.Started.Add(s.Wall))
-	statement.Kind = tracepb.Span_SPAN_KIND_SERVER
-	t.setString(statement, "db.system.name", "winnow")
-	t.setString(statement, "db.query.text", s.SQL)
-	t.setString(statement, "winnow.statement", s.ID)
-	t.setString(statement, "user.name", s.User)
-	t.setInt(statement, "winnow.rows", s.Rows)
-	t.setInt(statement, "winnow.bytes_read", s.Bytes)
+	span.SetAttributes(
+		text("db.system.name", "winnow"), text("db.query.text", s.SQL), text("winnow.statement", s.ID),
+		text("user.name", s.User), attribute.Int64("winnow.rows", s.Rows), attribute.Int64("winnow.bytes_read", s.Bytes),
+	)
 	for _, u := range s.ByReason() {
 		if u.Bytes > 0 {
-			t.setInt(statement, "winnow.bytes_"+u.Reason, u.Bytes)
+			span.SetAttributes(attribute.Int64("winnow.bytes_"+u.Reason, u.Bytes))
 		}
 	}
 	if s.State != history.Finished {
-		statement.Status = failed(s.Error)
+		span.SetStatus(codes.Error, validUTF8(s.Error))
 	}
-	t.exporter.add(statement)
+	span.End(trace.WithTimestamp(s.Started.Add(s.Wall))) // first, so that a full queue drops tasks instead
 	for _, tasks := range byStage(s.Tasks) {
-		t.stage(id, tasks)
+		t.stage(ctx, tasks)
 	}
 }
 
 // stage sends the spans of a stage and of its tasks.
-func (t *Traces) stage(statement spanContext, tasks []history.Task) {
-	begin, end := tasks[0].Started, tasks[0].Started
+func (t *Traces) stage(ctx context.Context, tasks []history.Task) {
+	begin, end := timesOf(tasks[0])
 	for _, task := range tasks {
-		if task.Started.Before(begin) {
-			begin = task.Started
+		from, to := timesOf(task)
+		if from.Before(begin) {
+			begin = from
 		}
-		if e := task.Started.Add(task.Wall); e.After(end) {
-			end = e
+		if to.After(end) {
+			end = to
 		}
 	}
-	stage, id := newSpan(statement, fmt.Sprint("stage ", tasks[0].Stage), begin, end)
-	t.exporter.add(stage)
+	ctx, span := t.tracer.Start(ctx, fmt.Sprint("stage ", tasks[0].Stage), trace.WithTimestamp(begin))
+	span.End(trace.WithTimestamp(end))
 	for _, task := range tasks {
-		span, _ := newSpan(id, fmt.Sprintf("task %d.%d", task.Stage, task.Index), task.Started, task.Started.Add(task.Wall))
-		t.setString(span, "winnow.node", task.Worker)
-		t.setInt(span, "winnow.attempt", int64(task.Attempt))
-		t.setInt(span, "winnow.bytes_read", task.Bytes)
-		if task.State == history.Failed {
-			span.Status = failed(task.Error)
-		}
-		t.exporter.add(span)
+		t.task(ctx, task)
 	}
 }
 
-// newSpan returns a span below parent, and the context for its children.
-func newSpan(parent spanContext, name string, begin, end time.Time) (*tracepb.Span, spanContext) {
-	if begin.IsZero() { // a task that never started
-		begin = time.Now()
+func (t *Traces) task(ctx context.Context, task history.Task) {
+	begin, end := timesOf(task)
+	_, span := t.tracer.Start(ctx, fmt.Sprintf("task %d.%d", task.Stage, task.Index), trace.WithTimestamp(begin))
+	span.SetAttributes(
+		text("winnow.node", task.Worker), attribute.Int64("winnow.attempt", int64(task.Attempt)),
+		attribute.Int64("winnow.bytes_read", task.Bytes),
+	)
+	if task.State == history.Failed {
+		span.SetStatus(codes.Error, validUTF8(task.Error))
 	}
-	if end.Before(begin) {
-		end = begin
-	}
-	id := spanContext{trace: parent.trace, flags: parent.flags | flagSampled}
-	rand.Read(id.span[:])
-	span := &tracepb.Span{
-		TraceId: id.trace[:], SpanId: id.span[:], Name: name, Kind: tracepb.Span_SPAN_KIND_INTERNAL, Status: &tracepb.Status{},
-		StartTimeUnixNano: uint64(begin.UnixNano()), EndTimeUnixNano: uint64(end.UnixNano()),
-		Flags: uint32(id.flags) | uint32(tracepb.SpanFlags_SPAN_FLAGS_CONTEXT_HAS_IS_REMOTE_MASK),
-	}
-	if parent.span != [8]byte{} {
-		span.ParentSpanId = parent.span[:]
-	}
-	if parent.remote {
-		span.Flags |= uint32(tracepb.SpanFlags_SPAN_FLAGS_CONTEXT_IS_REMOTE_MASK)
-	}
-	return span, id
+	span.End(trace.WithTimestamp(end))
 }
 
-func failed(message string) *tracepb.Status {
-	return &tracepb.Status{Code: tracepb.Status_STATUS_CODE_ERROR, Message: validUTF8(message)}
-}
-
-func (t *Traces) setString(span *tracepb.Span, key, value string) {
-	t.set(span, stringAttribute(key, value, t.maxLength))
-}
-
-func (t *Traces) setInt(span *tracepb.Span, key string, value int64) {
-	t.set(span, &commonpb.KeyValue{Key: key, Value: &commonpb.AnyValue{Value: &commonpb.AnyValue_IntValue{IntValue: value}}})
-}
-
-func (t *Traces) set(span *tracepb.Span, attribute *commonpb.KeyValue) {
-	if len(span.Attributes) == t.maxAttributes {
-		span.DroppedAttributesCount++
-		return
+func timesOf(task history.Task) (begin, end time.Time) {
+	if task.Started.IsZero() { // it never started
+		now := time.Now()
+		return now, now
 	}
-	span.Attributes = append(span.Attributes, attribute)
+	return task.Started, task.Started.Add(task.Wall)
 }
 
-// stringAttribute returns an attribute whose value is truncated to maxLength characters, unless that is negative.
-func stringAttribute(key, value string, maxLength int) *commonpb.KeyValue {
-	if maxLength >= 0 && len(value) > maxLength {
-		runes := []rune(value)
-		value = string(runes[:min(len(runes), maxLength)])
-	}
-	return &commonpb.KeyValue{Key: key, Value: &commonpb.AnyValue{Value: &commonpb.AnyValue_StringValue{StringValue: validUTF8(value)}}}
-}
+func text(key, value string) attribute.KeyValue { return attribute.String(key, validUTF8(value)) }
 
 // validUTF8 replaces invalid bytes, because protobuf would refuse to encode the whole batch.
 func validUTF8(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
 
-// byStage groups tasks by stage.
+// byStage returns the tasks of each stage.
 func byStage(tasks []history.Task) [][]history.Task {
 	var out [][]history.Task
-	tasks = slices.Clone(tasks)
-	slices.SortStableFunc(tasks, func(a, b history.Task) int { return cmp.Compare(a.Stage, b.Stage) })
-	for _, t := range tasks {
+	for _, t := range slices.SortedStableFunc(slices.Values(tasks), func(a, b history.Task) int { return cmp.Compare(a.Stage, b.Stage) }) {
 		if n := len(out); n > 0 && out[n-1][0].Stage == t.Stage {
 			out[n-1] = append(out[n-1], t)
 		} else {
@@ -204,4 +149,8 @@ func byStage(tasks []history.Task) [][]history.Task {
 const closeWithin = 5 * time.Second
 
 // Close sends the remaining traces.
-func (t *Traces) Close() error { return t.exporter.close(closeWithin) }
+func (t *Traces) Close() error {
+	ctx, cancel := context.WithTimeout(context.Background(), closeWithin)
+	defer cancel()
+	return t.provider.Shutdown(ctx)
+}
