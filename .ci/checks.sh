@@ -28,6 +28,7 @@ check interrupted_results "$bin clients:trino program:curl" 'use_clients; fault 
 check rolling_upgrade "$bin commit:731670b" 'upgrade_from 731670b' 'no statement fails during the upgrade that the manual describes (git history)'
 check rolling_restart "$bin" 'fault rolling_restart' 'no statement fails while all nodes restart'
 check s3_mock "$bin" 'fault s3_mock' 'an S3 that is strict, slow or far away'
+check seaweedfs "$bin program:curl server:seaweedfs" 'fault seaweedfs' "the S3 store's contract and writes of each kind, against SeaweedFS"
 check glue "$hosts venv:aws" 'use_venv aws; integration glue 1100' 'a Glue catalog that throttles, loses responses and has an outage'
 check cluster_kills "$bin" 'integration cluster_kills "$scratch"' 'killed workers change no result'
 check monitoring "$bin program:prometheus program:promtool" 'integration monitoring' 'query history, metrics and alerts, with Prometheus'

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -38,7 +39,7 @@ func Swap(ctx context.Context, s Store, path string, old *Object) (io.WriteClose
 	}
 	return &swap{w, func() error {
 		now, err := Find(ctx, s, path)
-		if err == nil && ((now == nil) != (old == nil) || now != nil && (now.ETag != old.ETag || now.Size != old.Size)) {
+		if err == nil && ((now == nil) != (old == nil) || now != nil && (!SameETag(now.ETag, old.ETag) || now.Size != old.Size)) {
 			err = Overtaken(path)
 		}
 		return err
@@ -67,3 +68,9 @@ func (w *swap) Abort() error {
 	}
 	return nil
 }
+
+// BareETag returns an ETag without the quotes and the mark of weakness, which servers add in some responses only.
+func BareETag(etag string) string { return strings.Trim(strings.TrimPrefix(etag, `W/"`), `"`) }
+
+// SameETag reports whether two ETags name the same version.
+func SameETag(a, b string) bool { return BareETag(a) == BareETag(b) }

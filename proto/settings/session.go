@@ -2,7 +2,7 @@ package settings
 
 // All lists the settings of a session. A new setting must be added here, and needs a test probe in testdata/settings.
 var All = ListOf(
-	Encryption, EncryptionContext, EncryptionKey, Archived, PathStyle, RequesterPays,
+	CredentialsProvider, Encryption, EncryptionContext, EncryptionKey, Archived, PathStyle, RequesterPays,
 	DateFormatter, DefaultFormat, ManagedFormat, NullsLast, PartitionsSeparately, CompressOutput, DynamicPartitionMode, DynamicPartitions,
 	GroupByPosition, ExtendedBooleans, TimeZone, OrderByPosition, ResultCache, HiveTimeout, RemoveSubqueryOrder, HivePartitionFilter, StrictTimestamps, QuotedIdentifiers,
 	Recursive, OutputCodec, MaxExecutionTime, MaxRunTime, RecordDelimiter,

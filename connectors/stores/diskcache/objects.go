@@ -20,7 +20,8 @@ const sumBytes = 4
 // objectName returns the file name of the cached copy of n bytes of o, starting at off. Unlike other entry names, this name is the same for all builds
 // of winnow, because the cached bytes are the same too. Older releases use a different checksum, and therefore different names.
 func objectName(o connectors.Object, off, n int64) string {
-	h := sha256.Sum256(fmt.Appendf(nil, "2 %d %q %q %d %d", o.Size, o.Path, o.ETag, off, n))
+	// The time matters on servers that give every version the same ETag.
+	h := sha256.Sum256(fmt.Appendf(nil, "2 %d %q %q %d %d %d", o.Size, o.Path, o.ETag, o.ModTime.UnixNano(), off, n))
 	return hex.EncodeToString(h[:hashBytes]) + "." + string(Objects)
 }
 

@@ -141,3 +141,13 @@ func TestCopiesTogether(t *testing.T) {
 		t.Errorf("%d files, %v", len(files), err)
 	}
 }
+
+// TestConstantETag: on servers that never change an ETag, the time tells the versions apart.
+func TestConstantETag(t *testing.T) {
+	old := connectors.Object{Path: "s3://b/a", Size: 1, ETag: "0", ModTime: time.Unix(1, 0)}
+	replaced := old
+	replaced.ModTime = time.Unix(2, 0)
+	if objectName(old, 0, 1) == objectName(replaced, 0, 1) {
+		t.Error("two versions share a cached copy")
+	}
+}

@@ -2,8 +2,11 @@ package s3
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
@@ -11,6 +14,8 @@ import (
 
 	"github.com/winnowdb/winnow/connectors/client/awsclient"
 	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
 )
 
 // connection holds an AWS SDK client for S3 and its configuration.
@@ -21,7 +26,12 @@ type connection struct {
 	signer    *v4.Signer
 	endpoint  string                 // "" is Amazon's own
 	creds     *awsclient.Credentials // nil: requests are not signed
+
+	searchAgain atomic.Int64 // the Unix time until which optional credentials are taken to be missing
 }
+
+// credentialsPause is the time between two searches for optional credentials, each of which can take seconds.
+const credentialsPause = time.Minute
 
 // connect loads the AWS configuration and creates a client. It sends no requests.
 func connect(cfg Config, m *sys.Machine) (*connection, error) {
@@ -56,12 +66,40 @@ func connect(cfg Config, m *sys.Machine) (*connection, error) {
 	return c, nil
 }
 
+// unsigned reports whether the session in ctx sends requests to the bucket without credentials.
+func (b *bucket) unsigned(ctx context.Context) bool {
+	switch b.signing(ctx) {
+	case settings.SignNever:
+		return true
+	case settings.SignIfPossible:
+		if b.s.machine.Now().Unix() < b.conn.searchAgain.Load() {
+			return true
+		}
+	}
+	return b.conn.creds == nil
+}
+
+func (b *bucket) signing(ctx context.Context) settings.Signing {
+	return settings.OfBucket(settings.CredentialsProvider, b.name).Get(settings.FromContext(ctx))
+}
+
 // authorize returns the credentials for signing requests, or empty credentials if requests are not signed.
-func (c *connection) authorize(ctx context.Context) (aws.Credentials, error) {
-	if c.creds == nil {
+func (b *bucket) authorize(ctx context.Context) (aws.Credentials, error) {
+	if b.unsigned(ctx) {
 		return aws.Credentials{}, nil
 	}
-	return c.creds.Retrieve(ctx)
+	creds, err := b.conn.creds.Retrieve(ctx)
+	missing, ok := errors.AsType[*diag.Error](err)
+	if !ok || missing.Kind != diag.Auth {
+		return creds, err
+	}
+	if b.signing(ctx) == settings.SignIfPossible {
+		b.conn.searchAgain.Store(b.s.machine.Now().Add(credentialsPause).Unix())
+		return creds, nil
+	}
+	hinted := *missing // other requests have the same error
+	hinted.Hint += "; for a public bucket, set " + settings.CredentialsProvider.Key + "=anonymous"
+	return creds, &hinted
 }
 
 // where returns a description of the endpoint for error messages.

@@ -17,8 +17,6 @@ import (
 	"github.com/aws/smithy-go/auth"
 	"github.com/aws/smithy-go/encoding/httpbinding"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
-
-	"github.com/winnowdb/winnow/connectors"
 )
 
 // address holds a bucket's endpoint and signing parameters, as the SDK resolves them for a region.
@@ -74,9 +72,9 @@ func (b *bucket) address(ctx context.Context) (*address, error) {
 	return at, nil
 }
 
-// get sends a GET request for the byte range [first, last] of the object version that o identifies. It bypasses the SDK's client, which needs three
+// get sends a GET request for the byte range [first, last] of the object version that ifMatch names. It bypasses the SDK's client, which needs three
 // times as much CPU for a small object. Its errors have the same form as the SDK's errors.
-func (b *bucket) get(ctx context.Context, key string, o connectors.Object, first, last int64) (*http.Response, error) {
+func (b *bucket) get(ctx context.Context, key, ifMatch string, first, last int64) (*http.Response, error) {
 	at, err := b.address(ctx)
 	if err != nil {
 		return nil, err
@@ -93,8 +91,8 @@ func (b *bucket) get(ctx context.Context, key string, o connectors.Object, first
 	h := make(http.Header, 10)
 	h["Range"] = []string{"bytes=" + strconv.FormatInt(first, 10) + "-" + strconv.FormatInt(last, 10)}
 	h["User-Agent"] = []string{"winnow"}
-	if o.ETag != "" {
-		h["If-Match"] = []string{o.ETag}
+	if ifMatch != "" {
+		h["If-Match"] = []string{ifMatch}
 	}
 	req := (&http.Request{Method: http.MethodGet, URL: &u, Host: u.Host, Header: h, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1}).WithContext(ctx)
 	if b.pays(ctx) {
@@ -118,7 +116,7 @@ func (b *bucket) get(ctx context.Context, key string, o connectors.Object, first
 
 // sign signs a request without a body, if there are credentials.
 func (b *bucket) sign(ctx context.Context, req *http.Request, at *address) (err error) {
-	if b.conn.creds == nil {
+	if b.unsigned(ctx) {
 		return nil
 	}
 	var creds aws.Credentials

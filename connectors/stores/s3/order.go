@@ -18,7 +18,10 @@ import (
 const convincing = 64
 
 // unordered reports whether the bucket is known not to list in byte order.
-func (b *bucket) unordered() bool { return strings.HasSuffix(b.name, "--x-s3") || b.disordered.Load() }
+func (b *bucket) unordered() bool { return b.isDirectory() || b.disordered.Load() }
+
+// isDirectory reports whether b is one of Amazon's directory buckets.
+func (b *bucket) isDirectory() bool { return strings.HasSuffix(b.name, "--x-s3") }
 
 // ordered reports whether there is evidence that the bucket sorts the names in a folder, and none against it. Only
 // then may a listing begin in the middle, because a response does not show what was skipped.

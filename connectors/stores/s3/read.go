@@ -163,7 +163,7 @@ func (r *stream) reopen() error {
 func (r *stream) open() error {
 	ctx, cancel := context.WithCancel(r.ctx)
 	r.cancel = cancel
-	resp, err := r.b.get(ctx, r.key, r.o, r.pos, r.end-1)
+	resp, err := r.b.getVersion(ctx, r.key, r.o.ETag, r.pos, r.end-1)
 	if err != nil {
 		return err
 	}
@@ -178,12 +178,14 @@ func (r *stream) open() error {
 func (r *stream) check(resp *http.Response) error {
 	var first, last, size int64
 	got := resp.Header.Get("Content-Range")
-	if !readRange(got, &first, &last, &size) {
+	if isWhole(resp) {
+		last, size = r.o.Size-1, r.o.Size
+	} else if !readRange(got, &first, &last, &size) {
 		return fmt.Errorf("%w: no range", errBadResponse)
 	}
 	etag := resp.Header.Get("ETag")
 	switch {
-	case r.o.ETag != "" && version(&etag) != "" && etag != r.o.ETag, size != r.o.Size:
+	case r.o.ETag != "" && version(&etag) != "" && !connectors.SameETag(etag, r.o.ETag), size != r.o.Size:
 		return connectors.ErrChanged
 	case first != r.pos || last != r.end-1 || resp.ContentLength >= 0 && resp.ContentLength != r.end-r.pos:
 		return fmt.Errorf("%w: bytes %s", errBadResponse, got)
@@ -192,6 +194,17 @@ func (r *stream) check(resp *http.Response) error {
 		return connectors.ErrChanged
 	}
 	return nil
+}
+
+// isWhole reports whether resp has the whole object, which is how some servers answer a range that covers it.
+func isWhole(resp *http.Response) bool {
+	h := resp.Header
+	if resp.StatusCode != http.StatusOK || h.Get("Content-Range") != "" {
+		return false
+	}
+	isObject := h.Get("ETag") != "" || h.Get("Last-Modified") != "" // and not an error document
+	recoded := resp.ContentLength < 0 && h.Get("Content-Encoding") != ""
+	return isObject && !recoded
 }
 
 // readRange parses a Content-Range header such as "bytes 0-9/10".

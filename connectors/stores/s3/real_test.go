@@ -75,6 +75,13 @@ func TestRealContract(t *testing.T) {
 	})
 }
 
+func TestRealVersions(t *testing.T) {
+	s, root := realStore(t, "WINNOW_S3_ENDPOINT", Config{})
+	for _, size := range []int{10, 2*partSize + 10} {
+		replaceVersions(t, s, root, size)
+	}
+}
+
 // faults sets the proxy's rules, and clears them when the test ends.
 func faults(t *testing.T, rules string) {
 	t.Helper()

@@ -32,9 +32,12 @@ func (b *bucket) pathStyle(ctx context.Context) bool {
 
 // as returns an SDK client option that configures a request for this bucket and the session of ctx.
 func (b *bucket) as(ctx context.Context) func(*s3.Options) {
-	style, payer := b.pathStyle(ctx), b.pays(ctx)
+	style, payer, unsigned := b.pathStyle(ctx), b.pays(ctx), b.unsigned(ctx)
 	return func(o *s3.Options) {
 		o.UsePathStyle = style
+		if unsigned {
+			o.Credentials = nil
+		}
 		if region := b.knownRoute().region; region != "" {
 			o.Region = region
 		}
@@ -73,7 +76,15 @@ func (b *bucket) sum(o *s3.Options) {
 	if b.conn.endpoint == "" {
 		return
 	}
-	o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error { return smithyhttp.AddContentChecksumMiddleware(stack) })
+	o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error {
+		// DeleteObjects requires a checksum, so the SDK adds the newer one whatever its options say.
+		if !b.isDirectory() {
+			if _, err := stack.Initialize.Remove("AWSChecksum:SetupInputContext"); err != nil {
+				return err
+			}
+		}
+		return smithyhttp.AddContentChecksumMiddleware(stack)
+	})
 }
 
 // idleTimeout cancels a request if no byte of its response arrives for a given time. The wait for the start of the response is covered by the

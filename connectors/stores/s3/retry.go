@@ -45,7 +45,7 @@ func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call
 		}
 	}()
 	err := b.retry.Run(ctx, func(exec backoff.Progress) error {
-		creds, err := b.conn.authorize(ctx)
+		creds, err := b.authorize(ctx)
 		if err != nil {
 			return err
 		}

@@ -82,6 +82,8 @@ type bucket struct {
 	sorts      atomic.Bool // a listing has shown many keys in byte order
 	disordered atomic.Bool // a listing has shown keys in another order
 
+	reads, writes quoting
+
 	mu sync.Mutex
 	route
 	at *address // nil until the first read

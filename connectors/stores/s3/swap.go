@@ -35,7 +35,7 @@ type condition struct{ ifMatch, ifNoneMatch *string }
 // If the response to an earlier attempt was lost, that attempt may have succeeded and so cause this one to be refused. commit checks the object's
 // metadata to detect this case.
 func (u *uploader) commit(ctx context.Context, region func(*s3.Options), send func(condition) error) error {
-	err := send(u.only)
+	err := u.sendMatching(ctx, region, send)
 	if u.only != (condition{}) && (awsclient.Code(err) == "NotImplemented" || status(err) == http.StatusNotImplemented) {
 		u.only = condition{}
 		return errBadResponse // the next attempt has no condition

@@ -167,19 +167,28 @@ func (u *uploader) send(ctx context.Context, body io.Reader, call func(context.C
 		limit += time.Duration(size) * time.Second / slowestUpload
 	}
 	return u.b.do(ctx, "s3.put", limit, func(ctx context.Context, region func(*s3.Options)) error {
-		if ok {
-			if _, err := seeker.Seek(0, io.SeekStart); err != nil {
-				return err
-			}
+		if err := rewind(body); err != nil {
+			return err
 		}
 		return call(ctx, region)
 	})
+}
+
+// rewind prepares the body of a request to be sent again.
+func rewind(body io.Reader) (err error) {
+	if seeker, ok := body.(io.Seeker); ok {
+		_, err = seeker.Seek(0, io.SeekStart)
+	}
+	return err
 }
 
 // PutObject sends a small object in one request. Its output is unused.
 func (u *uploader) PutObject(ctx context.Context, in *s3.PutObjectInput, opts ...func(*s3.Options)) (*s3.PutObjectOutput, error) {
 	return &s3.PutObjectOutput{}, u.send(ctx, in.Body, func(ctx context.Context, region func(*s3.Options)) error {
 		return u.commit(ctx, region, func(only condition) error {
+			if err := rewind(in.Body); err != nil {
+				return err
+			}
 			in.IfMatch, in.IfNoneMatch = only.ifMatch, only.ifNoneMatch
 			_, err := u.b.conn.client.PutObject(ctx, in, with(opts, region, u.b.sum)...)
 			return err
