@@ -63,6 +63,7 @@ type Checker struct {
 	Source    catalog.Warehouse
 	Warehouse string // folder of managed tables
 	Session   *funcs.Session
+	Permit    *Permit // records what the binder reads; may be nil
 }
 
 // Check returns an error if the user may not run st. Statement types that Check does not handle explicitly are allowed for administrators only.
@@ -106,6 +107,15 @@ func denied(n ast.Node, format string, args ...any) *diag.Error {
 // Restrict installs authorization callbacks in env. The binder calls them for each path named in a query, and for each table that shares files with
 // another table.
 func (c *Checker) Restrict(ctx context.Context, env *bind.Env) {
-	env.Place = func(r *privileges.Set, path string) error { return c.checkPath(ctx, r, path) }
-	env.Files = func(r *privileges.Set, t *catalog.Table) error { return c.checkShared(ctx, r, t, false) }
+	env.Place = func(r *privileges.Set, path string) error {
+		err := c.checkPath(ctx, r, path)
+		if err == nil {
+			c.Permit.add(&read{by: r, path: path})
+		}
+		return err
+	}
+	env.Files = func(r *privileges.Set, t *catalog.Table) error {
+		c.Permit.add(&read{by: r, table: t})
+		return c.checkShared(ctx, r, t, false)
+	}
 }

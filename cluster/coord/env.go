@@ -62,7 +62,9 @@ func (s *statement) Env(ctx context.Context) (*ddl.Env, error) {
 // checker returns the access.Checker that authorizes the statement.
 func (s *statement) checker() *access.Checker {
 	cfg := &s.conn.coord.cfg
-	return &access.Checker{Rules: cfg.Rules, Host: s, Set: cfg.Set, Source: s.Source, Warehouse: cfg.Warehouse, Session: s.Session}
+	return &access.Checker{
+		Rules: cfg.Rules, Host: s, Set: cfg.Set, Source: s.Source, Warehouse: cfg.Warehouse, Session: s.Session, Permit: s.permit,
+	}
 }
 
 // systemTables returns the reader that produces the rows of system tables for the statement.

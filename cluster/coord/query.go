@@ -83,6 +83,8 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 	s := n.newStatement(tracked, params)
 	s.scheduled, s.Scheduled = scheduled, scheduled != nil
 	ctx = s.Context(ctx)
+	s.permit = s.checker().NewPermit(ctx)
+	s.permit.Watch(ctx, tracked.Expire)
 	pending := n.Session.TakeWarnings()
 	s.Warnings = pending
 	defer func() {

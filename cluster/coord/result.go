@@ -1,6 +1,7 @@
 package coord
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/winnowdb/winnow/cluster/access"
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/tracker"
@@ -20,6 +22,9 @@ type Result struct {
 	Schema *arrow.Schema
 	// ID is the ID of the statement while it runs; "" if it has ended.
 	ID string
+	// Permit must be checked by front ends that store rows, before they send them. It is nil for a write, whose outcome
+	// the client must learn.
+	Permit *access.Permit
 
 	out     *execution.Output
 	redact  func(error) error // takes the secrets out of an error; nil: there are none
@@ -49,6 +54,9 @@ func (c *Coordinator) newResult(out *execution.Output, tracked *tracker.Statemen
 func (s *statement) result(out *execution.Output) *Result {
 	r := s.conn.coord.newResult(out, s.Tracked)
 	r.strict = s.Session.Strict()
+	if s.writes == nil || !s.writes.Changed {
+		r.Permit = s.permit
+	}
 	return r
 }
 
@@ -67,6 +75,10 @@ func (s *statement) noRows(err error) (*Result, error) {
 
 // Next returns the next batch, which has at least one row; the caller releases it. It returns io.EOF after the last batch.
 func (r *Result) Next(ctx context.Context) (arrow.Record, error) {
+	if err := r.Permit.Revoked(); err != nil {
+		r.stop()
+		return nil, err
+	}
 	for {
 		rec, err := r.out.Next(ctx)
 		if err == nil && r.lossesOf != nil {
@@ -74,7 +86,7 @@ func (r *Result) Next(ctx context.Context) (arrow.Record, error) {
 		}
 		if err != nil {
 			r.stop()
-			return nil, r.clean(err)
+			return nil, cmp.Or(r.Permit.Revoked(), r.clean(err)) // restricted users may know that reason too
 		}
 		if rec.NumRows() > 0 {
 			r.summary.Rows += rec.NumRows()

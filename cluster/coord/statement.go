@@ -3,6 +3,7 @@ package coord
 import (
 	"context"
 
+	"github.com/winnowdb/winnow/cluster/access"
 	"github.com/winnowdb/winnow/cluster/commands"
 	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/sessions"
@@ -24,6 +25,7 @@ type statement struct {
 	params    []expr.Expr         // the values of its ? marks
 	writes    *commands.Statement // nil until it is needed
 	scheduled *Scheduled          // nil unless it is a run of a scheduled query
+	permit    *access.Permit      // nil without authentication, or if it is only bound or planned
 }
 
 // newStatement returns a statement that begins now. tracked is nil if it is only bound or planned.
@@ -120,6 +122,9 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 
 // tail runs TAIL.
 func (s *statement) tail(ctx context.Context, st *ast.Tail) (*Result, error) {
+	if st.Follow {
+		s.permit.Follow()
+	}
 	out, err := s.Tail(ctx, execution.Tail{Rows: st.Rows, Follow: st.Follow, Draining: s.conn.coord.Requests.Draining, Bind: func(ctx context.Context) (logical.Node, error) {
 		env, err := s.bindEnv(ctx)
 		if err != nil {

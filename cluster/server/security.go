@@ -140,7 +140,10 @@ func (s Security) openUsers(log *slog.Logger) (*auth.Users, error) {
 	if len(s.LDAP.Servers) > 0 {
 		users.LDAP = &auth.LDAP{LDAPConfig: s.LDAP, Log: log}
 	}
-	return users, nil
+	if s.TLSClientCA != "" {
+		err = users.WatchAuthorities(s.TLSClientCA)
+	}
+	return users, err
 }
 
 // key returns the cluster key that this node shares with other nodes, or nil if there is none. A node with authentication but no key file gets a random

@@ -62,8 +62,17 @@ func (n *Node) openEngine() (err error) {
 	n.engine.Coord.Requests.ClientTimeout = cmp.Or(n.cfg.ClientTimeout, requests.DefaultClientTimeout)
 	if n.users != nil {
 		n.users.StoreGroups = n.engine.Coord.StoreGroups
+		if n.users.LDAP != nil {
+			n.users.LDAP.HasGroups = n.hasGroups
+		}
 	}
 	return nil
+}
+
+// hasGroups implements auth.LDAP.HasGroups.
+func (n *Node) hasGroups(user string) bool {
+	snap, err := n.engine.Catalog.Load(context.Background())
+	return err != nil || snap.Groups[user] != nil && len(snap.Groups[user].Names) > 0
 }
 
 // earlierCoordinator returns the callback for Store.Earlier. The callback returns the name of a running coordinator with an older version of winnow, if

@@ -41,14 +41,17 @@ func (s *Statement) LimitTimeByQuota(ctx context.Context, r *privileges.Set) {
 	}
 }
 
-// Expired reports whether s has been cancelled because of its run time.
+// Expire cancels s because its time or its permission is over. It then ends without waiting for its client.
+func (s *Statement) Expire(cause error) {
+	s.expired.Store(true)
+	s.cancel(cause)
+}
+
+// Expired reports whether Expire has been called.
 func (s *Statement) Expired() bool { return s.expired.Load() }
 
 func (s *Statement) cancelAfter(ctx context.Context, limit time.Duration, cause error) {
-	expire := func() {
-		s.expired.Store(true)
-		s.cancel(cause)
-	}
+	expire := func() { s.Expire(cause) }
 	if limit < time.Microsecond { // it has passed, and a timer might fire only after the statement
 		expire()
 		return

@@ -1,6 +1,7 @@
 package privileges
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -80,4 +81,42 @@ func (r *Set) Read(t *catalog.Table) (*Reading, error) {
 		}
 	}
 	return g, nil
+}
+
+// In returns the privileges that the user of r, reading through the same views, has under a later policy and catalog.
+// It returns r itself if neither has changed.
+func (r *Set) In(p *Policy, s *catalog.Snapshot) *Set {
+	if p == r.policy && cmp.Or(s.Whole, s) == r.whole {
+		return r
+	}
+	out := p.Of(r.user, s)
+	for _, reader := range r.through {
+		out.through = append(out.through, p.Of(reader.user, s))
+	}
+	return out
+}
+
+// StillReads reports whether r may see all of t that the earlier privileges before showed.
+func (r *Set) StillReads(before *Set, t *catalog.Table) bool {
+	old, err := before.Read(t)
+	if err != nil || r.whole.Database(t.Database) == nil { // nothing was shown, or there are no grants left to judge by
+		return true
+	}
+	now, err := r.Read(old.Table)
+	if err != nil {
+		return false
+	}
+	for _, filter := range now.Filters {
+		if !slices.Contains(old.Filters, filter) {
+			return false
+		}
+	}
+	for _, c := range old.Table.AllColumns() {
+		masks := now.Masks(c.Name)
+		newMask := len(masks) > 0 && !slices.Equal(masks, old.Masks(c.Name))
+		if old.Shows(c.Name) && (newMask || !now.Shows(c.Name)) {
+			return false
+		}
+	}
+	return now.All || !old.All
 }

@@ -19,7 +19,7 @@ import (
 func Add(path, name, password string) (first bool, err error) {
 	name = strings.ToLower(name)
 	if !isName(name) {
-		return false, diag.Errorf(diag.Config, "%q is not a valid user name: a name consists of letters, digits and . _ @ + - and begins with a letter or digit", name)
+		return false, diag.Errorf(diag.Config, "%q is not a valid user name: a name consists of letters, digits and . _ @ + - ' and begins with a letter or digit", name)
 	}
 	if password == "" {
 		return false, diag.Errorf(diag.Config, "the password is empty")

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"slices"
@@ -14,7 +15,7 @@ import (
 var publicPaths = []string{"/healthz", "/readyz"}
 
 // Handler returns a handler that authenticates requests and passes them to next. It accepts Basic authentication (for which browsers show a dialog), a
-// bearer token or a client certificate. It stores the user name as the request's Basic authentication user, and removes the headers with which Trino
+// bearer token or a client certificate. It stores the login for LoginOf, and removes the headers with which Trino
 // clients name a different user. If u is nil, there is no authentication.
 func Handler(u *Users, next http.Handler) http.Handler {
 	if u == nil {
@@ -36,7 +37,8 @@ func Handler(u *Users, next http.Handler) http.Handler {
 			http.Error(w, Reason(err, "authentication required: send a user name and password for this server"), code)
 			return
 		}
-		r.SetBasicAuth(as.User, "")
+		r = r.WithContext(context.WithValue(as.Context(r.Context()), loginKey{}, as))
+		r.Header.Del("Authorization")
 		for header := range r.Header {
 			if strings.HasPrefix(header, "X-Trino-") || strings.HasPrefix(header, "X-Presto-") {
 				if name := header[strings.LastIndexByte(header, '-')+1:]; name == "User" || strings.Contains(header, "-Original-") || strings.HasSuffix(header, "-Role") {
@@ -46,6 +48,18 @@ func Handler(u *Users, next http.Handler) http.Handler {
 		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+type loginKey struct{}
+
+// LoginOf returns the login of a request that has passed Handler. Without authentication, its user is the unchecked
+// name from Basic authentication, or "".
+func LoginOf(r *http.Request) Login {
+	as, ok := r.Context().Value(loginKey{}).(Login)
+	if !ok {
+		as.User, _, _ = r.BasicAuth()
+	}
+	return as
 }
 
 // Reason returns the message for a client whose authentication has failed with err. If err is ErrRefused, the message is the one passed in the second

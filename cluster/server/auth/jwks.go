@@ -61,17 +61,25 @@ func isURL(text string) bool {
 }
 
 // keys returns the keys with the given key ID, or all keys if id is "". An unknown ID causes a refresh, because the key may be new.
-func (i *Issuer) keys(id string) []jose.JSONWebKey {
+// The error is UNAVAILABLE if that fails.
+func (i *Issuer) keys(id string) ([]jose.JSONWebKey, error) {
+	asked := time.Now()
 	found, read := i.named(id)
-	if len(found) > 0 && time.Since(read) < keysCacheTTL && (i.Keys == "" || isURL(i.Keys)) {
-		return found
+	if len(found) == 0 || !i.downloads() {
+		i.refreshing.Lock()
+	} else if time.Since(read) < keysCacheTTL || !i.refreshing.TryLock() { // only one call waits for the provider
+		return found, nil
 	}
-	i.refreshing.Lock() // other calls use the cached keys meanwhile
 	defer i.refreshing.Unlock()
-	i.refresh(len(found) == 0)
-	found, _ = i.named(id)
-	return found
+	i.refresh(asked, len(found) == 0)
+	if found, _ = i.named(id); len(found) == 0 && i.failed {
+		return nil, diag.Errorf(diag.Unavailable, "tokens cannot be checked now: the identity provider's keys are unavailable")
+	}
+	return found, nil
 }
+
+// downloads reports whether the keys come from the network.
+func (i IssuerConfig) downloads() bool { return i.Keys == "" || isURL(i.Keys) }
 
 // named returns the cached keys with the given key ID, and the time when they were read.
 func (i *Issuer) named(id string) (out []jose.JSONWebKey, read time.Time) {
@@ -87,20 +95,22 @@ func (i *Issuer) named(id string) (out []jose.JSONWebKey, read time.Time) {
 
 // refresh reloads the keys if they may have changed. The argument missed indicates that a requested key was not found, which also triggers a reload. If
 // the keys cannot be read, the old keys remain in effect. The caller holds i.refreshing.
-func (i *Issuer) refresh(missed bool) {
-	now := time.Now()
+func (i *Issuer) refresh(asked time.Time, missed bool) {
 	var set []jose.JSONWebKey
 	var err error
-	if i.Keys == "" || isURL(i.Keys) {
+	if i.downloads() {
 		pause := keysPause
 		if missed {
 			pause = keysMissed
 		}
-		if now.Sub(i.tried) < pause {
+		if missed && i.failed {
+			pause = 0 // the first token after an outage must work; those that waited for the last request share its result
+		}
+		if asked.Sub(i.tried) < pause {
 			return
 		}
-		i.tried = now
 		set, err = i.fetch()
+		i.tried, i.failed = time.Now(), err != nil
 	} else {
 		stamp, changed, serr := i.stamp.Next(i.Keys)
 		if serr == nil && !changed {
@@ -115,7 +125,7 @@ func (i *Issuer) refresh(missed bool) {
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.set, i.read = set, now
+	i.set, i.read = set, time.Now()
 }
 
 func (i IssuerConfig) fromFile() ([]jose.JSONWebKey, error) {

@@ -21,8 +21,11 @@ type Issuer struct {
 	IssuerConfig
 	Log *slog.Logger
 
-	refreshing sync.Mutex // held while the keys are requested; it guards tried and stamp
-	tried      time.Time  // when the keys were last requested
+	crowded sync.Map // the users whose tokens have lacked their groups
+
+	refreshing sync.Mutex // held while the keys are requested; it guards tried, failed and stamp
+	tried      time.Time  // when the last request for the keys ended
+	failed     bool       // that request has failed
 	stamp      sys.Stamp  // of the file
 
 	mu   sync.Mutex
@@ -56,20 +59,17 @@ func (i *Issuer) user(token string) (identity, error) {
 	}
 	var registered jwt.Claims
 	var all map[string]any
-	signed := false
-	for _, key := range i.keys(t.Headers[0].KeyID) {
-		if key.Algorithm != "" && key.Algorithm != t.Headers[0].Algorithm || key.Use == "enc" {
-			continue
-		}
-		if signed = t.Claims(key.Key, &registered, &all) == nil; signed {
-			break
-		}
+	if err := i.verify(t, &registered, &all); err != nil {
+		return identity{}, err
 	}
-	if !signed {
-		return identity{}, ErrRefused
+	if i.Name == "https://"+googleIssuer && registered.Issuer == googleIssuer {
+		registered.Issuer = i.Name
 	}
 	err = registered.ValidateWithLeeway(jwt.Expected{Issuer: i.Name, Time: time.Now()}, clockSkew)
 	party, _ := all["azp"].(string) // the application through which the user authenticated: Keycloak does not list it as an audience
+	if party == "" && len(registered.Audience) == 0 {
+		party, _ = all["client_id"].(string) // in Cognito's access tokens
+	}
 	name, _ := claim(all, i.Claim).(string)
 	name = strings.ToLower(name)
 	switch {
@@ -81,13 +81,51 @@ func (i *Issuer) user(token string) (identity, error) {
 		return identity{}, i.mismatch("it is not valid yet: the clock of its issuer is ahead")
 	case i.Audience != "" && party != i.Audience && !registered.Audience.Contains(i.Audience):
 		return identity{}, i.mismatch("it was issued to %q for %q, not for %q", party, strings.Join(registered.Audience, " "), i.Audience)
-	case !isName(name):
+	case name != "" && !isNameWith(name, providerNameMarks):
+		return identity{}, i.mismatch("its claim %s is %q, which is not a valid user name", i.Claim, name)
+	case name == "":
 		return identity{}, i.mismatch("its claim %s contains no user name; the token has the claims %s", i.Claim, strings.Join(slices.Sorted(maps.Keys(all)), ", "))
 	}
+	who := identity{name: name, recheck: func() error { return i.recheck(t, registered.Expiry.Time()) }}
 	if i.Groups == "" {
-		return identity{name: name}, nil
+		return who, nil
 	}
-	return identity{name: name, hasGroups: true, groups: groupsIn(claim(all, i.Groups)), at: registered.IssuedAt.Time()}, nil
+	if claim(all, "_claim_names."+i.Groups) != nil { // Entra ID does this above 200 groups
+		if _, told := i.crowded.LoadOrStore(name, true); !told {
+			i.Log.Warn("a user has no groups, because the provider left them out of the token as too many", "user", name)
+		}
+	}
+	who.hasGroups, who.groups, who.at = true, groupsIn(claim(all, i.Groups)), registered.IssuedAt.Time()
+	return who, nil
+}
+
+// googleIssuer is how Google names itself in some tokens. Its discovery document has https:// in front.
+const googleIssuer = "accounts.google.com"
+
+// verify checks the signature of a token, and decodes its claims. The error is ErrRefused, or UNAVAILABLE.
+func (i *Issuer) verify(t *jwt.JSONWebToken, claims ...any) error {
+	keys, err := i.keys(t.Headers[0].KeyID)
+	if err != nil {
+		return err
+	}
+	for _, key := range keys {
+		fits := key.Use != "enc" && (key.Algorithm == "" || key.Algorithm == t.Headers[0].Algorithm)
+		if fits && t.Claims(key.Key, claims...) == nil {
+			return nil
+		}
+	}
+	return ErrRefused
+}
+
+// recheck implements Login.Recheck. Expiry comes first, because providers routinely retire the keys of expired tokens.
+func (i *Issuer) recheck(t *jwt.JSONWebToken, end time.Time) error {
+	if err := expiry("the token", end.Add(clockSkew)); err != nil {
+		return err
+	}
+	if i.verify(t) != nil {
+		return revoked("the provider has withdrawn the key that signed the token")
+	}
+	return nil
 }
 
 // mismatch returns and logs the error for a token that does not match this server's flags.
@@ -112,12 +150,19 @@ func claim(all map[string]any, name string) any {
 	return nil
 }
 
-// groupsIn returns the group names in a claim, which holds either one name or a list of names. Keycloak writes groups as paths, so /sales/north becomes
-// the group sales/north.
+// groupsIn returns the group names in a claim, which holds one name, a list of names, or an object with the names as
+// keys, as in Zitadel. Keycloak writes groups as paths, so /sales/north becomes the group sales/north.
 func groupsIn(claim any) []string {
 	list, ok := claim.([]any)
 	if !ok {
 		list = []any{claim}
+	}
+	if object, ok := claim.(map[string]any); ok {
+		for name, details := range object {
+			if _, isRole := details.(map[string]any); isRole {
+				list = append(list, name)
+			}
+		}
 	}
 	var groups []string
 	for _, g := range list {

@@ -37,6 +37,8 @@ type LDAPConfig struct {
 type LDAP struct {
 	LDAPConfig
 	Log *slog.Logger
+	// HasGroups reports whether groups of the user may be stored. If it is nil, none are.
+	HasGroups func(user string) bool
 
 	mu     sync.Mutex
 	cached map[[32]byte]cachedBind // by the keyed hash of the credentials
@@ -162,8 +164,12 @@ func (d *LDAP) authenticate(name, password string) (identity, error) {
 		return identity{}, err
 	}
 	groups, err := d.search(conn, fill(d.GroupFilter, name, dn, ldap.EscapeFilter))
+	if err != nil && d.HasGroups != nil && d.HasGroups(name) {
+		// They can neither stay in force unconfirmed nor be dropped, which would lift the masks of these groups.
+		return identity{}, err
+	}
 	if err != nil { // a server may forbid searches
-		d.Log.Error("cannot search for the groups of a user; the previous groups remain in use", "user", name, "err", err)
+		d.Log.Error("cannot search for the groups of a user, who therefore has none", "user", name, "err", err)
 		return of, nil
 	}
 	for _, g := range groups {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -25,6 +26,8 @@ type fakeLDAP struct {
 
 	mu    sync.Mutex
 	binds []string
+
+	busy, locked atomic.Bool // searches fail; binds are refused
 }
 
 func newDirectory(t *testing.T) *fakeLDAP {
@@ -79,7 +82,7 @@ func (f *fakeLDAP) serve(conn net.Conn) {
 			f.binds = append(f.binds, dn)
 			f.mu.Unlock()
 			code := int64(ldap.LDAPResultInvalidCredentials)
-			if password == "" || f.passwords[dn] == password {
+			if password == "" || f.passwords[dn] == password && !f.locked.Load() {
 				code = ldap.LDAPResultSuccess
 			}
 			answer(ldap.ApplicationBindResponse, code)
@@ -87,6 +90,10 @@ func (f *fakeLDAP) serve(conn net.Conn) {
 			filter, err := ldap.DecompileFilter(op.Children[6])
 			if err != nil {
 				return
+			}
+			if f.busy.Load() {
+				answer(ldap.ApplicationSearchResultDone, ldap.LDAPResultBusy)
+				continue
 			}
 			for _, cn := range f.found[filter] {
 				values := ber.Encode(ber.ClassUniversal, ber.TypeConstructed, ber.TagSet, nil, "")
@@ -136,7 +143,7 @@ func TestLDAP(t *testing.T) {
 		{"root", "other", false}, {"cid,ou=people", "c", false}, {"ｃｉｄ", "c", false},
 	} {
 		as, err := u.Check(c.name, c.password)
-		if (err == nil) != c.want || c.want && as != (Login{strings.ToLower(c.name), true}) || !c.want && !errors.Is(err, ErrRefused) {
+		if (err == nil) != c.want || c.want && (as.User != strings.ToLower(c.name) || !as.Password) || !c.want && !errors.Is(err, ErrRefused) {
 			t.Errorf("%s, %q: %v, %v", c.name, c.password, as, err)
 		}
 	}
@@ -148,7 +155,7 @@ func TestLDAP(t *testing.T) {
 	}
 	now := time.Now()
 	proof := u.Sign("cid", "text")
-	if !u.Signed("cid", "text", proof, now) || u.Signed("cid", "text", proof, now.Add(-2*ldapSessionLife)) || u.Signed("a+b", "text", proof, now) {
+	if !signed(u, "cid", "text", proof, now) || signed(u, "cid", "text", proof, now.Add(-2*ldapSessionLife)) || signed(u, "a+b", "text", proof, now) {
 		t.Error("the proof of a session is wrong")
 	}
 	f.Close()

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"os"
 	"sync"
+	"time"
 
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -80,6 +81,25 @@ func (a *clientAuthorities) current() *x509.CertPool {
 	defer a.mu.Unlock()
 	a.load() // after an error the previous authorities stay in force
 	return a.read
+}
+
+// trusts reports whether one of the current authorities vouches for a client's chain as it was at the given time.
+func (a *clientAuthorities) trusts(chain []*x509.Certificate, at time.Time) bool {
+	between := x509.NewCertPool()
+	for _, cert := range chain[1:] {
+		between.AddCert(cert)
+	}
+	_, err := chain[0].Verify(x509.VerifyOptions{
+		Roots: a.current(), Intermediates: between, CurrentTime: at, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+	})
+	return err == nil
+}
+
+// WatchAuthorities makes logins by certificate end when their authority is removed from the file. It must be called
+// before the first authentication.
+func (u *Users) WatchAuthorities(file string) error {
+	u.clientCA = &clientAuthorities{file: file}
+	return u.clientCA.load()
 }
 
 // authorities reads CA certificates from a PEM file. The flag name is used in error messages.

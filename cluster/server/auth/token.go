@@ -14,7 +14,7 @@ import (
 )
 
 // sessionLife is how long a signature from Sign is accepted as proof that the user has entered a password. ldapSessionLife is the same limit for LDAP
-// users, whose password changes the server cannot detect.
+// users, whose password changes other coordinators cannot detect.
 const (
 	sessionLife     = 30 * 24 * time.Hour
 	ldapSessionLife = 24 * time.Hour
@@ -43,16 +43,29 @@ func sign(hash, name, text string) string {
 	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
 }
 
-// Signed reports whether the argument proof is a valid signature of text for the named user. It returns false if the session, which began at the given
-// time, has expired.
-func (u *Users) Signed(name, text, proof string, at time.Time) bool {
+// Session returns the login of a session that began at the given time, if proof is a valid signature of text for the
+// user and the session has not ended. bind is the Login.Bind with which it began. Only the process that received an
+// LDAP password can check it again.
+func (u *Users) Session(name, text, proof, bind string, at time.Time) (Login, bool) {
 	life := sessionLife
-	u.mu.Lock()
-	if u.hashes[name] == "" {
+	if u.hashOf(name) == "" {
 		life = ldapSessionLife
 	}
+	u.mu.Lock()
+	ldap := u.binds[bind]
 	u.mu.Unlock()
-	return time.Since(at) < life && u.signed(name, text, proof)
+	recheck := func() error {
+		switch {
+		case !u.signed(name, text, proof):
+			return passwordRevoked()
+		case ldap != nil:
+			return ldap.recheck()
+		case life == ldapSessionLife:
+			return expiry("the session", at.Add(life))
+		}
+		return nil
+	}
+	return Login{User: name, Password: true, Bind: bind, recheck: recheck}, time.Since(at) < life && recheck() == nil
 }
 
 func (u *Users) signed(name, text, proof string) bool {
@@ -87,19 +100,25 @@ func NewToken(path, name string, end time.Time) (string, error) {
 	return accessPrefix + text + "." + sign(hashes[name], name, accessDomain+text), nil
 }
 
-// access returns the user of an access token, or "" if the token is not valid, or no longer valid.
-func (u *Users) access(token string) string {
+// access returns the user of an access token. The error is ErrRefused.
+func (u *Users) access(token string) (identity, error) {
 	text, proof, _ := strings.Cut(strings.TrimPrefix(token, accessPrefix), ".")
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
-		return ""
+		return identity{}, ErrRefused
 	}
 	name, last, _ := strings.Cut(string(b), ":")
 	end, err := strconv.ParseInt(last, 10, 64)
-	if err != nil || !time.Now().Before(time.Unix(end, 0)) || !u.signed(name, accessDomain+text, proof) {
-		return ""
+	recheck := func() error {
+		if !u.signed(name, accessDomain+text, proof) {
+			return passwordRevoked()
+		}
+		return expiry("the token", time.Unix(end, 0))
 	}
-	return name
+	if err != nil || recheck() != nil {
+		return identity{}, ErrRefused
+	}
+	return identity{name: name, recheck: recheck}, nil
 }
 
 // identity is an authenticated user.
@@ -109,6 +128,7 @@ type identity struct {
 	hasGroups bool
 	groups    []string // in lower case, sorted
 	at        time.Time
+	recheck   func() error // see Login.Recheck
 }
 
 // tokenIdentity returns the user of an access token or of a JWT. The error is ErrRefused if token is neither, or explains why the token is no longer
@@ -116,16 +136,14 @@ type identity struct {
 func (u *Users) tokenIdentity(token string) (identity, error) {
 	switch {
 	case strings.HasPrefix(token, accessPrefix):
-		if name := u.access(token); name != "" {
-			return identity{name: name}, nil
-		}
+		return u.access(token)
 	case u.Issuer != nil && strings.Count(token, ".") == 2:
 		who, err := u.Issuer.user(token)
 		switch { // some providers let people choose their names
 		case err != nil:
 		case slices.Contains(u.Admins(), who.name):
 			return identity{}, u.Issuer.mismatch("its user name %q is that of the administrator in the users file", who.name)
-		case u.inFile(who.name):
+		case u.hashOf(who.name) != "":
 			if _, told := u.shadowed.LoadOrStore(who.name, true); !told {
 				u.Issuer.Log.Warn("a token has the name of a user of the users file, and gets that user's privileges",
 					"user", who.name)
@@ -136,10 +154,10 @@ func (u *Users) tokenIdentity(token string) (identity, error) {
 	return identity{}, ErrRefused
 }
 
-// inFile reports whether the users file has a user with this name.
-func (u *Users) inFile(name string) bool {
+// hashOf returns the hash of a user's password, or "" if the users file has no such user.
+func (u *Users) hashOf(name string) string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.read() // after an error the previous users stay in force
-	return u.hashes[name] != ""
+	return u.hashes[name]
 }

@@ -52,7 +52,7 @@ func TestAccessTokens(t *testing.T) {
 		{"a good one", good, true}, {"one that has ended", ended, false}, {"no proof", text, false}, {"another's proof", text + "." + u.Sign("root", text), false},
 		{"the proof of a session", text + "." + u.Sign("bob", text), false}, {"another text", strings.TrimSuffix(text, text[len(text)-2:]) + "." + proof, false}, {"a password", "b", false},
 	} {
-		if as, err := u.Token(c.token); (err == nil) != c.want || c.want && as != (Login{"bob", false}) {
+		if as, err := u.Token(c.token); (err == nil) != c.want || c.want && (as.User != "bob" || as.Password) {
 			t.Errorf("%s: %v, %v", c.what, as, err)
 		}
 	}
@@ -157,7 +157,10 @@ func TestIssuer(t *testing.T) {
 		{"for another program", p.sign(jose.ES256, p.key, map[string]any{"aud": "other"}), ""},
 		{"a name of the users file", p.sign(jose.ES256, p.key, map[string]any{"sub": "Root"}), ""},
 		{"no name", p.sign(jose.ES256, p.key, map[string]any{"sub": nil}), ""},
-		{"a name that is none", p.sign(jose.ES256, p.key, map[string]any{"sub": "a:b"}), ""},
+		{"a name that is none", p.sign(jose.ES256, p.key, map[string]any{"sub": "a b"}), ""},
+		{"Cognito", p.sign(jose.ES256, p.key, map[string]any{"aud": nil, "client_id": "winnow"}), "ann"},
+		{"Cognito, for another program", p.sign(jose.ES256, p.key, map[string]any{"aud": nil, "client_id": "other"}), ""},
+		{"for another resource", p.sign(jose.ES256, p.key, map[string]any{"aud": "other", "client_id": "winnow"}), ""},
 		{"another key", p.sign(jose.RS256, other, nil), ""},
 		{"the public key as a shared one", p.sign(jose.HS256, shared, nil), ""},
 		{"no signature", parts[0] + "." + parts[1] + ".", ""},
@@ -187,7 +190,7 @@ func TestIssuer(t *testing.T) {
 	for _, c := range []struct {
 		groups any
 		want   string
-	}{{[]string{"Sellers", "admin", "sellers"}, "admin sellers ann"}, {"ops", "ops ann"}, {nil, "ann"}} {
+	}{{[]string{"Sellers", "admin", "sellers"}, "admin sellers ann"}, {"ops", "ops ann"}, {map[string]any{"ops": map[string]any{}}, "ops ann"}, {nil, "ann"}} {
 		if _, err := u.Token(p.sign(jose.ES256, p.key, map[string]any{"groups": c.groups})); err != nil {
 			t.Fatal(err)
 		}
@@ -338,7 +341,7 @@ func TestCertificates(t *testing.T) {
 		t.Fatal(err)
 	}
 	server := httptest.NewUnstartedServer(Handler(open(t, file(t)), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		name, _, _ := r.BasicAuth()
+		name := LoginOf(r).User
 		w.Write([]byte(name))
 	})))
 	server.TLS = conf

@@ -46,16 +46,18 @@ type Users struct {
 	Log         *slog.Logger  // for errors that an administrator has to see; required with StoreGroups
 	hashing     chan struct{} // holds a token for each password that is hashed now
 
-	shadowed sync.Map // the names of the file that tokens of Issuer have had
+	clientCA *clientAuthorities // nil: certificates are checked only by the handshake
+	shadowed sync.Map           // the names of the file that tokens of Issuer have had
 
 	mu       sync.Mutex
-	stamp    sys.Stamp            // of the file that was read
-	names    []string             // in the order of the file
-	hashes   map[string]string    // by name
-	replaced map[string]time.Time // see Replaced
-	cached   map[[32]byte]bool    // cached valid passwords, by a keyed hash, because most clients send theirs with each call
-	reported map[[32]byte]bool    // other credentials that were reported to OnAttempt, by the same hash
-	key      [32]byte             // of these hashes
+	stamp    sys.Stamp             // of the file that was read
+	names    []string              // in the order of the file
+	hashes   map[string]string     // by name
+	replaced map[string]time.Time  // see Replaced
+	cached   map[[32]byte]bool     // cached valid passwords, by a keyed hash, because most clients send theirs with each call
+	reported map[[32]byte]bool     // other credentials that were reported to OnAttempt, by the same hash
+	binds    map[string]*ldapLogin // by Login.Bind
+	key      [32]byte              // of these hashes
 }
 
 // failureDelay is the default of Users.failureDelay.
@@ -64,6 +66,7 @@ const failureDelay = time.Second
 // Open reads the file of users at path. A server whose file is missing, damaged or empty does not start.
 func Open(path string) (*Users, error) {
 	u := &Users{path: path, failureDelay: failureDelay, hashing: make(chan struct{}, runtime.NumCPU()), reported: map[[32]byte]bool{}}
+	u.binds = map[string]*ldapLogin{}
 	rand.Read(u.key[:]) // never fails
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -133,9 +136,18 @@ func parse(path string) (names []string, hashes map[string]string, removed map[s
 }
 
 // isName reports whether a user can have this name. It must be valid in the file, in headers and in GRANT.
-func isName(name string) bool {
+func isName(name string) bool { return isNameWith(name, nameMarks) }
+
+// The characters that a name can have after its first, besides letters, digits and underscores. Identity providers
+// make names such as auth0|5f7c, system:serviceaccount:logs:reader, live.com#ann@example.org and corp\ann.
+const (
+	nameMarks         = ".@+-'"
+	providerNameMarks = nameMarks + `|:#=/\`
+)
+
+func isNameWith(name, marks string) bool {
 	for i, r := range name {
-		if !unicode.IsLetter(r) && !unicode.IsNumber(r) && r != '_' && (i == 0 || !strings.ContainsRune(".@+-", r)) {
+		if !unicode.IsLetter(r) && !unicode.IsNumber(r) && r != '_' && (i == 0 || !strings.ContainsRune(marks, r)) {
 			return false
 		}
 	}
@@ -161,21 +173,15 @@ func (u *Users) Replaced() map[string]time.Time {
 // ErrRefused is the error of a failed authentication. It does not reveal whether the user exists.
 var ErrRefused = diag.Errorf(diag.Auth, "wrong user or password")
 
-// Login is the result of a successful authentication.
-type Login struct {
-	User string // the name in the file
-	// Password is true if the user gave a password, and so may get a lasting session. A token or certificate has its own expiry.
-	Password bool
-}
-
 // Check checks a name and password from Basic authentication. One of the user's tokens is accepted in place of the password. An error is returned after
 // a delay. It is ErrRefused, or explains what is wrong with a token, or reports that LDAP is unavailable.
 func (u *Users) Check(name, password string) (Login, error) {
 	began := time.Now()
 	name = strings.ToLower(name)
-	switch of, err := u.tokenIdentity(password); {
-	case err == nil && of.name == name:
-		return u.accept(of, password), nil
+	owner, token := SplitToken(name, password)
+	switch of, err := u.tokenIdentity(token); {
+	case err == nil && of.name == strings.ToLower(owner):
+		return u.accept(of, token), nil
 	case err != nil && !errors.Is(err, ErrRefused):
 		return Login{}, u.refuse(name, began, err)
 	}
@@ -185,7 +191,7 @@ func (u *Users) Check(name, password string) (Login, error) {
 	cached := all[sum]
 	u.mu.Unlock()
 	if cached {
-		return Login{User: name, Password: true}, nil
+		return u.fileLogin(name, hash), nil
 	}
 	if hash == "" && u.LDAP != nil {
 		of, err := u.LDAP.check(name, password, sum)
@@ -193,7 +199,8 @@ func (u *Users) Check(name, password string) (Login, error) {
 			return Login{}, u.refuse(name, began, err)
 		}
 		u.storeGroups(of) // after each LDAP response, because groups change
-		return Login{User: u.accept(identity{name: name}, password).User, Password: true}, nil
+		u.accept(identity{name: name}, password)
+		return u.ldapLogin(name, password), nil
 	}
 	u.hashing <- struct{}{}
 	valid := matches(hash, password)
@@ -207,7 +214,15 @@ func (u *Users) Check(name, password string) (Login, error) {
 	if len(all) < maxCached {
 		all[sum] = true // in the cache of that version of the file
 	}
-	return Login{User: name, Password: true}, nil
+	return u.fileLogin(name, hash), nil
+}
+
+// SplitToken corrects the name and token of Basic authentication, which ends a name at its first colon. A token has no
+// colons, but the name in it can.
+func SplitToken(name, password string) (owner, token string) {
+	pair := name + ":" + password
+	last := strings.LastIndexByte(pair, ':')
+	return pair[:last], pair[last+1:]
 }
 
 // Token checks a bearer token: one from NewToken, or a JWT of the issuer. It returns the same errors as Check.
@@ -227,10 +242,17 @@ func (u *Users) Certificate(conn *tls.ConnectionState) (Login, bool) {
 	}
 	cert := conn.PeerCertificates[0]
 	name := strings.ToLower(cert.Subject.CommonName)
-	if !isName(name) || time.Now().After(cert.NotAfter) { // a connection can outlast its certificate
+	now := time.Now()
+	recheck := func() error {
+		if u.clientCA != nil && !u.clientCA.trusts(conn.PeerCertificates, now) {
+			return revoked("the authority of the certificate is no longer trusted")
+		}
+		return expiry("the certificate", cert.NotAfter)
+	}
+	if !isName(name) || recheck() != nil { // a connection can outlast its certificate
 		return Login{}, false
 	}
-	return u.accept(identity{name: name}, string(cert.Raw)), true
+	return u.accept(identity{name: name, recheck: recheck}, string(cert.Raw)), true
 }
 
 // accept returns the Login for a valid credential, such as a token, that a client presents with every call. It reports the credential to OnAttempt only
@@ -241,7 +263,7 @@ func (u *Users) accept(who identity, credential string) Login {
 	reported := u.reported[sum]
 	u.mu.Unlock()
 	if reported {
-		return Login{User: who.name}
+		return Login{User: who.name, recheck: who.recheck}
 	}
 	stored := u.storeGroups(who)
 	u.mu.Lock()
@@ -256,7 +278,7 @@ func (u *Users) accept(who identity, credential string) Login {
 	if !reported {
 		u.report(who.name, true)
 	}
-	return Login{User: who.name}
+	return Login{User: who.name, recheck: who.recheck}
 }
 
 // storeGroups stores the groups of a user who is authenticating, and reports whether it succeeded. After a failure the user keeps the previous groups,

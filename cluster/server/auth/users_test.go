@@ -49,7 +49,7 @@ func TestCheck(t *testing.T) {
 		{"", "", false}, {"bo", "bb", false}, {"bob:b", "", false},
 	} {
 		as, err := u.Check(c.name, c.password)
-		if got := err == nil && as == (Login{"bob", true}); got != c.want || err != nil && !errors.Is(err, ErrRefused) {
+		if got := err == nil && as.User == "bob" && as.Password; got != c.want || err != nil && !errors.Is(err, ErrRefused) {
 			t.Errorf("%s with %q: %v, %v", c.name, c.password, as, err)
 		}
 	}
@@ -87,8 +87,8 @@ func TestChangedFile(t *testing.T) {
 	path := file(t)
 	u := open(t, path)
 	proof := u.Sign("bob", "text")
-	if !u.Signed("bob", "text", proof, time.Now()) || u.Signed("bob", "other", proof, time.Now()) || u.Signed("root", "text", proof, time.Now()) ||
-		u.Signed("bob", "text", proof, time.Now().Add(-sessionLife)) {
+	if !signed(u, "bob", "text", proof, time.Now()) || signed(u, "bob", "other", proof, time.Now()) || signed(u, "root", "text", proof, time.Now()) ||
+		signed(u, "bob", "text", proof, time.Now().Add(-sessionLife)) {
 		t.Error("a token stands for another login than its own")
 	}
 	if _, err := u.Check("bob", "b"); err != nil {
@@ -103,7 +103,7 @@ func TestChangedFile(t *testing.T) {
 	if _, err := u.Check("bob", "new password"); err != nil {
 		t.Error(err)
 	}
-	if u.Signed("bob", "text", proof, time.Now()) {
+	if signed(u, "bob", "text", proof, time.Now()) {
 		t.Error("a token has survived its password")
 	}
 	if err := Remove(path, "bob"); err != nil {
@@ -150,7 +150,7 @@ func TestWrongFiles(t *testing.T) {
 // TestHandler: a request names who has logged in, whatever other names it has.
 func TestHandler(t *testing.T) {
 	h := Handler(open(t, file(t)), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		user, _, _ := r.BasicAuth()
+		user := LoginOf(r).User
 		w.Write([]byte(user + r.Header.Get("X-Trino-User") + r.Header.Get("X-Presto-User") + r.Header.Get("X-Trino-Original-User") + r.Header.Get("X-Trino-Schema")))
 	}))
 	for _, c := range []struct {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/requests"
+	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/render"
@@ -99,6 +100,9 @@ func (s *server) resume(t token, md metadata.MD) *session {
 	ss.end.Reset(idleTimeout)
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
+	if t.Login > ss.token.Login { // the client has entered a password again, which may be a new one
+		ss.token.Login, ss.token.Bind = t.Login, t.Bind
+	}
 	if t.Changes > ss.token.Changes { // another coordinator has served the client meanwhile
 		ss.token = t
 		ss.conn.Session.Resume(t.State)
@@ -169,6 +173,7 @@ func (s *server) HandleRPC(context.Context, stats.RPCStats) {}
 // call is one RPC and its session.
 type call struct {
 	session       *session
+	login         auth.Login
 	request       *requests.Request
 	gone          <-chan struct{} // closed when the client can no longer get a response
 	sent          string          // the token that the client sent, or ""
@@ -209,7 +214,7 @@ func (s *server) begin(ctx context.Context) (*call, error) {
 		return nil, err
 	}
 	l, _ := ctx.Value(connectionKey{}).(*connection)
-	c := &call{sent: caller.sent, ownCredential: caller.ownCredential, access: caller.access}
+	c := &call{login: caller.as, sent: caller.sent, ownCredential: caller.ownCredential, access: caller.access}
 	if caller.sent != "" {
 		c.session = s.resume(caller.token, md)
 		l.mu.Lock()
@@ -265,7 +270,7 @@ func admit(ctx context.Context) error { return ctx.Value(callKey{}).(*call).requ
 
 // handle runs the handler of the call c, with a context that carries c. It registers the call as an open request, so that a drain waits for it.
 func (s *server) handle(parent context.Context, c *call, handler func(context.Context) error) error {
-	ctx, cancel := context.WithCancelCause(context.WithValue(parent, callKey{}, c))
+	ctx, cancel := context.WithCancelCause(context.WithValue(c.login.Context(parent), callKey{}, c))
 	defer cancel(nil)
 	c.request, c.gone = s.coord.Requests.Open(cancel), parent.Done()
 	defer c.request.End()

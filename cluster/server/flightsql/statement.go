@@ -127,7 +127,7 @@ func storedRows(encoded []byte, raw bool) (*arrow.Schema, <-chan flight.StreamCh
 // on this server, or a temporary session restored from the token. The caller calls done when the rows have been read.
 func (s *server) sessionOf(ctx context.Context, text string) (ss *session, done func()) {
 	ss, done = s.session(ctx), func() {}
-	t, ok, _ := readToken(s.users, text)
+	t, ok := readToken(s.users, text)
 	if !ok || t.id == ss.id || s.users != nil && t.user != ss.current().user { // whoever redeems a ticket gets what they may see
 		return ss, done
 	}

@@ -28,6 +28,7 @@ type token struct {
 	users          *auth.Users // they sign it; nil without authentication
 	Changes        int         `json:"n,omitempty"` // how often the state has changed
 	Login          int64       `json:"l,omitempty"` // when the user authenticated, in seconds of Unix time
+	Bind           string      `json:"b,omitempty"` // see auth.Login
 	sessions.State             // as of then
 }
 
@@ -37,6 +38,8 @@ func (t token) key() string { return t.user + ":" + t.id }
 const (
 	cookie = "winnow-session"
 	bearer = "Bearer"
+	// colonInName stands for a colon in the user name of a token, where colons separate the parts.
+	colonInName = "\x00"
 	// anonymous is the name of users who do not send one.
 	anonymous = "anonymous"
 	// maxState is the size limit in bytes of the state in a token, because some clients accept only 8 KiB of headers. A longer state is stored only
@@ -48,35 +51,45 @@ const (
 func (t token) text() string {
 	b, err := json.Marshal(t)
 	if err != nil || len(b) > maxState {
-		b, _ = json.Marshal(token{Login: t.Login, State: sessions.State{Database: t.Database, Zone: t.Zone, InTransaction: t.InTransaction}}) // strings can always be written
+		b, _ = json.Marshal(token{Login: t.Login, Bind: t.Bind, State: sessions.State{Database: t.Database, Zone: t.Zone, InTransaction: t.InTransaction}}) // strings can always be written
 	}
-	text := base64.RawURLEncoding.EncodeToString([]byte(t.user + ":" + t.id + ":" + string(b)))
+	user := strings.ReplaceAll(t.user, ":", colonInName)
+	text := base64.RawURLEncoding.EncodeToString([]byte(user + ":" + t.id + ":" + string(b)))
 	if t.users != nil {
 		text += "." + t.users.Sign(t.user, text)
 	}
 	return text
 }
 
-// readToken decodes a token that was encoded by token.text. The result ok is false for a malformed token. The result verified reports whether the token
-// alone authenticates the user. That is the case if it has a valid, unexpired signature, or if authentication is off.
-func readToken(users *auth.Users, text string) (t token, ok, verified bool) {
-	text, proof, _ := strings.Cut(text, ".")
+// readToken decodes a token that was encoded by token.text. The result ok is false for a malformed token. It does not check the signature.
+func readToken(users *auth.Users, text string) (t token, ok bool) {
+	text, _, _ = strings.Cut(text, ".")
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil || !utf8.Valid(b) {
-		return t, false, false
+		return t, false
 	}
 	user, rest, _ := strings.Cut(string(b), ":")
 	id, state, ok := strings.Cut(rest, ":")
 	if !ok || user == "" || len(id) != len(handle()) || json.Unmarshal([]byte(state), &t) != nil {
-		return token{}, false, false
+		return token{}, false
 	}
-	t.user, t.id, t.users = user, id, users
-	return t, true, users == nil || users.Signed(user, text, proof, time.Unix(t.Login, 0))
+	t.user, t.id, t.users = strings.ReplaceAll(user, colonInName, ":"), id, users
+	return t, true
+}
+
+// verify reports whether text, from which t was read, alone authenticates the user.
+func (t token) verify(text string) (auth.Login, bool) {
+	if t.users == nil {
+		return auth.Login{User: t.user}, true
+	}
+	text, proof, _ := strings.Cut(text, ".")
+	return t.users.Session(t.user, text, proof, t.Bind, time.Unix(t.Login, 0))
 }
 
 // callerInfo identifies the client of a call, as determined from the request headers.
 type callerInfo struct {
 	token
+	as            auth.Login
 	sent          string // the newest token of ours, "" if there is none
 	ownCredential bool   // the client sends its own credential with each call, which our token must not replace
 	access        string // that credential, if it is a token
@@ -93,22 +106,29 @@ func (s *server) identify(ctx context.Context, md metadata.MD) (callerInfo, erro
 	}
 	named := false
 	adoptToken := func(text string) bool {
-		t, ok, verified := readToken(s.users, text)
-		if !ok || !verified && !named || named && t.user != w.user {
+		t, ok := readToken(s.users, text)
+		if !ok || named && t.user != w.user {
+			return false
+		}
+		as, verified := t.verify(text)
+		if !verified && !named {
 			return false
 		}
 		if !verified { // it only says what the client has set
-			t.Login = w.Login
+			t.Login, t.Bind = w.Login, w.Bind
 		}
 		if w.sent == "" || t.Changes > w.Changes {
 			w.token, w.sent = t, text
+			if !named {
+				w.as = as
+			}
 		}
 		return true
 	}
 	authenticated := func(as auth.Login, token string) {
-		w.user, named = as.User, true
+		w.user, w.as, named = as.User, as, true
 		if as.Password {
-			w.Login = time.Now().Unix()
+			w.Login, w.Bind = time.Now().Unix(), as.Bind
 		} else {
 			w.ownCredential, w.access = true, token
 		}
@@ -129,7 +149,8 @@ func (s *server) identify(ctx context.Context, md metadata.MD) (callerInfo, erro
 				if err != nil {
 					return w, loginStatus(err, auth.ErrRefused.Msg)
 				}
-				authenticated(as, password)
+				_, token := auth.SplitToken(w.user, password)
+				authenticated(as, token)
 			}
 		case strings.EqualFold(scheme, bearer):
 			if adoptToken(value) {

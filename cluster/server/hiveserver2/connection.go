@@ -64,7 +64,7 @@ func (s *Server) serveConn(c net.Conn) (taken bool) {
 		}
 		return false
 	case first[0] == firstSASL:
-		if who.user, err = s.negotiate(in, c); err != nil {
+		if who.login, err = s.negotiate(in, c); err != nil {
 			return false
 		}
 	case first[0] == firstThrift:

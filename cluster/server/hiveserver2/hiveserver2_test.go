@@ -22,6 +22,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/winnowdb/winnow/catalog/store"
+	"github.com/winnowdb/winnow/cluster/access"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/execution"
@@ -32,6 +33,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/planner/privileges"
 	pb "github.com/winnowdb/winnow/proto/hiveserver2pb"
 	"github.com/winnowdb/winnow/proto/thriftsasl"
 )
@@ -53,8 +55,13 @@ func serve(t *testing.T, users *auth.Users, certificates ...tls.Certificate) *wo
 	}
 	files := local.New(m)
 	set := &connectors.Set{Stores: map[string]connectors.Store{"": files, "file": files}}
+	var rules access.Rules
+	if users != nil {
+		policy := &privileges.Policy{Admins: users.Admins()}
+		rules.Rights = func() *privileges.Policy { return policy }
+	}
 	w := &world{coord: coord.New(coord.Config{
-		Source: source, Warehouse: warehouse, Version: "test",
+		Source: source, Warehouse: warehouse, Version: "test", Rules: rules,
 		Cluster: execution.Cluster{
 			Set: set, Machine: m, MemoryBytes: 64 << 20,
 			Runner:  dispatch.InProcess{Base: op.Env{Mem: memory.DefaultAllocator, Machine: m, Set: set, BatchRows: 1 << 10}},
@@ -379,6 +386,37 @@ func overHTTP(address, user, password string) caller {
 	}
 }
 
+// TestChangedPassword: a connection sends its password once, but gets nothing more after that has changed.
+func TestChangedPassword(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "users")
+	if _, err := auth.Add(file, "bob", "old"); err != nil {
+		t.Fatal(err)
+	}
+	users, err := auth.Open(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	to, _, err := sasl(t, serve(t, users).address, "bob", "old")
+	if err != nil {
+		t.Fatal(err)
+	}
+	session, _ := openSession(t, to, nil)
+	begun := execute(t, to, session, "select 'a'", false)
+	if _, err := auth.Add(file, "bob", "new"); err != nil {
+		t.Fatal(err)
+	}
+	_, opened := openSession(t, to, nil)
+	for what, status := range map[string]*pb.TStatus{
+		"stored rows": fetch(t, to, begun.OperationHandle, 10).Status,
+		"a statement": execute(t, to, session, "select 1", false).Status,
+		"a session":   opened.Status,
+	} {
+		if !strings.Contains(status.GetErrorMessage(), "your login has ended") {
+			t.Errorf("%s: %v", what, status)
+		}
+	}
+}
+
 // TestUsers: who may log in gets a session of their own, by which nobody else does anything.
 func TestUsers(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "users")
@@ -560,7 +598,7 @@ func FuzzMessage(f *testing.F) {
 			return
 		}
 		s := &Server{sessions: map[string]*session{}, cfg: Config{Now: time.Now}}
-		(&client{server: s, user: "me"}).handleMessage(context.Background(), b) // any response is acceptable, a panic is not
+		(&client{server: s, login: auth.Login{User: "me"}}).handleMessage(context.Background(), b) // any response is acceptable, a panic is not
 	})
 }
 

@@ -55,8 +55,9 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	control.SetReadDeadline(time.Time{})
-	user, _, _ := r.BasicAuth() // it has been checked
-	response, err := (&client{server: s, user: cmp.Or(user, anonymous)}).handleMessage(r.Context(), message)
+	login := auth.LoginOf(r)
+	login.User = cmp.Or(login.User, anonymous)
+	response, err := (&client{server: s, login: login}).handleMessage(r.Context(), message)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return

@@ -72,7 +72,7 @@ type operation struct {
 func (s *Server) begin(ss *session, kind hiveserver2pb.TOperationType, sql string, hasRows bool, run func(*operation) error) (*operation, error) {
 	now := s.cfg.Now()
 	o := &operation{id: handle(), kind: kind, sql: sql, session: ss, hasRows: hasRows, started: now, lastRequest: now, ready: make(chan struct{})}
-	o.ctx, o.cancel = context.WithCancelCause(context.Background())
+	o.ctx, o.cancel = context.WithCancelCause(ss.lastLogin().Context(context.Background()))
 	o.request = s.cfg.Coordinator.Requests.Open(o.cancel)
 	if err := o.request.Admit(); err != nil {
 		o.request.End()

@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/proto/thriftsasl"
 )
 
@@ -14,37 +15,36 @@ import (
 const anonymous = "anonymous"
 
 // negotiate authenticates a client by the SASL mechanism PLAIN, and returns its user. A client that is refused gets the reason.
-func (s *Server) negotiate(in *bufio.Reader, out io.Writer) (user string, err error) {
+func (s *Server) negotiate(in *bufio.Reader, out io.Writer) (as auth.Login, err error) {
 	refused := func(step thriftsasl.Step, why string) error {
 		thriftsasl.Write(out, step, why) // the connection ends anyway
 		return errors.New(why)
 	}
 	step, mechanism, err := thriftsasl.Read(in)
 	if err != nil {
-		return "", err
+		return as, err
 	}
 	if step != thriftsasl.Start || string(mechanism) != "PLAIN" {
-		return "", refused(thriftsasl.Bad, "only the SASL mechanism PLAIN (user and password) is supported, not Kerberos")
+		return as, refused(thriftsasl.Bad, "only the SASL mechanism PLAIN (user and password) is supported, not Kerberos")
 	}
 	step, text, err := thriftsasl.Read(in)
 	if err != nil {
-		return "", err
+		return as, err
 	}
 	parts := strings.Split(string(text), "\x00") // another name to act for, the user, the password
 	if step != thriftsasl.OK && step != thriftsasl.Complete || len(parts) != 3 {
-		return "", refused(thriftsasl.Bad, "a user name and a password are required")
+		return as, refused(thriftsasl.Bad, "a user name and a password are required")
 	}
-	if user, err = s.check(parts[1], parts[2]); err != nil {
-		return "", refused(thriftsasl.Error, err.Error())
+	if as, err = s.check(parts[1], parts[2]); err != nil {
+		return as, refused(thriftsasl.Error, err.Error())
 	}
-	return user, thriftsasl.Write(out, thriftsasl.Complete, "")
+	return as, thriftsasl.Write(out, thriftsasl.Complete, "")
 }
 
-// check authenticates a name and password and returns the user name. If authentication is off, every name is accepted.
-func (s *Server) check(name, password string) (string, error) {
+// check authenticates a name and password. If authentication is off, every name is accepted.
+func (s *Server) check(name, password string) (auth.Login, error) {
 	if s.cfg.Users == nil {
-		return cmp.Or(name, anonymous), nil
+		return auth.Login{User: cmp.Or(name, anonymous)}, nil
 	}
-	as, err := s.cfg.Users.Check(name, password)
-	return as.User, err
+	return s.cfg.Users.Check(name, password)
 }

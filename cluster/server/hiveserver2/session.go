@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -17,7 +18,7 @@ import (
 // client is the source of a call: a connection, or a request over HTTP.
 type client struct {
 	server   *Server
-	user     string            // "" on a connection without SASL: OpenSession names the user
+	login    auth.Login        // empty on a connection without SASL: OpenSession names the user
 	sessions map[*session]bool // that end with the connection; nil over HTTP
 }
 
@@ -29,7 +30,8 @@ type session struct {
 	viaHTTP bool // the server cannot see when its client has gone
 
 	mu         sync.Mutex
-	used       time.Time // last
+	used       time.Time  // last
+	login      auth.Login // with which it was last used
 	version    hiveserver2pb.TProtocolVersion
 	operations map[string]*operation // by their handles
 }
@@ -69,16 +71,19 @@ func (c *client) open(ctx context.Context, req *hiveserver2pb.TOpenSessionReq, v
 	if err := request.Admit(); err != nil {
 		return nil, nil, err
 	}
-	user, err := c.user, error(nil)
-	if user == "" { // there was no SASL
-		if user, err = c.server.check(req.GetUsername(), req.GetPassword()); err != nil {
+	login, err := c.login, error(nil)
+	if login.User == "" { // there was no SASL
+		if login, err = c.server.check(req.GetUsername(), req.GetPassword()); err != nil {
 			return nil, nil, err
 		}
 	}
-	id := handle()
+	if err := login.Recheck(); err != nil {
+		return nil, nil, err
+	}
+	id, user := handle(), login.User
 	ss := &session{
 		id: keyOf(id), user: user, conn: c.server.cfg.Coordinator.Connect(user), viaHTTP: c.sessions == nil, used: c.server.cfg.Now(), version: version,
-		operations: map[string]*operation{},
+		operations: map[string]*operation{}, login: login,
 	}
 	ss.conn.SetClient("HiveServer2")
 	if err := ss.configure(ctx, req.Configuration); err != nil {
@@ -134,13 +139,41 @@ func (ss *session) configure(ctx context.Context, given map[string]string) error
 	return nil
 }
 
-// session returns the session for the handle h, which must belong to the calling user. It may come from another connection, because Hue shares one
-// session among several connections.
+// session is like find, but also checks the credentials again, which a connection sends only once.
 func (c *client) session(h *hiveserver2pb.TSessionHandle) (*session, error) {
+	ss, err := c.find(h)
+	if err != nil {
+		return nil, err
+	}
+	login := c.login
+	if login.User == "" {
+		login = ss.lastLogin()
+	}
+	if err := login.Recheck(); err != nil {
+		return nil, err
+	}
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	ss.login = login
+	return ss, nil
+}
+
+func (ss *session) lastLogin() auth.Login {
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	return ss.login
+}
+
+// mayUse reports whether ss belongs to the calling user. Without SASL, the secret in a handle is the only proof.
+func (c *client) mayUse(ss *session) bool { return c.login.User == "" || c.login.User == ss.user }
+
+// find returns the session for the handle h, which must belong to the calling user. It may come from another connection, because Hue shares one
+// session among several connections.
+func (c *client) find(h *hiveserver2pb.TSessionHandle) (*session, error) {
 	c.server.mu.Lock()
 	ss := c.server.sessions[keyOf(h.GetSessionId())]
 	c.server.mu.Unlock()
-	if ss == nil || c.user != "" && ss.user != c.user {
+	if ss == nil || !c.mayUse(ss) {
 		return nil, errNoSession
 	}
 	ss.mu.Lock()
@@ -155,7 +188,7 @@ var (
 )
 
 func (c *client) closeSession(_ context.Context, req *hiveserver2pb.TSessionReq) *hiveserver2pb.TStatusResp {
-	ss, err := c.session(req.SessionHandle)
+	ss, err := c.find(req.SessionHandle)
 	if err != nil {
 		return &hiveserver2pb.TStatusResp{Status: errorStatus(err, "")}
 	}

@@ -50,7 +50,7 @@ func (c *client) operation(h *hiveserver2pb.TOperationHandle) (o *operation, don
 	c.server.mu.Lock()
 	defer c.server.mu.Unlock()
 	for _, ss := range c.server.sessions {
-		if c.user != "" && ss.user != c.user {
+		if !c.mayUse(ss) {
 			continue
 		}
 		ss.mu.Lock()
@@ -164,6 +164,12 @@ func (c *client) fetchResults(ctx context.Context, req *hiveserver2pb.TFetchResu
 		return &hiveserver2pb.TFetchResultsResp{Status: success(), HasMoreRows: new(bool), Results: logRows(o.fetchLog())}
 	}
 	o.wait(ctx)
+	if o.result != nil {
+		if err := o.result.Permit.Check(ctx); err != nil {
+			o.close(err)
+			return &hiveserver2pb.TFetchResultsResp{Status: errorStatus(err, o.sql)}
+		}
+	}
 	rows, more, err := o.fetch(ctx, max(req.MaxRows, 1), req.Orientation == hiveserver2pb.TFetchOrientation_FETCH_FIRST)
 	if err != nil {
 		return &hiveserver2pb.TFetchResultsResp{Status: errorStatus(err, o.sql)}

@@ -25,6 +25,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cluster/server/metadata"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/tracker"
@@ -51,7 +52,7 @@ func Query(c *coord.Coordinator) http.Handler {
 			http.Error(w, err.Error(), http.StatusRequestEntityTooLarge)
 			return
 		}
-		user, _, _ := r.BasicAuth()
+		user := auth.LoginOf(r).User
 		ctx, cancel := context.WithCancelCause(tracker.WithTrace(r.Context(), r.Header.Get("traceparent")))
 		defer cancel(nil)
 		open := c.Requests.Open(cancel)

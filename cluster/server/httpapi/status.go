@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/proto/progress"
 )
 
@@ -32,7 +33,7 @@ type runningQuery struct {
 // Queries returns the handler of GET /v1/queries. With authentication, users see their own statements, and an administrator sees all.
 func Queries(c *coord.Coordinator, authenticated bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		user, _, _ := r.BasicAuth()
+		user := auth.LoginOf(r).User
 		all := !authenticated
 		if !all {
 			conn := c.Connect(user)

@@ -21,8 +21,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/cluster/access"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/requests"
+	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -127,6 +129,8 @@ type query struct {
 	dropped     atomic.Bool          // end has been called, so pages may be missing
 	committed   atomic.Pointer[page] // the only page of a statement without rows that has taken effect, which no cancel undoes
 
+	permit atomic.Pointer[access.Permit] // of the rows in pages and lastResponse
+
 	mu           sync.Mutex // one request at a time
 	pages        chan page
 	columns      []column
@@ -216,7 +220,8 @@ func (s *Server) post(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	q := &query{id: s.coord.Tracker.NewID(), started: s.now(), lastRequest: s.now(), session: ses, pages: make(chan page, 2)}
-	q.ctx, q.cancel = context.WithCancelCause(tracker.WithTrace(context.Background(), r.Header.Get("traceparent")))
+	ctx := auth.LoginOf(r).Context(context.Background())
+	q.ctx, q.cancel = context.WithCancelCause(tracker.WithTrace(ctx, r.Header.Get("traceparent")))
 	q.request = s.coord.Requests.Open(q.cancel)
 	if err := q.request.Admit(); err != nil { // clients repeat a request after 503, and a load balancer chooses a node for each new connection
 		q.request.End()
@@ -245,7 +250,7 @@ func (s *Server) find(r *http.Request) *query {
 	if q == nil {
 		return nil
 	}
-	if user, _, _ := r.BasicAuth(); s.Authenticated && user != q.session.user {
+	if s.Authenticated && auth.LoginOf(r).User != q.session.user {
 		return nil
 	}
 	q.lastRequest = s.now()
@@ -261,6 +266,10 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request) {
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	if err := q.permit.Load().Check(r.Context()); err != nil {
+		q.end(err)
+		q.lastResponse.Store(nil)
+	}
 	switch last := q.lastResponse.Load(); {
 	case number == q.sent && last != nil: // the client has lost the response
 		last.send(w)
@@ -334,6 +343,7 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 		return
 	}
 	defer res.Close() // its error has come out of Next
+	q.permit.Store(res.Permit)
 	style := style{parametric: q.session.parametric, zone: conn.Session.Zone()}
 	p := page{headers: q.session.headers(change{statement: a.statement, base: base, before: before, after: conn.Session.State(), prepared: conn.Session.PreparedTexts()})}
 	if len(res.Schema.Fields()) == 0 {

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/systables"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -59,10 +60,7 @@ func sessionOf(r *http.Request) (s session, ok bool, err error) {
 		}
 	}
 	get := func(name string) string { return r.Header.Get(s.family + name) }
-	s.user = get("User")
-	if user, _, basic := r.BasicAuth(); basic && s.user == "" {
-		s.user = user
-	}
+	s.user = cmp.Or(get("User"), auth.LoginOf(r).User)
 	s.source, s.catalog, s.schema = get("Source"), strings.ToLower(get("Catalog")), strings.ToLower(get("Schema"))
 	s.parametric = strings.Contains(get("Client-Capabilities"), "PARAMETRIC_DATETIME")
 	s.inTransaction = !strings.EqualFold(cmp.Or(get("Transaction-Id"), noTransaction), noTransaction)

@@ -10,12 +10,15 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/cluster/access"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/history"
+	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -49,6 +52,8 @@ type run struct {
 	cancel  context.CancelCauseFunc
 	done    chan struct{} // closed when it has ended
 	last    *time.Timer   // drops it when it is no longer requested
+
+	permit atomic.Pointer[access.Permit] // of its rows
 
 	mu       sync.Mutex
 	used     time.Time
@@ -112,7 +117,7 @@ func (s *Server) startRun(w http.ResponseWriter, r *http.Request) {
 	if !read(w, r, &in) {
 		return
 	}
-	ctx, cancel := context.WithCancelCause(context.Background())
+	ctx, cancel := context.WithCancelCause(auth.LoginOf(r).Context(context.Background()))
 	now := s.cfg.Machine.Now()
 	user := s.user(r)
 	u := &run{id: rand.Text(), user: user, sql: in.SQL, session: s.session(user, in.Session, in.State), cancel: cancel, done: make(chan struct{}), begun: now, used: now}
@@ -178,6 +183,7 @@ func (u *run) execute(ctx context.Context, s *Server) {
 		u.fail(ctx, err)
 		return
 	}
+	u.permit.Store(res.Permit)
 	rows, err := newResult(s.cfg.Machine, res.Schema, conn.Session.Zone())
 	if err != nil {
 		u.fail(ctx, errors.Join(err, res.Close()))
@@ -260,6 +266,10 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, id string) *run {
 	s.mu.Unlock()
 	if u == nil || u.user != s.user(r) {
 		writeError(w, diag.Errorf(diag.NotFound, "this result is no longer stored on the server").WithHint("run the statement again"))
+		return nil
+	}
+	if err := u.permit.Load().Check(r.Context()); err != nil {
+		writeError(w, err)
 		return nil
 	}
 	u.last.Reset(idleTimeout)

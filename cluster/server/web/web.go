@@ -26,6 +26,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/scans"
+	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -272,8 +273,7 @@ const idleTimeout = time.Hour
 // user returns the name of the user who has sent r.
 func (s *Server) user(r *http.Request) string {
 	if s.cfg.Authenticated {
-		name, _, _ := r.BasicAuth()
-		return name
+		return auth.LoginOf(r).User
 	}
 	return s.cfg.User
 }

@@ -1,0 +1,56 @@
+package auth
+
+import (
+	"context"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/access"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Login is the result of a successful authentication.
+type Login struct {
+	User string // in lower case
+	// Password is true if the user gave a password, and so may get a lasting session. A token or certificate has its own expiry.
+	Password bool
+	// Bind identifies the password of an LDAP user in this process, without revealing it; see Users.Session.
+	Bind string
+
+	recheck func() error // nil without authentication
+}
+
+// Recheck returns an error if the credentials would no longer be accepted. It wraps access.ErrExpired if their age is
+// the only known reason.
+func (l Login) Recheck() error {
+	if l.recheck == nil {
+		return nil
+	}
+	return l.recheck()
+}
+
+// Context returns a context whose statements end when the credentials are revoked.
+func (l Login) Context(ctx context.Context) context.Context { return access.WithLogin(ctx, l.recheck) }
+
+func revoked(why string) error { return diag.Errorf(diag.Auth, "your login has ended: %s", why) }
+
+func passwordRevoked() error { return revoked("the user was removed, or the password has changed") }
+
+func expired(why string) error { return diag.Errorf(diag.Auth, "%s: %w", why, access.ErrExpired) }
+
+// expiry returns an error if the credential, which the message calls what, has reached its end.
+func expiry(what string, end time.Time) error {
+	if time.Now().Before(end) {
+		return nil
+	}
+	return expired(what + " has expired")
+}
+
+// fileLogin returns the login of a user whose password has this hash in the users file.
+func (u *Users) fileLogin(name, hash string) Login {
+	return Login{User: name, Password: true, recheck: func() error {
+		if u.hashOf(name) != hash {
+			return passwordRevoked()
+		}
+		return nil
+	}}
+}
