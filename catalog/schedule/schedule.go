@@ -27,6 +27,9 @@ type Schedule struct {
 // either one is selected, as in crontab.
 const fields = cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.DowNth | cron.DowLast | cron.DomL | cron.DomW | cron.DowOrDom
 
+// searchYears is how far ahead the next run is searched. The calendar repeats after that time.
+const searchYears = 400
+
 // Parse parses a cron expression. Five fields mean crontab syntax. Six or seven mean Quartz syntax, which begins with the seconds.
 func Parse(expr string, zone *time.Location) (*Schedule, error) {
 	words := strings.Fields(expr)
@@ -61,6 +64,7 @@ func Parse(expr string, zone *time.Location) (*Schedule, error) {
 	const everyHour = 1<<24 - 1
 	s := &Schedule{spec: spec, zone: zone, elapsed: spec.Hour&everyHour == everyHour}
 	spec.Location = time.UTC // it is only given wall-clock times
+	spec.MaxSearchYears = searchYears
 	if spec.Next(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)).IsZero() && len(spec.Year) == 0 {
 		return nil, diag.Errorf(diag.BadValue, "the schedule %q would never run: no month has such a day", expr)
 	}
@@ -108,7 +112,7 @@ type Time struct {
 	Clock time.Time
 }
 
-// Next returns the first scheduled time after t, or the zero Time if there is none within five years.
+// Next returns the first scheduled time after t, or the zero Time if there is none.
 func (s *Schedule) Next(t time.Time) Time {
 	if s.elapsed {
 		return s.nextElapsed(t)
@@ -124,15 +128,23 @@ func (s *Schedule) Next(t time.Time) Time {
 // nextElapsed implements Next for schedules that follow elapsed time rather than the wall clock. It divides time into periods with a constant UTC
 // offset, and searches them one by one.
 func (s *Schedule) nextElapsed(t time.Time) Time {
-	for range 12 { // for five years, with two changes of the offset per year
+	for range 12 { // a time that the clock skips year after year never comes
 		_, offset := t.In(s.zone).Zone()
 		_, change := t.In(s.zone).ZoneBounds()
 		clock := s.spec.Next(s.Clock(t))
 		if clock.IsZero() {
 			return Time{}
 		}
-		if at := clock.Add(-time.Duration(offset) * time.Second); change.IsZero() || at.Before(change) {
+		at := clock.Add(-time.Duration(offset) * time.Second)
+		if change.IsZero() || at.Before(change) {
 			return Time{At: at, Clock: clock}
+		}
+		// A change can repeat the clock times of its own day, but those far from any run do not matter.
+		near := at.AddDate(0, 0, -2)
+		repeats := !s.spec.Next(s.Clock(change).Add(-time.Second)).Equal(clock)
+		if near.After(change) && near.After(t) && !repeats {
+			t = near
+			continue
 		}
 		if clock := s.Clock(change); s.spec.Next(clock.Add(-time.Second)).Equal(clock) {
 			return Time{At: change.UTC(), Clock: clock}

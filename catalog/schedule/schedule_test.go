@@ -181,3 +181,25 @@ func TestEvery(t *testing.T) {
 		}
 	}
 }
+
+func TestDistantRuns(t *testing.T) {
+	berlin, err := time.LoadLocation("Europe/Berlin")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for expr, want := range map[string]string{
+		"0 0 12 1 1 ? 2099":     "2099-01-01 11:00:00",
+		"0 0 * 1 1 ? 2099":      "2098-12-31 23:00:00",
+		"0 0 * 1 7 ? 2020,2099": "2099-06-30 22:00:00",
+		"0 30 * 31 12 ? 2096":   "2096-12-30 23:30:00",
+		"0 0 12 ? 2 MON#5":      "2044-02-29 11:00:00",
+	} {
+		s, err := Parse(expr, berlin)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := s.Next(time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)).At.Format(time.DateTime); got != want {
+			t.Errorf("%s: %s, want %s", expr, got, want)
+		}
+	}
+}
