@@ -3,6 +3,7 @@
 usage: packages.py WINNOW     (WINNOW gives the expected result; needs dpkg-deb, rpm2cpio, cpio and man)
 """
 
+import gzip
 import hashlib
 import json
 import os
@@ -42,6 +43,16 @@ def unpack_image(layout: Path, into: Path) -> dict[str, object]:
         with tarfile.open(compressed) as tar:
             tar.extractall(into, filter="tar")
     return config
+
+
+def loads_in_docker(archive: Path) -> bool:
+    """Reads an image as Docker's classic store does: manifest.json has a valid tag, and the layers that the configuration expects."""
+    with tarfile.open(archive) as tar:
+        files = {os.path.normpath(member.name): data.read() for member in tar if (data := tar.extractfile(member))}
+    (image,) = json.loads(files["manifest.json"])
+    layers = ["sha256:" + hashlib.sha256(gzip.decompress(files[name])).hexdigest() for name in image["Layers"]]
+    tagged = re.fullmatch(r"winnow:\w[\w.-]*", image["RepoTags"][0])
+    return bool(tagged and layers == json.loads(files[image["Config"]])["rootfs"]["diff_ids"])
 
 
 def install_as_documented(built: Path, home: Path) -> Path:
@@ -89,6 +100,7 @@ def main() -> int:
         subprocess.run(f"rpm2cpio {next(built.glob('*.rpm'))} | cpio -idm --quiet", shell=True, check=True, cwd=roots["rpm"])
         config = unpack_image(next(path for path in built.glob("*.oci") if path.is_dir()), roots["image"])
         check("the image runs winnow as nobody", config["config"].get("User") == "65534:65534", str(config))  # type: ignore[attr-defined]
+        check("the image has Docker's manifest", loads_in_docker(next(built.glob("*.oci.tar"))), "its tag or layers are wrong")
         for kind, root in roots.items():
             program = next(path for path in root.rglob("winnow") if path.is_file() and os.access(path, os.X_OK))
             start = ["unshare", "--map-root-user", f"--root={root}"] if kind == "image" else []

@@ -17,18 +17,18 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
           fetch-depth: 0 # rolling_upgrade builds an earlier commit
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with:
           go-version: '1.26'
           check-latest: true
-      - uses: actions/setup-python@v5
+      - uses: actions/setup-python@v6
         with:
           python-version: '3.11'
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 20
 
@@ -36,11 +36,13 @@ jobs:
         if: github.event_name == 'pull_request'
         run: .ci/run --quick
 
-      - uses: actions/setup-java@v4
+      - uses: actions/setup-java@v5
         if: github.event_name == 'push'
         with:
           distribution: temurin
           java-version: 17
+      - uses: mamba-org/setup-micromamba@v3
+        if: github.event_name == 'push'
       - name: Let the tests create user namespaces and run slapd in a temporary folder
         if: github.event_name == 'push'
         run: |
@@ -61,10 +63,10 @@ jobs:
     env:
       CGO_ENABLED: 0
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with:
           go-version: '1.26'
           check-latest: true
