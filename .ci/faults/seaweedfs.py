@@ -4,7 +4,19 @@ import atexit
 import os
 import subprocess
 
-from harness import DIR, ENV, SERVERS, Node, Tally, ask, begin, end, install, must, shell
+from harness import (
+    DIR,
+    ENV,
+    SERVERS,
+    Node,
+    Tally,
+    ask,
+    begin,
+    end,
+    install,
+    must,
+    shell,
+)
 
 os.environ["WINNOW_REAL_NAME"] = "ci"
 install("seaweedfs.sh", "stop")  # one that a killed run has left
@@ -30,8 +42,9 @@ def write_table(where: str, name: str, stored: str) -> None:
     expect(where, counts, "a b+c,270", "api,270", "api-gateway,270")
     expect(where, f"insert overwrite table {name} partition (app='api', day=0) values (7); {counts}", "a b+c,270", "api,181", "api-gateway,270")
     expect(where, f"alter table {name} drop partition (app='api'); {counts}", "a b+c,270", "api-gateway,270")
-    expect(where, f"alter table {name} partition (app='api-gateway', day=1) concatenate; {counts}", "a b+c,270", "api-gateway,270")
+    expect(where, f"insert overwrite table {name} select * from {name}; {counts}", "a b+c,270", "api-gateway,270")
     expect(where, f"truncate table {name}; {counts}")
+    expect(where, rf"insert into {name} values (1, 'c:\\dir', 1); {counts}", r"c:\dir,1")
     expect(where, f"drop table {name} purge")
 
 

@@ -35,6 +35,7 @@ export AWS_ACCESS_KEY_ID=winnow
 export AWS_SECRET_ACCESS_KEY=winnowsecret
 export AWS_REGION=us-east-1
 export AWS_ENDPOINT_URL=http://127.0.0.1:$P
+export WINNOW_BACKSLASH_IS_SLASH=1
 export WINNOW_S3_ENDPOINT=http://127.0.0.1:$P
 X
 cat "$D/env"

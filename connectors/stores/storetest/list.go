@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/winnowdb/winnow/connectors"
@@ -92,6 +94,9 @@ func oddNames(f *fixture) {
 	}
 	got := f.names(f.list(""))
 	for _, n := range written {
+		if os.Getenv("WINNOW_BACKSLASH_IS_SLASH") != "" { // SeaweedFS changes such keys
+			n = strings.ReplaceAll(n, `\`, "/")
+		}
 		if !slices.Contains(got, n) {
 			f.Errorf("the listing lacks %q", n)
 		}

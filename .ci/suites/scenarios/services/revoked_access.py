@@ -12,7 +12,8 @@ from harness import BINARY, DIR, ENV, Node, Tally, begin, end, give_up, must, wa
 
 PASSWORD = ENV["WINNOW_PASSWORD"] = "only for this test"
 LOGINS, READERS = ["removed", "changed", "token"], ["revoked", "member", "masked", "viewer"]
-ENDLESS = "select a, b, s from {} lateral view explode(sequence(1, 50000)) x as a lateral view explode(sequence(a, a + 5000)) y as b"
+# More than the buffers hold, so it runs for as long as its client does not read.
+LONG = "select s, rpad(cast(n as string), 200, 'x') from (select s from {} limit 1) t lateral view explode(sequence(1, 300000)) x as n"
 t, rules = Tally(), Path(DIR, "rules.json")
 
 
@@ -41,7 +42,7 @@ def in_browser(name: str, sql: str) -> str:
 
 
 def follow(name: str) -> subprocess.Popen[str]:
-    command = [BINARY, "tail", "-f", "logs", "--server", node.at["flight"], "-u", name]
+    command = [BINARY, "tail", "-f", "logs", "--server", node.at["flight"], "--user", name]
     process: subprocess.Popen[str] = begin(command, env={**ENV, "WINNOW_PASSWORD": secrets.get(name, PASSWORD)})
     if not process.stdout or "first" not in process.stdout.readline():
         give_up(end(process).error)
@@ -62,15 +63,15 @@ admin(
     f"create external table logs (s string) location '{DIR}/logs'; create view v as select s from logs; grant select on v to viewer;"
     "create role team; grant role team to member; grant select on logs to role team, stays, expires, removed, changed, token, revoked, masked"
 )
-secrets["expires"] = user("token", "expires", "--expires-in", "10s")
+secrets["expires"] = user("token", "expires", "--expires-in", "15s")
 streams, tails, stored, pages = [], {}, {}, {}
 for name in ["expires", "stays", *LOGINS, *READERS]:
     if name in ["expires", *LOGINS]:
         tails[name] = follow(name)
     table = "v" if name == "viewer" else "logs"
-    streams.append(http(name, "/v1/query", ENDLESS.format(table)))
+    streams.append(http(name, "/v1/query", LONG.format(table)))
     stored[name] = in_browser(name, f"select s from {table}")
-    pages[name] = json.load(http(name, "/v1/statement", ENDLESS.format(table)))["nextUri"]
+    pages[name] = json.load(http(name, "/v1/statement", LONG.format(table)))["nextUri"]
 in_browser("removed", "tail 1 follow select * from logs")
 t(wait_until(lambda: len(running()) >= 22), "the statements run", running())
 
@@ -87,7 +88,7 @@ for name in ["changed", "token", *READERS]:
         t(reason in text and "first" not in text, f"{client} gives {name} no stored rows", text)
 for name, process in tails.items():
     a = end(process)
-    t(a.code == 1 and ("expired" if name == "expires" else "login has ended") in a.error, f"the tail of {name} ends", a)
+    t(a.code == 3 and ("expired" if name == "expires" else "login has ended") in a.error, f"the tail of {name} ends", a)
 t(wait_until(lambda: running() == ["expires", "expires", "stays", "stays"]), "only the permitted statements go on", running())
 t(json.load(http("stays", stored["stays"]))["rows"] == 1, "other users keep their results")
 t.end("checks of revoked access hold")
