@@ -16,8 +16,8 @@ import (
 // A scheduler calls sessions.Session.BeginRun before the first statement of a run, and marks the run as done when its statements have succeeded. If the
 // scheduler is killed in between, the statements run again, and a statement whose rows were already written adds nothing.
 type Run struct {
-	// ID is the same for all attempts. Scheduled runs have a series name and a sequence number, such as "k7qz-58"; other IDs are kept in the target for
-	// two weeks.
+	// ID is the same for all attempts. The first run for a scheduled time has a SpanID. Repetitions have a series name and a
+	// sequence number, such as "k7qz-58". Other IDs are kept in the target for two weeks.
 	ID string
 	// Open lists the runs of the same series that can still be repeated, including this one. Append deletes the IDs of all others with lower numbers
 	// from the target. If it is empty, these runs are not known.

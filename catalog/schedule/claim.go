@@ -55,6 +55,7 @@ func Enter(s State, q *Query, now time.Time) error {
 			continue
 		}
 		e := &Execution{Query: q.ID, Name: q.Name, Planned: t.At, Clock: t.Clock, Previous: q.Previous, Status: Waiting}
+		e.Run = q.runID(t.At)
 		if i < wanted {
 			if i < len(due)-maxMissed {
 				continue
@@ -131,6 +132,11 @@ func Claim(s State, now time.Time, owner uint64, owners Owners, logins bool) (*Q
 		return nil, nil, nil
 	}
 	mine.Owner = owner
+	if mine.Key == "" {
+		if mine.Key, err = keyOf(s, of, mine); err != nil {
+			return nil, nil, err
+		}
+	}
 	if mine.Status == Waiting {
 		mine.Status, mine.Started = Running, now
 		mine.Attempts++

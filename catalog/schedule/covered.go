@@ -197,7 +197,12 @@ func Backfill(s State, q *Query, times []Time, now time.Time, again bool) (added
 			}
 		}
 		for _, r := range runs {
-			if _, err := Again(s, q, r.time, r.previous.Clock); err != nil {
+			e, err := Again(s, q, r.time, r.previous.Clock)
+			if err == nil && again { // even if only the targets know of the first run
+				e.Key = e.Run
+				err = s.Put(e)
+			}
+			if err != nil {
 				return 0, err
 			}
 		}

@@ -28,6 +28,8 @@ type Query struct {
 	Entered   time.Time // executions exist for all runs up to this time
 	Previous  time.Time // Clock of the newest Execution that was not skipped
 	Sent      string    `json:",omitempty"` // digest of the rows that were sent last, for the property only.if.changed
+	// Unrecorded is the time between a backup and its restore, if the runs of that time left no Key in their targets.
+	Unrecorded Span `json:",omitzero"`
 }
 
 // Schedule returns the schedule of q.
@@ -60,8 +62,11 @@ func (s Status) Ended() bool { return s == Done || s == Failed || s == Skipped }
 
 // Execution is one run of a scheduled query.
 type Execution struct {
-	ID       uint64 // increases with each execution
-	Run      string // ID with the catalog's tag before it, which makes it unique among warehouses
+	ID  uint64 // increases with each execution
+	Run string // identifies it to users
+	// Key identifies its rows in the targets. It is derived from the times that the run covers, so a restored catalog
+	// cannot write them again. In a deliberate repetition it equals Run.
+	Key      string `json:",omitempty"`
 	Query    uint64
 	Name     string    // of the query
 	Planned  time.Time // UTC; with Query and Repeat it is the key

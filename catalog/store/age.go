@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -70,6 +71,9 @@ func (s *Store) Ready(ctx context.Context) error {
 	snap, err := s.Load(ctx)
 	if err != nil || snap.Files == nil {
 		return err
+	}
+	if m, _, err := s.Mirror(); err != nil || m.Refusal() != nil {
+		return cmp.Or(err, m.Refusal())
 	}
 	if met := s.metUnknown.Load(); snap.Files.Older || met != nil && *met == snap.Files.Tag {
 		return catalog.OlderError("the catalog is older than the files of its tables")

@@ -25,6 +25,7 @@ type change struct {
 	defined  bool               // a database or table has changed
 	old      *catalog.Discarded // the files that the transaction replaces
 	wrote    bool               // it commits a write
+	idle     bool               // it changes nothing that a copy of the catalog needs
 }
 
 // change starts a change in tx that will produce the next catalog version. The change always writes the newest file format.
@@ -109,7 +110,7 @@ func (c *change) finish() error {
 	if c.defined {
 		values[string(definitionsKey)] = numberKey(c.version)
 	}
-	return put(c.tx.Bucket(metaBucket), values)
+	return errors.Join(put(c.tx.Bucket(metaBucket), values), c.revise())
 }
 
 // Apply commits the changes together with the files of w.
@@ -118,11 +119,12 @@ func (s *Store) Apply(ctx context.Context, w *catalog.Write, changes ...catalog.
 		return err
 	}
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	if err := s.renew(); err != nil {
+	err := s.renew()
+	s.mu.Unlock()
+	if err != nil {
 		return err
 	}
-	return s.update(func(c *change) error {
+	return s.updateMirrored(ctx, func(c *change) error {
 		if w != nil {
 			if err := c.commit(w); err != nil {
 				return err

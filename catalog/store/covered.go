@@ -39,7 +39,7 @@ func (s scheduled) Covered(query uint64, since time.Time) ([]schedule.Span, erro
 
 // PutCovered implements schedule.State.
 func (s scheduled) PutCovered(query uint64, since time.Time, spans []schedule.Span) error {
-	b := s.bucket(coveredBucket)
+	b := s.changing(coveredBucket)
 	var old [][]byte
 	cur := b.Cursor()
 	for k, _ := cur.Seek(spanKey(query, since, 0)); bytes.HasPrefix(k, numberKey(query)); k, _ = cur.Next() {
@@ -65,7 +65,12 @@ func (s scheduled) Logins() bool {
 }
 
 // SetLogins implements schedule.State.
-func (s scheduled) SetLogins() error { return s.bucket(metaBucket).Put(loginsKey, []byte{1}) }
+func (s scheduled) SetLogins() error {
+	if s.Logins() {
+		return nil
+	}
+	return s.changing(metaBucket).Put(loginsKey, []byte{1})
+}
 
 // upgradeSchedules adds the scheduling data that an older catalog format lacks: the time spans that each scheduled query has covered, and whether the
 // catalog has been used with authentication.

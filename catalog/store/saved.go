@@ -118,9 +118,7 @@ func (s *Store) changeSaved(ctx context.Context, user string, f func(*bbolt.Buck
 	if _, err := s.awaitUpgrade(ctx); err != nil {
 		return err
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.update(func(c *change) error {
+	return s.updateMirrored(ctx, func(c *change) error {
 		c.version--
 		all, err := c.tx.CreateBucketIfNotExists(savedBucket)
 		if err != nil {

@@ -54,10 +54,9 @@ func (s *Store) ChangeSchedules(ctx context.Context, f func(schedule.State) erro
 	if _, err := s.awaitUpgrade(ctx); err != nil {
 		return err
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.update(func(c *change) error {
-		c.version-- // other statements need no new snapshot
+	return s.updateMirrored(ctx, func(c *change) error {
+		c.version--   // other statements need no new snapshot
+		c.idle = true // until f changes something
 		return c.schedules(f)
 	})
 }
@@ -77,6 +76,7 @@ func (s *Store) Own(context.Context) (owner uint64, release func(), err error) {
 	defer s.mu.Unlock()
 	err = s.update(func(c *change) error {
 		c.version--
+		c.idle = true
 		if owner, err = c.next(); err != nil {
 			return err
 		}
@@ -111,6 +111,12 @@ func (s scheduled) bucket(name []byte) *bbolt.Bucket {
 	return s.tx.Bucket(name)
 }
 
+// changing returns a bucket that is about to be changed.
+func (s scheduled) changing(name []byte) *bbolt.Bucket {
+	s.c.idle = false
+	return s.bucket(name)
+}
+
 // Queries implements schedule.State.
 func (s scheduled) Queries() ([]*schedule.Query, error) {
 	b := s.bucket(schedulesBucket)
@@ -136,7 +142,7 @@ func (s scheduled) PutQuery(q *schedule.Query) (err error) {
 			return err
 		}
 	}
-	return putJSON(s.bucket(schedulesBucket), []byte(q.Name), q)
+	return putJSON(s.changing(schedulesBucket), []byte(q.Name), q)
 }
 
 // DropQuery implements schedule.State.
@@ -155,7 +161,7 @@ func (s scheduled) DropQuery(q *schedule.Query) error {
 	if err := s.PutCovered(q.ID, time.Time{}, nil); err != nil {
 		return err
 	}
-	return s.bucket(schedulesBucket).Delete([]byte(q.Name))
+	return s.changing(schedulesBucket).Delete([]byte(q.Name))
 }
 
 // executionKey returns the key of an execution. Keys of one query are ordered by time.
@@ -222,16 +228,18 @@ func (s scheduled) Put(e *schedule.Execution) (err error) {
 		if e.ID, err = s.c.next(); err != nil {
 			return err
 		}
+	}
+	if e.Run == "" {
 		e.Run = newTag(s.c.s.machine.Rand()) + "-" + strconv.FormatUint(e.ID, 10) // a copy of the catalog gives out the same IDs
 	}
 	key := executionKey(e.Query, e.Planned, e.Repeat)
 	if !e.Status.Ended() {
-		return putJSON(s.bucket(dueBucket), key, e)
+		return putJSON(s.changing(dueBucket), key, e)
 	}
 	if err := s.bucket(dueBucket).Delete(key); err != nil {
 		return err
 	}
-	if err := putJSON(s.bucket(historyBucket), key, e); err != nil {
+	if err := putJSON(s.changing(historyBucket), key, e); err != nil {
 		return err
 	}
 	return s.forget(e.Query, e.Ended.Add(-keptFor))
@@ -301,11 +309,13 @@ func (s scheduled) PutMessage(m *schedule.Message) (err error) {
 			return err
 		}
 	}
-	return putJSON(s.bucket(noticesBucket), numberKey(m.ID), m)
+	return putJSON(s.changing(noticesBucket), numberKey(m.ID), m)
 }
 
 // DropMessage implements schedule.State.
-func (s scheduled) DropMessage(id uint64) error { return s.bucket(noticesBucket).Delete(numberKey(id)) }
+func (s scheduled) DropMessage(id uint64) error {
+	return s.changing(noticesBucket).Delete(numberKey(id))
+}
 
 func putJSON(b *bbolt.Bucket, key []byte, v any) error {
 	entry, err := json.Marshal(v)

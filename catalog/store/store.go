@@ -35,6 +35,8 @@ type Store struct {
 	// Earlier, if set, returns the name of a running node that has an earlier version and may use the warehouse, or "". The format of the catalog
 	// is not upgraded while there is one. It is set before the Store is used.
 	Earlier func() string
+	// Changed, if set, is called after a change that the Mirror lacks. Its error is returned although the change is stored.
+	Changed func(context.Context) error
 
 	path      string // of the file
 	warehouse string

@@ -38,6 +38,8 @@ type Config struct {
 	Engine    string         // where queries of new connections run; "" is local
 	// CheckReceiver returns an error if messages about a scheduled query cannot be sent to a receiver. If it is nil, all receivers are accepted.
 	CheckReceiver func(to string) error
+	// CopyBehind returns why the copy of the catalog lacks changes, or a nil error. It may be nil.
+	CopyBehind func() (since time.Time, reason error)
 }
 
 // Coordinator runs statements. Its methods may be called concurrently from several goroutines.

@@ -94,6 +94,7 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 		}
 		if s.writes != nil && s.writes.Changed {
 			n.changed = true
+			s.warnUncopied()
 			err = InterruptedWrite(err)
 		}
 		if err != nil {
@@ -129,6 +130,17 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 		return res, err
 	}
 	return s.accept(res)
+}
+
+// warnUncopied warns if the change that the statement has committed is not in the copy of the catalog.
+func (s *statement) warnUncopied() {
+	behind := s.conn.coord.cfg.CopyBehind
+	if behind == nil {
+		return
+	}
+	if _, reason := behind(); reason != nil {
+		s.Warn(warning.CatalogCopy.Newf("the change is committed, but the catalog copy does not have it yet: %v", reason))
+	}
 }
 
 // accept applies strict mode to a result that is in memory. Plans and commits apply it themselves.

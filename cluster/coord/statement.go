@@ -72,6 +72,7 @@ func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Re
 	case *ast.CreateSchedule, *ast.AlterSchedule, *ast.DropSchedule:
 		err := s.scheduleDDL().Run(ctx, st)
 		s.conn.changed = s.conn.changed || err == nil
+		s.warnUncopied()
 		return s.noRows(err)
 	case *ast.Source:
 		return nil, diag.At(st.Span(), diag.Unsupported, "SOURCE is a shell command and cannot be run on the server")

@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/access"
 	"github.com/winnowdb/winnow/cluster/admission"
+	"github.com/winnowdb/winnow/cluster/backup"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/execution"
@@ -84,6 +85,7 @@ type Engine struct {
 	Set     *connectors.Set
 	Reports *scheduler.Runner
 	Catalog *store.Store
+	Mirror  *backup.Mirror
 
 	Warehouse string // its folder, absolute
 }
@@ -199,6 +201,8 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 	}
 	senders.Guard = cl.Receivers
 	cfg.Schedules, cfg.CheckReceiver = source, senders.CheckReceiver
+	e.Mirror = backup.NewMirror(source, e.Set, m)
+	cfg.CopyBehind = e.Mirror.Behind
 	e.Coord = coord.New(cfg)
 	e.Reports = &scheduler.Runner{
 		Schedules: source, Coord: e.Coord, Senders: senders, Now: m.Now, Log: NewLog(os.Stderr),

@@ -39,6 +39,12 @@ func (r *Runner) Backfill(ctx context.Context, name string, from, to time.Time, 
 		if last := times[len(times)-1]; last.At.After(r.Now()) {
 			return diag.Errorf(diag.BadValue, "cannot backfill: %s is in the future", last.Clock.Format(time.DateTime))
 		}
+		doubt := q.Unrecorded
+		overlaps := times[0].At.Before(doubt.Until) && times[len(times)-1].At.After(doubt.After)
+		if overlaps && !again {
+			r.Log.Warn("the catalog was restored from a backup of an earlier version: rows that the original wrote "+
+				"in this time are written again", "report", q.Name, "after", doubt.After, "until", doubt.Until)
+		}
 		added, err = schedule.Backfill(s, q, times, r.Now(), again)
 		return err
 	})

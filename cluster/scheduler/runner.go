@@ -268,7 +268,7 @@ func (r *Runner) statement(ctx context.Context, shown *report) (committed bool, 
 	}
 	// The name includes the statement, so that rows which were saved before the query was redefined are not used.
 	saved := fmt.Sprintf("%s/%s.%08x", r.Folder, e.Run, crc32.ChecksumIEEE([]byte(q.Database+"\x00"+q.Statement)))
-	conn.Session.BeginRun(connectors.Run{ID: e.Run, Open: open, Time: e.Clock})
+	conn.Session.BeginRun(connectors.Run{ID: e.Key, Open: open, Time: e.Clock})
 	res, err := conn.RunScheduled(ctx, text, &coord.Scheduled{
 		Saved: saved, Keep: property.Attach.Get(q.Props) != "",
 		Check: func(found coord.Evidence) error { return shown.guardRows(ctx, found) },

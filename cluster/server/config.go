@@ -8,6 +8,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/backup"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/proto/budget"
@@ -29,6 +30,8 @@ type Config struct {
 	HTTPNames []string // host names by which browsers reach the web UI
 	ReadyFile string   // if set, Start writes the Addresses there as JSON
 	Security  Security
+	// CatalogCopy is where a coordinator keeps a copy of the catalog; see backup.Mirror.Start.
+	CatalogCopy string
 
 	MaxRunning, MaxQueued int           // the number of statements that may run, and wait; 0 means the coordinator's default
 	MaxRunTime            time.Duration // how long a statement may take unless its session sets another limit; 0 means no limit
@@ -64,8 +67,12 @@ func (c Config) Check(report func(flag string, err error)) {
 	c.Security.check(c.Join, bad)
 	_, err := c.Engine.Zone()
 	bad("time-zone", err)
-	_, err = c.Engine.Folder()
+	warehouse, err := c.Engine.Folder()
 	bad("warehouse", err)
+	if copies := c.CatalogCopy != "" && c.CatalogCopy != backup.Off; copies && err == nil {
+		_, err = backup.LocateMirror(c.CatalogCopy, warehouse)
+		bad("catalog-copy", err)
+	}
 	_, err = c.Engine.QueryBytes()
 	bad("memory", err)
 	_, err = c.Engine.Cache.Limit()

@@ -58,6 +58,8 @@ type Node struct {
 	tls   *tls.Config // for clients; nil without a certificate
 	audit *auditLog   // nil without an audit log
 
+	policy *policy // nil without authentication
+
 	// The rest is nil on a worker.
 	flight        *flightsql.Server
 	trino         *trino.Server
@@ -66,6 +68,7 @@ type Node struct {
 	history       *history.Log
 	traces        *monitor.Traces // also nil without a collector
 	stopScheduler func()
+	stopCopying   func()
 }
 
 // servers is the number of servers that a node can have: RPC, local RPC, HTTP, Flight SQL and HiveServer2.
@@ -214,6 +217,9 @@ func (n *Node) close() {
 		if err := n.engine.Coord.Disconnect(context.Background()); err != nil {
 			n.log.Warn("cannot remove temporary tables", "err", err)
 		}
+	}
+	if n.stopCopying != nil {
+		n.stopCopying()
 	}
 	n.closeMonitoring()
 	if n.rpc != nil {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/planner/privileges"
@@ -24,6 +25,12 @@ type policy struct {
 	mu     sync.Mutex
 	stamp  sys.Stamp // of the rules file
 	loaded *privileges.Policy
+	text   string // of the loaded rules
+
+	engine    *instance.Engine // whose catalog records the rules; nil: none
+	recording sync.Mutex
+	recorded  *string // the text that was recorded last
+	failed    bool    // the last attempt to record it has failed
 }
 
 func openPolicy(rulesFile string, users *auth.Users, log *slog.Logger) (*policy, error) {
@@ -34,10 +41,10 @@ func openPolicy(rulesFile string, users *auth.Users, log *slog.Logger) (*policy,
 	return p, p.read()
 }
 
-func readRules(file string) (*privileges.Rules, error) {
+func readRules(file string) (*privileges.Rules, string, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, diag.Errorf(diag.Config, "--rules-file: %w", err)
+		return nil, "", diag.Errorf(diag.Config, "--rules-file: %w", err)
 	}
 	rules, err := privileges.ParseRules(text)
 	if err != nil {
@@ -45,10 +52,10 @@ func readRules(file string) (*privileges.Rules, error) {
 		if errors.As(err, &d) {
 			named := *d
 			named.Msg = fmt.Sprintf("--rules-file %s: %s", file, d.Msg)
-			return nil, &named
+			return nil, "", &named
 		}
 	}
-	return rules, err
+	return rules, string(text), err
 }
 
 // read reloads the rules if the file has changed. The caller holds p.mu, or has exclusive access to p.
@@ -61,18 +68,29 @@ func (p *policy) read() error {
 		return nil
 	}
 	p.stamp = stamp // an invalid file is reported only once
-	rules, err := readRules(p.rules)
+	rules, text, err := readRules(p.rules)
 	if err != nil {
 		return err
 	}
+	p.text = text
 	p.loaded = &privileges.Policy{Rules: rules, Admins: p.loaded.Admins, Replaced: p.loaded.Replaced}
 	return nil
 }
 
 // current returns the policy according to the current contents of the files. If the rules file is invalid, the previous rules stay in effect.
 func (p *policy) current() *privileges.Policy {
+	loaded, changed := p.reload()
+	if changed {
+		p.record()
+	}
+	return loaded
+}
+
+// reload implements current, and reports whether the rules have changed.
+func (p *policy) reload() (_ *privileges.Policy, changed bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	before := p.loaded.Rules
 	if p.rules != "" {
 		if err := p.read(); err != nil {
 			p.log.Error("cannot reload the rules file; the previous rules remain in use", "err", err)
@@ -81,5 +99,5 @@ func (p *policy) current() *privileges.Policy {
 	if admins, replaced := p.users.Admins(), p.users.Replaced(); admins[0] != p.loaded.Admins[0] || !maps.EqualFunc(replaced, p.loaded.Replaced, time.Time.Equal) {
 		p.loaded = &privileges.Policy{Rules: p.loaded.Rules, Admins: admins, Replaced: replaced}
 	}
-	return p.loaded
+	return p.loaded, p.loaded.Rules != before
 }

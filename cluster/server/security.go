@@ -90,7 +90,7 @@ func (s Security) check(join []string, bad func(flag string, err error)) {
 	_, err = egress.New(s.AllowEndpoints, nil)
 	bad("allow-endpoint", err)
 	if s.RulesFile != "" {
-		_, err := readRules(s.RulesFile)
+		_, _, err := readRules(s.RulesFile)
 		bad("rules-file", err)
 	}
 	if s.TLSCert != "" {

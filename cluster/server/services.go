@@ -37,11 +37,10 @@ func (n *Node) openEngine() (err error) {
 		if n.users, err = sec.openUsers(n.log); err != nil {
 			return err
 		}
-		p, err := openPolicy(sec.RulesFile, n.users, n.log)
-		if err != nil {
+		if n.policy, err = openPolicy(sec.RulesFile, n.users, n.log); err != nil {
 			return err
 		}
-		cl.Rights = p.current
+		cl.Rights = n.policy.current
 	}
 	if sec.AuditLog != "" {
 		if n.audit, err = openAudit(sec.AuditLog); err != nil {
@@ -105,6 +104,9 @@ func (n *Node) startServices() (err error) {
 	}
 	if n.cfg.Role == member.RoleWorker {
 		return nil
+	}
+	if err := n.keepCatalogCopy(); err != nil {
+		return err
 	}
 	var options []grpc.ServerOption
 	if n.tls != nil {

@@ -18,6 +18,9 @@ const (
 	BackupFiles    = "files"      // in BackupData
 )
 
+// CatalogCopy is the name of the file that winnow serve --catalog-copy writes. It is guarded like a backup.
+const CatalogCopy = "catalog.winnow-copy"
+
 // backupGuard keeps the files of backups from one statement. No grant or rule applies to them.
 type backupGuard struct {
 	admin   func() (bool, error)
@@ -34,6 +37,9 @@ func GuardBackups(ctx context.Context, admin func() (bool, error)) context.Conte
 // CheckBackup returns an error if path is in a backup that the user of ctx may not read. It asks the store only about
 // paths that have the names of a backup.
 func CheckBackup(ctx context.Context, set *connectors.Set, path string) error {
+	if name := path[max(0, len(path)-len(CatalogCopy)):]; strings.EqualFold(name, CatalogCopy) {
+		return checkCatalogCopy(ctx)
+	}
 	const data = "/" + BackupData + "/"
 	for _, name := range [...]string{data + BackupFiles, data + BackupCatalog, "/" + BackupManifest} {
 		for end := strings.LastIndex(path, name); end >= 0; end = strings.LastIndex(path[:end], name) {
@@ -43,6 +49,18 @@ func CheckBackup(ctx context.Context, set *connectors.Set, path string) error {
 		}
 	}
 	return nil
+}
+
+// checkCatalogCopy returns an error if the user of ctx may not use a catalog copy.
+func checkCatalogCopy(ctx context.Context) error {
+	g, guarded := ctx.Value(backupGuardKey{}).(*backupGuard)
+	if !guarded {
+		return nil
+	}
+	if admin, err := g.admin(); admin || err != nil {
+		return err
+	}
+	return diag.Errorf(diag.Denied, "the path contains a catalog copy, which only administrators may read")
 }
 
 // checkCatalog returns an error if the catalog file of a backup exists, and the user of ctx may not read backups.

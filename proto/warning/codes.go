@@ -69,6 +69,7 @@ var (
 
 // Nothing is known to be wrong with the rows.
 var (
+	CatalogCopy      = advice("CATALOG_COPY", "a change is committed, but is not in the catalog copy yet")
 	CleanUp          = advice("CLEAN_UP", "files could not be cleaned up; the next write tries again")
 	ConvertedToUTC   = advice("CONVERTED_TO_UTC", "a note: timestamps with a zone were converted to UTC")
 	Definition       = advice("DEFINITION", "a definition is not used exactly as it was written")

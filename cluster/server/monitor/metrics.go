@@ -6,6 +6,7 @@ package monitor
 
 import (
 	"context"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -114,6 +115,7 @@ var (
 	workers         = gauge("winnow_workers", "Workers that accept tasks from this coordinator.")
 	workersWanted   = gauge("winnow_workers_wanted", "Workers needed to give every running and waiting task a slot.")
 	reports         = gauge("winnow_reports", "Scheduled queries that are late or whose last run failed.", "state")
+	copyBehind      = gauge("winnow_catalog_copy_behind_seconds", "Time for which the catalog copy could not be updated; otherwise 0.")
 	nodes           = gauge("winnow_nodes", "Cluster nodes known to this node, by role and state.", "role", "state")
 	slotsAll        = gauge("winnow_slots", "Task slots of this node: the number of tasks that it can run concurrently.")
 	slotsBusy       = gauge("winnow_slots_busy", "Task slots of this node that are in use.")
@@ -176,6 +178,7 @@ func (n Node) Collect(out chan<- prometheus.Metric) {
 		now(workers, float64(ready))
 		now(workersWanted, float64(n.wanted(load.Tasks)))
 		n.collectReports(out)
+		now(copyBehind, n.copyBehind().Seconds())
 	}
 	for _, s := range n.Outside.All() {
 		st, name := s.Status(), redact.Text(s.Name)
@@ -190,6 +193,18 @@ func (n Node) Collect(out chan<- prometheus.Metric) {
 		}
 		now(serviceOpen, open, s.Kind, name)
 	}
+}
+
+func (n Node) copyBehind() time.Duration {
+	cfg := n.Coordinator.Config()
+	if cfg.CopyBehind == nil {
+		return 0
+	}
+	since, reason := cfg.CopyBehind()
+	if reason == nil {
+		return 0
+	}
+	return cfg.Machine.Now().Sub(since)
 }
 
 func (n Node) collectReports(out chan<- prometheus.Metric) {

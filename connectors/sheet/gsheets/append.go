@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"hash/fnv"
 	"net/http"
 	"slices"
@@ -63,7 +64,7 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 	if a.once = run.ID == ""; a.once {
 		a.run.ID = fmt.Sprintf("%0*x", onceDigits, h.machine.Rand())
 	}
-	a.mark = a.run.ID + " " + h.machine.Now().UTC().Format(time.RFC3339)
+	a.began = h.machine.Now().UTC().Format(time.RFC3339)
 	a.layOut()
 	records, n, err := a.collect(ctx, rows)
 	defer func() {
@@ -77,7 +78,7 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 	if err := a.chooseFormats(ctx, props, records); err != nil {
 		return connectors.Added{}, err
 	}
-	if err := a.readMarks(ctx, h.machine.Now()); err != nil {
+	if err := a.readMarks(ctx, h.machine.Now()); err != nil || a.complete {
 		return connectors.Added{}, err
 	}
 	if err := a.sendAll(ctx, records); err != nil {
@@ -91,19 +92,22 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 type appender struct {
 	*tab
 	run       connectors.Run
-	once      bool // the run has no name and is never repeated
-	mark      string
-	marked    int   // characters of all entries
-	own       int64 // the entry of the chunk before, if it is no longer needed
-	added     int64 // rows
+	once      bool           // the run has no name and is never repeated
+	began     string         // the time in its entries
+	name      string         // the run in the entry of the current chunk; see nameChunk
+	merged    connectors.Run // run with the adjacent spans that the spreadsheet has
+	complete  bool           // the spreadsheet has all rows of the run
+	marked    int            // characters of all entries
+	own       int64          // the entry of the chunk before, if it is no longer needed
+	added     int64          // rows
 	positions []int
 	width     int // columns of the rows that are sent
 	newHeader bool
-	formats   []sheet.Format // by the column of the table
-	numbers   []*cellFormat  // the same, for cells with numbers; nil: none
-	done      map[int64]bool // ids of the chunks that this run has added before
-	stale     []int64        // ids of entries to delete
-	before    int            // rows of the chunks before
+	formats   []sheet.Format   // by the column of the table
+	numbers   []*cellFormat    // the same, for cells with numbers; nil: none
+	done      map[int64]string // the names of the chunks that this run has added before, by id
+	stale     []int64          // ids of entries to delete
+	before    int              // rows of the chunks before
 	chunk     int
 	rows      []rowData // of the current chunk
 }
@@ -146,14 +150,19 @@ func (a *appender) readMarks(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	a.done = map[int64]bool{}
+	spans := spansIn(entries)
+	if a.complete, err = a.run.Among(spans); a.complete || err != nil {
+		return err
+	}
+	a.merged = a.run.Merged(spans)
+	a.done = map[int64]string{}
 	var settled []int64
 	var others []*developerMetadata // of runs that may be repeated
 	for _, e := range entries {
 		a.marked += len(e.Key) + len(e.Value)
 		run, at, _ := cutLast(e.Value)
-		if run == a.run.ID {
-			a.done[e.ID] = true
+		if runOf(run) == a.run.ID {
+			a.done[e.ID] = run
 			continue
 		}
 		keep := keepFor
@@ -161,12 +170,13 @@ func (a *appender) readMarks(ctx context.Context, now time.Time) error {
 			keep = keepOnce
 		}
 		t, err := time.Parse(time.RFC3339, at)
+		isSettled := a.run.Settled(run) || superseded(run, spans)
 		switch {
-		case err == nil && now.Sub(t) > keep:
+		case err == nil && now.Sub(t) > keep && !connectors.IsSpanID(run):
 			a.stale = append(a.stale, e.ID)
-		case a.run.Settled(run) && now.Sub(t) > keepSettled:
+		case isSettled && now.Sub(t) > keepSettled:
 			a.stale = append(a.stale, e.ID)
-		case a.run.Settled(run):
+		case isSettled:
 			settled = append(settled, e.ID)
 		default:
 			others = append(others, e)
@@ -247,6 +257,7 @@ func (a *appender) search(ctx context.Context, lookup metadataLookup) ([]*develo
 // sendAll sends the rows chunk by chunk.
 func (a *appender) sendAll(ctx context.Context, records []arrow.Record) error {
 	most, size := max(1, min(chunkRows, chunkCells/max(1, a.width))), 0
+	sum := crc32.NewIEEE() // of the rows so far
 	for _, r := range records {
 		encoders := make([]func(int) sheet.Cell, len(a.columns))
 		for i := range a.columns {
@@ -265,16 +276,19 @@ func (a *appender) sendAll(ctx context.Context, records []arrow.Record) error {
 				return err
 			}
 			if len(a.rows) == most || len(a.rows) > 0 && size+len(text) > chunkBytes {
+				a.nameChunk(sum.Sum32())
 				if err := a.send(ctx); err != nil {
 					return err
 				}
 				size = 0
 			}
+			sum.Write(text)
 			a.format(row) // after the row is measured: the formats can differ between attempts
 			a.rows, size = append(a.rows, row), size+len(text)
 		}
 	}
 	if len(a.rows) > 0 {
+		a.name = a.merged.ID
 		return a.send(ctx)
 	}
 	return nil
@@ -292,8 +306,8 @@ func (a *appender) send(ctx context.Context) error {
 	}()
 	for probe := range maxProbes {
 		id := chunkID(a.run.ID, a.chunk, probe)
-		if a.done[id] {
-			return nil
+		if name, done := a.done[id]; done {
+			return a.checkChunk(name)
 		}
 		free, attempts, err := a.sendAs(ctx, id)
 		if err != nil || !free {
@@ -355,14 +369,14 @@ func (a *appender) settled(ctx context.Context, id int64, free *bool) (bool, err
 		return false, err
 	}
 	run, _, _ := cutLast(entries[0].Value)
-	*free = run == a.run.ID && entries[0].Key == markKey
+	*free = connectors.Run{ID: runOf(run)}.Includes(a.run.ID) && entries[0].Key == markKey
 	return true, nil
 }
 
 // request returns the atomic batch update that appends the current chunk of rows and creates its metadata entry with the given ID.
 func (a *appender) request(id int64) batchUpdate {
 	requests := []update{{CreateMetadata: &createMetadata{developerMetadata{
-		ID: id, Key: markKey, Value: a.mark, Visibility: "DOCUMENT", Location: &metadataLocation{Spreadsheet: true},
+		ID: id, Key: markKey, Value: a.name + " " + a.began, Visibility: "DOCUMENT", Location: &metadataLocation{Spreadsheet: true},
 	}}}}
 	for _, old := range a.stale {
 		requests = append(requests, deleteMark(old))

@@ -77,10 +77,10 @@ func (t *target) begin(ctx context.Context, run connectors.Run, old *connectors.
 		size = old.Size
 	}
 	if have.Last != "" && size != have.Before {
-		have.Done = append(have.Done, have.Last)
+		have.Done = connectors.Run{ID: have.Last}.AddTo(have.Done)
 	}
-	if slices.Contains(have.Done, run.ID) {
-		return nil, true, nil
+	if known, err := run.Among(have.Done); known || err != nil {
+		return nil, known, err
 	}
 	have.Done = slices.DeleteFunc(have.Done, run.Settled)
 	have.Done = have.Done[max(0, len(have.Done)-maxRuns):]
@@ -98,6 +98,6 @@ func (t *target) forget(ctx context.Context, run connectors.Run) error {
 	if have.Last == run.ID {
 		have.Last = ""
 	}
-	have.Done = slices.DeleteFunc(have.Done, func(id string) bool { return id == run.ID })
+	have.Done = run.RemoveFrom(have.Done)
 	return t.writeRuns(ctx, have)
 }

@@ -59,7 +59,7 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 		unlock()
 		return connectors.Added{}, open
 	}
-	if err := h.check(ctx, t, rows.Schema()); err != nil {
+	if err := h.check(ctx, t, run, rows.Schema()); err != nil {
 		unlock()
 		return connectors.Added{}, err
 	}
@@ -90,7 +90,7 @@ func plainError(err error) string {
 }
 
 // check returns an error if rows with the given schema could not be appended to the workbook in its current state.
-func (h *Handler) check(ctx context.Context, t *target, schema *arrow.Schema) error {
+func (h *Handler) check(ctx context.Context, t *target, run connectors.Run, schema *arrow.Schema) error {
 	if len(t.columns) > 0 {
 		if err := sheet.CheckRows(t.columns, schema); err != nil {
 			return err
@@ -108,6 +108,9 @@ func (h *Handler) check(ctx context.Context, t *target, schema *arrow.Schema) er
 		return err
 	}
 	defer b.close()
+	if _, err := b.enter(run); err != nil {
+		return err
+	}
 	_, err = b.plan(t, h.rowLimit)
 	return err
 }

@@ -47,10 +47,14 @@ func (b *book) enter(run connectors.Run) (known bool, err error) {
 			}
 			return nil
 		})
-		if known = slices.Contains(runs, runKey(run.ID)); known || err != nil {
+		if err != nil {
 			return data, err
 		}
-		runs = append(slices.DeleteFunc(runs, run.Settled), runKey(run.ID))
+		run.ID = runKey(run.ID)
+		if known, err = run.Among(runs); known || err != nil {
+			return data, err
+		}
+		runs = run.AddTo(slices.DeleteFunc(runs, run.Settled))
 		return rewrite(others, func(e *element) []edit {
 			if e.parent != nil {
 				return nil
