@@ -100,7 +100,10 @@ func (c *Copy) Read(ctx context.Context) (*Contents, error) {
 func (c *Copy) update(f func(*change) error) error {
 	c.s.mu.Lock()
 	defer c.s.mu.Unlock()
-	return c.s.update(f)
+	return c.s.update(func(c *change) error {
+		c.idle = true // the revision says which state of the original was copied
+		return f(c)
+	})
 }
 
 // Relocation lists the catalog objects whose locations change, each with its new locations.
@@ -155,6 +158,19 @@ func (c *Copy) Detach(pause func(schedule.State) error) error {
 			return err
 		}
 		return errors.Join(c.retag(), c.schedules(pause))
+	})
+}
+
+// ForgetLost forgets the contents of the trash that were in the warehouse folder, which no backup contains.
+func (c *Copy) ForgetLost() error {
+	return c.update(func(c *change) error {
+		old, err := c.s.discarded(c.tx, trashBucket)
+		for _, d := range old {
+			if slices.ContainsFunc(d.Trash, c.s.inside) {
+				err = errors.Join(err, c.forgetDiscarded(d))
+			}
+		}
+		return err
 	})
 }
 

@@ -24,6 +24,9 @@ type Revision struct {
 	Stamp  uint64 // random, because two copies of a catalog count the same numbers
 }
 
+// Precedes reports whether r can be other, or an earlier state of the same catalog.
+func (r Revision) Precedes(other Revision) bool { return r == other || r.Number < other.Number }
+
 // Mirror says where the processes of a warehouse keep a current copy of the catalog.
 type Mirror struct {
 	Location string // "": nowhere

@@ -1,7 +1,8 @@
 // Package backup creates a point-in-time copy of a warehouse while statements keep running, and restores a new warehouse from such a copy. A backup
 // holds a catalog snapshot just as a query does, so it does not block writes and needs no server.
 //
-// Read Create first, then Restore.
+// Read Create first, then Restore. Mirror keeps a current copy of the catalog alone, and Recover replaces a lost
+// warehouse from either kind of copy.
 package backup
 
 import (

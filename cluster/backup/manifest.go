@@ -50,6 +50,12 @@ type Moved struct {
 	To   string // relative to the warehouse
 }
 
+// The beginnings of Moved.Name for the objects that have no files of their own.
+const (
+	movedDatabase = "database "
+	movedExternal = "external table "
+)
+
 // Elsewhere describes a table whose data is partly or entirely outside the backup.
 type Elsewhere struct {
 	Table string

@@ -84,8 +84,12 @@ func (m *Mirror) Start(ctx context.Context, place string) error {
 	if err != nil || place == Off && have.Location == "" {
 		return err
 	}
-	if place == Off {
-		return m.catalog.SetMirror(store.Mirror{})
+	next := have
+	if have.Family == 0 || have.Inherited || have.Fenced != "" {
+		next = store.Mirror{Family: m.machine.Rand()}
+	}
+	if next.Location = ""; place == Off {
+		return m.catalog.SetMirror(next)
 	}
 	location, err := LocateMirror(place, m.catalog.Warehouse())
 	if err != nil {
@@ -94,14 +98,15 @@ func (m *Mirror) Start(ctx context.Context, place string) error {
 	if have.Active() && have.Location == location {
 		return m.Sync(ctx)
 	}
-	if used, err := hasFiles(ctx, m.set, location+"/"+mirrorFile); err != nil {
+	if theirs, err := findMirrored(ctx, m.set, location); err != nil {
 		return explain("catalog copy", err)
-	} else if used {
+	} else if theirs != nil && theirs.Family != next.Family {
 		return diag.Errorf(diag.Exists, "%s has a catalog copy that this warehouse does not keep", location).
 			WithHint("to recover from it, run winnow restore %s --take-over; if this warehouse was moved here, "+
 				"run winnow restore --take-over; otherwise choose another location", location)
 	}
-	if err := m.catalog.SetMirror(store.Mirror{Location: location, Family: m.machine.Rand()}); err != nil {
+	next.Location = location
+	if err := m.catalog.SetMirror(next); err != nil {
 		return err
 	}
 	if err := m.Flush(ctx); err != nil {
@@ -247,7 +252,7 @@ func (m *Mirror) compare(ctx context.Context, to connectors.Store, o connectors.
 		own.Fenced = "was taken over by " + theirs.Warehouse
 	case theirs.Epoch < own.Epoch && theirs.Revision != own.Restored:
 		return false, m.setAside(ctx, o, own)
-	case theirs.Revision == revision || theirs.Revision.Number < revision.Number:
+	case theirs.Revision.Precedes(revision):
 		return theirs.Revision == revision, nil
 	default:
 		own.Fenced = "is newer than its catalog"

@@ -11,6 +11,7 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog/store"
@@ -51,6 +52,19 @@ func headerSum(text []byte) string { return fmt.Sprintf("%08x", crc32.ChecksumIE
 func damagedMirror(file string, reason any) error {
 	return diag.Errorf(diag.BadFile, "the catalog copy %s is damaged: %v", file, reason).
 		WithHint("nothing was changed: restore an earlier version of the file, or a backup, with --take-over")
+}
+
+// findMirrored returns the catalog copy at location, or nil if there is none.
+func findMirrored(ctx context.Context, set *connectors.Set, location string) (*mirrored, error) {
+	from, err := set.Store(location)
+	if err != nil {
+		return nil, err
+	}
+	o, err := connectors.Find(ctx, from, location+"/"+mirrorFile)
+	if o == nil {
+		return nil, err
+	}
+	return readMirrored(ctx, from, *o)
 }
 
 // readMirrored reads the header of a mirrorFile.
@@ -102,6 +116,16 @@ func (m *mirrored) extract(ctx context.Context, set *connectors.Set, file string
 		return damagedMirror(m.object.Path, "the catalog has the wrong size")
 	}
 	return err
+}
+
+// verify returns the error with which extract would fail.
+func (m *mirrored) verify(ctx context.Context, set *connectors.Set) error {
+	temp, err := os.MkdirTemp("", "winnow-catalog-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(temp)
+	return m.extract(ctx, set, filepath.ToSlash(filepath.Join(temp, catalogFile)))
 }
 
 // writeMirrored writes a mirrorFile with the catalog in file.

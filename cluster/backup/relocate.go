@@ -31,7 +31,7 @@ func (p *plan) relocate(ctx context.Context, all *store.Contents, tables []*cata
 			if name != catalog.DefaultDatabase {
 				to = p.free(catalog.NamedFolder(p.Warehouse, name) + ".db")
 			}
-			p.note("database "+name, db.Location, to)
+			p.note(movedDatabase+name, db.Location, to)
 			db.Location = to
 			r.Databases = append(r.Databases, &db)
 		}
@@ -129,7 +129,7 @@ func (p *plan) relocateTable(ctx context.Context, t, next *catalog.Table, parts 
 		elsewhere = "the files that its symlink files list"
 	}
 	if next.Location = follow(next.Location); t.Kind == catalog.External && next.Location != t.Location {
-		p.note("external table "+t.FullName(), t.Location, next.Location)
+		p.note(movedExternal+t.FullName(), t.Location, next.Location)
 	}
 	if _, ok := p.inside(next.Wanted); !ok {
 		next.Wanted = ""

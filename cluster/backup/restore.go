@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/catalog/store"
+	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -22,6 +23,9 @@ import (
 type Restored struct {
 	Summary          // of the backup
 	Paused  []string // the scheduled queries that were enabled in the original
+	// Unrecorded are the scheduled queries whose runs since the backup cannot be recognized in their targets.
+	Unrecorded []string
+	Rules      store.Rules
 }
 
 // stagingFolder is the folder in the new warehouse that holds the restored files until all of them are verified. It is also the prefix of the name of
@@ -31,10 +35,39 @@ const stagingFolder = ".winnow-restore"
 // Restore creates a warehouse in a new or empty folder from the backup at source. On error the folder is left unchanged.
 func Restore(ctx context.Context, set *connectors.Set, m *sys.Machine, source, warehouse string) (_ *Restored, err error) {
 	defer func() { err = explain("restore", err) }()
+	r, err := newRestore(ctx, set, m, source, warehouse)
+	if err != nil {
+		return nil, err
+	}
+	if r.mirrored != nil {
+		return nil, diag.Errorf(diag.Config, "%s is a catalog copy, which has no data for a second warehouse", r.source).
+			WithHint("add --take-over to replace the original warehouse")
+	}
+	result := &Restored{Summary: r.Summary}
+	err = r.run(ctx, func(ctx context.Context, copied *store.Copy) error { return r.detach(ctx, copied, result) })
+	if err != nil {
+		return nil, err
+	}
+	return result, nil
+}
+
+// restore is one run of Restore or Recover.
+type restore struct {
+	*manifest
+	set                        *connectors.Set
+	machine                    *sys.Machine
+	source, warehouse, staging string
+	files                      []stored
+	mirrored                   *mirrored // the source, if it is a catalog copy; the manifest then lists no files
+}
+
+// newRestore checks the warehouse folder, and reads the description of the source.
+func newRestore(ctx context.Context, set *connectors.Set, m *sys.Machine, source, warehouse string) (_ *restore, err error) {
 	r := &restore{set: set, machine: m}
 	if r.source, err = locate(source); err != nil {
 		return nil, err
 	}
+	r.source = strings.TrimSuffix(r.source, "/"+mirrorFile)
 	if r.warehouse, err = connectors.Absolute(catalog.Canonical(warehouse)); err != nil {
 		return nil, err
 	}
@@ -42,30 +75,33 @@ func Restore(ctx context.Context, set *connectors.Set, m *sys.Machine, source, w
 	if err := r.vacant(); err != nil {
 		return nil, err
 	}
-	if r.manifest, err = readManifest(ctx, set, r.source); err != nil {
+	if r.mirrored, err = findMirrored(ctx, set, r.source); err != nil {
 		return nil, err
 	}
-	if err := r.find(ctx); err != nil {
-		return nil, err
+	if c := r.mirrored; c != nil {
+		r.manifest = &manifest{Summary: Summary{Warehouse: c.Warehouse, Taken: c.Taken}, Folders: []entry{{Path: "."}}}
+		return r, nil
 	}
-	_, missing := os.Stat(r.warehouse)
-	paused, err := r.build(ctx)
-	if err != nil && missing != nil {
-		err = errors.Join(err, set.RemoveEmpty(context.WithoutCancel(ctx), r.warehouse, filepath.ToSlash(filepath.Dir(r.warehouse))))
-	}
-	if err != nil {
-		return nil, err
-	}
-	return &Restored{r.Summary, paused}, nil
+	r.manifest, err = readManifest(ctx, set, r.source)
+	return r, err
 }
 
-// restore is one run of Restore.
-type restore struct {
-	*manifest
-	set                        *connectors.Set
-	machine                    *sys.Machine
-	source, warehouse, staging string
-	files                      []stored
+// adapter changes the staged catalog before it becomes that of the new warehouse.
+type adapter func(context.Context, *store.Copy) error
+
+// run creates the warehouse. On error its folder is left unchanged.
+func (r *restore) run(ctx context.Context, adapt adapter) error {
+	if r.mirrored == nil {
+		if err := r.find(ctx); err != nil {
+			return err
+		}
+	}
+	_, missing := os.Stat(r.warehouse)
+	err := r.build(ctx, adapt)
+	if err != nil && missing != nil {
+		err = errors.Join(err, r.set.RemoveEmpty(context.WithoutCancel(ctx), r.warehouse, filepath.ToSlash(filepath.Dir(r.warehouse))))
+	}
+	return err
 }
 
 // stored is a file in the data folder of a backup.
@@ -74,7 +110,8 @@ type stored struct {
 	object connectors.Object
 }
 
-// vacant returns an error if the folder of the warehouse contains anything but the leftovers of an earlier restore.
+// vacant returns an error if the folder of the warehouse contains anything but the leftovers of an earlier restore, or
+// of a server that has refused to start.
 func (r *restore) vacant() error {
 	entries, err := os.ReadDir(r.warehouse)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -85,7 +122,7 @@ func (r *restore) vacant() error {
 		return diag.Errorf(diag.Exists, "cannot restore into %s: it is already a warehouse", r.warehouse).WithHint(hint)
 	}
 	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), stagingFolder) && e.Name() != lostAndFound {
+		if !strings.HasPrefix(e.Name(), stagingFolder) && e.Name() != lostAndFound && e.Name() != history.Folder {
 			return diag.Errorf(diag.Exists, "cannot restore into %s: it is not empty (it contains %s)", r.warehouse, e.Name()).WithHint(hint)
 		}
 	}
@@ -121,39 +158,38 @@ func (r *restore) find(ctx context.Context) error {
 	return nil
 }
 
-// build assembles the warehouse in the staging folder and then moves it into the warehouse folder. It returns the names of the scheduled queries that it
-// has paused.
-func (r *restore) build(ctx context.Context) (paused []string, err error) {
+// build assembles the warehouse in the staging folder and then moves it into the warehouse folder.
+func (r *restore) build(ctx context.Context, adapt adapter) (err error) {
 	disk, err := r.set.Store(r.warehouse)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if locker, ok := disk.(connectors.Locker); ok {
 		unlock, err := locker.Lock(ctx, r.warehouse+"/"+strings.TrimPrefix(stagingFolder, "."))
 		if err != nil {
-			return nil, err
+			return err
 		}
 		defer unlock()
 	}
 	if err := r.vacant(); err != nil { // another restore may have had the lock
-		return nil, err
+		return err
 	}
 	if err := os.RemoveAll(r.staging); err != nil { // of a restore that was killed
-		return nil, err
+		return err
 	}
 	if err := os.MkdirAll(r.staging, 0o700); err != nil {
-		return nil, err
+		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(r.staging)) }()
 	if err := r.fetch(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	copied := store.OpenCopy(r.staging+"/"+catalogFile, filepath.FromSlash(r.warehouse), r.machine)
-	paused, err = r.detach(copied)
+	err = adapt(ctx, copied)
 	if err := errors.Join(err, copied.Close()); err != nil {
-		return nil, err
+		return err
 	}
-	return paused, r.publish(ctx, disk.(connectors.Mover))
+	return r.publish(ctx, disk.(connectors.Mover))
 }
 
 // fetch copies the catalog and the files to the staging folder, with their permissions and times.
@@ -168,6 +204,9 @@ func (r *restore) fetch(ctx context.Context) error {
 				return err
 			}
 		}
+	}
+	if r.mirrored != nil {
+		return r.mirrored.extract(ctx, r.set, r.staging+"/"+catalogFile)
 	}
 	return each(ctx, len(r.files), func(ctx context.Context, i int) error {
 		f := r.files[i]
@@ -189,13 +228,21 @@ func (r *restore) fetch(ctx context.Context) error {
 	})
 }
 
-// detach makes the catalog independent of the original, and returns the scheduled queries that it has paused.
-func (r *restore) detach(copied *store.Copy) (paused []string, err error) {
-	err = copied.Detach(func(s schedule.State) (err error) {
-		paused, err = pause(s, r.machine.Now().UTC())
+// detach makes the catalog independent of the original, and describes that in result.
+func (r *restore) detach(ctx context.Context, copied *store.Copy, result *Restored) (err error) {
+	if result.Unrecorded, err = r.noteUnrecorded(ctx, copied, false); err != nil {
+		return err
+	}
+	if result.Rules, err = copied.InheritRules(false); err != nil {
+		return err
+	}
+	if err := copied.Store().SetMirror(store.Mirror{}); err != nil {
+		return err
+	}
+	return copied.Detach(func(s schedule.State) (err error) {
+		result.Paused, err = pause(s, r.machine.Now().UTC())
 		return err
 	})
-	return paused, err
 }
 
 // pause disables all scheduled queries, and cancels their runs and notifications. Otherwise the restored warehouse could send the same rows and messages

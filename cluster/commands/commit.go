@@ -62,6 +62,9 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 			return err
 		}
 		t.declare()
+		if err := t.markRuns(ctx); err != nil {
+			return err
+		}
 	}
 	t.tried = true
 	if err := t.s.Source.Apply(ctx, t.write, t.changes...); err != nil {

@@ -22,6 +22,7 @@ const SavedHandler = "saved"
 
 // Scheduled holds the settings and callbacks for a statement that is executed as a run of a scheduled query.
 type Scheduled struct {
+	Key   string // see schedule.Execution
 	Saved string // file that stores rows for a spreadsheet until they are delivered; further spreadsheets add .1, .2 and so on
 	// Check is called before the rows take effect. An error fails the run.
 	Check func() error
@@ -29,6 +30,8 @@ type Scheduled struct {
 	Delivered func([]Sheet) error
 	// Commit is a change that is committed together with the rows.
 	Commit catalog.Change
+
+	repeated bool // a table has the rows already, so they have passed Check
 }
 
 // Sheet is a spreadsheet to which a run has added rows.
@@ -149,7 +152,10 @@ func (s *Statement) check(all []saved) error {
 	if len(all) > 0 && !all[0].new {
 		return s.restoreWarnings()
 	}
-	err := s.Scheduled.Check()
+	var err error
+	if !s.Scheduled.repeated {
+		err = s.Scheduled.Check()
+	}
 	if err == nil && len(all) > 0 {
 		err = s.saveWarnings()
 	}

@@ -32,6 +32,7 @@ type transaction struct {
 	placed  []string // new files that are already in the folders of tables
 	made    []string // new folders of tables and exports
 	changes []catalog.Change
+	runs    []tableRun
 
 	overwritten map[string]bool // folders in which new files take the place of replaced ones
 	exports     map[string]bool // those of them that are written by path

@@ -40,6 +40,13 @@ func (s *Statement) insertAll(ctx context.Context, st ast.Statement) error {
 		if t.Table != nil && t.Table.Handler != "" {
 			t.Table = withSketch(t, st, i)
 		}
+		if known, err := tx.enterRun(ctx, t.Table); err != nil {
+			return err
+		} else if known {
+			s.Scheduled.repeated = true
+			s.Warn(warning.Schedule.Newf("%s got the rows of this run before the catalog was restored", t.Table.FullName()))
+			continue
+		}
 		existing := existingOf(s.Session)
 		if t.Target.Overwrite {
 			existing = appendToExisting // the setting is about INSERT INTO

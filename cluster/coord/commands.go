@@ -23,7 +23,7 @@ func (s *statement) commands() *commands.Statement {
 	}
 	if run := s.scheduled; run != nil {
 		s.writes.Scheduled = &commands.Scheduled{
-			Saved: run.Saved, Commit: run.Commit,
+			Key: run.Key, Saved: run.Saved, Commit: run.Commit,
 			Check: func() error {
 				return run.Check(Evidence{Rows: s.writes.Rows, Stats: s.AddStats(&winnowpb.Stats{}), Hidden: s.Hidden()})
 			},

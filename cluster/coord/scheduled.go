@@ -18,6 +18,7 @@ import (
 
 // Scheduled holds the settings and callbacks for a statement that is executed as a run of a scheduled query.
 type Scheduled struct {
+	Key   string // see schedule.Execution
 	Saved string // file that stores rows for a spreadsheet until they are delivered
 	Keep  bool   // the rows of a SELECT go to that file too
 	// Check is called before the rows take effect. An error fails the run.

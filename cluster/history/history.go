@@ -259,3 +259,6 @@ func (l *Log) remove(path string) {
 		l.log.Error("cannot remove a query history file", "err", err)
 	}
 }
+
+// Folder is the folder of a warehouse in which the history is stored.
+const Folder = ".winnow-history"

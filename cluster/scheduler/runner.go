@@ -270,7 +270,7 @@ func (r *Runner) statement(ctx context.Context, shown *report) (committed bool, 
 	saved := fmt.Sprintf("%s/%s.%08x", r.Folder, e.Run, crc32.ChecksumIEEE([]byte(q.Database+"\x00"+q.Statement)))
 	conn.Session.BeginRun(connectors.Run{ID: e.Key, Open: open, Time: e.Clock})
 	res, err := conn.RunScheduled(ctx, text, &coord.Scheduled{
-		Saved: saved, Keep: property.Attach.Get(q.Props) != "",
+		Key: e.Key, Saved: saved, Keep: property.Attach.Get(q.Props) != "",
 		Check: func(found coord.Evidence) error { return shown.guardRows(ctx, found) },
 		Delivered: func(sheets []commands.Sheet, warnings warning.List) error {
 			shown.setWarnings(warnings)

@@ -14,7 +14,7 @@ import (
 )
 
 // HistoryFolder is the folder of a warehouse in which the history of statements is stored.
-const HistoryFolder = ".winnow-history"
+const HistoryFolder = history.Folder
 
 // startMonitoring starts the history, the metrics and the traces of the node.
 func (n *Node) startMonitoring() error {

@@ -40,6 +40,7 @@ var faultTests = []faultTest{
 	{"unreadable-rows", "every value and record that cannot be read is counted", unreadableRows},
 	{"killed-writes", "a killed writer leaves no torn, lost or stray write; each control omits one rule of the commit", killedWrites},
 	{"killed-schedulers", "each scheduled run in 60 days writes its rows once although the processes are killed", killedSchedulers},
+	{"lost-disks", "after the loss of the coordinator's disk and a take-over, every acknowledged row and every report is there once", lostDisks},
 	{"history", "random statements that change tables or files leave the rows that a model predicts; each control omits one defence", randomHistories},
 	{"caches", "caches change no result under random queries, changes, damage and kills; the control uses stale versions", cacheConsistency},
 	{"fault-points", "no result is wrong when a fault point fails at its n-th call, once or from then on", faultPoints},
