@@ -128,6 +128,9 @@ func (r *Runner) deliver(ctx context.Context) error {
 		if err != nil || !waiting {
 			return err
 		}
+		if err := r.checkFence(ctx); err != nil {
+			return err
+		}
 		err = r.Schedules.ChangeSchedules(ctx, func(s schedule.State) error {
 			all, err := s.Messages()
 			if i := slices.IndexFunc(all, func(m *schedule.Message) bool { return !m.After.After(r.Now()) }); i >= 0 {

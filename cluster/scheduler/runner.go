@@ -26,6 +26,7 @@ import (
 // Schedules stores the scheduled queries for all processes of a warehouse.
 type Schedules interface {
 	schedule.Owners
+	Load(ctx context.Context) (*catalog.Snapshot, error)
 	// Schedules calls f with the stored scheduled queries. ChangeSchedules stores all changes that f makes, or none of them.
 	Schedules(ctx context.Context, f func(schedule.State) error) error
 	ChangeSchedules(ctx context.Context, f func(schedule.State) error) error
@@ -181,6 +182,9 @@ func (r *Runner) run(ctx context.Context, claimed func(), status *schedule.Statu
 	if e == nil {
 		return false, r.deliver(ctx)
 	}
+	if err := r.checkFence(ctx); err != nil {
+		return false, errors.Join(err, r.giveBack(ctx, e))
+	}
 	claimed()
 	err = r.execute(ctx, q, e)
 	*status = e.Status
@@ -202,12 +206,17 @@ func (r *Runner) execute(ctx context.Context, q *schedule.Query, e *schedule.Exe
 		return nil
 	}
 	if ctx.Err() != nil && err != nil { // this process is shutting down, so another one takes over
-		return r.Schedules.ChangeSchedules(context.WithoutCancel(ctx), func(s schedule.State) error {
-			e.Owner, e.Status, e.Attempts = 0, schedule.Waiting, e.Attempts-1
-			return s.Put(e)
-		})
+		return r.giveBack(ctx, e)
 	}
 	return r.Schedules.ChangeSchedules(ctx, func(s schedule.State) error { return r.end(s, shown, err) })
+}
+
+// giveBack undoes the claim of an execution.
+func (r *Runner) giveBack(ctx context.Context, e *schedule.Execution) error {
+	return r.Schedules.ChangeSchedules(context.WithoutCancel(ctx), func(s schedule.State) error {
+		e.Owner, e.Status, e.Attempts = 0, schedule.Waiting, e.Attempts-1
+		return s.Put(e)
+	})
 }
 
 // end stores the outcome of a run and queues its notifications.

@@ -41,7 +41,7 @@ func (n *Node) startHTTP(l net.Listener) error {
 			return
 		}
 		if n.flight != nil && n.engine.Catalog.Ready(r.Context()) != nil { // workers use no catalog; unauthenticated callers get no details
-			http.Error(w, "not ready: the catalog cannot be read, or is older than its files; query a table to see the error and its remedy", http.StatusServiceUnavailable)
+			http.Error(w, "not ready: the catalog cannot be read, is older than its files, or was taken over; read the log or query a table to see the error and its remedy", http.StatusServiceUnavailable)
 			return
 		}
 		ok(w, r)

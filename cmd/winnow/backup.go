@@ -53,16 +53,18 @@ func restoreCommand() *cobra.Command {
 	var adopt, takeOver bool
 	cmd := &cobra.Command{
 		Use:   "restore SOURCE",
-		Short: "create a new warehouse from a backup",
+		Short: "create a new warehouse from a backup, or recover a lost one",
 		Long: "restore verifies a backup and creates a warehouse from it in a new or empty folder. Managed tables that were stored outside the\n" +
 			"original are restored inside the new warehouse, so the original can remain in use. Scheduled queries start paused.\n\n" +
+			"With --take-over, the new warehouse replaces a lost one. SOURCE is a backup or the location of serve --catalog-copy. Tables in\n" +
+			"other folders and buckets stay where they are, with their later commits. Scheduled queries go on, and the original is fenced off.\n\n" +
 			"With --adopt and no SOURCE, a catalog that was copied or put back by hand accepts the files that were written without it.\n" +
 			"With --take-over and no SOURCE, a warehouse that was copied or moved by hand becomes the only owner of its managed tables in other\n" +
 			"folders and buckets. Use this only when the original is no longer in use.",
 		Example: "  winnow restore /backups/2024-03-01 --warehouse /data/restored\n" +
-			"  winnow restore s3://backups/winnow/2024-03-01 --warehouse /data/warehouse",
+			"  winnow restore s3://backups/winnow/catalog --take-over --warehouse /data/warehouse",
 		Args: func(cmd *cobra.Command, args []string) error {
-			if adopt || takeOver {
+			if hasSource := takeOver && len(args) > 0; !hasSource && (adopt || takeOver) {
 				return noArgs(cmd, args)
 			}
 			return onePlace("expected the location of one backup, as in winnow restore /backups/2024-03-01 --warehouse /data/restored")(cmd, args)
@@ -72,8 +74,11 @@ func restoreCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if takeOver && len(args) > 0 {
+				return recoverFrom(cmd, e, args[0], adopt)
+			}
 			if takeOver {
-				if err := takeOverFolders(cmd, e); err != nil || !adopt {
+				if err := takeOverFolders(cmd, e, adopt); err != nil || !adopt {
 					return err
 				}
 			}
@@ -89,8 +94,8 @@ func restoreCommand() *cobra.Command {
 		},
 	}
 	f.RegisterWarehouse(cmd.Flags())
-	cmd.Flags().BoolVar(&adopt, "adopt", false, "accept data files that were written by a newer state or another copy of the catalog")
-	cmd.Flags().BoolVar(&takeOver, "take-over", false, "take ownership of the managed tables that a copied or moved warehouse shares with its original")
+	cmd.Flags().BoolVar(&adopt, "adopt", false, "accept data files that were written by a newer state or another copy of the catalog; with --take-over, accept an outdated catalog")
+	cmd.Flags().BoolVar(&takeOver, "take-over", false, "replace the original warehouse: take over its tables where they are, and fence it off")
 	return cmd
 }
 
@@ -150,6 +155,7 @@ func describeRestored(r *backup.Restored, warehouse string) string {
 	for _, t := range r.Elsewhere {
 		fmt.Fprintf(&b, "shared with the original: the external data of %s (%s)\n", t.Table, redact.Text(t.Where))
 	}
+	describeDoubts(&b, r)
 	if len(r.Paused) > 0 {
 		b.WriteString("the reports are paused; when the original no longer runs them, resume them in winnow sql:\n")
 	}
@@ -157,4 +163,50 @@ func describeRestored(r *backup.Restored, warehouse string) string {
 		fmt.Fprintf(&b, "  alter scheduled query %s enable;\n", ast.QuoteName(name))
 	}
 	return b.String()
+}
+
+// describeDoubts says what a restored warehouse knows about its rules and its reports.
+func describeDoubts(w io.Writer, r *backup.Restored) {
+	if r.Rules.Text != "" {
+		fmt.Fprintln(w, "the authorization rules are restored: they apply unless winnow serve gets another --rules-file")
+	}
+	if r.Rules.Unknown {
+		fmt.Fprintln(w, "warning: this backup has grants, but no masks or row filters: pass the original's --rules-file to winnow serve")
+	}
+	for _, name := range r.Unrecorded {
+		fmt.Fprintf(w, "warning: the runs of report %s since this backup are unknown and skipped: "+
+			"backfill only the times that its target lacks\n", name)
+	}
+}
+
+// recoverFrom runs restore SOURCE --take-over.
+func recoverFrom(cmd *cobra.Command, e *instance.Engine, source string, accept bool) error {
+	r, err := backup.Recover(cmd.Context(), e.Set, e.Machine, source, e.Warehouse, accept)
+	if err != nil {
+		return err
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "recovered %s from the catalog of %s as of %s (later commits: %d, unfinished writes: %d)\n",
+		e.Warehouse, r.Warehouse, r.Taken.Format(time.RFC3339), r.Commits, r.Unfinished)
+	for _, folder := range r.Folders {
+		fmt.Fprintf(&b, "taken over: %s\n", redact.Text(folder))
+	}
+	for _, m := range r.Moved {
+		fmt.Fprintf(&b, "moved into the warehouse: %s, because %s has no files\n", m.Name, redact.Text(m.From))
+	}
+	for _, t := range r.Outdated {
+		fmt.Fprintf(&b, "as old as the backup: the data of %s (%s)\n", t.Table, t.Where)
+	}
+	for _, t := range r.Lost {
+		fmt.Fprintf(&b, "lost with the disk: the data of %s (%s)\n", t.Table, t.Where)
+	}
+	if r.Copy != "" {
+		fmt.Fprintf(&b, "the catalog copy continues at %s\n", redact.Text(r.Copy))
+	}
+	describeDoubts(&b, &r.Restored)
+	for _, w := range r.Warnings {
+		fmt.Fprintf(&b, "warning: %s\n", redact.Text(w))
+	}
+	_, err = io.WriteString(cmd.OutOrStdout(), b.String())
+	return err
 }
