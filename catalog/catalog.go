@@ -311,8 +311,12 @@ type Warehouse interface {
 	Begin(ctx context.Context, s *Snapshot) (*Write, error)
 	// Owners returns the tables, partitions and databases whose folders are at, above or below the locations of q.
 	Owners(ctx context.Context, q Question) ([]Owner, error)
-	// Shared returns the folders that the warehouse shares with the one from which it was copied.
-	Shared(ctx context.Context) (Shared, error)
+	// Identity returns what tells the warehouse from others.
+	Identity(ctx context.Context) (Identity, error)
+	// Written returns the Roots of committed writes that begin with prefix, each with the User of the last one.
+	Written(ctx context.Context, prefix string) (map[string]string, error)
+	// Unfinished returns the writes that have committed in s but have not ended, each with the folders that it has entered.
+	Unfinished(s *Snapshot) (map[string][]string, error)
 	// Claim reserves a location for a new table: the folders of dropped tables at or above it stay in place. CreateTable forgets the dropped tables at
 	// exactly that location.
 	Claim(ctx context.Context, location string) error

@@ -1,9 +1,11 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,6 +41,8 @@ type Commit struct {
 type Writes interface {
 	// Lookup returns the record of a write that has a file at p.
 	Lookup(write, p string) (Commit, error)
+	// Recorded is like Lookup, but the State of any write without a record is Unknown.
+	Recorded(write string) (Commit, error)
 	// Added reports whether all paths, whose file names refer to committed writes, are exactly where those writes put their files.
 	Added(paths []string) (bool, error)
 }
@@ -50,6 +54,8 @@ type Files struct {
 	Writes   Writes
 	Replaced map[string]File // replaced files that are still in place, by Canonical path; without those that only tombstones hide
 	Older    bool            // an old copy of the catalog was restored over a newer one
+	// Predecessors are as in Identity.
+	Predecessors []string
 }
 
 // Commit returns the commit record of the named write, which created the file at path p. If f is nil or write is "", it returns the zero Commit.
@@ -60,9 +66,21 @@ func (f *Files) Commit(write, p string) (Commit, error) {
 	return f.Writes.Lookup(write, p)
 }
 
-// Wrote reports whether a committed write of this catalog created the file at p, or the file that it was copied from. f may be nil.
+// Recorded is as in Writes. f may be nil.
+func (f *Files) Recorded(write string) (Commit, error) {
+	if f == nil {
+		return Commit{State: Unknown}, nil
+	}
+	return f.Writes.Recorded(write)
+}
+
+// Wrote reports whether a committed write of this catalog or of a predecessor created the file at p, or the file that it was copied from. f may be nil.
 func (f *Files) Wrote(p string) (bool, error) {
 	commit, err := f.Commit(WriteOf(p), p)
+	if commit.State == Foreign && f != nil { // in a folder that the take-over did not know
+		w, _ := ParseWrite(WriteOf(p))
+		return slices.Contains(f.Predecessors, w.Tag), err
+	}
 	return commit.State == Committed, err
 }
 
@@ -97,7 +115,12 @@ type Folder struct {
 	// Copy is set for an export, and for winnow's files in an external table. Other programs read the folder, so the files are moved out of it even if
 	// the store can only move by copying.
 	Copy bool `json:",omitempty"`
+	// Root is the folder of the table, if that contains Path and is outside the warehouse.
+	Root string `json:",omitempty"`
 }
+
+// RootFolder returns the folder that records the owner of the files.
+func (f Folder) RootFolder() string { return cmp.Or(f.Root, f.Path) }
 
 // Canonical normalizes a location, so that different spellings of the same location compare equal.
 func Canonical(location string) string {

@@ -66,18 +66,6 @@ func At(locations ...string) Question { return Question{Locations: locations} }
 // Overlaps reports whether the resolved folders a and b are equal, or one contains the other.
 func Overlaps(a, b string) bool { return connectors.Below(a, b) || connectors.Below(b, a) }
 
-// Shared describes the folders that a copy of a warehouse has in common with its original. A warehouse that was moved to another file system looks like
-// a copy.
-type Shared struct {
-	Folders  []string // resolved folders of the managed tables and partitions that were outside the warehouse when it was copied
-	Original string   // the folder of the original; "" if it is gone or on another machine
-}
-
-// Overlaps reports whether a resolved folder equals, contains or is inside one of the shared folders.
-func (s Shared) Overlaps(folder string) bool {
-	return slices.ContainsFunc(s.Folders, func(shared string) bool { return Overlaps(folder, shared) })
-}
-
 // Live reports whether the owner belongs to an existing table. It is false for databases and dropped tables.
 func (o Owner) Live() bool { return o.Table != nil && o.Kind != OfDropped }
 

@@ -23,6 +23,9 @@ type Write struct {
 	// immediately.
 	Export bool
 	User   string // the authenticated user, if the statement writes to a folder by path
+	// Roots are the folders of the tables and exports outside the warehouse whose files it changes.
+	Roots   []string
+	Version uint64 // of the catalog after its commit; set by Apply
 }
 
 // FilePrefix is the first part of the names of files that winnow writes.

@@ -53,6 +53,9 @@ func (w *writes) Added(paths []string) (all bool, err error) {
 			if len(id) == 0 { // format 2 did not record files
 				return false
 			}
+			if b := tx.Bucket(writesBucket); b != nil && b.Get(id) == nil { // a predecessor wrote it
+				return false
+			}
 			if b := tx.Bucket(addedBucket); b != nil && !read[string(id)] {
 				read[string(id)] = true
 				for v := range slices.Chunk(b.Get(id), 8) {

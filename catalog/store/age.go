@@ -94,7 +94,11 @@ func (s *Store) updateExisting(f func(*change) error) error {
 // retag gives the catalog a new tag, the identifier that appears in the names of the files it writes. No file has the new tag yet, so the catalog no
 // longer counts as older than its files.
 func (c *change) retag() error {
+	line, err := c.s.lineage(c.tx)
+	if err != nil {
+		return err
+	}
 	c.tag, c.wrote = newTag(c.s.machine.Rand()), true
 	meta := c.tx.Bucket(metaBucket)
-	return errors.Join(meta.Put(tagKey, []byte(c.tag)), meta.Delete(olderKey))
+	return errors.Join(meta.Put(tagKey, []byte(c.tag)), meta.Delete(olderKey), putJSON(meta, lineageKey, line))
 }

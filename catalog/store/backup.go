@@ -69,6 +69,10 @@ func (c *Copy) Read(ctx context.Context) (*Contents, error) {
 	if err := c.update(func(*change) error { return nil }); err != nil {
 		return nil, err
 	}
+	return c.contents(ctx)
+}
+
+func (c *Copy) contents(ctx context.Context) (*Contents, error) {
 	snap, err := c.s.Load(ctx)
 	if err != nil {
 		return nil, err
@@ -154,7 +158,7 @@ func (c *Copy) Detach(pause func(schedule.State) error) error {
 		if _, err := c.tx.CreateBucket(openBucket); err != nil {
 			return err
 		}
-		return errors.Join(c.retag(), c.schedules(pause))
+		return errors.Join(c.branch(), c.schedules(pause))
 	})
 }
 

@@ -128,18 +128,22 @@ func (s *Store) Apply(ctx context.Context, w *catalog.Write, changes ...catalog.
 				return err
 			}
 		}
-		first, err := c.snapshot()
-		if err != nil {
+		return c.applyAll(w, changes)
+	})
+}
+
+func (c *change) applyAll(w *catalog.Write, changes []catalog.Change) error {
+	first, err := c.snapshot()
+	if err != nil {
+		return err
+	}
+	now := first
+	for _, ch := range changes {
+		if now, err = c.apply(now, w, ch); err != nil {
 			return err
 		}
-		now := first
-		for _, ch := range changes {
-			if now, err = c.apply(now, w, ch); err != nil {
-				return err
-			}
-		}
-		return c.write(first, now, changes)
-	})
+	}
+	return c.write(first, now, changes)
 }
 
 // snapshot returns the catalog as the transaction sees it. Tables are read lazily.

@@ -57,14 +57,20 @@ func (c *change) commit(w *catalog.Write) error {
 	if err := c.validate(w); err != nil {
 		return err
 	}
+	return c.recordCommit(w)
+}
+
+func (c *change) recordCommit(w *catalog.Write) error {
 	n, err := c.next()
 	if err != nil {
 		return err
 	}
-	if err := c.recordFiles(w); err != nil {
+	if err := errors.Join(c.recordFiles(w), c.recordRoots(w)); err != nil {
 		return err
 	}
 	c.wrote = true
+	w.Version = c.version
+	b := c.tx.Bucket(writesBucket)
 	b.FillPercent = 0.9 // the keys come nearly in order
 	return b.Put(keyOf(w.Name), ended{n, w.Export, w.User}.encode())
 }
@@ -174,6 +180,26 @@ func (w *writes) Lookup(write, folder string) (catalog.Commit, error) {
 	}
 	w.s.metUnknown.Store(&w.seen.tag)
 	return catalog.Commit{State: catalog.Unknown}, nil
+}
+
+// Recorded implements catalog.Writes.
+func (w *writes) Recorded(write string) (catalog.Commit, error) {
+	id := string(keyOf(write))
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if id != "" && !w.blocks[id[:blockDigits]] {
+		if _, err := w.read(write, id, ""); err != nil {
+			return catalog.Commit{}, err
+		}
+	}
+	switch e, ok := w.ended[id]; {
+	case !ok:
+		return catalog.Commit{State: catalog.Unknown}, nil
+	case e.number == 0:
+		return catalog.Commit{State: catalog.Uncommitted}, nil
+	default:
+		return catalog.Commit{State: catalog.Committed, Number: e.number, Export: e.export, User: e.user}, nil
+	}
 }
 
 // read loads the record of a write. The first lookup in a block loads the records of the whole block; see blockDigits. running is true if there is no

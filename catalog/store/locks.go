@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/winnowdb/winnow/proto/diag"
@@ -165,6 +166,9 @@ func (l *locks) write(at int64, text string) {
 func (l *locks) explain(err error) error {
 	if err == nil {
 		return nil
+	}
+	if errors.Is(err, syscall.ESTALE) {
+		return staleHandle(l.path, err)
 	}
 	return diag.Errorf(diag.Unsupported, "%s cannot be locked: %w", l.path, err).
 		WithHint("a warehouse needs a file system with locks: on NFS, mount it without nolock")

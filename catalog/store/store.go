@@ -166,7 +166,7 @@ func (s *Store) with(readOnly bool, f func(*bbolt.DB) error) (err error) {
 			err = s.damaged(r)
 		}
 	}()
-	db, err := bbolt.Open(s.path, 0o666, &bbolt.Options{Timeout: lockWait, ReadOnly: readOnly, NoGrowSync: true})
+	db, err := bbolt.Open(s.path, 0o666, &bbolt.Options{Timeout: lockWait, ReadOnly: readOnly})
 	if err != nil {
 		return s.explain(err)
 	}
@@ -195,10 +195,18 @@ func (s *Store) explain(err error) error {
 		return diag.Errorf(diag.Limit, "catalog: %w", err).WithHint("free some disk space; nothing was changed")
 	case errors.Is(err, syscall.ENOLCK), errors.Is(err, syscall.EOPNOTSUPP), errors.Is(err, syscall.ENOSYS):
 		return s.locks.explain(err)
+	case errors.Is(err, syscall.ESTALE):
+		return staleHandle(s.path, err)
 	case errors.As(err, &pathError):
 		return diag.Errorf(diag.Config, "catalog: %w", err)
 	}
 	return s.damaged(err)
+}
+
+// staleHandle explains ESTALE, which does not mean that the file is damaged.
+func staleHandle(file string, err error) error {
+	return diag.Errorf(diag.Unavailable, "%s was replaced or is no longer exported by its NFS server: %w", file, err).
+		WithHint("check the mount, and restart winnow")
 }
 
 const damagedHint = "it may be damaged: restore a backup with winnow restore, or move the file away to start with an empty catalog"

@@ -150,6 +150,10 @@ func (s *Store) tidyDiscarded(ctx context.Context, k catalog.Keeper) error {
 			if d.Stays {
 				continue
 			}
+			if s.unpublished(d) {
+				s.exported = s.exported || d.Export
+				continue
+			}
 			_, read, err := s.locks.first(firstVersion, firstVersion+int64(d.Version))
 			if err != nil {
 				return err
@@ -205,6 +209,13 @@ func (s *Store) tidyDiscarded(ctx context.Context, k catalog.Keeper) error {
 		}
 		return nil
 	}))...)
+}
+
+// unpublished reports whether the write that has replaced the files of d may still have its pending markers. A
+// take-over would then need those files.
+func (s *Store) unpublished(d *catalog.Discarded) bool {
+	outside := slices.ContainsFunc(d.Folders, func(f catalog.Folder) bool { return !s.inside(f.Path) })
+	return outside && d.Write != "" && exists(s.folderOf(d.Write))
 }
 
 // tidyMoves moves the folders of renamed tables if no running statement can be reading them. The catalog stays locked until the new locations are

@@ -38,6 +38,9 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 	if err := t.checkLeftovers(ctx); err != nil {
 		return err
 	}
+	if err := t.checkOwnership(ctx); err != nil {
+		return err
+	}
 	if err := t.s.Refusal(); err != nil {
 		return err
 	}
@@ -69,14 +72,16 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 	}
 	t.warnDiscoveryOff()
 	t.finish(context.WithoutCancel(ctx))
-	return nil
+	t.s.Changed = true
+	return t.confirm(context.WithoutCancel(ctx))
 }
 
 // finish cleans up after the commit.
 func (t *transaction) finish(ctx context.Context) {
 	if w := t.write; w != nil {
+		t.sign(ctx)
 		t.write = nil
-		err := t.s.Trash.Finish(ctx, w, t.folders)
+		err := t.s.Trash.RemoveMarkers(ctx, w, t.folders)
 		t.s.warnCleanUp(errors.Join(err, t.s.Source.End(ctx, w, true, err == nil)))
 	}
 	t.s.Release()
@@ -176,7 +181,7 @@ func (t *transaction) commitUnrecorded(ctx context.Context) error {
 				InFile(folder))
 		}
 	}
-	t.s.warnCleanUp(t.s.Trash.Finish(ctx, t.write, t.folders))
+	t.s.warnCleanUp(t.s.Trash.RemoveMarkers(ctx, t.write, t.folders))
 	t.write = nil
 	return nil
 }
@@ -294,7 +299,7 @@ func (t *transaction) removeFiles(ctx context.Context) error {
 	if err := errors.Join(errs...); err != nil { // the markers stay, and keep the files hidden from other warehouses
 		return err
 	}
-	errs = append(errs, t.s.Trash.Finish(ctx, t.write, t.folders))
+	errs = append(errs, t.s.Trash.RemoveMarkers(ctx, t.write, t.folders))
 	for _, p := range t.placed {
 		for _, folder := range t.folders {
 			errs = append(errs, t.s.Set.RemoveEmpty(ctx, parent(p), folder))

@@ -88,6 +88,9 @@ func (s *Statement) empty(ctx context.Context, tx *transaction, t *catalog.Table
 		return nil
 	}
 	if old.Gone = t.IsPartitioned(); old.Gone {
+		if !t.PathPartitioned() && !plain(t, p) {
+			tx.redefine(t)
+		}
 		if err := tx.move(ctx, t, old.Path); err != nil {
 			return err
 		}

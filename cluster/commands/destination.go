@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/layout"
 	"github.com/winnowdb/winnow/catalog/projection"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -108,6 +109,13 @@ func (s *Statement) dynamicDestinations(ctx context.Context, tx *transaction, t 
 func (t target) takeFormat(ctx context.Context, tx *transaction, to *ddl.Destination) error {
 	if to.Own == "" || !t.overwrite || t.seen.Catalog != "" {
 		return nil
+	}
+	own, err := to.Defined(t.seen)
+	if err != nil {
+		return err
+	}
+	if toParquet := serde.IsParquet(t.seen.Format.SerDe) && !serde.IsParquet(own.Format.SerDe); !toParquet {
+		tx.redefine(t.seen) // the names of the files do not show it
 	}
 	to.Own = ""
 	tx.change(catalog.ReplacePartition{Database: t.seen.Database, Name: t.seen.Name, Old: to.Values, New: to.PartitionSpec})

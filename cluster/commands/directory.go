@@ -81,6 +81,9 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 	}
 	fresh := moves(store) && diag.KindOf(splits.Missing(ctx, s.Set, "", t.location)) == diag.NotFound
 	node := s.writeNode(plan, t)
+	if fresh && !s.Trash.InWarehouse(t.location) {
+		tx.root(t.location).written = true
+	}
 	if fresh {
 		node.Staging, node.Name, err = tx.stage(t.location, parent(t.location))
 	} else if err = tx.pend(ctx, nil, t.location); err == nil {

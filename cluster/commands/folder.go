@@ -181,6 +181,11 @@ func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners 
 	}
 	s, folder := t.s, new(catalog.Resolver).Folder(table.Location)
 	above := slices.DeleteFunc(slices.Clone(owners), func(o catalog.Owner) bool { return o.Kind != catalog.OfDropped || !connectors.Below(folder, o.Folder) })
+	for _, dropped := range above { // a catalog that misses the new table would delete its files
+		if t.s.Trash.Outside(dropped.Table) {
+			t.root(dropped.Location).defined = true
+		}
+	}
 	if len(above) > 0 {
 		if err := s.Source.Claim(ctx, table.Location); err != nil {
 			return nil, err
@@ -222,12 +227,11 @@ func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners 
 	return names, t.replace(ctx, table, old)
 }
 
-// madeAgain reports whether t recreates a dropped table of the same name in a shared folder. A folder is shared if this warehouse is a copy and the
-// original warehouse uses the folder too. This happens when a job drops and recreates a table that was relocated by restoring a backup. The argument
-// folder is the resolved folder of t.
+// madeAgain reports whether t recreates a dropped table of the same name in the folder from which a restore has
+// relocated it, as a job does that drops and creates its table. folder is the resolved folder of t.
 func (s *Statement) madeAgain(ctx context.Context, t *catalog.Table, folder string) (bool, error) {
-	shared, err := s.Source.Shared(ctx)
-	if err != nil || !slices.Contains(shared.Folders, folder) {
+	me, err := s.Source.Identity(ctx)
+	if err != nil || !slices.Contains(slices.Concat(me.Inherited, me.Vacated), folder) {
 		return false, err
 	}
 	discarded, err := s.Source.Discarded(ctx)

@@ -114,6 +114,11 @@ func (t *transaction) newFolders(ctx context.Context) ([]string, error) {
 // hasEarlierWrites is a quick check for files from earlier writes in folder, which avoids a full listing of most folders. It returns false if the folder
 // cannot be listed: the table can still be created, and its queries will report the error.
 func (t *transaction) hasEarlierWrites(ctx context.Context, folder string) bool {
+	return t.probe(ctx, folder, func(write string) bool { return t.write == nil || write != t.write.Name })
+}
+
+// probe reports whether one of the first files in folder is from a write that matches.
+func (t *transaction) probe(ctx context.Context, folder string, matches func(write string) bool) bool {
 	store, err := t.s.Set.Store(folder)
 	if err != nil {
 		return false
@@ -123,7 +128,7 @@ func (t *transaction) hasEarlierWrites(ctx context.Context, folder string) bool 
 		if seen++; err != nil || seen > probedFiles {
 			break
 		}
-		if write := catalog.WriteOf(o.Path); write != "" && (t.write == nil || write != t.write.Name) {
+		if write := catalog.WriteOf(o.Path); write != "" && matches(write) {
 			return true
 		}
 	}

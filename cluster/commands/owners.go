@@ -12,13 +12,10 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// checkOwners returns an error if the transaction would remove rows that belong to another table or warehouse, or would give a new partition the rows of
+// checkOwners returns an error if the transaction would remove rows that belong to another table, or would give a new partition the rows of
 // another partition.
 func (t *transaction) checkOwners(ctx context.Context) error {
 	if err := t.checkReplaced(ctx); err != nil {
-		return err
-	}
-	if err := t.checkShared(ctx); err != nil {
 		return err
 	}
 	for _, change := range t.changes {
@@ -271,40 +268,6 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 		}
 	}
 	t.changes = kept
-	return nil
-}
-
-// checkShared prevents a copy of a warehouse from removing files that belong to managed tables of the original warehouse. If the original is not on this
-// machine, it only warns: the warehouse may just have been moved, and its jobs must keep working.
-func (t *transaction) checkShared(ctx context.Context) error {
-	var removed []catalog.Folder
-	for _, change := range t.changes {
-		if c, ok := change.(catalog.Replace); ok && len(c.Files) > 0 {
-			removed = append(removed, c.Folder)
-		}
-	}
-	if len(removed) == 0 {
-		return nil
-	}
-	shared, err := t.s.Source.Shared(ctx)
-	if err != nil || len(shared.Folders) == 0 {
-		return err
-	}
-	var r catalog.Resolver
-	for _, f := range removed {
-		folder := r.Folder(f.Path)
-		if !shared.Overlaps(folder) || !slices.ContainsFunc(f.Files, func(file catalog.File) bool { return shared.Overlaps(folder + "/" + file.Name) }) {
-			continue
-		}
-		const takeOver = "if the original is no longer used, run winnow restore --take-over"
-		if shared.Original != "" && !t.s.force() {
-			return diag.Errorf(diag.Denied, "this warehouse is a copy of %s, which would lose rows because it also uses the files in %s", shared.Original, f.Path).
-				WithHint("%s; winnow backup and winnow restore create an independent copy; winnow.force.overwrite=true changes both warehouses", takeOver)
-		}
-		t.s.Warn(warning.SharedFolder.New("this warehouse was copied or moved, and its original loses the rows in " +
-			f.Path + " too: " + takeOver))
-		break
-	}
 	return nil
 }
 

@@ -205,6 +205,9 @@ func (s *Statement) dropPartitions(ctx context.Context, t *catalog.Table, a *ast
 // discard schedules the files of the dropped partition p for removal when tx commits, if winnow owns those files.
 func (s *Statement) discard(ctx context.Context, tx *transaction, t *catalog.Table, p catalog.PartitionSpec) error {
 	folder := folderOf(p)
+	if !owns(t, folder) || !plain(t, p) {
+		tx.redefine(t)
+	}
 	if err := tx.move(ctx, t, folder); err != nil || !owns(t, folder) {
 		return err
 	}
@@ -307,7 +310,9 @@ func (s *Statement) exchangePartition(ctx context.Context, t *catalog.Table, a *
 		if err := tx.movePartition(ctx, from, p, t, p.Values); err != nil {
 			return err
 		}
-		if owns(from, p.Location) { // its files would be dropped with the other table
+		if !owns(from, p.Location) {
+			tx.redefine(from)
+		} else { // its files would be dropped with the other table
 			to.Location = t.PartitionLocation(p.Values)
 			if err := s.copyPartition(ctx, tx, from, p, t, to.Location); err != nil {
 				return err

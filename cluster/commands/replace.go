@@ -74,6 +74,10 @@ func (t *transaction) replace(ctx context.Context, table *catalog.Table, old cat
 	if err := t.open(ctx); err != nil {
 		return err
 	}
+	if !t.s.Trash.InWarehouse(old.Path) {
+		old.Root = visibility.Root(table, old.Path)
+		t.root(old.Root) // even without files, the statement must not succeed behind a fence
+	}
 	t.change(catalog.Replace{At: t.s.Session.Now, Table: table.FullName(), Of: table, Folder: old})
 	if len(old.Files) == 0 {
 		return nil

@@ -33,6 +33,10 @@ type transaction struct {
 	made    []string // new folders of tables and exports
 	changes []catalog.Change
 
+	roots     map[string]*root // by canonical folder
+	redefined []*catalog.Table
+	me        catalog.Identity // set by checkOwnership if there are roots
+
 	overwritten map[string]bool // folders in which new files take the place of replaced ones
 	exports     map[string]bool // those of them that are written by path
 	succeeded   *catalog.Table  // an external table whose files all give way to those of the table that replaces it
@@ -49,7 +53,7 @@ type freshFolder struct {
 
 // begin starts a transaction; end must be called.
 func (s *Statement) begin() *transaction {
-	return &transaction{s: s, overwritten: map[string]bool{}, exports: map[string]bool{}}
+	return &transaction{s: s, roots: map[string]*root{}, overwritten: map[string]bool{}, exports: map[string]bool{}}
 }
 
 // open starts the transaction's catalog.Write, for a transaction that changes the files or folders of a table.
@@ -129,6 +133,13 @@ func (t *transaction) pend(ctx context.Context, table *catalog.Table, folder str
 	if t.s.Trash.InWarehouse(folder) {
 		return nil
 	}
+	if err := t.mark(ctx, table, folder); err != nil {
+		return err
+	}
+	return t.enterRoot(ctx, table, visibility.Root(table, folder))
+}
+
+func (t *transaction) mark(ctx context.Context, table *catalog.Table, folder string) error {
 	for _, root := range slices.Compact([]string{visibility.Root(table, folder), folder}) { // the user may be allowed to write only to partitions
 		marker := visibility.Pending(root, t.write.Name)
 		if slices.Contains(t.folders, marker) {

@@ -153,6 +153,7 @@ func TestRestoredWarehouseRunsTheOriginalsJobs(t *testing.T) {
 		restored := original.restored()
 		original.do(job)
 		original.moveAway()
+		restored.takeOver()
 		restored.do(job + "; insert overwrite table p select a + 1, k from p")
 		restored.has("m", "1")
 		restored.has("p", "2 3")
@@ -187,16 +188,14 @@ func TestMovedWarehouseTakesOver(t *testing.T) {
 		original := sharingWarehouse(t, shared)
 		moved := original.copied()
 		original.moveAway()
-		if w := moved.warns("insert overwrite table d.m values (5)"); !strings.Contains(w, "--take-over") {
-			t.Errorf("before it takes over, the warnings are %q", w)
-		}
-		moved.do("drop table d.p")
+		moved.fails("truncate table d.m", "--take-over")
+		moved.do("insert into d.m values (5); drop table d.p")
 		moved.vacuum()
+		if folders := moved.takeOver().Folders; len(folders) != 2 {
+			t.Fatalf("took over %q", folders)
+		}
 		moved.do("create table d.p (a int) partitioned by (k int) location '" + shared + "/p'; insert into d.p partition (k = 1) values (3)")
 		moved.has("d.p", "3")
-		if folders, err := moved.Catalog.TakeOver(t.Context()); err != nil || len(folders) != 2 {
-			t.Fatalf("took over %q, %v", folders, err)
-		}
 		if w := moved.warns("insert overwrite table d.m values (6)"); strings.Contains(w, "--take-over") {
 			t.Errorf("afterwards the warnings are %q", w)
 		}

@@ -23,9 +23,22 @@ func Transient(p string) bool { return path.Base(path.Dir(p)) == connectors.Writ
 
 // Finish implements catalog.Keeper.
 func (t *Trash) Finish(ctx context.Context, w *catalog.Write, folders []string) error {
+	if fenced, err := t.fenced(ctx, markedRoots(w, folders)...); fenced || err != nil {
+		return err
+	}
+	return t.RemoveMarkers(ctx, w, folders)
+}
+
+// rootOf returns the folder to which a Transient path belongs.
+func rootOf(p string) string {
+	return strings.TrimSuffix(p, "/"+connectors.WritingFolder+"/"+path.Base(p))
+}
+
+// RemoveMarkers is Finish for the writer itself, which checks for fences on its own.
+func (t *Trash) RemoveMarkers(ctx context.Context, w *catalog.Write, folders []string) error {
 	var errs []error
 	for _, p := range folders {
-		root, _ := strings.CutSuffix(p, "/"+connectors.WritingFolder+"/"+path.Base(p))
+		root := rootOf(p)
 		if p == visibility.Pending(root, w.Name) {
 			errs = append(errs, visibility.Publish(ctx, t.Set, root, w.Name))
 		} else if Transient(p) {
@@ -37,13 +50,16 @@ func (t *Trash) Finish(ctx context.Context, w *catalog.Write, folders []string) 
 
 // Abandon implements catalog.Keeper. The markers are removed last, since they hide the files from other warehouses.
 func (t *Trash) Abandon(ctx context.Context, w *catalog.Write, folders []string, owned func(string) bool) error {
+	if fenced, err := t.fenced(ctx, markedRoots(w, folders)...); fenced || err != nil {
+		return err
+	}
 	data := slices.DeleteFunc(slices.Clone(folders), Transient)
 	for _, folder := range data {
 		if err := t.AbandonIn(ctx, w, folder); err != nil {
 			return err
 		}
 	}
-	if err := t.Finish(ctx, w, folders); err != nil {
+	if err := t.RemoveMarkers(ctx, w, folders); err != nil {
 		return err
 	}
 	for _, folder := range slices.DeleteFunc(data, owned) { // the write has created them

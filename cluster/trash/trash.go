@@ -56,6 +56,10 @@ func (t *Trash) Discard(ctx context.Context, d *catalog.Discarded) error {
 	if d.Table != nil {
 		return t.discardTable(ctx, d)
 	}
+	if fenced, err := t.fenced(ctx, discardedRoots(d)...); fenced || err != nil {
+		d.Stays = fenced
+		return err
+	}
 	visible, err := t.visible(ctx)
 	if err != nil {
 		return err
@@ -109,12 +113,8 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	return nil
 }
 
-// Movable implements catalog.Keeper. After a warehouse has been copied, the original and the copy may each have created a table in the same folder.
-// Movable detects this by looking for files that the other warehouse wrote.
+// Movable implements catalog.Keeper. Besides the owner, it looks for files that a copy of the warehouse has added.
 func (t *Trash) Movable(ctx context.Context, table *catalog.Table) (bool, error) {
-	if shared, err := t.shared(ctx, table); shared || err != nil {
-		return false, err
-	}
 	if local := connectors.Scheme(catalog.Canonical(table.Location)) == ""; !local || t.InWarehouse(table.Location) {
 		return local, nil
 	}
@@ -126,18 +126,15 @@ func (t *Trash) Movable(ctx context.Context, table *catalog.Table) (bool, error)
 	if err != nil {
 		return false, nil // it stays, which is safe; a query or vacuum reports the error
 	}
+	if foreign, err := t.foreign(ctx, table.Location, files); foreign || err != nil {
+		return false, err
+	}
 	for _, o := range files {
 		if commit, err := snap.Files.Commit(catalog.WriteOf(o.Path), o.Path); commit.State == catalog.Unknown || err != nil {
 			return false, err
 		}
 	}
 	return true, nil
-}
-
-// shared reports whether the warehouse is a copy of another warehouse that may still use the folder of table.
-func (t *Trash) shared(ctx context.Context, table *catalog.Table) (bool, error) {
-	shared, err := t.Source.Shared(ctx)
-	return shared.Overlaps(new(catalog.Resolver).Folder(table.Location)), err
 }
 
 // keepers returns the owners that prevent a folder from being moved or deleted.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/ownership"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -20,7 +21,7 @@ type Entry struct {
 	When  time.Time
 	Files int
 	Bytes int64
-	Left  string // a folder that is not deleted, because the warehouse is a copy and the original may use it
+	Left  string // a folder that is not deleted, because it belongs to another warehouse
 
 	paths []string // files and folders to delete
 	known *catalog.Discarded
@@ -38,6 +39,14 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 	}
 	all, err := t.Source.Discarded(ctx)
 	if err != nil {
+		return nil, err
+	}
+	var roots []string
+	for _, d := range all {
+		roots = append(roots, discardedRoots(d)...)
+	}
+	slices.Sort(roots)
+	if err := t.Fence(ctx, roots...); err != nil {
 		return nil, err
 	}
 	var out []Entry
@@ -136,6 +145,9 @@ func (t *Trash) measure(ctx context.Context, e *Entry, p string) error {
 		if err != nil {
 			return fmt.Errorf("list %s: %w", p, err)
 		}
+		if _, isEntry := ownership.Of(o.Path); isEntry {
+			continue
+		}
 		e.Files++
 		e.Bytes += o.Size
 	}
@@ -167,15 +179,15 @@ func (t *Trash) stayed(ctx context.Context, e *Entry, d *catalog.Discarded) erro
 // it adds only the files that the table had.
 func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded) error {
 	folder := strings.TrimSuffix(d.Table.Location, "/")
-	if shared, err := t.shared(ctx, d.Table); shared || err != nil {
+	files, err := t.filesBelow(ctx, folder)
+	if err != nil {
+		return err
+	}
+	if foreign, err := t.foreign(ctx, folder, files); foreign || err != nil {
 		e.Left = folder
 		return err
 	}
 	if used, err := t.used(ctx, []string{folder}); used {
-		return err
-	}
-	store, err := t.Set.Store(folder)
-	if err != nil {
 		return err
 	}
 	snap, err := t.Source.Load(ctx)
@@ -183,9 +195,9 @@ func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded)
 		return err
 	}
 	whole := true
-	for o, err := range store.List(ctx, folder+"/") {
-		if err != nil {
-			return fmt.Errorf("list %s: %w", folder, err)
+	for _, o := range files {
+		if _, isEntry := ownership.Of(o.Path); isEntry {
+			continue
 		}
 		if had, err := d.Had(snap.Files, o); err != nil {
 			return err
@@ -197,6 +209,7 @@ func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded)
 		e.Bytes += o.Size
 		e.paths = append(e.paths, o.Path)
 	}
+	e.paths = append(e.paths, folder+"/"+ownership.Folder)
 	if whole {
 		e.paths = []string{folder}
 	}
@@ -240,6 +253,9 @@ func (t *Trash) unknown(ctx context.Context, known map[string]bool) ([]Entry, er
 func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 	if e.Left != "" {
 		return nil
+	}
+	if err := t.Fence(ctx, discardedRoots(e.known)...); err != nil {
+		return err
 	}
 	if used, err := t.used(ctx, e.folders()); used {
 		return cmp.Or[error](err, diag.Errorf(diag.Conflict, "cannot delete %s: a table has started to use its files since they were listed", e.Name).WithHint("run winnow vacuum again"))

@@ -25,6 +25,10 @@ const (
 	pendingSuffix = ".pending"
 	// doneSuffix is appended to the name of a pending marker to form a second marker that cancels it, for stores in which the writer may not delete.
 	doneSuffix = ".done"
+	// voidSuffix is appended to the name of a pending marker to form one that its writer does not remove.
+	voidSuffix = ".void"
+	// goneKey is the key of the tombstone for a whole partition. It hides no file; a take-over reads it.
+	goneKey = "partition"
 	// tombstonePrefix begins the name of a tombstone. The rest of the name is a write and the key of files in the same folder, and records that the
 	// write has replaced those files.
 	tombstonePrefix = ".winnow-replaced-"
@@ -56,6 +60,50 @@ func Publish(ctx context.Context, set *connectors.Set, root, write string) error
 	return errors.Join(err, set.RemoveEmpty(ctx, root+"/"+connectors.WritingFolder, root))
 }
 
+// Void marks a write as uncommitted for good.
+func Void(ctx context.Context, set *connectors.Set, root, write string) error {
+	return Mark(ctx, set, Pending(root, write)+voidSuffix)
+}
+
+// Outcome reports whether one write is pending in any folder, and whether it is void, given all its markers.
+func Outcome(markers []connectors.Object) (pending, void bool) {
+	has := map[string]bool{}
+	for _, o := range markers {
+		has[o.Path] = true
+	}
+	for p := range has {
+		pending = pending || strings.HasSuffix(p, pendingSuffix) && !has[p+doneSuffix]
+		void = void || strings.HasSuffix(p, voidSuffix)
+	}
+	return pending, void
+}
+
+// WriterOf returns the write that created the data file, tombstone or marker at p, or "".
+func WriterOf(p string) string {
+	name := path.Base(p)
+	if rest, isTombstone := strings.CutPrefix(name, tombstonePrefix); isTombstone {
+		write, _ := catalog.CutWrite(rest)
+		return write
+	}
+	if write, _, isMarker := strings.Cut(name, pendingSuffix); isMarker && path.Base(path.Dir(p)) == connectors.WritingFolder {
+		return write
+	}
+	return catalog.WriteOf(p)
+}
+
+// TargetOf returns what AsTarget returns for the files that the tombstone at p hides.
+func TargetOf(p string) (target string, isTombstone bool) {
+	rest, isTombstone := strings.CutPrefix(path.Base(p), tombstonePrefix)
+	_, key := catalog.CutWrite(rest)
+	return path.Dir(p) + "/" + key, isTombstone
+}
+
+// AsTarget identifies a file to tombstones.
+func AsTarget(o connectors.Object) string { return path.Dir(o.Path) + "/" + keyOf(catalog.FileOf(o)) }
+
+// Gone returns the path of the tombstone which records that a write has dropped the partition in folder.
+func Gone(folder, write string) string { return folder + "/" + tombstonePrefix + write + "-" + goneKey }
+
 func pendingIn(ctx context.Context, set *connectors.Set, root string) (map[string]bool, error) {
 	store, err := set.Store(root)
 	if err != nil {
@@ -75,7 +123,7 @@ func pendingIn(ctx context.Context, set *connectors.Set, root string) (map[strin
 func pendingAmong(objects []connectors.Object) map[string]bool {
 	pending := map[string]bool{}
 	for _, o := range objects {
-		name, done := strings.CutSuffix(path.Base(o.Path), doneSuffix)
+		name, done := strings.CutSuffix(strings.TrimSuffix(path.Base(o.Path), voidSuffix), doneSuffix)
 		if write, ok := strings.CutSuffix(name, pendingSuffix); ok {
 			pending[write] = !done
 		}
@@ -89,6 +137,9 @@ func Tombstones(write string, f catalog.Folder) []string {
 	for _, file := range f.Files {
 		below, _ := path.Split(file.Name)
 		paths = append(paths, f.Path+"/"+below+tombstonePrefix+write+"-"+keyOf(file))
+	}
+	if f.Gone && len(f.Files) > 0 {
+		paths = append(paths, Gone(f.Path, write))
 	}
 	slices.Sort(paths)
 	return slices.Compact(paths)

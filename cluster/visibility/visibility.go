@@ -186,18 +186,18 @@ func (l *listing) filter(ctx context.Context, files, tombstones []connectors.Obj
 		l.replaced = map[string]bool{}
 	}
 	for _, o := range tombstones {
-		write, key := catalog.CutWrite(strings.TrimPrefix(path.Base(o.Path), tombstonePrefix))
-		counts, err := l.counts(ctx, write, o.Path)
+		counts, err := l.counts(ctx, WriterOf(o.Path), o.Path)
 		if err != nil {
 			return nil, err
 		}
 		if counts {
-			l.replaced[path.Dir(o.Path)+"/"+key] = true
+			target, _ := TargetOf(o.Path)
+			l.replaced[target] = true
 		}
 	}
 	out := files[:0]
 	for _, o := range files {
-		if len(l.replaced) > 0 && l.replaced[path.Dir(o.Path)+"/"+keyOf(catalog.FileOf(o))] {
+		if len(l.replaced) > 0 && l.replaced[AsTarget(o)] {
 			continue
 		}
 		counts, err := l.counts(ctx, catalog.WriteOf(o.Path), o.Path)

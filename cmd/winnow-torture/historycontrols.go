@@ -94,11 +94,14 @@ func (o ownerless) Apply(ctx context.Context, w *catalog.Write, changes ...catal
 	})...)
 }
 
-// unshared is a catalog that never reports shared folders, even if its warehouse was copied from another one and shares folders with it.
+// unshared is a catalog that cannot tell itself from its copies.
 type unshared struct{ catalog.Warehouse }
 
-// Shared implements catalog.Warehouse.
-func (unshared) Shared(context.Context) (catalog.Shared, error) { return catalog.Shared{}, nil }
+// Identity implements catalog.Warehouse.
+func (u unshared) Identity(ctx context.Context) (catalog.Identity, error) {
+	me, err := u.Warehouse.Identity(ctx)
+	return catalog.Identity{Family: me.Family, Tag: me.Tag}, err
+}
 
 // unvalidated is a catalog that commits a write without checking the folders that the write has accessed.
 type unvalidated struct{ catalog.Warehouse }

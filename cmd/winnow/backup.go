@@ -11,6 +11,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/backup"
 	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/takeover"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag/redact"
@@ -99,21 +100,24 @@ func adoptFiles(cmd *cobra.Command, e *instance.Engine) error {
 	if err := e.Catalog.Adopt(cmd.Context()); err != nil {
 		return err
 	}
-	shared, err := e.Catalog.Shared(cmd.Context())
+	me, err := e.Catalog.Identity(cmd.Context())
 	if err != nil {
 		return err
 	}
 	return printFolders(cmd, "the tables of "+e.Warehouse+" now include all files in their folders; MSCK shows partitions that the catalog lacks",
-		"shared with the warehouse from which it was copied", shared.Folders)
+		"shared with the warehouse from which it was copied", me.Inherited)
 }
 
 // takeOverFolders runs restore --take-over.
 func takeOverFolders(cmd *cobra.Command, e *instance.Engine) error {
-	folders, err := e.Catalog.TakeOver(cmd.Context())
+	r, err := takeover.Run(cmd.Context(), e.Set, e.Machine, e.Catalog, takeover.Options{Accept: true})
 	if err != nil {
 		return err
 	}
-	return printFolders(cmd, e.Warehouse+" now shares no managed table with an original", "taken over", folders)
+	for _, w := range r.Warnings {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", redact.Text(w))
+	}
+	return printFolders(cmd, e.Warehouse+" now shares no managed table with an original", "taken over", r.Folders)
 }
 
 // printFolders prints a heading and then one line for each folder, prefixed with label. The argument first is the heading.

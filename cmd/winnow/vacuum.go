@@ -67,7 +67,7 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, warehouse string, yes bool, 
 		}
 		when := t.When.Format("2006-01-02 15:04:05")
 		if t.Left != "" {
-			fmt.Fprintf(out, "%s  %s  stays in %s: the original of this warehouse may use it (see winnow restore --take-over)\n", when, t.Name, redact.Text(t.Left))
+			fmt.Fprintf(out, "%s  %s  stays in %s: it belongs to another warehouse (see winnow restore --take-over)\n", when, t.Name, redact.Text(t.Left))
 			empty = "nothing can be deleted"
 			continue
 		}

@@ -245,5 +245,8 @@ func withSlash(path string) string {
 // absent reports whether err means that the path does not exist, in which case its listing is empty. This includes a cycle of symbolic links, and a file
 // where a folder is expected, as in "a/b" when "a" is a file.
 func absent(err error) bool {
+	if stale, ok := errors.AsType[*fs.PathError](err); ok && stale.Err == syscall.ESTALE {
+		_, err = os.Lstat(stale.Path) // NFS reports a removed file like a broken mount, which must not look empty
+	}
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, syscall.ELOOP)
 }

@@ -7,6 +7,7 @@ package local
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -67,6 +68,8 @@ func fault(err error) error {
 		return nil
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
 		return diag.Errorf(diag.Denied, "%w", err)
+	case errors.Is(err, syscall.ESTALE): // on NFS, another machine has removed or replaced the file
+		return fmt.Errorf("%w: %w", connectors.ErrChanged, err)
 	case errors.Is(err, syscall.ENOTDIR):
 		return diag.Errorf(diag.Conflict, "%w", err).WithHint("a part of the path is a file; choose another location")
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):

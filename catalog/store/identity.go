@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"path/filepath"
 	"slices"
@@ -16,11 +18,11 @@ import (
 )
 
 // A catalog records the path and the identity of its own file. A catalog that finds a different identity is a copy, and its first change records the
-// folders that it shares with the original. This only prevents a copy from removing files; it never decides which files are visible.
+// folders that it has inherited. This only decides who owns a folder, never which files are visible.
 
 // ancestry describes the catalogs from which this catalog was copied.
 type ancestry struct {
-	Folders   []string // as in catalog.Shared
+	Folders   []string // as in catalog.Identity.Inherited
 	Originals []catalogFile
 }
 
@@ -32,25 +34,73 @@ func (f catalogFile) is(identity string) bool {
 	return f.Identity == identity || strings.HasSuffix(f.Identity, "-"+identity)
 }
 
-// Shared implements catalog.Warehouse.
-func (s *Store) Shared(context.Context) (catalog.Shared, error) {
+// lineage is the stored part of catalog.Identity.
+type lineage struct {
+	Family       string
+	Parent       string   `json:",omitempty"`
+	Predecessors []string `json:",omitempty"`
+	Vacated      []string `json:",omitempty"`
+}
+
+func (s *Store) lineage(tx *bbolt.Tx) (line lineage, err error) {
+	meta := tx.Bucket(metaBucket)
+	stored := meta.Get(lineageKey)
+	if stored == nil {
+		return lineage{Family: string(meta.Get(tagKey))}, nil
+	}
+	if err := json.Unmarshal(stored, &line); err != nil {
+		return line, s.damaged(err)
+	}
+	return line, nil
+}
+
+// branch makes the catalog the first of a new family.
+func (c *change) branch() error {
+	line, err := c.s.lineage(c.tx)
+	if err := errors.Join(err, c.retag()); err != nil {
+		return err
+	}
+	from, _, err := c.s.ancestry(c.tx)
+	line = lineage{Family: c.tag, Parent: line.Family, Vacated: from.Folders}
+	return errors.Join(err, putJSON(c.tx.Bucket(metaBucket), lineageKey, line))
+}
+
+// Identity implements catalog.Warehouse. It is empty if there is no catalog yet.
+func (s *Store) Identity(context.Context) (me catalog.Identity, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var from ancestry
-	err := s.view(func(tx *bbolt.Tx) (err error) {
-		from, _, err = s.ancestry(tx)
+	err = s.view(func(tx *bbolt.Tx) (err error) {
+		if tx.Bucket(metaBucket) != nil {
+			me, err = s.identity(tx)
+		}
 		return err
 	})
 	if errors.Is(err, fs.ErrNotExist) {
-		err = nil
+		return me, nil
 	}
-	shared := catalog.Shared{Folders: from.Folders}
+	return me, err
+}
+
+func (s *Store) identity(tx *bbolt.Tx) (me catalog.Identity, err error) {
+	line, err := s.lineage(tx)
+	if err != nil {
+		return me, err
+	}
+	from, _, err := s.ancestry(tx)
+	if err != nil {
+		return me, err
+	}
+	file, err := identityOf(s.path)
+	me = catalog.Identity{
+		Family: line.Family, Parent: line.Parent, Predecessors: line.Predecessors, Vacated: line.Vacated, Inherited: from.Folders,
+		Tag: string(tx.Bucket(metaBucket).Get(tagKey)), Instance: fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(file))),
+	}
 	for _, f := range from.Originals {
 		if identity, err := identityOf(f.Path); err == nil && f.is(identity) {
-			shared.Original = filepath.Dir(f.Path)
+			me.Original = filepath.Dir(f.Path)
 		}
 	}
-	return shared, err
+	return me, err
 }
 
 // ancestry returns the catalogs from which this catalog was copied. copied is true if the catalog file was copied after its last change, in which case
@@ -127,14 +177,4 @@ func (c *change) recordFile() error {
 		}
 	}
 	return errors.Join(meta.Put(pathKey, []byte(c.s.path)), meta.Put(identityKey, []byte(identity)))
-}
-
-// TakeOver makes a copied or moved warehouse the sole owner of the folders that it shares with the original warehouse. It returns those folders.
-func (s *Store) TakeOver(context.Context) (folders []string, err error) {
-	err = s.updateExisting(func(c *change) error {
-		from, _, err := s.ancestry(c.tx)
-		folders = from.Folders
-		return errors.Join(err, c.tx.Bucket(metaBucket).Delete(ancestryKey))
-	})
-	return folders, err
 }

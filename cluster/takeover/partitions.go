@@ -1,0 +1,106 @@
+package takeover
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/serde"
+)
+
+// registers reports whether the catalog lists the partitions of a table.
+func registers(t *catalog.Table) bool { return t.IsPartitioned() && !t.PathPartitioned() }
+
+// effects is what the missed commits have done to folders.
+type effects struct {
+	written map[string]bool   // they have added or replaced files
+	gone    map[string]bool   // the last one has dropped its partition
+	sample  map[string]string // a file that they have added, and that is still visible
+}
+
+func effectsOf(missed []*write) effects {
+	e := effects{map[string]bool{}, map[string]bool{}, map[string]string{}}
+	replaced := map[string]bool{}
+	for _, w := range missed {
+		for _, f := range w.replaced {
+			replaced[f.Path] = true
+		}
+	}
+	for _, w := range missed {
+		gone := w.gone()
+		for _, f := range w.files {
+			folder := parent(f.Path)
+			e.written[folder] = true
+			e.gone[folder] = gone[folder]
+			if catalog.WriteOf(f.Path) != "" && !replaced[f.Path] {
+				e.sample[folder] = f.Path
+			}
+		}
+	}
+	for folder := range e.sample {
+		e.gone[folder] = false
+	}
+	return e
+}
+
+// followPartitions adds the changes to registered partitions that the missed commits have made.
+func (t *takeover) followPartitions(missed []*write) error {
+	e := effectsOf(missed)
+	folders := slices.Sorted(maps.Keys(e.written))
+	followed := map[*catalog.Table]bool{}
+	for _, p := range t.places {
+		for _, table := range p.tables {
+			onlyReads := table.Kind != catalog.Managed && p.managed
+			if followed[table] || onlyReads || !registers(table) {
+				continue
+			}
+			followed[table] = true
+			if err := t.follow(table, e, folders); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (t *takeover) follow(table *catalog.Table, e effects, folders []string) error {
+	add := catalog.AddPartitions{Database: table.Database, Name: table.Name, IfNotExists: true}
+	drop := catalog.DropPartitions{Database: table.Database, Name: table.Name}
+	known := map[string]bool{}
+	for _, p := range t.contents.Partitions[table.ID] {
+		folder := catalog.Canonical(p.Location)
+		known[folder] = true
+		if e.gone[folder] {
+			drop.Values = append(drop.Values, p.Values)
+		}
+		if err := t.followFormat(table, p, e.sample[folder]); err != nil {
+			return err
+		}
+	}
+	for _, folder := range folders {
+		name, inside := strings.CutPrefix(folder, catalog.Canonical(table.Location)+"/")
+		if !inside || known[folder] || e.gone[folder] {
+			continue
+		}
+		if values := catalog.ParsePartitionName(name); len(values) == len(table.Partition) && table.PartitionName(values) == name {
+			add.Partitions = append(add.Partitions, catalog.PartitionSpec{Values: values, Location: table.PartitionLocation(values)})
+		}
+	}
+	t.next.Changes = append(t.next.Changes, drop, add)
+	return nil
+}
+
+// followFormat gives a partition the format of its table, if an overwrite has converted it to Parquet.
+func (t *takeover) followFormat(table *catalog.Table, p catalog.PartitionSpec, sample string) error {
+	if p.Own == "" || !strings.HasSuffix(sample, ".parquet") {
+		return nil
+	}
+	own, err := p.Defined(table)
+	if err == nil && serde.IsParquet(table.Format.SerDe) && !serde.IsParquet(own.Format.SerDe) {
+		p.Own = ""
+		change := catalog.ReplacePartition{Database: table.Database, Name: table.Name, Old: p.Values, New: p}
+		t.next.Changes = append(t.next.Changes, change)
+	}
+	return err
+}
