@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/catalog/store"
+	"github.com/winnowdb/winnow/cluster/takeover"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sys"
 )

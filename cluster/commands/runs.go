@@ -38,14 +38,11 @@ func (t *transaction) enterRun(ctx context.Context, table *catalog.Table) (known
 		return known, err
 	}
 	t.removeMerged(ctx, markers)
-	t.runs = append(t.runs, tableRun{table, root, run.Merged(ids).ID})
-	return false, nil
-}
-
-// tableRun is a run marker that the commit creates.
-type tableRun struct {
-	table    *catalog.Table
-	root, id string
+	if err := t.open(ctx); err != nil {
+		return false, err
+	}
+	t.runs = append(t.runs, visibility.RunMarker(root, t.write.Name, run.Merged(ids).ID))
+	return false, t.pend(ctx, table, root)
 }
 
 // removeMerged removes the run markers that a later one includes.
@@ -65,16 +62,12 @@ func (t *transaction) removeMerged(ctx context.Context, markers map[string]strin
 
 // markRuns creates the run markers.
 func (t *transaction) markRuns(ctx context.Context) error {
-	for _, r := range t.runs {
-		marker := visibility.RunMarker(r.root, t.write.Name, r.id)
-		if err := t.pend(ctx, r.table, r.root); err != nil {
-			return err
-		}
+	for _, marker := range t.runs {
 		if err := t.enter(parent(marker)); err != nil {
 			return err
 		}
 		t.placed = append(t.placed, marker)
-		if err := t.unlessDenied(visibility.Mark(ctx, t.s.Set, marker), r.root); err != nil {
+		if err := t.unlessDenied(visibility.Mark(ctx, t.s.Set, marker), parent(marker)); err != nil {
 			return err
 		}
 	}

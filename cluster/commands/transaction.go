@@ -32,7 +32,7 @@ type transaction struct {
 	placed  []string // new files that are already in the folders of tables
 	made    []string // new folders of tables and exports
 	changes []catalog.Change
-	runs    []tableRun
+	runs    []string // the run markers that the commit creates
 
 	roots     map[string]*root // by canonical folder
 	redefined []*catalog.Table

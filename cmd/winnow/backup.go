@@ -11,7 +11,6 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/backup"
 	"github.com/winnowdb/winnow/cluster/instance"
-	"github.com/winnowdb/winnow/cluster/takeover"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag/redact"
@@ -114,8 +113,8 @@ func adoptFiles(cmd *cobra.Command, e *instance.Engine) error {
 }
 
 // takeOverFolders runs restore --take-over.
-func takeOverFolders(cmd *cobra.Command, e *instance.Engine) error {
-	r, err := takeover.Run(cmd.Context(), e.Set, e.Machine, e.Catalog, takeover.Options{Accept: true})
+func takeOverFolders(cmd *cobra.Command, e *instance.Engine, accept bool) error {
+	r, err := e.Mirror.TakeOver(cmd.Context(), accept)
 	if err != nil {
 		return err
 	}
