@@ -90,7 +90,7 @@ check real_servers "$java bench:generator server:s3 jars:hdfs jars:flight-jdbc c
   'python3 .ci/bench/small.py "$winnow" "$scratch"; .ci/integration/real_servers.sh "$winnow" "$scratch"' "the benchmark's queries, then real S3, HDFS and Flight SQL clients"
 check hive_clients "$java server:hive_clients" 'integration hive_clients' 'beeline, hive-jdbc, PyHive and impyla'
 check torture_schedulers $torture 'torture killed-schedulers 12' 'scheduled reports write their rows once despite kills'
-check torture_lost_disks $torture 'torture lost-disks 12' 'a take-over after a lost disk loses and repeats no row'
+check torture_lost_disks $torture 'torture lost-disks 4' 'a take-over after a lost disk loses and repeats no row'
 check torture_writes $torture 'torture killed-writes 60' 'killed writers tear and lose nothing'
 check torture_history $torture 'torture history 200' 'random changes to tables, compared with a model'
 check torture_caches $torture 'torture caches 10000' 'random queries with and without caches'

@@ -165,7 +165,7 @@ func TestRecoverFromDamagedCopy(t *testing.T) {
 
 func TestRecoverAfterOutageOfCopy(t *testing.T) {
 	bucket := enginetest.StartBucket(t)
-	o := newOriginal(t)
+	o := newOriginal(t, "create table t (n int)")
 	o.keepCopy("s3://b/copy")
 	warns := func(sql string) bool {
 		_, summary, err := enginetest.Rows(o.conn, sql)
@@ -178,7 +178,7 @@ func TestRecoverAfterOutageOfCopy(t *testing.T) {
 		s3test.Fail(w, http.StatusForbidden, "AccessDenied")
 		return true
 	})
-	if !warns("create view a as select 1") || !warns("create scheduled query q cron '0 0 1 1 *' as select 1") || warns("select 1") {
+	if !warns("create view a as select 1") || !warns("create scheduled query q cron '0 0 1 1 *' as insert into t select 1") || warns("select 1") {
 		t.Error("exactly the changes must warn")
 	}
 	bucket.Before(nil)
@@ -191,7 +191,7 @@ func TestRecoverAfterOutageOfCopy(t *testing.T) {
 		t.Errorf("an idle scheduler has uploaded the catalog: %v", err)
 	}
 	next, _ := successor(t, "s3://b/copy")
-	next.want("show tables", "a")
+	next.want("show tables", "a t")
 }
 
 // TestRestoredReportsRepeatNoRows: the targets know the runs that a clone does not, and --again still repeats them.

@@ -8,7 +8,7 @@ from harness import BINARY, DIR, ENV, Node, Tally, ask, begin, end, must
 
 t = Tally()
 COPY = DIR + "/shared/copy"
-USERS = ["--users-file", DIR + "/users", "--allow-path", DIR + "/shared"]
+USERS = ["--users-file", DIR + "/users", "--allow-path", DIR + "/shared", "--allow-path", DIR + "/cards"]
 RULES = ["--rules-file", DIR + "/rules.json"]
 KEEP = ["--catalog-copy", COPY]
 
