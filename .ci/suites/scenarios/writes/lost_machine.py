@@ -39,7 +39,8 @@ def refused(reason: str, warehouse: str, *flags: str) -> None:
 def bob_sees(node: Node, card: str) -> None:
     rows = must(node.at["flight"], "select * from cards", "-u", "bob")
     t(rows == [card], f"bob sees {card} in {node.name}", rows)
-    t("DENIED" in ask(node.at["flight"], "select * from near", "-u", "bob").error, f"{node.name} has the REVOKE")
+    tables = must(node.at["flight"], "show tables", "-u", "bob")
+    t(tables == ["cards"], f"{node.name} has the REVOKE", tables)
 
 
 ENV["WINNOW_PASSWORD"] = "only for this test"
