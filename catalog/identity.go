@@ -28,7 +28,11 @@ func (id Identity) Inherits(folder string) bool {
 
 // Stranger reports whether an unrelated warehouse made the write, which may be "". A folder with its files and without
 // a recorded owner is presumed to belong to that warehouse.
-func (id Identity) Stranger(write string) bool {
+func (id Identity) Stranger(files *Files, write string) bool {
 	w, _ := ParseWrite(write)
-	return w.ID != "" && w.Tag != id.Tag && w.Tag != id.Family && !slices.Contains(id.Predecessors, w.Tag)
+	if w.ID == "" || w.Tag == id.Tag || slices.Contains(id.Predecessors, w.Tag) {
+		return false
+	}
+	commit, err := files.Recorded(write) // the catalog may have had another tag
+	return err != nil || commit.State == Unknown
 }

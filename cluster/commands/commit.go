@@ -82,6 +82,9 @@ func (t *transaction) finish(ctx context.Context) {
 		t.sign(ctx)
 		t.write = nil
 		err := t.s.Trash.RemoveMarkers(ctx, w, t.folders)
+		if err != nil && len(w.Roots) > 0 {
+			err = fmt.Errorf("other warehouses and a take-over can miss this commit until its marker is removed: %w", err)
+		}
 		t.s.warnCleanUp(errors.Join(err, t.s.Source.End(ctx, w, true, err == nil)))
 	}
 	t.s.Release()

@@ -65,6 +65,9 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 		return diag.Errorf(diag.Denied, "cannot write to %s: it already contains files", t.location).
 			WithHint("unload into an empty folder, or set winnow.force.overwrite=true to move the old files to the trash")
 	case !own && !s.force():
+		if err := s.Trash.Fence(ctx, t.location); err != nil { // the files may be those of an heir
+			return err
+		}
 		return diag.Errorf(diag.Denied, "cannot overwrite %s: it contains files of another program, user or warehouse, or of an earlier version of winnow", t.location).
 			WithHint("write to an empty folder, or set winnow.force.overwrite=true once to move the old files to the trash")
 	}

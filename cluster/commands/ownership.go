@@ -133,6 +133,7 @@ func (t *transaction) checkOwnership(ctx context.Context) error {
 	if err := t.addDefined(ctx, t.redefined, false); err != nil || len(t.roots) == 0 {
 		return err
 	}
+	t.known = snap.Files
 	if t.write == nil {
 		if err := t.open(ctx); err != nil {
 			return err
@@ -192,11 +193,12 @@ func (t *transaction) checkRemovals() error {
 			continue
 		}
 		owner, recorded := r.record.Owner()
-		isGuest := recorded && owner.Family != t.me.Family
-		if isGuest && !slices.ContainsFunc(c.Files, byOthers) {
+		inherited := t.inherited(c.Folder)
+		unrelated := recorded && owner.Family != t.me.Family
+		if isGuest := unrelated || !inherited; isGuest && !slices.ContainsFunc(c.Files, byOthers) {
 			continue // it takes back only what it has added
 		}
-		if !recorded && !t.inherited(c.Folder) {
+		if !recorded && !inherited {
 			continue
 		}
 		if certain := recorded || t.me.Original != ""; certain && !t.s.force() {
@@ -239,13 +241,14 @@ func (t *transaction) publishEarlier(ctx context.Context, snap *catalog.Snapshot
 
 // sign brings the records of the roots up to date after the commit.
 func (t *transaction) sign(ctx context.Context) {
+	isStranger := func(write string) bool { return t.me.Stranger(t.known, write) }
 	for folder, r := range t.roots {
 		if r.record == nil || r.record.Foreign(t.me) {
 			continue
 		}
 		_, recorded := r.record.Owner()
 		var err error
-		if claims := r.managed && !r.dropped; claims && (recorded || !t.probe(ctx, folder, t.me.Stranger)) {
+		if claims := r.managed && !r.dropped; claims && (recorded || !t.probe(ctx, folder, isStranger)) {
 			err = r.record.Claim(ctx, t.s.Set, t.me)
 		}
 		if r.defined && err == nil {

@@ -47,6 +47,9 @@ func (s *Statement) replaceable(ctx context.Context, t *catalog.Table, folder st
 			old.Copy = len(own) == len(files)
 		}
 		if !old.Copy && !s.force() {
+			if err := s.Trash.Fence(ctx, visibility.Root(t, folder)); err != nil { // the files may be those of an heir
+				return catalog.Folder{}, err
+			}
 			what := t.FullName()
 			if t.Kind == catalog.Managed {
 				what = "the partition of " + what + " in " + folder

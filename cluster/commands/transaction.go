@@ -36,6 +36,7 @@ type transaction struct {
 	roots     map[string]*root // by canonical folder
 	redefined []*catalog.Table
 	me        catalog.Identity // set by checkOwnership if there are roots
+	known     *catalog.Files   // likewise
 
 	overwritten map[string]bool // folders in which new files take the place of replaced ones
 	exports     map[string]bool // those of them that are written by path

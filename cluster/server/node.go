@@ -32,6 +32,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/server/web"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/cluster/worker"
+	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/proto/budget"
 )
 
@@ -83,6 +84,9 @@ func Start(cfg Config) (*Node, error) {
 	}
 	if text := cfg.Exposure(); text != "" {
 		n.log.Warn("open to the network: " + text)
+	}
+	if advice := local.MountAdvice(n.engine.Warehouse); advice != "" {
+		n.log.Warn("with these NFS mount options, this node can miss what other machines write to the warehouse", "do", advice)
 	}
 	a := n.addresses
 	n.log.Info("serving", "role", a.Role, "flight", a.Flight, "http", a.HTTP, "hive", cmp.Or(a.Hive, "off"), "gossip", a.Gossip, "rpc", a.RPC)

@@ -2,10 +2,12 @@ package takeover
 
 import (
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/serde"
 )
 
@@ -56,7 +58,7 @@ func (t *takeover) followPartitions(missed []*write) error {
 				continue
 			}
 			followed[table] = true
-			if err := t.follow(table, e, folders); err != nil {
+			if err := t.follow(p, table, e, folders); err != nil {
 				return err
 			}
 		}
@@ -64,7 +66,7 @@ func (t *takeover) followPartitions(missed []*write) error {
 	return nil
 }
 
-func (t *takeover) follow(table *catalog.Table, e effects, folders []string) error {
+func (t *takeover) follow(in *place, table *catalog.Table, e effects, folders []string) error {
 	add := catalog.AddPartitions{Database: table.Database, Name: table.Name, IfNotExists: true}
 	drop := catalog.DropPartitions{Database: table.Database, Name: table.Name}
 	known := map[string]bool{}
@@ -79,16 +81,31 @@ func (t *takeover) follow(table *catalog.Table, e effects, folders []string) err
 		}
 	}
 	for _, folder := range folders {
-		name, inside := strings.CutPrefix(folder, catalog.Canonical(table.Location)+"/")
-		if !inside || known[folder] || e.gone[folder] {
-			continue
-		}
-		if values := catalog.ParsePartitionName(name); len(values) == len(table.Partition) && table.PartitionName(values) == name {
-			add.Partitions = append(add.Partitions, catalog.PartitionSpec{Values: values, Location: table.PartitionLocation(values)})
+		if values := valuesAt(table, folder); values != nil && !known[folder] && !e.gone[folder] {
+			p := catalog.PartitionSpec{Values: values, Location: table.PartitionLocation(values)}
+			add.Partitions = append(add.Partitions, p)
 		}
 	}
 	t.next.Changes = append(t.next.Changes, drop, add)
+	unregistered := func(o connectors.Object) bool {
+		folder := parent(o.Path)
+		byOthers := catalog.WriteOf(o.Path) == "" && !connectors.Hidden(path.Base(o.Path))
+		return byOthers && !known[folder] && !e.written[folder] && valuesAt(table, folder) != nil
+	}
+	if i := slices.IndexFunc(in.found, unregistered); i >= 0 {
+		in.warn("%s is not a registered partition: MSCK TABLE lists such folders", parent(in.found[i].Path))
+	}
 	return nil
+}
+
+// valuesAt returns the values of the partition whose default folder this is, or nil.
+func valuesAt(table *catalog.Table, folder string) []catalog.Value {
+	name, inside := strings.CutPrefix(folder, catalog.Canonical(table.Location)+"/")
+	values := catalog.ParsePartitionName(name)
+	if !inside || len(values) != len(table.Partition) || table.PartitionName(values) != name {
+		return nil
+	}
+	return values
 }
 
 // followFormat gives a partition the format of its table, if an overwrite has converted it to Parquet.

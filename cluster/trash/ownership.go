@@ -82,6 +82,10 @@ func (t *Trash) foreign(ctx context.Context, folder string, files map[string]con
 	if err != nil {
 		return false, err
 	}
+	snap, err := t.Source.Load(ctx)
+	if err != nil {
+		return false, err
+	}
 	roots := map[string]bool{folder: true}
 	for _, o := range files {
 		if root, isEntry := ownership.Of(o.Path); isEntry {
@@ -93,16 +97,16 @@ func (t *Trash) foreign(ctx context.Context, folder string, files map[string]con
 		if err != nil || record.Foreign(me) {
 			return true, err
 		}
-		if _, recorded := record.Owner(); root == folder && !recorded && hasStrangers(me, files) {
+		if _, recorded := record.Owner(); root == folder && !recorded && hasStrangers(me, snap.Files, files) {
 			return true, nil
 		}
 	}
 	return false, nil
 }
 
-func hasStrangers(me catalog.Identity, files map[string]connectors.Object) bool {
+func hasStrangers(me catalog.Identity, known *catalog.Files, files map[string]connectors.Object) bool {
 	for name := range files {
-		if me.Stranger(catalog.WriteOf(name)) {
+		if me.Stranger(known, catalog.WriteOf(name)) {
 			return true
 		}
 	}

@@ -1,5 +1,5 @@
 # The warehouse: the catalog and the files of managed tables. All pods mount it, so it needs a storage class
-# that supports ReadWriteMany and file locks, such as NFS.
+# that supports ReadWriteMany and file locks, such as NFS with mountOptions: [hard, lookupcache=positive].
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
