@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -71,6 +72,9 @@ func (s *Store) Ready(ctx context.Context) error {
 	if err != nil || snap.Files == nil {
 		return err
 	}
+	if m, _, err := s.Mirror(); err != nil || m.Refusal() != nil {
+		return cmp.Or(err, m.Refusal())
+	}
 	if met := s.metUnknown.Load(); snap.Files.Older || met != nil && *met == snap.Files.Tag {
 		return catalog.OlderError("the catalog is older than the files of its tables")
 	}
@@ -94,7 +98,11 @@ func (s *Store) updateExisting(f func(*change) error) error {
 // retag gives the catalog a new tag, the identifier that appears in the names of the files it writes. No file has the new tag yet, so the catalog no
 // longer counts as older than its files.
 func (c *change) retag() error {
+	line, err := c.s.lineage(c.tx)
+	if err != nil {
+		return err
+	}
 	c.tag, c.wrote = newTag(c.s.machine.Rand()), true
 	meta := c.tx.Bucket(metaBucket)
-	return errors.Join(meta.Put(tagKey, []byte(c.tag)), meta.Delete(olderKey))
+	return errors.Join(meta.Put(tagKey, []byte(c.tag)), meta.Delete(olderKey), putJSON(meta, lineageKey, line))
 }

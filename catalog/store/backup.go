@@ -69,6 +69,10 @@ func (c *Copy) Read(ctx context.Context) (*Contents, error) {
 	if err := c.update(func(*change) error { return nil }); err != nil {
 		return nil, err
 	}
+	return c.contents(ctx)
+}
+
+func (c *Copy) contents(ctx context.Context) (*Contents, error) {
 	snap, err := c.s.Load(ctx)
 	if err != nil {
 		return nil, err
@@ -100,7 +104,10 @@ func (c *Copy) Read(ctx context.Context) (*Contents, error) {
 func (c *Copy) update(f func(*change) error) error {
 	c.s.mu.Lock()
 	defer c.s.mu.Unlock()
-	return c.s.update(f)
+	return c.s.update(func(c *change) error {
+		c.idle = true // the revision says which state of the original was copied
+		return f(c)
+	})
 }
 
 // Relocation lists the catalog objects whose locations change, each with its new locations.
@@ -154,7 +161,20 @@ func (c *Copy) Detach(pause func(schedule.State) error) error {
 		if _, err := c.tx.CreateBucket(openBucket); err != nil {
 			return err
 		}
-		return errors.Join(c.retag(), c.schedules(pause))
+		return errors.Join(c.branch(), c.schedules(pause))
+	})
+}
+
+// ForgetLost forgets the contents of the trash that were in the warehouse folder, which no backup contains.
+func (c *Copy) ForgetLost() error {
+	return c.update(func(c *change) error {
+		old, err := c.s.discarded(c.tx, trashBucket)
+		for _, d := range old {
+			if slices.ContainsFunc(d.Trash, c.s.inside) {
+				err = errors.Join(err, c.forgetDiscarded(d))
+			}
+		}
+		return err
 	})
 }
 

@@ -25,6 +25,7 @@ type change struct {
 	defined  bool               // a database or table has changed
 	old      *catalog.Discarded // the files that the transaction replaces
 	wrote    bool               // it commits a write
+	idle     bool               // it changes nothing that a copy of the catalog needs
 }
 
 // change starts a change in tx that will produce the next catalog version. The change always writes the newest file format.
@@ -109,7 +110,7 @@ func (c *change) finish() error {
 	if c.defined {
 		values[string(definitionsKey)] = numberKey(c.version)
 	}
-	return put(c.tx.Bucket(metaBucket), values)
+	return errors.Join(put(c.tx.Bucket(metaBucket), values), c.revise())
 }
 
 // Apply commits the changes together with the files of w.
@@ -118,28 +119,33 @@ func (s *Store) Apply(ctx context.Context, w *catalog.Write, changes ...catalog.
 		return err
 	}
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	if err := s.renew(); err != nil {
+	err := s.renew()
+	s.mu.Unlock()
+	if err != nil {
 		return err
 	}
-	return s.update(func(c *change) error {
+	return s.updateMirrored(ctx, func(c *change) error {
 		if w != nil {
 			if err := c.commit(w); err != nil {
 				return err
 			}
 		}
-		first, err := c.snapshot()
-		if err != nil {
+		return c.applyAll(w, changes)
+	})
+}
+
+func (c *change) applyAll(w *catalog.Write, changes []catalog.Change) error {
+	first, err := c.snapshot()
+	if err != nil {
+		return err
+	}
+	now := first
+	for _, ch := range changes {
+		if now, err = c.apply(now, w, ch); err != nil {
 			return err
 		}
-		now := first
-		for _, ch := range changes {
-			if now, err = c.apply(now, w, ch); err != nil {
-				return err
-			}
-		}
-		return c.write(first, now, changes)
-	})
+	}
+	return c.write(first, now, changes)
 }
 
 // snapshot returns the catalog as the transaction sees it. Tables are read lazily.

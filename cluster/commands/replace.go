@@ -47,6 +47,9 @@ func (s *Statement) replaceable(ctx context.Context, t *catalog.Table, folder st
 			old.Copy = len(own) == len(files)
 		}
 		if !old.Copy && !s.force() {
+			if err := s.Trash.Fence(ctx, visibility.Root(t, folder)); err != nil { // the files may be those of an heir
+				return catalog.Folder{}, err
+			}
 			what := t.FullName()
 			if t.Kind == catalog.Managed {
 				what = "the partition of " + what + " in " + folder
@@ -73,6 +76,10 @@ func (s *Statement) replaceable(ctx context.Context, t *catalog.Table, folder st
 func (t *transaction) replace(ctx context.Context, table *catalog.Table, old catalog.Folder) error {
 	if err := t.open(ctx); err != nil {
 		return err
+	}
+	if !t.s.Trash.InWarehouse(old.Path) {
+		old.Root = visibility.Root(table, old.Path)
+		t.root(old.Root) // even without files, the statement must not succeed behind a fence
 	}
 	t.change(catalog.Replace{At: t.s.Session.Now, Table: table.FullName(), Of: table, Folder: old})
 	if len(old.Files) == 0 {

@@ -32,6 +32,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/server/web"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/cluster/worker"
+	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/proto/budget"
 )
 
@@ -58,6 +59,8 @@ type Node struct {
 	tls   *tls.Config // for clients; nil without a certificate
 	audit *auditLog   // nil without an audit log
 
+	policy *policy // nil without authentication
+
 	// The rest is nil on a worker.
 	flight        *flightsql.Server
 	trino         *trino.Server
@@ -66,6 +69,7 @@ type Node struct {
 	history       *history.Log
 	traces        *monitor.Traces // also nil without a collector
 	stopScheduler func()
+	stopCopying   func()
 }
 
 // servers is the number of servers that a node can have: RPC, local RPC, HTTP, Flight SQL and HiveServer2.
@@ -83,6 +87,9 @@ func Start(cfg Config) (*Node, error) {
 	}
 	if text := cfg.Exposure(); text != "" {
 		n.log.Warn("open to the network: " + text)
+	}
+	if advice := local.MountAdvice(n.engine.Warehouse); advice != "" {
+		n.log.Warn("with these NFS mount options, this node can miss what other machines write to the warehouse", "do", advice)
 	}
 	a := n.addresses
 	n.log.Info("serving", "role", a.Role, "flight", a.Flight, "http", a.HTTP, "hive", cmp.Or(a.Hive, "off"), "gossip", a.Gossip, "rpc", a.RPC)
@@ -214,6 +221,9 @@ func (n *Node) close() {
 		if err := n.engine.Coord.Disconnect(context.Background()); err != nil {
 			n.log.Warn("cannot remove temporary tables", "err", err)
 		}
+	}
+	if n.stopCopying != nil {
+		n.stopCopying()
 	}
 	n.closeMonitoring()
 	if n.rpc != nil {
