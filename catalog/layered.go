@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 )
@@ -54,17 +55,20 @@ func (l *Layered) merged(ctx context.Context, base *Snapshot) (*Snapshot, error)
 		if out.Databases[name] == nil {
 			continue // dropped meanwhile
 		}
+		both := *out.Databases[name]
+		both.Tables = both.Tables.clone()
+		both.Macros = map[string]*Macro{}
+		maps.Copy(both.Macros, out.Databases[name].Macros)
+		maps.Copy(both.Macros, db.Macros)
+		shadowed := slices.Clip(out.Shadowed)
 		for t := range db.Tables.All() {
-			out = out.withTable(name, t.Name, t)
+			both.Tables.changed[strings.ToLower(t.Name)] = t
 			if base.Table(name, t.Name) != nil {
-				out.Shadowed = append(slices.Clip(out.Shadowed), t.FullName())
+				shadowed = append(shadowed, t.FullName())
 			}
 		}
-		for _, m := range db.Macros {
-			if out, err = out.withMacro(name, m.Name, m); err != nil {
-				return nil, err
-			}
-		}
+		out = out.withDatabase(&both)
+		out.Shadowed = shadowed
 	}
 	return out, nil
 }

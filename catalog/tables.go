@@ -94,14 +94,19 @@ func (t *Tables) Changed() iter.Seq2[string, *Table] {
 
 // with returns a copy of t in which tab replaces the table called name. If tab is nil, the table is removed.
 func (t *Tables) with(name string, tab *Table) *Tables {
+	out := t.clone()
+	out.changed[strings.ToLower(name)] = nil
+	if tab != nil {
+		out.changed[strings.ToLower(tab.Name)] = tab
+	}
+	return out
+}
+
+func (t *Tables) clone() *Tables {
 	out := &Tables{changed: map[string]*Table{}}
 	if t != nil {
 		out.stored = t.stored
 		maps.Copy(out.changed, t.changed)
-	}
-	out.changed[strings.ToLower(name)] = nil
-	if tab != nil {
-		out.changed[strings.ToLower(tab.Name)] = tab
 	}
 	return out
 }

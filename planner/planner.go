@@ -11,9 +11,11 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/planner/effort"
 	"github.com/winnowdb/winnow/planner/fragment"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -38,6 +40,7 @@ type Config struct {
 	Warn           warning.Func        // optimize.Env.Warn
 	WarnValues     warning.Func        // optimize.Env.WarnValues
 	EachRule       func(optimize.Step) // for EXPLAIN RULES; may be nil
+	Memory         *budget.Budget      // is charged for the plan; may be nil
 }
 
 // Planned holds a plan in its last two forms: the optimized logical plan and the stages that workers run.
@@ -76,7 +79,7 @@ func Plan(ctx context.Context, n logical.Node, session *funcs.Session, cfg Confi
 	env := &optimize.Env{
 		Source: cfg.Source, Session: session, Size: cfg.Size, Sizes: cfg.Sizes, Slots: cfg.Slots, BroadcastBytes: cfg.BroadcastBytes, Workers: cfg.Workers,
 		Statistics: cfg.Statistics, Row: cfg.Row, Files: cfg.Files, Warn: cfg.Warn, WarnValues: cfg.WarnValues,
-		NewID: func() uint32 { last++; return last },
+		NewID: func() uint32 { last++; return last }, Meter: effort.New(ctx, cfg.Memory),
 	}
 	n, err := optimize.Run(ctx, env, n, cfg.RulesOff, cfg.EachRule)
 	if err != nil {
@@ -86,7 +89,7 @@ func Plan(ctx context.Context, n logical.Node, session *funcs.Session, cfg Confi
 	mergeDistinct := cfg.Local && cfg.Slots > 2 && !slices.Contains(cfg.RulesOff, "distinct")
 	writers, writerBytes := chooseWriters(ctx, n, cfg)
 	plan, err := fragment.Cut(n, fragment.Config{
-		Upgrading:  cfg.Upgrading,
+		Upgrading: cfg.Upgrading, Meter: env.Meter,
 		Partitions: max(1, cfg.Partitions), MergeDistinct: mergeDistinct, Writers: writers,
 	})
 	if err != nil {
@@ -96,13 +99,16 @@ func Plan(ctx context.Context, n logical.Node, session *funcs.Session, cfg Confi
 }
 
 // maxID returns the largest column ID in n.
-func maxID(n logical.Node) uint32 {
-	var id uint32
-	for _, f := range n.Fields() {
-		id = max(id, f.ID)
-	}
-	for _, in := range n.Inputs() {
-		id = max(id, maxID(in))
-	}
+func maxID(n logical.Node) (id uint32) {
+	logical.Walk(n, func(n logical.Node) bool {
+		if j, ok := n.(*logical.Join); ok { // its other columns are those of its inputs
+			id = max(id, j.MarkOut.ID)
+			return true
+		}
+		for _, f := range n.Fields() {
+			id = max(id, f.ID)
+		}
+		return true
+	})
 	return id
 }

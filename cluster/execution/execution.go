@@ -29,6 +29,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -125,6 +126,8 @@ type Statement struct {
 	remoteOnly error                // why only another engine can read one of its tables; nil: winnow reads all
 	remote     *offload.RemoteQuery // the remote query whose rows the plan reads, or nil
 
+	planMemory *budget.Budget // what the last plan itself takes
+
 	admittedEarly bool // Arrive has taken the slot, so the quota of bytes is still to be checked
 
 	hidden      bool // see HideStatistics
@@ -152,7 +155,7 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 		return nil, err
 	}
 	env := &bind.Env{
-		Snapshot: snap, Session: s.Session, Rights: r, Closed: s.HideStatistics, Warn: s.Warn,
+		Context: ctx, Snapshot: snap, Session: s.Session, Rights: r, Closed: s.HideStatistics, Warn: s.Warn,
 		Rows:         func(n logical.Node) (*expr.Literal, error) { return s.rowsFirst(ctx, n) },
 		Incomparable: s.Guesses.Compared, Expanded: s.Guesses.Starred, Outer: s.Guesses.Passed,
 	}

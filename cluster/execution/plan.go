@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -45,6 +46,8 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 	s.planned = true
 	if !s.isPart {
 		s.stores = listing.Once(ctx, s.executor.Set)
+		s.planMemory.Close()
+		s.planMemory = budget.FromContext(ctx).Part(0)
 	}
 	s.files = scans.New(s.stores, s.Splits)
 	slots, workers := s.slots(), s.executor.Members.Workers()
@@ -52,7 +55,7 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 		Source: s.partitionSource(), Files: lazyFiles{s: s},
 		Size: s.files.Size, Sizes: s.files.PartitionSizes, Slots: slots, Partitions: partitions(slots),
 		Workers: len(workers), BroadcastBytes: s.executor.BroadcastBytes, Statistics: s.files.Statistics,
-		RulesOff: settings.RulesOff.Get(s.Session.Settings), EachRule: each,
+		RulesOff: settings.RulesOff.Get(s.Session.Settings), EachRule: each, Memory: s.planMemory,
 		Local: s.executor.Remote.AllHere(workers), SplitBytes: s.Splits().TargetBytes,
 		Upgrading: slices.ContainsFunc(workers, func(w member.Worker) bool { return w.Earlier }),
 	}

@@ -46,18 +46,17 @@ func factorOr(e Expr) []Expr {
 	for i, b := range branches {
 		parts[i] = Factor(b)
 	}
-	var common []Expr
-	for _, c := range parts[0] {
-		if !IsVolatile(c) && !Contains(common, c) && !slices.ContainsFunc(parts, func(p []Expr) bool { return !Contains(p, c) }) {
-			common = append(common, c)
-		}
+	common := slices.DeleteFunc(SetOf(parts[0]).List(), IsVolatile)
+	for i := 1; i < len(parts) && len(common) > 0; i++ {
+		branch := SetOf(parts[i])
+		common = slices.DeleteFunc(common, func(c Expr) bool { return !branch.Has(c) })
 	}
 	if len(common) == 0 {
 		return []Expr{e}
 	}
-	rest := make([]Expr, len(parts))
+	rest, isCommon := make([]Expr, len(parts)), SetOf(common).Has
 	for i, p := range parts {
-		own := slices.DeleteFunc(p, func(c Expr) bool { return Contains(common, c) })
+		own := slices.DeleteFunc(p, isCommon)
 		if len(own) == 0 {
 			return common
 		}

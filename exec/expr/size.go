@@ -60,14 +60,13 @@ const (
 
 // Share returns e with the parts computed once that it refers to several times, as a simple CASE does to its operand,
 // if they are large or volatile. newID returns an unused column ID.
-func Share(e Expr, newID func() uint32) (Expr, error) {
-	if !needsSharing(e) {
-		return e, nil
-	}
-	for _, part := range repeatedParts(e) {
+//
+// checked, which may be nil, holds parts of e whose own parts need not be searched, because other calls see to them.
+func Share(e Expr, newID func() uint32, checked map[Expr]bool) (Expr, error) {
+	for _, part := range repeatedParts(e, checked) {
 		switch {
 		case !needsSharing(part):
-		case !CanFail(part) || alwaysComputes(e, part):
+		case alwaysComputes(e, part) || !CanFail(part):
 			return let(part, e, newID)
 		case Size(part, maxGuarded) > maxGuarded:
 			return nil, diag.At(e.Span(), diag.Limit, "the expression repeats a part of more than %d terms", maxGuarded).
@@ -80,7 +79,7 @@ func Share(e Expr, newID func() uint32) (Expr, error) {
 func needsSharing(e Expr) bool { return Size(e, maxRepeated) > maxRepeated || IsVolatile(e) }
 
 // repeatedParts returns the computed parts to which e refers more than once, each before its own parts.
-func repeatedParts(e Expr) []Expr {
+func repeatedParts(e Expr, checked map[Expr]bool) []Expr {
 	var all []Expr
 	uses := map[Expr]int{}
 	Walk(e, func(x Expr) bool {
@@ -91,7 +90,7 @@ func repeatedParts(e Expr) []Expr {
 		if uses[x] == 1 {
 			all = append(all, x)
 		}
-		return uses[x] == 1
+		return uses[x] == 1 && !checked[x]
 	})
 	return slices.DeleteFunc(all, func(x Expr) bool { return uses[x] == 1 })
 }
@@ -117,7 +116,7 @@ func let(part, e Expr, newID func() uint32) (Expr, error) {
 			}
 			return done[x]
 		}
-		return Share(replace(e), newID)
+		return Share(replace(e), newID, nil)
 	}
 	return NewLambdaCall(funcs.Let, []Expr{part}, []LambdaSource{{Params: []string{"value"}, Body: body}}, e.Span())
 }

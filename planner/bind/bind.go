@@ -9,6 +9,7 @@
 package bind
 
 import (
+	"context"
 	"strings"
 	"time"
 
@@ -29,6 +30,9 @@ import (
 
 // Env holds the information that the binder needs about the statement, the session and the catalog.
 type Env struct {
+	// Context stops the binder when it ends, and carries the budget of the statement. It may be nil.
+	Context context.Context
+
 	Snapshot *catalog.Snapshot
 	Session  *funcs.Session
 	// ServerZone is the time zone of row filters and masks; nil: that of the session.
@@ -82,7 +86,11 @@ type Env struct {
 
 // Query binds a query. The output fields have the names of the result's columns. An expression without an alias is named by its position: _c0, _c1, and
 // so on. If two columns have the same name, they are disambiguated with a table name prefix or a numeric suffix.
-func Query(env *Env, q *ast.Query) (logical.Node, error) { return newBinder(env).topQuery(q) }
+func Query(env *Env, q *ast.Query) (logical.Node, error) {
+	b := newBinder(env)
+	defer b.memory.Close()
+	return b.topQuery(q)
+}
 
 func (b *binder) topQuery(q *ast.Query) (logical.Node, error) {
 	b.noteTime(q)
@@ -104,17 +112,19 @@ func (b *binder) topQuery(q *ast.Query) (logical.Node, error) {
 // arguments are folded.
 func Expr(env *Env, e ast.Expr) (expr.Expr, error) {
 	b := newBinder(env)
+	defer b.memory.Close()
 	p := &exprContext{b: b, clause: "a constant expression", scope: &scope{}}
 	x, err := p.expr(e)
 	if err != nil {
 		return nil, err
 	}
-	return expr.FoldAndWarn(x, env.Session, b.warn), nil
+	return b.fold(x), b.meter.Err()
 }
 
 // Predicate binds a condition over partition columns, such as the one of SHOW PARTITIONS … WHERE. Column i has the ID i+1.
 func Predicate(env *Env, columns []catalog.Column, e ast.Expr) (expr.Expr, error) {
 	b := newBinder(env)
+	defer b.memory.Close()
 	s := &scope{}
 	for _, c := range columns {
 		s.cols = append(s.cols, column{Field: b.field("", c.Name, c.Type)})
@@ -151,12 +161,14 @@ type binder struct {
 	partitionKeys map[uint32]bool          // the IDs of partition columns
 	textTimes     map[uint32]bool          // the IDs of the columns for which isTextTime holds
 	mostly        map[uint32]*mostly       // by the IDs of columns
+
+	growth
 }
 
 func newBinder(env *Env) *binder {
 	return &binder{env: env, d: dialect.Of(env.Session.Settings), db: strings.ToLower(env.Session.Database),
-		fractions: newFractions(),
-		compared:  map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{}, partitionKeys: map[uint32]bool{},
+		fractions: newFractions(), growth: newGrowth(env.Context),
+		compared: map[*ast.Literal]bool{}, warned: map[warning.Warning]bool{}, partitionKeys: map[uint32]bool{},
 		textTimes: map[uint32]bool{}, session: env.Session, decimalParams: map[*ast.Param]bool{},
 		mostly: map[uint32]*mostly{}}
 }
@@ -174,7 +186,8 @@ func (b *binder) field(qualifier, name string, t arrow.DataType) logical.Field {
 // decorrelation returns the statement's environment for package decorrelate. The scope argument holds the columns of the outer queries that are two or
 // more levels above the subquery.
 func (b *binder) decorrelation(further *scope) decorrelate.Env {
-	return decorrelate.Env{NewID: b.id, Session: b.env.Session, Warn: b.warn, Further: further.has}
+	return decorrelate.Env{NewID: b.id, Session: b.env.Session, Warn: b.warn, Further: further.has,
+		Closed: b.uncorrelated}
 }
 
 func (b *binder) warn(w warning.Warning) {
@@ -191,7 +204,7 @@ func (b *binder) count(at diag.Span) error {
 		return diag.At(at, diag.Limit, "the statement reads more than %d tables and subqueries", limit).
 			WithHint("split it, or set %s", settings.MaxPlanNodes.Key)
 	}
-	return nil
+	return b.grow(0)
 }
 
 // queryCtx is the context of a query.

@@ -306,6 +306,6 @@ func literalInt(e ast.Expr) (int64, bool) {
 
 // constant evaluates x. ok is false if x is not constant.
 func (b *binder) constant(x expr.Expr) (*expr.Literal, bool) {
-	l, ok := expr.FoldAndWarn(x, b.env.Session, b.warn).(*expr.Literal)
+	l, ok := b.fold(x).(*expr.Literal)
 	return l, ok
 }

@@ -61,14 +61,13 @@ func (b *binder) declare(defs []ast.CTE, outer *ctes) (*ctes, error) {
 	if len(defs) == 0 {
 		return outer, nil
 	}
-	w := &ctes{outer: outer}
+	w, taken := &ctes{outer: outer}, map[string]bool{}
 	for i := range defs {
 		def := &defs[i]
-		for _, other := range w.list {
-			if other.def.Name.Name == def.Name.Name {
-				return nil, diag.At(def.Name.Span(), diag.Exists, "WITH defines %q twice", def.Name.Name)
-			}
+		if taken[def.Name.Name] {
+			return nil, diag.At(def.Name.Span(), diag.Exists, "WITH defines %q twice", def.Name.Name)
 		}
+		taken[def.Name.Name] = true
 		w.list = append(w.list, &cte{def: def, with: &ctes{list: w.list[:i:i], outer: outer, whole: w}, id: b.id()})
 	}
 	return w, nil

@@ -42,7 +42,7 @@ func (p *exprContext) expr(e ast.Expr) (expr.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	if x, err = expr.Share(x, p.b.id); err != nil {
+	if x, err = p.bounded(x); err != nil {
 		return nil, err
 	}
 	return p.b.withValues(x)

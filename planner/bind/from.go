@@ -13,7 +13,12 @@ import (
 type relation struct {
 	node logical.Node
 	cols []column
+	// index is that of cols, or of their start, within a chain of joins or lateral views. It may be nil.
+	index *columnIndex
 }
+
+// indexed returns the index for a scope that begins with the columns of r.
+func (r relation) indexed() *columnIndex { return (&scope{cols: r.cols, index: r.index}).indexed() }
 
 // fromCtx is the context of a part of FROM.
 type fromCtx struct {

@@ -25,6 +25,9 @@ type grouping struct {
 
 	totals     int             // how often the grouping set () was written; sets has it once
 	subqueries []boundSubquery // in the keys
+
+	known  expr.Set         // the keys over the source rows
+	byHash map[uint64][]int // the indexes of calls, by their arguments and filters
 }
 
 // groupKey is an expression of GROUP BY.
@@ -42,11 +45,13 @@ func (g *grouping) aggregate(f *funcs.Aggregate, e *ast.Call) (expr.Expr, error)
 	if err != nil {
 		return nil, err
 	}
-	for _, c := range g.calls {
-		if sameCall(c, call) {
+	hash := expr.Hash(call.Args...) + expr.Hash(call.Filter)
+	for _, i := range g.byHash[hash] {
+		if c := g.calls[i]; sameCall(c, call) {
 			return expr.NewCast(c.Out.Column(e.Span()), t, e.Span())
 		}
 	}
+	g.byHash[hash] = append(g.byHash[hash], len(g.calls))
 	g.calls = append(g.calls, call)
 	return expr.NewCast(call.Out.Column(e.Span()), t, e.Span())
 }
@@ -90,7 +95,7 @@ func (p *exprContext) aggregateArgs(f *funcs.Aggregate, e *ast.Call) ([]expr.Exp
 		return nil, err
 	}
 	for i, a := range args {
-		args[i] = expr.FoldAndWarn(a, p.b.env.Session, p.b.warn)
+		args[i] = p.b.fold(a)
 	}
 	return args, nil
 }
@@ -98,10 +103,8 @@ func (p *exprContext) aggregateArgs(f *funcs.Aggregate, e *ast.Call) ([]expr.Exp
 // rewrite converts e from an expression over the source rows to an expression over the output of the aggregation. It returns an error if e uses a source
 // column outside of a grouping key.
 func (g *grouping) rewrite(e expr.Expr) (expr.Expr, error) {
-	for _, k := range g.keys {
-		if expr.Equal(e, k.raw) {
-			return k.out.Column(e.Span()), nil
-		}
+	if i := g.known.Index(e); i >= 0 {
+		return g.keys[i].out.Column(e.Span()), nil
 	}
 	if c, ok := e.(*expr.Column); ok && g.source[c.ID] {
 		return nil, diag.At(c.At, diag.Type, "expression not in GROUP BY key: %s", c.Name).
@@ -268,7 +271,7 @@ func (g *grouping) groupingOf(e *ast.Call) (expr.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
-		i := slices.IndexFunc(g.keys, func(k groupKey) bool { return expr.Equal(k.raw, x) })
+		i := g.known.Index(x)
 		if i < 0 {
 			return nil, diag.At(arg.Span(), diag.Type, "%s is not in GROUP BY", expr.Print(x))
 		}

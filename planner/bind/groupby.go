@@ -71,7 +71,7 @@ func (g *grouping) units(by *ast.GroupBy) ([][]int, error) {
 
 // addKey returns the index of key x, and adds x if it is new.
 func (g *grouping) addKey(x expr.Expr) int {
-	if i := slices.IndexFunc(g.keys, func(k groupKey) bool { return expr.Equal(k.raw, x) }); i >= 0 {
+	if i, isNew := g.known.Add(x); !isNew {
 		return i
 	}
 	name := "key"
@@ -210,7 +210,7 @@ func (g *grouping) namedSets(by *ast.GroupBy) error {
 			if err != nil {
 				return err
 			}
-			k := slices.IndexFunc(g.keys, func(k groupKey) bool { return expr.Equal(k.raw, x) })
+			k := g.known.Index(x)
 			if k < 0 {
 				return diag.At(e.Span(), diag.Type, "%s is in a grouping set but not in GROUP BY", expr.Print(x))
 			}

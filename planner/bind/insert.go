@@ -35,6 +35,7 @@ type Target struct {
 // Insert binds INSERT … SELECT and INSERT … VALUES.
 func Insert(env *Env, ins *ast.Insert) (*Target, error) {
 	b := newBinder(env)
+	defer b.memory.Close()
 	b.noteTime(ins)
 	with, err := b.declare(ins.With, nil)
 	if err != nil {
@@ -51,6 +52,7 @@ func Insert(env *Env, ins *ast.Insert) (*Target, error) {
 // MultiInsert binds FROM source INSERT … INSERT …. The plans share the source through a logical.Shared with the same ID.
 func MultiInsert(env *Env, ins *ast.MultiInsert) ([]*Target, error) {
 	b := newBinder(env)
+	defer b.memory.Close()
 	b.noteTime(ins)
 	with, err := b.declare(ins.With, nil)
 	if err != nil {
@@ -101,6 +103,7 @@ func Delete(env *Env, st *ast.Delete, t *catalog.Table, keys arrow.Record) (logi
 		partitions.Rows = append(partitions.Rows, row)
 	}
 	b := newBinder(env)
+	defer b.memory.Close()
 	b.noteTime(st)
 	source := b.virtual(partitions, cmp.Or(st.Alias.Name, t.Name))
 	for i := range source.cols {
@@ -312,7 +315,9 @@ func (b *binder) partitionSpec(t *catalog.Table, spec *ast.PartSpec) (static []c
 // PartitionValue binds the value e of partition column c and checks that it fits the type. It returns the text as written, so 06 stays 06. Booleans are
 // an exception: they are normalized to true or false.
 func PartitionValue(env *Env, c catalog.Column, e ast.Expr) (catalog.Value, error) {
-	return newBinder(env).partitionValue(c, e)
+	b := newBinder(env)
+	defer b.memory.Close()
+	return b.partitionValue(c, e)
 }
 
 func (b *binder) partitionValue(c catalog.Column, e ast.Expr) (catalog.Value, error) {

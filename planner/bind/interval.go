@@ -40,7 +40,7 @@ func (p *exprContext) interval(e *ast.Interval) (expr.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	x = expr.FoldAndWarn(x, p.b.env.Session, p.b.warn)
+	x = p.b.fold(x)
 	lit, ok := x.(*expr.Literal)
 	if !ok {
 		return computedInterval(x, e)

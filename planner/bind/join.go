@@ -39,6 +39,7 @@ func (b *binder) joins(j *ast.Join, c fromCtx) (relation, error) {
 		rel, err = b.join(rel, chain[i], c)
 		b.nullExtended(rel.cols, width, chain[i])
 	}
+	rel.index = nil
 	return rel, err
 }
 
@@ -76,8 +77,11 @@ func (b *binder) join(left relation, j *ast.Join, c fromCtx) (relation, error) {
 	if err != nil {
 		return relation{}, err
 	}
-	if err := sameAlias(left, right, j.Right.Span()); err != nil && len(j.Using) == 0 {
-		return relation{}, err
+	if len(j.Using) == 0 {
+		left.index = left.indexed()
+		if err := sameAlias(left, right, j.Right.Span()); err != nil {
+			return relation{}, err
+		}
 	}
 	var on []expr.Expr
 	if isLateral(j.Right) && readsFrom(right.node, left) {
@@ -134,7 +138,7 @@ func (b *binder) join(left relation, j *ast.Join, c fromCtx) (relation, error) {
 		}
 	}
 	if j.On != nil {
-		p := &exprContext{b: b, clause: "ON", scope: &scope{cols: both, outer: c.outer}}
+		p := &exprContext{b: b, clause: "ON", scope: &scope{cols: both, outer: c.outer, index: left.index}}
 		on, err := p.conjuncts(j.On)
 		if err != nil {
 			return relation{}, err
@@ -147,7 +151,7 @@ func (b *binder) join(left relation, j *ast.Join, c fromCtx) (relation, error) {
 	if len(above) > 0 {
 		return b.filtered(relation{node: n, cols: both}, above, c)
 	}
-	return relation{node: n, cols: both}, nil
+	return relation{node: n, cols: both, index: left.index}, nil
 }
 
 // onEitherSide adds a condition to n, and joins each of its subqueries to the side whose columns that subquery needs.
@@ -219,16 +223,13 @@ func readsColumnOf(e ast.Expr, cols, others []column) bool {
 
 // sameAlias returns an error if two tables in FROM have the same name.
 func sameAlias(left, right relation, at diag.Span) error {
-	type table struct{ db, name string }
-	added := map[table]bool{}
-	for _, c := range right.cols {
-		added[table{c.db, c.Qualifier}] = true
-	}
-	for i, c := range left.cols {
-		if i > 0 && c.Qualifier == left.cols[i-1].Qualifier {
+	taken := &scope{cols: left.cols, index: left.index}
+	for i, c := range right.cols {
+		sameTable := func(o column) bool { return o.Qualifier == c.Qualifier && o.db == c.db }
+		if c.Qualifier == "" || i > 0 && sameTable(right.cols[i-1]) {
 			continue
 		}
-		if c.Qualifier != "" && added[table{c.db, c.Qualifier}] {
+		if slices.ContainsFunc(taken.candidates(c.Qualifier, ""), sameTable) {
 			return diag.At(at, diag.Exists, "the name %q is used twice in FROM", c.Qualifier).WithHint("give one of them an alias")
 		}
 	}
@@ -238,7 +239,11 @@ func sameAlias(left, right relation, at diag.Span) error {
 // using binds JOIN … USING. In the expansion of *, each USING column appears once, before the other columns; table.column can still refer to either
 // side.
 func (b *binder) using(n *logical.Join, left, right relation, j *ast.Join, c fromCtx) (relation, error) {
-	lcols, rcols := slices.Clone(left.cols), slices.Clone(right.cols)
+	lcols, rcols := left.cols, slices.Clone(right.cols)
+	again := mergesAgain(j)
+	if !again {
+		lcols = slices.Clone(lcols)
+	}
 	var merged []column
 	project := &logical.Project{Input: n}
 	for _, name := range j.Using {
@@ -277,7 +282,12 @@ func (b *binder) using(n *logical.Join, left, right relation, j *ast.Join, c fro
 	if n.Kind == logical.Semi || n.Kind == logical.Anti {
 		return relation{node: n, cols: left.cols}, nil
 	}
-	rel := relation{node: n, cols: append(append(merged, lcols...), rcols...)}
+	if again { // no name refers to the earlier merged columns any more
+		copy(lcols, merged)
+	} else {
+		lcols = append(merged, lcols...)
+	}
+	rel := relation{node: n, cols: append(lcols, rcols...)}
 	if n.Kind == logical.Full {
 		for _, f := range n.Fields() {
 			project.Exprs, project.Out = append(project.Exprs, f.Column(diag.Span{})), append(project.Out, f)
@@ -285,6 +295,18 @@ func (b *binder) using(n *logical.Join, left, right relation, j *ast.Join, c fro
 		rel.node = project
 	}
 	return rel, nil
+}
+
+// mergesAgain reports whether j merges the same columns as the join on its left, which has put them first.
+func mergesAgain(j *ast.Join) bool {
+	merges := func(j *ast.Join) bool {
+		_, isTable := j.Right.(*ast.Table)
+		_, isSubquery := j.Right.(*ast.SubqueryTable)
+		return (j.Kind == ast.InnerJoin || j.Kind == ast.LeftJoin) && (isTable || isSubquery) && !isLateral(j.Right)
+	}
+	before, ok := j.Left.(*ast.Join)
+	sameName := func(a, b ast.Ident) bool { return a.Name == b.Name }
+	return ok && merges(before) && merges(j) && slices.EqualFunc(before.Using, j.Using, sameName)
 }
 
 // sideOf returns the column in cols that a name in USING refers to. side is "left" or "right", for error messages.

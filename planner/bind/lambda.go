@@ -39,6 +39,9 @@ func (p *exprContext) lambda(e *ast.Lambda) expr.LambdaSource {
 		src.Params = append(src.Params, id.Name)
 	}
 	src.Body = func(params []*expr.Column) (expr.Expr, error) {
+		if err := p.b.growLambda(e); err != nil {
+			return nil, err
+		}
 		inner := *p
 		inner.params = maps.Clone(p.params)
 		if inner.params == nil {

@@ -65,14 +65,15 @@ func (b *binder) generate(rel relation, call *ast.Call, outer bool, alias string
 	if err := b.count(call.Span()); err != nil {
 		return relation{}, err
 	}
-	p := &exprContext{b: b, clause: "the arguments of a table function", scope: &scope{cols: rel.cols, outer: c.outer}, with: c.with}
+	p := &exprContext{b: b, clause: "the arguments of a table function", with: c.with}
+	p.scope = &scope{cols: rel.cols, outer: c.outer, index: rel.indexed()}
 	p.joinTo(&rel.node)
 	g, err := p.tableFunction(rel.node, call, names)
 	if err != nil {
 		return relation{}, err
 	}
 	g.Input, g.Outer = rel.node, outer // a subquery in the arguments has added a join
-	cols := slices.Clone(rel.cols)
+	cols := rel.cols                   // rel is not used any more
 	for i := range g.Out {
 		g.Out[i].Qualifier = alias
 		cols = append(cols, column{Field: g.Out[i]})
@@ -82,7 +83,7 @@ func (b *binder) generate(rel relation, call *ast.Call, outer bool, alias string
 		own.Name, own.Hidden = series, true
 		cols = append(cols, own)
 	}
-	return relation{node: g, cols: cols}, nil
+	return relation{node: g, cols: cols, index: p.scope.index}, nil
 }
 
 const series = "generate_series"

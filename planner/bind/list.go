@@ -2,7 +2,6 @@ package bind
 
 import (
 	"cmp"
-	"slices"
 	"strconv"
 
 	"github.com/winnowdb/winnow/exec/expr"
@@ -13,8 +12,12 @@ import (
 
 // list adds the items of the select list. It replaces stars and table functions by their columns.
 func (s *block) list() error {
-	tableFunctions := 0
+	tableFunctions, counted := 0, 0
 	for i := range s.sel.Items {
+		if err := s.growItems(counted); err != nil {
+			return err
+		}
+		counted = len(s.items)
 		it := &s.sel.Items[i]
 		if each := columnsIn(it.Expr); each != nil {
 			if err := s.forColumns(it, each); err != nil {
@@ -56,7 +59,7 @@ func (s *block) list() error {
 		}
 		s.items = append(s.items, next)
 	}
-	return nil
+	return s.growItems(counted)
 }
 
 // nameOf returns the output name of the select item that is about to be added. The name is the item's alias, or else the name of its column or last
@@ -127,7 +130,7 @@ func (s *block) itemExpr(it *item, p *exprContext) (expr.Expr, error) {
 
 // columnOf returns the source column with the given ID, or the zero value if there is none.
 func (s *block) columnOf(id uint32) column {
-	if i := slices.IndexFunc(s.scope.cols, func(c column) bool { return c.ID == id }); i >= 0 {
+	if i := s.scope.position(id); i >= 0 {
 		return s.scope.cols[i]
 	}
 	return column{}

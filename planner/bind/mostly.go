@@ -107,6 +107,7 @@ func (m Meaning) Operand(x expr.Expr, t arrow.DataType) expr.Expr {
 // StoredQuery is like Query, but also returns the meaning of each column, for a table that stores the result.
 func StoredQuery(env *Env, q *ast.Query) (n logical.Node, meanings []Meaning, err error) {
 	b := newBinder(env)
+	defer b.memory.Close()
 	if n, err = b.topQuery(q); err != nil {
 		return nil, nil, err
 	}

@@ -72,10 +72,8 @@ func computable(list []expr.Expr, fields []logical.Field) bool {
 // overKeys replaces the computed grouping keys in e by their columns. A subquery may use lower(a) although the groups
 // have no column a.
 func (g *grouping) overKeys(e expr.Expr) expr.Expr {
-	for _, k := range g.keys {
-		if isComputed(k.raw) && expr.Equal(e, k.raw) && len(expr.Columns(e)) > 0 {
-			return k.out.Column(e.Span())
-		}
+	if i := g.known.Index(e); i >= 0 && isComputed(e) && len(expr.Columns(e)) > 0 {
+		return g.keys[i].out.Column(e.Span())
 	}
 	out, _ := mapChildren(e, func(x expr.Expr) (expr.Expr, error) { return g.overKeys(x), nil })
 	return out
@@ -102,7 +100,7 @@ func (p *exprContext) groupsOf(e *ast.Call) *grouping {
 
 // isReadBy reports whether e names a column of s itself, as opposed to the scopes around it.
 func (s *scope) isReadBy(e ast.Expr) (found bool) {
-	own := &scope{cols: s.cols}
+	own := &scope{cols: s.cols, index: s.indexed()}
 	ast.Walk(e, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.Star:

@@ -86,12 +86,26 @@ func (b *binder) distinct(in logical.Node) logical.Node {
 func (s *block) sortKeys(order []orderKey, n *logical.Project, out []logical.Field, used map[uint32]bool) ([]logical.SortKey, error) {
 	shown := len(s.items)
 	var keys []logical.SortKey
+	var known expr.Set  // n.Exprs[:entered]
+	var positions []int // of those in n.Exprs
+	entered := 0
+	position := func(e expr.Expr) int {
+		for ; entered < len(n.Exprs); entered++ {
+			if _, isNew := known.Add(n.Exprs[entered]); isNew {
+				positions = append(positions, entered)
+			}
+		}
+		if i := known.Index(e); i >= 0 {
+			return positions[i]
+		}
+		return -1
+	}
 	for _, o := range order {
 		k := o.SortKey
 		if _, constant := k.Expr.(*expr.Literal); constant {
 			continue
 		}
-		i := slices.IndexFunc(n.Exprs, func(e expr.Expr) bool { return expr.Equal(e, k.Expr) })
+		i := position(k.Expr)
 		switch {
 		case o.item >= 0:
 			k.Expr = out[o.item].Column(k.Expr.Span())
@@ -161,7 +175,7 @@ func (b *binder) uniqueNames(n logical.Node) logical.Node {
 	for _, f := range fields {
 		count[f.Name]++
 	}
-	taken := map[string]bool{}
+	taken, suffix := map[string]bool{}, map[string]int{}
 	changed := false
 	for i, f := range fields {
 		name := f.Name
@@ -169,8 +183,9 @@ func (b *binder) uniqueNames(n logical.Node) logical.Node {
 			name = f.Qualifier + "." + name
 		}
 		base := name
-		for k := 1; taken[name]; k++ {
-			name = base + "_" + strconv.Itoa(k)
+		for taken[name] {
+			suffix[base]++
+			name = base + "_" + strconv.Itoa(suffix[base])
 		}
 		taken[name] = true
 		if name != f.Name {

@@ -70,7 +70,8 @@ func (m *exprBuilder) order(op string, x, y expr.Expr) expr.Expr {
 	}
 	a, _ := x.Type().(*arrow.StructType)
 	b, _ := y.Type().(*arrow.StructType)
-	if a == nil || b == nil || !isRow(x) && !isRow(y) || expr.IsVolatile(x) || expr.IsVolatile(y) {
+	expands := a != nil && b != nil && (isRow(x) || isRow(y)) && !nestsDeeper(a, maxExpandedRows)
+	if !expands || expr.IsVolatile(x) || expr.IsVolatile(y) {
 		return m.Call(op, m.Call("compare_parts", x, y), expr.Int(0))
 	}
 	if a.NumFields() != b.NumFields() {
@@ -84,6 +85,16 @@ func (m *exprBuilder) order(op string, x, y expr.Expr) expr.Expr {
 		out = m.Call("and", m.order(op[:1]+"=", xs[i], ys[i]), m.Call("or", m.order(op[:1], xs[i], ys[i]), out))
 	}
 	return out
+}
+
+// maxExpandedRows is the nesting of rows up to which order expands them. Each level doubles the comparisons.
+const maxExpandedRows = 5
+
+// nestsDeeper reports whether t has more than the given levels of structs.
+func nestsDeeper(t arrow.DataType, levels int) bool {
+	row, ok := t.(*arrow.StructType)
+	deeper := func(f arrow.Field) bool { return nestsDeeper(f.Type, levels-1) }
+	return ok && (levels == 0 || slices.ContainsFunc(row.Fields(), deeper))
 }
 
 // isRow reports whether x is (a, b) or ROW(a, b).

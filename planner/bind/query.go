@@ -307,9 +307,13 @@ func (b *binder) unify(in []logical.Node, e *ast.SetOp) ([]logical.Field, error)
 		}
 	}
 	b.blendInputs(in, e.Span())
+	fields := make([][]logical.Field, len(in))
+	for i, n := range in {
+		fields[i] = n.Fields()
+	}
 	types := make([]arrow.DataType, len(first))
 	for k := range first {
-		t, err := commonType(len(in), func(i int) arrow.DataType { return in[i].Fields()[k].T })
+		t, err := commonType(len(in), func(i int) arrow.DataType { return fields[i][k].T })
 		if err != nil {
 			return nil, diag.Place(err, e.Span())
 		}
@@ -319,8 +323,8 @@ func (b *binder) unify(in []logical.Node, e *ast.SetOp) ([]logical.Field, error)
 	for k, f := range first {
 		out[k] = b.field("", f.Name, types[k])
 		out[k].Title = f.Title
-		for _, n := range in {
-			b.carry(out[k].ID, n.Fields()[k].Column(e.Span()))
+		for i := range in {
+			b.carry(out[k].ID, fields[i][k].Column(e.Span()))
 		}
 	}
 	for i, n := range in {

@@ -17,6 +17,7 @@ type scope struct {
 	outer *scope
 	// groups is set for the scope around a subquery in a clause that allows aggregates.
 	groups *grouping
+	index  *columnIndex // nil until it is needed
 }
 
 // column is one column of a table in FROM.
@@ -48,6 +49,9 @@ func columnsOf(n logical.Node, alias string) []column {
 
 // tables reports whether the scope has columns of more than one table.
 func (s *scope) tables() bool {
+	if x := s.indexed(); x != nil {
+		return len(x.byTable) > 1
+	}
 	for _, c := range s.cols {
 		if c.Qualifier != s.cols[0].Qualifier {
 			return true
@@ -95,7 +99,7 @@ func (s *scope) resolve(name []ast.Ident) (col *expr.Column, fields []ast.Ident,
 // has reports whether id is a column of s or of a scope around it. s may be nil.
 func (s *scope) has(id uint32) bool {
 	for ; s != nil; s = s.outer {
-		if slices.ContainsFunc(s.cols, func(c column) bool { return c.ID == id }) || s.groups.computes(id) {
+		if s.position(id) >= 0 || s.groups.computes(id) {
 			return true
 		}
 	}
@@ -105,8 +109,11 @@ func (s *scope) has(id uint32) bool {
 // match returns the columns called [[db.]table.]column.
 func (s *scope) match(name []ast.Ident) []column {
 	var found []column
-	last := len(name) - 1
-	for _, c := range s.cols {
+	last, table := len(name)-1, ""
+	if last > 0 {
+		table = name[last-1].Name
+	}
+	for _, c := range s.candidates(table, name[last].Name) {
 		if c.Name != name[last].Name || last == 0 && c.side ||
 			last > 0 && c.Qualifier != name[last-1].Name || last > 1 && c.db != name[last-2].Name {
 			continue

@@ -1,8 +1,6 @@
 package bind
 
 import (
-	"slices"
-
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -20,6 +18,7 @@ type block struct {
 	node    logical.Node // the rows so far
 	scope   *scope       // of the source rows
 	items   []*item
+	byName  map[string][]*item // nil until it is needed
 	groups  *grouping
 	windows *windows
 	pending []subqueryJoin // subqueries that are joined after the grouping
@@ -52,8 +51,8 @@ func (b *binder) selectBlock(sel *ast.Select, q *ast.Query, c queryCtx) (logical
 		}
 		return b.ordered(n, q, c)
 	}
-	s.groups = &grouping{s: s, source: map[uint32]bool{}}
-	s.windows = &windows{s: s}
+	s.groups = &grouping{s: s, source: map[uint32]bool{}, byHash: map[uint64][]int{}}
+	s.windows = &windows{s: s, byHash: map[uint64][]int{}}
 	if err := s.list(); err != nil {
 		return nil, err
 	}
@@ -143,12 +142,23 @@ func (s *block) position(clause string, n int64, at diag.Span) (*item, error) {
 	return s.items[n-1], nil
 }
 
+// itemsCalled returns the items of the complete select list that have the given name.
+func (s *block) itemsCalled(name string) []*item {
+	if s.byName == nil {
+		s.byName = map[string][]*item{}
+		for _, it := range s.items {
+			s.byName[it.name] = append(s.byName[it.name], it)
+		}
+	}
+	return s.byName[name]
+}
+
 // aliasOf returns the expression of the select item called name. It returns nil if there is no such item, or if two items with that name have different
 // expressions.
 func (s *block) aliasOf(name string) expr.Expr {
 	var found expr.Expr
-	for _, it := range s.items {
-		if it.name != name || it.raw == nil {
+	for _, it := range s.itemsCalled(name) {
+		if it.raw == nil {
 			continue
 		}
 		if found != nil && !expr.Equal(found, it.raw) {
@@ -168,10 +178,7 @@ func (s *block) filterClause(e ast.Expr, clause string, w *windows) ([]expr.Expr
 	p.aliases = s.aliasOf
 	p.aliasFirst = func(name string) bool {
 		cols := s.scope.match([]ast.Ident{{Name: name}})
-		return !slices.ContainsFunc(s.groups.keys, func(k groupKey) bool {
-			c, ok := k.raw.(*expr.Column)
-			return ok && len(cols) == 1 && c.ID == cols[0].ID
-		})
+		return len(cols) != 1 || !s.groups.known.Has(cols[0].Column(diag.Span{}))
 	}
 	conds, err := p.conjuncts(e)
 	if err != nil || w != nil {

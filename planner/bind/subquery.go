@@ -237,7 +237,7 @@ func (p *exprContext) subPlan(q *ast.Query, at diag.Span) (logical.Node, error) 
 	}
 	defer func(n int) { p.b.withheld = p.b.withheld[:n] }(len(p.b.withheld))
 	outer := *p.scope
-	outer.groups = p.groups
+	outer.groups, outer.index = p.groups, p.scope.indexed()
 	bind := p.b.query
 	if p.aliasesHideColumns() && p.groups != nil {
 		bind = p.groups.s.overAliases

@@ -21,6 +21,7 @@ type windows struct {
 	s        *block
 	calls    []windowCall
 	patterns []patternWindow
+	byHash   map[uint64][]int // the indexes of calls, by their expressions
 }
 
 // windowCall is a call with its window.
@@ -111,12 +112,14 @@ func (w *windows) add(e *ast.Call, p *exprContext) (expr.Expr, error) {
 	if err := p.frame(def, &c); err != nil {
 		return nil, err
 	}
-	for _, known := range w.calls {
-		if c.sameAs(known) {
+	hash := c.windowHash() + expr.Hash(c.call.Exprs()...)
+	for _, i := range w.byHash[hash] {
+		if known := w.calls[i]; c.sameAs(known) {
 			return expr.NewCast(known.call.Out.Column(e.Span()), t, e.Span())
 		}
 	}
 	p.b.carryPicked(c.call.Out, c.call.Name, c.call.Args)
+	w.byHash[hash] = append(w.byHash[hash], len(w.calls))
 	w.calls = append(w.calls, c)
 	return expr.NewCast(c.call.Out.Column(e.Span()), t, e.Span())
 }
@@ -205,6 +208,15 @@ func (c windowCall) sameWindow(d windowCall) bool {
 	})
 }
 
+// windowHash returns the same number for calls that have the sameWindow.
+func (c windowCall) windowHash() uint64 {
+	keys := slices.Clone(c.partitionBy)
+	for _, k := range c.orderBy {
+		keys = append(keys, k.Expr)
+	}
+	return expr.Hash(keys...)
+}
+
 // windowed binds the function of e and its arguments into call, and returns the type to which the result is cast.
 func (p *exprContext) windowed(e *ast.Call, call *logical.WindowCall) (t arrow.DataType, err error) {
 	agg := p.b.aggregateNamed(e.Name.Name())
@@ -248,7 +260,7 @@ func (p *exprContext) windowFunction(e *ast.Call, call *logical.WindowCall) erro
 		return err
 	}
 	for i := range args {
-		args[i] = expr.FoldAndWarn(args[i], p.b.env.Session, p.b.warn)
+		args[i] = p.b.fold(args[i])
 	}
 	if isFrameFunction(name) {
 		return p.frameFunction(e, name, args, call)
@@ -372,7 +384,7 @@ func (p *exprContext) bound(b ast.Bound, unit logical.FrameUnit, order []logical
 	if err != nil {
 		return out, err
 	}
-	x = expr.FoldAndWarn(x, p.b.env.Session, p.b.warn)
+	x = p.b.fold(x)
 	if expr.IsNull(x) {
 		return out, diag.At(b.Span(), diag.BadValue, "%s, not NULL", offsetRule)
 	}
@@ -431,12 +443,17 @@ func (c windowCall) reads(ids map[uint32]bool) bool {
 func (w *windows) build(input logical.Node) logical.Node {
 	done := make([]bool, len(w.calls))
 	above := w.columns() // those that are not computed yet
+	alike := map[uint64][]int{}
+	for i, c := range w.calls {
+		hash := c.windowHash()
+		alike[hash] = append(alike[hash], i)
+	}
 	for i, c := range w.calls {
 		if done[i] {
 			continue
 		}
 		n := &logical.Window{Input: input, PartitionBy: c.partitionBy, OrderBy: c.orderBy}
-		for j := i; j < len(w.calls); j++ {
+		for _, j := range alike[c.windowHash()] {
 			if !done[j] && c.sameWindow(w.calls[j]) && !w.calls[j].reads(above) {
 				done[j] = true
 				n.Calls = append(n.Calls, w.calls[j].call)

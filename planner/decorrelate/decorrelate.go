@@ -49,6 +49,8 @@ type Env struct {
 	Warn    warning.Func
 	// Further reports whether a column belongs to a query around the enclosing one.
 	Further func(id uint32) bool
+	// Closed collects the plans without outer columns, so that each level of nested subqueries is searched once.
+	Closed map[logical.Node]bool
 }
 
 // OuterValues returns a plan with the distinct values that expressions have in the rows of the enclosing query, in one
@@ -80,7 +82,8 @@ func PullSet(env Env, n logical.Node, outer OuterValues) (Subquery, error) {
 }
 
 func (d *decorrelator) pull(n logical.Node) (Subquery, error) {
-	if len(OuterColumns(n)) == 0 {
+	if len(outerColumns(n, d.env.Closed)) == 0 {
+		d.env.Closed[n] = true
 		return Subquery{Node: n, Width: len(n.Fields())}, nil
 	}
 	s, err := d.pullUp(n)

@@ -12,12 +12,15 @@ import (
 )
 
 // OuterColumns returns the outer references of the plan n: the columns that it reads but does not produce. Each column is listed once.
-func OuterColumns(n logical.Node) []*expr.Column {
+func OuterColumns(n logical.Node) []*expr.Column { return outerColumns(n, nil) }
+
+// outerColumns is OuterColumns that skips the subtrees in closed, which have none.
+func outerColumns(n logical.Node, closed map[logical.Node]bool) []*expr.Column {
 	var found []*expr.Column
 	seen := map[logical.Node]bool{}
 	var walk func(logical.Node)
 	walk = func(n logical.Node) {
-		if seen[n] {
+		if seen[n] || closed[n] {
 			return
 		}
 		seen[n] = true
@@ -36,14 +39,16 @@ func OuterColumns(n logical.Node) []*expr.Column {
 
 // readsOuter returns the columns that n itself reads and its inputs do not have.
 func readsOuter(n logical.Node) []*expr.Column {
-	var fields []logical.Field
-	if scan, ok := n.(*logical.Scan); ok {
-		fields = scan.Fields()
+	sources := n.Inputs()
+	if _, ok := n.(*logical.Scan); ok {
+		sources = []logical.Node{n}
 	}
-	for _, in := range n.Inputs() {
-		fields = append(fields, in.Fields()...)
+	found := outerIn(exprsOf(n), nil)
+	for _, in := range sources {
+		own := logical.Output(in)
+		found = slices.DeleteFunc(found, func(c *expr.Column) bool { return own.Has(c.ID) })
 	}
-	return outerIn(exprsOf(n), fields)
+	return found
 }
 
 func exprsOf(n logical.Node) (list []expr.Expr) {
@@ -56,9 +61,10 @@ func exprsOf(n logical.Node) (list []expr.Expr) {
 
 // outerIn returns the references in list to columns that are not among fields.
 func outerIn(list []expr.Expr, fields []logical.Field) (found []*expr.Column) {
+	own := logical.SchemaOf(fields)
 	for _, e := range list {
 		expr.Walk(e, func(x expr.Expr) bool {
-			if c, ok := x.(*expr.Column); ok && !logical.HasField(fields, c.ID) {
+			if c, ok := x.(*expr.Column); ok && !own.Has(c.ID) {
 				found = append(found, c)
 			}
 			return true

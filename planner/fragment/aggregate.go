@@ -24,7 +24,7 @@ func (c *cutter) aggregate(n *logical.Aggregate) (*stageBuilder, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys, err := toProtos(n.Keys, in.fields)
+	keys, err := c.toProtos(n.Keys, in.columns())
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func (c *cutter) mergesDistinct(n *logical.Aggregate) bool {
 func (c *cutter) complete(n *logical.Aggregate, in *stageBuilder, keys []*winnowpb.Expr) (*stageBuilder, error) {
 	agg := &winnowpb.Aggregate{Phase: winnowpb.Aggregate_COMPLETE, Keys: keys}
 	for _, call := range n.Calls {
-		pb, err := aggCall(call, in.fields)
+		pb, err := c.aggCall(call, in.columns())
 		if err != nil {
 			return nil, err
 		}
@@ -77,7 +77,7 @@ func (c *cutter) complete(n *logical.Aggregate, in *stageBuilder, keys []*winnow
 
 // always copies n.Always to agg, the operator message for n. n.Always holds the keys of the group that is output even if there are no input rows.
 func (c *cutter) always(n *logical.Aggregate, in *stageBuilder, agg *winnowpb.Aggregate) (err error) {
-	if agg.Always, err = toProtos(n.Always, nil); err == nil && in.distribution != single {
+	if agg.Always, err = c.toProtos(n.Always, logical.SchemaOf(nil)); err == nil && in.distribution != single {
 		agg.Partitions = uint32(c.cfg.Partitions)
 	}
 	return err
@@ -120,7 +120,7 @@ func (c *cutter) rollup(n *logical.Aggregate, sets *logical.GroupingSets) (*stag
 		}
 		pb.Sets = append(pb.Sets, s)
 	}
-	keys, err := toProtos(slices.Delete(all.Keys, id, id+1), in.fields)
+	keys, err := c.toProtos(slices.Delete(all.Keys, id, id+1), in.columns())
 	if err != nil {
 		return nil, err
 	}
@@ -149,9 +149,9 @@ func (c *cutter) partial(n *logical.Aggregate, in *stageBuilder, keys []*winnowp
 	for i, f := range n.Out {
 		final.Keys = append(final.Keys, column(i, f))
 	}
-	var states []partialState
+	byHash := map[uint64][]partialState{}
 	for _, call := range n.Calls {
-		pb, err := aggCall(call, in.fields)
+		pb, err := c.aggCall(call, in.columns())
 		if err != nil {
 			return nil, nil, err
 		}
@@ -160,6 +160,8 @@ func (c *cutter) partial(n *logical.Aggregate, in *stageBuilder, keys []*winnowp
 			return nil, nil, err
 		}
 		state := partialState{call, bound.Core, column(len(fields), logical.Field{Name: call.Out.Name, T: bound.Partial})}
+		hash := expr.Hash(call.Filter) + expr.Hash(call.Args[:min(1, len(call.Args))]...)
+		states := byHash[hash]
 		if k := slices.IndexFunc(states, state.same); k >= 0 {
 			state.column = states[k].column
 		} else {
@@ -168,7 +170,7 @@ func (c *cutter) partial(n *logical.Aggregate, in *stageBuilder, keys []*winnowp
 			fields = append(fields, f)
 			partial.Calls = append(partial.Calls, pb)
 		}
-		states = append(states, state)
+		byHash[hash] = append(states, state)
 		merge := &winnowpb.AggCall{Name: pb.Name, Type: pb.Type, Distinct: call.Distinct, Args: []*winnowpb.Expr{state.column}}
 		for i, a := range call.Args {
 			merge.ArgTypes = append(merge.ArgTypes, datatype.Name(a.Type()))
@@ -216,8 +218,8 @@ func (s partialState) same(o partialState) bool {
 	return a == nil && b == nil || a != nil && b != nil && expr.Equal(a, b)
 }
 
-func aggCall(call logical.AggCall, fields []logical.Field) (*winnowpb.AggCall, error) {
-	args, err := toProtos(call.Args, fields)
+func (c *cutter) aggCall(call logical.AggCall, fields logical.Schema) (*winnowpb.AggCall, error) {
+	args, err := c.toProtos(call.Args, fields)
 	if err != nil {
 		return nil, err
 	}
@@ -226,7 +228,7 @@ func aggCall(call logical.AggCall, fields []logical.Field) (*winnowpb.AggCall, e
 	}
 	pb := &winnowpb.AggCall{Name: call.Name, Args: args, Distinct: call.Distinct, Type: typeName(call.Out)}
 	if call.Filter != nil {
-		if pb.Filter, err = toProto(call.Filter, fields); err != nil {
+		if pb.Filter, err = c.toProto(call.Filter, fields); err != nil {
 			return nil, err
 		}
 	}

@@ -8,6 +8,7 @@ package fragment
 import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/planner/effort"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -19,7 +20,8 @@ type Config struct {
 	// MergeDistinct allows two phases for DISTINCT calls without keys.
 	MergeDistinct bool
 	Writers       Writers
-	Upgrading     bool // some workers have the previous protocol
+	Upgrading     bool          // some workers have the previous protocol
+	Meter         *effort.Meter // may be nil
 }
 
 // MaxNodes is the maximum number of operators in a plan.
@@ -58,25 +60,46 @@ type stageBuilder struct {
 	scans        []*winnowpb.ScanSource
 	// limited is set if the stage has a LIMIT, which may be reached before all tasks have run.
 	limited bool
+	schema  *logical.Schema // of fields; nil until it is needed
+}
+
+func (p *stageBuilder) columns() logical.Schema {
+	if p.schema == nil {
+		p.schema = new(logical.SchemaOf(p.fields))
+	}
+	return *p.schema
 }
 
 type cutter struct {
-	cfg    Config
-	plan   *winnowpb.Plan
-	nodes  uint32
-	shared map[uint32]*stageBuilder // finished stages of Shared nodes, each with the exchange that reads it
+	cfg       Config
+	plan      *winnowpb.Plan
+	nodes     uint32
+	unmetered int                      // bytes of schemas
+	shared    map[uint32]*stageBuilder // finished stages of Shared nodes, each with the exchange that reads it
 }
 
 // node returns a new protobuf message for an operator with the given inputs and output columns.
 func (c *cutter) node(fields []logical.Field, inputs ...*winnowpb.Node) *winnowpb.Node {
 	c.nodes++
-	return &winnowpb.Node{Id: c.nodes, Schema: schema(fields), Inputs: inputs}
+	var below []*winnowpb.Field
+	if len(inputs) > 0 {
+		below = inputs[0].Schema
+	}
+	return &winnowpb.Node{Id: c.nodes, Schema: c.schema(fields, below), Inputs: inputs}
 }
 
-func schema(fields []logical.Field) []*winnowpb.Field {
+// schema returns the messages for fields. Most operators pass columns on, so it reuses those of the input, below.
+func (c *cutter) schema(fields []logical.Field, below []*winnowpb.Field) []*winnowpb.Field {
+	const fieldBytes = 100 // once a task has decoded it
 	out := make([]*winnowpb.Field, len(fields))
-	for i, f := range fields {
-		out[i] = &winnowpb.Field{Name: f.Name, Type: datatype.Name(f.T)}
+	for i := range fields {
+		name, t := fields[i].Name, datatype.Name(fields[i].T)
+		c.unmetered += fieldBytes + len(t)
+		if i < len(below) && below[i].Name == name && below[i].Type == t {
+			out[i] = below[i]
+		} else {
+			out[i] = &winnowpb.Field{Name: name, Type: t}
+		}
 	}
 	return out
 }
@@ -98,7 +121,8 @@ func (c *cutter) finish(p *stageBuilder, out *winnowpb.Output) uint32 {
 // exchange completes the stage p, whose rows go to out, and returns a new stage that reads them.
 func (c *cutter) exchange(p *stageBuilder, out *winnowpb.Output, merge []*winnowpb.SortKey, d distribution) *stageBuilder {
 	id := c.finish(p, out)
-	n := c.node(p.fields)
+	n := c.node(p.fields, p.root)
+	n.Inputs = nil // it has the columns of the root, but in another stage
 	n.Op = &winnowpb.Node_Exchange{Exchange: &winnowpb.Exchange{Stage: id, MergeBy: merge, Hashed: d == hashed && out.Kind == winnowpb.Output_HASH}}
 	return &stageBuilder{root: n, fields: p.fields, distribution: d}
 }
@@ -133,10 +157,21 @@ func (c *cutter) on(p *stageBuilder, fields []logical.Field) (*stageBuilder, *wi
 	n := c.node(fields, p.root)
 	out := *p
 	out.root, out.fields, out.partitioning = n, fields, p.partitioning.in(fields)
+	out.schema = nil
 	return &out, n
 }
 
 func (c *cutter) cut(n logical.Node) (*stageBuilder, error) {
+	p, err := c.cutByKind(n)
+	if err != nil {
+		return nil, err
+	}
+	terms := c.unmetered / effort.TermBytes
+	c.unmetered = 0
+	return p, c.cfg.Meter.Add(terms)
+}
+
+func (c *cutter) cutByKind(n logical.Node) (*stageBuilder, error) {
 	if c.nodes > MaxNodes {
 		return nil, diag.Errorf(diag.Limit, "the plan has more than %d operators", MaxNodes).WithHint("split the statement, or materialize a CTE with create table as")
 	}
@@ -184,19 +219,21 @@ func (c *cutter) cut(n logical.Node) (*stageBuilder, error) {
 
 // toProto converts e to a protobuf message, in which each column is identified by its index in fields. A column that is not in fields indicates a
 // planner bug.
-func toProto(e expr.Expr, fields []logical.Field) (*winnowpb.Expr, error) {
+func (c *cutter) toProto(e expr.Expr, fields logical.Schema) (*winnowpb.Expr, error) {
+	// A constant alone does not count: system tables have any number of them.
+	if err := c.cfg.Meter.Add(expr.Size(e, effort.MaxTerms+1) - 1); err != nil {
+		return nil, err
+	}
 	var missing *expr.Column
 	placed := expr.Rewrite(e, func(e expr.Expr) expr.Expr {
 		col, ok := e.(*expr.Column)
 		if !ok {
 			return e
 		}
-		for i, f := range fields {
-			if f.ID == col.ID {
-				moved := *col
-				moved.Index = i
-				return &moved
-			}
+		if i := fields.Index(col.ID); i >= 0 {
+			moved := *col
+			moved.Index = i
+			return &moved
 		}
 		missing = col
 		return e
@@ -207,10 +244,10 @@ func toProto(e expr.Expr, fields []logical.Field) (*winnowpb.Expr, error) {
 	return expr.ToProto(placed), nil
 }
 
-func toProtos(es []expr.Expr, fields []logical.Field) ([]*winnowpb.Expr, error) {
+func (c *cutter) toProtos(es []expr.Expr, fields logical.Schema) ([]*winnowpb.Expr, error) {
 	out := make([]*winnowpb.Expr, len(es))
 	for i, e := range es {
-		p, err := toProto(e, fields)
+		p, err := c.toProto(e, fields)
 		if err != nil {
 			return nil, err
 		}
@@ -219,10 +256,10 @@ func toProtos(es []expr.Expr, fields []logical.Field) ([]*winnowpb.Expr, error) 
 	return out, nil
 }
 
-func keysToProto(keys []logical.SortKey, fields []logical.Field) ([]*winnowpb.SortKey, error) {
+func (c *cutter) keysToProto(keys []logical.SortKey, fields logical.Schema) ([]*winnowpb.SortKey, error) {
 	out := make([]*winnowpb.SortKey, len(keys))
 	for i, k := range keys {
-		e, err := toProto(k.Expr, fields)
+		e, err := c.toProto(k.Expr, fields)
 		if err != nil {
 			return nil, err
 		}

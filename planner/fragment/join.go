@@ -20,7 +20,7 @@ func (c *cutter) join(n *logical.Join) (*stageBuilder, error) {
 	if err != nil {
 		return nil, err
 	}
-	pb, err := c.joinKeys(n, left.fields, right.fields)
+	pb, err := c.joinKeys(n, left.columns(), right.columns())
 	if err != nil {
 		return nil, err
 	}
@@ -47,14 +47,17 @@ func (c *cutter) join(n *logical.Join) (*stageBuilder, error) {
 }
 
 // keptColumns returns the indexes of the columns that n returns.
-func keptColumns(n *logical.Join) (indexes []uint32) {
-	all := *n
-	all.Keep = nil
+func keptColumns(n *logical.Join) []uint32 {
+	first, rest := n.Joined()
 	kept := n.Fields()
-	for i, f := range all.Fields() {
-		if len(indexes) < len(kept) && kept[len(indexes)].ID == f.ID {
-			indexes = append(indexes, uint32(i))
+	indexes, offset := make([]uint32, 0, len(kept)), 0
+	for _, fields := range [][]logical.Field{first.Fields(), rest} {
+		for i := range fields {
+			if len(indexes) < len(kept) && kept[len(indexes)].ID == fields[i].ID {
+				indexes = append(indexes, uint32(offset+i))
+			}
 		}
+		offset += len(fields)
 	}
 	return indexes
 }
@@ -66,10 +69,14 @@ func needsWholeRight(n *logical.Join) bool {
 }
 
 // joinKeys splits ON into equalities between the sides, which become keys, and other conditions.
-func (c *cutter) joinKeys(n *logical.Join, left, right []logical.Field) (*winnowpb.Join, error) {
+func (c *cutter) joinKeys(n *logical.Join, left, right logical.Schema) (*winnowpb.Join, error) {
 	pb := &winnowpb.Join{Kind: winnowpb.Join_Kind(n.Kind), AllPairs: n.AllPairs}
 	if n.Exists {
 		pb.Kind = winnowpb.Join_EXISTS
+	}
+	var reduced expr.Set
+	for _, col := range n.Reduces {
+		reduced.Add(col)
 	}
 	var rest []expr.Expr
 	for _, cond := range n.On {
@@ -88,35 +95,38 @@ func (c *cutter) joinKeys(n *logical.Join, left, right []logical.Field) (*winnow
 			}
 			rest = append(rest, cond)
 		}
-		lk, err := toProto(l, left)
+		lk, err := c.toProto(l, left)
 		if err != nil {
 			return nil, err
 		}
-		rk, err := toProto(r, right)
+		rk, err := c.toProto(r, right)
 		if err != nil {
 			return nil, err
 		}
 		pb.LeftKeys, pb.RightKeys = append(pb.LeftKeys, lk), append(pb.RightKeys, rk)
 		pb.NullSafe = append(pb.NullSafe, nullSafe)
-		pb.Reduce = append(pb.Reduce, slices.ContainsFunc(n.Reduces, func(c *expr.Column) bool { return expr.Equal(c, l) }))
+		pb.Reduce = append(pb.Reduce, reduced.Has(l))
 	}
 	cond, err := and(rest)
 	if err != nil || cond == nil {
 		return pb, err
 	}
-	pb.Residual, err = toProto(cond, slices.Concat(left, right))
+	pb.Residual, err = c.toProto(cond, logical.SchemaOf(slices.Concat(left.Fields(), right.Fields())))
 	return pb, err
 }
 
 // guardedKey returns a key that is NULL for the rows that the conditions on its own side reject, if it can fail.
-func guardedKey(key expr.Expr, on []expr.Expr, side []logical.Field) expr.Expr {
+func guardedKey(key expr.Expr, on []expr.Expr, side logical.Schema) expr.Expr {
+	if !expr.CanFail(key) {
+		return key
+	}
 	var guards []expr.Expr
 	for _, cond := range on {
 		if within(cond, side) && !expr.IsVolatile(cond) {
 			guards = append(guards, expr.Tentative(cond))
 		}
 	}
-	if len(guards) == 0 || !expr.CanFail(key) {
+	if len(guards) == 0 {
 		return key
 	}
 	whens := []expr.When{{Cond: expr.All(guards), Then: key}}
@@ -138,7 +148,7 @@ func commonKeys(l, r expr.Expr) (expr.Expr, expr.Expr, error) {
 }
 
 // equality returns the sides of cond if it is l = r or l <=> r, and one side reads only left columns and the other only right columns.
-func equality(cond expr.Expr, left, right []logical.Field) (l, r expr.Expr, nullSafe, ok bool) {
+func equality(cond expr.Expr, left, right logical.Schema) (l, r expr.Expr, nullSafe, ok bool) {
 	call, isCall := cond.(*expr.Call)
 	if !isCall || (call.Name != "=" && call.Name != "<=>") || len(call.Args) != 2 {
 		return nil, nil, false, false
@@ -155,12 +165,6 @@ func equality(cond expr.Expr, left, right []logical.Field) (l, r expr.Expr, null
 }
 
 // within reports whether e reads at least one column, and reads only columns in fields.
-func within(e expr.Expr, fields []logical.Field) bool {
-	ids := expr.Columns(e)
-	for _, id := range ids {
-		if !slices.ContainsFunc(fields, func(f logical.Field) bool { return f.ID == id }) {
-			return false
-		}
-	}
-	return len(ids) > 0
+func within(e expr.Expr, fields logical.Schema) bool {
+	return fields.Covers(e) && len(expr.Columns(e)) > 0
 }

@@ -40,12 +40,20 @@ func byColumns(keys []*winnowpb.Expr, fields []logical.Field) partitioning {
 // keyIndexes finds a key in each column set of the partitioning, and returns the indexes of these keys. ok is false if some set contains none of the
 // keys; rows with equal keys can then be in different tasks.
 func (by partitioning) keyIndexes(keys []*winnowpb.Expr, fields []logical.Field) (indexes []int, ok bool) {
+	first := map[uint32]int{}
+	for i, k := range slices.Backward(keys) {
+		if id, ok := columnID(k, fields); ok {
+			first[id] = i
+		}
+	}
 	for _, set := range by {
-		at := slices.IndexFunc(keys, func(k *winnowpb.Expr) bool {
-			id, ok := columnID(k, fields)
-			return ok && slices.Contains(set, id)
-		})
-		if at < 0 {
+		at := len(keys)
+		for _, id := range set {
+			if i, ok := first[id]; ok {
+				at = min(at, i)
+			}
+		}
+		if at == len(keys) {
 			return nil, false
 		}
 		indexes = append(indexes, at)
@@ -55,16 +63,19 @@ func (by partitioning) keyIndexes(keys []*winnowpb.Expr, fields []logical.Field)
 
 // renamed returns the partitioning of the rows after a projection, which gives columns other IDs.
 func (by partitioning) renamed(exprs []expr.Expr, out []logical.Field) partitioning {
-	named := make(partitioning, len(by))
+	named, setsOf := make(partitioning, len(by)), map[uint32][]int{}
+	for k, set := range by {
+		for _, id := range set {
+			setsOf[id] = slices.Compact(append(setsOf[id], k))
+		}
+	}
 	for i, e := range exprs {
 		col, ok := e.(*expr.Column)
 		if !ok {
 			continue
 		}
-		for k, set := range by {
-			if slices.Contains(set, col.ID) {
-				named[k] = append(named[k], out[i].ID)
-			}
+		for _, k := range setsOf[col.ID] {
+			named[k] = append(named[k], out[i].ID)
 		}
 	}
 	return named.known()
@@ -72,10 +83,10 @@ func (by partitioning) renamed(exprs []expr.Expr, out []logical.Field) partition
 
 // in returns the partitioning restricted to the columns that are in fields.
 func (by partitioning) in(fields []logical.Field) partitioning {
-	left := make(partitioning, len(by))
+	left, columns := make(partitioning, len(by)), logical.SchemaOf(fields)
 	for k, set := range by {
 		for _, id := range set {
-			if slices.ContainsFunc(fields, func(f logical.Field) bool { return f.ID == id }) {
+			if columns.Has(id) {
 				left[k] = append(left[k], id)
 			}
 		}

@@ -9,13 +9,13 @@ import (
 )
 
 // rowPattern returns the message for p. fields is the input of its window.
-func rowPattern(p *logical.RowPattern, fields []logical.Field) (pb *winnowpb.RowPattern, err error) {
+func (c *cutter) rowPattern(p *logical.RowPattern, fields []logical.Field) (pb *winnowpb.RowPattern, err error) {
 	pb = &winnowpb.RowPattern{Pattern: p.Term, Output: p.Output, Skip: p.Skip, SkipTo: p.SkipTo, Seek: p.Seek}
-	if pb.Inputs, err = toProtos(p.Inputs, fields); err != nil {
+	if pb.Inputs, err = c.toProtos(p.Inputs, logical.SchemaOf(fields)); err != nil {
 		return nil, err
 	}
 	if p.Output == winnowpb.RowPattern_WINDOW {
-		framed, err := windowCall(logical.WindowCall{Frame: p.Frame, Out: p.Number}, fields)
+		framed, err := c.windowCall(logical.WindowCall{Frame: p.Frame, Out: p.Number}, logical.SchemaOf(fields))
 		if err != nil {
 			return nil, err
 		}
@@ -27,15 +27,15 @@ func rowPattern(p *logical.RowPattern, fields []logical.Field) (pb *winnowpb.Row
 		if len(fixed) == 0 {
 			fixed = []expr.Expr{expr.Bool(true)}
 		}
-		if v.Fixed, err = patternCondition(p, expr.All(fixed)); err != nil {
+		if v.Fixed, err = c.patternCondition(p, expr.All(fixed)); err != nil {
 			return nil, err
 		}
-		if v.Whole, err = patternCondition(p, cond); err != nil {
+		if v.Whole, err = c.patternCondition(p, cond); err != nil {
 			return nil, err
 		}
 		pb.Variables = append(pb.Variables, v)
 	}
-	pb.Measures, err = matchValues(p, p.Measures)
+	pb.Measures, err = c.matchValues(p, p.Measures)
 	return pb, err
 }
 
@@ -53,21 +53,21 @@ func dependsOnMatch(p *logical.RowPattern, cond expr.Expr) bool {
 	})
 }
 
-func patternCondition(p *logical.RowPattern, cond expr.Expr) (pb *winnowpb.RowPattern_Condition, err error) {
+func (c *cutter) patternCondition(p *logical.RowPattern, cond expr.Expr) (pb *winnowpb.RowPattern_Condition, err error) {
 	operands := operandsOf(p, cond)
 	pb = &winnowpb.RowPattern_Condition{}
-	if pb.Operands, err = matchValues(p, operands); err != nil {
+	if pb.Operands, err = c.matchValues(p, operands); err != nil {
 		return nil, err
 	}
 	var fields []logical.Field
 	for _, v := range operands {
 		fields = append(fields, v.Out)
 	}
-	pb.Expr, err = toProto(cond, fields)
+	pb.Expr, err = c.toProto(cond, logical.SchemaOf(fields))
 	return pb, err
 }
 
-func matchValues(p *logical.RowPattern, values []logical.MatchValue) (out []*winnowpb.MatchValue, err error) {
+func (c *cutter) matchValues(p *logical.RowPattern, values []logical.MatchValue) (out []*winnowpb.MatchValue, err error) {
 	columns := append([]logical.Field{p.Number, p.Classifier}, p.Columns...)
 	for _, v := range values {
 		pb := &winnowpb.MatchValue{Variables: v.Variables, First: v.First, Final: v.Final, Skip: v.Skip, Shift: v.Shift}
@@ -79,7 +79,7 @@ func matchValues(p *logical.RowPattern, values []logical.MatchValue) (out []*win
 			}
 		}
 		if v.Name != "" {
-			if pb.Call, err = windowCall(v.WindowCall, fields); err != nil {
+			if pb.Call, err = c.windowCall(v.WindowCall, logical.SchemaOf(fields)); err != nil {
 				return nil, err
 			}
 		}

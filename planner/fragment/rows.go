@@ -11,6 +11,7 @@ import (
 // values plans a Values node, which runs in one task.
 func (c *cutter) values(n *logical.Values) (*stageBuilder, error) {
 	v := &winnowpb.Values{}
+	none := logical.SchemaOf(nil)
 	made := map[expr.Expr]*winnowpb.Expr{} // the cells of system tables share their literals
 	for _, row := range n.Rows {
 		es := make([]*winnowpb.Expr, len(row))
@@ -19,7 +20,7 @@ func (c *cutter) values(n *logical.Values) (*stageBuilder, error) {
 				continue
 			}
 			var err error
-			if es[i], err = toProto(e, nil); err != nil {
+			if es[i], err = c.toProto(e, none); err != nil {
 				return nil, err
 			}
 			made[e] = es[i]
@@ -46,7 +47,7 @@ func (c *cutter) filter(n *logical.Filter) (*stageBuilder, error) {
 	if err != nil || cond == nil {
 		return in, err
 	}
-	e, err := toProto(cond, in.fields)
+	e, err := c.toProto(cond, in.columns())
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +61,7 @@ func (c *cutter) project(n *logical.Project) (*stageBuilder, error) {
 	if err != nil {
 		return nil, err
 	}
-	es, err := toProtos(n.Exprs, in.fields)
+	es, err := c.toProtos(n.Exprs, in.columns())
 	if err != nil {
 		return nil, err
 	}
@@ -90,16 +91,7 @@ func (c *cutter) groupingSets(n *logical.GroupingSets) (*stageBuilder, error) {
 		}
 		g.Sets = append(g.Sets, s)
 	}
-	fields := make([]logical.Field, 0, len(in.fields)+1)
-	for _, f := range in.fields {
-		for k, id := range n.Keys {
-			if f.ID == id {
-				f = n.Out[k]
-			}
-		}
-		fields = append(fields, f)
-	}
-	p, node := c.on(in, append(fields, n.ID))
+	p, node := c.on(in, n.Fields())
 	node.Op = &winnowpb.Node_GroupingSets{GroupingSets: g}
 	return p, nil
 }
@@ -110,7 +102,7 @@ func (c *cutter) sort(n *logical.Sort) (*stageBuilder, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys, err := keysToProto(n.Keys, in.fields)
+	keys, err := c.keysToProto(n.Keys, in.columns())
 	if err != nil {
 		return nil, err
 	}
@@ -254,11 +246,11 @@ func (c *cutter) generate(n *logical.Generate) (*stageBuilder, error) {
 	if err != nil {
 		return nil, err
 	}
-	args, err := toProtos(n.Args, in.fields)
+	args, err := c.toProtos(n.Args, in.columns())
 	if err != nil {
 		return nil, err
 	}
-	p, node := c.on(in, append(append([]logical.Field{}, in.fields...), n.Out...))
+	p, node := c.on(in, n.Fields())
 	node.Op = &winnowpb.Node_Generate{Generate: &winnowpb.Generate{Function: n.Function, Args: args, Outer: n.Outer}}
 	return p, nil
 }
@@ -268,7 +260,7 @@ func (c *cutter) transform(n *logical.Transform) (*stageBuilder, error) {
 	if err != nil {
 		return nil, err
 	}
-	args, err := toProtos(n.Args, in.fields)
+	args, err := c.toProtos(n.Args, in.columns())
 	if err != nil {
 		return nil, err
 	}
@@ -299,7 +291,7 @@ func (c *cutter) sampleRows(n *logical.SampleRows) (*stageBuilder, error) {
 }
 
 func (c *cutter) sample(in *stageBuilder, s *logical.Sample) (*stageBuilder, error) {
-	keys, err := toProtos(s.On, in.fields)
+	keys, err := c.toProtos(s.On, in.columns())
 	if err != nil {
 		return nil, err
 	}

@@ -21,7 +21,7 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 		return c.handlerScan(n)
 	}
 	fields := n.Fields()
-	filters, err := toProtos(n.Filters, fields)
+	filters, err := c.toProtos(n.Filters, logical.SchemaOf(fields))
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +127,7 @@ func (c *cutter) handlerScan(n *logical.Scan) (*stageBuilder, error) {
 	if err != nil || cond == nil {
 		return p, err
 	}
-	e, err := toProto(cond, fields)
+	e, err := c.toProto(cond, logical.SchemaOf(fields))
 	if err != nil {
 		return nil, err
 	}

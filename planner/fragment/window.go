@@ -16,11 +16,11 @@ func (c *cutter) window(n *logical.Window, conds []expr.Expr) (*stageBuilder, er
 	if err != nil {
 		return nil, err
 	}
-	parts, err := toProtos(n.PartitionBy, in.fields)
+	parts, err := c.toProtos(n.PartitionBy, in.columns())
 	if err != nil {
 		return nil, err
 	}
-	order, err := keysToProto(n.OrderBy, in.fields)
+	order, err := c.keysToProto(n.OrderBy, in.columns())
 	if err != nil {
 		return nil, err
 	}
@@ -38,24 +38,19 @@ func (c *cutter) window(n *logical.Window, conds []expr.Expr) (*stageBuilder, er
 		}
 	}
 	w := &winnowpb.Window{PartitionBy: parts, OrderBy: order, First: first, FirstBy: by}
-	fields := append([]logical.Field{}, in.fields...)
 	for _, call := range n.Calls {
-		pb, err := windowCall(call, in.fields)
+		pb, err := c.windowCall(call, in.columns())
 		if err != nil {
 			return nil, err
 		}
 		w.Calls = append(w.Calls, pb)
-		fields = append(fields, call.Out)
 	}
 	if n.Pattern != nil {
-		if w.Pattern, err = rowPattern(n.Pattern, in.fields); err != nil {
+		if w.Pattern, err = c.rowPattern(n.Pattern, in.fields); err != nil {
 			return nil, err
 		}
-		for _, v := range n.Pattern.Measures {
-			fields = append(fields, v.Out)
-		}
 	}
-	p, node := c.on(in, fields)
+	p, node := c.on(in, n.Fields())
 	node.Op = &winnowpb.Node_Window{Window: w}
 	return p, nil
 }
@@ -108,16 +103,16 @@ func upperBound(id uint32, conds []expr.Expr) int64 {
 	return first
 }
 
-func windowCall(call logical.WindowCall, fields []logical.Field) (*winnowpb.WindowCall, error) {
-	args, err := toProtos(call.Args, fields)
+func (c *cutter) windowCall(call logical.WindowCall, fields logical.Schema) (*winnowpb.WindowCall, error) {
+	args, err := c.toProtos(call.Args, fields)
 	if err != nil {
 		return nil, err
 	}
-	start, err := frameBound(call.Frame.Start, fields)
+	start, err := c.frameBound(call.Frame.Start, fields)
 	if err != nil {
 		return nil, err
 	}
-	end, err := frameBound(call.Frame.End, fields)
+	end, err := c.frameBound(call.Frame.End, fields)
 	if err != nil {
 		return nil, err
 	}
@@ -128,17 +123,17 @@ func windowCall(call logical.WindowCall, fields []logical.Field) (*winnowpb.Wind
 			Exclude: winnowpb.Frame_Exclude(call.Frame.Exclude)},
 	}
 	if call.Filter != nil {
-		if pb.Filter, err = toProto(call.Filter, fields); err != nil {
+		if pb.Filter, err = c.toProto(call.Filter, fields); err != nil {
 			return nil, err
 		}
 	}
 	return pb, nil
 }
 
-func frameBound(b logical.FrameBound, fields []logical.Field) (*winnowpb.Frame_Bound, error) {
+func (c *cutter) frameBound(b logical.FrameBound, fields logical.Schema) (*winnowpb.Frame_Bound, error) {
 	pb := &winnowpb.Frame_Bound{Kind: winnowpb.Frame_Bound_Kind(b.Kind)}
 	if b.Offset != nil {
-		e, err := toProto(b.Offset, fields)
+		e, err := c.toProto(b.Offset, fields)
 		if err != nil {
 			return nil, err
 		}

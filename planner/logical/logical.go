@@ -59,7 +59,7 @@ func Renumber(exprs []expr.Expr, from, to []Field) []expr.Expr {
 
 // Node is an operator: one of the types of this package.
 type Node interface {
-	// Fields returns the output columns.
+	// Fields returns the output columns, which the caller must not change.
 	Fields() []Field
 	// Inputs returns the children.
 	Inputs() []Node
@@ -265,6 +265,8 @@ type Join struct {
 	// side.
 	Reduces []*expr.Column
 	At      diag.Span
+
+	memo joinMemo
 }
 
 // SortKey is one key of a sort order.
@@ -354,6 +356,8 @@ type Window struct {
 	Calls       []WindowCall
 	// Pattern, if not nil, takes the place of Calls. The window may then drop and repeat rows.
 	Pattern *RowPattern
+
+	memo extensionMemo
 }
 
 // Union returns the rows of all inputs. Column i of each input has the same type.
@@ -377,6 +381,8 @@ type Generate struct {
 	Outer    bool
 	Out      []Field
 	At       diag.Span
+
+	memo extensionMemo
 }
 
 // Transform pipes rows through a command.

@@ -1,7 +1,5 @@
 package logical
 
-import "slices"
-
 func (n *Scan) Fields() []Field {
 	out := make([]Field, len(n.Columns))
 	for i, c := range n.Columns {
@@ -24,7 +22,7 @@ func (n *EnforceSingleRow) Fields() []Field { return n.Input.Fields() }
 func (n *SampleRows) Fields() []Field       { return n.Input.Fields() }
 
 func (n *Aggregate) Fields() []Field {
-	out := slices.Clone(n.Out)
+	out := append(make([]Field, 0, len(n.Out)+len(n.Calls)), n.Out...)
 	for _, c := range n.Calls {
 		out = append(out, c.Out)
 	}
@@ -32,36 +30,22 @@ func (n *Aggregate) Fields() []Field {
 }
 
 func (n *GroupingSets) Fields() []Field {
-	out := slices.Clone(n.Input.Fields())
-	for i, f := range out {
-		if k := slices.Index(n.Keys, f.ID); k >= 0 {
+	in := Output(n.Input)
+	out := append(in.Fields(), n.ID)
+	for k, id := range n.Keys {
+		if i := in.Index(id); i >= 0 {
 			out[i] = n.Out[k]
 		}
 	}
-	return append(out, n.ID)
+	return out
 }
 
-func (n *Join) Fields() []Field {
-	out := slices.Clone(n.Left.Fields())
-	switch n.Kind {
-	case Semi, Anti, NullAwareAnti, KeyFilter:
-	case RightSemi, RightAnti:
-		out = slices.Clone(n.Right.Fields())
-	case Mark:
-		out = append(out, n.MarkOut)
-	default:
-		out = append(out, n.Right.Fields()...)
-	}
-	if n.Keep == nil {
-		return out
-	}
-	return slices.DeleteFunc(out, func(f Field) bool {
-		return !slices.Contains(n.Keep, f.ID) && (n.Kind != Mark || f.ID != n.MarkOut.ID)
-	})
-}
+func (n *Join) Fields() []Field     { return Output(n).Fields() }
+func (n *Window) Fields() []Field   { return Output(n).Fields() }
+func (n *Generate) Fields() []Field { return Output(n).Fields() }
 
-func (n *Window) Fields() []Field {
-	out := slices.Clone(n.Input.Fields())
+// added returns the columns that n adds to its input.
+func (n *Window) added() (out []Field) {
 	for _, c := range n.Calls {
 		out = append(out, c.Out)
 	}
@@ -72,8 +56,6 @@ func (n *Window) Fields() []Field {
 	}
 	return out
 }
-
-func (n *Generate) Fields() []Field { return append(slices.Clone(n.Input.Fields()), n.Out...) }
 
 func (n *Scan) Inputs() []Node             { return nil }
 func (n *Values) Inputs() []Node           { return nil }
@@ -131,3 +113,24 @@ func (*EnforceSingleRow) sealed() {}
 func (*SampleRows) sealed()       {}
 func (*Shared) sealed()           {}
 func (*Write) sealed()            {}
+
+// Walk calls f for n, and for its inputs if f returns true. It visits the input of a shared subtree once.
+func Walk(n Node, f func(Node) bool) {
+	seen := map[uint32]bool{}
+	var walk func(Node)
+	walk = func(n Node) {
+		if !f(n) {
+			return
+		}
+		if s, ok := n.(*Shared); ok {
+			if seen[s.ID] {
+				return
+			}
+			seen[s.ID] = true
+		}
+		for _, in := range n.Inputs() {
+			walk(in)
+		}
+	}
+	walk(n)
+}

@@ -23,6 +23,7 @@ type printer struct {
 }
 
 func (p *printer) node(n Node, depth int) {
+	p.b.Grow(2 * depth) // it doubles the buffer, whereas writing adds a quarter
 	p.b.WriteString(strings.Repeat("  ", depth))
 	p.b.WriteString(Describe(n))
 	if s, ok := n.(*Shared); ok {

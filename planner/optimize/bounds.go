@@ -52,14 +52,16 @@ const mostGuessed = 64 << 10
 
 // inputs returns the outermost join inputs in n that are candidates for evaluation and have not been tried yet.
 func (b *bounder) inputs(n logical.Node) (out []logical.Node) {
-	eachNode(n, func(n logical.Node) bool {
-		if slices.Contains(out, n) {
+	found := map[logical.Node]bool{}
+	logical.Walk(n, func(n logical.Node) bool {
+		if found[n] {
 			return false
 		}
 		if j, ok := n.(*logical.Join); ok {
 			for _, in := range j.Inputs() {
 				if fields := in.Fields(); len(fields) > 0 && !b.tried[fields[0].ID] && (b.guess && plainTable(in) != nil || !b.guess && atMostOneRow(in)) {
 					out = append(out, in)
+					found[in] = true
 				}
 			}
 		}
@@ -225,7 +227,7 @@ func (b *bounder) compute(ctx context.Context, plan, in logical.Node) (*logical.
 		return nil, nil
 	}
 	used := set{}
-	eachNode((&pruner{}).plan(plan), func(n logical.Node) bool {
+	logical.Walk((&pruner{}).plan(plan), func(n logical.Node) bool {
 		for _, f := range n.Fields() {
 			used[f.ID] = true
 		}
@@ -296,7 +298,7 @@ func atMostOneRow(n logical.Node) bool {
 	case *logical.Project, *logical.Filter, *logical.Sort, *logical.Shared:
 		return atMostOneRow(n.Inputs()[0])
 	case *logical.Join:
-		return n.Kind == logical.Inner && atMostOneRow(n.Left) && atMostOneRow(n.Right)
+		return n.Kind == logical.Inner && atMostOneRow(n.Right) && atMostOneRow(n.Left)
 	}
 	return false
 }
@@ -318,7 +320,7 @@ func plainTable(n logical.Node) *logical.Scan {
 
 // sharedRow returns an outermost shared subtree of n that has at most one row and is not computed yet, or nil.
 func sharedRow(n logical.Node) (found *logical.Shared) {
-	eachNode(n, func(n logical.Node) bool {
+	logical.Walk(n, func(n logical.Node) bool {
 		if s, ok := n.(*logical.Shared); ok && found == nil && atMostOneRow(s) {
 			if v, ok := s.Input.(*logical.Values); !ok || len(v.Rows) == 1 && !allOf(v.Rows[0], isLiteral) {
 				found = s
@@ -334,7 +336,7 @@ func sharedRow(n logical.Node) (found *logical.Shared) {
 // second time after a failure.
 func mayRunApart(plan, part logical.Node) bool {
 	outside := set{}
-	eachNode(plan, func(n logical.Node) bool {
+	logical.Walk(plan, func(n logical.Node) bool {
 		if n == part {
 			return false
 		}
@@ -344,7 +346,7 @@ func mayRunApart(plan, part logical.Node) bool {
 		return true
 	})
 	may := true
-	eachNode(part, func(n logical.Node) bool {
+	logical.Walk(part, func(n logical.Node) bool {
 		switch n := n.(type) {
 		case *logical.Transform:
 			may = false
@@ -359,7 +361,7 @@ func mayRunApart(plan, part logical.Node) bool {
 // repeatable reports whether n is sure to return the same rows from the same files.
 func repeatable(n logical.Node) bool {
 	same := true
-	eachNode(n, func(n logical.Node) bool {
+	logical.Walk(n, func(n logical.Node) bool {
 		switch n := n.(type) {
 		case *logical.Scan:
 			same = same && n.Sample == nil && n.Table.Handler == ""
@@ -381,25 +383,4 @@ func volatileIn(n logical.Node) (found bool) {
 		return e
 	})
 	return found
-}
-
-// eachNode calls f for n, and for its inputs if f returns true. It visits the input of a shared subtree once.
-func eachNode(n logical.Node, f func(logical.Node) bool) {
-	seen := set{}
-	var walk func(logical.Node)
-	walk = func(n logical.Node) {
-		if !f(n) {
-			return
-		}
-		if s, ok := n.(*logical.Shared); ok {
-			if seen[s.ID] {
-				return
-			}
-			seen[s.ID] = true
-		}
-		for _, in := range n.Inputs() {
-			walk(in)
-		}
-	}
-	walk(n)
 }

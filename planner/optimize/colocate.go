@@ -159,7 +159,7 @@ func partitionColumn(n logical.Node, id uint32) (*logical.Scan, uint32) {
 			return partitionColumn(n.Input, col.ID)
 		}
 	case *logical.Join:
-		if n.Broadcast && logical.HasField(n.Left.Fields(), id) {
+		if n.Broadcast && logical.Output(n.Left).Has(id) {
 			return partitionColumn(n.Left, id)
 		}
 	case *logical.Scan:

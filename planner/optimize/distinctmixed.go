@@ -42,15 +42,18 @@ func expandDistinct(env *Env, agg *logical.Aggregate) (logical.Node, error) {
 	outer := &logical.Aggregate{Input: s.inner}
 	var lists [][]expr.Expr // the lists of DISTINCT arguments, as written
 	var keys [][]expr.Expr  // the columns of inner for each list
-	of := make([]int, len(agg.Calls))
+	of, byHash := make([]int, len(agg.Calls)), map[uint64]int{}
 	for i, call := range agg.Calls {
 		if !call.Distinct {
 			continue
 		}
-		if of[i] = slices.IndexFunc(lists, func(l []expr.Expr) bool { return sameArgs(l, call.Args) }); of[i] < 0 {
-			of[i] = len(lists)
-			lists, keys = append(lists, call.Args), append(keys, s.list(call.Args))
+		hash := expr.Hash(call.Args...)
+		if k, ok := byHash[hash]; ok && sameArgs(lists[k], call.Args) {
+			of[i] = k
+			continue
 		}
+		of[i], byHash[hash] = len(lists), len(lists)
+		lists, keys = append(lists, call.Args), append(keys, s.list(call.Args))
 	}
 	id := s.key(s.sets.ID.Column(diag.Span{}))
 	all := int64(len(lists)) // the repetition for the other calls

@@ -46,6 +46,9 @@ func (r *reducer) noteFilters(n logical.Node, seen map[uint32]bool) {
 
 // node adds dynamic filters to n. It works from the top down, so that the filters of upper joins are reflected in the estimates of lower joins.
 func (r *reducer) node(n logical.Node) logical.Node {
+	if r.env.Meter.Err() != nil {
+		return n
+	}
 	switch n := n.(type) {
 	case *logical.Shared:
 		if r.shared[n.ID] == nil {
@@ -63,7 +66,7 @@ func (r *reducer) node(n logical.Node) logical.Node {
 func (r *reducer) join(j logical.Join) logical.Node {
 	j.Right, j.Reduces = r.node(j.Right), nil
 	var best *keySender
-	left, right := j.Left.Fields(), j.Right.Fields()
+	left, right := logical.Output(j.Left), logical.Output(j.Right)
 	for _, c := range expr.Conjuncts(j.On...) {
 		l, key, ok := sides(c, left, right)
 		col, isColumn := l.(*expr.Column)
@@ -113,7 +116,7 @@ func (f *keySender) place(n logical.Node, id uint32, sameStage bool) logical.Nod
 	through := func(out []logical.Field, exprs []expr.Expr, sameStage bool) logical.Node {
 		if i := slices.IndexFunc(out, is); i >= 0 {
 			if col, ok := exprs[i].(*expr.Column); ok {
-				return n.With(f.place(n.Inputs()[0], col.ID, sameStage))
+				return withInputs(n, f.place(n.Inputs()[0], col.ID, sameStage))
 			}
 		}
 		return n
@@ -131,7 +134,7 @@ func (f *keySender) place(n logical.Node, id uint32, sameStage bool) logical.Nod
 			return f.above(n, n.Out[slices.IndexFunc(n.Out, is)])
 		}
 	case *logical.Filter:
-		return n.With(f.place(n.Input, id, sameStage))
+		return withInputs(n, f.place(n.Input, id, sameStage))
 	case *logical.Project:
 		return through(n.Out, n.Exprs, sameStage)
 	case *logical.Aggregate:
@@ -140,14 +143,14 @@ func (f *keySender) place(n logical.Node, id uint32, sameStage bool) logical.Nod
 		}
 	case *logical.Window:
 		if slices.ContainsFunc(n.PartitionBy, func(e expr.Expr) bool { return expr.Equal(e, &expr.Column{ID: id}) }) {
-			return n.With(f.place(n.Input, id, false))
+			return withInputs(n, f.place(n.Input, id, false))
 		}
 	case *logical.Union:
 		i, in := slices.IndexFunc(n.Out, is), make([]logical.Node, len(n.In))
 		for k, child := range n.In {
 			in[k] = f.place(child, child.Fields()[i].ID, sameStage)
 		}
-		return n.With(in...)
+		return withInputs(n, in...)
 	case *logical.Join:
 		return f.placeInJoin(n, id, sameStage)
 	}
@@ -204,11 +207,11 @@ func (s *estimator) rowsRead(n logical.Node) (rows float64, repeatable bool) {
 // placeInJoin is like place, but for the join j. It filters the side that supplies column id, provided that every result row includes that side. It also
 // filters the other side if the join condition equates one of its columns with column id.
 func (f *keySender) placeInJoin(j *logical.Join, id uint32, sameStage bool) logical.Node {
-	left, right := j.Left.Fields(), j.Right.Fields()
-	if logical.HasField(right, id) && j.Kind != logical.Full && (j.Kind == logical.Inner || !j.Kind.ByLeftRow()) {
-		return j.With(j.Left, f.place(j.Right, id, false))
+	left, right := logical.Output(j.Left), logical.Output(j.Right)
+	if right.Has(id) && j.Kind != logical.Full && (j.Kind == logical.Inner || !j.Kind.ByLeftRow()) {
+		return withInputs(j, j.Left, f.place(j.Right, id, false))
 	}
-	if !logical.HasField(left, id) || !j.Kind.ByLeftRow() {
+	if !left.Has(id) || !j.Kind.ByLeftRow() {
 		return j
 	}
 	other := j.Right
@@ -219,7 +222,7 @@ func (f *keySender) placeInJoin(j *logical.Join, id uint32, sameStage bool) logi
 			other = f.place(j.Right, col.ID, false)
 		}
 	}
-	return j.With(f.place(j.Left, id, sameStage && j.Broadcast), other)
+	return withInputs(j, f.place(j.Left, id, sameStage && j.Broadcast), other)
 }
 
 // above returns scan with a key filter on the column field added above it. scan may also be a shared subtree. As a side effect, the right side of the
@@ -266,7 +269,7 @@ func readFrom(n logical.Node, id uint32) bool {
 		i := slices.IndexFunc(n.Out, is)
 		return slices.ContainsFunc(n.In, func(in logical.Node) bool { return readFrom(in, in.Fields()[i].ID) })
 	case *logical.Join:
-		return n.Broadcast && logical.HasField(n.Left.Fields(), id) && readFrom(n.Left, id)
+		return n.Broadcast && logical.Output(n.Left).Has(id) && readFrom(n.Left, id)
 	case *logical.Scan:
 		return n.Table.Handler == "" && n.Limit == 0 && n.Sample == nil && slices.ContainsFunc(n.Columns, func(c logical.ScanColumn) bool {
 			return c.Field.ID == id && c.Source == logical.Data

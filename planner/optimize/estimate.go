@@ -3,7 +3,6 @@ package optimize
 import (
 	"context"
 	"math"
-	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -21,10 +20,28 @@ type estimator struct {
 	env     *Env
 	rows    map[logical.Node]estimate
 	origins map[uint32]origin // by column ID
+	tables  map[*logical.Scan]estimate
+	largest map[logical.Node]float64
+	outputs map[logical.Node]logical.Schema
 }
 
 func newEstimator(ctx context.Context, env *Env) *estimator {
-	return &estimator{ctx, env, map[logical.Node]estimate{}, map[uint32]origin{}}
+	return &estimator{ctx, env, map[logical.Node]estimate{}, map[uint32]origin{},
+		map[*logical.Scan]estimate{}, map[logical.Node]float64{}, map[logical.Node]logical.Schema{}}
+}
+
+// remembered returns compute(key), which it calls once for each key.
+func remembered[K comparable, V any](memo map[K]V, key K, compute func(K) V) V {
+	v, ok := memo[key]
+	if !ok {
+		v = compute(key)
+		memo[key] = v
+	}
+	return v
+}
+
+func (s *estimator) output(n logical.Node) logical.Schema {
+	return remembered(s.outputs, n, logical.Output)
 }
 
 // Statistics describes the files of a scan.
@@ -43,14 +60,7 @@ type estimate struct {
 // unknownRows is the row count that is assumed if nothing is known. It is typical of a spreadsheet rather than of a log.
 const unknownRows = 1000
 
-func (s *estimator) of(n logical.Node) estimate {
-	e, ok := s.rows[n]
-	if !ok {
-		e = s.compute(n)
-		s.rows[n] = e
-	}
-	return e
-}
+func (s *estimator) of(n logical.Node) estimate { return remembered(s.rows, n, s.compute) }
 
 func (s *estimator) compute(n logical.Node) estimate {
 	//exhaustive:logical.Node
@@ -120,7 +130,9 @@ func (s *estimator) bytes(n logical.Node) (int64, bool) {
 }
 
 // stored estimates the number of rows in the files of a scan.
-func (s *estimator) stored(n *logical.Scan) estimate {
+func (s *estimator) stored(n *logical.Scan) estimate { return remembered(s.tables, n, s.computeStored) }
+
+func (s *estimator) computeStored(n *logical.Scan) estimate {
 	if n.Table.Handler != "" || s.env.Size == nil {
 		return estimate{unknownRows, false}
 	}
@@ -215,7 +227,7 @@ func (s *estimator) join(n *logical.Join) estimate {
 // joinSelectivity estimates the share of all pairs of rows that match.
 func (s *estimator) joinSelectivity(n *logical.Join) float64 {
 	share, values := 1.0, 1.0
-	left, right, most := n.Left.Fields(), n.Right.Fields(), 1.0
+	left, right, most := logical.Output(n.Left), logical.Output(n.Right), 1.0
 	for _, c := range n.On {
 		l, r, ok := sides(c, left, right)
 		if !ok {
@@ -245,14 +257,14 @@ func (s *estimator) keyValues(a logical.Node, l expr.Expr, b logical.Node, r exp
 
 // sides splits the condition c into its operands if it is an equality between the two sides of a join. l reads the left fields, and r reads the right
 // fields.
-func sides(c expr.Expr, left, right []logical.Field) (l, r expr.Expr, ok bool) {
+func sides(c expr.Expr, left, right logical.Schema) (l, r expr.Expr, ok bool) {
 	call, is := c.(*expr.Call)
 	if !is || call.Name != "=" && call.Name != "<=>" || expr.IsTentative(c) {
 		return nil, nil, false
 	}
 	a, b := call.Args[0], call.Args[1]
-	reads := func(e expr.Expr, fields []logical.Field) bool {
-		return len(expr.Columns(e)) > 0 && covers(fields, e)
+	reads := func(e expr.Expr, fields logical.Schema) bool {
+		return len(expr.Columns(e)) > 0 && fields.Covers(e)
 	}
 	switch {
 	case reads(a, left) && reads(b, right):
@@ -288,12 +300,12 @@ func (s *estimator) origin(n logical.Node, e expr.Expr) origin {
 }
 
 func (s *estimator) trace(n logical.Node, col *expr.Column) origin {
-	is := func(f logical.Field) bool { return f.ID == col.ID }
+	i := s.output(n).Index(col.ID)
 	switch n := n.(type) {
 	case *logical.Scan:
 		return s.measure(n, col)
 	case *logical.Project:
-		if i := slices.IndexFunc(n.Out, is); i >= 0 {
+		if i >= 0 {
 			if from, ok := n.Exprs[i].(*expr.Column); ok {
 				return s.trace(n.Input, from)
 			}
@@ -302,7 +314,7 @@ func (s *estimator) trace(n logical.Node, col *expr.Column) origin {
 	case *logical.Aggregate:
 		rows := s.of(n).rows
 		o := origin{values: rows}
-		if i := slices.IndexFunc(n.Out, is); i >= 0 {
+		if i >= 0 && i < len(n.Keys) {
 			o = s.origin(n.Input, n.Keys[i])
 		}
 		if !o.measured {
@@ -310,18 +322,18 @@ func (s *estimator) trace(n logical.Node, col *expr.Column) origin {
 		}
 		return o
 	case *logical.Shared:
-		if i := slices.IndexFunc(n.Out, is); i >= 0 {
+		if i >= 0 {
 			return s.trace(n.Input, n.Input.Fields()[i].Column(col.At))
 		}
 	case *logical.Union:
-		if i := slices.IndexFunc(n.Out, is); i >= 0 {
+		if i >= 0 {
 			if o := s.trace(n.In[0], n.In[0].Fields()[i].Column(col.At)); o.measured {
 				return o
 			}
 		}
 	}
 	for _, in := range n.Inputs() {
-		if logical.HasField(in.Fields(), col.ID) {
+		if s.output(in).Has(col.ID) {
 			return s.trace(in, col)
 		}
 	}
@@ -333,9 +345,9 @@ func (s *estimator) trace(n logical.Node, col *expr.Column) origin {
 func (s *estimator) measure(n *logical.Scan, col *expr.Column) origin {
 	rows := s.stored(n).rows
 	o := origin{rows: rows, values: rows}
-	i := slices.IndexFunc(n.Columns, func(c logical.ScanColumn) bool { return c.Field.ID == col.ID && c.Source == logical.Data && !c.Entry })
+	i := s.output(n).Index(col.ID)
 	stats := s.statistics(n)
-	if stats == nil || i < 0 {
+	if stats == nil || i < 0 || n.Columns[i].Source != logical.Data || n.Columns[i].Entry {
 		return o
 	}
 	least, largest, distinct := stats.Column(n.Columns[i].Index)
@@ -355,6 +367,10 @@ func (s *estimator) measure(n *logical.Scan, col *expr.Column) origin {
 
 // largestTable estimates the number of rows of the largest table below n, ignoring filters.
 func (s *estimator) largestTable(n logical.Node) float64 {
+	return remembered(s.largest, n, s.computeLargest)
+}
+
+func (s *estimator) computeLargest(n logical.Node) float64 {
 	switch n := n.(type) {
 	case *logical.Scan:
 		return s.stored(n).rows

@@ -41,10 +41,12 @@ func dropsRows(n logical.Node) bool {
 
 // withoutCopies removes the tentative conditions that another one makes needless.
 func withoutCopies(conds []expr.Expr) (out []expr.Expr) {
+	if !slices.ContainsFunc(conds, expr.IsTentative) {
+		return append(out, conds...)
+	}
+	have := expr.SetOf(slices.DeleteFunc(slices.Clone(conds), expr.IsTentative))
 	for _, c := range conds {
-		isOriginal := func(e expr.Expr) bool { return !expr.IsTentative(e) && expr.Equal(e, c) }
-		needless := expr.IsTentative(c) && (expr.Contains(out, c) || slices.ContainsFunc(conds, isOriginal))
-		if !needless {
+		if _, isNew := have.Add(c); isNew || !expr.IsTentative(c) {
 			out = append(out, c)
 		}
 	}
@@ -72,12 +74,15 @@ func linkedColumns(inputs []logical.Node, conds []expr.Expr) *equivalences {
 // firstLink reports whether cond joins inputs of the inner joins in n that neither n nor the earlier conditions join, as in
 // FROM a, b WHERE …. It is then their join condition, which nothing precedes.
 func firstLink(n logical.Node, earlier []expr.Expr, cond expr.Expr) bool {
-	if j, ok := n.(*logical.Join); ok && j.Kind != logical.Inner && j.Kind.ByLeftRow() && covers(j.Left.Fields(), cond) {
+	ids := expr.Columns(cond)
+	if len(ids) < 2 {
+		return false
+	}
+	if j, ok := n.(*logical.Join); ok && j.Kind != logical.Inner && j.Kind.ByLeftRow() && logical.Output(j.Left).Covers(cond) {
 		return firstLink(j.Left, earlier, cond)
 	}
 	inputs, on := flatten(n, nil, nil)
 	linked := linkedColumns(inputs, append(on, earlier...))
-	ids := expr.Columns(cond)
 	apart := slices.ContainsFunc(ids, func(id uint32) bool { return !linked.equal(id, ids[0]) })
 	return apart && covers(n.Fields(), cond)
 }

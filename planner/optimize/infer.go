@@ -8,30 +8,113 @@ import (
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/planner/effort"
 	"github.com/winnowdb/winnow/planner/logical"
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // inferPredicates adds filters that are implied by other conditions to the inputs of a join. a = b and a > 1 imply b > 1, which can prune partitions on
 // the other side. (l = 1 AND r = 2) OR (l = 3 AND r = 4) implies l = 1 OR l = 3.
-func inferPredicates(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
+func inferPredicates(_ context.Context, env *Env, n logical.Node) (logical.Node, error) {
+	f := &inferrer{meter: env.Meter, known: knowledge{}, joins: map[logical.Node]*facts{}}
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
-		j, ok := n.(*logical.Join)
-		if !ok {
-			return n, nil
+		if j, ok := n.(*logical.Join); ok {
+			return f.join(*j), env.Meter.Err()
 		}
-		toLeft, toRight := mayFilter(j.Kind)
-		known := slices.Concat(knownPredicates(j.Left), knownPredicates(j.Right), expr.Conjuncts(j.On...))
-		same := equalColumns(known)
-		out := *j
-		if toLeft {
-			out.Left = addInferred(j.Left, known, same)
-		}
-		if toRight {
-			out.Right = addInferred(j.Right, known, same)
-		}
-		return &out, nil
+		return n, nil
 	})
+}
+
+type inferrer struct {
+	meter *effort.Meter
+	known knowledge
+	joins map[logical.Node]*facts // of the joins that no other has taken over
+}
+
+// take returns the facts of n, which the caller may change.
+func (f *inferrer) take(n logical.Node) *facts {
+	if own := f.joins[n]; own != nil {
+		delete(f.joins, n)
+		return own
+	}
+	if filter, ok := n.(*logical.Filter); ok && f.joins[filter.Input] != nil {
+		below := f.take(filter.Input)
+		below.learn(expr.Conjuncts(filter.Conds...))
+		return below
+	}
+	return newFacts(f.known.predicates(n))
+}
+
+// joinInput is a side of a join, with the classes of its columns that the join can tell something about.
+type joinInput struct {
+	*facts
+	node    logical.Node
+	output  logical.Schema
+	touched []*class
+}
+
+// input returns n as a side of a join whose conditions read the given columns, and adds its equalities to same.
+func (f *inferrer) input(n logical.Node, read []uint32, same *equivalences) joinInput {
+	in := joinInput{facts: f.take(n), node: n, output: logical.Output(n)}
+	seen := map[*class]bool{}
+	for _, id := range slices.Concat(read, in.unsettled) {
+		if !in.output.Has(id) {
+			continue
+		}
+		c := in.classOf(id)
+		same.unite(id, c.columns[0])
+		if !seen[c] {
+			seen[c] = true
+			in.touched = append(in.touched, c)
+		}
+	}
+	return in
+}
+
+func (f *inferrer) join(j logical.Join) logical.Node {
+	on := expr.Conjuncts(j.On...)
+	same := equalColumns(on)
+	var read []uint32
+	for _, e := range on {
+		read = append(read, expr.Columns(e)...)
+	}
+	left, right := f.input(j.Left, read, same), f.input(j.Right, read, same)
+	tests := append(left.tests(same), right.tests(same)...)
+	for i, e := range on {
+		if t, ok := asTest(e, i); ok {
+			tests = append(tests, t)
+		}
+	}
+	toLeft, toRight := mayFilter(j.Kind)
+	if toLeft {
+		j.Left = f.addInferred(left, tests, on, same)
+	}
+	if toRight {
+		j.Right = f.addInferred(right, tests, on, same)
+	}
+	switch j.Kind {
+	case logical.Inner:
+		left.learn(on)
+		left.learn(right.all.List())
+		f.joins[&j] = left.facts
+	case logical.Right:
+		f.joins[&j] = right.facts
+	case logical.Full:
+	default:
+		f.joins[&j] = left.facts
+	}
+	return &j
+}
+
+// tests returns the tests of the touched classes in their order, and adds their columns to same.
+func (in joinInput) tests(same *equivalences) (tests []test) {
+	for _, c := range in.touched {
+		for _, t := range c.tests {
+			same.unite(t.column, c.columns[0])
+		}
+		tests = append(tests, c.tests...)
+	}
+	slices.SortFunc(tests, func(a, b test) int { return a.order - b.order })
+	return tests
 }
 
 // mayFilter reports which inputs of a join may lose unmatched rows without changing the result.
@@ -47,34 +130,40 @@ func mayFilter(k logical.JoinKind) (left, right bool) {
 	return false, false
 }
 
-// addInferred adds a filter on n with some of the given known conditions. It includes a condition only if the condition uses just the columns of n, and
-// n does not already satisfy it.
-func addInferred(n logical.Node, known []expr.Expr, same *equivalences) logical.Node {
-	fields, have := n.Fields(), knownPredicates(n)
-	var add []expr.Expr
+// addInferred filters in by the tests of columns that equal its own, and by its parts of the ORs in on. It leaves out
+// what in already satisfies.
+func (f *inferrer) addInferred(in joinInput, tests []test, on []expr.Expr, same *equivalences) logical.Node {
+	var add expr.Set
 	put := func(e expr.Expr) {
-		if !expr.Contains(have, e) && !expr.Contains(add, e) {
-			add = append(add, expr.Tentative(e))
+		if !in.all.Has(e) && f.meter.Add(expr.Size(e, effort.MaxTerms)) == nil {
+			add.Add(expr.Tentative(e))
 		}
 	}
-	for _, e := range known {
-		if expr.IsVolatile(e) {
-			continue
-		}
-		if ids := expr.Columns(e); len(ids) == 1 {
-			for _, f := range fields {
-				if f.ID != ids[0] && same.equal(f.ID, ids[0]) {
-					put(renamed(e, ids[0], f))
+	equal := map[uint32][]*class{}
+	for _, c := range in.touched {
+		root := same.find(c.columns[0])
+		equal[root] = append(equal[root], c)
+	}
+	for _, t := range tests {
+		for _, c := range equal[same.find(t.column)] {
+			if c.passes(t) {
+				continue
+			}
+			for _, id := range c.columns {
+				if i := in.output.Index(id); i >= 0 && id != t.column && f.meter.Err() == nil {
+					put(renamed(t.cond, t.column, in.output.Fields()[i]))
 				}
 			}
 		}
-		if !covers(fields, e) {
-			if part := orOver(e, fields); part != nil {
-				put(part)
-			}
+	}
+	for _, e := range on {
+		if part := orOver(e, in.output); part != nil && !in.output.Covers(e) {
+			put(part)
 		}
 	}
-	return filtered(n, add)
+	in.learn(add.List())
+	in.unsettled = nil
+	return filtered(in.node, add.List())
 }
 
 func renamed(e expr.Expr, id uint32, to logical.Field) expr.Expr {
@@ -92,8 +181,8 @@ func renamed(e expr.Expr, id uint32, to logical.Field) expr.Expr {
 }
 
 // orOver returns the part of an OR that uses only fields, or nil if one of its branches has no such part.
-func orOver(e expr.Expr, fields []logical.Field) expr.Expr {
-	return weakenOr(e, func(c expr.Expr) (expr.Expr, bool) { return c, len(expr.Columns(c)) > 0 && covers(fields, c) })
+func orOver(e expr.Expr, fields logical.Schema) expr.Expr {
+	return weakenOr(e, func(c expr.Expr) (expr.Expr, bool) { return c, len(expr.Columns(c)) > 0 && fields.Covers(c) })
 }
 
 // weakenOr derives a weaker condition from the OR expression e; the result is true whenever e is. It passes each conjunct of each branch to the
@@ -119,51 +208,62 @@ func weakenOr(e expr.Expr, take func(expr.Expr) (expr.Expr, bool)) expr.Expr {
 	return expr.Tentative(expr.Any(branches))
 }
 
-// knownPredicates returns conditions over the columns of n that are true for all its rows.
-func knownPredicates(n logical.Node) []expr.Expr {
+// knowledge remembers the predicates of the nodes that rename columns. A shared subtree is reached on many paths.
+type knowledge map[logical.Node][]expr.Expr
+
+// predicates returns conditions over the columns of n that are true for all its rows.
+func (k knowledge) predicates(n logical.Node) []expr.Expr { return k.collect(nil, n) }
+
+func (k knowledge) collect(list []expr.Expr, n logical.Node) []expr.Expr {
+	if own, ok := k[n]; ok {
+		return append(list, own...)
+	}
 	switch n := n.(type) {
 	case *logical.Scan:
-		return n.Filters
+		return append(list, n.Filters...)
 	case *logical.Filter:
-		return append(expr.Conjuncts(n.Conds...), knownPredicates(n.Input)...)
+		return k.collect(append(list, expr.Conjuncts(n.Conds...)...), n.Input)
 	case *logical.Join:
 		switch n.Kind {
 		case logical.Inner:
-			return slices.Concat(expr.Conjuncts(n.On...), knownPredicates(n.Left), knownPredicates(n.Right))
+			list = append(list, expr.Conjuncts(n.On...)...)
+			return k.collect(k.collect(list, n.Left), n.Right)
 		case logical.Right:
-			return knownPredicates(n.Right)
+			return k.collect(list, n.Right)
 		case logical.Full:
-			return nil
+			return list
 		}
-		return knownPredicates(n.Left)
-	case *logical.Project:
-		return throughProjection(n.Input, n.Exprs, n.Out)
-	case *logical.Aggregate:
-		return throughProjection(n.Input, n.Keys, n.Out)
-	case *logical.Shared:
-		fields := n.Input.Fields()
-		cols := make([]expr.Expr, len(fields))
-		for i, f := range fields {
-			cols[i] = f.Column(diag.Span{})
-		}
-		return throughProjection(n.Input, cols, n.Out)
+		return k.collect(list, n.Left)
 	case *logical.Sort, *logical.Limit, *logical.Window, *logical.Generate:
-		return knownPredicates(n.Inputs()[0])
+		return k.collect(list, n.Inputs()[0])
+	case *logical.Project:
+		k[n] = k.throughProjection(n.Input, n.Exprs, n.Out)
+	case *logical.Aggregate:
+		k[n] = k.throughProjection(n.Input, n.Keys, n.Out)
+	case *logical.Shared:
+		k[n] = k.throughProjection(n.Input, columnsOf(n.Input.Fields()), n.Out)
 	}
-	return nil
+	list = append(list, k[n]...)
+	if _, isShared := n.(*logical.Shared); !isShared && terms(k[n]) > maxRemembered {
+		delete(k, n)
+	}
+	return list
 }
+
+// maxRemembered keeps a chain of projections from holding a copy of large predicates at each step.
+const maxRemembered = 200
 
 // throughProjection returns the known predicates of a projection's input, rewritten to refer to the projection's output columns. The projection computes
 // exprs as the columns in out. A predicate is omitted if the projection drops one of its columns.
-func throughProjection(in logical.Node, exprs []expr.Expr, out []logical.Field) []expr.Expr {
+func (k knowledge) throughProjection(in logical.Node, exprs []expr.Expr, out []logical.Field) []expr.Expr {
 	to := map[uint32]logical.Field{}
 	for i, e := range exprs {
 		if col, ok := e.(*expr.Column); ok {
 			to[col.ID] = out[i]
 		}
 	}
-	var list []expr.Expr
-	for _, e := range knownPredicates(in) {
+	var kept expr.Set
+	for _, e := range k.predicates(in) {
 		whole := true
 		moved := expr.Rewrite(e, func(x expr.Expr) expr.Expr {
 			col, ok := x.(*expr.Column)
@@ -175,10 +275,10 @@ func throughProjection(in logical.Node, exprs []expr.Expr, out []logical.Field) 
 			return f.Column(col.At)
 		})
 		if whole {
-			list = append(list, moved)
+			kept.Add(moved)
 		}
 	}
-	return list
+	return kept.List()
 }
 
 // equivalences are sets of columns that are equal in every row.
@@ -189,17 +289,25 @@ type equivalences struct{ parent map[uint32]uint32 }
 func equalColumns(known []expr.Expr) *equivalences {
 	c := &equivalences{parent: map[uint32]uint32{}}
 	for _, e := range known {
-		call, ok := e.(*expr.Call)
-		if !ok || call.Name != "=" {
-			continue
-		}
-		a, aok := call.Args[0].(*expr.Column)
-		b, bok := call.Args[1].(*expr.Column)
-		if aok && bok && datatype.Equal(a.T, b.T) && exact(a.T) {
-			c.unite(a.ID, b.ID)
+		if a, b, ok := equated(e); ok {
+			c.unite(a, b)
 		}
 	}
 	return c
+}
+
+// equated returns the columns of a condition col = col whose type is exact.
+func equated(e expr.Expr) (_, _ uint32, ok bool) {
+	call, ok := e.(*expr.Call)
+	if !ok || call.Name != "=" {
+		return 0, 0, false
+	}
+	a, aok := call.Args[0].(*expr.Column)
+	b, bok := call.Args[1].(*expr.Column)
+	if aok && bok && datatype.Equal(a.T, b.T) && exact(a.T) {
+		return a.ID, b.ID, true
+	}
+	return 0, 0, false
 }
 
 // exact reports whether equal values of a type give the same result in every function. That is not so for 0.0 and -0.0, and for padded
@@ -213,13 +321,13 @@ func exact(t arrow.DataType) bool {
 }
 
 func (c *equivalences) find(id uint32) uint32 {
-	for {
-		p, ok := c.parent[id]
-		if !ok || p == id {
-			return id
-		}
-		id = p
+	p, ok := c.parent[id]
+	if !ok || p == id {
+		return id
 	}
+	root := c.find(p)
+	c.parent[id] = root
+	return root
 }
 
 func (c *equivalences) equal(a, b uint32) bool { return c.find(a) == c.find(b) }

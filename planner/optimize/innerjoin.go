@@ -15,9 +15,9 @@ import (
 func makeInner(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	shared := findShared(n)
 	for id, in := range shared.inputs {
-		shared.inputs[id] = withoutNulls(in, nil)
+		shared.inputs[id] = withoutNulls(in, set{})
 	}
-	return shared.put(withoutNulls(n, nil)), nil
+	return shared.put(withoutNulls(n, set{})), nil
 }
 
 // withoutNulls turns outer joins in n into inner joins where possible. The given set lists the columns that must not be NULL: the nodes above n drop
@@ -27,7 +27,8 @@ func withoutNulls(n logical.Node, needed set) logical.Node {
 	case *logical.Shared:
 		return n
 	case *logical.Filter:
-		return n.With(withoutNulls(n.Input, needed.add(neededBy(n.Conds)...)))
+		defer needed.remove(needed.lend(neededBy(n.Conds)...))
+		return n.With(withoutNulls(n.Input, needed))
 	case *logical.Project:
 		below := set{}
 		for i, e := range n.Exprs {
@@ -38,7 +39,8 @@ func withoutNulls(n logical.Node, needed set) logical.Node {
 		return n.With(withoutNulls(n.Input, below))
 	case *logical.Join:
 		j := *n
-		left, right := len(needed.keep(j.Left.Fields())) > 0, len(needed.keep(j.Right.Fields())) > 0
+		left := (j.Kind == logical.Right || j.Kind == logical.Full) && needed.hasAny(logical.Output(j.Left))
+		right := needed.hasAny(logical.Output(j.Right))
 		switch {
 		case j.Kind == logical.Left && right, j.Kind == logical.Right && left, j.Kind == logical.Full && left && right:
 			j.Kind = logical.Inner
@@ -48,12 +50,12 @@ func withoutNulls(n logical.Node, needed set) logical.Node {
 			j.Kind = logical.Right
 		}
 		if j.Kind == logical.Inner || j.Kind == logical.Semi {
-			needed = needed.add(neededBy(j.On)...)
+			defer needed.remove(needed.lend(neededBy(j.On)...))
 		}
 		j.Left, j.Right = withoutNulls(j.Left, needed), withoutNulls(j.Right, needed)
 		return &j
 	}
-	return overInputs(n, func(in logical.Node) logical.Node { return withoutNulls(in, nil) })
+	return overInputs(n, func(in logical.Node) logical.Node { return withoutNulls(in, set{}) })
 }
 
 // neededBy returns columns that cannot be NULL in any row that satisfies conds.

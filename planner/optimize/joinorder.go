@@ -22,6 +22,9 @@ type orderer struct {
 }
 
 func (o *orderer) node(n logical.Node) logical.Node {
+	if o.env.Meter.Err() != nil {
+		return n
+	}
 	if j, ok := n.(*logical.Join); ok && j.Kind == logical.Inner {
 		return o.run(j)
 	}
@@ -197,7 +200,16 @@ func (o *orderer) graph(inputs []logical.Node, on []expr.Expr) *graph {
 func (g *graph) cheapest() (a, b int) {
 	best, bestConnected := 0.0, false
 	for i := range g.sets {
+		var neighbours uint64
+		for _, t := range g.conds {
+			if t.equal && t.inputs&g.sets[i].inputs != 0 {
+				neighbours |= t.inputs
+			}
+		}
 		for k := i + 1; k < len(g.sets); k++ {
+			if bestConnected && neighbours&g.sets[k].inputs == 0 {
+				continue
+			}
 			rows, connected := g.rows(g.sets[i], g.sets[k])
 			if b == 0 || connected && !bestConnected || connected == bestConnected && rows < best {
 				a, b, best, bestConnected = i, k, rows, connected

@@ -53,7 +53,7 @@ func (s *estimator) muchSmaller(a, b logical.Node) bool {
 
 // hasKeys reports whether j has an equality between its sides.
 func hasKeys(j *logical.Join) bool {
-	left, right := j.Left.Fields(), j.Right.Fields()
+	left, right := logical.Output(j.Left), logical.Output(j.Right)
 	return slices.ContainsFunc(j.On, func(c expr.Expr) bool {
 		_, _, ok := sides(c, left, right)
 		return ok

@@ -21,9 +21,11 @@ func readEntries(_ context.Context, env *Env, n logical.Node) (logical.Node, err
 		case *logical.Scan:
 			n = u.entryColumns(env, scan, made)
 		case *logical.Join:
-			c := *scan
-			c.Keep = entryIDs(u, scan.Keep, made)
-			n = &c
+			if len(made) > 0 {
+				c := *scan
+				c.Keep = entryIDs(u, scan.Keep, made)
+				n = &c
+			}
 		}
 		if len(made) == 0 {
 			return n, nil

@@ -5,6 +5,7 @@
 package optimize
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/planner/effort"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -45,6 +47,10 @@ type Env struct {
 	Warn warning.Func
 	// WarnValues receives the warnings of expressions that are computed in planning, for every user. It may be nil.
 	WarnValues warning.Func
+	// Meter stops the rules. It may be nil.
+	Meter *effort.Meter
+
+	folder expr.Folder
 }
 
 // Files lists the files of scans as far as a rule reads on. The scans have a logical.FileFilter.
@@ -120,11 +126,9 @@ func Run(ctx context.Context, env *Env, n logical.Node, off []string, each func(
 			}
 			r.Apply = r.Off
 		}
-		if ctx.Err() != nil {
-			return nil, context.Cause(ctx)
-		}
 		var err error
-		if n, err = r.Apply(ctx, env, n); err != nil {
+		n, err = r.Apply(ctx, env, n)
+		if err = cmp.Or(err, env.Meter.Err()); err != nil { // a rule that the meter has stopped returns any plan
 			return nil, err
 		}
 		if each != nil {
@@ -168,6 +172,14 @@ func (r *rewriter) node(n logical.Node) (logical.Node, error) {
 	return r.f(n)
 }
 
+// withInputs is like n.With, but returns n itself if nothing changes, so that what is known about n remains so.
+func withInputs(n logical.Node, inputs ...logical.Node) logical.Node {
+	if slices.Equal(n.Inputs(), inputs) {
+		return n
+	}
+	return n.With(inputs...)
+}
+
 // overInputs returns n with f applied to each of its inputs.
 func overInputs(n logical.Node, f func(logical.Node) logical.Node) logical.Node {
 	in := n.Inputs()
@@ -182,14 +194,7 @@ func overInputs(n logical.Node, f func(logical.Node) logical.Node) logical.Node 
 }
 
 // covers reports whether all columns of e are in fields.
-func covers(fields []logical.Field, e expr.Expr) bool {
-	for _, id := range expr.Columns(e) {
-		if !logical.HasField(fields, id) {
-			return false
-		}
-	}
-	return true
-}
+func covers(fields []logical.Field, e expr.Expr) bool { return logical.SchemaOf(fields).Covers(e) }
 
 // substitute returns e with column fields[i] replaced by values[i], where that is not done repeatedly.
 func substitute(e expr.Expr, fields []logical.Field, values []expr.Expr) expr.Expr {
@@ -199,12 +204,35 @@ func substitute(e expr.Expr, fields []logical.Field, values []expr.Expr) expr.Ex
 
 // inline is substitute for chains of projections. ok is false if the result is too large to go on with.
 func inline(e expr.Expr, fields []logical.Field, values []expr.Expr) (_ expr.Expr, ok bool) {
-	return expr.Inline(e, func(col *expr.Column) expr.Expr {
-		if i := slices.IndexFunc(fields, func(f logical.Field) bool { return f.ID == col.ID }); i >= 0 {
+	return expr.Inline(e, valuesOf(fields, values))
+}
+
+// valuesOf returns a function for expr.Inline that replaces column fields[i] by values[i]. It serves many expressions.
+func valuesOf(fields []logical.Field, values []expr.Expr) func(*expr.Column) expr.Expr {
+	schema := logical.SchemaOf(fields)
+	return func(col *expr.Column) expr.Expr {
+		if i := schema.Index(col.ID); i >= 0 {
 			return values[i]
 		}
 		return col
+	}
+}
+
+// substituteAll is substitute for a list.
+func substituteAll(list []expr.Expr, fields []logical.Field, values []expr.Expr) []expr.Expr {
+	value := valuesOf(fields, values)
+	return logical.MapList(list, func(e expr.Expr) expr.Expr {
+		e, _ = expr.Inline(e, value)
+		return e
 	})
+}
+
+// terms returns the size of list for a Meter.
+func terms(list []expr.Expr) (n int) {
+	for _, e := range list {
+		n += expr.Size(e, effort.MaxTerms-n)
+	}
+	return n
 }
 
 // filtered returns n with a Filter, or n itself if there are no conditions.

@@ -100,7 +100,7 @@ func (s *estimator) worthGrouping(a *logical.Aggregate, j *logical.Join, side in
 		}
 	}
 	for _, c := range j.On {
-		key, _, ok := sides(c, fields, others)
+		key, _, ok := sides(c, logical.SchemaOf(fields), logical.SchemaOf(others))
 		if !ok || expr.IsVolatile(c) || !s.origin(in, key).measured {
 			return false
 		}

@@ -80,8 +80,10 @@ func (p *propagator) join(n *logical.Join) (logical.Node, constants) {
 	} else {
 		j.Right, right = p.node(n.Right)
 	}
-	known := constants{}
-	maps.Copy(known, left)
+	known := left
+	if known == nil {
+		known = constants{}
+	}
 	maps.Copy(known, right)
 	j.On = p.put(n.On, known)
 	other := j.Left

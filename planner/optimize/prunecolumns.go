@@ -54,17 +54,44 @@ func (p *pruner) plan(n logical.Node) logical.Node {
 
 type set map[uint32]bool
 
+// add adds the columns of es, which may be nil, to s, and returns s.
 func (s set) add(es ...expr.Expr) set {
-	out := set{}
-	maps.Copy(out, s)
+	s.lend(es...)
+	return s
+}
+
+// lend is like add, but returns the new columns for remove. A walk down a plan thus needs no copy of s for each node.
+func (s set) lend(es ...expr.Expr) (added []uint32) {
 	for _, e := range es {
-		if e != nil {
-			for _, id := range expr.Columns(e) {
-				out[id] = true
+		for _, id := range expr.Columns(e) {
+			if !s[id] {
+				s[id] = true
+				added = append(added, id)
 			}
 		}
 	}
-	return out
+	return added
+}
+
+func (s set) remove(ids []uint32) {
+	for _, id := range ids {
+		delete(s, id)
+	}
+}
+
+// hasAny reports whether s has one of the columns.
+func (s set) hasAny(columns logical.Schema) bool {
+	fields := columns.Fields()
+	for id, in := range s { // the shorter of the two ends the search
+		if len(fields) == 0 {
+			break
+		}
+		if in && columns.Has(id) || s[fields[len(fields)-1].ID] {
+			return true
+		}
+		fields = fields[:len(fields)-1]
+	}
+	return false
 }
 
 func (s set) keep(fields []logical.Field) []logical.Field {
@@ -95,7 +122,7 @@ func (p *pruner) narrow(n logical.Node) logical.Node {
 // prune removes unneeded columns from n. The result has at least the columns in want, in their original order.
 func (p *pruner) prune(n logical.Node, want set) logical.Node {
 	if p.only != nil {
-		want = want.add()
+		want = maps.Clone(want)
 		for _, f := range n.Fields() {
 			want[f.ID] = want[f.ID] || !p.only[f.ID]
 		}
@@ -107,13 +134,13 @@ func (p *pruner) prune(n logical.Node, want set) logical.Node {
 	case *logical.Values:
 		return pruneValues(n, want)
 	case *logical.Filter:
-		return n.With(p.prune(n.Input, want.add(n.Conds...)))
+		return n.With(p.pruneFor(n.Input, want, n.Conds...))
 	case *logical.Project:
 		return p.project(n, want)
 	case *logical.Aggregate:
 		return p.aggregate(n, want)
 	case *logical.GroupingSets:
-		below := want.add()
+		below := maps.Clone(want)
 		for i, k := range n.Keys {
 			below[k] = true
 			below[n.Out[i].ID] = true
@@ -122,21 +149,22 @@ func (p *pruner) prune(n logical.Node, want set) logical.Node {
 	case *logical.Join:
 		return p.join(n, want)
 	case *logical.Sort:
-		return n.With(p.prune(n.Input, want.add(keyExprs(n.Keys)...)))
+		return n.With(p.pruneFor(n.Input, want, keyExprs(n.Keys)...))
 	case *logical.Window:
 		return p.window(n, want)
 	case *logical.Generate:
-		return n.With(p.prune(n.Input, want.add(n.Args...)))
+		return n.With(p.pruneFor(n.Input, want, n.Args...))
 	case *logical.Transform:
 		return n.With(p.prune(n.Input, set{}.add(n.Args...)))
 	case *logical.Union:
 		return p.union(n, want)
 	case *logical.SampleRows:
-		return n.With(p.prune(n.Input, want.add(n.Sample.On...)))
+		return n.With(p.pruneFor(n.Input, want, n.Sample.On...))
 	case *logical.Limit, *logical.EnforceSingleRow:
 		return n.With(p.prune(n.Inputs()[0], want))
 	case *logical.Shared:
-		wanted := p.wanted[n.ID].add()
+		wanted := set{}
+		maps.Copy(wanted, p.wanted[n.ID])
 		for i, f := range n.Input.Fields() {
 			if want[n.Out[i].ID] {
 				wanted[f.ID] = true
@@ -149,22 +177,32 @@ func (p *pruner) prune(n logical.Node, want set) logical.Node {
 	return p.whole(n)
 }
 
+// pruneFor is like prune, but also keeps the columns of es.
+func (p *pruner) pruneFor(n logical.Node, want set, es ...expr.Expr) logical.Node {
+	defer want.remove(want.lend(es...))
+	return p.prune(n, want)
+}
+
 // join prunes the columns of the join n to those in want. It keeps at least one column, because a batch without columns has no rows.
 func (p *pruner) join(n *logical.Join, want set) logical.Node {
 	c := *n
 	c.Keep = nil
-	if all := c.Fields(); len(want.keep(all)) == 0 && len(all) > 0 {
+	if all := c.Fields(); len(all) > 0 && !want.hasAny(logical.Output(&c)) {
 		want = set{all[0].ID: true} // before the inputs are pruned: a shared one keeps the columns that its uses name
 	}
-	both := want.add(n.On...)
-	c.Left, c.Right = p.prune(n.Left, both), p.prune(n.Right, both)
-	all := c.Fields()
-	keep := want.keep(all)
-	if len(keep) == len(all) {
-		return &c
+	c.Left, c.Right = p.pruneFor(n.Left, want, n.On...), p.pruneFor(n.Right, want, n.On...)
+	first, rest := c.Joined()
+	width := len(first.Fields()) + len(rest)
+	keep := make([]uint32, 0, width)
+	for _, fields := range [][]logical.Field{first.Fields(), rest} {
+		for i := range fields {
+			if want[fields[i].ID] {
+				keep = append(keep, fields[i].ID)
+			}
+		}
 	}
-	for _, f := range keep {
-		c.Keep = append(c.Keep, f.ID)
+	if 0 < len(keep) && len(keep) < width {
+		c.Keep = keep
 	}
 	return &c
 }
@@ -183,17 +221,18 @@ func (p *pruner) whole(n logical.Node) logical.Node {
 }
 
 func pruneScan(n *logical.Scan, want set) logical.Node {
-	need := want.add(n.Filters...)
+	need := set{}.add(n.Filters...)
+	needed := func(col logical.ScanColumn) bool { return want[col.Field.ID] || need[col.Field.ID] }
 	if n.Sample != nil {
-		need = need.add(n.Sample.On...)
+		need.add(n.Sample.On...)
 	}
 	for _, col := range n.Columns {
-		if isComputed(col) && need[col.Field.ID] {
-			need = need.add(col.Value)
+		if isComputed(col) && needed(col) {
+			need.add(col.Value)
 		}
 	}
 	c := *n
-	c.Columns = slices.DeleteFunc(slices.Clone(n.Columns), func(col logical.ScanColumn) bool { return !need[col.Field.ID] })
+	c.Columns = slices.DeleteFunc(slices.Clone(n.Columns), func(col logical.ScanColumn) bool { return !needed(col) })
 	return &c
 }
 
@@ -226,7 +265,7 @@ func (p *pruner) aggregate(n *logical.Aggregate, want set) logical.Node {
 	c.Calls = slices.DeleteFunc(slices.Clone(n.Calls), func(call logical.AggCall) bool { return !want[call.Out.ID] })
 	need := set{}.add(n.Keys...)
 	for _, call := range c.Calls {
-		need = need.add(call.Args...).add(call.Filter)
+		need.add(call.Args...).add(call.Filter)
 	}
 	c.Input = p.prune(n.Input, need)
 	return &c
@@ -239,11 +278,11 @@ func (p *pruner) window(n *logical.Window, want set) logical.Node {
 	if len(c.Calls) == 0 && c.Pattern == nil {
 		return p.prune(n.Input, want)
 	}
-	need := want.add(c.Pattern.Exprs()...).add(n.PartitionBy...).add(keyExprs(n.OrderBy)...)
+	read := slices.Concat(c.Pattern.Exprs(), n.PartitionBy, keyExprs(n.OrderBy))
 	for _, call := range c.Calls {
-		need = need.add(call.Exprs()...)
+		read = append(read, call.Exprs()...)
 	}
-	c.Input = p.prune(n.Input, need)
+	c.Input = p.pruneFor(n.Input, want, read...)
 	return &c
 }
 

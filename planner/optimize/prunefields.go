@@ -57,7 +57,10 @@ func usesOf(n logical.Node) uses {
 	for _, f := range n.Fields() {
 		u.whole(f.ID)
 	}
-	u.node(n)
+	logical.Walk(n, func(n logical.Node) bool {
+		u.node(n)
+		return true
+	})
 	return u
 }
 
@@ -79,8 +82,8 @@ func (u uses) fields(id uint32) []string {
 			return nil
 		}
 		within := false
-		for other := range u[id] {
-			within = within || strings.HasPrefix(path, other+".")
+		for i := range len(path) {
+			within = within || path[i] == '.' && u[id][path[:i]]
 		}
 		if !within {
 			out = append(out, path)
@@ -98,7 +101,7 @@ func (u uses) keys(id uint32) []string {
 	return slices.Sorted(maps.Keys(u[id]))
 }
 
-// node records which parts of columns are used by n and the nodes below it. Columns that a node uses by position count as used in full.
+// node records which parts of columns are used by n. Columns that a node uses by position count as used in full.
 func (u uses) node(n logical.Node) {
 	//exhaustive:logical.Node
 	switch n := n.(type) {
@@ -135,9 +138,6 @@ func (u uses) node(n logical.Node) {
 				u.whole(f.ID)
 			}
 		}
-	}
-	for _, in := range n.Inputs() {
-		u.node(in)
 	}
 }
 

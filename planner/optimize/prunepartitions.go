@@ -435,16 +435,12 @@ func partition(t *catalog.Table, rec arrow.Record, i int, location string) logic
 func Partitions(n logical.Node) []*logical.Scan {
 	var out []*logical.Scan
 	seen := map[uint32]bool{}
-	var walk func(logical.Node)
-	walk = func(n logical.Node) {
+	logical.Walk(n, func(n logical.Node) bool {
 		if s, ok := n.(*logical.Scan); ok && !seen[s.ID] {
 			seen[s.ID] = true
 			out = append(out, s)
 		}
-		for _, in := range n.Inputs() {
-			walk(in)
-		}
-	}
-	walk(n)
+		return true
+	})
 	return slices.Clip(out)
 }

@@ -3,10 +3,12 @@ package optimize
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/planner/effort"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -14,37 +16,45 @@ import (
 // pushDown moves each conjunct of a filter as close to the scans as possible. Conjuncts that reach a scan become its filters, and those
 // over both sides of an inner join become part of its ON. A shared subtree gets the disjunction of the conditions of all uses.
 func pushDown(_ context.Context, env *Env, n logical.Node) (logical.Node, error) {
-	p := &pusher{wanted: map[uint32][]expr.Expr{}, session: env.Session}
+	p := &pusher{wanted: map[uint32][]expr.Expr{}, session: env.Session, meter: env.Meter,
+		known: knowledge{}, plain: map[expr.Expr][]uint32{}}
 	shared := findShared(n)
 	n = p.push(n, nil)
+	p.inShared = true
 	for _, id := range shared.order {
 		in := shared.inputs[id]
 		var conds []expr.Expr
 		if wanted := p.wanted[id]; len(wanted) > 0 && !expr.Contains(wanted, expr.Bool(true)) {
-			conds = unknownTo(in, logical.MapList(expr.Factor(expr.Any(wanted)), expr.Tentative))
+			conds = p.unknownTo(in, logical.MapList(expr.Factor(expr.Any(wanted)), expr.Tentative))
 		}
 		shared.inputs[id] = p.push(in, conds)
 	}
-	return shared.put(n), nil
+	return shared.put(n), p.meter.Err()
 }
 
 // unknownTo returns those of conds that are not already known to be true for all rows of n. This keeps pushDown idempotent: each use of a shared subtree
 // retains its conditions, so a second run would otherwise push them into the subtree again.
-func unknownTo(n logical.Node, conds []expr.Expr) []expr.Expr {
-	have := knownPredicates(n)
-	return slices.DeleteFunc(conds, func(c expr.Expr) bool { return expr.Contains(have, c) })
+func (p *pusher) unknownTo(n logical.Node, conds []expr.Expr) []expr.Expr {
+	return slices.DeleteFunc(conds, expr.SetOf(p.known.predicates(n)).Has)
 }
 
 // pusher holds the state of predicate pushdown. For each shared subtree, it collects the conditions of all uses, rewritten over the columns of the
 // subtree.
 type pusher struct {
-	wanted  map[uint32][]expr.Expr
-	session *funcs.Session
+	wanted   map[uint32][]expr.Expr
+	session  *funcs.Session
+	meter    *effort.Meter
+	known    knowledge
+	plain    map[expr.Expr][]uint32 // see plainColumns
+	inShared bool                   // the nodes belong to a shared subtree
 }
 
 // push pushes conds, which are conditions over the fields of n, as far down into n as possible. The resulting plan returns the rows of n that satisfy
 // them.
 func (p *pusher) push(n logical.Node, conds []expr.Expr) logical.Node {
+	if p.meter.Err() != nil {
+		return n
+	}
 	//exhaustive:logical.Node
 	switch n := n.(type) {
 	case *logical.Filter:
@@ -62,7 +72,7 @@ func (p *pusher) push(n logical.Node, conds []expr.Expr) logical.Node {
 			return e, partitionOnly(n, e) && !readsZones(e, n.Input)
 		})
 	case *logical.Generate:
-		return p.split(n, conds, func(e expr.Expr) (expr.Expr, bool) { return e, covers(n.Input.Fields(), e) })
+		return p.split(n, conds, func(e expr.Expr) (expr.Expr, bool) { return e, logical.Output(n.Input).Covers(e) })
 	case *logical.Sort:
 		return p.split(n, conds, func(e expr.Expr) (expr.Expr, bool) { return e, n.Limit == 0 })
 	case *logical.Union:
@@ -77,22 +87,28 @@ func (p *pusher) push(n logical.Node, conds []expr.Expr) logical.Node {
 	return p.split(n, conds, func(e expr.Expr) (expr.Expr, bool) { return e, false })
 }
 
-// innerFirst merges the conditions of a node with those from above it. The latter are often the more selective, so they
-// lead unless they are computed from values that the former may have to check.
-func innerFirst(inner, outer []expr.Expr) []expr.Expr {
-	simple := 0
-	for simple < len(outer) && cannotFail(outer[simple]) {
-		simple++
+// innerFirst merges the conditions of filters, of which the first is the innermost. Outer ones are often the more
+// selective, so they lead unless they are computed from values that inner ones may have to check.
+func innerFirst(filters ...[]expr.Expr) (merged []expr.Expr) {
+	rest := make([][]expr.Expr, len(filters))
+	for i, conds := range slices.Backward(filters) {
+		simple := 0
+		for simple < len(conds) && cannotFail(conds[simple]) {
+			simple++
+		}
+		merged = append(merged, conds[:simple]...)
+		rest[i] = conds[simple:]
 	}
-	return slices.Concat(outer[:simple], inner, outer[simple:])
+	return append(merged, slices.Concat(rest...)...)
 }
 
 // aggregate pushes conditions on grouping keys below the aggregate n. For the group that exists even without input rows (n.Always), it evaluates the
 // conditions immediately, and removes the group if one of them is not true.
 func (p *pusher) aggregate(n logical.Aggregate, conds []expr.Expr) logical.Node {
+	keys, value := logical.SchemaOf(n.Out), valuesOf(n.Out, n.Keys)
 	return p.split(&n, conds, func(e expr.Expr) (expr.Expr, bool) {
-		moved, ok := inline(e, n.Out, n.Keys)
-		if !ok || len(n.Keys) == 0 || !covers(n.Out, e) || expr.IsVolatile(moved) || readsZones(e, &n) {
+		moved, ok := expr.Inline(e, value)
+		if !ok || len(n.Keys) == 0 || !keys.Covers(e) || expr.IsVolatile(moved) || readsZones(e, &n) {
 			return e, false
 		}
 		if n.Always != nil {
@@ -124,6 +140,7 @@ func (p *pusher) split(n logical.Node, conds []expr.Expr, move func(expr.Expr) (
 		return nil
 	})
 	someStay := slices.Contains(moved, nil)
+	known := sync.OnceValue(func() *expr.Set { return expr.SetOf(p.known.predicates(in[0])) })
 	for i, c := range conds {
 		if e := moved[i]; e != nil {
 			if expr.IsTentative(stay.pass(c, someStay || dropsRows(n))) {
@@ -133,7 +150,7 @@ func (p *pusher) split(n logical.Node, conds []expr.Expr, move func(expr.Expr) (
 			continue
 		}
 		stay = append(stay, c)
-		if part := weakenOr(c, move); part != nil && len(in) == 1 && !expr.Contains(knownPredicates(in[0]), part) {
+		if part := weakenOr(c, move); part != nil && len(in) == 1 && !known().Has(part) {
 			down = append(down, part)
 		}
 	}
@@ -145,10 +162,55 @@ func (p *pusher) split(n logical.Node, conds []expr.Expr, move func(expr.Expr) (
 }
 
 func (p *pusher) project(n *logical.Project, conds []expr.Expr) logical.Node {
+	if len(conds) > 0 && passesAll(n) && !slices.ContainsFunc(conds, expr.IsVolatile) {
+		return p.renamings(n, conds)
+	}
+	value := valuesOf(n.Out, n.Exprs)
 	return p.split(n, conds, func(e expr.Expr) (expr.Expr, bool) {
-		moved, ok := inline(e, n.Out, n.Exprs)
+		if p.meter.Err() != nil {
+			return e, false
+		}
+		moved, ok := expr.Inline(e, value)
 		return moved, ok && !expr.IsVolatile(moved) && (!n.Barrier || cannotFail(moved))
 	})
+}
+
+// passesAll reports whether n is a filter that can move, or a projection that only renames columns.
+func passesAll(n logical.Node) bool {
+	switch n := n.(type) {
+	case *logical.Filter:
+		return !slices.ContainsFunc(n.Conds, expr.IsVolatile)
+	case *logical.Project:
+		return !n.Barrier && allOf(n.Exprs, func(e expr.Expr) bool { _, ok := e.(*expr.Column); return ok })
+	}
+	return false
+}
+
+// renamings pushes conds through all nodes from n down for which passesAll holds, as in a chain of views. It rewrites
+// each condition once, not at each projection.
+func (p *pusher) renamings(n logical.Node, conds []expr.Expr) logical.Node {
+	chain := []logical.Node{&logical.Filter{Conds: conds}}
+	for ; passesAll(n); n = n.Inputs()[0] {
+		chain = append(chain, n)
+	}
+	var filters [][]expr.Expr // over the columns of n, innermost first
+	var projects []*logical.Project
+	var fields []logical.Field
+	var values []expr.Expr
+	for _, link := range slices.Backward(chain) {
+		switch link := link.(type) {
+		case *logical.Filter:
+			filters = append(filters, substituteAll(expr.Conjuncts(link.Conds...), fields, values))
+		case *logical.Project:
+			fields, values = link.Out, substituteAll(link.Exprs, fields, values)
+			projects = append(projects, link)
+		}
+	}
+	n = p.push(n, innerFirst(filters...))
+	for _, project := range projects {
+		n = project.With(n)
+	}
+	return n
 }
 
 func (p *pusher) scan(n *logical.Scan, conds []expr.Expr) logical.Node {
@@ -191,9 +253,12 @@ func (p *pusher) eachInput(n logical.Node, conds []expr.Expr, compares bool) log
 			down = append(down, stay.pass(c, compares))
 		}
 	}
+	size := terms(down)
 	return filtered(overInputs(n, func(in logical.Node) logical.Node {
-		columns := columnsOf(in.Fields())
-		return p.push(in, logical.MapList(down, func(c expr.Expr) expr.Expr { return substitute(c, n.Fields(), columns) }))
+		if p.meter.Add(size) != nil {
+			return in
+		}
+		return p.push(in, substituteAll(down, n.Fields(), columnsOf(in.Fields())))
 	}), stay)
 }
 
@@ -208,6 +273,10 @@ func tellsEqualsApart(cond expr.Expr) bool {
 	return inexact && !cannotFail(cond)
 }
 
+// maxPassedOn is the size of the largest OR that moves from one shared subtree into the next. Each of them combines
+// the conditions of its uses with OR, so a chain would double the size at each step.
+const maxPassedOn = 1000
+
 // sharedNode keeps the filter above a shared subtree and records the conditions of this use.
 func (p *pusher) sharedNode(n *logical.Shared, conds []expr.Expr) logical.Node {
 	if n.Follows {
@@ -219,7 +288,10 @@ func (p *pusher) sharedNode(n *logical.Shared, conds []expr.Expr) logical.Node {
 		cols[i] = f.Column(diag.Span{})
 	}
 	all := expr.Expr(expr.Bool(true))
-	if steady := slices.DeleteFunc(slices.Clone(conds), expr.IsVolatile); len(steady) > 0 {
+	stays := func(c expr.Expr) bool {
+		return expr.IsVolatile(c) || p.inShared && len(expr.Disjuncts(c)) > 1 && expr.Size(c, maxPassedOn) > maxPassedOn
+	}
+	if steady := slices.DeleteFunc(slices.Clone(conds), stays); len(steady) > 0 {
 		all = substitute(expr.All(steady), n.Out, cols)
 	}
 	p.wanted[n.ID] = append(p.wanted[n.ID], all)
@@ -228,8 +300,9 @@ func (p *pusher) sharedNode(n *logical.Shared, conds []expr.Expr) logical.Node {
 
 // join pushes each of conds into a side of the join n if filtering that side before the join does not change the result.
 func (p *pusher) join(n *logical.Join, conds []expr.Expr) logical.Node {
-	left, right := n.Left.Fields(), n.Right.Fields()
-	var toLeft, toRight []expr.Expr
+	left, right := logical.Output(n.Left), logical.Output(n.Right)
+	toLeft := make([]expr.Expr, 0, len(conds))
+	var toRight []expr.Expr
 	var on, stay staying
 	inner := n.Kind == logical.Inner
 	own := expr.Conjuncts(n.On...)
@@ -238,9 +311,9 @@ func (p *pusher) join(n *logical.Join, conds []expr.Expr) logical.Node {
 		switch {
 		case expr.IsVolatile(e):
 			on = append(on, e)
-		case (inner || n.Kind == logical.Right || n.Kind == logical.Semi) && covers(left, e):
+		case (inner || n.Kind == logical.Right || n.Kind == logical.Semi) && left.Covers(e):
 			toLeft = append(toLeft, on.pass(e, guarded))
-		case (inner || n.Kind == logical.Left || n.Kind == logical.Semi || n.Kind == logical.Anti || n.Exists) && covers(right, e):
+		case (inner || n.Kind == logical.Left || n.Kind == logical.Semi || n.Kind == logical.Anti || n.Exists) && right.Covers(e):
 			toRight = append(toRight, on.pass(e, guarded))
 		default:
 			on = append(on, e)
@@ -251,8 +324,12 @@ func (p *pusher) join(n *logical.Join, conds []expr.Expr) logical.Node {
 	if n.Kind == logical.Right {
 		kept = right
 	}
-	someStay := slices.ContainsFunc(conds, func(e expr.Expr) bool { return !covers(kept, e) })
+	someStay := keepsAll && slices.ContainsFunc(conds, func(e expr.Expr) bool { return !kept.Covers(e) })
 	for i, e := range conds {
+		if ids := p.plainColumns(e); inner && ids != nil && !slices.ContainsFunc(ids, right.Has) {
+			toLeft = append(toLeft, e)
+			continue
+		}
 		pass := func(removes bool) expr.Expr {
 			if needsGuard(e) && firstLink(n, conds[:i], e) {
 				return e
@@ -262,9 +339,9 @@ func (p *pusher) join(n *logical.Join, conds []expr.Expr) logical.Node {
 		switch {
 		case expr.IsVolatile(e):
 			stay = append(stay, e)
-		case n.Kind != logical.Right && n.Kind != logical.Full && covers(left, e):
+		case n.Kind != logical.Right && n.Kind != logical.Full && left.Covers(e):
 			toLeft = append(toLeft, pass(!keepsAll || someStay))
-		case (inner || n.Kind == logical.Right) && covers(right, e):
+		case (inner || n.Kind == logical.Right) && right.Covers(e):
 			toRight = append(toRight, pass(!keepsAll || someStay))
 		case inner:
 			_, _, isKey := sides(e, left, right) // a key is computed for the rows without a match too
@@ -277,4 +354,17 @@ func (p *pusher) join(n *logical.Join, conds []expr.Expr) logical.Node {
 	c.On = withoutCopies(on)
 	c.Left, c.Right = p.push(n.Left, toLeft), p.push(n.Right, toRight)
 	return filtered(&c, stay)
+}
+
+// plainColumns returns the columns of cond, or nil if it is volatile or needs a guard. It remembers the answer, because
+// the conditions of FROM a, b, … pass many joins.
+func (p *pusher) plainColumns(cond expr.Expr) []uint32 {
+	ids, known := p.plain[cond]
+	if !known {
+		if !expr.IsVolatile(cond) && !needsGuard(cond) {
+			ids = expr.Columns(cond)
+		}
+		p.plain[cond] = ids
+	}
+	return ids
 }

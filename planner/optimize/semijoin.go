@@ -17,8 +17,11 @@ func sinkSemiJoins(ctx context.Context, env *Env, n logical.Node) (logical.Node,
 	s := newEstimator(ctx, env)
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		j, ok := n.(*logical.Join)
-		if !ok || j.Kind != logical.Semi || slices.ContainsFunc(j.On, expr.IsVolatile) {
+		if !ok || j.Kind != logical.Semi || slices.ContainsFunc(j.On, expr.IsVolatile) || !mayHoldJoin(j.Left) {
 			return n, nil
+		}
+		if err := env.Meter.Err(); err != nil {
+			return nil, err
 		}
 		if b, known := s.bytes(j.Right); !j.Broadcast && (!known || b > env.BroadcastBytes) {
 			return n, nil
@@ -28,6 +31,18 @@ func sinkSemiJoins(ctx context.Context, env *Env, n logical.Node) (logical.Node,
 		}
 		return n, nil
 	})
+}
+
+// mayHoldJoin reports whether n is more than a chain of semi-joins and anti-joins on a scan, which sink would search
+// in vain.
+func mayHoldJoin(n logical.Node) bool {
+	for {
+		j, ok := n.(*logical.Join)
+		if !ok || j.Kind != logical.Semi && j.Kind != logical.Anti {
+			return len(n.Inputs()) > 0
+		}
+		n = j.Left
+	}
 }
 
 // worthSinking reports whether the semi-join j does less work when moved down into n than in its original position.
@@ -77,7 +92,7 @@ func sink(j *logical.Join, n logical.Node, on []expr.Expr) (logical.Node, bool) 
 		left, right := false, false
 		for _, c := range on {
 			for _, id := range expr.Columns(c) {
-				left, right = left || logical.HasField(n.Left.Fields(), id), right || logical.HasField(n.Right.Fields(), id)
+				left, right = left || logical.Output(n.Left).Has(id), right || logical.Output(n.Right).Has(id)
 			}
 		}
 		switch {
