@@ -2,7 +2,9 @@ package planner_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"math"
 	"os"
 	"regexp"
 	"runtime"
@@ -20,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 )
@@ -142,6 +145,7 @@ func (s statement) explain(ctx context.Context) error {
 		return err
 	}
 	cfg := planner.Config{Source: catalog.NewMemory(s.snap), Slots: 8, Partitions: 8, Workers: 2, BroadcastBytes: 64 << 20}
+	cfg.Memory = budget.FromContext(ctx)
 	cfg.Size = func(_ context.Context, scan *logical.Scan) (int64, bool) {
 		if scan.Table.Name == "big" {
 			return 10 << 30, true
@@ -199,5 +203,52 @@ func TestPlanningDoesNotDouble(t *testing.T) {
 				t.Error("it allocates too much")
 			}
 		})
+	}
+}
+
+// countdown is a context that ends when it has been asked a number of times.
+type countdown struct {
+	context.Context
+	left int
+}
+
+func (c *countdown) Err() error {
+	c.left--
+	if c.left < 0 {
+		return context.Canceled
+	}
+	return nil
+}
+
+// Wherever a statement is cancelled, planning ends with that error, after a small part of its work.
+func TestCancellationStopsPlanning(t *testing.T) {
+	s := shape{template: "select 1{, t#.b + 1 x#} from logs t0{, t t#} where t0.a > 1{ and t@.a = t#.a}"}.at(30)
+	whole := &countdown{context.Background(), math.MaxInt}
+	total, _, err := s.allocations(whole)
+	if err != nil {
+		t.Fatal(err)
+	}
+	checks, previous := math.MaxInt-whole.left, 0.0
+	for at := 0; at < checks; at += checks / 50 {
+		done, _, err := s.allocations(&countdown{context.Background(), at})
+		if !errors.Is(err, context.Canceled) {
+			t.Fatalf("cancelled at check %d of %d: got %v", at, checks, err)
+		}
+		if done-previous > total/4 {
+			t.Errorf("%.0f of %.0f allocations are just before check %d", done-previous, total, at)
+		}
+		previous = done
+	}
+}
+
+func TestPlanningChargesItsMemory(t *testing.T) {
+	s := shape{template: "select c0{, c# + 1} from wide"}.at(4000)
+	memory := budget.New(0)
+	ctx := budget.NewContext(t.Context(), memory)
+	if _, err := s.bind(ctx); err != nil || memory.Peak() < 1<<20 || memory.Used() != 0 {
+		t.Errorf("binding charged %d bytes and kept %d: %v", memory.Peak(), memory.Used(), err)
+	}
+	if err := s.explain(ctx); err != nil || memory.Used() < 1<<20 {
+		t.Errorf("the plan holds %d bytes: %v", memory.Used(), err)
 	}
 }

@@ -28,8 +28,6 @@ func (b *binder) inherit(to, from uint32) {
 // denote a partition. cols is the output of j, and width is the number of columns on its left side.
 func (b *binder) nullExtended(cols []column, width int, j *ast.Join) {
 	switch {
-	case len(b.partitionKeys) == 0:
-		return
 	case j.Kind != ast.LeftJoin && j.Kind != ast.AsofLeftJoin && j.Kind != ast.RightJoin && j.Kind != ast.FullJoin:
 		return
 	case len(j.Using) > 0 || j.Kind == ast.FullJoin || width > len(cols): // USING changes the order of the columns

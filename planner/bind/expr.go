@@ -306,13 +306,29 @@ func (p *exprContext) binary(e *ast.Binary) (expr.Expr, error) {
 	x, err := p.expr(last.L)
 	for i := len(chain) - 1; i >= 0 && err == nil; i-- {
 		var y expr.Expr
-		if e, ok := chain[i].R.(*ast.Interval); ok && e.Unit == "" && (chain[i].Op == ast.OpAdd || chain[i].Op == ast.OpSub) {
+		if c, ok := x.(*expr.Call); ok && c.Name == "concat" && chain[i].Op == ast.OpConcat && c.At.Start == chain[i].Span().Start {
+			// a || b || c is one call, however long the chain.
+			operands := []ast.Expr{chain[i].R}
+			for ; i > 0 && chain[i-1].Op == ast.OpConcat; i-- {
+				operands = append(operands, chain[i-1].R)
+			}
+			x, err = p.longerConcat(c, operands, chain[i].Span())
+		} else if e, ok := chain[i].R.(*ast.Interval); ok && e.Unit == "" && (chain[i].Op == ast.OpAdd || chain[i].Op == ast.OpSub) {
 			x, err = p.b.shift(x, chain[i].Op, e, chain[i].Span())
 		} else if y, err = p.expr(chain[i].R); err == nil {
 			x, err = p.b.operator(chain[i].Op, x, y, chain[i].Span())
 		}
 	}
 	return x, err
+}
+
+// longerConcat returns the call c with more arguments.
+func (p *exprContext) longerConcat(c *expr.Call, operands []ast.Expr, at diag.Span) (expr.Expr, error) {
+	more, err := p.exprs(operands)
+	if err != nil {
+		return nil, err
+	}
+	return expr.NewCall(c.Name, slices.Concat(c.Args, more), at)
 }
 
 // operator binds x op y.
@@ -326,10 +342,7 @@ func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, e
 	var e expr.Expr
 	switch op {
 	case ast.OpConcat:
-		if c, ok := x.(*expr.Call); ok && c.Name == "concat" && c.At.Start == at.Start {
-			// a || b || c is one call, however long the chain.
-			e = m.Call("concat", append(c.Args[:len(c.Args):len(c.Args)], y)...)
-		} else if e = b.textOverload(m, b.own("concat"), []expr.Expr{x, y}); e == nil {
+		if e = b.textOverload(m, b.own("concat"), []expr.Expr{x, y}); e == nil {
 			e = m.Call(b.own("concat"), x, y)
 		}
 	case ast.OpDistinct:

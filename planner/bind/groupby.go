@@ -146,7 +146,7 @@ func (g *grouping) keyExpr(e ast.Expr) (expr.Expr, error) {
 	}
 	var failed error
 	p.aliases = func(name string) expr.Expr {
-		for _, it := range g.s.items {
+		for _, it := range g.s.itemsCalled(name) {
 			if it.alias != name {
 				continue
 			}

@@ -7,17 +7,17 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/decorrelate"
 	"github.com/winnowdb/winnow/planner/effort"
-	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // A short statement can multiply these with each level of nesting.
 const (
-	maxItems     = 100_000 // columns of a select list
+	maxItems     = 50_000  // columns of a select list
 	maxTypeParts = 100_000 // fields of a computed value, at all levels
-	maxRebound   = 20_000  // times that lambdas are bound again, with wider types
+	maxRebound   = 4000    // times that the lambdas within one lambda are bound again, with wider types
 )
 
 // growth is what the binder needs to bound its time and memory.
@@ -29,8 +29,9 @@ type growth struct {
 	folder       expr.Folder
 	checked      map[expr.Expr]bool   // see expr.Share
 	lambdas      map[*ast.Lambda]bool // those that have been bound
+	inLambdas    int                  // the depth of the lambda that is being bound
 	rebound      int
-	uncorrelated map[logical.Node]bool // see decorrelate.Env.Closed
+	uncorrelated decorrelate.Closed
 }
 
 func newGrowth(ctx context.Context) growth {
@@ -39,7 +40,7 @@ func newGrowth(ctx context.Context) growth {
 	}
 	memory := budget.FromContext(ctx).Part(0)
 	return growth{stop: ctx, memory: memory, meter: effort.New(ctx, memory),
-		checked: map[expr.Expr]bool{}, lambdas: map[*ast.Lambda]bool{}, uncorrelated: map[logical.Node]bool{}}
+		checked: map[expr.Expr]bool{}, lambdas: map[*ast.Lambda]bool{}, uncorrelated: decorrelate.Closed{}}
 }
 
 // grow counts the given terms, and the columns and constants that were created since the last call.
@@ -59,7 +60,9 @@ func (s *block) growItems(before int) error {
 
 // growLambda is called before the body of l is bound.
 func (b *binder) growLambda(l *ast.Lambda) error {
-	if b.lambdas[l] {
+	if b.inLambdas == 0 {
+		b.rebound = 0
+	} else if b.lambdas[l] {
 		b.rebound++
 	}
 	b.lambdas[l] = true

@@ -26,6 +26,7 @@ func (b *binder) joins(j *ast.Join, c fromCtx) (relation, error) {
 		chain = append(chain, left)
 	}
 	c.feeds = false
+	cleared := 0 // the leading columns that nullExtended has dealt with
 	rel, err := b.from(chain[len(chain)-1].Left, c)
 	for i := len(chain) - 1; i >= 0 && err == nil; i-- {
 		if whole, count := commaOperand(chain[:i+1]); whole != nil && b.d.TrinoWords {
@@ -37,7 +38,13 @@ func (b *binder) joins(j *ast.Join, c fromCtx) (relation, error) {
 		}
 		width := len(rel.cols)
 		rel, err = b.join(rel, chain[i], c)
-		b.nullExtended(rel.cols, width, chain[i])
+		if err != nil || len(chain[i].Using) > 0 {
+			cleared = 0
+		}
+		b.nullExtended(rel.cols[cleared:], width-cleared, chain[i])
+		if kind := chain[i].Kind; kind == ast.RightJoin || kind == ast.FullJoin {
+			cleared = width
+		}
 	}
 	rel.index = nil
 	return rel, err

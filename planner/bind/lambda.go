@@ -42,6 +42,8 @@ func (p *exprContext) lambda(e *ast.Lambda) expr.LambdaSource {
 		if err := p.b.growLambda(e); err != nil {
 			return nil, err
 		}
+		p.b.inLambdas++
+		defer func() { p.b.inLambdas-- }()
 		inner := *p
 		inner.params = maps.Clone(p.params)
 		if inner.params == nil {

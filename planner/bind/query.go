@@ -266,16 +266,17 @@ func (b *binder) setOp(e *ast.SetOp, c queryCtx) (logical.Node, error) {
 // alignByName gives every input the union of the columns of all inputs, in order of first occurrence. A column that an input lacks is NULL.
 func (b *binder) alignByName(in []logical.Node, at diag.Span) error {
 	var all []logical.Field
-	named := func(name string) func(logical.Field) bool {
-		return func(f logical.Field) bool { return f.Name == name }
-	}
-	for _, n := range in {
-		fields := n.Fields()
-		for i, f := range fields {
-			if slices.ContainsFunc(fields[:i], named(f.Name)) {
+	known := map[string]bool{}
+	positions := make([]map[string]int, len(in))
+	for i, n := range in {
+		positions[i] = map[string]int{}
+		for k, f := range n.Fields() {
+			if _, twice := positions[i][f.Name]; twice {
 				return diag.At(at, diag.Type, "a side of UNION BY NAME has two columns called %q", f.Name).WithHint("give one of them an alias")
 			}
-			if !slices.ContainsFunc(all, named(f.Name)) {
+			positions[i][f.Name] = k
+			if !known[f.Name] {
+				known[f.Name] = true
 				all = append(all, f)
 			}
 		}
@@ -284,7 +285,7 @@ func (b *binder) alignByName(in []logical.Node, at diag.Span) error {
 		p, fields := &logical.Project{Input: n}, n.Fields()
 		for _, f := range all {
 			var value expr.Expr = expr.Null(datatype.Void)
-			if k := slices.IndexFunc(fields, named(f.Name)); k >= 0 {
+			if k, ok := positions[i][f.Name]; ok {
 				value = fields[k].Column(at)
 			}
 			f.ID, f.T = b.id(), value.Type()
@@ -292,6 +293,9 @@ func (b *binder) alignByName(in []logical.Node, at diag.Span) error {
 			p.Exprs, p.Out = append(p.Exprs, value), append(p.Out, f)
 		}
 		in[i] = p
+		if err := b.grow(0); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ func (p *exprContext) scalar(q *ast.Query, at diag.Span) (expr.Expr, error) {
 		}
 	}
 	list, ok := n.(*logical.Project)
-	if ok && needsOuterRow(list.Exprs[0], list.Input.Fields()) && len(decorrelate.OuterColumns(n)) > 0 {
+	if ok && needsOuterRow(list.Exprs[0], list.Input.Fields()) && !p.b.uncorrelated.Has(n) {
 		return p.afterJoin(list.Exprs[0], list.Input, at)
 	}
 	row, err := p.onlyRow(n, at)
@@ -74,7 +74,7 @@ func (p *exprContext) onlyRow(n logical.Node, at diag.Span) ([]expr.Expr, error)
 	for _, f := range n.Fields() {
 		row = append(row, f.Column(at))
 	}
-	if len(decorrelate.OuterColumns(n)) == 0 {
+	if p.b.uncorrelated.Has(n) {
 		if !isOneRow(n) {
 			n = &logical.EnforceSingleRow{Input: n, At: at}
 		}

@@ -243,7 +243,7 @@ func (p *exprContext) subPlan(q *ast.Query, at diag.Span) (logical.Node, error) 
 		bind = p.groups.s.overAliases
 	}
 	n, err := bind(q, queryCtx{outer: &outer, with: p.with})
-	if err != nil || p.groups == nil {
+	if err != nil || p.groups == nil || len(p.groups.keys) == 0 {
 		return n, err
 	}
 	return decorrelate.MapCorrelated(n, p.groups.overKeys), nil

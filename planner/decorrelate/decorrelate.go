@@ -49,8 +49,7 @@ type Env struct {
 	Warn    warning.Func
 	// Further reports whether a column belongs to a query around the enclosing one.
 	Further func(id uint32) bool
-	// Closed collects the plans without outer columns, so that each level of nested subqueries is searched once.
-	Closed map[logical.Node]bool
+	Closed  Closed
 }
 
 // OuterValues returns a plan with the distinct values that expressions have in the rows of the enclosing query, in one
@@ -82,12 +81,11 @@ func PullSet(env Env, n logical.Node, outer OuterValues) (Subquery, error) {
 }
 
 func (d *decorrelator) pull(n logical.Node) (Subquery, error) {
-	if len(outerColumns(n, d.env.Closed)) == 0 {
-		d.env.Closed[n] = true
+	if d.env.Closed.Has(n) {
 		return Subquery{Node: n, Width: len(n.Fields())}, nil
 	}
 	s, err := d.pullUp(n)
-	if errors.Is(err, errStays) || err == nil && len(OuterColumns(s.Node)) > 0 {
+	if errors.Is(err, errStays) || err == nil && !d.env.Closed.Has(s.Node) {
 		return PerValue(d.env, n, d.outer)
 	}
 	if err != nil {
@@ -110,6 +108,9 @@ func canPull(n logical.Node) bool {
 }
 
 func (d *decorrelator) pullUp(n logical.Node) (Subquery, error) {
+	if d.env.Closed[n] {
+		return Subquery{Node: n}, nil
+	}
 	if !canPull(n) {
 		return Subquery{}, errStays
 	}

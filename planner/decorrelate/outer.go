@@ -14,8 +14,17 @@ import (
 // OuterColumns returns the outer references of the plan n: the columns that it reads but does not produce. Each column is listed once.
 func OuterColumns(n logical.Node) []*expr.Column { return outerColumns(n, nil) }
 
+// Closed remembers the plans without outer columns, so that each level of nested subqueries is searched once.
+type Closed map[logical.Node]bool
+
+// Has reports whether n has no outer columns.
+func (c Closed) Has(n logical.Node) bool {
+	c[n] = len(outerColumns(n, c)) == 0
+	return c[n]
+}
+
 // outerColumns is OuterColumns that skips the subtrees in closed, which have none.
-func outerColumns(n logical.Node, closed map[logical.Node]bool) []*expr.Column {
+func outerColumns(n logical.Node, closed Closed) []*expr.Column {
 	var found []*expr.Column
 	seen := map[logical.Node]bool{}
 	var walk func(logical.Node)

@@ -97,17 +97,17 @@ func (c *cutter) rollup(n *logical.Aggregate, sets *logical.GroupingSets) (*stag
 	if err != nil {
 		return nil, err
 	}
-	position := func(id uint32) int {
-		return slices.IndexFunc(n.Keys, func(e expr.Expr) bool {
-			col, ok := e.(*expr.Column)
-			return ok && col.ID == id
-		})
+	position := map[uint32]int{}
+	for i, key := range slices.Backward(n.Keys) {
+		if col, ok := key.(*expr.Column); ok {
+			position[col.ID] = i
+		}
 	}
-	id, all := position(sets.ID.ID), *n
+	id, all := position[sets.ID.ID], *n
 	all.Keys, all.Out = slices.Clone(n.Keys), slices.Delete(slices.Clone(n.Out), id, id+1)
 	pb := &winnowpb.GroupingSets{}
 	for k, f := range sets.Out {
-		at := position(f.ID)
+		at := position[f.ID]
 		if all.Keys[at] = (&expr.Column{ID: sets.Keys[k], Name: f.Name, T: f.T}); at > id {
 			at--
 		}

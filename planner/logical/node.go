@@ -82,18 +82,29 @@ func (n *Filter) With(in ...Node) Node           { c := *n; c.Input = in[0]; ret
 func (n *Project) With(in ...Node) Node          { c := *n; c.Input = in[0]; return &c }
 func (n *Aggregate) With(in ...Node) Node        { c := *n; c.Input = in[0]; return &c }
 func (n *GroupingSets) With(in ...Node) Node     { c := *n; c.Input = in[0]; return &c }
-func (n *Join) With(in ...Node) Node             { c := *n; c.Left, c.Right = in[0], in[1]; return &c }
 func (n *Sort) With(in ...Node) Node             { c := *n; c.Input = in[0]; return &c }
 func (n *Limit) With(in ...Node) Node            { c := *n; c.Input = in[0]; return &c }
-func (n *Window) With(in ...Node) Node           { c := *n; c.Input = in[0]; return &c }
 func (n *Union) With(in ...Node) Node            { c := *n; c.In = in; return &c }
 func (n *SetOp) With(in ...Node) Node            { c := *n; c.Left, c.Right = in[0], in[1]; return &c }
-func (n *Generate) With(in ...Node) Node         { c := *n; c.Input = in[0]; return &c }
 func (n *Transform) With(in ...Node) Node        { c := *n; c.Input = in[0]; return &c }
 func (n *EnforceSingleRow) With(in ...Node) Node { c := *n; c.Input = in[0]; return &c }
 func (n *SampleRows) With(in ...Node) Node       { c := *n; c.Input = in[0]; return &c }
 func (n *Shared) With(in ...Node) Node           { c := *n; c.Input = in[0]; return &c }
 func (n *Write) With(in ...Node) Node            { c := *n; c.Input = in[0]; return &c }
+
+// These drop their memos, which would keep the earlier plans alive.
+
+func (n *Window) With(in ...Node) Node { c := *n; c.Input, c.memo = in[0], extensionMemo{}; return &c }
+func (n *Generate) With(in ...Node) Node {
+	c := *n
+	c.Input, c.memo = in[0], extensionMemo{}
+	return &c
+}
+func (n *Join) With(in ...Node) Node {
+	c := *n
+	c.Left, c.Right, c.memo = in[0], in[1], joinMemo{}
+	return &c
+}
 
 func (*Scan) sealed()             {}
 func (*Values) sealed()           {}

@@ -33,15 +33,18 @@ func argumentsFirst(env *Env, n *logical.Aggregate) *logical.Aggregate {
 		return n
 	}
 	below := &logical.Project{Input: n.Input}
+	byHash := map[uint64]int{}
 	columns := func(es []expr.Expr) []expr.Expr {
 		es = slices.Clone(es)
 		for i, e := range es {
 			if _, constant := e.(*expr.Literal); constant {
 				continue
 			}
-			at := slices.IndexFunc(below.Exprs, func(x expr.Expr) bool { return expr.Equal(x, e) })
-			if at < 0 || expr.IsVolatile(e) {
+			hash := expr.Hash(e)
+			at, known := byHash[hash]
+			if !known || !expr.Equal(below.Exprs[at], e) || expr.IsVolatile(e) {
 				at = len(below.Exprs)
+				byHash[hash] = at
 				below.Exprs, below.Out = append(below.Exprs, e), append(below.Out, logical.Field{ID: env.NewID(), Name: "argument", T: e.Type()})
 			}
 			es[i] = &expr.Column{ID: below.Out[at].ID, Name: expr.Print(e), T: e.Type()}

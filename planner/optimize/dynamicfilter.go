@@ -95,6 +95,7 @@ type keySender struct {
 	key    expr.Expr
 	values float64 // how many the key could have
 	placed int     // filters so far
+	depth  int     // joins that place is inside of
 }
 
 // Thresholds for dynamic filters. filteredPart is the largest fraction of the possible key values that the right side of the join may have.
@@ -204,9 +205,18 @@ func (s *estimator) rowsRead(n logical.Node) (rows float64, repeatable bool) {
 	return rows, !slices.ContainsFunc(exprs, expr.IsVolatile)
 }
 
+// maxFilterDepth is the number of joins that a key filter passes. Each join of a long chain would otherwise send its
+// keys to the inputs of all others.
+const maxFilterDepth = 32
+
 // placeInJoin is like place, but for the join j. It filters the side that supplies column id, provided that every result row includes that side. It also
 // filters the other side if the join condition equates one of its columns with column id.
 func (f *keySender) placeInJoin(j *logical.Join, id uint32, sameStage bool) logical.Node {
+	if f.depth == maxFilterDepth {
+		return j
+	}
+	f.depth++
+	defer func() { f.depth-- }()
 	left, right := logical.Output(j.Left), logical.Output(j.Right)
 	if right.Has(id) && j.Kind != logical.Full && (j.Kind == logical.Inner || !j.Kind.ByLeftRow()) {
 		return withInputs(j, j.Left, f.place(j.Right, id, false))
@@ -271,9 +281,11 @@ func readFrom(n logical.Node, id uint32) bool {
 	case *logical.Join:
 		return n.Broadcast && logical.Output(n.Left).Has(id) && readFrom(n.Left, id)
 	case *logical.Scan:
-		return n.Table.Handler == "" && n.Limit == 0 && n.Sample == nil && slices.ContainsFunc(n.Columns, func(c logical.ScanColumn) bool {
-			return c.Field.ID == id && c.Source == logical.Data
-		})
+		for i := range n.Columns {
+			if c := &n.Columns[i]; c.Field.ID == id && c.Source == logical.Data {
+				return n.Table.Handler == "" && n.Limit == 0 && n.Sample == nil
+			}
+		}
 	}
 	return false
 }

@@ -21,7 +21,7 @@ import (
 // that differ only in their group become fields of one call, which is evaluated once.
 func mergePatterns(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
-		var extracts []*expr.Call
+		extracts := map[uint64][]*expr.Call{} // by the hash of value and pattern
 		n = logical.MapExprs(n, func(e expr.Expr) expr.Expr {
 			return expr.Rewrite(e, func(e expr.Expr) expr.Expr {
 				call, ok := e.(*expr.Call)
@@ -36,7 +36,8 @@ func mergePatterns(_ context.Context, _ *Env, n logical.Node) (logical.Node, err
 				case call.Name == "likeany":
 					return mergeLikeAny(call)
 				case isExtract(call):
-					extracts = append(extracts, call)
+					hash := expr.Hash(call.Args[:2]...)
+					extracts[hash] = append(extracts[hash], call)
 				}
 				return e
 			})
@@ -47,7 +48,7 @@ func mergePatterns(_ context.Context, _ *Env, n logical.Node) (logical.Node, err
 		case *logical.Filter:
 			n.Conds = mergeSearches(n.Conds, true)
 		}
-		if len(extracts) < 2 {
+		if len(extracts) == 0 {
 			return n, nil
 		}
 		return logical.MapExprs(n, func(e expr.Expr) expr.Expr {
@@ -80,22 +81,21 @@ func mergeSearches(conds []expr.Expr, negated bool) []expr.Expr {
 		return conds
 	}
 	var out []expr.Expr
-	var values []expr.Expr
+	var values expr.Set
 	var places []int // in out, for each of values
 	var patterns [][]string
 	for _, c := range conds {
 		value, pattern := searchOf(c, negated)
-		k := slices.IndexFunc(values, func(v expr.Expr) bool { return value != nil && expr.Equal(v, value) })
-		switch {
-		case k >= 0:
-			patterns[k] = append(patterns[k], pattern)
-			continue
-		case value != nil:
-			values, places, patterns = append(values, value), append(places, len(out)), append(patterns, []string{pattern})
+		if value != nil {
+			if k, isNew := values.Add(value); !isNew {
+				patterns[k] = append(patterns[k], pattern)
+				continue
+			}
+			places, patterns = append(places, len(out)), append(patterns, []string{pattern})
 		}
 		out = append(out, c)
 	}
-	for k, value := range values {
+	for k, value := range values.List() {
 		if len(patterns[k]) == 1 {
 			continue
 		}
@@ -179,13 +179,13 @@ func isExtract(call *expr.Call) bool {
 
 // shareMatch lets calls of regexp_extract share one regular expression match. It rewrites e as a field of a regexp_groups call if e is in extracts and
 // other calls in that list use different groups of the same match. Otherwise it returns e.
-func shareMatch(e expr.Expr, extracts []*expr.Call) expr.Expr {
+func shareMatch(e expr.Expr, extracts map[uint64][]*expr.Call) expr.Expr {
 	call, ok := e.(*expr.Call)
 	if !ok || !isExtract(call) {
 		return e
 	}
 	var groups []expr.Expr
-	for _, x := range extracts {
+	for _, x := range extracts[expr.Hash(call.Args[:2]...)] {
 		if x.Name == call.Name && slices.EqualFunc(x.Args[:2], call.Args[:2], expr.Equal) && !expr.Contains(groups, x.Args[2]) {
 			groups = append(groups, x.Args[2])
 		}

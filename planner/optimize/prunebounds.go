@@ -248,8 +248,9 @@ func outerConditions(n logical.Node) map[uint32][]expr.Expr {
 
 // belowProject rewrites conds over the input columns of p. It omits conditions that would become volatile or too large.
 func belowProject(p *logical.Project, conds []expr.Expr) (out []expr.Expr) {
+	value := valuesOf(p.Out, p.Exprs)
 	for _, e := range conds {
-		if e, ok := inline(e, p.Out, p.Exprs); ok && !expr.IsVolatile(e) {
+		if e, ok := expr.Inline(e, value); ok && !expr.IsVolatile(e) {
 			out = append(out, e)
 		}
 	}

@@ -33,11 +33,14 @@ func mergeGroupingSets(_ context.Context, _ *Env, n logical.Node) (logical.Node,
 // readsSetsAsKeys checks the columns whose values differ between the grouping sets. It reports whether agg uses each of them as exactly one grouping
 // key, and nowhere else.
 func readsSetsAsKeys(agg *logical.Aggregate, sets *logical.GroupingSets) bool {
-	left := append(slices.Clone(sets.Out), sets.ID)
+	unread := set{sets.ID.ID: true}
+	for _, f := range sets.Out {
+		unread[f.ID] = true
+	}
 	var others []expr.Expr
 	for _, k := range agg.Keys {
-		if col, ok := k.(*expr.Column); ok && logical.HasField(left, col.ID) {
-			left = slices.DeleteFunc(left, func(f logical.Field) bool { return f.ID == col.ID })
+		if col, ok := k.(*expr.Column); ok && unread[col.ID] {
+			delete(unread, col.ID)
 		} else {
 			others = append(others, k)
 		}
@@ -47,7 +50,7 @@ func readsSetsAsKeys(agg *logical.Aggregate, sets *logical.GroupingSets) bool {
 			others = append(others, c.Filter)
 		}
 	}
-	return len(left) == 0 && !slices.ContainsFunc(others, func(e expr.Expr) bool { return !covers(sets.Input.Fields(), e) })
+	return len(unread) == 0 && allOf(others, logical.Output(sets.Input).Covers)
 }
 
 // ignoresOrder reports whether an aggregate is known to give the same value, apart from rounding, whatever the order of its rows.
