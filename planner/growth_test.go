@@ -222,14 +222,14 @@ func (c *countdown) Err() error {
 
 // Wherever a statement is cancelled, planning ends with that error, after a small part of its work.
 func TestCancellationStopsPlanning(t *testing.T) {
-	s := shape{template: "select 1{, t#.b + 1 x#} from logs t0{, t t#} where t0.a > 1{ and t@.a = t#.a}"}.at(30)
+	s := shape{template: "select 1{, t#.b + 1 x#} from logs t0{, t t#} where t0.a > 1{ and t@.a = t#.a}"}.at(8)
 	whole := &countdown{context.Background(), math.MaxInt}
 	total, _, err := s.allocations(whole)
 	if err != nil {
 		t.Fatal(err)
 	}
 	checks, previous := math.MaxInt-whole.left, 0.0
-	for at := 0; at < checks; at += checks / 50 {
+	for at := range checks {
 		done, _, err := s.allocations(&countdown{context.Background(), at})
 		if !errors.Is(err, context.Canceled) {
 			t.Fatalf("cancelled at check %d of %d: got %v", at, checks, err)

@@ -15,7 +15,7 @@ func BenchmarkGrowth(b *testing.B) {
 	// As in the binary, the collector does not run while the heap is small.
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(256 << 20))
-	for _, s := range readShapes(b, "shapes.txt") {
+	for _, s := range append(readShapes(b, "shapes.txt"), readShapes(b, "quadratic.txt")...) {
 		b.Run(s.name, func(b *testing.B) {
 			small, large := s.at(s.size/10), s.at(s.size)
 			short, long := math.Inf(1), math.Inf(1)
@@ -42,7 +42,9 @@ func (s statement) milliseconds(b *testing.B, runs int) float64 {
 	runtime.GC()
 	before := used()
 	for range runs {
-		if err := s.explain(b.Context()); err != nil {
+		done := make(chan error)
+		go func() { done <- s.explain(b.Context()) }() // each statement has to grow its stack
+		if err := <-done; err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -34,10 +34,9 @@ type balance struct {
 	left   int64 // the part of total that has no task yet
 }
 
-// newBalance returns the balance for the scan src of the stage s.
-func (q *Query) newBalance(s *stageState, src *winnowpb.ScanSource) *balance {
-	b := &balance{slots: 1, least: leastWork, groups: splits.GroupsOf(src)}
-	stopsEarly := s.Limited || ScanNode(s.Stage, src).GetScan().Limit > 0
+// newBalance returns what the balances of the scans of the stage s have in common.
+func (q *Query) newBalance(s *stageState) balance {
+	b := balance{slots: 1, least: leastWork}
 	seesTasks := false // the rows depend on where tasks begin, as those of rand(1) do
 	wire.EachMessage(s.Root, func(m proto.Message) bool {
 		switch m := m.(type) {
@@ -52,10 +51,19 @@ func (q *Query) newBalance(s *stageState, src *winnowpb.ScanSource) *balance {
 		return true
 	})
 	joinsSplits := q.leastTaskBytes(s) > 0
-	if q.cfg.Splits.Balanced && !stopsEarly && !seesTasks && !joinsSplits {
+	if q.cfg.Splits.Balanced && !s.Limited && !seesTasks && !joinsSplits {
 		b.slots = int64(max(1, q.q.slots()))
 	}
 	return b
+}
+
+// forScan returns the balance for one scan of the stage.
+func (b balance) forScan(src *winnowpb.ScanSource, spec *winnowpb.Scan) *balance {
+	b.groups = splits.GroupsOf(src)
+	if stopsEarly := spec.Limit > 0; stopsEarly {
+		b.slots = 1
+	}
+	return &b
 }
 
 // listed records that split will be read.

@@ -39,6 +39,7 @@ func (q *Query) stage(ctx context.Context, s *stageState) error {
 // scanTasks creates tasks from the splits while the listing continues.
 func (q *Query) scanTasks(ctx context.Context, s *stageState, outputs *fragmentcache.Stage) error {
 	var index uint32
+	common := q.newBalance(s)
 	for _, src := range s.Scans {
 		q.note((*Progress).beginListing)
 		skip, err := q.skipper(ctx, s.Stage, src)
@@ -47,7 +48,7 @@ func (q *Query) scanTasks(ctx context.Context, s *stageState, outputs *fragmentc
 		}
 		spec := ScanNode(s.Stage, src).GetScan()
 		m := &taskMaker{
-			q: q, stage: s, src: src, skip: skip, outputs: outputs, balance: q.newBalance(s, src),
+			q: q, stage: s, src: src, skip: skip, outputs: outputs, balance: common.forScan(src, spec),
 			ahead: q.readsAll(s, spec), least: q.leastTaskBytes(s), index: index,
 		}
 		out := make(chan *winnowpb.Split, 64)

@@ -21,7 +21,7 @@ import (
 // it.
 func Backtracking(p *winnowpb.Plan) []string {
 	var out []string
-	wire.EachMessage(p, func(m proto.Message) bool {
+	note := func(m proto.Message) bool {
 		call, ok := m.(*winnowpb.Call)
 		if !ok || len(call.Args) < 2 {
 			return true
@@ -33,7 +33,19 @@ func Backtracking(p *winnowpb.Plan) []string {
 			}
 		}
 		return true
-	})
+	}
+	// The schemas are left out: in a chain of joins or windows they are most of the plan.
+	var walk func(*winnowpb.Node)
+	walk = func(n *winnowpb.Node) {
+		for _, in := range n.GetInputs() {
+			walk(in)
+		}
+		wire.EachMessage(&winnowpb.Node{Op: n.GetOp()}, note)
+	}
+	for _, s := range p.Stages {
+		walk(s.Root)
+		wire.EachMessage(&winnowpb.Stage{Output: s.Output, Scans: s.Scans}, note)
+	}
 	return out
 }
 

@@ -8,11 +8,11 @@ import (
 	"context"
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/planner"
-	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -21,10 +21,10 @@ import (
 type Lister struct {
 	stores  *connectors.Set
 	config  func() splits.Config
-	found   map[uint32]*splits.Found // by the ID of the scan
-	sizes   map[uint32]*scanSize     // by the ID of the scan; nil: it cannot be listed
-	planned []*logical.Scan          // the scans of the finished plan
-	footers map[string]*parquet.File // by path; nil: the file has none
+	found   map[uint32]*splits.Found      // by the ID of the scan
+	sizes   map[uint32]*scanSize          // by the ID of the scan; nil: it cannot be listed
+	planned map[uint32]filesource.Request // of the scans of the finished plan
+	footers map[string]*parquet.File      // by path; nil: the file has none
 }
 
 // New returns a lister for a new plan. config specifies which files are visible and how they are cut into splits.
@@ -39,10 +39,16 @@ func (l *Lister) Reset() {
 }
 
 // Planned tells l the plan that the following calls are about.
-func (l *Lister) Planned(p *planner.Planned) { l.planned = optimize.Partitions(p.Logical) }
+func (l *Lister) Planned(p *planner.Planned) {
+	l.planned = l.config().For(optimize.Partitions(p.Logical)...).Requests
+}
 
 // Config returns the configuration for listing the scans of the plan.
-func (l *Lister) Config() splits.Config { return l.config().For(l.planned...) }
+func (l *Lister) Config() splits.Config {
+	cfg := l.config()
+	cfg.Requests = l.planned
+	return cfg
+}
 
 // find lists the files of src, a scan of the plan.
 func (l *Lister) find(ctx context.Context, src *winnowpb.ScanSource) (*splits.Found, error) {

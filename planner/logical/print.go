@@ -233,8 +233,12 @@ func describeJoin(n *Join) string {
 	if n.Broadcast {
 		s += " broadcast"
 	}
+	reduced := make([]expr.Expr, len(n.Reduces))
 	for i, c := range n.Reduces {
-		s += []string{" reducing ", ", "}[min(i, 1)] + expr.Print(c)
+		reduced[i] = c
+	}
+	if len(reduced) > 0 {
+		s += " reducing " + list(reduced)
 	}
 	return s
 }

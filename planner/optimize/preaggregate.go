@@ -40,7 +40,7 @@ func preaggregate(ctx context.Context, env *Env, n logical.Node) (logical.Node, 
 // withoutSets converts an aggregate over grouping sets to a plain aggregate that groups by the keys of all the sets.
 func withoutSets(a logical.Aggregate) logical.Aggregate {
 	g, ok := a.Input.(*logical.GroupingSets)
-	if !ok || !allOf(a.Keys, func(k expr.Expr) bool { return covers(append(slices.Clone(g.Out), g.ID), k) }) {
+	if !ok || !allOf(a.Keys, logical.SchemaOf(append(slices.Clone(g.Out), g.ID)).Covers) {
 		return a
 	}
 	a.Input, a.Keys, a.Out = g.Input, nil, nil

@@ -143,8 +143,11 @@ func (k *keyFilter) takes(e expr.Expr) bool {
 
 // key returns the index of the partition column with this ID, or -1.
 func (k *keyFilter) key(id uint32) int {
-	for _, c := range k.scan.Columns {
-		if c.Field.ID == id && c.Source == logical.PartitionKey {
+	if len(k.scan.Table.Partition) == 0 {
+		return -1
+	}
+	for i := len(k.scan.Columns) - 1; i >= 0; i-- { // they follow the data columns
+		if c := &k.scan.Columns[i]; c.Field.ID == id && c.Source == logical.PartitionKey {
 			return c.Index
 		}
 	}

@@ -217,12 +217,17 @@ func (p *pusher) scan(n *logical.Scan, conds []expr.Expr) logical.Node {
 	c := *n
 	var stay staying
 	c.Filters = slices.Clone(n.Filters)
+	computes := slices.ContainsFunc(n.Columns, isComputed)
 	for _, e := range conds {
 		if expr.IsVolatile(e) || n.Sample != nil {
 			stay = append(stay, e)
-		} else {
-			c.Filters = append(c.Filters, onPartitionColumns(n, stay.pass(e, false)))
+			continue
 		}
+		e = stay.pass(e, false)
+		if computes {
+			e = onPartitionColumns(n, e)
+		}
+		c.Filters = append(c.Filters, e)
 	}
 	c.Filters = withoutCopies(c.Filters)
 	return filtered(&c, stay)
