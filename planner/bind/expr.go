@@ -306,7 +306,9 @@ func (p *exprContext) binary(e *ast.Binary) (expr.Expr, error) {
 	x, err := p.expr(last.L)
 	for i := len(chain) - 1; i >= 0 && err == nil; i-- {
 		var y expr.Expr
-		if c, ok := x.(*expr.Call); ok && c.Name == "concat" && chain[i].Op == ast.OpConcat && c.At.Start == chain[i].Span().Start {
+		c, isCall := x.(*expr.Call)
+		beginsChain := isCall && c.Name == "concat" && c.At.Start == chain[i].Span().Start
+		if beginsChain && chain[i].Op == ast.OpConcat {
 			// a || b || c is one call, however long the chain.
 			operands := []ast.Expr{chain[i].R}
 			for ; i > 0 && chain[i-1].Op == ast.OpConcat; i-- {

@@ -46,7 +46,8 @@ func newGrowth(ctx context.Context) growth {
 // grow counts the given terms, and the columns and constants that were created since the last call.
 func (b *binder) grow(terms int) error {
 	before := b.metered
-	b.metered = int(b.last) + b.folder.Bytes/effort.TermBytes
+	const perColumn = 2 // it is in its node and in a scope
+	b.metered = perColumn*int(b.last) + b.folder.Bytes/effort.TermBytes
 	return b.meter.Add(terms + b.metered - before)
 }
 

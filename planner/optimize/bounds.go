@@ -150,6 +150,9 @@ func (b *bounder) reached(ctx context.Context, n logical.Node, inputs []logical.
 		})
 	}}
 	for _, in := range inputs {
+		if err := b.env.Meter.Err(); err != nil {
+			return nil, err
+		}
 		var row []expr.Expr
 		for _, e := range columnsOf(in.Fields()) {
 			row = append(row, mark(e, []logical.Node{in}))

@@ -161,8 +161,8 @@ func (f *inferrer) addInferred(in joinInput, tests []test, on []expr.Expr, same 
 			put(part)
 		}
 	}
-	in.learn(add.List())
 	in.unsettled = nil
+	in.learn(add.List())
 	return filtered(in.node, add.List())
 }
 

@@ -39,11 +39,10 @@ func (p *propagator) whole(n logical.Node) logical.Node {
 // between joins would prevent join reordering.
 func (p *propagator) node(n logical.Node) (logical.Node, constants) {
 	if values := p.rows[n]; values != nil {
-		row := nulls(values.Out)
 		if len(values.Rows) == 1 {
-			row = values.Rows[0]
+			return values, constantsOf(values.Out, values.Rows[0])
 		}
-		return values, constantsOf(values.Out, row)
+		return values, constantsOf(values.Out, nulls(values.Out))
 	}
 	switch n := n.(type) {
 	case *logical.Filter:
