@@ -59,9 +59,9 @@ func withoutProjections(a logical.Aggregate) *logical.Aggregate {
 		if !ok || p.Barrier || slices.ContainsFunc(p.Exprs, expr.IsVolatile) {
 			return &a
 		}
-		small := true
+		small, value := true, valuesOf(p.Out, p.Exprs)
 		merged := logical.MapExprs(a.With(p.Input), func(e expr.Expr) expr.Expr {
-			e, ok := inline(e, p.Out, p.Exprs)
+			e, ok := expr.Inline(e, value)
 			small = small && ok
 			return e
 		})
