@@ -237,13 +237,13 @@ func (p *exprContext) subPlan(q *ast.Query, at diag.Span) (logical.Node, error) 
 	}
 	defer func(n int) { p.b.withheld = p.b.withheld[:n] }(len(p.b.withheld))
 	outer := *p.scope
-	outer.groups = p.groups
+	outer.groups, outer.index = p.groups, p.scope.indexed()
 	bind := p.b.query
 	if p.aliasesHideColumns() && p.groups != nil {
 		bind = p.groups.s.overAliases
 	}
 	n, err := bind(q, queryCtx{outer: &outer, with: p.with})
-	if err != nil || p.groups == nil {
+	if err != nil || p.groups == nil || len(p.groups.keys) == 0 {
 		return n, err
 	}
 	return decorrelate.MapCorrelated(n, p.groups.overKeys), nil

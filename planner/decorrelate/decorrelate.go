@@ -49,6 +49,7 @@ type Env struct {
 	Warn    warning.Func
 	// Further reports whether a column belongs to a query around the enclosing one.
 	Further func(id uint32) bool
+	Closed  Closed
 }
 
 // OuterValues returns a plan with the distinct values that expressions have in the rows of the enclosing query, in one
@@ -80,11 +81,11 @@ func PullSet(env Env, n logical.Node, outer OuterValues) (Subquery, error) {
 }
 
 func (d *decorrelator) pull(n logical.Node) (Subquery, error) {
-	if len(OuterColumns(n)) == 0 {
+	if d.env.Closed.Has(n) {
 		return Subquery{Node: n, Width: len(n.Fields())}, nil
 	}
 	s, err := d.pullUp(n)
-	if errors.Is(err, errStays) || err == nil && len(OuterColumns(s.Node)) > 0 {
+	if errors.Is(err, errStays) || err == nil && !d.env.Closed.Has(s.Node) {
 		return PerValue(d.env, n, d.outer)
 	}
 	if err != nil {
@@ -107,6 +108,9 @@ func canPull(n logical.Node) bool {
 }
 
 func (d *decorrelator) pullUp(n logical.Node) (Subquery, error) {
+	if d.env.Closed[n] {
+		return Subquery{Node: n}, nil
+	}
 	if !canPull(n) {
 		return Subquery{}, errStays
 	}

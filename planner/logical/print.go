@@ -23,6 +23,7 @@ type printer struct {
 }
 
 func (p *printer) node(n Node, depth int) {
+	p.b.Grow(2 * depth) // it doubles the buffer, whereas writing adds a quarter
 	p.b.WriteString(strings.Repeat("  ", depth))
 	p.b.WriteString(Describe(n))
 	if s, ok := n.(*Shared); ok {
@@ -232,8 +233,12 @@ func describeJoin(n *Join) string {
 	if n.Broadcast {
 		s += " broadcast"
 	}
+	reduced := make([]expr.Expr, len(n.Reduces))
 	for i, c := range n.Reduces {
-		s += []string{" reducing ", ", "}[min(i, 1)] + expr.Print(c)
+		reduced[i] = c
+	}
+	if len(reduced) > 0 {
+		s += " reducing " + list(reduced)
 	}
 	return s
 }

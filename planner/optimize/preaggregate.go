@@ -40,7 +40,7 @@ func preaggregate(ctx context.Context, env *Env, n logical.Node) (logical.Node, 
 // withoutSets converts an aggregate over grouping sets to a plain aggregate that groups by the keys of all the sets.
 func withoutSets(a logical.Aggregate) logical.Aggregate {
 	g, ok := a.Input.(*logical.GroupingSets)
-	if !ok || !allOf(a.Keys, func(k expr.Expr) bool { return covers(append(slices.Clone(g.Out), g.ID), k) }) {
+	if !ok || !allOf(a.Keys, logical.SchemaOf(append(slices.Clone(g.Out), g.ID)).Covers) {
 		return a
 	}
 	a.Input, a.Keys, a.Out = g.Input, nil, nil
@@ -59,9 +59,9 @@ func withoutProjections(a logical.Aggregate) *logical.Aggregate {
 		if !ok || p.Barrier || slices.ContainsFunc(p.Exprs, expr.IsVolatile) {
 			return &a
 		}
-		small := true
+		small, value := true, valuesOf(p.Out, p.Exprs)
 		merged := logical.MapExprs(a.With(p.Input), func(e expr.Expr) expr.Expr {
-			e, ok := inline(e, p.Out, p.Exprs)
+			e, ok := expr.Inline(e, value)
 			small = small && ok
 			return e
 		})
@@ -100,7 +100,7 @@ func (s *estimator) worthGrouping(a *logical.Aggregate, j *logical.Join, side in
 		}
 	}
 	for _, c := range j.On {
-		key, _, ok := sides(c, fields, others)
+		key, _, ok := sides(c, logical.SchemaOf(fields), logical.SchemaOf(others))
 		if !ok || expr.IsVolatile(c) || !s.origin(in, key).measured {
 			return false
 		}

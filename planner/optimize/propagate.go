@@ -39,11 +39,10 @@ func (p *propagator) whole(n logical.Node) logical.Node {
 // between joins would prevent join reordering.
 func (p *propagator) node(n logical.Node) (logical.Node, constants) {
 	if values := p.rows[n]; values != nil {
-		row := nulls(values.Out)
 		if len(values.Rows) == 1 {
-			row = values.Rows[0]
+			return values, constantsOf(values.Out, values.Rows[0])
 		}
-		return values, constantsOf(values.Out, row)
+		return values, constantsOf(values.Out, nulls(values.Out))
 	}
 	switch n := n.(type) {
 	case *logical.Filter:
@@ -80,8 +79,10 @@ func (p *propagator) join(n *logical.Join) (logical.Node, constants) {
 	} else {
 		j.Right, right = p.node(n.Right)
 	}
-	known := constants{}
-	maps.Copy(known, left)
+	known := left
+	if known == nil {
+		known = constants{}
+	}
 	maps.Copy(known, right)
 	j.On = p.put(n.On, known)
 	other := j.Left
