@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ErrExpired marks credentials that are too old but are not known to be revoked. They start no statement and follow no
+// ErrExpired marks credentials that are too old but are not known to be revoked. They open no session and follow no
 // files. Other statements may finish, because many tokens last only minutes.
 var ErrExpired = errors.New("log in again")
 

@@ -158,6 +158,13 @@ func (s *Session) warnNext(warnings ...warning.Warning) {
 	}
 }
 
+// Warn saves a warning for the next statement.
+func (s *Session) Warn(w warning.Warning) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.warnNext(w)
+}
+
 // TakeWarnings returns the pending warnings and forgets them.
 func (s *Session) TakeWarnings() warning.List {
 	s.mu.Lock()

@@ -75,6 +75,7 @@ var (
 	Definition       = advice("DEFINITION", "a definition is not used exactly as it was written")
 	EmptyPartition   = advice("EMPTY_PARTITION", "a partition has no files")
 	ExistingFiles    = advice("EXISTING_FILES", "existing files do not fit a new or changed definition")
+	ExpiredLogin     = advice("EXPIRED_LOGIN", "a Hive session has outlasted its credentials")
 	FileName         = advice("FILE_NAME", "the compression of a file differs from its name")
 	Following        = advice("FOLLOWING", "TAIL cannot see or follow all files")
 	FragileSession   = advice("FRAGILE_SESSION", "the client loses its database and settings when it reconnects")

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -414,6 +415,31 @@ func TestChangedPassword(t *testing.T) {
 		if !strings.Contains(status.GetErrorMessage(), "your login has ended") {
 			t.Errorf("%s: %v", what, status)
 		}
+	}
+}
+
+func TestSessionOutlastsToken(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "users")
+	if _, err := auth.Add(file, "bob", "secret"); err != nil {
+		t.Fatal(err)
+	}
+	users, err := auth.Open(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var login auth.Login
+	synctest.Test(t, func(t *testing.T) { // whose clock is in the year 2000
+		token, err := auth.NewToken(file, "bob", time.Now().Add(time.Hour))
+		if err == nil {
+			login, err = users.Token(token)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	})
+	ss := &session{user: "bob", conn: serve(t, users).coord.Connect("bob")}
+	if err := ss.confirm(login); err != nil || len(ss.conn.Session.TakeWarnings()) != 1 {
+		t.Errorf("error %v, want only a warning", err)
 	}
 }
 

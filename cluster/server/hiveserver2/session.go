@@ -3,16 +3,19 @@ package hiveserver2
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/access"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hiveserver2pb"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // client is the source of a call: a connection, or a request over HTTP.
@@ -149,13 +152,21 @@ func (c *client) session(h *hiveserver2pb.TSessionHandle) (*session, error) {
 	if login.User == "" {
 		login = ss.lastLogin()
 	}
-	if err := login.Recheck(); err != nil {
-		return nil, err
+	return ss, ss.confirm(login)
+}
+
+// confirm checks that login may still use ss.
+func (ss *session) confirm(login auth.Login) error {
+	switch err := login.Recheck(); {
+	case errors.Is(err, access.ErrExpired): // the protocol cannot renew a token, and scripts outlast theirs
+		ss.conn.Session.Warn(warning.ExpiredLogin.New("the credentials of this session have expired: log in again"))
+	case err != nil:
+		return err
 	}
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	ss.login = login
-	return ss, nil
+	return nil
 }
 
 func (ss *session) lastLogin() auth.Login {
