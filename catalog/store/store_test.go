@@ -13,6 +13,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+	"go.etcd.io/bbolt"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors/sys"
@@ -220,6 +221,12 @@ func TestDamaged(t *testing.T) {
 	}
 	data, err := os.ReadFile(filepath.Join(good, ".catalog.db"))
 	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.view(func(tx *bbolt.Tx) error {
+		data = data[:tx.Size()] // the rest is room to grow
+		return nil
+	}); err != nil {
 		t.Fatal(err)
 	}
 	load := func(what string, data []byte, refused bool) {
