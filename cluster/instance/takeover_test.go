@@ -218,20 +218,24 @@ func TestTakeOverDuringAWrite(t *testing.T) {
 
 // TestTakeOverKeepsWhatACommitBuildsOn overwrites the rows of a commit that still has its marker.
 func TestTakeOverKeepsWhatACommitBuildsOn(t *testing.T) {
-	onEachStore(t, func(t *testing.T, shared string) {
-		slow := sharingWarehouse(t, shared)
-		quick, heir := processIn(t, slow.Warehouse+"/.."), slow.copied()
-		var done atomic.Bool
-		slow.Machine.Fault = func(point string) error {
-			if point == "catalog.changed" && !done.Swap(true) {
-				quick.do("insert overwrite table d.m select a + 1 from d.m")
-				heir.takeOver()
+	bucket := enginetest.StartBucket(t)
+	slow := sharingWarehouse(t, "s3://b/d")
+	quick, heir := processIn(t, slow.Warehouse+"/.."), slow.copied()
+	var done atomic.Bool
+	bucket.Before(func(_ http.ResponseWriter, r *http.Request) bool {
+		if deletes := r.Method == http.MethodDelete || r.URL.Query().Has("delete"); deletes && !done.Swap(true) {
+			_, _, err := enginetest.Rows(quick.conn, "insert overwrite table d.m select a + 1 from d.m")
+			if err == nil {
+				_, err = heir.tryTakeOver(takeover.Options{})
 			}
-			return nil
+			if err != nil {
+				t.Error(err)
+			}
 		}
-		slow.fails("insert overwrite table d.m values (5)", takenOver)
-		heir.has("d.m", "6")
+		return false
 	})
+	slow.fails("insert overwrite table d.m values (5)", takenOver)
+	heir.has("d.m", "6")
 }
 
 func TestInterruptedTakeOver(t *testing.T) {
