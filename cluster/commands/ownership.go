@@ -201,7 +201,10 @@ func (t *transaction) checkRemovals() error {
 		if !recorded && !inherited {
 			continue
 		}
-		if certain := recorded || t.me.Original != ""; certain && !t.s.force() {
+		certain := recorded || t.me.Original != ""
+		// A job in a container declares its table in a new warehouse each time, and then overwrites it.
+		isJob := unrelated && !inherited && t.targets > 0
+		if certain && !isJob && !t.s.force() {
 			return diag.Errorf(diag.Denied,
 				"the folder belongs to another warehouse, which would lose rows because it also uses the files in %s", c.Path).
 				WithHint("%s; winnow.force.overwrite=true changes both warehouses", ownership.TakeOverHint)

@@ -206,3 +206,17 @@ func TestMovedWarehouseTakesOver(t *testing.T) {
 		}
 	})
 }
+
+func TestJobWithANewWarehouseEachTime(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		for night, value := range []string{"1", "2", "3"} {
+			job := processIn(t, t.TempDir())
+			job.do("create table m (a int) location '" + shared + "/m'")
+			warnings := job.warns("insert overwrite table m values (" + value + ")")
+			if night > 0 && !strings.Contains(warnings, "belongs to another warehouse") {
+				t.Errorf("night %d: the warnings are %q", night, warnings)
+			}
+			job.has("m", value)
+		}
+	})
+}
