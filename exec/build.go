@@ -41,12 +41,12 @@ func build(env *op.Env, n *winnowpb.Node, m *selfTimer, depth int, selections bo
 			}
 		}
 	}
-	below := m
+	below, belowEnv := m, env
 	if _, ok := n.Op.(*winnowpb.Node_Transform); ok {
-		below = &selfTimer{} // another goroutine pulls its input
+		below, belowEnv = &selfTimer{}, env.WithOwnQuota() // another goroutine pulls its input
 	}
 	for i, c := range n.Inputs {
-		o, err := build(env, c, below, depth+1, !env.Plain && takesSelections(n, i))
+		o, err := build(belowEnv, c, below, depth+1, !env.Plain && takesSelections(n, i))
 		if err != nil {
 			closeAll()
 			return nil, err

@@ -64,6 +64,8 @@ type rig struct {
 	allow  []string
 	// outgrown: values exceed the quota of a batch. That stops kernels, whose memory is left to the garbage collector.
 	outgrown bool
+	// statement is the budget of which that of the plan is a part; nil: none.
+	statement *budget.Budget
 }
 
 func newRig(t testing.TB, tables ...table) *rig { return &rig{t: t, tables: tables, batch: 1024} }
@@ -87,7 +89,7 @@ func (r *rig) open() *op.Env {
 	if r.shared == nil {
 		r.shared = op.NewShared()
 	}
-	budget := budget.New(r.budget)
+	budget := r.statement.Part(r.budget)
 	quota := op.Quota(budget, r.mem)
 	r.env = &op.Env{
 		Mem: r.mem, Machine: m, Inputs: r, Task: &winnowpb.Task{Index: r.task}, Budget: budget, Counters: op.NewCounters(), Plain: r.plain,

@@ -36,11 +36,17 @@ const (
 	bloomBlock      = 8 // words in a block
 )
 
-// newBloom returns an empty filter for n values. Its size is the same as in Hive, for a false positive rate of 5 %.
+// bloomSize returns the bits that a filter for n values needs, and the words that it has. They are the same as in Hive,
+// for a false positive rate of 5 %.
+func bloomSize(n int64) (size float64, words int) {
+	size = math.Floor(float64(n) * -math.Log(float64(float32(0.05))) / (math.Ln2 * math.Ln2))
+	words = int(math.Ceil(size / 64))
+	return size, words + bloomBlock - words%bloomBlock
+}
+
+// newBloom returns an empty filter for n values.
 func newBloom(n int64) []byte {
-	size := math.Floor(float64(n) * -math.Log(float64(float32(0.05))) / (math.Ln2 * math.Ln2))
-	words := int(math.Ceil(size / 64))
-	words += bloomBlock - words%bloomBlock
+	size, words := bloomSize(n)
 	f := make([]byte, bloomHeader+8*words)
 	f[0] = byte(max(1, math.Round(size/float64(n)*math.Ln2)))
 	binary.BigEndian.PutUint32(f[1:], uint32(words))
@@ -166,7 +172,6 @@ func bindBloom(args []Arg) (AggBound, error) {
 type bloomState struct {
 	n       int64
 	filters [][]byte
-	held    int64 // bytes of filters
 }
 
 func (s *bloomState) Grow(n int) { s.filters = grow(s.filters, n) }
@@ -175,7 +180,6 @@ func (s *bloomState) Grow(n int) { s.filters = grow(s.filters, n) }
 func (s *bloomState) filter(g uint32) []byte {
 	if s.filters[g] == nil {
 		s.filters[g] = newBloom(s.n)
-		s.held += int64(len(s.filters[g]))
 	}
 	return s.filters[g]
 }
@@ -229,7 +233,11 @@ func (s *bloomState) Final(mem memory.Allocator) (arrow.Array, error) {
 	return bytesArray(mem, datatype.Binary, s.filters, nil)
 }
 
-func (s *bloomState) Size() int64 { return sizeOf(s.filters) + s.held }
+// Size includes the filters that do not exist yet, since Final creates them.
+func (s *bloomState) Size() int64 {
+	_, words := bloomSize(s.n)
+	return sizeOf(s.filters) + int64(len(s.filters))*int64(bloomHeader+8*words)
+}
 
 func bindInBloom(args []Arg) (Bound, error) {
 	if err := wantArgs("in_bloom_filter", args, 2, 2); err != nil {

@@ -63,6 +63,9 @@ func (s *bufferedRows) Partial(mem memory.Allocator) (arrow.Array, error) {
 
 func (s *bufferedRows) Final(mem memory.Allocator) (arrow.Array, error) { return s.finish(s, mem) }
 
+// workspace counts a sort of the rows, and their copy in the state of another aggregate.
+func (s *bufferedRows) workspace() int64 { return 40*int64(s.len) + s.Size() }
+
 // columns returns the arguments of all rows. The caller must not release them.
 func (s *bufferedRows) columns() []arrow.Array { return columnsOfArgs(fieldsOf(s.array()), s.len) }
 

@@ -60,6 +60,9 @@ func (s *joinState) Update(groups []uint32, args []Vec) error {
 	return s.collectState.Update(groups, args[:1])
 }
 
+// Size counts the separators half, because callers double it to allow for the result.
+func (s *joinState) Size() int64 { return s.collectState.Size() + int64(s.len)*int64(len(s.sep))/2 }
+
 func (s *joinState) Final(mem memory.Allocator) (arrow.Array, error) {
 	idx, ends := s.order()
 	at, total := s.texts(), len(idx)*len(s.sep)
@@ -118,6 +121,8 @@ type truncatedState struct {
 	filler string
 	counts bool
 }
+
+func (s truncatedState) Size() int64 { return s.collectState.Size() }
 
 func (s truncatedState) Final(mem memory.Allocator) (arrow.Array, error) {
 	at, lists, valid := s.texts(), make([][]byte, s.groups), make([]bool, s.groups)

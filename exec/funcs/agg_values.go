@@ -158,6 +158,9 @@ func filled(ends []int32) []bool {
 
 func (s *valuesByGroup) Size() int64 { return s.bytes + sizeOf(s.of) }
 
+// workspace counts the positions that order and take list.
+func (s *valuesByGroup) workspace() int64 { return 4*int64(len(s.of)) + 16*int64(s.len) }
+
 // valuePerGroup stores one value of any type per group.
 type valuePerGroup struct {
 	t      arrow.DataType

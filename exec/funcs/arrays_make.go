@@ -1,6 +1,8 @@
 package funcs
 
 import (
+	"slices"
+
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -64,6 +66,8 @@ func (f series) bind(args []Arg) (Bound, error) {
 					return nil, diag.Errorf(diag.Limit, "%s would produce more than %d elements", f.name, f.most)
 				}
 				c.everyFewRows(i)
+				c.Quota.Check(8 * int64(len(vals)+int(span/width)+1-counted))
+				vals = slices.Grow(vals, int(span/width)+1)
 				for k := range span/width + 1 {
 					vals = append(vals, a.at(i)+int64(k)*step)
 				}

@@ -221,6 +221,7 @@ func scalarAsWritten(dst, v []byte) ([]byte, bool) {
 func sortedJSON(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	w := jsonWriter{sorted: true}
 	return tryText(datatype.JSON, func(dst, doc []byte) ([]byte, bool) {
+		c.willParseJSON(doc)
 		if !w.tree.parse(doc) || !w.tree.isAll() {
 			return dst, false
 		}

@@ -149,6 +149,14 @@ type State interface {
 	Size() int64
 }
 
+// Workspace estimates the bytes that s.Final needs besides s and its result.
+func Workspace(s State) int64 {
+	if w, ok := s.(interface{ workspace() int64 }); ok {
+		return w.workspace()
+	}
+	return 0
+}
+
 // AggBound is an aggregate bound to argument types.
 type AggBound struct {
 	Casts   []arrow.DataType // as in Bound

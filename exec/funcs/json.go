@@ -115,6 +115,7 @@ func jsonParse(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	var w jsonWriter
 	return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
 		b := doc.at(i)
+		c.willParseJSON(b)
 		if !w.tree.parse(b) {
 			return dst, false
 		}

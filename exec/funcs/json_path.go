@@ -150,6 +150,7 @@ func quotedJSONPath(p *jsonPath, rest string) *jsonPath {
 
 // jsonFinder evaluates a jsonPath against JSON documents. It reuses its buffers across rows.
 type jsonFinder struct {
+	c    *Ctx
 	doc  []byte
 	vals []span // what the path leads to so far
 	list bool   // vals are the elements of one list, not a single value
@@ -226,7 +227,7 @@ func (f *jsonFinder) key(key string) bool {
 			return f.member(f.at(v), key)
 		case '[':
 			f.vals = f.vals[:0]
-			f.at(v).elements(func(e span) bool { f.vals = append(f.vals, e); return true })
+			f.at(v).elements(func(e span) bool { f.vals = appendPart(f.c, f.vals, e); return true })
 		default:
 			return false
 		}
@@ -246,7 +247,7 @@ func (f *jsonFinder) key(key string) bool {
 		switch {
 		case found.to == 0 || f.doc[found.from] == 'n':
 		case f.doc[found.from] == '[':
-			f.at(found).elements(func(e span) bool { f.tmp = append(f.tmp, e); return true })
+			f.at(found).elements(func(e span) bool { f.tmp = appendPart(f.c, f.tmp, e); return true })
 		default:
 			f.tmp = append(f.tmp, found)
 		}
@@ -294,7 +295,7 @@ func (f *jsonFinder) element(v span, n int) bool {
 	at, before := 0, len(f.tmp)
 	f.at(v).elements(func(e span) bool {
 		if n < 0 || at == n {
-			f.tmp = append(f.tmp, e)
+			f.tmp = appendPart(f.c, f.tmp, e)
 		}
 		at++
 		return n < 0 || at <= n

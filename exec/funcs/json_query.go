@@ -31,6 +31,10 @@ type jsonScratch struct {
 	path   pathRun
 }
 
+func newJSONScratch(c *Ctx) jsonScratch {
+	return jsonScratch{finder: jsonFinder{c: c}, writer: jsonWriter{c: c}, path: pathRun{c: c}}
+}
+
 // pathParser parses a JSON path for a SQL function, and returns the JSONQuery that evaluates it.
 type pathParser func(path string) (*JSONQuery, error)
 
@@ -55,7 +59,7 @@ func atJSONPath(parse pathParser, f Scalar) Scalar {
 func pathOfEachRow(parse pathParser, t arrow.DataType) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		docs, paths := bytesOf(args[0]), bytesOf(args[1])
-		var s jsonScratch
+		s := newJSONScratch(c)
 		var last string
 		var q *JSONQuery
 		return tryTextRows(c, t, args, n, func(dst []byte, i int) (_ []byte, ok bool, err error) {
@@ -90,7 +94,7 @@ func (r *JSONReader) Read(c *Ctx, texts Vec, n int) ([]arrow.Array, error) {
 	for k, q := range r.queries {
 		outs[k] = newText(c, q.t, n) // without a guess: members are much shorter than their texts
 	}
-	var s jsonScratch
+	s := newJSONScratch(c)
 	f.begin(bytesOf(texts), n)
 	for i := range n {
 		c.everyFewRows(i)

@@ -62,6 +62,7 @@ func readJSON(t arrow.DataType, trino, parse bool) Kernel {
 				continue
 			}
 			doc := docs.at(i)
+			c.willParseJSON(doc)
 			ok := r.tree.parse(doc)
 			counted = c.scratch(counted, cap(r.tree.nodes), jsonNodeSize)
 			switch {

@@ -12,6 +12,7 @@ import (
 // jsonWriter appends JSON values in Hive's compact form: floating-point numbers are formatted like Java doubles, the last of duplicate keys wins, and
 // strings have only the escapes that they need.
 type jsonWriter struct {
+	c       *Ctx
 	sorted  bool // members are written in the order of their names
 	tree    jsonTree
 	members []jsonMember // a stack: those of the objects that are being written
@@ -36,6 +37,7 @@ func (w *jsonWriter) value(dst, doc []byte, v span) []byte {
 	if out, ok := w.compact(dst, b); ok {
 		return out
 	}
+	w.c.willParseJSON(b)
 	w.tree.parse(b)
 	return w.node(dst, 0)
 }

@@ -1,6 +1,7 @@
 package funcs
 
 import (
+	"bytes"
 	"context"
 	"slices"
 
@@ -42,4 +43,31 @@ func (c *Ctx) room(dst []byte, n int) []byte {
 	c.Alive()
 	c.Quota.Check(int64(len(dst) + n))
 	return slices.Grow(dst, n)
+}
+
+// longText is the length in bytes from which the memory for taking a text apart is worth an estimate.
+const longText = 256 << 10
+
+// willParse charges the workspace for parsing text, which needs size bytes for each occurrence of one of marks. c may
+// be nil.
+func (c *Ctx) willParse(text []byte, marks string, size int64) {
+	if len(text) < longText || c == nil {
+		return
+	}
+	parts := 0
+	for _, mark := range []byte(marks) {
+		parts += bytes.Count(text, []byte{mark})
+	}
+	c.Quota.Workspace(2 * size * int64(parts)) // a slice is copied as it grows
+}
+
+// willParseJSON is willParse for a list of all values of a JSON document.
+func (c *Ctx) willParseJSON(doc []byte) { c.willParse(doc, ",:[", jsonNodeSize) }
+
+// appendPart is append for a list of the parts of one value, which it charges as workspace. c may be nil.
+func appendPart[T any](c *Ctx, parts []T, part T) []T {
+	if len(parts) == cap(parts) && c != nil {
+		c.Quota.Workspace(3 * sizeOf(parts)) // the list, its larger copy, and what is made of it
+	}
+	return append(parts, part)
 }

@@ -242,18 +242,12 @@ func splitKernel(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) 
 	if re.fixed != nil && len(re.fixed.Literal()) == 1 && !args[0].Const {
 		return splitAtByte(c, args[0], n, re.fixed.Literal()[0]), nil
 	}
-	var pieces []string
 	return textListRows(c, args, n, func(items *textItems, i int) (bool, error) {
 		r := re.at(c, pattern.at(i))
 		if r == nil {
 			return false, nil
 		}
-		var err error
-		pieces, err = r.Split(pieces[:0], s.at(i))
-		for _, p := range pieces {
-			items.add(p)
-		}
-		return true, err
+		return true, r.Split(s.at(i), items.add)
 	})
 }
 
@@ -297,8 +291,8 @@ func strToMap(pairs, keyEnds *regexArg) Kernel {
 			if outer == nil || inner == nil {
 				return false, nil
 			}
-			var err error
-			pieces, err = outer.Split(pieces[:0], s.at(i))
+			pieces = pieces[:0]
+			err := outer.Split(s.at(i), func(p string) { pieces = appendPart(c, pieces, p) })
 			if err != nil {
 				return false, err
 			}

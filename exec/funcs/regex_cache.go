@@ -1,6 +1,7 @@
 package funcs
 
 import (
+	"cmp"
 	"strings"
 	"sync"
 
@@ -68,14 +69,25 @@ type searchers struct {
 
 func (s *searchers) release() {
 	s.c = nil
+	if used := cmp.Or(s.fixed, s.last); used != nil {
+		used.Trim()
+	}
 	s.owner.idle.Put(s)
 }
 
 // searcher returns a searcher whose long searches end with the query.
 func (s *searchers) searcher(re *javaregex.Regexp) *javaregex.Searcher {
 	made := re.Searcher()
-	made.Pause = func() { s.c.Alive() }
+	made.Pause = func() {
+		s.c.Alive()
+		s.charge(2 * made.Size()) // its stack is copied as it grows
+	}
 	return made
+}
+
+// charge accounts for the cache and n more bytes. The matcher has limits of its own, which must not depend on --memory.
+func (s *searchers) charge(n int) {
+	s.c.Quota.Workspace(min(int64(s.bytes+n), s.c.Quota.MaxWorkspace()))
 }
 
 // at returns the searcher for pattern. If the pattern is invalid, it records a warning and returns nil.
@@ -89,9 +101,11 @@ func (s *searchers) at(c *Ctx, pattern string) *javaregex.Searcher {
 		if s.last.String() == pattern {
 			return s.last
 		}
+		s.last.Trim()
 		s.bytes += s.last.Size() - s.lastSize
 	}
-	if s.bytes > maxSearcherBytes {
+	s.charge(0)
+	if int64(s.bytes) > min(maxSearcherBytes, c.Quota.MaxWorkspace()/8) {
 		clear(s.byPattern)
 		s.bytes = 0
 	}

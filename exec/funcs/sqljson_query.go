@@ -264,7 +264,8 @@ func (p *pathCall) texts(c *Ctx, args []Vec, outcomes []pathOutcome) (arrow.Arra
 	}
 	path := p.constant
 	docs, paths, constant, last := bytesOf(args[ByPathDocument]), bytesOf(args[ByPathPath]), path != nil, ""
-	s := jsonScratch{path: pathRun{variables: make([][]byte, len(views))}}
+	s := newJSONScratch(c)
+	s.path.variables = make([][]byte, len(views))
 	return tryTextRows(c, datatype.String, args[:2], len(outcomes), func(dst []byte, i int) (_ []byte, _ bool, err error) {
 		if text := paths.at(i); !constant && (path == nil || string(text) != last) {
 			last = string(text)

@@ -12,6 +12,7 @@ import (
 // pathRun evaluates SQL/JSON paths. Evaluation produces items. An item is valid JSON text without surrounding whitespace, and is either a part of the
 // document or a computed value. All expressions that are being evaluated keep their items on one shared stack. The buffers are reused from row to row.
 type pathRun struct {
+	c         *Ctx
 	variables [][]byte // nil is an empty sequence
 
 	strict   bool
@@ -112,7 +113,7 @@ func (r *pathRun) pushElements(item []byte) {
 	}
 	s := jsonScanner{b: item}
 	s.elements(func(e span) bool {
-		r.items = append(r.items, item[e.from:e.to])
+		r.items = appendPart(r.c, r.items, item[e.from:e.to])
 		return true
 	})
 }
@@ -163,7 +164,7 @@ func (r *pathRun) step(s *pathStep, item []byte) pathFault {
 			return r.structural("an item is not an object")
 		}
 		if s.kind == stepAllMembers {
-			eachMember(item, func(_ []byte, _ bool, v []byte) { r.items = append(r.items, v) })
+			eachMember(item, func(_ []byte, _ bool, v []byte) { r.items = appendPart(r.c, r.items, v) })
 		} else if !r.pushMember(item, s.name) {
 			return r.structural("an object lacks the member")
 		}
@@ -237,7 +238,9 @@ func (r *pathRun) pick(base int, ranges [][2]*pathNode) pathFault {
 			return "a subscript is outside its array"
 		}
 		if from <= to {
-			r.items = append(r.items, r.items[base+int(from):base+int(to)+1]...)
+			for _, item := range r.items[base+int(from) : base+int(to)+1] {
+				r.items = appendPart(r.c, r.items, item)
+			}
 		}
 	}
 	r.drop(base, end)

@@ -156,6 +156,7 @@ func (t *jsonTable) eval(c *Ctx, args []Vec, n int) (rows []int32, _ []arrow.Arr
 	variables, docs := make([][]byte, len(views)), bytesOf(args[0])
 	for k := range r.found {
 		r.found[k].run.variables, r.found[k].texts.c = variables, c
+		r.found[k].run.c = c
 		defer r.found[k].texts.release()
 	}
 	for i := range n {

@@ -426,6 +426,7 @@ func translateKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
 		f, t := from.at(i), to.at(i)
 		if table == nil || !bytes.Equal(f, lastFrom) || !bytes.Equal(t, lastTo) {
+			c.Quota.Workspace(4 * int64(len(f)+len(t)))
 			table, lastFrom, lastTo = translation(f, t), f, t
 		}
 		for _, r := range string(s.at(i)) {

@@ -204,6 +204,7 @@ func levenshteinKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 			continue
 		}
 		c.Alive()
+		c.Quota.Workspace(4*int64(len(a.at(i))) + 8*int64(len(b.at(i))))
 		x, y := []rune(string(a.at(i))), []rune(string(b.at(i)))
 		if len(x)*len(y) > maxLevenshtein {
 			o.release()

@@ -50,6 +50,7 @@ func (t *textItems) add(s string) {
 // end completes an item. Its value is the data that was appended since the last call, or NULL if valid is false.
 func (t *textItems) end(valid bool) {
 	if len(t.ends) == cap(t.ends) { // append would grow by a quarter only
+		t.c.Quota.Check(5 * int64(len(t.ends)))
 		t.ends, t.valid = slices.Grow(t.ends, 1+len(t.ends)), slices.Grow(t.valid, 1+len(t.ends))
 		t.counted = t.c.scratch(t.counted, cap(t.ends), 5)
 	}

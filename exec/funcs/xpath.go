@@ -35,6 +35,7 @@ const maxXPathNodes = 1_000_000
 
 // xmlRows evaluates one call of an XPath function. It caches the last document that it parsed.
 type xmlRows struct {
+	c    *Ctx
 	xml  byteView
 	expr *xmlpath.Path
 	last []byte
@@ -45,6 +46,7 @@ type xmlRows struct {
 // eval returns the path's value for row i, as Path.Eval does. It returns nil for malformed XML.
 func (x *xmlRows) eval(i, most int) any {
 	if text := x.xml.at(i); !bytes.Equal(text, x.last) {
+		x.c.willParse(text, "<>=", xmlpath.NodeSize)
 		x.last, x.ok = text, x.doc.Parse(text)
 	}
 	if !x.ok {
@@ -80,7 +82,7 @@ func bindXPath(name string, t arrow.DataType, k func(expr *xmlpath.Path) Kernel)
 
 func xpathList(expr *xmlpath.Path) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		x := xmlRows{xml: bytesOf(args[0]), expr: expr}
+		x := xmlRows{c: c, xml: bytesOf(args[0]), expr: expr}
 		return textListRows(c, args, n, func(items *textItems, i int) (bool, error) {
 			if len(x.xml.at(i)) == 0 {
 				return true, nil
@@ -125,7 +127,7 @@ func firstText(v any) []byte {
 
 func xpathString(expr *xmlpath.Path) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		x := xmlRows{xml: bytesOf(args[0]), expr: expr}
+		x := xmlRows{c: c, xml: bytesOf(args[0]), expr: expr}
 		return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
 			v := x.eval(i, 1)
 			return append(dst, firstText(v)...), v != nil
@@ -135,7 +137,7 @@ func xpathString(expr *xmlpath.Path) Kernel {
 
 func xpathBool(expr *xmlpath.Path) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		x := xmlRows{xml: bytesOf(args[0]), expr: expr}
+		x := xmlRows{c: c, xml: bytesOf(args[0]), expr: expr}
 		o := newBools(c, n, args...)
 		for i := range n {
 			if o.null(i) {
@@ -165,7 +167,7 @@ func xpathBool(expr *xmlpath.Path) Kernel {
 func xpathFixed[T arrow.FixedWidthType](t arrow.DataType, f func(float64) T) func(expr *xmlpath.Path) Kernel {
 	return func(expr *xmlpath.Path) Kernel {
 		return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-			x := xmlRows{xml: bytesOf(args[0]), expr: expr}
+			x := xmlRows{c: c, xml: bytesOf(args[0]), expr: expr}
 			o := newFixed[T](c, t, n, args...)
 			for i := range o.vals {
 				if o.null(i) {

@@ -60,11 +60,30 @@ func (t *Table) Reset() {
 	}
 }
 
-// Size returns the memory of the table in bytes.
+// Size returns the memory of the table in bytes. It includes a doubling that is imminent, so that the owner can spill
+// before it rather than after.
 func (t *Table) Size() int64 {
 	n := int64(cap(t.slots))*8 + int64(cap(t.dense.numbers)+cap(t.fresh))*4 + t.long.bytes
 	for _, c := range t.columns {
 		n += int64(cap(c.data) + cap(c.null))
+	}
+	return n + t.imminentGrowth()
+}
+
+// imminentGrowth returns the bytes by which a large table grows if the next two batches have only new keys.
+func (t *Table) imminentGrowth() (n int64) {
+	const large = 1 << 17
+	if t.count < large {
+		return 0
+	}
+	soon := t.count + 2*cap(t.fresh)
+	if soon > room(len(t.slots)) {
+		n += 8 * int64(len(t.slots))
+	}
+	for _, c := range t.columns {
+		if soon*storedWidth(c.width) > cap(c.data) {
+			n += int64(cap(c.data))
+		}
 	}
 	return n
 }

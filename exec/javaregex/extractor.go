@@ -79,6 +79,7 @@ func (x *Extractor) search(text []byte) []int {
 	}
 	m, err := match(unsafe.String(unsafe.SliceData(text), len(text)))
 	x.err = err
+	x.searcher.Trim()
 	return m
 }
 

@@ -62,7 +62,8 @@ func TestSplit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := re.Searcher().Split(nil, c.text); err != nil || !slices.Equal(got, c.want) {
+		var got []string
+		if err := re.Searcher().Split(c.text, func(s string) { got = append(got, s) }); err != nil || !slices.Equal(got, c.want) {
 			t.Errorf("%q by %q: %q, want %q (%v)", c.text, c.pattern, got, c.want, err)
 		}
 	}

@@ -51,6 +51,15 @@ func (s *Searcher) Size() int {
 	return n
 }
 
+// Trim frees the memory that a hard text has needed.
+func (s *Searcher) Trim() {
+	for _, m := range [...]*Matcher{s.part, s.whole} {
+		if m != nil && m.remembers {
+			m.forget()
+		}
+	}
+}
+
 // decider returns the DFA that decides whether text contains a match. It returns nil if the pattern has no DFA or the DFA cannot be used for this text.
 func (s *Searcher) decider(text string) *dfa {
 	if s.dfa == nil {
@@ -166,15 +175,15 @@ func (s *Searcher) EachFrom(text string, at int, f func(m []int) bool) error {
 	return nil
 }
 
-// Split appends to dst the parts of text between matches, as Java's Pattern.split(text, -1) does. It keeps empty parts at the end, and an empty
+// Split calls add with the parts of text between matches, as Java's Pattern.split(text, -1) does. It keeps empty parts at the end, and an empty
 // match at the start does not split.
-func (s *Searcher) Split(dst []string, text string) ([]string, error) {
+func (s *Searcher) Split(text string, add func(string)) error {
 	if s.literal != "" {
 		for {
 			piece, rest, found := strings.Cut(text, s.literal)
-			dst = append(dst, piece)
+			add(piece)
 			if !found {
-				return dst, nil
+				return nil
 			}
 			text = rest
 		}
@@ -182,12 +191,13 @@ func (s *Searcher) Split(dst []string, text string) ([]string, error) {
 	from := 0
 	err := s.Each(text, func(m []int) bool {
 		if m[1] > 0 {
-			dst = append(dst, text[from:m[0]])
+			add(text[from:m[0]])
 			from = m[1]
 		}
 		return true
 	})
-	return append(dst, text[from:]), err
+	add(text[from:])
+	return err
 }
 
 // earliest returns the DFA's lower bound on the start of a match at or after from, or -1 if there is no such match.

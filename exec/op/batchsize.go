@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -64,10 +65,21 @@ func CheckSent(b *budget.Budget, rec arrow.Record) error {
 // Quota returns a memory limit for the results that a task computes from one batch.
 func Quota(b *budget.Budget, mem memory.Allocator) *vec.Quota {
 	if b.Limit() == 0 {
-		return vec.NewQuota(mem, maxBatchBytes, 0)
+		return vec.NewQuota(mem, maxBatchBytes, 0).Charging(b)
 	}
-	return vec.NewQuota(mem, BatchBytes(b), max(b.Limit()/rowPart, minRowBytes))
+	return vec.NewQuota(mem, BatchBytes(b), max(b.Limit()/rowPart, minRowBytes)).Charging(b)
 }
+
+// WithOwnQuota returns a copy of e in which another goroutine may evaluate expressions.
+func (e *Env) WithOwnQuota() *Env {
+	env, ctx := *e, *e.Funcs
+	ctx.Quota = Quota(e.Budget, e.Mem)
+	ctx.Mem, env.Funcs = ctx.Quota, &ctx
+	return &env
+}
+
+// SkewFactor is how many times its intended bytes a batch may have if its rows are longer than the average.
+const SkewFactor = 4
 
 // RowsPerBatch returns how many rows a batch should have, given a sample with the stated numbers of rows and bytes.
 func (e *Env) RowsPerBatch(rows, bytes int64) int {
@@ -99,6 +111,9 @@ func NewBatchSize(env *Env, es []expr.Expr) BatchSize {
 
 // makesLong reports whether e can return values longer than its arguments. It assumes this of any function call with a variable-width result.
 func makesLong(e expr.Expr) (found bool) {
+	if l, ok := e.(*expr.Literal); ok {
+		return RepeatedBytes(funcs.Vec{Array: l.Value, Const: true}) > 0
+	}
 	expr.Walk(e, func(e expr.Expr) bool {
 		if c, ok := e.(*expr.Call); ok {
 			_, fixed := c.T.(arrow.FixedWidthDataType)
@@ -107,6 +122,15 @@ func makesLong(e expr.Expr) (found bool) {
 		return !found
 	})
 	return found
+}
+
+// RepeatedBytes returns what each row costs if v is a long constant that is copied for each row, and otherwise 0.
+func RepeatedBytes(v funcs.Vec) int64 {
+	const long = 256
+	if v.Const && vec.ArraySize(v.Array) > long {
+		return vec.ArraySize(v.Array)
+	}
+	return 0
 }
 
 // Shrink halves the number of rows if err says that the results did not fit in memory. It returns false for other errors and if there was

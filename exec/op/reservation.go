@@ -39,10 +39,17 @@ const (
 	minSpillPart = 8
 )
 
+// If only the process is short of memory, an operator may hold a batch, or minCrowdedSpill bytes if that is more. Other
+// statements can keep it short for hours, and small queries should not crawl through tiny files meanwhile.
+const minCrowdedSpill = 4 << 20
+
 // ShouldSpill reports whether the operator should spill now.
 func (h *Reservation) ShouldSpill() bool {
 	if h.budget == nil || h.withinBudget || h.held == 0 || h.budget.Limit() == 0 {
 		return false
+	}
+	if !h.budget.Over() {
+		return h.held >= max(minCrowdedSpill, BatchBytes(h.budget))
 	}
 	return h.held >= min(minSpill, h.budget.Limit()/minSpillPart)
 }
@@ -52,19 +59,33 @@ const moreMemory = "give queries more memory (--memory)"
 // minLimit is how many bytes an operator may always hold if it cannot spill.
 const minLimit = 64 << 20
 
-// LimitError checks the memory of an operator that cannot spill any further. It returns an error if the operator holds more than the query's budget. If
-// the query as a whole is far over its budget, the limit is half the budget. The argument names the operator in the error message.
+// All reservations of an operator, with its working memory, may hold workFactor times as much as one.
+const workFactor = 4
+
+// Err returns the LIMIT error of a statement that has to give up its memory. An operator that has reserved memory in
+// advance asks before it allocates.
+func (h *Reservation) Err() error { return h.budget.Take(0) }
+
+// LimitError is Err for an operator that cannot spill any further. It also fails if the operator holds too much for the
+// query's budget. The argument names the operator in the error message.
 func (h *Reservation) LimitError(what string) error {
-	if h.budget == nil || h.budget.Limit() == 0 || h.withinBudget {
-		return nil
+	if exceeds(h.budget, h.held) {
+		return cannotSpill(h.budget, what, h.held)
 	}
-	most := h.budget.Limit()
-	if h.budget.Used() > most+most/2 {
-		most /= 2
+	return CheckTotal(h.budget, what)
+}
+
+// CheckTotal is the part of LimitError that applies to all reservations in b, the budget of an operator.
+func CheckTotal(b *budget.Budget, what string) error {
+	if exceeds(b, b.Used()/workFactor) {
+		return cannotSpill(b, what, b.Used())
 	}
-	if h.held <= max(minLimit, most) {
-		return nil
-	}
-	return diag.Errorf(diag.Limit, "%s needs %d MiB and cannot spill; a query may use %d MiB", what, h.held>>20, h.budget.Limit()>>20).
+	return b.Take(0)
+}
+
+func exceeds(b *budget.Budget, n int64) bool { return b.Limit() > 0 && n > max(minLimit, b.Limit()) }
+
+func cannotSpill(b *budget.Budget, what string, n int64) error {
+	return diag.Errorf(diag.Limit, "%s needs %d MiB and cannot spill; a query may use %d MiB", what, n>>20, b.Limit()>>20).
 		WithReason(diag.TooLarge).WithHint(moreMemory)
 }

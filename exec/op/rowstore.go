@@ -31,7 +31,7 @@ func (s *RowStore) Add(cols []arrow.Array, n int) error {
 		return err
 	}
 	s.Records, s.rows, s.Bytes = append(s.Records, rec), s.rows+n, s.Bytes+vec.Size(rec)
-	if 4*n >= s.env.BatchRows {
+	if 4*n >= s.env.BatchRows || vec.Size(rec) > BatchBytes(s.env.Budget)/maxSmall {
 		s.small = 0
 		return nil
 	}

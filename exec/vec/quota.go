@@ -7,6 +7,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -25,6 +26,9 @@ type Quota struct {
 	depth   int   // calls of Within that have not returned
 	used    atomic.Int64
 	scratch int64 // grown outside of mem by the kernel at hand
+
+	budget  *budget.Budget
+	charged int64 // to budget, until the outermost Within returns
 }
 
 // NewQuota returns a Quota for allocations from mem. Both limits are in bytes, and 0 means no limit. The parameter rows limits a computation over
@@ -39,6 +43,27 @@ func NewQuota(mem memory.Allocator, rows, row int64) *Quota {
 		q.row = most
 	}
 	return q
+}
+
+// Charging makes q charge large computations to b while they run, and returns q.
+func (q *Quota) Charging(b *budget.Budget) *Quota {
+	q.budget = b
+	return q
+}
+
+// chargeStep is the unit in which a Quota charges its budget. It rounds down, so usual batches never take its lock.
+const chargeStep = 2 << 20
+
+// charge makes the budget cover n more bytes than are in use. It panics if the statement must fail.
+func (q *Quota) charge(n int64) {
+	more := (q.used.Load()+q.scratch+n)&^(chargeStep-1) - q.charged
+	if more <= 0 {
+		return
+	}
+	if err := q.budget.Take(more); err != nil {
+		panic(Stopped{Cause: err})
+	}
+	q.charged += more
 }
 
 // Stopped is the panic value that stops a kernel when its query has ended.
@@ -70,6 +95,10 @@ func (q *Quota) Within(n int, f func() error) (err error) {
 	defer func() {
 		q.depth--
 		q.bound, q.scratch = bound, scratch
+		if q.depth == 0 && q.charged > 0 {
+			q.budget.Grow(-q.charged)
+			q.charged = 0
+		}
 	}()
 	if n > 1 {
 		q.bound = min(bound, q.used.Load()+scratch+q.rows)
@@ -107,8 +136,34 @@ func (q *Quota) Check(n int64) {
 		return
 	}
 	if q.used.Load()+q.scratch+n > q.bound {
-		panic(diag.Errorf(diag.Limit, "%w: more than %d MiB", ErrOutgrown, q.bound>>20).WithHint("produce shorter values, or give queries more memory"))
+		panic(outgrown(q.bound))
 	}
+	q.charge(n)
+}
+
+// MaxWorkspace returns the limit of Workspace.
+func (q *Quota) MaxWorkspace() int64 {
+	if q == nil {
+		return math.MaxInt64
+	}
+	return 4 * q.row
+}
+
+// Workspace is Check for the n bytes that a kernel needs to process one value, such as the tree of a document. Fewer
+// rows would need no less, so it has a limit of its own.
+func (q *Quota) Workspace(n int64) {
+	if q == nil || q.depth == 0 {
+		return
+	}
+	if n > q.MaxWorkspace() {
+		panic(outgrown(q.MaxWorkspace()))
+	}
+	q.charge(n)
+}
+
+func outgrown(limit int64) *diag.Error {
+	return diag.Errorf(diag.Limit, "%w: more than %d MiB", ErrOutgrown, limit>>20).
+		WithHint("produce shorter values, or give queries more memory")
 }
 
 // Buffer wraps b in an Arrow buffer that takes ownership of it. From then on, b is accounted as allocated memory instead of as scratch memory.

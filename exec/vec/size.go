@@ -84,3 +84,77 @@ func mostBetween(d arrow.ArrayData) int64 {
 	}
 	return int64(most)
 }
+
+// sourceOf is Selected for any column; rows is nil if the column is all of source.
+func sourceOf(rec arrow.Record, column int) (source arrow.Array, rows []int32) {
+	if source, rows = Selected(rec, column); source == nil {
+		source = rec.Column(column)
+	}
+	return source, rows
+}
+
+// LongestRow returns about the most bytes that a row of rec can have, and at least 1. It copies no column.
+func LongestRow(rec arrow.Record) int64 {
+	size := int64(1)
+	for c := range int(rec.NumCols()) {
+		a, rows := sourceOf(rec, c)
+		if rows != nil && len(rows) < a.Len()/4 {
+			size += longestAmong(a.Data(), rows)
+		} else {
+			size += min(Longest(a), ArraySize(a))
+		}
+	}
+	return size
+}
+
+func longestAmong(d arrow.ArrayData, rows []int32) (most int64) {
+	switch d.DataType().ID() {
+	case arrow.STRING, arrow.BINARY:
+		offsets := offsetsOf(d)
+		for _, i := range rows {
+			most = max(most, int64(offsets[i+1]-offsets[i]))
+		}
+	case arrow.LIST, arrow.MAP, arrow.STRUCT:
+		for _, i := range rows {
+			most = max(most, rangeSize(d, i, i+1))
+		}
+	default:
+		return longest(d)
+	}
+	return most
+}
+
+// RowSize returns the bytes of one row of rec. It is slow, so callers first ask LongestRow whether rows can be long.
+func RowSize(rec arrow.Record, row int32) (size int64) {
+	for c := range int(rec.NumCols()) {
+		a, rows := sourceOf(rec, c)
+		at := row
+		if rows != nil {
+			at = rows[row]
+		}
+		size += rangeSize(a.Data(), at, at+1)
+	}
+	return size
+}
+
+// rangeSize returns the bytes of the values [from, to) of d.
+func rangeSize(d arrow.ArrayData, from, to int32) (size int64) {
+	n := int64(to - from)
+	switch t := d.DataType(); t.ID() {
+	case arrow.NULL:
+	case arrow.STRING, arrow.BINARY:
+		offsets := offsetsOf(d)
+		size = 4*n + int64(offsets[to]-offsets[from])
+	case arrow.LIST, arrow.MAP:
+		offsets := offsetsOf(d)
+		size = 4*n + rangeSize(d.Children()[0], offsets[from], offsets[to])
+	case arrow.STRUCT:
+		first := int32(d.Offset())
+		for _, c := range d.Children() {
+			size += rangeSize(c, first+from, first+to)
+		}
+	default:
+		size = n * int64(t.(arrow.FixedWidthDataType).BitWidth()) / 8
+	}
+	return size
+}

@@ -302,7 +302,9 @@ const shortString = 32
 func takeList(mem memory.Allocator, d arrow.ArrayData, idx []int32) (*memory.Buffer, arrow.ArrayData) {
 	from := offsetsOf(d)
 	offsets, total := takeOffsets(mem, d, from, idx)
-	inner := make([]int32, 0, total)
+	places := newBuffer(mem, 4*total) // from mem, so that a Quota refuses it in time
+	defer places.Release()
+	inner := rowList(places)[:0]
 	for _, i := range idx {
 		if i < 0 {
 			continue

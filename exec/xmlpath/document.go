@@ -33,6 +33,9 @@ type node struct {
 	name, value span
 }
 
+// NodeSize is the memory in bytes of each element, attribute and text of a Document.
+const NodeSize = 28
+
 // Document is a parsed document. The zero value is ready for Parse, which reuses its memory.
 type Document struct {
 	source   []byte

@@ -96,6 +96,11 @@ func (b *Budget) TakeSpare(n int64) bool {
 	return false
 }
 
+// Short reports whether the process has no memory to spare.
+func (b *Budget) Short() bool {
+	return b != nil && b.statement != nil && !b.statement.process.hasSpare(0)
+}
+
 func (b *Budget) add(n int64) (within bool) {
 	if b == nil {
 		return true
@@ -130,6 +135,11 @@ func (b *Budget) Used() int64 {
 		return 0
 	}
 	return b.used.Load()
+}
+
+// Over reports whether b, or a budget of which it is a part, is over its own limit.
+func (b *Budget) Over() bool {
+	return b != nil && (b.limit > 0 && b.Used() > b.limit || b.parent.Over())
 }
 
 // Peak returns the highest value that Used has had.

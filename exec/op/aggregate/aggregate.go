@@ -30,6 +30,9 @@ type aggregate struct {
 
 	table        *groupTable // nil: returned, and no row has come since
 	memory       op.Reservation
+	workspace    op.Reservation     // for computing the results of table
+	groupBytes   int64              // of the states of a new group
+	firstSize    int64              // of table when it was first measured
 	unmeasured   int                // rows since the last check of the memory
 	reader       *groupReader       // returns the current table; nil: none
 	spilled      *op.SpilledParts   // spilled partial states; nil: none
@@ -142,6 +145,11 @@ func newSpec(env *op.Env, pb *winnowpb.Aggregate, schema *arrow.Schema) (spec ag
 func open(env *op.Env, schema *arrow.Schema, spec aggSpec, in op.Operator, depth int) *aggregate {
 	a := &aggregate{Unary: op.Unary{Env: env, Input: in, OutSchema: schema}, aggSpec: spec, depth: depth, keyBatch: op.NewBatchSize(env, spec.keys), memory: op.NewReservation(env.Budget)}
 	a.table = newGroupTable(env, &a.aggSpec)
+	a.workspace = op.NewReservation(env.Budget)
+	if len(spec.keys) > 0 {
+		a.groupBytes = spec.newGroupBytes(env)
+		a.keyBatch.Rows = min(a.keyBatch.Rows, int64(env.RowsPerBatch(1, a.groupBytes)))
+	}
 	return a
 }
 
@@ -238,16 +246,19 @@ func (a *aggregate) read(ctx context.Context) error {
 		a.hasRows = true
 		if a.table == nil {
 			a.table, a.tableRows = newGroupTable(a.Env, &a.aggSpec), 0
+			a.firstSize = 0
 			a.table.passes = a.passRows > 0
 		}
-		rows := int(rec.NumRows())
+		rows, groups := int(rec.NumRows()), a.table.n
 		if err = a.table.assignGroups(rec); !a.partialInput && a.keyBatch.Shrink(int64(rows), err) {
 			a.at -= int64(rows)
 			rec.Release()
 			continue
 		}
 		if err == nil {
-			a.keyBatch.Adapt(int64(rows), 0, a.table.keyBytes)
+			err = a.admitGroups(rows, a.table.n-groups)
+		}
+		if err == nil {
 			err = a.table.updateStates(rec)
 		}
 		rec.Release()
@@ -331,33 +342,12 @@ func (a *aggregate) drop() {
 	}
 }
 
-// checkMemory spills the group table, or starts emitting it, if it has exceeded the memory budget. rows is the number of rows just added.
-func (a *aggregate) checkMemory(rows int) error {
-	if a.partialInput && a.table.hasDistinct() {
-		rows = a.Env.BatchRows // one state has many values
-	}
-	if a.unmeasured += rows; 2*a.unmeasured < a.Env.BatchRows && a.table.unmeasured < op.BatchBytes(a.Env.Budget) {
-		return nil
-	}
-	a.unmeasured, a.table.unmeasured = 0, 0
-	a.memory.Set(a.table.size())
-	if !a.memory.ShouldSpill() {
-		return nil
-	}
-	switch divisible := len(a.keys) > 0 || a.table.hasDistinct(); {
-	case a.partialOutput && divisible:
-		return a.output(partialOf)
-	case a.depth < op.MaxSpillDepth && divisible:
-		return a.spill()
-	}
-	return a.memory.LimitError("an aggregation")
-}
-
 // output starts emitting the groups of the current table. f produces the column of each aggregate call.
 func (a *aggregate) output(f stateColumn) (err error) {
 	a.reader, err = a.table.read(a.OutSchema, f)
 	if err == nil {
 		a.reader.topKey = a.topKey
+		a.workspace.Free()
 		a.memory.Set(a.reader.size())
 	}
 	a.table = nil
@@ -382,6 +372,9 @@ func (a *aggregate) finish(ctx context.Context) error {
 	if err := a.table.applyDistinct(); err != nil {
 		return err
 	}
+	if err := a.reserveResults(); err != nil {
+		return err
+	}
 	return a.output(finalOf)
 }
 
@@ -395,6 +388,7 @@ func (a *aggregate) Close() error {
 	if a.table != nil {
 		a.table.release()
 	}
+	a.workspace.Free()
 	a.memory.Free()
 	errs := []error{a.Input.Close(), a.spilled.Close()}
 	for _, s := range a.distinctArgs {

@@ -28,6 +28,7 @@ func (a *aggregate) spill() error {
 	full := a.table
 	a.table = newGroupTable(a.Env, &a.aggSpec)
 	defer a.memory.Free()
+	defer a.workspace.Free()
 	return a.spillTable(full)
 }
 

@@ -340,7 +340,7 @@ func (g *groupTable) arguments(c *boundCall, rec arrow.Record, eval evaluator) (
 			if err != nil {
 				return err
 			}
-			args, bytes = append(args, v), bytes+vec.ArraySize(v.Array)
+			args, bytes = append(args, v), bytes+vec.ArraySize(v.Array)+op.RepeatedBytes(v)*rec.NumRows()
 		}
 		return nil
 	})

@@ -20,6 +20,7 @@ import (
 type buildSide struct {
 	rec     arrow.Record // all rows; nil if there are none
 	rows    int
+	longest int64            // see vec.LongestRow
 	base    *index           // by the keys of the join; nil if there are no rows
 	keySets []*colbuf.KeySet // per key: its values for a dynamic filter; nil: none
 
@@ -47,7 +48,8 @@ type index struct {
 const fewCandidates = 8
 
 // build returns the build side that holds the rows of recs. It takes ownership of recs.
-func (j *join) build(recs []arrow.Record) (*buildSide, error) {
+// held is the memory reserved for the build, which it frees.
+func (j *join) build(recs []arrow.Record, held *op.Reservation) (*buildSide, error) {
 	b := &buildSide{
 		memory: op.NewReservation(j.env.Budget), keySets: make([]*colbuf.KeySet, len(j.base.keys.right)),
 		indexes: map[indexID]*index{}, masks: map[int][]uint8{},
@@ -55,8 +57,8 @@ func (j *join) build(recs []arrow.Record) (*buildSide, error) {
 	if len(recs) == 0 {
 		return b, nil
 	}
-	defer vec.ReleaseRecords(recs)
 	b.rec = concat(j.env, recs)
+	vec.ReleaseRecords(recs)
 	if b.rec.NumRows() > math.MaxInt32 {
 		b.release()
 		return nil, diag.Errorf(diag.Limit, "the right side of a join exceeds the limit of %d rows", math.MaxInt32).
@@ -64,6 +66,7 @@ func (j *join) build(recs []arrow.Record) (*buildSide, error) {
 	}
 	j.env.Slot.Yield()
 	b.rows = int(b.rec.NumRows())
+	b.longest = vec.LongestRow(b.rec)
 	keys, err := op.EvalAll(j.env, j.base.keys.right, b.rec)
 	if err != nil {
 		b.release()
@@ -71,6 +74,7 @@ func (j *join) build(recs []arrow.Record) (*buildSide, error) {
 	}
 	defer vec.ReleaseAll(keys)
 	b.base = &index{keys: newKeyIndex(j.env, keys, j.base.keys.nullSafe, b.rows)}
+	held.Free()
 	b.memory.Set(vec.Size(b.rec) + b.base.keys.size())
 	j.env.Slot.Yield()
 	b.collectKeySets(j, keys)
@@ -100,7 +104,14 @@ func (b *buildSide) indexOf(env *op.Env, id indexID, l *lookup) (*index, error) 
 	if x := b.indexes[id]; x != nil {
 		return x, nil
 	}
+	building := op.NewReservation(env.Budget)
+	defer building.Free()
+	building.Set(searchBytes * int64(b.rows))
+	if err := building.Err(); err != nil {
+		return nil, err
+	}
 	x, err := newIndex(env, l, b.rec)
+	building.Free()
 	switch {
 	case badValue(err):
 		x = b.base

@@ -184,8 +184,12 @@ func (j *join) Next(ctx context.Context) (arrow.Record, error) {
 	}
 	for {
 		rec, err := j.joinTable(ctx)
-		if !errors.Is(err, io.EOF) || j.chunks == nil || j.chunks.last {
+		if !errors.Is(err, io.EOF) {
 			return rec, err
+		}
+		if j.chunks == nil || j.chunks.last {
+			j.dropTable() // the task may go on for long
+			return nil, io.EOF
 		}
 		if err := j.nextChunk(ctx); err != nil {
 			return nil, err
@@ -209,11 +213,12 @@ func (j *join) joinTable(ctx context.Context) (arrow.Record, error) {
 
 // rightRows returns the next batch of right rows that have no match. For a RIGHT_SEMI join, it returns the rows that have a match instead.
 func (j *join) rightRows() (arrow.Record, error) {
-	if !j.marksRight() {
+	if !j.marksRight() || j.table.rows == 0 {
 		return nil, io.EOF
 	}
 	var right []int32
-	for ; j.nextRight < j.table.rows && len(right) < j.env.BatchRows; j.nextRight++ {
+	most := j.env.RowsPerBatch(int64(j.table.rows), vec.Size(j.table.rec))
+	for ; j.nextRight < j.table.rows && len(right) < most; j.nextRight++ {
 		if matched := j.probe.matched != nil && j.probe.matched[j.nextRight]; matched == (j.kind == winnowpb.Join_RIGHT_SEMI) {
 			right = append(right, int32(j.nextRight))
 		}
@@ -256,6 +261,7 @@ func splitColumns(columns []int, lefts int) (left, right []int) {
 // dropTable frees the table, unless other tasks use it.
 func (j *join) dropTable() {
 	j.probe.close()
+	j.probe = probe{j: j}
 	if j.ownsTable && j.table != nil {
 		j.table.release()
 	}

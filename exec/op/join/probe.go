@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -25,6 +26,10 @@ type probe struct {
 	state   []uint8 // per left row: rowMatched, rowUnknown
 	matched []bool  // per right row: it has a match; only if the join returns right rows by that
 	open    map[*index]*openRows
+
+	untested pairs   // the rest of pairs
+	testing  *lookup // which found them
+	longest  int64   // the most bytes that a pair can add to those of rec
 }
 
 // pass is one search for the candidate matches of the current left batch, using one lookup.
@@ -91,6 +96,10 @@ func (p *probe) nextLeft(ctx context.Context) (err error) {
 	}
 	p.state = vec.Zeroed(p.state, int(p.rec.NumRows()))
 	p.j.chunks.recall(p.state)
+	p.longest = t.longest
+	if repeatsLeft := t.rows > 0 && t.base.keys.starts != nil; repeatsLeft && p.j.copiesPairs(&p.j.base) {
+		p.longest += vec.LongestRow(p.rec)
+	}
 	return p.planPasses()
 }
 
@@ -154,10 +163,13 @@ func (p *probe) next(ctx context.Context) (arrow.Record, error) {
 			return nil, err
 		}
 	}
+	if len(p.untested.left) > 0 {
+		return p.matchCandidates(p.testing)
+	}
 	if len(p.passes) == 0 {
 		return p.finishBatch()
 	}
-	current := p.passes[0].lookup
+	p.testing = p.passes[0].lookup
 	last, err := p.candidates(p.passes[0])
 	if err != nil {
 		return nil, err
@@ -165,7 +177,25 @@ func (p *probe) next(ctx context.Context) (arrow.Record, error) {
 	if last {
 		p.passes, p.begun = p.passes[1:], false
 	}
-	return p.matchCandidates(current)
+	p.untested = p.pairs
+	return p.matchCandidates(p.testing)
+}
+
+// copiesPairs reports whether the values of the pairs that l finds may be copied.
+func (s *joinSpec) copiesPairs(l *lookup) bool { return s.wantsPairs() || l.residual != nil }
+
+// takeUntested removes as many untested pairs as fit in a batch. The average says little, since one long row can be in
+// all of them.
+func (p *probe) takeUntested() (left, right []int32) {
+	left, right = p.untested.left, p.untested.right
+	n, room := len(left), op.BatchBytes(p.j.env.Budget)
+	if p.j.copiesPairs(p.testing) && int64(n)*p.longest > op.SkewFactor*room {
+		for n = 0; n < len(left) && room > 0; n++ {
+			room -= vec.RowSize(p.rec, left[n]) + vec.RowSize(p.j.table.rec, right[n])
+		}
+	}
+	p.untested = pairs{left[n:], right[n:]}
+	return left[:n], right[:n]
 }
 
 // candidates sets p.pairs to the next candidate pairs of a pass, about one batch of them. It reports whether the pass is finished.
@@ -254,10 +284,11 @@ func (p *probe) matchUnique(x *keyIndex) error {
 	return nil
 }
 
-// matchCandidates applies the residual condition of l to the candidate pairs and records the matches. If the join outputs pairs of rows, it returns the
+// matchCandidates applies the residual condition of l to the next untested pairs and records the matches. If the join outputs pairs of rows, it returns the
 // joined rows.
 func (p *probe) matchCandidates(l *lookup) (arrow.Record, error) {
-	j, left, right := p.j, p.pairs.left, p.pairs.right
+	j := p.j
+	left, right := p.takeUntested()
 	if len(left) > 0 && l.residual != nil {
 		rec := j.selectPairs(j.pairSchema, j.pairColumns, p.rec, left, right)
 		keep, err := expr.EvalBool(j.env.Funcs, l.residual, rec)

@@ -117,34 +117,46 @@ func (s *setOp) spill() error {
 	s.spilled = op.NewSpilledParts(s.env, s.depth, func(in []op.Operator) op.Operator {
 		return openSetOp(s.env, s.schema, in[0], in[1], s.except, s.all, s.depth+1)
 	}, s.left.Schema(), s.right.Schema())
-	at := 0
+	counts := s.counts
 	for _, rec := range s.rows.Records {
-		var idx []int32
-		for i := range int32(rec.NumRows()) {
-			times := int64(1)
-			if s.all {
-				times = s.counts[at]
-			}
-			for range times {
-				idx = append(idx, i)
-			}
-			at++
+		if err := s.spillCounted(rec, counts[:rec.NumRows()]); err != nil {
+			return err
 		}
-		for len(idx) > 0 {
-			n := min(len(idx), s.env.BatchRows)
-			some := vec.TakeRecord(s.env.Mem, rec, idx[:n])
-			err := s.spillRows(1, some)
-			some.Release()
-			if err != nil {
-				return err
+		counts = counts[rec.NumRows():]
+	}
+	s.dropTable()
+	return nil
+}
+
+// spillCounted spills rows of the table, with ALL as often as counts says.
+func (s *setOp) spillCounted(rec arrow.Record, counts []int64) error {
+	if !s.all {
+		return s.spillRows(1, rec)
+	}
+	rows := make([]int32, 0, s.env.RowsPerBatch(1, vec.LongestRow(rec)))
+	flush := func() error {
+		some := vec.TakeRecord(s.env.Mem, rec, rows)
+		defer some.Release()
+		rows = rows[:0]
+		return s.spillRows(1, some)
+	}
+	for i, times := range counts {
+		for range times {
+			if len(rows) == cap(rows) {
+				if err := flush(); err != nil {
+					return err
+				}
 			}
-			idx = idx[n:]
+			rows = append(rows, int32(i))
 		}
 	}
+	return flush()
+}
+
+func (s *setOp) dropTable() {
 	s.rows.Release()
-	s.index, s.counts = hashtable.New(), nil
+	s.index, s.counts, s.hash = hashtable.New(), nil, hashtable.Keys{}
 	s.memory.Free()
-	return nil
 }
 
 func (s *setOp) spillLeft(ctx context.Context) error {
@@ -170,6 +182,7 @@ func (s *setOp) Next(ctx context.Context) (arrow.Record, error) {
 	for s.spilled == nil {
 		rec, err := s.left.Next(ctx)
 		if err != nil {
+			s.dropTable() // the task may go on for long
 			return nil, err
 		}
 		out, err := s.filterLeft(ctx, rec)
@@ -244,8 +257,7 @@ func (s *setOp) isInResult(id int32) bool {
 
 func (s *setOp) Close() error {
 	s.built = true
-	s.rows.Release()
-	s.memory.Free()
+	s.dropTable()
 	err := errors.Join(s.left.Close(), s.right.Close(), s.spilled.Close())
 	s.spilled = nil
 	return err

@@ -92,12 +92,30 @@ func cancelled(err error) bool {
 // maxFilterRows is the maximum number of right rows for a KEY_FILTER join. With more rows, the filtering would cost more than it saves.
 const maxFilterRows = 1 << 21
 
-// chunkPart sets the minimum size of a chunk of the right input: a chunk may always use 1/chunkPart of the query's memory, regardless of what other
-// operators use. Small chunks are avoided because the run time grows with the number of chunks.
-const chunkPart = 4
+// minChunk returns the bytes that a chunk of the right input may use, regardless of what other operators use. Small
+// chunks are avoided because the run time grows with their number.
+func (j *join) minChunk() int64 {
+	if j.env.Budget.Short() {
+		return j.env.Budget.Limit() / 16
+	}
+	return j.env.Budget.Limit() / 4
+}
 
-// searchBytes is the approximate memory per row needed while a search index is being built.
-const searchBytes = 80
+// The approximate memory per row while an index is being built: by keys, and for a search.
+const (
+	keyIndexBytes = 24
+	searchBytes   = 80
+)
+
+// buildBytes estimates the memory for building a table of the rows of rec. They are copied, and then indexed.
+func (j *join) buildBytes(rec arrow.Record) int64 {
+	size, rows := vec.Size(rec), rec.NumRows()
+	bytes := 2*size + keyIndexBytes*rows
+	if len(j.lookups) > 0 {
+		return max(bytes, size+searchBytes*rows)
+	}
+	return bytes
+}
 
 // readRight reads the right input into j.table. If the input does not fit in memory, readRight either spills all of it to partitions or reads only the
 // next chunk.
@@ -118,8 +136,10 @@ func (j *join) readRight(ctx context.Context) error {
 			return err
 		}
 		recs, rows = append(recs, rec), rows+rec.NumRows()
-		size := vec.Size(rec)
-		held.Add(size + max(size, searchBytes*int64(min(len(j.lookups), 1))*rec.NumRows())) // the rows are copied, and then indexed
+		held.Add(j.buildBytes(rec))
+		if err := held.Err(); err != nil {
+			return err
+		}
 		full := held.ShouldSpill()
 		if j.passesAll = j.kind == winnowpb.Join_KEY_FILTER && (full || rows > maxFilterRows); j.passesAll {
 			return nil
@@ -130,16 +150,17 @@ func (j *join) readRight(ctx context.Context) error {
 			held.Free()
 			return j.splitRight(ctx, spill)
 		}
-		if full && held.Bytes() >= j.env.Budget.Limit()/chunkPart {
+		if full && held.Bytes() >= j.minChunk() {
 			if j.chunks == nil {
 				j.chunks = &chunks{memory: op.NewReservation(j.env.Budget)}
 			}
 			break
 		}
 	}
-	held.Free()
-	table, err := j.build(recs)
-	recs, j.table, j.ownsTable = nil, table, true
+	all := recs
+	recs = nil
+	table, err := j.build(all, &held)
+	j.table, j.ownsTable = table, true
 	return err
 }
 
@@ -224,7 +245,7 @@ func (j *join) rewindLeft() error {
 // nextChunk replaces the table with the table of the next chunk.
 func (j *join) nextChunk(ctx context.Context) error {
 	j.dropTable()
-	j.probe, j.probed, j.nextRight = probe{j: j}, false, 0
+	j.probed, j.nextRight = false, 0
 	if err := j.readRight(ctx); err != nil {
 		return err
 	}

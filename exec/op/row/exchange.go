@@ -56,6 +56,9 @@ func (x *exchange) open(ctx context.Context) error {
 		return err
 	}
 	if merged {
+		if in, err = sorting.Condense(ctx, x.env, x.schema, x.order, in); err != nil {
+			return err
+		}
 		x.from = sorting.NewParallelMerge(x.env, x.schema, x.order, in)
 	} else {
 		x.from = &union{schema: x.schema, in: in}

@@ -123,7 +123,7 @@ func (g *generate) expand(rec arrow.Record) (arrow.Record, error) {
 	// A selection is copied later, outside of the quota, when it is too late to retry with fewer rows.
 	g.step = int64(len(rows))
 	if most := op.BatchBytes(g.Env.Budget); mostRepeats(rows)*vec.Size(rec) > most {
-		g.step = max(1, most/longestRow(rec))
+		g.step = max(1, most/vec.LongestRow(rec))
 	}
 	for _, a := range made {
 		if a.Len() < len(rows) {
@@ -153,19 +153,6 @@ func (g *generate) addCycle(out *vec.Selection, a arrow.Array) {
 		copy(g.cycle[done:], g.cycle[:done])
 	}
 	out.AddRows(a, g.cycle)
-}
-
-// longestRow returns an upper bound on the size in bytes of any row of rec. The result is at least 1.
-func longestRow(rec arrow.Record) int64 {
-	size := int64(1)
-	for i := range int(rec.NumCols()) {
-		a, _ := vec.Selected(rec, i)
-		if a == nil {
-			a = rec.Column(i)
-		}
-		size += min(vec.Longest(a), vec.ArraySize(a))
-	}
-	return size
 }
 
 // mostRepeats returns the number of occurrences of the most frequent value in rows, which is sorted.

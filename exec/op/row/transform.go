@@ -161,8 +161,9 @@ func (o output) Read(p []byte) (n int, err error) {
 // feed writes the input's rows to the command. It is not an error if the command stops reading early.
 func (t *transform) feed(ctx context.Context, to io.Writer) error {
 	w := bufio.NewWriterSize(to, 64<<10)
+	env := t.Env.WithOwnQuota()
 	err := op.Drain(ctx, t.Unary.Input, func(rec arrow.Record) error {
-		cols, err := op.EvalAll(t.Env, t.args, rec)
+		cols, err := op.EvalAll(env, t.args, rec)
 		if err != nil {
 			return err
 		}

@@ -28,6 +28,7 @@ type Merge struct {
 	last    []byte    // the key before the batch that is being loaded
 	refs    []vec.Ref // of the current output
 	started bool
+	memory  op.Reservation
 }
 
 // cursor is the position in one input.
@@ -40,7 +41,7 @@ type cursor struct {
 
 // NewMerge returns the merge of inputs that are each sorted by order.
 func NewMerge(env *op.Env, schema *arrow.Schema, order Keys, in []op.Operator) *Merge {
-	return &Merge{env: env, schema: schema, order: order, inputs: in}
+	return &Merge{env: env, schema: schema, order: order, inputs: in, memory: op.NewReservation(env.Budget)}
 }
 
 func (m *Merge) Schema() *arrow.Schema { return m.schema }
@@ -190,16 +191,20 @@ func (m *Merge) Next(ctx context.Context) (arrow.Record, error) {
 		}
 	}
 	if len(m.tree) == 0 || m.tree[0].code == endOfRows {
+		m.drop()
 		return nil, io.EOF
 	}
 	var recs []arrow.Record
 	defer func() { vec.ReleaseRecords(recs) }()
-	rows, size := int64(0), int64(0)
+	var rows, size, keys int64
 	for i := range m.cursors {
 		if h := &m.cursors[i]; h.rec != nil {
 			h.slot, rows, size = -1, rows+h.rec.NumRows(), size+vec.Size(h.rec)
+			keys += int64(cap(h.keys.Data))
 		}
 	}
+	m.memory.Set(size + keys)
+	room := 2*size + op.BatchBytes(m.env.Budget) // for recs: later batches may have longer rows
 	batch := m.env.RowsPerBatch(rows, size)
 	if m.limit > 0 {
 		batch = int(min(int64(batch), m.limit))
@@ -211,6 +216,10 @@ func (m *Merge) Next(ctx context.Context) (arrow.Record, error) {
 			h.rec.Retain()
 			recs = append(recs, h.rec)
 			h.slot = int32(len(recs) - 1)
+			room -= vec.Size(h.rec)
+			if room < 0 {
+				batch = 0
+			}
 		}
 		m.refs = append(m.refs, vec.Ref{Batch: h.slot, Row: int32(h.row)})
 		if err := m.advance(ctx); err != nil {
@@ -233,14 +242,12 @@ func (m *Merge) drop() {
 		}
 	}
 	m.cursors, m.tree, m.started = nil, nil, true
+	m.memory.Free()
 }
 
 func (m *Merge) Close() error {
 	m.drop()
-	var errs []error
-	for _, in := range m.inputs {
-		errs = append(errs, in.Close())
-	}
+	err := closeAll(m.inputs)
 	m.inputs = nil
-	return errors.Join(errs...)
+	return err
 }

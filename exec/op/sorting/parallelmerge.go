@@ -240,7 +240,9 @@ func (m *parallelMerge) cut() op.Operator {
 			s.passed = nil
 		}
 	}
-	return NewMerge(m.env, m.schema, m.order, inputs)
+	piece := NewMerge(m.env, m.schema, m.order, inputs)
+	piece.memory = op.NewReservation(nil) // m.memory covers it
+	return piece
 }
 
 // takeConsecutive takes the passed rows of all sources, in order, if they need no merging, like the times of rotated

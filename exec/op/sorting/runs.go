@@ -3,7 +3,7 @@ package sorting
 import (
 	"context"
 	"errors"
-	"io"
+	"math"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -12,166 +12,130 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// maxRuns is how many runs are merged at a time. Each needs an open file and a batch of up to spillBatchRows rows.
-const (
-	maxRuns        = 64
-	spillBatchRows = 2048
-	spillBatchPart = 8 // and this part of the bytes of a usual batch
-)
+// runs holds sorted rows on disk. A merge needs an open file and a batch of each run, so both are kept small.
+type runs struct {
+	env    *op.Env
+	schema *arrow.Schema
+	keys   Keys
+	limit  int64 // of the rows in a run; 0: none
 
-// Spill writes the rows in memory to disk as a sorted run.
-func (s *Sorter) Spill(ctx context.Context) error {
-	if s.rows == 0 {
-		return nil
-	}
-	batch := min(spillBatchRows, s.env.RowsPerBatch(s.rows, spillBatchPart*s.memory.Bytes()))
-	p := s.rowsOf(s.sort())
-	defer p.Close()
-	p.batch, s.kept = batch, 0
-	if err := s.write(ctx, p); err != nil {
-		return err
-	}
-	if len(s.runs) < 2*maxRuns {
-		return nil
-	}
-	inputs := make([]op.Operator, 0, maxRuns)
-	for _, r := range s.runs[:maxRuns] {
-		inputs = append(inputs, r)
-	}
-	s.runs = s.runs[maxRuns:]
-	m := NewMerge(s.env, s.schema, s.keys, inputs)
-	defer m.Close()
-	if err := s.write(ctx, m); err != nil {
-		return err
-	}
-	last := len(s.runs) - 1 // the merged run has the oldest rows
-	s.runs = slices.Insert(s.runs[:last:last], 0, s.runs[last])
-	return nil
+	files      []*op.SpillFile // the oldest rows first
+	batchBytes int64           // aimed at
+	widest     int64           // the bytes of the largest batch in files
 }
 
-// write writes the rows of the given operator to a new run on disk. It stops at the sorter's row limit.
-func (s *Sorter) write(ctx context.Context, from op.Operator) error {
-	r, err := op.NewSpillFile(s.env, s.schema)
+const (
+	maxRuns          = 64 // are merged into another run at a time; the last merge takes twice as many
+	runBatchRows     = 2048
+	runBatchPart     = 8 // of the bytes of a usual batch
+	minRunBatchBytes = 64 << 10
+)
+
+// mergeBytes returns how much memory the current batches of the inputs of a merge should have.
+func mergeBytes(env *op.Env) int64 {
+	if env.Budget.Limit() == 0 {
+		return math.MaxInt64
+	}
+	return max(env.Budget.Limit()/4, 16<<20)
+}
+
+// fanIn returns how many runs can be merged at a time.
+func (r *runs) fanIn() int { return int(min(max(mergeBytes(r.env)/max(r.widest, 1), 2), maxRuns)) }
+
+// add writes sorted rows as the last run, and closes them. held is the memory that they had, which a merge can hope
+// to get too.
+func (r *runs) add(ctx context.Context, rows op.Operator, held int64) error {
+	r.batchBytes = min(max(held/maxRuns, minRunBatchBytes), op.BatchBytes(r.env.Budget)/runBatchPart)
+	if err := r.insert(ctx, len(r.files), rows); err != nil {
+		return err
+	}
+	return r.reduce(ctx, 2*maxRuns-1)
+}
+
+// insert writes sorted rows as run i, and closes them.
+func (r *runs) insert(ctx context.Context, i int, rows op.Operator) error {
+	defer rows.Close()
+	file, err := op.NewSpillFile(r.env, r.schema)
 	if err != nil {
 		return err
 	}
-	s.runs = append(s.runs, r)
-	limit := s.limit()
-	left := limit
-	for {
-		rec, err := from.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			return nil
+	r.files = slices.Insert(r.files, i, file)
+	return op.Drain(ctx, rows, func(rec arrow.Record) error {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
 		}
-		if err != nil {
+		return r.write(file, rec, 0, rec.NumRows())
+	})
+}
+
+// write appends the rows [from, to) of rec to file, in small batches.
+func (r *runs) write(file *op.SpillFile, rec arrow.Record, from, to int64) error {
+	const leastPerColumn = 1 << 10 // with less, the headers would outweigh the values
+	some := rec.NewSlice(from, to)
+	defer some.Release()
+	size := vec.Size(some)
+	if to-from == 1 || size <= max(r.batchBytes, leastPerColumn*rec.NumCols()) {
+		r.widest = max(r.widest, size)
+		return file.Write(some)
+	}
+	middle := (from + to) / 2
+	if err := r.write(file, rec, from, middle); err != nil {
+		return err
+	}
+	return r.write(file, rec, middle, to)
+}
+
+// reduce merges runs until no more than most are left.
+func (r *runs) reduce(ctx context.Context, most int) error {
+	for len(r.files) > most {
+		n := r.fanIn()
+		first := r.shortest(n)
+		m := NewMerge(r.env, r.schema, r.keys, r.remove(first, first+n))
+		m.limit = r.limit
+		if err := r.insert(ctx, first, m); err != nil {
 			return err
 		}
-		if limit > 0 && rec.NumRows() > left {
-			cut := rec.NewSlice(0, left)
-			rec.Release()
-			rec = cut
-		}
-		left -= rec.NumRows()
-		err = r.Write(rec)
-		rec.Release()
-		if err != nil || limit > 0 && left == 0 {
-			return err
-		}
 	}
-}
-
-// Finish returns all rows in order and leaves the sorter empty. The caller closes the operator.
-func (s *Sorter) Finish(ctx context.Context) (op.Operator, error) {
-	if len(s.runs) == 0 {
-		return s.inMemory(), nil
-	}
-	if len(s.runs) >= maxRuns {
-		if err := s.Spill(ctx); err != nil {
-			return nil, err
-		}
-	}
-	inputs := make([]op.Operator, 0, len(s.runs)+1)
-	for _, r := range s.runs {
-		inputs = append(inputs, r)
-	}
-	s.runs = nil
-	inputs = append(inputs, s.rowsOf(s.sort()))
-	m := NewMerge(s.env, s.schema, s.keys, inputs)
-	m.limit = s.limit()
-	return m, nil
-}
-
-// inMemory returns an operator that yields the rows held in memory, in sorted order. If the rows were added in order, as they are by a window operator
-// with the same keys, they are not copied.
-func (s *Sorter) inMemory() op.Operator {
-	refs := s.sort()
-	if int64(len(refs)) < s.rows || !slices.IsSortedFunc(refs, compareRefs) {
-		return s.rowsOf(refs)
-	}
-	return batches{s.rowsOf(nil)}
-}
-
-func compareRefs(a, b vec.Ref) int {
-	if a.Batch != b.Batch {
-		return int(a.Batch - b.Batch)
-	}
-	return int(a.Row - b.Row)
-}
-
-// Close frees all rows that Finish has not returned.
-func (s *Sorter) Close() error {
-	vec.ReleaseRecords(s.recs)
-	s.recs = nil
-	s.dropKeys()
-	s.memory.Free()
-	var errs []error
-	for _, r := range s.runs {
-		errs = append(errs, r.Close())
-	}
-	s.runs = nil
-	return errors.Join(errs...)
-}
-
-// sortedRows is an operator that returns the rows of recs selected by refs, in batches. It owns recs.
-type sortedRows struct {
-	env    *op.Env
-	schema *arrow.Schema
-	recs   []arrow.Record
-	refs   []vec.Ref
-	batch  int // rows per batch
-	memory op.Reservation
-}
-
-func (p *sortedRows) Schema() *arrow.Schema { return p.schema }
-
-func (p *sortedRows) Next(context.Context) (arrow.Record, error) {
-	if len(p.refs) == 0 {
-		p.Close()
-		return nil, io.EOF
-	}
-	n := min(len(p.refs), p.batch)
-	out := vec.InterleaveRecords(p.env.Mem, p.schema, p.recs, p.refs[:n])
-	p.refs = p.refs[n:]
-	return out, nil
-}
-
-func (p *sortedRows) Close() error {
-	vec.ReleaseRecords(p.recs)
-	p.recs, p.refs = nil, nil
-	p.memory.Free()
 	return nil
 }
 
-// batches is an operator that returns the batches of sortedRows unchanged.
-type batches struct{ *sortedRows }
-
-func (p batches) Next(context.Context) (arrow.Record, error) {
-	if len(p.recs) == 0 {
-		p.Close()
-		return nil, io.EOF
+// shortest returns the first of the n adjacent runs with the fewest rows. Merging others would reorder equal keys.
+func (r *runs) shortest(n int) (first int) {
+	fewest := int64(math.MaxInt64)
+	for i := range len(r.files) - n + 1 {
+		rows := int64(0)
+		for _, f := range r.files[i : i+n] {
+			rows += f.Rows()
+		}
+		if rows < fewest {
+			first, fewest = i, rows
+		}
 	}
-	rec := p.recs[0]
-	p.recs[0], p.recs = nil, p.recs[1:]
-	p.memory.Set(max(0, p.memory.Bytes()-vec.Size(rec)-sortBytes*rec.NumRows()))
-	return rec, nil
+	return first
+}
+
+func (r *runs) remove(from, to int) (removed []op.Operator) {
+	for _, f := range r.files[from:to] {
+		removed = append(removed, f)
+	}
+	r.files = slices.Delete(r.files, from, to)
+	return removed
+}
+
+// take removes all rows, as inputs for one merge.
+func (r *runs) take(ctx context.Context) ([]op.Operator, error) {
+	if err := r.reduce(ctx, 2*r.fanIn()); err != nil {
+		return nil, err
+	}
+	return r.remove(0, len(r.files)), nil
+}
+
+func (r *runs) close() error { return closeAll(r.remove(0, len(r.files))) }
+
+func closeAll(inputs []op.Operator) error {
+	var errs []error
+	for _, in := range inputs {
+		errs = append(errs, in.Close())
+	}
+	return errors.Join(errs...)
 }

@@ -26,7 +26,7 @@ type Sorter struct {
 	kept    int64  // the rows that the last truncation left
 	bound   []byte // with a limit: a row with this key or a later one cannot be among the first
 	memory  op.Reservation
-	runs    []*op.SpillFile
+	runs    runs
 	buf     vec.KeyBuffer
 }
 
@@ -39,7 +39,9 @@ func newSorter(env *op.Env, schema *arrow.Schema, o Keys, first vec.First) *Sort
 	if len(o.Exprs) == 0 {
 		o = Keys{[]expr.Expr{expr.Bool(true)}, []vec.Order{{}}} // all rows tie
 	}
-	return &Sorter{env: env, schema: schema, keys: o, first: first, batch: op.NewBatchSize(env, o.Exprs), memory: op.NewReservation(env.Budget)}
+	s := &Sorter{env: env, schema: schema, keys: o, first: first, batch: op.NewBatchSize(env, o.Exprs), memory: op.NewReservation(env.Budget)}
+	s.runs = runs{env: env, schema: schema, keys: o, limit: s.limit()}
+	return s
 }
 
 // Schema returns the schema of the rows.
@@ -226,6 +228,12 @@ func (s *Sorter) sort() []vec.Ref {
 // rowsOf returns an operator that yields the rows identified by refs. The operator takes ownership of the sorter's batches and memory reservation.
 func (s *Sorter) rowsOf(refs []vec.Ref) *sortedRows {
 	p := &sortedRows{env: s.env, schema: s.schema, recs: s.recs, refs: refs, batch: s.env.RowsPerBatch(s.rows, s.memory.Bytes()), memory: s.memory}
+	p.maxBytes = op.BatchBytes(s.env.Budget)
+	if len(refs) > 0 && s.memory.Bytes() > op.SkewFactor*p.maxBytes {
+		for _, rec := range s.recs {
+			p.longest = max(p.longest, vec.LongestRow(rec))
+		}
+	}
 	s.recs, s.memory = nil, op.NewReservation(s.env.Budget)
 	s.dropKeys()
 	return p

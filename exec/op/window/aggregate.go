@@ -31,12 +31,14 @@ type framed struct {
 
 	results arrow.Array // of the frames starting at first
 	first   int
-	batch   op.BatchSize // of frames
+	batch   op.BatchSize   // of frames
+	memory  op.Reservation // of the tree and the current state
 }
 
 // aggregate returns the values of an aggregate function. [from, to) are the bounds of each row's frame before EXCLUDE.
 func (p *block) aggregate(c *boundCall, args []funcs.Vec, from, to []int32, skip []bool) (values, error) {
 	f := &framed{p: p, c: c, args: args, skip: skip, distinct: c.distinct, which: make([]int32, p.to-p.from), batch: op.NewBatchSize(p.env, nil)}
+	f.memory = op.NewReservation(p.env.Budget)
 	sum, longest := int64(0), int32(0)
 	for i := range f.which {
 		row := p.from + int32(i)
@@ -92,6 +94,7 @@ func (f *framed) longestValue() int64 {
 func (f *framed) release() {
 	vec.ReleaseAll(f.nodes)
 	f.nodes = nil
+	f.memory.Free()
 	f.drop()
 }
 
@@ -219,8 +222,8 @@ func (f *framed) checkMemory(state funcs.State, n int64) error {
 	for _, a := range f.nodes {
 		n += vec.ArraySize(a)
 	}
-	f.p.memory.Set(n)
-	return f.p.memory.LimitError("a window function")
+	f.memory.Set(n)
+	return f.memory.LimitError("a window function")
 }
 
 // directRows is the approximate number of rows that computeDirectly aggregates in one call.
@@ -253,14 +256,9 @@ func (f *framed) computeDirectly(frames []frame) (arrow.Array, error) {
 	if err != nil {
 		return nil, err
 	}
-	taken := int64(0)
-	for _, a := range f.args {
-		if !a.Const {
-			taken += vec.ArraySize(a.Array) / int64(p.n) * int64(len(rows))
-		}
-	}
+	taken := f.argBytes(len(rows))
 	if end > 1 {
-		p.env.Funcs.Quota.Check(taken)
+		p.env.Funcs.Quota.Check(taken + state.Size())
 	}
 	if err := f.checkMemory(state, 2*taken); err != nil {
 		return nil, err
@@ -271,9 +269,23 @@ func (f *framed) computeDirectly(frames []frame) (arrow.Array, error) {
 	return f.final(state)
 }
 
+// argBytes estimates the size of the arguments of some rows.
+func (f *framed) argBytes(rows int) int64 {
+	size := int64(0)
+	for _, a := range f.args {
+		if a.Const {
+			size += op.RepeatedBytes(a)
+		} else {
+			size += vec.ArraySize(a.Array) / int64(f.p.n)
+		}
+	}
+	return size * int64(rows)
+}
+
 // final returns the results of state.
 func (f *framed) final(state funcs.State) (arrow.Array, error) {
 	f.p.env.Funcs.Quota.Check(state.Size())
+	f.p.env.Funcs.Quota.Workspace(state.Size() + funcs.Workspace(state))
 	return state.Final(f.p.env.Funcs.Mem)
 }
 
@@ -301,6 +313,9 @@ func (f *framed) makeTree(levels int) error {
 	f.nodes = make([]arrow.Array, 0, levels)
 	state := f.c.agg.New(p.env.Funcs)
 	state.Grow(p.n)
+	if err := f.checkMemory(state, f.argBytes(p.n)); err != nil {
+		return err
+	}
 	var rows []int32
 	var ids []uint32
 	for i := range int32(p.n) {

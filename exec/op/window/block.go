@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/op/sorting"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // block holds sorted rows for window computation: either whole partitions or a chunk of one partition. It computes the window function calls for the
@@ -27,7 +28,7 @@ type block struct {
 	orders   []arrow.Array   // the ORDER BY values
 	chunk    *partitionChunk // nil: the partitions are whole
 	last     bool            // the chunk is the last of its partition
-	memory   op.Reservation  // of the call under way
+	memory   op.Reservation  // of the rows, their results and computed arguments
 	given    *frameBounds    // if not nil, from and to count these frames instead of rows
 
 	values []values                   // per call
@@ -108,6 +109,9 @@ func (p *block) args(c *boundCall) (args []funcs.Vec, done func(), err error) {
 // prepare sets up the values of all calls. Values of a fixed size are computed immediately.
 func (p *block) prepare(calls []*boundCall) error {
 	for _, c := range calls {
+		if err := op.CheckTotal(p.env.Budget, "a window function"); err != nil {
+			return err
+		}
 		v, err := p.call(c)
 		if err != nil {
 			return err
@@ -137,8 +141,16 @@ func (p *block) call(c *boundCall) (values, error) {
 		done()
 		return nil, err
 	}
+	for i, e := range c.args {
+		if _, shared := e.(*expr.Column); !shared && !fixedSize(c.out) {
+			p.memory.Add(vec.ArraySize(args[i].Array))
+		}
+	}
 	return ownArgs{v, done}, nil
 }
+
+// outgrew reports whether fewer rows might avoid err. They do not if the statement has been cancelled.
+func (p *block) outgrew(err error) bool { return diag.KindOf(err) == diag.Limit && p.ctx.Err() == nil }
 
 func (p *block) callWith(c *boundCall, args []funcs.Vec) (values, error) {
 	if c.function != nil {

@@ -12,7 +12,6 @@ import (
 	"github.com/winnowdb/winnow/exec/hashtable"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/vec"
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // partitionChunk is the state carried from one chunk to the next for a partition that does not fit in memory. Each chunk is the rows [from, to) of a
@@ -25,12 +24,25 @@ type partitionChunk struct {
 	seen         map[*boundCall]*hashtable.Table // the arguments in the earlier rows, for calls with DISTINCT
 	minRows      int                             // with fewer rows the block has no place to end a chunk
 	maxRows      int                             // with more rows the values need too much memory; 0: not known
+	memory       op.Reservation                  // of states and seen
+}
+
+// charge accounts for what p carries, and for more bytes of states that are still being computed.
+func (p *partitionChunk) charge(more int64) {
+	for _, a := range p.states {
+		more += vec.ArraySize(a)
+	}
+	for _, table := range p.seen {
+		more += table.Size()
+	}
+	p.memory.Set(more)
 }
 
 func (p *partitionChunk) release() {
 	if p == nil {
 		return
 	}
+	p.memory.Free()
 	if p.before != nil {
 		p.before.Release()
 	}
@@ -47,6 +59,7 @@ func (w *window) chunkable() bool {
 // startChunks prepares to compute the first partition of the block in chunks.
 func (w *window) startChunks(ctx context.Context) error {
 	w.chunk = &partitionChunk{states: map[*boundCall]arrow.Array{}, seen: map[*boundCall]*hashtable.Table{}}
+	w.chunk.memory = op.NewReservation(w.Env.Budget)
 	for _, c := range w.calls {
 		if c.distinct && c.needs.partialState() {
 			w.chunk.seen[c] = hashtable.New()
@@ -87,7 +100,7 @@ func (w *window) computeChunk(ctx context.Context, n int, last bool) error {
 		w.current = p
 		return nil
 	}
-	retry := diag.KindOf(err) == diag.Limit && !p.added && n > max(1, part.minRows)
+	retry := p.outgrew(err) && !p.added && n > max(1, part.minRows)
 	p.release()
 	if !retry {
 		return err
@@ -164,6 +177,7 @@ func (w *window) startNextChunk(p *block) error {
 		part.states[c] = state
 	}
 	p.states = nil
+	part.charge(0)
 	before, err := w.rowsBefore(p)
 	if err != nil {
 		return err
@@ -286,8 +300,8 @@ func (p *block) skipEarlier(c *boundCall, args []funcs.Vec, end int32, skip []bo
 	if err != nil {
 		return nil, err
 	}
-	p.memory.Set(p.chunk.seen[c].Size())
-	if err := p.memory.LimitError("DISTINCT in a window function"); err != nil {
+	p.chunk.charge(0)
+	if err := op.CheckTotal(p.env.Budget, "DISTINCT in a window function"); err != nil {
 		return nil, err
 	}
 	return p.allBut(rows), nil
@@ -345,6 +359,7 @@ func (w *window) computeTotals(ctx context.Context) error {
 		}
 		w.chunk.states[c] = partial
 	}
+	w.chunk.charge(0)
 	return nil
 }
 
@@ -376,7 +391,7 @@ func (w *window) eachOfPartition(ctx context.Context, add func(arrow.Record) err
 	}
 	vec.ReleaseRecords(w.block)
 	w.block, w.rows, w.starts = nil, 0, []int32{0}
-	w.memory.Free()
+	w.setMemory()
 	for len(w.starts) == 1 {
 		rec, err := w.sorted.unspilled(ctx)
 		if errors.Is(err, io.EOF) {
@@ -418,19 +433,21 @@ type totals struct {
 func (t *totals) add(ctx context.Context, rec arrow.Record) error {
 	part := t.w.chunk
 	part.total += int32(rec.NumRows())
-	p := &block{ctx: ctx, env: t.w.Env, rec: rec, n: int(rec.NumRows()), chunk: part, memory: op.NewReservation(t.w.Env.Budget)}
-	defer p.memory.Free()
+	p := &block{ctx: ctx, env: t.w.Env, rec: rec, n: int(rec.NumRows()), chunk: part}
+	size := int64(0)
 	for c, state := range t.states {
 		if err := p.addAllRows(c, state); err != nil {
 			return err
 		}
+		size += 2*state.Size() + funcs.Workspace(state)
 	}
 	for c := range t.left {
 		if err := t.pick(p, c); err != nil {
 			return err
 		}
 	}
-	return nil
+	part.charge(size)
+	return op.CheckTotal(p.env.Budget, "a window function")
 }
 
 // pick saves the value that a call such as last_value or nth_value returns for the partition, if the row with that value is in p.

@@ -286,7 +286,7 @@ func (r *recognizer) Pause() error {
 		return diag.Errorf(diag.Limit, "the row pattern takes too many steps in a partition of %d rows", rows).
 			WithHint("use smaller partitions, or give repeated variables conditions that end the repetition early")
 	}
-	size := vec.Size(p.rec) + r.matcher.Size() + 4*int64(cap(r.out))
+	size := r.matcher.Size() + 4*int64(cap(r.out))
 	for _, d := range r.defines {
 		size += d.size()
 	}

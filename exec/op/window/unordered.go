@@ -92,7 +92,7 @@ func (u *unordered) aggregate(ctx context.Context) error {
 			if err := p.addToGroups(c, states[i], seen[i], ids); err != nil {
 				return err
 			}
-			size += states[i].Size() + seen[i].Size()
+			size += states[i].Size() + funcs.Workspace(states[i]) + seen[i].Size()
 		}
 		u.memory.Set(size)
 	}

@@ -40,7 +40,8 @@ type window struct {
 	key    []byte          // key of the last partition
 	chunk  *partitionChunk // the state of a partition that is computed in chunks; nil: none
 	memory op.Reservation
-	ended  bool // the input is at its end
+	work   op.Reservation // for computing the calls for block
+	ended  bool           // the input is at its end
 
 	current *block       // the block whose rows are being returned; nil: none
 	batch   op.BatchSize // of the rows returned
@@ -71,6 +72,7 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 	}
 	pb := n.GetWindow()
 	w := &window{Unary: op.Unary{Env: env, Input: in, OutSchema: schema}, memory: op.NewReservation(env.Budget), batch: op.NewBatchSize(env, nil)}
+	w.work = op.NewReservation(env.Budget)
 	if w.partBy, err = expr.AllFromProto(pb.PartitionBy); err != nil {
 		return nil, err
 	}
@@ -193,9 +195,9 @@ func (w *window) step(ctx context.Context) error {
 			return io.EOF
 		case w.chunk != nil && whole > 0:
 			return w.computeChunk(ctx, w.endOf(0), true)
-		case whole > 0 && (w.ended || w.rows >= w.Env.BatchRows || w.memory.ShouldSpill()):
+		case whole > 0 && (w.ended || w.rows >= w.Env.BatchRows || w.isFull()):
 			return w.compute(ctx, w.endOf(whole-1))
-		case whole == 0 && (w.memory.ShouldSpill() && w.chunkable() || w.rows >= streamBatches*w.Env.BatchRows && w.streams()):
+		case whole == 0 && (w.isFull() && w.chunkable() || w.rows >= streamBatches*w.Env.BatchRows && w.streams()):
 			if w.chunk == nil {
 				return w.startChunks(ctx)
 			}
@@ -220,6 +222,7 @@ func (w *window) step(ctx context.Context) error {
 		}
 		w.rows += int(rec.NumRows())
 		w.memory.Add(2 * vec.Size(rec))
+		w.work.Set(w.workBytes(w.rows))
 	}
 }
 
@@ -328,12 +331,35 @@ func (w *window) setMemory() {
 		held += vec.Size(w.chunk.before)
 	}
 	w.memory.Set(held)
+	w.work.Set(w.workBytes(w.rows))
+}
+
+// workBytes estimates the memory for the peers, frames and results of some rows.
+func (w *window) workBytes(rows int) int64 {
+	const perRow, perResult = 32, 8
+	if len(w.calls) == 0 {
+		return 0
+	}
+	return int64(rows) * int64(perRow+perResult*len(w.calls))
+}
+
+// isFull reports whether the buffered rows should be computed now to free memory.
+func (w *window) isFull() bool {
+	if w.chunk != nil { // each chunk copies the carried states, so it should not be much smaller
+		least := min(w.chunk.memory.Bytes(), w.Env.Budget.Limit()/2)
+		if w.memory.Bytes()+w.work.Bytes() < least {
+			return false
+		}
+	}
+	return w.memory.ShouldSpill() || w.work.ShouldSpill()
 }
 
 // newBlock returns a block with the rows of rec. It takes ownership of rec.
 func (w *window) newBlock(ctx context.Context, rec arrow.Record, starts []int32) *block {
 	n := int(rec.NumRows())
-	return &block{ctx: ctx, env: w.Env, rec: rec, n: n, to: int32(n), starts: starts, memory: op.NewReservation(w.Env.Budget)}
+	p := &block{ctx: ctx, env: w.Env, rec: rec, n: n, to: int32(n), starts: starts, memory: op.NewReservation(w.Env.Budget)}
+	p.memory.Set(vec.Size(rec) + w.workBytes(n))
+	return p
 }
 
 // compute computes all calls for the first n rows of w.block, which must be whole partitions. If that needs too much memory, it retries with fewer
@@ -354,7 +380,7 @@ func (w *window) compute(ctx context.Context, n int) error {
 		return nil
 	}
 	several := len(starts) > 2
-	if diag.KindOf(err) != diag.Limit || !several && (n == 1 || !w.chunkable()) {
+	if !p.outgrew(err) || !several && (n == 1 || !w.chunkable()) {
 		p.release()
 		return err
 	}
@@ -439,5 +465,6 @@ func (w *window) Close() error {
 	w.chunk.release()
 	w.chunk = nil
 	w.memory.Free()
+	w.work.Free()
 	return w.sorted.Close()
 }
