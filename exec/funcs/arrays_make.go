@@ -66,8 +66,10 @@ func (f series) bind(args []Arg) (Bound, error) {
 					return nil, diag.Errorf(diag.Limit, "%s would produce more than %d elements", f.name, f.most)
 				}
 				c.everyFewRows(i)
-				c.Quota.Check(8 * int64(len(vals)+int(span/width)+1-counted))
-				vals = slices.Grow(vals, int(span/width)+1)
+				if more := int(span/width) + 1; more > cap(vals)-len(vals) {
+					c.Quota.Check(8 * int64(len(vals)+more-counted))
+					vals = slices.Grow(vals, more)
+				}
 				for k := range span/width + 1 {
 					vals = append(vals, a.at(i)+int64(k)*step)
 				}

@@ -66,8 +66,19 @@ func (c *Ctx) willParseJSON(doc []byte) { c.willParse(doc, ",:[", jsonNodeSize) 
 
 // appendPart is append for a list of the parts of one value, which it charges as workspace. c may be nil.
 func appendPart[T any](c *Ctx, parts []T, part T) []T {
-	if len(parts) == cap(parts) && c != nil {
-		c.Quota.Workspace(3 * sizeOf(parts)) // the list, its larger copy, and what is made of it
+	if len(parts) == cap(parts) {
+		c.partsGrow(len(parts))
 	}
 	return append(parts, part)
+}
+
+// partsGrow charges a full list of n parts, its larger copy, and what is made of it. It is not inlined, so that
+// appendPart can be.
+//
+//go:noinline
+func (c *Ctx) partsGrow(n int) {
+	const perPart = 48
+	if c != nil {
+		c.Quota.Workspace(perPart * int64(n))
+	}
 }
