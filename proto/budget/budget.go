@@ -137,6 +137,11 @@ func (b *Budget) Used() int64 {
 	return b.used.Load()
 }
 
+// Over reports whether b, or a budget of which it is a part, is over its own limit.
+func (b *Budget) Over() bool {
+	return b != nil && (b.limit > 0 && b.Used() > b.limit || b.parent.Over())
+}
+
 // Peak returns the highest value that Used has had.
 func (b *Budget) Peak() int64 {
 	if b == nil {
