@@ -26,6 +26,20 @@ import (
 // ErrChanged means that an object is no longer the version that was listed.
 var ErrChanged = errors.New("object has changed since it was listed")
 
+// ExplainChange turns an ErrChanged that has no error code into an error for the user. It returns other errors as they are.
+func ExplainChange(err error) error {
+	if errors.Is(err, ErrChanged) && diag.KindOf(err) == diag.Internal {
+		return diag.Errorf(diag.Changed, "%w", err).WithHint("run the statement again")
+	}
+	return err
+}
+
+// IsOutage reports whether err means that a service is down or overloaded, and says nothing about a file.
+func IsOutage(err error) bool {
+	kind := diag.KindOf(err)
+	return kind == diag.Unavailable || kind == diag.Throttled
+}
+
 // Stdin is the path of standard input.
 const Stdin = "/dev/stdin"
 

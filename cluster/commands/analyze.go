@@ -42,7 +42,8 @@ func (s *Statement) Analyze(ctx context.Context, st *ast.Analyze) (out Outcome, 
 	} else {
 		out.Text, err = s.BuildStatistics(ctx, t, func() (logical.Node, error) { return s.bindStatistics(ctx, st, t) })
 	}
-	if kind := diag.KindOf(err); err != nil && (ctx.Err() != nil || errors.Is(err, catalog.ErrStale) || kind == diag.Cancelled || kind == diag.Timeout) {
+	restarts := errors.Is(err, catalog.ErrStale) || s.MayRestart(err)
+	if kind := diag.KindOf(err); err != nil && (ctx.Err() != nil || restarts || kind == diag.Cancelled || kind == diag.Timeout) {
 		return Outcome{}, err
 	}
 	if err != nil {

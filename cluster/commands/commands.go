@@ -36,6 +36,8 @@ type Host interface {
 	Execute(ctx context.Context, plan logical.Node, each func(arrow.Record)) error
 	// BuildStatistics builds statistics from the result of query for the files of t that lack them, and returns a description of the work done.
 	BuildStatistics(ctx context.Context, t *catalog.Table, query func() (logical.Node, error)) (string, error)
+	// MayRestart reports whether the statement starts again if it returns err before it has had an effect.
+	MayRestart(err error) bool
 	// Warn adds a warning for the user.
 	Warn(w warning.Warning)
 	// Refusal returns an error if strict mode does not accept the warnings so far.

@@ -254,6 +254,7 @@ func tooMany(files []written, limit int64) error {
 
 // runWrite runs the plan, counts the rows and returns the files that were written.
 func (s *Statement) runWrite(ctx context.Context, node *logical.Write) ([]written, error) {
+	changedBefore := s.Changed
 	// Handlers and the single file of COPY are outside the transaction, so they can keep rows whatever happens next.
 	s.Changed = s.Changed || node.Table.Handler != "" || node.File
 	var files []written
@@ -265,6 +266,9 @@ func (s *Statement) runWrite(ctx context.Context, node *logical.Write) ([]writte
 			s.Handed = s.Handed || node.Table.Handler != ""
 		}
 	})
+	if s.MayRestart(err) && len(files) == 0 { // they keep nothing of an input that has failed
+		s.Changed = changedBefore
+	}
 	if err == nil {
 		err = s.annotate(ctx, node)
 	}

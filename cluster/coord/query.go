@@ -6,7 +6,6 @@ import (
 	"errors"
 	"runtime/debug"
 
-	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/expr"
@@ -85,6 +84,26 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 	ctx = s.Context(ctx)
 	pending := n.Session.TakeWarnings()
 	s.Warnings = pending
+	res, err = s.conclude(ctx, func() (*Result, error) {
+		if err := tracked.Audit(); err != nil {
+			return nil, err
+		}
+		if err := s.applyLimits(ctx, st); err != nil {
+			return nil, err
+		}
+		if err := s.Refusal(); err != nil {
+			return nil, err
+		}
+		return s.withRetries(ctx, func() (*Result, error) { return s.run(ctx, text, st) })
+	})
+	if _, reported := warning.Refused(err); err != nil && !reported {
+		n.Session.Warn(pending...)
+	}
+	return res, err
+}
+
+// conclude calls run, and returns its outcome as the user may see it. It ends the statement unless a plan is running.
+func (s *statement) conclude(ctx context.Context, run func() (*Result, error)) (res *Result, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = diag.Errorf(diag.Internal, "%v\n%s", r, debug.Stack())
@@ -93,82 +112,36 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 			err = context.Cause(ctx)
 		}
 		if s.writes != nil && s.writes.Changed {
-			n.changed = true
+			s.conn.changed = true
 			err = InterruptedWrite(err)
 		}
 		if err != nil {
-			if _, reported := warning.Refused(err); !reported {
-				n.Session.Warn(pending...)
-			}
-		} else if !res.out.Running {
-			s.Finish(res.out)
+			s.Tracked.End(err)
+			res, err = nil, s.VisibleError(s.Tracked.Redact(err))
+			return
 		}
-		if err != nil || !res.out.Running {
-			if res != nil {
-				tracked.Rows.Store(res.out.Count)
-			}
-			tracked.End(err)
+		out := res.out.Load()
+		if !out.Running {
+			s.Finish(out)
+			s.Tracked.Rows.Store(out.Count)
+			s.Tracked.End(nil)
 		}
-		if err != nil {
-			err = s.VisibleError(tracked.Redact(err))
-		} else if s.Hidden() {
-			res.summary.PrunedByTime = res.out.Plan != nil && res.out.Plan.PrunesByTime() // it reveals no rows
-			res.out.HideStatistics()
+		if s.Hidden() {
+			res.summary.PrunedByTime = out.Plan != nil && out.Plan.PrunesByTime() // it reveals no rows
+			out.HideStatistics()
 		}
 	}()
-	if err := tracked.Audit(); err != nil {
-		return nil, err
-	}
-	if err := s.applyLimits(ctx, st); err != nil {
-		return nil, err
-	}
-	if err := s.Refusal(); err != nil {
-		return nil, err
-	}
-	if res, err = s.runWithRetries(ctx, text, st); err != nil {
-		return res, err
-	}
-	return s.accept(res)
+	return run()
 }
 
 // accept applies strict mode to a result that is in memory. Plans and commits apply it themselves.
 func (s *statement) accept(res *Result) (*Result, error) {
 	committed := s.writes != nil && s.writes.Changed
-	if res.out.Running || committed {
+	if res.out.Load().Running || committed {
 		return res, nil
 	}
 	if err := s.RefusalWith(res.Progress().Stats); err != nil {
 		return nil, cmp.Or(res.Close(), err)
 	}
 	return res, nil
-}
-
-// maxPlans is the maximum number of times that a statement is replanned because another statement altered a table that it reads.
-const maxPlans = 10
-
-// runWithRetries runs st and retries it after a failure that had no effect. It retries if the catalog has changed, or if the schema inferred for a path
-// does not match the files.
-func (s *statement) runWithRetries(ctx context.Context, text string, st ast.Statement) (*Result, error) {
-	warnings, rewind := s.Warnings, s.conn.Session.MarkRun()
-	for try := 1; ; {
-		res, err := s.run(ctx, text, st)
-		switch {
-		case err == nil:
-			return res, nil
-		case errors.Is(err, catalog.ErrStale):
-			if try++; try > maxPlans || s.writes != nil && s.writes.Rows > 0 {
-				return nil, diag.Errorf(diag.Conflict, "%w", err).WithHint("run the statement again")
-			}
-		case s.writes != nil && s.writes.Handed:
-			return res, err
-		default:
-			if err := s.Guesses.Correct(ctx, err); err != nil {
-				return res, err
-			}
-			s.DropMetrics()
-			s.writes = nil
-			rewind()
-		}
-		s.Reset(warnings)
-	}
 }

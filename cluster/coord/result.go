@@ -3,6 +3,7 @@ package coord
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -21,8 +22,9 @@ type Result struct {
 	// ID is the ID of the statement while it runs; "" if it has ended.
 	ID string
 
-	out     *execution.Output
-	redact  func(error) error // takes the secrets out of an error; nil: there are none
+	out     atomic.Pointer[execution.Output] // replaced by restart
+	restart restart                          // nil unless the statement is a query
+	redact  func(error) error                // takes the secrets out of an error; nil: there are none
 	summary Summary
 	now     func() time.Time
 	once    sync.Once
@@ -34,7 +36,8 @@ type Result struct {
 
 // newResult returns a Result that contains the rows of out. tracked may be nil if the rows were not computed by a plan.
 func (c *Coordinator) newResult(out *execution.Output, tracked *tracker.Statement) *Result {
-	r := &Result{Schema: out.Schema, out: out, now: c.cfg.Machine.Now}
+	r := &Result{Schema: out.Schema, now: c.cfg.Machine.Now}
+	r.out.Store(out)
 	if out.Plan != nil {
 		r.summary.started = tracked.Started
 	} else {
@@ -68,7 +71,12 @@ func (s *statement) noRows(err error) (*Result, error) {
 // Next returns the next batch, which has at least one row; the caller releases it. It returns io.EOF after the last batch.
 func (r *Result) Next(ctx context.Context) (arrow.Record, error) {
 	for {
-		rec, err := r.out.Next(ctx)
+		rec, err := r.out.Load().Next(ctx)
+		if err != nil && r.restart != nil {
+			if err = r.restart(ctx, r, err); err == nil {
+				continue
+			}
+		}
 		if err == nil && r.lossesOf != nil {
 			err = r.noteLosses(rec)
 		}
@@ -108,7 +116,7 @@ func (r *Result) Close() error {
 	var err error
 	r.once.Do(func() {
 		r.stop()
-		err = r.clean(r.out.Close())
+		err = r.clean(r.out.Load().Close())
 	})
 	return err
 }
@@ -121,7 +129,7 @@ func (r *Result) clean(err error) error {
 }
 
 // Progress returns the progress of the statement.
-func (r *Result) Progress() dispatch.Progress { return r.out.Progress() }
+func (r *Result) Progress() dispatch.Progress { return r.out.Load().Progress() }
 
 // Summary returns the metrics so far.
 func (r *Result) Summary() Summary {
@@ -131,16 +139,17 @@ func (r *Result) Summary() Summary {
 		end = r.now()
 	}
 	s.Elapsed = end.Sub(s.started)
-	s.Stats = r.out.Progress().Stats
+	out := r.out.Load()
+	s.Stats = out.Progress().Stats
 	if len(s.Stats.GetCodedWarnings())+len(r.losses) > 0 {
 		s.Stats = proto.CloneOf(s.Stats) // those of a result in memory are shared
 		s.Stats.Warn(r.losses...)
 		s.Stats.AddWarningTexts()
 	}
-	s.Engine, s.EngineID = r.out.Remote.Identity()
-	if s.Cached = r.out.Cached; r.out.Plan != nil {
-		s.Scans, s.PartitionsKept, s.PartitionsTotal = r.out.Plan.Count()
-		s.PrunedByTime = r.out.Plan.PrunesByTime()
+	s.Engine, s.EngineID = out.Remote.Identity()
+	if s.Cached = out.Cached; out.Plan != nil {
+		s.Scans, s.PartitionsKept, s.PartitionsTotal = out.Plan.Count()
+		s.PrunedByTime = out.Plan.PrunesByTime()
 	}
 	return s
 }

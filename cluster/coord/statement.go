@@ -92,6 +92,7 @@ func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Re
 
 // query runs a SELECT.
 func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
+	restart := s.restartOf(ctx, q)
 	env, err := s.bindEnv(ctx)
 	if err != nil {
 		return nil, err
@@ -115,7 +116,9 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.result(out), nil
+	res := s.result(out)
+	res.restart = restart
+	return res, nil
 }
 
 // tail runs TAIL.

@@ -51,6 +51,9 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 				WithHint("add a filter on %s, or raise %s", scan.Table.Partition[0].Name, settings.MaxPartitions.Key)
 		}
 		s.OnScan(scan)
+		if scan.Table.Catalog != "" && !slices.Contains(s.attached, scan.Table) {
+			s.attached = append(s.attached, scan.Table)
+		}
 		s.warnTwice(scan)
 		s.warnStale(scan.Table)
 		if err := s.warnUnread(ctx, scan); err != nil {

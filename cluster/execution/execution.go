@@ -125,6 +125,10 @@ type Statement struct {
 	remoteOnly error                // why only another engine can read one of its tables; nil: winnow reads all
 	remote     *offload.RemoteQuery // the remote query whose rows the plan reads, or nil
 
+	restarts  int              // see MayRestart
+	delivered bool             // the client has got a row
+	attached  []*catalog.Table // the tables of a metastore that its plans have read
+
 	admittedEarly bool // Arrive has taken the slot, so the quota of bytes is still to be checked
 
 	hidden      bool // see HideStatistics

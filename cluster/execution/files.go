@@ -11,7 +11,6 @@ import (
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/cluster/inspect"
-	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/settings"
@@ -106,27 +105,4 @@ func (s *Statement) inferTime(ctx context.Context, scan *logical.Scan) (*timecol
 		"so a row that is more than %s early or late for its path is missed: set %s=false to read all files",
 		t.Name, zone, strings.TrimSuffix(time.Slack.String(), "0m0s"), settings.InferTime.Key)
 	return time, nil
-}
-
-// refreshChosen replaces the files that planning has chosen for scans by their present versions. A file that is gone
-// stays, so that reading it fails.
-func refreshChosen(ctx context.Context, set *connectors.Set, scans []*logical.Scan) error {
-	for _, scan := range scans {
-		for _, files := range filesource.RequestOf(scan).Filter.Files {
-			for i, o := range files {
-				store, err := set.Store(o.Path)
-				if err != nil {
-					return err
-				}
-				now, err := connectors.Find(ctx, store, o.Path)
-				if err != nil {
-					return err
-				}
-				if now != nil {
-					files[i] = *now
-				}
-			}
-		}
-	}
-	return nil
 }

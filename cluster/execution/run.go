@@ -110,6 +110,7 @@ func (s *Statement) start(ctx context.Context, p *planner.Planned, listed map[ui
 	r := &runningRows{s: s, plan: p, schema: Schema(p.Logical), rows: make(chan arrow.Record, buffered), ended: make(chan error, 1)}
 	r.proposals, r.before = s.timeProposals(p), s.warningsWith(nil)
 	s.Tracked.SetWarnings(r.before)
+	r.continues, r.remote = s.continues, s.remote
 	r.query.Store(s.newQuery(p, s.stores, listed))
 	ctx, r.cancel = context.WithCancelCause(ctx)
 	go r.run(ctx)

@@ -1,6 +1,7 @@
 package execution
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -11,11 +12,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
-	"github.com/winnowdb/winnow/connectors/stores/listing"
+	"github.com/winnowdb/winnow/cluster/offload"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner"
-	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -34,15 +35,17 @@ type runningRows struct {
 	s      *Statement
 	plan   *planner.Planned
 	schema *arrow.Schema
-	query  atomic.Pointer[dispatch.Query] // replaced if the files have to be listed again
+	query  atomic.Pointer[dispatch.Query] // replaced in each round of a TAIL
 	cancel context.CancelCauseFunc
 	rows   chan arrow.Record // closed at the end of the plan
-	begun  bool              // a batch has been sent
 	ended  chan error        // has the error of the plan once rows is closed
 	held   []arrow.Record    // batches that holdBack has taken from rows
 	waited bool              // err is set
 	err    error
 	before warning.List // the warnings of the statement when the plan began
+	// These are copies, because a restart changes the statement while Progress may be called.
+	continues bool
+	remote    *offload.RemoteQuery
 	// proposals are candidate time columns. The user gets a hint about each one that would have reduced the data read.
 	proposals []timeProposal
 }
@@ -58,28 +61,21 @@ func (r *runningRows) run(ctx context.Context) {
 	if err == nil {
 		err = r.query.Load().Run(ctx, emit)
 	}
-	// Files were replaced after they were listed: list them again, once, if no row has been sent. A statement that writes is not repeated.
-	if diag.KindOf(err) == diag.Changed && !r.begun && !r.s.continues {
-		r.query.Store(r.s.newQuery(r.plan, listing.Once(ctx, r.s.executor.Set), nil))
-		if err = refreshChosen(ctx, r.s.executor.Set, optimize.Partitions(r.plan.Logical)); err == nil {
-			err = r.query.Load().Run(ctx, emit)
-		}
-	}
 	if err == nil {
 		err = r.refusal()
 	}
 	r.noteLateRows()
-	if r.s.remote != nil { // The bytes that another engine has read count towards the quota. Exceeding it refuses only the next query.
-		r.s.Tracked.CountRead(r.s.remote.Count(r.query.Load().Progress()).Stats.BytesRead)
+	if r.remote != nil { // The bytes that another engine has read count towards the quota. Exceeding it refuses only the next query.
+		r.s.Tracked.CountRead(r.remote.Count(r.query.Load().Progress()).Stats.BytesRead)
 	}
-	if !r.s.continues && !isMisfit(err) { // after a misfit the statement runs again, or ends immediately
+	if !r.continues && !isMisfit(err) { // after a misfit the statement runs again, or ends immediately
 		r.s.Tracked.ReleaseSlot()
 		if outcome(err) != nil && r.s.Tracked.Expired() { // its client may never fetch the error
 			r.s.Tracked.End(err)
 		}
 	}
 	close(r.rows)
-	r.ended <- r.s.executor.Engines.WithOffloadHint(err)
+	r.ended <- r.s.executor.Engines.WithOffloadHint(connectors.ExplainChange(err))
 }
 
 // refusal applies strict mode to the warnings so far.
@@ -99,11 +95,10 @@ func (r *runningRows) warningsWith(stats *winnowpb.Stats) warning.List {
 
 // send passes a batch to the reader of the rows.
 func (r *runningRows) send(ctx context.Context, rec arrow.Record) error {
-	r.begun = true
 	n := rec.NumRows()
 	rec.Retain()
 	var slow <-chan time.Time
-	if !r.s.continues {
+	if !r.continues {
 		slow = time.After(slowClient)
 	}
 	for {
@@ -135,14 +130,14 @@ const (
 )
 
 // holdBack buffers the first rows until the plan ends or reaches heldBytes or heldTime. If the plan fails because an inferred schema does not match the
-// files, holdBack drops the rows and returns that error, so that the statement can be retried.
+// files, or because they have changed, holdBack drops the rows and returns that error, so that the statement can be retried.
 func (r *runningRows) holdBack(ctx context.Context) error {
 	var late <-chan time.Time
 	for size := int64(0); size < heldBytes; {
 		select {
 		case rec, ok := <-r.rows:
 			if !ok {
-				return r.takeMisfit()
+				return r.takeRestart()
 			}
 			if r.held, size = append(r.held, rec), size+vec.Size(rec); late == nil && rec.NumRows() > 0 {
 				late = time.After(heldTime)
@@ -156,14 +151,13 @@ func (r *runningRows) holdBack(ctx context.Context) error {
 	return nil
 }
 
-// takeMisfit returns the error of a finished plan if it failed because an inferred schema does not match the files. Otherwise it returns nil, and wait
-// reports any error later.
-func (r *runningRows) takeMisfit() error {
+// takeRestart returns the error of a finished plan if the statement can run again. Otherwise it returns nil, and wait reports any error later.
+func (r *runningRows) takeRestart() error {
 	err := <-r.ended
 	if _, refused := warning.Refused(err); refused {
 		r.dropHeld()
 	}
-	if !isMisfit(err) {
+	if !isMisfit(err) && !r.s.MayRestart(err) {
 		r.ended <- err
 		return nil
 	}
@@ -189,23 +183,33 @@ func (r *runningRows) Next(ctx context.Context) (arrow.Record, error) {
 	if len(r.held) > 0 {
 		rec := r.held[0]
 		r.held = r.held[1:]
-		defer rec.Release()
-		return datatype.RelabelRecord(rec, r.schema), nil
+		return r.deliver(rec), nil
 	}
 	select {
 	case rec, ok := <-r.rows:
 		if ok {
-			defer rec.Release()
-			return datatype.RelabelRecord(rec, r.schema), nil
+			return r.deliver(rec), nil
 		}
-		if err := r.wait(); err != nil {
-			return nil, err
+		err := r.wait()
+		if r.s.MayRestart(err) {
+			r.cancel(err)
+		} else {
+			r.end()
 		}
-		return nil, io.EOF
+		return nil, cmp.Or(err, io.EOF)
 	case <-ctx.Done():
 		r.cancel(context.Cause(ctx))
 		return nil, context.Cause(ctx)
 	}
+}
+
+// deliver releases rec and returns it with the schema of the result.
+func (r *runningRows) deliver(rec arrow.Record) arrow.Record {
+	defer rec.Release()
+	if first := !r.s.delivered && rec.NumRows() > 0; first && !r.continues {
+		r.s.delivered = true
+	}
+	return datatype.RelabelRecord(rec, r.schema)
 }
 
 // Close implements Rows.
@@ -215,28 +219,33 @@ func (r *runningRows) Close() error {
 	for rec := range r.rows {
 		rec.Release()
 	}
+	defer r.end()
 	if err := r.wait(); err != nil && !errors.Is(err, errClosed) && !errors.Is(err, context.Canceled) {
 		return err
 	}
 	return nil
 }
 
-// wait waits for the plan to end and returns its error. It also ends the statement, unless the statement has more work to do.
+// wait waits for the plan to end and returns its error.
 func (r *runningRows) wait() error {
 	if !r.waited {
 		r.err, r.waited = <-r.ended, true
-		if !r.s.continues {
-			r.s.Tracked.End(outcome(r.err))
-		}
 	}
 	return r.err
 }
 
+// end ends the statement after wait, unless it has more work to do.
+func (r *runningRows) end() {
+	if !r.continues {
+		r.s.Tracked.End(outcome(r.err))
+	}
+}
+
 // Progress implements Rows. The planner's warnings come before those of the run.
 func (r *runningRows) Progress() dispatch.Progress {
-	p := withParts(r.plan, r.s.remote.Count(r.query.Load().Progress()))
+	p := withParts(r.plan, r.remote.Count(r.query.Load().Progress()))
 	p.Stats.Warn(timeHints(r.proposals, p)...)
-	if !r.s.continues { // otherwise the statement collects them
+	if !r.continues { // otherwise the statement collects them
 		p.Stats.SetWarnings(r.warningsWith(p.Stats))
 	}
 	return p

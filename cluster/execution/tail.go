@@ -90,6 +90,7 @@ func (s *Statement) Tail(ctx context.Context, spec Tail) (*Output, error) {
 	for _, w := range s.Warnings {
 		t.metrics.warn(w)
 	}
+	s.delivered = true // it deals with changed files itself
 	t.hidden = s.hidden
 	t.publish(dispatch.New(t.planned.Plan, s.queryConfig(t.planned, s.executor.Set, nil)))
 	ctx, r.cancel = context.WithCancelCause(ctx)

@@ -46,6 +46,8 @@ const digests = "CloudTrail's digests"
 
 // look describes the format of a file, as judged from its first bytes.
 type look struct {
+	err error // why the file cannot be read
+
 	class   string // "": nothing, because the file cannot be read
 	what    string
 	start   string // record.start of a log of messages
@@ -354,6 +356,9 @@ func (s *sorter) lookAtAll(ctx context.Context, files []connectors.Object, byPat
 	for i, f := range files {
 		all.Go(func() error {
 			looks[i] = s.lookAt(ctx, f)
+			if isPassing(looks[i].err) {
+				return looks[i].err
+			}
 			return ctx.Err()
 		})
 	}
@@ -364,7 +369,7 @@ func (s *sorter) lookAtAll(ctx context.Context, files []connectors.Object, byPat
 	return err
 }
 
-// lookAt detects the format of a file. It returns the zero value for an unreadable file. Such a file stays in a table, so that queries on the table
+// lookAt detects the format of a file. It returns no class for an unreadable file. Such a file stays in a table, so that queries on the table
 // report the error.
 func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	if namedAsWorkbook(o) || strings.EqualFold(path.Ext(o.Path), ".xls") {
@@ -372,12 +377,12 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	}
 	head, err := headOf(ctx, s.store, []connectors.Object{o})
 	if err != nil {
-		return look{}
+		return look{err: err}
 	}
 	if strings.HasPrefix(string(head), parquet.Magic) {
 		g, err := guessParquet(ctx, s.store, []connectors.Object{o})
 		if err != nil {
-			return look{}
+			return look{err: err}
 		}
 		return lookOf(g, parquetFiles)
 	}
@@ -386,7 +391,7 @@ func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	case diag.KindOf(err) == diag.BadFile && slices.Contains(head, 0) && !textfile.HasCompressedName(o.Path) && !errors.As(err, new(*textfile.DamagedError)):
 		return look{class: noData}
 	case err != nil:
-		return look{}
+		return look{err: err}
 	}
 	if s.glances {
 		start = infer.Glance(start)

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,10 +26,11 @@ import (
 )
 
 const (
-	maxOpened  = 5        // files
-	maxNotes   = 4        // in a summary
-	briefBytes = 16 << 10 // see infer.Abridged
-	headBytes  = 128      // leading bytes of a file, which identify its format
+	maxOpened   = 5 // files
+	maxListings = 2
+	maxNotes    = 4        // in a summary
+	briefBytes  = 16 << 10 // see infer.Abridged
+	headBytes   = 128      // leading bytes of a file, which identify its format
 )
 
 // effort specifies how much of a file is sampled. It has separate values for a table's only file, for each of several files, and for the newest of
@@ -79,7 +81,24 @@ func (c Cache) Infer(ctx context.Context, set *connectors.Set, location string, 
 	return c.inferAs(ctx, set, location, o, thorough)
 }
 
+// inferAs starts again if files are replaced between their listing and their sampling.
 func (c Cache) inferAs(
+	ctx context.Context, set *connectors.Set, location string, o infer.Options, e effort,
+) (t *Table, err error) {
+	for range maxListings {
+		if t, err = c.inferOnce(ctx, set, location, o, e); !errors.Is(err, connectors.ErrChanged) {
+			break
+		}
+	}
+	return t, connectors.ExplainChange(err)
+}
+
+// isPassing reports whether a file could not be read just now. A table that is inferred without it would depend on chance.
+func isPassing(err error) bool {
+	return errors.Is(err, connectors.ErrChanged) || connectors.IsOutage(err)
+}
+
+func (c Cache) inferOnce(
 	ctx context.Context, set *connectors.Set, location string, o infer.Options, e effort,
 ) (*Table, error) {
 	location, err := connectors.Absolute(location)
@@ -299,6 +318,9 @@ func (t *Table) sampleFiles(
 		samples[i], errs[i] = sampleFile(ctx, t.store, files[i], t.options.Encoding, size)
 	})
 	for i, err := range errs {
+		if isPassing(err) {
+			return nil, err
+		}
 		if err != nil {
 			refused = err
 		} else {

@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/ipc"
 
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/arrowipc"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
@@ -80,6 +81,7 @@ func Fault(err error) *winnowpb.Fault {
 	if err == nil {
 		return nil
 	}
+	err = connectors.ExplainChange(err)
 	var d *diag.Error
 	if !errors.As(err, &d) {
 		return &winnowpb.Fault{Kind: string(diag.Internal), Message: err.Error()}
