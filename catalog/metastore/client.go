@@ -1,6 +1,7 @@
 package metastore
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -46,14 +47,13 @@ type client struct {
 	cfg     HiveConfig
 	slots   chan struct{} // one for each connection in use
 
-	dialTime, lateTime, probeTime time.Duration // the constants, unless a test shortens them
+	dialTime, lateTime, probeTime, stallTime time.Duration // the constants, unless a test shortens them
 
-	mu        sync.Mutex
-	idle      []*connection
-	tested    chan struct{} // closed when the circuit breaker's last trial call has ended
-	testBegun time.Time
-	first     int             // index of the server that responded last
-	lacks     map[string]bool // names of calls that the servers do not support
+	mu    sync.Mutex
+	idle  []*connection
+	known bool            // a server has responded before
+	first int             // index of the server that responded last
+	lacks map[string]bool // names of calls that the servers do not support
 }
 
 // connection is a Thrift connection to one metastore server. It is used by one call at a time.
@@ -95,6 +95,7 @@ func newClient(at []string, cfg HiveConfig, m *sys.Machine) *client {
 	return &client{
 		servers: at, machine: m, cfg: cfg, service: m.Outside.Of("metastore", strings.Join(at, ",")),
 		slots: make(chan struct{}, mostConnections), lacks: map[string]bool{}, dialTime: dialTime, lateTime: lateTime, probeTime: probeTime,
+		stallTime: cmp.Or(cfg.Stall, stallTime),
 	}
 }
 
@@ -107,22 +108,23 @@ func (c *client) call(ctx context.Context, reads bool, do func(context.Context, 
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	if err := c.enter(ctx); err != nil {
+	call, err := c.enter(ctx)
+	if err != nil {
 		return err
 	}
 	answered, err := c.attempts(ctx, reads, do)
 	switch {
 	case answered:
-		c.service.Leave(nil)
+		call.Leave(nil)
 		return c.explain(err)
 	case ctx.Err() != nil:
-		if c.service.Leave(context.Canceled); !errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		if call.Leave(context.Canceled); !errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			return context.Cause(ctx)
 		}
 	case errors.Is(err, errHangs):
-		c.service.Hangs(err)
+		call.Hangs(err)
 	default:
-		c.service.Leave(failure(err))
+		call.Leave(failure(err))
 	}
 	return c.unavailable(err)
 }
@@ -140,7 +142,7 @@ func (c *client) attempts(ctx context.Context, reads bool, do func(context.Conte
 			break // every server was tried
 		}
 		if reads {
-			err = c.watch(ctx, conn, do)
+			err = c.watch(ctx, conn, try == 1, do)
 		} else {
 			err = conn.run(ctx, do) // a change can block the server's database for other calls, and must not be abandoned for that
 		}
@@ -155,7 +157,7 @@ func (c *client) attempts(ctx context.Context, reads bool, do func(context.Conte
 			break
 		}
 		if !reads {
-			return false, diag.Errorf(diag.Unavailable, "metastore %s: the connection was lost before the response arrived: %w", c.servers[conn.server], err).
+			return false, breaker.Unavailable("metastore %s: the connection was lost before the response arrived: %w", c.servers[conn.server], err).
 				WithHint("the change may or may not have been made: check before you run the statement again")
 		}
 		if errors.Is(err, errHangs) {
@@ -175,11 +177,14 @@ func (c *client) unavailable(err error) error {
 	if d := (*diag.Error)(nil); errors.As(err, &d) && d.Kind != diag.Protocol { // an error from authentication or from a change
 		return d
 	}
-	if garbage(err) {
-		return diag.Errorf(diag.Protocol, "%s does not respond like a Hive metastore: %w", at, err).
+	c.mu.Lock()
+	dropped := c.known && errors.Is(err, io.EOF)
+	c.mu.Unlock()
+	if garbage(err) && !dropped {
+		return diag.Errorf(diag.Protocol, "%s does not respond like a Hive metastore: %v", at, err).
 			WithHint("use the port of the metastore's Thrift service, usually %s; if it requires TLS, a password or Kerberos, pass a hive-site.xml with those settings", defaultPort)
 	}
-	return diag.Errorf(diag.Unavailable, "the metastore at %s does not respond: %w", at, err)
+	return breaker.Unavailable("the metastore at %s does not respond: %w", at, err)
 }
 
 // garbage reports whether err means that the server responded, but not in the metastore protocol.
@@ -330,7 +335,7 @@ func (c *client) next(failed int) {
 func (c *client) release(conn *connection) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.first = conn.server
+	c.first, c.known = conn.server, true
 	c.idle = append(c.idle, conn)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -30,7 +31,8 @@ type HiveConfig struct {
 	User     string // the user as whom the metastore creates folders, or who authenticates
 	Login    bool   // authenticate with Password, using SASL PLAIN
 	Password string
-	TLS      *tls.Config // nil: no TLS
+	TLS      *tls.Config   // nil: no TLS
+	Stall    time.Duration // how long the first attempt of a read may take; 0 is 20 s
 
 	Kerberos  *kerberos.Login // authenticates with SASL GSSAPI; nil: no Kerberos
 	Principal string          // of the metastore, such as hive/_HOST@EXAMPLE.COM, with Kerberos

@@ -50,18 +50,21 @@ func (k *kept[T]) age() time.Duration { return max(minAge, loadPart*k.took) }
 func (k *kept[T]) get(ctx context.Context, now func() time.Time, ask func(context.Context) (T, error)) (T, error) {
 	k.mu.Lock()
 	age, known := now().Sub(k.at), !k.at.IsZero()
-	failing := known && now().Sub(k.failed) < minAge // so nobody waits
-	if known && !k.stale && age < k.age()/2 || failing && k.asking == nil && now().Sub(k.failed) < retryTime {
+	failing := known && now().Sub(k.failed) < minAge
+	usable := known && !k.stale // otherwise the caller waits, because the metastore may be back
+	resting := failing && k.asking == nil && now().Sub(k.failed) < retryTime
+	if usable && (age < k.age()/2 || resting) {
 		defer k.mu.Unlock()
 		return k.value, nil
 	}
 	a := k.begin(ctx, now, ask)
-	if failing || known && !k.stale && (age < k.age() || a.slow) {
+	impatient := usable || failing
+	if usable && (failing || age < k.age()) || impatient && a.slow {
 		defer k.mu.Unlock()
 		return k.value, nil
 	}
 	var late <-chan time.Time
-	if known && !k.stale {
+	if impatient {
 		t := time.NewTimer(patience)
 		defer t.Stop()
 		late = t.C

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"syscall"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors/client/breaker"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
@@ -18,6 +20,8 @@ const (
 	lateTime = 5 * time.Second
 	// probeTime is how long a server may take to respond to a probe.
 	probeTime = 10 * time.Second
+	// stallTime is how long the first attempt of a read may take.
+	stallTime = 20 * time.Second
 )
 
 // errHangs is returned when a server responds neither to a call nor to a health probe.
@@ -36,30 +40,9 @@ func failure(err error) error {
 //
 // When the breaker is half-open, enter sends a probe as the trial call, and callers wait for it only briefly. A metastore that has refused connections
 // is probed without the breaker's usual pause, so that it is used as soon as it has restarted.
-func (c *client) enter(ctx context.Context) error {
-	c.mu.Lock()
+func (c *client) enter(ctx context.Context) (*breaker.Call, error) {
 	c.service.EndPauseAfter(syscall.ECONNREFUSED)
-	err, testing := c.service.Enter(), c.service.HalfOpen()
-	if err == nil && testing {
-		tested := make(chan struct{})
-		c.tested, c.testBegun = tested, time.Now()
-		go func() { // ends after probeTime for each server at the latest
-			defer close(tested)
-			c.service.Leave(c.probeAny(context.WithoutCancel(ctx)))
-		}()
-	}
-	tested, wait := c.tested, patience-time.Since(c.testBegun)
-	c.mu.Unlock()
-	if err == nil && !testing || wait <= 0 {
-		return err
-	}
-	select {
-	case <-tested:
-	case <-time.After(wait):
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-	return c.service.Enter()
+	return c.service.EnterProbing(ctx, func() error { return c.probeAny(context.WithoutCancel(ctx)) })
 }
 
 // probeAny returns nil if one of the servers responds. That server is tried first from then on.
@@ -99,10 +82,14 @@ func (c *client) probe(ctx context.Context, server int) error {
 }
 
 // watch is like conn.run, but abandons the call if the server hangs. A large response can take minutes, so elapsed time alone does not indicate a hang.
-// The call therefore continues as long as the server responds to probes.
-func (c *client) watch(ctx context.Context, conn *connection, do func(context.Context, *hmspb.ThriftHiveMetastoreClient) error) error {
+// The call therefore continues as long as the server responds to probes. But a probe cannot show that an outage has
+// left this one connection dead, so the first attempt ends after stallTime.
+func (c *client) watch(ctx context.Context, conn *connection, first bool, do func(context.Context, *hmspb.ThriftHiveMetastoreClient) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+	if first {
+		defer time.AfterFunc(c.stallTime, func() { cancel(os.ErrDeadlineExceeded) }).Stop()
+	}
 	go func() { // ends with the call
 		for {
 			select {

@@ -82,7 +82,7 @@ func TestHangingMetastore(t *testing.T) {
 		}
 		h = hive{&client{
 			servers: h.servers, machine: h.machine, service: h.service, slots: h.slots, idle: h.idle,
-			dialTime: dialTime, lateTime: time.Millisecond, probeTime: 20 * time.Millisecond,
+			dialTime: dialTime, lateTime: time.Millisecond, probeTime: 20 * time.Millisecond, stallTime: stallTime,
 		}}
 		server.Hold(t, calls...)
 		if _, err := h.TableNames(t.Context(), "default"); diag.KindOf(err) != diag.Unavailable || !errors.Is(err, errHangs) {
@@ -121,7 +121,7 @@ func TestMetastoreIsUsedAgain(t *testing.T) {
 		_, err := h.TableNames(t.Context(), "default")
 		return err == nil
 	}
-	eventually(t, "the breaker opens", func() bool { return !call() && h.service.Open() })
+	eventually(t, "the breaker opens", func() bool { return !call() && h.service.Status().State != "closed" })
 	second.Up(t)
 	eventually(t, "a call succeeds", call)
 	if st := h.service.Status(); st.State != "closed" {

@@ -230,6 +230,9 @@ func (t *tables) Table(name string) *catalog.Table {
 		tab = nil
 	case err != nil:
 		tab = &catalog.Table{Database: t.db, Catalog: Catalog, Name: name, Kind: catalog.External, Damaged: err}
+		if diag.KindOf(err) == diag.Unavailable {
+			t.s.forgetView() // the next statement asks again
+		}
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -289,6 +289,9 @@ func (t *transaction) removeFiles(ctx context.Context) error {
 		}
 	}
 	for _, p := range t.placed {
+		if n := len(errs); n > 0 && connectors.IsOutage(errs[n-1]) { // each file would wait for its own retries
+			break
+		}
 		errs = append(errs, t.s.Set.Remove(ctx, p))
 	}
 	if err := errors.Join(errs...); err != nil { // the markers stay, and keep the files hidden from other warehouses

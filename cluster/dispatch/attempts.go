@@ -131,7 +131,9 @@ func (q *Query) blame(t *taker, r result) (blame, error) {
 	case r.elsewhere:
 		q.cfg.Remote.Report(t.Name, worker.Trouble(r.err))
 		return blameWorker, onWorker(t, r.err)
-	case kind == diag.Lost, kind == diag.Unavailable && t.Address != "":
+	case kind == diag.Unavailable && t.Address != "":
+		return blameService, r.err
+	case kind == diag.Lost:
 		return blameLost, r.err
 	}
 	return blameTask, r.err

@@ -103,6 +103,7 @@ type taskState struct {
 
 	// The rest is guarded by the queue's mutex.
 	attempts, failures uint32
+	unreached          int  // failures with blameService
 	committed          bool // an output of it has been committed, so it is counted
 	queued             time.Time
 	running            []*attempt

@@ -45,7 +45,7 @@ groups:
           summary: "queries are using {{ $value | humanizePercentage }} of the memory limit on {{ $labels.instance }}"
           description: "Queries spill to disk at the limit. Add memory or workers."
       - alert: WinnowServiceRefused
-        expr: winnow_service_refused == 1
+        expr: avg_over_time(winnow_service_refused[2m]) > 0.25 # more than one pause; it is 0 between pauses
         for: 1m
         labels: {severity: critical}
         annotations:

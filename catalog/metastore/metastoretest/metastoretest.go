@@ -43,6 +43,16 @@ var (
 // Start returns a running metastore with an empty database "default". If hive2 is set, it supports the calls of Hive 2 instead of Hive 4.
 func Start(t testing.TB, hive2 bool) *Server {
 	t.Helper()
+	s, err := Listen(hive2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(s.Down)
+	return s
+}
+
+// Listen is Start for programs other than go test. The caller ends the server with Down.
+func Listen(hive2 bool) (*Server, error) {
 	s := &Server{
 		open: map[net.Conn]bool{}, databases: map[string]*hmspb.Database{}, tables: map[string]*hmspb.Table{},
 		partitions: map[string][]*hmspb.Partition{}, calls: map[string]int{}, held: map[string]chan struct{}{}, address: "127.0.0.1:0",
@@ -56,9 +66,7 @@ func Start(t testing.TB, hive2 bool) *Server {
 		delete(s.processor.ProcessorMap(), name)
 	}
 	s.AddDatabase("default", "/none")
-	s.Up(t)
-	t.Cleanup(s.Down)
-	return s
+	return s, s.listen()
 }
 
 // URI returns the address in the form that --metastore accepts.
@@ -70,9 +78,15 @@ func (s *Server) Address() string { return s.address }
 // Up starts the server at the same address as before.
 func (s *Server) Up(t testing.TB) {
 	t.Helper()
+	if err := s.listen(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (s *Server) listen() error {
 	l, err := net.Listen("tcp", s.address)
 	if err != nil {
-		t.Fatal(err)
+		return err
 	}
 	s.address = l.Addr().String()
 	s.mu.Lock()
@@ -92,6 +106,7 @@ func (s *Server) Up(t testing.TB) {
 			s.answers.Go(func() { s.serve(conn) })
 		}
 	})
+	return nil
 }
 
 // Down stops the server and closes all its connections, as if it were killed. Its data is retained.

@@ -185,7 +185,7 @@ func (n Node) Collect(out chan<- prometheus.Metric) {
 			send(prometheus.CounterValue, serviceErrors, float64(count), s.Kind, name, reason)
 		}
 		open := 0.0
-		if st.State != "closed" {
+		if st.Refusing {
 			open = 1
 		}
 		now(serviceOpen, open, s.Kind, name)

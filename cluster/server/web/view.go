@@ -145,7 +145,7 @@ func (s *Server) state(ctx context.Context, conn *coord.Conn, user string) (any,
 	out.Running = len(running)
 	for sql, into := range map[string]*int{
 		"select last_state from information_schema.scheduled_queries where last_state = 'FAILED'": &out.Failed,
-		"select name from sys.breakers where state <> 'closed'":                                   &out.Cut,
+		"select name from sys.breakers where state = 'open'":                                      &out.Cut,
 	} {
 		t, err := queryTable(ctx, conn, sql)
 		if diag.KindOf(err) == diag.Denied {

@@ -5,15 +5,18 @@
 package awsclient
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/http"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/credentials/ec2rolecreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/endpointcreds"
 	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
 	"github.com/aws/smithy-go/logging"
 
@@ -25,6 +28,10 @@ const (
 	dialTimeout = 5 * time.Second
 	// Outside of Amazon's network, nothing responds at the metadata address, so the timeout is short.
 	metadataTimeout = 2 * time.Second
+	// credentialsTimeout limits a request for credentials. The SDK ignores its context, and makes later ones wait for it.
+	credentialsTimeout = 15 * time.Second
+	// idleTimeout is how long an unused connection is kept if there is no Config.Stall.
+	idleTimeout = 20 * time.Second
 )
 
 // Config specifies how to connect to an AWS service. The zero value uses the environment and the shared configuration files of the AWS tools.
@@ -44,10 +51,12 @@ func Load(cfg Config, m *sys.Machine) (aws.Config, http.RoundTripper, error) {
 		defer cancel()
 		return m.Dial(ctx, network, addr)
 	}
-	httpClient := awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) {
+	httpClient := awshttp.NewBuildableClient().WithTimeout(credentialsTimeout).WithTransportOptions(func(t *http.Transport) {
 		t.DialContext = dial
 		t.TLSHandshakeTimeout = 10 * time.Second
 		t.ResponseHeaderTimeout = cfg.Stall
+		// An outage can leave all pooled connections dead. When the first has timed out, the others are gone too.
+		t.IdleConnTimeout = cmp.Or(cfg.Stall, idleTimeout)
 		// The pool has room for the largest number of concurrent requests.
 		t.MaxIdleConnsPerHost = 512
 		t.MaxIdleConns = 1024
@@ -60,10 +69,13 @@ func Load(cfg Config, m *sys.Machine) (aws.Config, http.RoundTripper, error) {
 		config.WithRegion(cfg.Region),
 		config.WithSharedConfigProfile(cfg.Profile),
 		config.WithHTTPClient(httpClient),
+		config.WithEndpointCredentialOptions(func(o *endpointcreds.Options) { o.HTTPClient = httpClient }),
 		config.WithEC2RoleCredentialOptions(func(o *ec2rolecreds.Options) {
 			o.Client = imds.New(imds.Options{
 				HTTPClient: &http.Client{Timeout: metadataTimeout, Transport: &http.Transport{DialContext: dial}},
-				Retryer:    aws.NopRetryer{},
+				Retryer: retry.NewStandard(func(o *retry.StandardOptions) {
+					o.Retryables = []retry.IsErrorRetryable{retry.RetryableHTTPStatusCode{Codes: retry.DefaultRetryableHTTPStatusCodes}}
+				}),
 			})
 		}),
 	)

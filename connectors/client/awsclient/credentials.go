@@ -2,6 +2,7 @@ package awsclient
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -136,6 +137,10 @@ func (c *Credentials) fetch(r *renewal) {
 
 // missing returns the user-facing error for a credentials source that has failed with err.
 func (c *Credentials) missing(err error) error {
+	if c.isOutage(err) {
+		// The cause is not wrapped, so that it does not count against the breaker of the service that needs credentials.
+		return diag.Errorf(diag.Unavailable, "cannot get AWS credentials: %v", shortened{err})
+	}
 	name := "the profile of AWS_PROFILE or \"default\""
 	if c.profile != "" {
 		name = fmt.Sprintf("the profile %q", c.profile)
@@ -143,4 +148,16 @@ func (c *Credentials) missing(err error) error {
 	return diag.Errorf(diag.Auth, "no AWS credentials: %w", shortened{err}).WithHint(
 		"tried AWS_ACCESS_KEY_ID in the environment, %s in the shared files, AWS_WEB_IDENTITY_TOKEN_FILE, the container's role and the machine's role (waited %v)",
 		name, metadataTimeout)
+}
+
+// isOutage reports whether err means that the source of credentials is down, and not that it has none.
+func (c *Credentials) isOutage(err error) bool {
+	var response interface{ HTTPStatusCode() int }
+	if errors.As(err, &response) && response.HTTPStatusCode() >= 300 {
+		class := ClassOf(response.HTTPStatusCode(), Code(err))
+		return class == Broken || class == Throttled
+	}
+	// The machine's role is the last resort, and outside of Amazon's network nothing responds at its address.
+	lastResort := aws.IsCredentialsProvider(c.source, (*ec2rolecreds.Provider)(nil))
+	return !lastResort && Unanswered(err) != nil
 }

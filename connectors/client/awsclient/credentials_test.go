@@ -4,10 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials/endpointcreds"
 	"github.com/aws/smithy-go"
 
 	"github.com/winnowdb/winnow/proto/diag"
@@ -71,5 +76,29 @@ func TestSlowSource(t *testing.T) {
 	})}
 	if _, err := c.Retrieve(t.Context()); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestSourceIsDown: an outage of the container's credentials is not AUTH, and is not remembered.
+func TestSourceIsDown(t *testing.T) {
+	var status atomic.Int64
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if status.Load() == 0 {
+			panic(http.ErrAbortHandler)
+		}
+		w.WriteHeader(int(status.Load()))
+		io.WriteString(w, `{"AccessKeyId":"a","SecretAccessKey":"s"}`)
+	}))
+	defer server.Close()
+	source := endpointcreds.New(server.URL, func(o *endpointcreds.Options) { o.Retryer = aws.NopRetryer{} })
+	c := &Credentials{source: aws.NewCredentialsCache(source), now: time.Now}
+	for _, step := range []struct {
+		status int64
+		want   diag.Kind
+	}{{0, diag.Unavailable}, {503, diag.Unavailable}, {403, diag.Auth}, {200, ""}} {
+		status.Store(step.status)
+		if _, err := c.Retrieve(t.Context()); diag.KindOf(err) != step.want {
+			t.Errorf("status %d: %v", step.status, err)
+		}
 	}
 }

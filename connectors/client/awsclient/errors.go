@@ -10,6 +10,7 @@ import (
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/smithy-go"
 
+	"github.com/winnowdb/winnow/connectors/client/breaker"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -19,7 +20,9 @@ func Explain(err error, subject, server string) error {
 	if errors.As(err, &d) {
 		return d
 	}
-	if err == nil || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
+	_, ofAttempt := errors.AsType[*Failure](err)
+	interrupted := errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
+	if err == nil || interrupted && !ofAttempt {
 		return err
 	}
 	f := Classify(err)
@@ -28,9 +31,9 @@ func Explain(err error, subject, server string) error {
 	case Throttled:
 		return diag.Errorf(diag.Throttled, "%s: %s is throttling requests: %w", subject, server, reason)
 	case Broken:
-		return diag.Errorf(diag.Unavailable, "%s: %s returned an invalid response or a server error: %w", subject, server, reason)
+		return breaker.Unavailable("%s: %s returned an invalid response or a server error: %w", subject, server, reason)
 	case Refused:
-		return diag.Errorf(diag.Unavailable, "%s: cannot reach %s: %w", subject, server, reason).WithHint("check the endpoint and the network")
+		return breaker.Unavailable("%s: cannot reach %s: %w", subject, server, reason).WithHint("check the endpoint and the network")
 	}
 	status := 0
 	re := Response(err)

@@ -126,7 +126,8 @@ func (s *Service) Call(ctx context.Context, operation, subject string, idempoten
 	if err != nil {
 		return err
 	}
-	if err := s.metrics.Enter(); err != nil {
+	call, err := s.metrics.Enter(ctx)
+	if err != nil {
 		return err
 	}
 	lost, renewed := false, false
@@ -135,6 +136,7 @@ func (s *Service) Call(ctx context.Context, operation, subject string, idempoten
 		if err != nil {
 			return err
 		}
+		call.Attempt()
 		f := Classify(s.send(ctx, creds, operation, body, out))
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
@@ -149,16 +151,16 @@ func (s *Service) Call(ctx context.Context, operation, subject string, idempoten
 			return f
 		}
 		lost = f.Class == Broken && !idempotent
-		f.Stop = lost || f.Class == Moved || s.retry.Enough(exec, f) || s.metrics.Open()
+		f.Stop = lost || f.Class == Moved || s.retry.Enough(exec, f) || call.GivesUp()
 		return f
 	})
 	if ctx.Err() != nil {
-		s.metrics.Leave(context.Canceled)
+		call.Leave(context.Canceled)
 		return context.Cause(ctx)
 	}
-	s.metrics.Leave(Unanswered(err))
+	call.Leave(Unanswered(err))
 	if lost {
-		return diag.Errorf(diag.Unavailable, "%s: %s did not respond: %w", subject, s.server(), Reason(err)).
+		return breaker.Unavailable("%s: %s did not respond: %w", subject, s.server(), Reason(err)).
 			WithHint("the change may or may not have been made: check before you run the statement again")
 	}
 	return Explain(err, subject, s.server())

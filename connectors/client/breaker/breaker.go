@@ -6,29 +6,31 @@ package breaker
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // A service's circuit breaker opens after failuresToOpen consecutive calls have failed despite retries. It then refuses calls for the duration pause,
-// after which it allows one test call. If that call succeeds, the breaker closes.
+// after which it allows a trial call. Any response closes the breaker.
 const (
 	failuresToOpen = 5
 	pause          = 30 * time.Second
+	// patience is how long calls wait for a trial before one of them becomes another trial. The first may be stuck on
+	// a dead connection.
+	patience = time.Second
+	// A trial is repeated once, because its first attempt may use a connection from before the outage.
+	trialAttempts = 2
 )
 
 // The states of a service's circuit breaker.
 const (
 	closed   = "closed"    // calls go through
 	open     = "open"      // calls are refused
-	halfOpen = "half-open" // one trial call is running, and others are refused
+	halfOpen = "half-open" // the pause has ended, and a trial call decides
 )
 
 // Services are the services that this process has called.
@@ -52,7 +54,9 @@ func (s *Services) Of(kind, name string) *Service {
 	defer s.mu.Unlock()
 	key := [2]string{kind, name}
 	if s.list[key] == nil {
-		s.list[key] = &Service{Kind: kind, Name: name, now: s.now, pause: s.Pause, state: closed, errors: map[string]int64{}}
+		s.list[key] = &Service{
+			Kind: kind, Name: name, now: s.now, pause: s.Pause, errors: map[string]int64{}, trialEnded: make(chan struct{}),
+		}
 	}
 	return s.list[key]
 }
@@ -78,51 +82,42 @@ type Service struct {
 	retries    atomic.Int64
 
 	mu       sync.Mutex
-	state    string
 	failures int              // calls that have failed in a row
 	hung     bool             // Hangs has opened the breaker
 	until    time.Time        // the end of the pause, while the state is open
 	errors   map[string]int64 // failed attempts, by reason
 	last     error            // of the last call that failed despite retries
 	failed   time.Time
+
+	responded  time.Time     // when a call last got a response
+	trials     int           // that are running
+	trialBegun time.Time     // of the last one
+	trialEnded chan struct{} // closed and replaced when one ends
 }
 
-// Enter begins a call, which can have several attempts. If the breaker is open, it returns an Unavailable error. Otherwise the caller must end the call
-// with Leave.
-func (s *Service) Enter() error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// state returns the state of the breaker. The caller holds s.mu.
+func (s *Service) state() string {
 	switch {
-	case s.state == closed:
-		return nil
-	case s.state == open && s.remainingPause() == 0:
-		s.state = halfOpen
-		return nil
+	case s.failures < failuresToOpen && !s.hung:
+		return closed
+	case s.remainingPause() > 0:
+		return open
 	}
+	return halfOpen
+}
+
+// refusal returns the error of a call that is not let through. The caller holds s.mu.
+func (s *Service) refusal() error {
 	next := "a test call has finished"
-	if s.state == open {
+	if s.state() == open {
 		next = s.now().Add(s.remainingPause()).UTC().Format("15:04:05 MST")
 	}
 	why := fmt.Sprintf("%d calls in a row failed", failuresToOpen)
 	if s.hung {
 		why = "it hangs"
 	}
-	return diag.Errorf(diag.Unavailable, "calls to %s are suspended until %s, because %s: %w", s.title(), next, why, s.last).
+	return Unavailable("calls to %s are suspended until %s, because %s: %w", s.title(), next, why, s.last).
 		WithHint("select * from sys.breakers shows the state of each service")
-}
-
-// Open reports whether the circuit breaker is open, that is, refusing calls. Callers then stop retrying.
-func (s *Service) Open() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.state == open
-}
-
-// HalfOpen reports whether the circuit breaker is half-open, which means that the last call admitted by Enter is the test call after a pause.
-func (s *Service) HalfOpen() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.state == halfOpen
 }
 
 // EndPauseAfter ends the pause of an open circuit breaker early if the last failure matches the given error (see errors.Is). The next call is then the
@@ -130,12 +125,10 @@ func (s *Service) HalfOpen() bool {
 func (s *Service) EndPauseAfter(cause error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.state == open && errors.Is(s.last, cause) {
+	if errors.Is(s.last, cause) {
 		s.until = time.Now()
 	}
 }
-
-func (s *Service) startPause() { s.state, s.until = open, time.Now().Add(s.pause) }
 
 func (s *Service) remainingPause() time.Duration { return max(0, time.Until(s.until)) }
 
@@ -144,39 +137,6 @@ func (s *Service) title() string {
 		return s.Kind
 	}
 	return fmt.Sprintf("%s %s", s.Kind, s.Name)
-}
-
-// Leave ends a call. err is nil if the service responded, even with a rejection; otherwise it is the reason why there was no response. A cancelled call
-// counts as neither a success nor a failure.
-func (s *Service) Leave(err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	switch {
-	case errors.Is(err, context.Canceled):
-		if s.state == halfOpen {
-			s.startPause() // a later call is the trial
-		}
-	case err == nil:
-		if s.state != open { // a call that began before the pause does not end it
-			s.state, s.failures, s.hung = closed, 0, false
-		}
-	default:
-		s.last, s.failed = err, s.now()
-		if s.failures++; s.state == halfOpen || s.state == closed && s.failures >= failuresToOpen {
-			s.startPause()
-		}
-	}
-}
-
-// Hangs is called instead of Leave if the service accepts requests but never responds. The breaker opens immediately, because every further call would
-// wait just as long.
-func (s *Service) Hangs(err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.last, s.failed, s.hung = err, s.now(), true
-	if s.state != open {
-		s.startPause()
-	}
 }
 
 // Tried records one attempt of a call in the metrics. Attempts are numbered from 1. reason is a single word that says why the attempt failed, or "" if
@@ -195,7 +155,8 @@ func (s *Service) Tried(attempt int, reason string) {
 
 // Status describes the state of a service.
 type Status struct {
-	State             string // closed (calls go through), open (calls are refused) or half-open (one test call)
+	State             string // closed (calls go through), open (calls are refused) or half-open (a trial call decides)
+	Refusing          bool   // calls are refused, or wait for a trial
 	Requests, Retries int64
 	Errors            map[string]int64
 	Failed            time.Time // when a call last failed despite retries; zero if none has
@@ -207,14 +168,15 @@ type Status struct {
 func (s *Service) Status() Status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	st := Status{State: s.state, Requests: s.requests.Load(), Retries: s.retries.Load(), Errors: map[string]int64{}, Failed: s.failed}
+	st := Status{State: s.state(), Requests: s.requests.Load(), Retries: s.retries.Load(), Errors: map[string]int64{}, Failed: s.failed}
 	for reason, n := range s.errors {
 		st.Errors[reason] = n
 	}
 	if s.last != nil {
 		st.Reason = s.last.Error()
 	}
-	if s.state == open {
+	st.Refusing = st.State == open || st.State == halfOpen && s.trials > 0
+	if st.State == open {
 		st.Next = s.now().Add(s.remainingPause())
 	}
 	return st

@@ -45,6 +45,8 @@ type Engine struct {
 const (
 	// silence is how long to wait for a response to begin. The engine responds within about a second, even if it has no rows yet.
 	silence = 2 * time.Minute
+	// requestTime also ends a request whose response stops halfway.
+	requestTime = silence + time.Minute
 	// mostBytes is the maximum size of a response. The engine's responses are about 1 MB, unless a single row is larger.
 	mostBytes = 1 << 30
 	// firstTrino is the first version whose headers are named after Trino.
@@ -79,7 +81,10 @@ func New(cfg Config) (*Engine, error) {
 	}
 	return &Engine{
 		cfg: cfg, base: &url.URL{Scheme: u.Scheme, Host: u.Host}, catalog: catalog, busyFor: 15 * time.Second,
-		http: &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }},
+		http: &http.Client{
+			Transport: transport, Timeout: requestTime,
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		},
 	}, nil
 }
 

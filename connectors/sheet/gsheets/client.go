@@ -1,6 +1,7 @@
 package gsheets
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -29,6 +30,8 @@ const (
 	maxDelay       = 30 * time.Second
 	// After a refused connection there are few retries, because the machine is probably offline.
 	refusedFor = 5 * time.Second
+	// quietTime is how long a connection is trusted without a sign of life.
+	quietTime = 10 * time.Second
 )
 
 // client calls the Google Sheets and Drive APIs with one set of credentials.
@@ -67,6 +70,9 @@ func (h *Handler) connect(ctx context.Context, file string) (*client, error) {
 		endpoint = os.Getenv("WINNOW_GSHEETS_ENDPOINT")
 	}
 	base := http.DefaultTransport.(*http.Transport).Clone()
+	// With HTTP/2, all requests share one connection, which stays in use even if they time out.
+	base.HTTP2 = &http.HTTP2Config{SendPingTimeout: quietTime, PingTimeout: quietTime}
+	base.IdleConnTimeout = cmp.Or(h.cfg.Timeout, quietTime)
 	base.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
@@ -77,7 +83,7 @@ func (h *Handler) connect(ctx context.Context, file string) (*client, error) {
 		c.sheets = strings.TrimSuffix(endpoint, "/")
 		c.drive = c.sheets
 	}
-	c.http = &http.Client{Transport: base, Timeout: requestTimeout, CheckRedirect: func(*http.Request, []*http.Request) error {
+	c.http = &http.Client{Transport: base, Timeout: cmp.Or(h.cfg.Timeout, requestTimeout), CheckRedirect: func(*http.Request, []*http.Request) error {
 		return http.ErrUseLastResponse // credentials go to no other host
 	}}
 	if !loopback(endpoint) {
@@ -136,10 +142,12 @@ func newLoop(m *sys.Machine) backoff.Loop {
 // do runs the given function, and retries it until the service responds or the time for retries runs out. An attempt may take effect even though its
 // response is lost, so a function that modifies data must check for that itself. The string argument identifies the spreadsheet in error messages.
 func (c *client) do(ctx context.Context, what string, call func(ctx context.Context) error) error {
-	if err := c.watched.Enter(); err != nil {
+	admitted, err := c.watched.Enter(ctx)
+	if err != nil {
 		return err
 	}
-	err := c.loop(ctx, func(exec backoff.Progress) error {
+	err = c.loop(ctx, func(exec backoff.Progress) error {
+		admitted.Attempt()
 		err := c.machine.Fault("gsheets.call")
 		if err != nil {
 			err = &failure{err: err}
@@ -152,17 +160,17 @@ func (c *client) do(ctx context.Context, what string, call func(ctx context.Cont
 			return err
 		}
 		c.watched.Tried(exec.Attempts(), f.reason())
-		f.stop = exec.ElapsedTime() > c.retryFor || f.refused && exec.ElapsedTime() > refusedFor || c.watched.Open()
+		f.stop = exec.ElapsedTime() > c.retryFor || f.refused && exec.ElapsedTime() > refusedFor || admitted.GivesUp()
 		return f
 	})
 	if ctx.Err() != nil {
-		c.watched.Leave(context.Canceled)
+		admitted.Leave(context.Canceled)
 		return ctx.Err()
 	}
 	if f := classify(err); f != nil && !f.throttled {
-		c.watched.Leave(f.err)
+		admitted.Leave(f.err)
 	} else {
-		c.watched.Leave(nil)
+		admitted.Leave(nil)
 	}
 	return explain(err, what)
 }
@@ -179,7 +187,7 @@ func classify(err error) *failure {
 		return nil
 	case errors.As(err, &f):
 		return f
-	case errors.As(err, &d), strings.Contains(err.Error(), "oauth2:"):
+	case errors.As(err, &d), strings.Contains(err.Error(), "oauth2:"): // an outage of the token service is a *failure
 		return nil
 	case errors.As(err, &api):
 		f = &failure{err: err}
@@ -213,7 +221,7 @@ func explain(err error, what string) error {
 	case errors.As(err, &f) && f.throttled:
 		return diag.Errorf(diag.Throttled, "spreadsheet %s: Google refused the request because its quota is exceeded: %w", what, short{f.err})
 	case errors.As(err, &f):
-		return diag.Errorf(diag.Unavailable, "spreadsheet %s: the request to Google Sheets failed: %w", what, short{f.err})
+		return breaker.Unavailable("spreadsheet %s: the request to Google Sheets failed: %w", what, short{f.err})
 	case errors.As(err, &api):
 		switch api.Code {
 		case http.StatusUnauthorized:

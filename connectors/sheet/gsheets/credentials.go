@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net/http"
 	"os"
+	"time"
 
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/google"
@@ -16,6 +17,8 @@ import (
 const (
 	sheetsScope = "https://www.googleapis.com/auth/spreadsheets"
 	driveScope  = "https://www.googleapis.com/auth/drive.metadata.readonly"
+	// tokenTimeout is short, because all requests wait for the same token.
+	tokenTimeout = 15 * time.Second
 )
 
 // authenticate wraps the transport base so that it adds an access token to each request. It also returns the Google Cloud project whose quota the
@@ -24,7 +27,8 @@ const (
 // file must contain a service account key. Other kinds of credentials are refused because they can name programs and URLs to call, and file can come
 // from a table property. If file is "", Google's Application Default Credentials are used, which can be of any kind.
 func authenticate(ctx context.Context, base http.RoundTripper, file string) (_ http.RoundTripper, quotaProject string, err error) {
-	ctx = context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: base, Timeout: requestTimeout})
+	tokens := &tokenService{base: base}
+	ctx = context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: tokens, Timeout: tokenTimeout})
 	creds, err := findCredentials(ctx, file)
 	if err != nil {
 		return nil, "", err
@@ -44,38 +48,8 @@ func authenticate(ctx context.Context, base http.RoundTripper, file string) (_ h
 			return nil, "", errors.New("the service account file contains no valid private_key")
 		}
 	}
-	return tokenTransport{base, creds.TokenSource}, cmp.Or(os.Getenv("GOOGLE_CLOUD_QUOTA_PROJECT"), key.QuotaProject), nil
-}
-
-// tokenTransport adds an access token to each request. Unlike oauth2.Transport, it stops waiting for a token when the request is cancelled.
-type tokenTransport struct {
-	base   http.RoundTripper
-	tokens oauth2.TokenSource
-}
-
-func (t tokenTransport) RoundTrip(req *http.Request) (*http.Response, error) {
-	var token *oauth2.Token
-	fetched := make(chan error, 1)
-	go func() { // ends within requestTimeout
-		var err error
-		token, err = t.tokens.Token()
-		fetched <- err
-	}()
-	var err error
-	select {
-	case err = <-fetched:
-	case <-req.Context().Done():
-		err = req.Context().Err()
-	}
-	if err != nil {
-		if req.Body != nil {
-			req.Body.Close() // as a RoundTripper must
-		}
-		return nil, err
-	}
-	req = req.Clone(req.Context())
-	token.SetAuthHeader(req)
-	return t.base.RoundTrip(req)
+	tokens.source = creds.TokenSource
+	return tokenTransport{base, tokens}, cmp.Or(os.Getenv("GOOGLE_CLOUD_QUOTA_PROJECT"), key.QuotaProject), nil
 }
 
 func findCredentials(ctx context.Context, file string) (*google.Credentials, error) {

@@ -26,12 +26,19 @@ func TestCredentials(t *testing.T) {
 	f := newFake(t, "One")
 	f.Tabs[0].Cells = [][]any{{"a"}, {"x"}}
 	sent := make(chan string, 10)
+	failures := make(chan int, 1) // the status of the next response of the token service; 0: none
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		switch {
 		case strings.HasPrefix(r.URL.Path, "/v4/"):
 			sent <- r.Header.Get("Authorization") + "," + r.Header.Get("X-Goog-User-Project")
 			f.ServeHTTP(w, r)
+		case len(failures) > 0:
+			status := <-failures
+			if status == 0 {
+				panic(http.ErrAbortHandler)
+			}
+			w.WriteHeader(status)
 		case r.URL.Path == "/revoked":
 			http.Error(w, `{"error":"invalid_grant"}`, http.StatusBadRequest)
 		default:
@@ -70,6 +77,17 @@ func TestCredentials(t *testing.T) {
 	external := write("external", map[string]any{
 		"type": "external_account", "audience": "pool", "subject_token_type": "jwt", "token_url": server.URL, "credential_source": map[string]any{"file": user},
 	})
+	for file, status := range map[string]int{account: 0, user: http.StatusTooManyRequests, external: http.StatusServiceUnavailable} {
+		t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", file)
+		failures <- status
+		rows, err := read(t, New(Config{Endpoint: "http://sheets.test"}, m), map[string]string{property.SpreadsheetID.Key: "id", "columns": "a"})
+		if err != nil || len(rows) != 1 {
+			t.Fatalf("%s after status %d: %q, %v", file, status, rows, err)
+		}
+		for len(sent) > 0 {
+			<-sent
+		}
+	}
 	for _, c := range []struct{ name, property, env, headers, refusal string }{
 		{name: "service account", property: account, headers: "Bearer t-jwt-bearer,"},
 		{name: "default service account", env: account, headers: "Bearer t-jwt-bearer,"},

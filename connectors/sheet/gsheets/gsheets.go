@@ -40,6 +40,7 @@ type Config struct {
 	Endpoint    string
 	Credentials string        // a service account's file, if the table names none
 	RetryFor    time.Duration // how long a request is retried; 0 means 5 minutes, because quotas are per minute
+	Timeout     time.Duration // of one attempt; 0 means 190 s
 }
 
 // Handler reads and appends the rows of Google Sheets worksheets. Tests can inject errors at the fault point "gsheets.call".

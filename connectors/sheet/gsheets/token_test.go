@@ -24,7 +24,7 @@ func (s stalledTokens) Token() (*oauth2.Token, error) {
 
 func TestCancelWhileFetchingToken(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	transport := tokenTransport{tokens: stalledTokens{cancel, t.Context().Done()}}
+	transport := tokenTransport{tokens: &tokenService{source: stalledTokens{cancel, t.Context().Done()}}}
 	if _, err := transport.RoundTrip(httptest.NewRequestWithContext(ctx, http.MethodGet, "/", nil)); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}

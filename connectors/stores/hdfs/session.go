@@ -38,7 +38,8 @@ type cluster struct {
 	retryFor  time.Duration
 	limit     *prefetch.Limit // for prefetching
 
-	connecting sync.Mutex // held while a session is made
+	connecting sync.Mutex            // held while a session is made
+	failed     atomic.Pointer[error] // why the last session could not be made
 	mu         sync.Mutex
 	session    *session
 	connected  bool                       // a session has been established at least once
@@ -94,10 +95,12 @@ func (l *lost) Unwrap() error { return l.err }
 // do invokes the callback with a session, and retries until the name node responds or the retry period ends. An attempt can succeed even though its
 // response is lost, so the callback must check for that case itself.
 func (c *cluster) do(ctx context.Context, call func(*session) error) error {
-	if err := c.service.Enter(); err != nil {
+	admitted, err := c.service.Enter(ctx)
+	if err != nil {
 		return err
 	}
-	err := c.loop(ctx, func(exec backoff.Progress) error {
+	err = c.loop(ctx, func(exec backoff.Progress) error {
+		admitted.Attempt()
 		err := c.once(ctx, call)
 		if err == nil || ctx.Err() != nil || isResponse(err) {
 			c.service.Tried(exec.Attempts(), "")
@@ -108,17 +111,17 @@ func (c *cluster) do(ctx context.Context, call func(*session) error) error {
 		if !c.known() {
 			limit = min(limit, refusedFor)
 		}
-		return &lost{err: err, stop: exec.ElapsedTime() > limit || c.service.Open()}
+		return &lost{err: err, stop: exec.ElapsedTime() > limit || admitted.GivesUp()}
 	})
 	if ctx.Err() != nil {
-		c.service.Leave(context.Canceled)
+		admitted.Leave(context.Canceled)
 		return ctx.Err()
 	}
 	var l *lost
 	if errors.As(err, &l) {
-		c.service.Leave(l.err)
+		admitted.Leave(l.err)
 	} else {
-		c.service.Leave(nil)
+		admitted.Leave(nil)
 	}
 	return err
 }
@@ -181,10 +184,14 @@ func (c *cluster) acquire() (*session, error) {
 	if u := c.current(false); u != nil {
 		return u, nil
 	}
+	earlier := c.failed.Load()
 	c.connecting.Lock()
 	defer c.connecting.Unlock()
 	if u := c.current(false); u != nil {
 		return u, nil
+	}
+	if failed := c.failed.Load(); failed != earlier { // or each waiting call would add a timeout of its own
+		return nil, *failed
 	}
 	client, err := c.connect()
 	if err != nil {
@@ -194,6 +201,7 @@ func (c *cluster) acquire() (*session, error) {
 			u.until = c.machine.Now().Add(sessionLife / 60)
 			return u, nil
 		}
+		c.failed.Store(&err)
 		return nil, err
 	}
 	u := &session{client: client, c: c, users: 2, until: c.machine.Now().Add(sessionLife)}
@@ -284,14 +292,14 @@ func (c *cluster) explain(err error, location string) error {
 	var d *diag.Error
 	var remote hdfs.Error
 	switch {
-	case err == nil || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded):
+	case err == nil, errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded) && !errors.As(err, &l):
 		return err
 	case errors.As(err, &d):
 		return d
 	case errors.As(err, &l) && errors.As(err, &remote):
 		return diag.Errorf(diag.Unavailable, "%s: the name node at %s is not ready: %w", location, c.where(), brief{remote})
 	case errors.As(err, &l):
-		return diag.Errorf(diag.Unavailable, "%s: cannot reach HDFS at %s: %w", location, c.where(), l.err).
+		return breaker.Unavailable("%s: cannot reach HDFS at %s: %w", location, c.where(), l.err).
 			WithHint("check the host and the port of the location")
 	case errors.Is(err, fs.ErrPermission):
 		return diag.Errorf(diag.Denied, "%s: user %q has no permission: %w", location, c.who(), fs.ErrPermission)

@@ -35,7 +35,8 @@ func classify(err error) *awsclient.Failure {
 //
 // do returns the SDK's error from the last attempt; use explain to convert it into a user-facing error.
 func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call func(ctx context.Context, o func(*s3.Options)) error) error {
-	if err := b.service.Enter(); err != nil {
+	admitted, err := b.service.Enter(ctx)
+	if err != nil {
 		return err
 	}
 	moves, renewed, hasSlot, succeeded := 0, false, false, false
@@ -44,7 +45,7 @@ func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call
 			b.limit.Leave(succeeded)
 		}
 	}()
-	err := b.retry.Run(ctx, func(exec backoff.Progress) error {
+	err = b.retry.Run(ctx, func(exec backoff.Progress) error {
 		creds, err := b.conn.authorize(ctx)
 		if err != nil {
 			return err
@@ -57,6 +58,7 @@ func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call
 		if hasSlot = err == nil; !hasSlot {
 			return err
 		}
+		admitted.Attempt()
 		tried := b.knownRoute()
 		err = b.s.machine.Fault(point)
 		if err != nil {
@@ -91,14 +93,14 @@ func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call
 			f.Class, renewed = awsclient.Renewed, true
 			return f
 		}
-		f.Stop = b.retry.Enough(exec, f) || b.service.Open()
+		f.Stop = b.retry.Enough(exec, f) || admitted.GivesUp()
 		return f
 	})
 	if ctx.Err() != nil {
-		b.service.Leave(context.Canceled)
+		admitted.Leave(context.Canceled)
 		return ctx.Err()
 	}
-	b.service.Leave(awsclient.Unanswered(err))
+	admitted.Leave(awsclient.Unanswered(err))
 	return err
 }
 
