@@ -46,6 +46,7 @@ check deploy "$hosts venv:deploy program:systemd-analyze program:useradd" 'use_v
 check scenarios "$bin clients:base program:openssl" 'suite scenarios' 'regression cases that need several processes or mocked services'
 check torture_shuffles $torture 'torture broken-shuffles 300' 'shuffles survive killed, frozen and cut-off workers'
 check torture_s3_reads $torture 'torture broken-s3-reads 20' 'broken reads of S3 resume'
+check torture_outages $torture 'torture outages 18' 'statements work again after outages of S3, a metastore and Sheets'
 check torture_replaced $torture 'torture replaced-objects 50' 'an object that is replaced during a read is never mixed'
 check torture_messages $torture 'torture malformed-messages 20000' 'a server survives random bytes on its ports'
 check torture_slow_clients $torture 'torture slow-clients 60' 'slow and lost clients do not hold up others'

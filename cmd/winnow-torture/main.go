@@ -32,6 +32,7 @@ var faultTests = []faultTest{
 	{"broken-shuffles", "no row of a shuffle is lost or doubled when workers are killed, frozen, cut off or drained, or a disk is full", brokenShuffles},
 	{"broken-s3-reads", "a broken read of S3 resumes where it broke; the control does not resume", brokenS3Reads},
 	{"replaced-objects", "the versions of an object that is replaced during a read are never mixed; the control requests no version", replacedObjects},
+	{"outages", "statements work again one pause after an outage of S3, a metastore, Google Sheets or $WINNOW_HDFS", outages},
 	{"resource-leaks", "a query that ends early by LIMIT, error, close or cancel leaves nothing open", resourceLeaks},
 	{"slow-clients", "slow and lost clients hold little memory, do not block other clients, and their work stops", slowClients},
 	{"cancelled-queries", "a cancelled query stops and leaves nothing behind", cancelledQueries},

@@ -56,6 +56,7 @@ type settings struct {
 	machine   *sys.Machine                 // of the coordinator; nil: the usual one
 	cache     func() *diskcache.Cache      // opens the cache of each node; nil: there is none
 	configure func(*coord.Config)          // applies final changes to the coordinator's configuration; may be nil
+	connect   func(*connectors.Set)        // adds stores and handlers that each node has to itself; may be nil
 	// fault sees every named fault point; node is 0 for the coordinator, then the workers from 1.
 	fault func(node int, point string) error
 	// network carries the connections between the nodes, and can fail; if it is nil, they are direct.
@@ -253,6 +254,9 @@ func (s settings) set(m *sys.Machine) *connectors.Set {
 	files := local.New(m)
 	set := &connectors.Set{Stores: map[string]connectors.Store{"": files, "file": files}, Handlers: map[string]connectors.Handler{}}
 	maps.Copy(set.Stores, s.stores)
+	if s.connect != nil {
+		s.connect(set)
+	}
 	return set
 }
 
