@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -30,7 +29,8 @@ func (s *statement) withRetries(ctx context.Context, run func() (*Result, error)
 		case s.writes != nil && s.writes.Handed:
 			return res, err
 		default:
-			if err := s.correct(ctx, err); err != nil {
+			tookEffect := s.writes != nil && s.writes.Changed
+			if err := s.Correct(ctx, err, tookEffect); err != nil {
 				return res, err
 			}
 			s.DropMetrics()
@@ -41,16 +41,6 @@ func (s *statement) withRetries(ctx context.Context, run func() (*Result, error)
 		}
 		s.Reset(warnings)
 	}
-}
-
-// correct removes the cause of a failure, or returns the error for the user.
-func (s *statement) correct(ctx context.Context, failed error) error {
-	failed = s.Guesses.Correct(ctx, connectors.ExplainChange(failed))
-	tookEffect := s.writes != nil && s.writes.Changed
-	if s.MayRestart(failed) && !tookEffect {
-		return s.ForgetFiles(ctx)
-	}
-	return failed
 }
 
 // restartOf returns Result.restart for the query q, which is about to be bound. ctx is the context of the statement.

@@ -23,6 +23,15 @@ func (s *Statement) MayRestart(err error) bool {
 	return changed && !s.delivered && s.restarts < maxRestarts
 }
 
+// Correct removes the cause of a failure, so that the statement can run again, or returns the error for the user.
+func (s *Statement) Correct(ctx context.Context, failed error, tookEffect bool) error {
+	failed = s.Guesses.Correct(ctx, connectors.ExplainChange(failed))
+	if s.MayRestart(failed) && !tookEffect {
+		return s.ForgetFiles(ctx)
+	}
+	return failed
+}
+
 // ForgetFiles prepares a restart. It drops what was inferred from files, and the cached partitions of a metastore.
 func (s *Statement) ForgetFiles(ctx context.Context) error {
 	select {

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
@@ -82,7 +83,12 @@ func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cf
 	}}
 	selective := cfg.Source(set, src, warn).Selective()
 	err := listed(func(found part) error {
-		if dir := found.dir; found.first && len(found.objects) == 0 && dir.Name != "" && !selective {
+		dir := found.dir
+		emptyPartition := found.first && len(found.objects) == 0 && dir.Name != ""
+		if emptyPartition && !selective {
+			if err := listing.CheckEmpty(set, dir.Location); err != nil {
+				return err
+			}
 			warn(warning.EmptyPartition.Newf("partition %s of %s has no files at %s", dir.Name, src.Table, dir.Location).
 				OnTable(src.Table).InFile(dir.Location))
 		}

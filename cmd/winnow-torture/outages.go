@@ -62,6 +62,9 @@ func outages(out *fence, dir string, first, seeds uint64) (r result) {
 			switch {
 			case err == nil:
 				r.took = append(r.took, o.recovery)
+				if o.recovery > outagePause {
+					r.say("seed %d: %s, %s: passed, but the first query took %v", seed, o.service, o.relay.kind, o.recovery)
+				}
 				return nil
 			case errors.Is(err, errHung):
 				r.Hung++

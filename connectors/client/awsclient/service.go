@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -160,7 +161,9 @@ func (s *Service) Call(ctx context.Context, operation, subject string, idempoten
 	}
 	call.Leave(Unanswered(err))
 	if lost {
-		return breaker.Unavailable("%s: %s did not respond: %w", subject, s.server(), Reason(err)).
+		// Unanswered must still recognize the cause, but nobody may take it for io.EOF.
+		cause := &Failure{Class: Broken, Err: errors.New(Reason(err).Error())}
+		return diag.Errorf(diag.Unavailable, "%s: %s did not respond: %w", subject, s.server(), cause).
 			WithHint("the change may or may not have been made: check before you run the statement again")
 	}
 	return Explain(err, subject, s.server())

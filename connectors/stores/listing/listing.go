@@ -23,7 +23,7 @@ func Once(ctx context.Context, set *connectors.Set) *connectors.Set {
 	stores := maps.Clone(set.Stores)
 	for scheme, s := range stores {
 		if p, ok := s.(connectors.Pager); ok {
-			stores[scheme] = &Store{Pager: p, ctx: ctx, trees: map[string]*tree{}, lists: map[string]*sequence{}}
+			stores[scheme] = &Store{Pager: p, ctx: ctx, trees: map[string]*tree{}, lists: map[string]*sequence{}, levels: map[string]subfolders{}}
 		}
 	}
 	return &connectors.Set{Stores: stores, Handlers: set.Handlers}
@@ -39,6 +39,8 @@ type Store struct {
 	lists  map[string]*sequence // by prefix
 	sample connectors.Page      // the first page of a folder with several pages; it shows how full folders are
 	of     string               // the folder of sample
+
+	levels map[string]subfolders // by parent
 }
 
 // tree holds all objects below a folder. It is complete once ready is closed.
@@ -230,6 +232,7 @@ func (s *Store) level(ctx context.Context, dir string) ([]connectors.Object, err
 		}
 	}
 	a := <-folders
+	s.noteLevel(dir, a.objects)
 	return a.objects, a.err
 }
 
