@@ -38,6 +38,8 @@ type Host interface {
 	BuildStatistics(ctx context.Context, t *catalog.Table, query func() (logical.Node, error)) (string, error)
 	// MayRestart reports whether the statement starts again if it returns err before it has had an effect.
 	MayRestart(err error) bool
+	// RepeatedTasks reports whether a task of the last plan of Execute had several attempts.
+	RepeatedTasks() bool
 	// Warn adds a warning for the user.
 	Warn(w warning.Warning)
 	// Refusal returns an error if strict mode does not accept the warnings so far.

@@ -269,6 +269,9 @@ func (s *Statement) runWrite(ctx context.Context, node *logical.Write) ([]writte
 	if s.MayRestart(err) && len(files) == 0 { // they keep nothing of an input that has failed
 		s.Changed = changedBefore
 	}
+	if err == nil && node.Name != "" {
+		err = s.removeLostAttempts(ctx, node, files)
+	}
 	if err == nil {
 		err = s.annotate(ctx, node)
 	}

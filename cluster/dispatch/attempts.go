@@ -17,6 +17,9 @@ import (
 // start implements actor.
 func (q *Query) start(a *attempt) {
 	a.run = q.begin(a)
+	if a.task.attempts > 1 {
+		q.note(func(p *Progress) { p.Repeated = true })
+	}
 	if t := a.taker; !t.here {
 		if t.link == nil {
 			t.link = q.newLink(t)

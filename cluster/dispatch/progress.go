@@ -14,6 +14,7 @@ type Progress struct {
 	Stats                 *winnowpb.Stats
 	// Unlisted is the number of scans whose size is not known yet. A scan is listed when the inputs of its stage are complete, if not before the query.
 	Unlisted int
+	Repeated bool // a task has had several attempts
 
 	bytesAhead int64 // the size of the scans that were listed before the query, and whose tasks are not all queued
 	listings   int   // that are under way

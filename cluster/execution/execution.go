@@ -125,6 +125,7 @@ type Statement struct {
 	remoteOnly error                // why only another engine can read one of its tables; nil: winnow reads all
 	remote     *offload.RemoteQuery // the remote query whose rows the plan reads, or nil
 
+	repeated  bool             // see RepeatedTasks
 	restarts  int              // see MayRestart
 	delivered bool             // the client has got a row
 	attached  []*catalog.Table // the tables of a metastore that its plans have read

@@ -55,9 +55,14 @@ func (s *Statement) Execute(ctx context.Context, n logical.Node, each func(arrow
 	if err := s.drain(ctx, out, func(rec arrow.Record) error { each(rec); return nil }); err != nil {
 		return err
 	}
-	op.MergeStats(s.Stats, out.Progress().Stats)
+	progress := out.Progress()
+	op.MergeStats(s.Stats, progress.Stats)
+	s.repeated = progress.Repeated
 	return nil
 }
+
+// RepeatedTasks reports whether a task of the last plan of Execute had several attempts.
+func (s *Statement) RepeatedTasks() bool { return s.repeated }
 
 // Measure runs p, which has already been admitted, and discards its rows. It returns the closed Output, which still provides the metrics, and the number
 // of rows.

@@ -36,6 +36,7 @@ const (
 	longestOutage = 12 * time.Second
 
 	outagesAtOnce = 20 // they mostly wait
+	hdfsAtOnce    = 5  // they share one server
 	outageClients = 6  // enough to open a breaker
 )
 
@@ -51,9 +52,14 @@ func outages(out *fence, dir string, first, seeds uint64) (r result) {
 	var mu sync.Mutex
 	var all errgroup.Group
 	all.SetLimit(outagesAtOnce)
+	onHDFS := make(chan struct{}, hdfsAtOnce)
 	for seed := first; seed < first+seeds; seed++ {
 		all.Go(func() error {
 			o := &outageRun{out: out, dir: filepath.Join(dir, fmt.Sprint(seed)), service: services[seed%uint64(len(services))]}
+			if o.service == "hdfs" {
+				onHDFS <- struct{}{}
+				defer func() { <-onHDFS }()
+			}
 			err := o.run(rand.New(rand.NewPCG(seed, 56)))
 			mu.Lock()
 			defer mu.Unlock()
@@ -62,9 +68,6 @@ func outages(out *fence, dir string, first, seeds uint64) (r result) {
 			switch {
 			case err == nil:
 				r.took = append(r.took, o.recovery)
-				if o.recovery > outagePause {
-					r.say("seed %d: %s, %s: passed, but the first query took %v", seed, o.service, o.relay.kind, o.recovery)
-				}
 				return nil
 			case errors.Is(err, errHung):
 				r.Hung++

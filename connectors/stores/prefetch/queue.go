@@ -117,6 +117,9 @@ func newPart(ctx context.Context, s *readPlan, o connectors.Object, off, n int64
 // q.known[o.Path], or -1 if there is none.
 func (q *Queue) find(o connectors.Object, off, n int64) int {
 	return slices.IndexFunc(q.known[o.Path], func(p *part) bool {
+		if p.ended && connectors.IsOutage(p.err) { // the server may be back
+			return false
+		}
 		return p.object.ETag == o.ETag && p.object.Size == o.Size && p.off <= off && off < p.off+p.n && p.off+p.n <= off+n && p.ctx.Err() == nil
 	})
 }

@@ -1,0 +1,41 @@
+package main
+
+import (
+	"cmp"
+	"slices"
+	"sync/atomic"
+	"testing"
+
+	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// TestRepeatedTaskWritesOnce loses a task after it has written its file to S3.
+func TestRepeatedTaskWritesOnce(t *testing.T) {
+	server, out := s3test.New(), &fence{}
+	defer server.Close()
+	server.Put("t/a", []byte("1\n2\n"))
+	var lose atomic.Bool
+	w, err := newWorld(out, t.TempDir(), settings{workers: 2, stores: storesOf(out, server, true), fault: func(_ int, point string) error {
+		if point == "task.commit" && lose.Swap(false) {
+			return diag.Errorf(diag.Lost, "made by the test")
+		}
+		return nil
+	}})
+	if err == nil {
+		defer w.close()
+		err = w.do("create external table t (n int) location 's3://b/t'; create external table w (n int) location 's3://b/w'")
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, write := range []string{"insert into w", "insert overwrite table w"} {
+		lose.Store(true)
+		written := w.do(write + " select n from t")
+		lost := !lose.Load()
+		rows, err := w.ask(t.Context(), "select n from w")
+		if err = cmp.Or(written, err); err != nil || !lost || !slices.Equal(rows, []string{"1", "2"}) {
+			t.Errorf("%s: %v, %v; a task was lost: %v", write, rows, err, lost)
+		}
+	}
+}
