@@ -95,6 +95,7 @@ func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Re
 
 // query runs a SELECT.
 func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
+	restart := s.restartOf(ctx, q)
 	env, err := s.bindEnv(ctx)
 	if err != nil {
 		return nil, err
@@ -118,7 +119,9 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.result(out), nil
+	res := s.result(out)
+	res.restart = restart
+	return res, nil
 }
 
 // tail runs TAIL.

@@ -17,6 +17,9 @@ import (
 // start implements actor.
 func (q *Query) start(a *attempt) {
 	a.run = q.begin(a)
+	if a.task.attempts > 1 {
+		q.note(func(p *Progress) { p.Repeated = true })
+	}
 	if t := a.taker; !t.here {
 		if t.link == nil {
 			t.link = q.newLink(t)
@@ -135,7 +138,9 @@ func (q *Query) blame(t *taker, r result) (blame, error) {
 	case r.elsewhere:
 		q.cfg.Remote.Report(t.Name, worker.Trouble(r.err))
 		return blameWorker, wire.OnWorker(t.Name, r.err)
-	case kind == diag.Lost, kind == diag.Unavailable && t.Address != "":
+	case kind == diag.Unavailable && t.Address != "":
+		return blameService, r.err
+	case kind == diag.Lost:
 		return blameLost, r.err
 	}
 	return blameTask, r.err

@@ -128,6 +128,11 @@ type Statement struct {
 
 	planMemory *budget.Budget // what the last plan itself takes
 
+	repeated  bool             // see RepeatedTasks
+	restarts  int              // see MayRestart
+	delivered bool             // the client has got a row
+	attached  []*catalog.Table // the tables of a metastore that its plans have read
+
 	admittedEarly bool // Arrive has taken the slot, so the quota of bytes is still to be checked
 
 	hidden      bool // see HideStatistics

@@ -55,9 +55,14 @@ func (s *Statement) Execute(ctx context.Context, n logical.Node, each func(arrow
 	if err := s.drain(ctx, out, func(rec arrow.Record) error { each(rec); return nil }); err != nil {
 		return err
 	}
-	op.MergeStats(s.Stats, out.Progress().Stats)
+	progress := out.Progress()
+	op.MergeStats(s.Stats, progress.Stats)
+	s.repeated = progress.Repeated
 	return nil
 }
+
+// RepeatedTasks reports whether a task of the last plan of Execute had several attempts.
+func (s *Statement) RepeatedTasks() bool { return s.repeated }
 
 // Measure runs p, which has already been admitted, and discards its rows. It returns the closed Output, which still provides the metrics, and the number
 // of rows.
@@ -110,6 +115,7 @@ func (s *Statement) start(ctx context.Context, p *planner.Planned, listed map[ui
 	r := &runningRows{s: s, plan: p, schema: Schema(p.Logical), rows: make(chan arrow.Record, buffered), ended: make(chan error, 1)}
 	r.proposals, r.before = s.timeProposals(p), s.warningsWith(nil)
 	s.Tracked.SetWarnings(r.before)
+	r.continues, r.remote = s.continues, s.remote
 	r.query.Store(s.newQuery(p, s.stores, listed))
 	ctx, r.cancel = context.WithCancelCause(ctx)
 	go r.run(ctx)
