@@ -25,6 +25,7 @@ const maxDepth = 2000
 
 // Build returns the operator tree for n, a plan node of the task that env describes. The caller must close the operator.
 func Build(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
+	env.Budget.BoundBuffers()
 	return build(env, n, &selfTimer{}, 0, false)
 }
 

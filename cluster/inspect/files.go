@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -169,6 +170,9 @@ func (t Table) open(ctx context.Context, o connectors.Object, read func(serde.Sp
 	if err != nil {
 		return fmt.Errorf("open %s: %w", o.Path, err)
 	}
+	memory := budget.NewBuffers(ctx, budget.Reading)
+	defer memory.Release()
+	table.ChargeTo(memory)
 	return cmp.Or(read(spec, table, r), r.Close(), ctx.Err())
 }
 

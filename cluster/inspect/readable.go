@@ -87,7 +87,7 @@ func (t Table) Misplaced(ctx context.Context, o connectors.Object) (string, erro
 	if err != nil || o.Size == 0 {
 		return "", err
 	}
-	f, err := parquet.Open(o.Path, parquet.Object(ctx, store, o), o.Size)
+	f, err := parquet.OpenObject(ctx, store, o)
 	if err != nil {
 		return "", err
 	}
@@ -110,7 +110,7 @@ func (t Table) readableParquet(ctx context.Context, o connectors.Object, warn wa
 		return err
 	}
 	src := parquet.Object(ctx, store, o)
-	f, err := parquet.Open(o.Path, src, o.Size)
+	f, err := parquet.OpenObject(ctx, store, o)
 	if err != nil {
 		return err
 	}

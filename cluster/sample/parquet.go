@@ -19,7 +19,7 @@ func guessParquet(ctx context.Context, store connectors.Store, files []connector
 	var types []arrow.DataType // of the columns of g
 	var untyped []int          // how many of their parts have had only NULL
 	for _, o := range spread(files) {
-		f, err := parquet.Open(o.Path, parquet.Object(ctx, store, o), o.Size)
+		f, err := parquet.OpenObject(ctx, store, o)
 		if err != nil {
 			return nil, err
 		}

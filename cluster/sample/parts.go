@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -28,7 +29,10 @@ func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object
 	charset, _ := textfile.LookupCharset(encoding) // the table is refused for an unknown one
 	raw := &objectReader{ctx: ctx, store: store, object: o, step: e.start + 2*e.later + 1}
 	defer raw.Close()
-	in, err := (&textfile.Opener{Charset: charset, Guess: encoding == ""}).Open(o.Path, raw, warning.Discard)
+	memory := budget.NewBuffers(ctx, budget.Reading)
+	defer memory.Release()
+	files := textfile.Opener{Charset: charset, Guess: encoding == "", Memory: memory}
+	in, err := files.Open(o.Path, raw, warning.Discard)
 	if err != nil {
 		return s, err
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textsearch"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -172,6 +173,9 @@ func openTable(t *catalog.Table) (*serde.Table, error) {
 func (s *searcher) file(ctx context.Context, store connectors.Store, o connectors.Object) error {
 	raw := &objectReader{ctx: ctx, store: store, object: o, step: 2 * csvform.HeadBytes}
 	defer raw.Close()
+	memory := budget.NewBuffers(ctx, budget.Reading)
+	defer memory.Release()
+	s.table.ChargeTo(memory)
 	in, err := s.table.OpenInput(o.Path, raw, warning.Discard)
 	if err != nil {
 		return err

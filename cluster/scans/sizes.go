@@ -107,7 +107,7 @@ func (l *Lister) footer(ctx context.Context, o connectors.Object) *parquet.File 
 	}
 	store, err := l.stores.Store(o.Path)
 	if err == nil {
-		f, err = parquet.Open(o.Path, parquet.Object(ctx, store, o), o.Size)
+		f, err = parquet.OpenObject(ctx, store, o)
 	}
 	if err != nil {
 		f = nil

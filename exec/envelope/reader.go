@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -33,6 +34,9 @@ func (f *Format) NewReader(maxLine int) *Reader {
 	lines := textfile.NewReader(textfile.Newline{}, limit)
 	return &Reader{format: f, lines: lines, limit: limit, joiner: joiner{part: f.part, maxLine: maxLine}}
 }
+
+// ChargeTo sets what is charged for long lines and batches.
+func (r *Reader) ChargeTo(memory *budget.Buffers) { r.lines.Memory = memory }
 
 // Reset begins to read the text of the file at path, and reuses the buffers.
 func (r *Reader) Reset(path string, text io.Reader, warn warning.Func) {

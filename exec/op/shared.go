@@ -65,6 +65,13 @@ func (s *Shared) Do(slot *slots.Slot, key any, build func() (any, error)) (any, 
 	return e.value, e.err
 }
 
+// Forget drops the value for key, so that the next call of Do builds it again.
+func (s *Shared) Forget(key any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.m, key)
+}
+
 // Own registers c to be closed by Close.
 func (s *Shared) Own(c io.Closer) {
 	s.mu.Lock()

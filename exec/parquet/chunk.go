@@ -11,6 +11,7 @@ import (
 // Sizes of reads from a column, in bytes.
 const (
 	leastPiece = 64 << 10
+	leastAhead = 1 << 10
 	readAhead  = 32 << 10 // unless the header of a page is longer
 )
 
@@ -116,8 +117,11 @@ func (p *pages) open(g int, n *node) error {
 	const oldSlack = 100
 	size = min(size+oldSlack, f.size-start)
 	p.src = pieces{src: p.of.src, off: start, left: size, piece: max(p.of.opts.Piece, leastPiece), total: &p.of.total}
-	if p.r == nil {
-		p.r = bufio.NewReaderSize(nil, readAhead)
+	if buffer := min(max(size, leastAhead), readAhead); p.r == nil || int64(p.r.Size()) < buffer {
+		if err := p.of.hold(&p.held.input, buffer); err != nil {
+			return err
+		}
+		p.r = bufio.NewReaderSize(nil, int(buffer))
 	}
 	p.r.Reset(&p.src)
 	p.codec, p.left, p.ahead = codec, m.NumValues, false

@@ -34,7 +34,7 @@ func (r *Reader) Selected(i int, rows []int32) (source arrow.Array, positions []
 			}
 			c.dropDictionary()
 			// Rows are copied faster from an array without NULLs.
-			if c.dictionary, err = r.decode(c, r.allCodes(c), c.nulls); err != nil {
+			if c.dictionary, err = r.decodeDictionary(c, c.nulls); err != nil {
 				return err
 			}
 		}
@@ -45,10 +45,23 @@ func (r *Reader) Selected(i int, rows []int32) (source arrow.Array, positions []
 		if int64(largest) >= int64(coded.Size) {
 			return errPlace
 		}
+		if err := r.spendOnCodes(t, codes); err != nil {
+			return err
+		}
 		source, positions = c.dictionary, arrow.GetData[int32](arrow.GetBytes(codes))
 		return nil
 	})
 	return source, positions, err
+}
+
+// decodeDictionary returns the dictionary of c as an array, which is no part of the batch.
+func (r *Reader) decodeDictionary(c *column, nulls bool) (arrow.Array, error) {
+	l := c.leaves[0]
+	if err := r.hold(&l.pages.held.values, l.pages.held.dictionary); err != nil {
+		return nil, err
+	}
+	l.values.limit(nil)
+	return r.decode(c, r.allCodes(c), nulls)
 }
 
 // allCodes returns the codes of the dictionary of c, in order.

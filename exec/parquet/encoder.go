@@ -222,7 +222,7 @@ func (e *encoder) packPages() error {
 func (e *encoder) held() int64 {
 	d := &e.dictionary
 	page := 2*cap(e.def) + 2*cap(e.rep) + cap(e.plain) + 4*cap(e.places)
-	return e.stored + int64(page+cap(d.plain)+4*cap(d.starts)+8*cap(d.slots))
+	return e.stored + int64(page+cap(d.plain)+4*cap(d.starts)+8*cap(d.slots)+cap(e.bounds.least)+cap(e.bounds.most))
 }
 
 // expected returns the approximate size of the chunk in the file.

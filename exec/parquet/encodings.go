@@ -38,6 +38,9 @@ func (l *leaf) countValues() int {
 // decoded converts data, the values of the current page, from the given encoding to the PLAIN encoding.
 func (l *leaf) decoded(encoding parquet.Encoding, data []byte) ([]byte, error) {
 	physical, w, n := l.node.col.PhysicalType(), width(l.node.col), l.countValues()
+	if err := l.holdDecoded(n*entryBytes + len(data)); err != nil {
+		return nil, err
+	}
 	switch {
 	case n == 0:
 		return nil, nil
@@ -62,6 +65,9 @@ func (l *leaf) decoded(encoding parquet.Encoding, data []byte) ([]byte, error) {
 	case encoding == parquet.Encodings.DeltaByteArray && (physical == parquet.Types.ByteArray || physical == parquet.Types.FixedLenByteArray):
 		prefixes, rest, err := sumDeltas[int32](data, n)
 		if err != nil {
+			return nil, err
+		}
+		if err := l.holdDecoded(n*entryBytes + plainBytes(prefixes, rest)); err != nil {
 			return nil, err
 		}
 		return joinTexts(prefixes, rest, w)
@@ -124,6 +130,15 @@ func sumDeltas[T int32 | int64](data []byte, n int) (out []T, rest []byte, err e
 	return out, in.b, nil
 }
 
+// plainBytes returns about the length of the result of joinTexts.
+func plainBytes(prefixes []int32, data []byte) int {
+	size := len(data)
+	for _, prefix := range prefixes {
+		size += 4 + min(max(int(prefix), 0), len(data))
+	}
+	return min(size, math.MaxInt32)
+}
+
 // joinTexts decodes delta-encoded strings to the PLAIN encoding. data holds the delta-encoded lengths of the suffixes, followed by the suffixes. String
 // i consists of the first prefixes[i] bytes of the previous string, followed by its own suffix. w is the fixed length of the values, or 0 if their
 // length varies.
@@ -132,7 +147,7 @@ func joinTexts(prefixes []int32, data []byte, w int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, before := make([]byte, 0, len(data)+4*len(lengths)), 0
+	out, before := make([]byte, 0, plainBytes(prefixes, data)), 0
 	for i, length := range lengths {
 		prefix, suffix := int(prefixes[i]), int(length)
 		if prefix < 0 || prefix > before || suffix < 0 || suffix > len(data) || w > 0 && prefix+suffix != w {

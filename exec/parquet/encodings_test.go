@@ -81,7 +81,7 @@ func TestHandmade(t *testing.T) {
 			c.levels = e.RLE
 		}
 		data := c.bytes()
-		f, err := Open("x", memorySource(data), int64(len(data)))
+		f, err := Open("x", memorySource(data), int64(len(data)), nil)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -102,7 +102,7 @@ func TestHandmade(t *testing.T) {
 
 func TestEncrypted(t *testing.T) {
 	data := bytes.Repeat([]byte(encryptedMagic), 4)
-	if _, err := Open("x", memorySource(data), int64(len(data))); diag.KindOf(err) != diag.Unsupported {
+	if _, err := Open("x", memorySource(data), int64(len(data)), nil); diag.KindOf(err) != diag.Unsupported {
 		t.Error(err)
 	}
 }

@@ -38,7 +38,7 @@ func (r *Reader) Dictionary(i int) (out arrow.Array, err error) {
 		return nil, nil
 	}
 	err = r.reading(i, func() (err error) {
-		out, err = r.decode(c, r.allCodes(c), true)
+		out, err = r.decodeDictionary(c, true)
 		return err
 	})
 	return out, err

@@ -8,9 +8,14 @@ import (
 	"github.com/apache/arrow/go/v15/parquet/metadata"
 	"github.com/apache/arrow/go/v15/parquet/schema"
 	"github.com/apache/thrift/lib/go/thrift"
+
+	"github.com/winnowdb/winnow/proto/budget"
 )
 
-func readFooter(path string, src Source, size int64) ([]byte, error) {
+// footerGrowth is about how much larger a footer is once it is parsed.
+const footerGrowth = 8
+
+func readFooter(path string, src Source, size int64, memory *budget.Buffers) ([]byte, error) {
 	if size < int64(len(Magic)+lengthBytes) {
 		return nil, damaged(path, "it has %d bytes, too few for a Parquet file", size)
 	}
@@ -32,6 +37,9 @@ func readFooter(path string, src Source, size int64) ([]byte, error) {
 	}
 	if start := int64(len(tail)) - lengthBytes - n; start >= 0 {
 		return tail[start : start+n], nil
+	}
+	if err := memory.Need("footer", footerGrowth*n); err != nil {
+		return nil, err
 	}
 	footer := make([]byte, n)
 	return footer, readAt(src, size-lengthBytes-n, footer)

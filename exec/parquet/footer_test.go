@@ -20,7 +20,7 @@ func TestNewLogicalType(t *testing.T) {
 	}
 	// In Thrift's compact protocol, member 14 of the union, UUID, becomes member 9, which no version of the format has.
 	changed := bytes.Replace(b.Bytes(), []byte("shape\x6c\xec"), []byte("shape\x6c\x9c"), 1)
-	f, err := Open("f", memorySource(changed), int64(len(changed)))
+	f, err := Open("f", memorySource(changed), int64(len(changed)), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

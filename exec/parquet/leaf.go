@@ -76,6 +76,9 @@ func (l *leaf) openPage(p *page) error {
 		return err
 	}
 	l.left = int(p.entries)
+	if err := l.holdLevels(); err != nil {
+		return err
+	}
 	if p.kind == dataPage {
 		return l.openV1(p)
 	}

@@ -167,6 +167,9 @@ func (l *leaf) read(n int) error {
 
 // take reads the next n entries of the current page, adding their levels and values to those collected for the batch.
 func (l *leaf) take(n int) (err error) {
+	if err := l.holdItems(n); err != nil {
+		return err
+	}
 	there := n
 	most := l.node.col.MaxDefinitionLevel()
 	switch {
@@ -199,6 +202,9 @@ func (l *leaf) take(n int) (err error) {
 	}
 	l.codes = vec.Sized(l.codes, there)
 	if err := l.places.fill(l.codes); err != nil {
+		return err
+	}
+	if err := l.holdPicked(); err != nil {
 		return err
 	}
 	return l.values.pick(l.codes)

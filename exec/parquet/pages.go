@@ -44,6 +44,7 @@ type pages struct {
 	cur   page
 	ahead bool // cur is a header whose data comes next
 	data  []byte
+	held  held
 }
 
 // indexed reports whether the page contains dictionary indexes instead of values.
@@ -88,6 +89,9 @@ func (p *pages) skip() error {
 func (p *pages) read() error {
 	p.ahead = false
 	h, mem, shared := &p.cur, p.of.opts.Mem, &p.of.decompressor
+	if err := p.holdPage(); err != nil {
+		return err
+	}
 	p.data = resize(mem, p.data, int(h.size))
 	h.data = p.data
 	p.of.decoded += int64(h.size)
@@ -129,6 +133,9 @@ func (p *pages) cut(err error) error {
 func (p *pages) header() error {
 	for size := 256; ; size *= 4 {
 		if size > p.r.Size() {
+			if err := p.of.hold(&p.held.input, int64(size)); err != nil {
+				return err
+			}
 			have, _ := p.r.Peek(p.r.Buffered()) // cannot fail
 			// The Peek below moves all of have into the new buffer, which skip relies on.
 			p.r = bufio.NewReaderSize(io.MultiReader(bytes.NewReader(have), &p.src), size)

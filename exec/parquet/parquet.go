@@ -16,6 +16,7 @@ import (
 	"github.com/apache/arrow/go/v15/parquet/metadata"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -48,6 +49,7 @@ type File struct {
 	meta   *metadata.FileMetaData
 	fields []*node // the columns
 	size   int64
+	memory int64
 }
 
 // Magic is the marker at the start and end of a Parquet file.
@@ -60,13 +62,13 @@ const (
 )
 
 // Open reads the footer of a file of size bytes. It fails with code BadFile if the file is not a complete Parquet file. Open and later calls fail with
-// code Unsupported for a valid file that they cannot read, such as an encrypted one.
-func Open(path string, src Source, size int64) (*File, error) {
-	footer, err := readFooter(path, src, size)
+// code Unsupported for a valid file that they cannot read, such as an encrypted one. memory may be nil.
+func Open(path string, src Source, size int64, memory *budget.Buffers) (*File, error) {
+	footer, err := readFooter(path, src, size, memory)
 	if err != nil {
 		return nil, err
 	}
-	f := &File{path: path, size: size}
+	f := &File{path: path, size: size, memory: footerGrowth * int64(len(footer))}
 	if err := f.parseFooter(footer); err != nil {
 		return nil, err
 	}
@@ -75,6 +77,16 @@ func Open(path string, src Source, size int64) (*File, error) {
 	}
 	return f, f.readSchema()
 }
+
+// OpenObject is Open for an object of a store. Its footer is charged to the statement of ctx while it is parsed.
+func OpenObject(ctx context.Context, store connectors.Store, o connectors.Object) (*File, error) {
+	memory := budget.NewBuffers(ctx, budget.Reading)
+	defer memory.Release()
+	return Open(o.Path, Object(ctx, store, o), o.Size, memory)
+}
+
+// Memory returns about how many bytes f takes.
+func (f *File) Memory() int64 { return f.memory }
 
 func readAt(src Source, off int64, b []byte) error {
 	r, err := src.OpenRange(off, int64(len(b)))

@@ -155,7 +155,7 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 		if err := w.Close(); err != nil {
 			t.Fatal(err)
 		}
-		f, err := Open("x", memorySource(out.Bytes()), int64(out.Len()))
+		f, err := Open("x", memorySource(out.Bytes()), int64(out.Len()), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -264,7 +264,7 @@ func TestDamaged(t *testing.T) {
 			bad = bad[:r.IntN(len(bad))]
 		}
 		err := func() error {
-			f, err := Open("x.parquet", memorySource(bad), int64(len(bad)))
+			f, err := Open("x.parquet", memorySource(bad), int64(len(bad)), nil)
 			if err != nil {
 				return err
 			}
@@ -286,7 +286,7 @@ func TestDamaged(t *testing.T) {
 // TestBounds reads what row groups tell of their values.
 func TestBounds(t *testing.T) {
 	cols, rec, data := written(t, rand.New(rand.NewPCG(3, 1)), 450)
-	f, err := Open("x", memorySource(data), int64(len(data)))
+	f, err := Open("x", memorySource(data), int64(len(data)), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -348,7 +348,7 @@ func TestOldLists(t *testing.T) {
 	if err := errors.Join(group.Close(), w.Close()); err != nil {
 		t.Fatal(err)
 	}
-	f, err := Open("x", memorySource(out.Bytes()), int64(out.Len()))
+	f, err := Open("x", memorySource(out.Bytes()), int64(out.Len()), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,7 @@
 package parquet
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -26,9 +28,12 @@ type Column struct {
 // Options configure how a file is read.
 type Options struct {
 	Rows  int   // most of a batch
+	Bytes int   // aimed at for a batch, which may have twice as many; 0 and larger numbers mean 32 MiB
 	Piece int64 // bytes of a column per request
 	// Mem allocates the arrays and the intermediate page buffers. Its memory need not be zeroed. If Mem is nil, the Go allocator is used.
 	Mem memory.Allocator
+	// Memory is charged for pages, dictionaries and batches. It may be nil.
+	Memory *budget.Buffers
 	// Unfit is called for the first value of a column that the table's type cannot hold. Such values are NULL, unless it returns an error. It may be
 	// nil.
 	Unfit func(warning.Warning) error
@@ -54,6 +59,10 @@ type Reader struct {
 	groupRows int64
 	batch     int   // rows per batch
 	from, to  int64 // the rows of the batch in the group
+	room      int   // bytes that its strings and nested values may still take
+
+	held                  int64 // bytes that are charged
+	heldPacked, heldBatch int64 // those of them that belong to no leaf
 }
 
 // ErrTooLong is the error for a batch whose strings are too long. No data is lost: Next returns the same rows again in smaller batches.
@@ -83,6 +92,7 @@ func (f *File) NewReader(src Source, want []Column, opts Options) (*Reader, erro
 	if opts.Mem == nil {
 		opts.Mem = vec.UninitializedAllocator{}
 	}
+	opts.Bytes = min(cmp.Or(opts.Bytes, mostBatch), mostBatch)
 	r := &Reader{file: f, src: src, opts: opts, want: want, cols: make([]*column, len(want))}
 	for i, c := range want {
 		var err error
@@ -170,12 +180,9 @@ const mostBatch = 32 << 20
 // Begin goes to the start of row group g.
 func (r *Reader) Begin(g int) error {
 	r.group, r.groupRows, r.from, r.to = g, r.file.meta.RowGroups[g].NumRows, 0, 0
-	size := 0.0
-	for i := range r.cols {
-		size += r.Width(i)
-	}
+	size := r.rowBytes()
 	if r.batch = max(1, r.opts.Rows); size > 1 {
-		r.batch = max(1, min(r.batch, int(mostBatch/size)))
+		r.batch = max(1, min(r.batch, int(float64(r.opts.Bytes)/size)))
 	}
 	return r.rewind()
 }
@@ -219,7 +226,7 @@ func (r *Reader) Next() int {
 	for c := range r.leaves {
 		c.forget()
 	}
-	r.from = r.to
+	r.from, r.room = r.to, 2*r.opts.Bytes
 	r.to += max(0, min(r.groupRows-r.from, int64(r.batch)))
 	return int(r.to - r.from)
 }
@@ -281,7 +288,7 @@ func (r *Reader) read(c *column, rows []int32) (err error) {
 	if c.leaves[0].flat {
 		return r.readFlat(c, rows)
 	}
-	for c.row < r.from {
+	for room := r.room; c.row < r.from; r.room = room {
 		unwanted, err := c.readNested(int(min(r.from-c.row, int64(r.batch))))
 		if err != nil {
 			return err
@@ -294,12 +301,18 @@ func (r *Reader) read(c *column, rows []int32) (err error) {
 
 // reading calls the function do, which reads column i, and adds context to its errors.
 func (r *Reader) reading(i int, do func() error) error {
-	retry := false
+	retry, room := false, &r.room
+	if r.batch == 1 {
+		room = nil
+	}
 	err := r.file.guard(func() error {
 		for _, l := range r.cols[i].leaves {
-			l.values.limit(r.batch > 1)
+			l.values.limit(room)
 		}
 		err := do()
+		if err == nil {
+			err = r.hold(&r.heldBatch, int64(2*r.opts.Bytes-r.room))
+		}
 		if err == nil {
 			return r.tellUnfit(i)
 		}

@@ -70,7 +70,7 @@ func TestSomeRows(t *testing.T) {
 			cols, rec, data = written(t, r, 400)
 			want = rec.Columns()
 		}
-		f, err := Open("x", memorySource(data), int64(len(data)))
+		f, err := Open("x", memorySource(data), int64(len(data)), nil)
 		check(t, err)
 		reader, err := f.NewReader(memorySource(data), cols, Options{Rows: 1 + r.IntN(want[0].Len()/8)})
 		check(t, err)
@@ -119,7 +119,7 @@ func check(t testing.TB, err error) {
 // TestSkipCoded: the rows that are left out have values of the dictionary, and those after them are read.
 func TestSkipCoded(t *testing.T) {
 	cols, want, data := paged(t, rand.New(rand.NewPCG(1, 3)), 6000, 20)
-	f, err := Open("x", memorySource(data), int64(len(data)))
+	f, err := Open("x", memorySource(data), int64(len(data)), nil)
 	check(t, err)
 	r, err := f.NewReader(memorySource(data), cols, Options{Rows: 10})
 	check(t, errors.Join(err, r.Begin(0)))
@@ -154,7 +154,7 @@ func TestLongDictionaryValues(t *testing.T) {
 		check(t, w.Write(rec))
 	}
 	check(t, w.Close())
-	f, err := Open("x", memorySource(out.Bytes()), int64(out.Len()))
+	f, err := Open("x", memorySource(out.Bytes()), int64(out.Len()), nil)
 	check(t, err)
 	read := 0
 	for _, batch := range readAll(t, f, out.Bytes(), cols, rows) {
@@ -195,7 +195,7 @@ func TestWrittenPages(t *testing.T) {
 		check(t, w.Write(rec.NewSlice(at, at+batch)))
 	}
 	check(t, w.Close())
-	f, err := Open("x", memorySource(out.Bytes()), int64(out.Len()))
+	f, err := Open("x", memorySource(out.Bytes()), int64(out.Len()), nil)
 	check(t, err)
 	for i, got := range readAll(t, f, out.Bytes(), cols, rows)[0] {
 		if b := f.Bounds(0, cols[i]); !array.Equal(got, want[i]) || b.Nulls != int64(want[i].NullN()) {

@@ -8,7 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 )
 
-// mostText limits the bytes of string data in one column of a batch that has several rows.
+// mostText limits the bytes of string data in a batch that has several rows.
 const mostText = 2 * mostBatch
 
 var errLong = errors.New("a column has more than 2 GB of strings in one batch")
@@ -90,8 +90,8 @@ func (t *texts) skip(b []byte, n int) ([]byte, error) {
 
 // most returns the maximum number of bytes of string data in the batch.
 func (t *texts) most() int {
-	if t.limited {
-		return mostText
+	if t.room != nil {
+		return *t.room
 	}
 	return math.MaxInt32
 }
@@ -193,13 +193,7 @@ func (t *texts) pick(codes []uint32) error {
 	starts := t.dict.ends
 	size := len(codes) * t.longest
 	if t.longest > copied/2 { // else too little room is wasted to count
-		size = 0
-		for _, c := range codes {
-			if int(c)+1 >= len(starts) {
-				return errPlace
-			}
-			size += int(starts[c+1] - starts[c])
-		}
+		size = t.bytesOf(codes)
 	}
 	if len(t.data)+size > t.most() {
 		return errLong
@@ -250,6 +244,9 @@ func (t *texts) spread(valid []byte, from, there, n int) {
 
 func (t *texts) finish(typ arrow.DataType, valid []byte, n int) arrow.ArrayData {
 	t.begin(0)
+	if t.room != nil {
+		*t.room -= len(t.data)
+	}
 	t.rows, t.bytes = n, len(t.data)+len(t.data)/8
 	data := newData(typ, n, valid, bufferOf(t.mem, t.ends), bufferOf(t.mem, t.data))
 	t.textList = textList{}

@@ -30,7 +30,7 @@ func TestJulianDays(t *testing.T) {
 		if err := errors.Join(err, chunk.Close(), group.Close(), w.AppendKeyValueMetadata(c.key, c.value), w.Close()); err != nil {
 			t.Fatal(err)
 		}
-		f, err := Open("x", memorySource(out.Bytes()), int64(out.Len()))
+		f, err := Open("x", memorySource(out.Bytes()), int64(out.Len()), nil)
 		if err != nil {
 			t.Fatal(err)
 		}

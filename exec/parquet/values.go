@@ -16,8 +16,8 @@ type values interface {
 	// use sets the allocator for values, and release frees the memory that no array owns.
 	use(mem memory.Allocator)
 	release()
-	// limit sets whether more than mostText bytes of string data fail with errLong.
-	limit(on bool)
+	// limit sets the bytes of strings beyond which the error is errLong; nil: 2 GB. finish subtracts from them.
+	limit(room *int)
 	// reset drops the values and the dictionary.
 	reset()
 	// plain adds n values that are encoded as PLAIN at the start of b, and returns the rest of b.
@@ -43,12 +43,12 @@ func (m *misfit) Error() string { return m.value }
 
 // allocated holds the allocator for an implementation of values.
 type allocated struct {
-	mem     memory.Allocator
-	limited bool
+	mem  memory.Allocator
+	room *int
 }
 
 func (a *allocated) use(mem memory.Allocator) { a.mem = mem }
-func (a *allocated) limit(on bool)            { a.limited = on }
+func (a *allocated) limit(room *int)          { a.room = room }
 
 // fixed collects fixed-width values.
 type fixed[T any] struct {

@@ -31,6 +31,7 @@ type Writer struct {
 	leaves []*outColumn
 	rows   int64 // of the open row group
 	bytes  int64 // of its rows in memory
+	bounds int64 // bytes of the statistics in meta
 }
 
 // NewWriter returns a Writer that writes a Parquet file to w. The caller closes w after closing the Writer.
@@ -128,6 +129,12 @@ func (w *Writer) Held() (n int64) {
 	return n
 }
 
+// Kept returns about the bytes of memory that only Close frees: the state of the columns, and the footer.
+func (w *Writer) Kept() int64 {
+	const leafBytes, chunkBytes = 1024, 512
+	return int64(len(w.leaves)*(leafBytes+chunkBytes*len(w.meta.RowGroups))) + w.bounds
+}
+
 // Size returns the approximate size that the file would have without more rows.
 func (w *Writer) Size() int64 {
 	n := w.offset
@@ -176,6 +183,7 @@ func (w *Writer) Flush() error {
 		s := newLike(m.Statistics)
 		m.Statistics, s.NullCount = s, new(e.entries-e.values)
 		if b := e.bounds; !b.unordered && max(len(b.least), len(b.most)) <= mostBound {
+			w.bounds += int64(cap(b.least) + cap(b.most))
 			if s.MinValue, s.MaxValue = b.least, b.most; ordered(column.PhysicalType()) {
 				s.Min, s.Max = b.least, b.most // for old readers
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/logfields"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textvalue"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -45,6 +46,7 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn warning.Func) (*Input
 		if t.events == nil {
 			t.events = t.Envelope.NewReader(t.MaxLine)
 		}
+		t.events.ChargeTo(t.files.Memory)
 		t.events.Reset(path, in.Reader, warn)
 		in.Reader, in.Verbatim = t.events, false
 	case t.Format.reorders(t.spec.props):
@@ -113,6 +115,9 @@ func (t *Table) fieldOrder() logfields.Order {
 	}
 	return o
 }
+
+// ChargeTo sets what is charged for the inputs and readers that are created from now on.
+func (t *Table) ChargeTo(memory *budget.Buffers) { t.files.Memory = memory }
 
 // DecompressOn lets idle cores help to decompress long files.
 func (t *Table) DecompressOn(cores textfile.Cores) { t.files.Cores = cores }
@@ -193,7 +198,7 @@ func (t *Table) LongRecord(path string) error {
 // NewReader returns a reader of the records of the table's files.
 func (t *Table) NewReader() *textfile.Reader {
 	r := textfile.NewReader(t.Framing, t.MaxLine)
-	r.Ignored = t.ignored()
+	r.Ignored, r.Memory = t.ignored(), t.files.Memory
 	return r
 }
 

@@ -86,3 +86,11 @@ func isBytes(k colbuf.Kind) bool {
 }
 
 func bytesAt(c *colbuf.Column, i int) []byte { return c.Data[c.Offsets[i]:c.Offsets[i+1]] }
+
+// Memory returns about how many bytes b takes.
+func (b *Builder) Memory() int64 {
+	if d, ok := b.of.(*distinct); ok {
+		return int64(8*(cap(d.slots)+cap(d.hashes)+cap(d.step)) + len(d.large))
+	}
+	return 0
+}

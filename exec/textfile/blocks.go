@@ -3,7 +3,10 @@ package textfile
 import (
 	"io"
 	"runtime"
+	"slices"
 	"sync"
+
+	"github.com/winnowdb/winnow/proto/budget"
 )
 
 // Cores lends idle cores; see slots.Pool.
@@ -22,6 +25,13 @@ type splitter interface {
 	join(a, b *block) *block
 }
 
+const (
+	// mostBlockText is the most text of a block that is held. With long runs of one byte, bzip2 reaches 46 MB.
+	mostBlockText = 8 << 20
+	// blockMemory is the usual memory for decompressing a block.
+	blockMemory = 6 << 20
+)
+
 // block is a part of a compressed file. Its text is complete when done is closed.
 type block struct {
 	packed []byte
@@ -33,8 +43,9 @@ type block struct {
 	taken  bool // guarded by blocks.mu
 	done   chan struct{}
 	text   []byte
-	err    error // comes after text
-	caught any   // the panic of unpack
+	more   io.Reader // of the text after text, if there is more than mostBlockText
+	err    error     // comes after text
+	caught any       // the panic of unpack
 }
 
 func (b *block) run() {
@@ -46,11 +57,13 @@ func (b *block) run() {
 // blocks is a reader of the decompressed text of a splitter's blocks, in order. The reading goroutine decompresses blocks itself, and additional
 // goroutines help when cores are idle.
 type blocks struct {
-	split splitter
-	cores Cores
-	text  []byte    // of the current block, not yet given out
-	err   error     // comes after text
-	rest  io.Reader // of the last block
+	split  splitter
+	cores  Cores
+	memory *budget.Buffers
+	text   []byte    // of the current block, not yet given out
+	more   io.Reader // of the current block, after text
+	err    error     // comes after text
+	rest   io.Reader // of the last block
 
 	helpers sync.WaitGroup
 	mu      sync.Mutex
@@ -66,7 +79,18 @@ func (r *blocks) Read(p []byte) (int, error) {
 		if r.err != nil {
 			return 0, r.err
 		}
-		r.advance()
+		if r.more == nil {
+			r.advance()
+			continue
+		}
+		n, err := r.more.Read(p)
+		if err != io.EOF {
+			return n, err
+		}
+		r.more = nil
+		if n > 0 {
+			return n, nil
+		}
 	}
 	if len(r.text) == 0 {
 		return r.rest.Read(p)
@@ -78,12 +102,15 @@ func (r *blocks) Read(p []byte) (int, error) {
 
 // advance goes on to the next block.
 func (r *blocks) advance() {
+	if r.err = chargeWindow(r.memory, blockMemory); r.err != nil {
+		return
+	}
 	b := r.take()
 	if b == nil {
 		r.err = r.end
 		return
 	}
-	r.text, r.err, r.rest = b.text, b.err, b.rest
+	r.text, r.more, r.err, r.rest = b.text, b.more, b.err, b.rest
 	for joined := b; r.err != nil; {
 		next := r.take()
 		if next == nil {
@@ -93,7 +120,7 @@ func (r *blocks) advance() {
 			return
 		}
 		if text, err := joined.unpack(joined); err == nil {
-			r.text, r.err = text, nil
+			r.text, r.more, r.err = text, joined.more, nil
 		}
 	}
 }
@@ -107,7 +134,7 @@ func (r *blocks) take() *block {
 		return nil
 	}
 	b := r.queue[0]
-	r.queue = r.queue[1:]
+	r.queue = slices.Delete(r.queue, 0, 1)
 	mine := !b.taken
 	b.taken = true
 	r.mu.Unlock()
@@ -127,6 +154,9 @@ func (r *blocks) take() *block {
 func (r *blocks) fill() {
 	most := 2 * runtime.GOMAXPROCS(0)
 	for len(r.queue) < most && r.end == nil {
+		if !r.memory.Want("blocks", int64(len(r.queue))*blockMemory) {
+			break
+		}
 		b, err := r.split.next()
 		if err != nil {
 			r.end = err

@@ -130,6 +130,9 @@ func (w *wrongSum) Read(p []byte) (int, error) {
 func (s *bzip2Splitter) find() (end int, found bool) {
 	likely, sum := likelyBzip2(), s.with()
 	for at := s.bit/8 + 10; s.has(8*at + 64); at++ {
+		if at > longestBzip2 { // the block is damaged, which its decoder reports
+			return 8 * at, true
+		}
 		if s.mask>>47 == 1 && !likely[s.buf[at+3]] {
 			continue
 		}
@@ -206,7 +209,11 @@ func unbzip2(b *block) ([]byte, error) {
 		stream, _ = appendBits(bytes.Clone(stream), b.bits, end[:], 0, 80)
 	}
 	text := bytes.NewBuffer(make([]byte, 0, int(stream[3]-'0')*100_000+bytes.MinRead))
-	_, err := text.ReadFrom(bzip2.NewReader(bytes.NewReader(stream)))
+	z := bzip2.NewReader(bytes.NewReader(stream))
+	n, err := text.ReadFrom(io.LimitReader(z, mostBlockText))
+	if n == mostBlockText {
+		b.more = z
+	}
 	if err == io.ErrUnexpectedEOF && b.whole {
 		err = bzip2.StructuralError("a block ends early")
 	}

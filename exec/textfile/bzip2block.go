@@ -308,7 +308,7 @@ func expandRuns(b []byte) (text []byte, ok bool) {
 			i++
 			continue
 		}
-		if i+4 == len(b) {
+		if i+4 == len(b) || len(text) > mostBlockText {
 			return nil, false
 		}
 		text = append(text, b[done:i+4]...)

@@ -14,6 +14,7 @@ import (
 	"github.com/klauspost/compress/zlib"
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
+	"github.com/ulikunitz/xz/lzma"
 
 	"github.com/winnowdb/winnow/exec/inflate"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -283,8 +284,9 @@ func (l *external) reads(r io.Reader) *external {
 }
 
 // readsBlocks sets up block-wise decompression and returns l. split divides l.in into the blocks.
-func (l *external) readsBlocks(split splitter, cores Cores) *external {
-	l.blocks = newBlocks(split, cores)
+func (l *external) readsBlocks(split splitter, o *Opener) *external {
+	l.blocks = newBlocks(split, o.Cores)
+	l.blocks.memory = o.Memory
 	l.done = l.blocks.close
 	return l.reads(l.blocks)
 }
@@ -307,6 +309,12 @@ func (l *external) fault(err error) error {
 	}
 	if known := (*diag.Error)(nil); errors.As(err, &known) {
 		return err
+	}
+	if errors.As(err, new(noMemory)) {
+		return err
+	}
+	if errors.As(err, new(*lzma.ErrDictSize)) {
+		return diag.Errorf(diag.Limit, "%s: xz dictionary is larger than %d MiB", l.path, maxXZWindow>>20)
 	}
 	if errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
 		return diag.Errorf(diag.Limit, "zstd window is larger than %d MiB", maxZstdWindow>>20)
@@ -349,9 +357,12 @@ func (l *external) Peek(n int) []byte {
 // Close implements decompressor.
 func (l *external) Close() { l.done() }
 
-func openXZ(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
+func openXZ(o *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
 	l := newExternal("xz", path, raw)
-	z, err := xz.NewReader(l.in)
+	if err := chargeXZ(l.in, o.Memory); err != nil {
+		return nil, err
+	}
+	z, err := xz.ReaderConfig{DictCap: maxXZWindow}.NewReader(l.in)
 	if err == io.EOF {
 		err = io.ErrUnexpectedEOF
 	}
@@ -380,7 +391,7 @@ func (c *countingReader) Read(p []byte) (int, error) {
 
 func openBzip2(o *Opener, path string, raw io.Reader, warn warning.Func) (decompressor, error) {
 	l := newExternal("bzip2", path, raw)
-	l.readsBlocks(newBzip2Splitter(l.in), o.Cores)
+	l.readsBlocks(newBzip2Splitter(l.in), o)
 	return l.reads(&bunzip{z: l.blocks, path: path, warn: warn}), nil
 }
 
@@ -411,10 +422,11 @@ const maxZstdWindow = 256 << 20
 
 func openZstd(o *Opener, path string, raw io.Reader, _ warning.Func) (_ decompressor, err error) {
 	l, z := newExternal("zstd", path, raw), o.unzstd
+	frames := &zstdFrames{in: l.in, memory: o.Memory}
 	if o.unzstd = nil; z != nil {
-		err = z.Reset(l.in)
+		err = z.Reset(frames)
 	} else { // It gets no goroutines, because the task is the unit of parallelism. So it needs no Close.
-		z, err = zstd.NewReader(l.in,
+		z, err = zstd.NewReader(frames,
 			zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxZstdWindow))
 	}
 	if err != nil {

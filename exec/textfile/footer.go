@@ -4,6 +4,7 @@ package textfile
 type footer struct {
 	held    []heldChunk
 	records int    // in held
+	bytes   int64  // likewise
 	spare   []byte // of the chunk that was returned last
 	err     error  // comes after held
 	last    Chunk  // the newest of held; its bytes stay until the next is held
@@ -21,6 +22,7 @@ func (r *Reader) nextBeforeFooter() (Chunk, error) {
 		var c Chunk
 		if c, f.err = r.nextData(); f.err == nil {
 			f.hold(c, r.framing)
+			f.err = r.Memory.Need("footer", f.bytes)
 		}
 	}
 	free := f.records - r.rng.Footer
@@ -59,6 +61,7 @@ func (f *footer) hold(c Chunk, framing Framing) {
 	}
 	f.held = append(f.held, h)
 	f.records += h.records
+	f.bytes += int64(cap(h.Data))
 	f.last = h.Chunk
 }
 
@@ -67,6 +70,7 @@ func (f *footer) pop() heldChunk {
 	f.held[0] = heldChunk{}
 	f.held = f.held[1:]
 	f.records -= first.records
+	f.bytes -= int64(cap(first.Data))
 	f.spare = first.Data
 	return first
 }

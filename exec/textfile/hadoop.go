@@ -10,6 +10,7 @@ import (
 	"github.com/klauspost/compress/snappy"
 	"github.com/pierrec/lz4/v4"
 
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -22,6 +23,7 @@ var errBlock = errors.New("a block is damaged")
 // consists of its compressed length followed by the compressed bytes. Lengths are 4 bytes, big-endian.
 type hadoopBlocks struct {
 	in     io.Reader
+	memory *budget.Buffers
 	decode func(dst, src []byte) ([]byte, error) // into dst, which has room for the rest of the block
 	left   int                                   // bytes of the block's text in the chunks to come
 	text   []byte                                // of the current chunk, not yet returned
@@ -50,6 +52,9 @@ func (h *hadoopBlocks) chunk() (err error) {
 	n, err := h.length()
 	if err != nil {
 		return noEOF(err)
+	}
+	if err := chargeWindow(h.memory, int64(n+h.left)); err != nil {
+		return err
 	}
 	h.src, h.dst = slices.Grow(h.src[:0], n)[:n], slices.Grow(h.dst[:0], h.left)
 	if _, err := io.ReadFull(h.in, h.src); err != nil {
@@ -91,14 +96,14 @@ func openSnappy(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompre
 	return l.reads(snappy.NewReader(l.in)), nil
 }
 
-func openHadoopSnappy(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
+func openHadoopSnappy(o *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
 	l := newExternal("snappy", path, raw)
-	return l.reads(&hadoopBlocks{in: l.in, decode: unsnap}), nil
+	return l.reads(&hadoopBlocks{in: l.in, memory: o.Memory, decode: unsnap}), nil
 }
 
-func openHadoopLZ4(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
+func openHadoopLZ4(o *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {
 	l := newExternal("lz4", path, raw)
-	return l.reads(&hadoopBlocks{in: l.in, decode: unlz4}), nil
+	return l.reads(&hadoopBlocks{in: l.in, memory: o.Memory, decode: unlz4}), nil
 }
 
 func openLZ4(_ *Opener, path string, raw io.Reader, _ warning.Func) (decompressor, error) {

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/winnowdb/winnow/exec/inflate"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -34,6 +35,7 @@ type Opener struct {
 	AnyName bool              // compressed files usually have no extension, so that is not worth a warning
 	Header  int               // lines to drop at the start of each file in an archive
 	Cores   Cores             // decompress too while they are idle; nil: none does
+	Memory  *budget.Buffers   // is charged for windows and blocks; may be nil
 	gunzip  []*inflate.Reader // of a closed file, for the next one
 	unzstd  *zstd.Decoder     // likewise
 	head    []byte            // the start of the file opened last

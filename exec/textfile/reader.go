@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"io"
+
+	"github.com/winnowdb/winnow/proto/budget"
 )
 
 // Buffer sizes of Reader. A chunk is small enough to stay in the second-level cache while its columns are decoded one after the other.
@@ -12,6 +14,9 @@ const (
 	bodySize  = 512 << 10
 	minRead   = 128 << 10
 )
+
+// recordCopies is how often a long record is in memory: as text, as positions of its fields, and in two batches.
+const recordCopies = 4
 
 // Range is the part of a file that a Reader reads: the records that begin at Start or later and before End. Offsets are in bytes.
 type Range struct {
@@ -38,28 +43,31 @@ type Chunk struct {
 
 // Reader divides a file, or a range of one, into chunks of whole records. Reset reuses its buffer.
 type Reader struct {
-	Ignored    Ignored // set before the first Reset
-	ChunkBytes int     // if set, chunks have about this size in place of the usual one
-	framing    Framing
-	maxLine    int
-	src        io.Reader
-	rng        Range
-	buf        []byte // own, or rng.First until that is used up
-	own        []byte
-	start      int // of the unread bytes in buf
-	end        int
-	pos        int64 // of start in the file
-	srcErr     error // why src has no more bytes; io.EOF is the good end
-	synced     bool  // at the start of a record
-	header     int
-	names      []byte // the last record of the header
-	footer     footer
-	withheld   withheld
-	emptyRows  int64 // ignored records that have separators
-	blankAt    int64 // offset of the last ignored blank record
-	rest       Chunk // the part of a chunk with ignored records that Next has not returned yet
-	quoted     QuotedCutter
-	sizes      []int // of the records of the last chunk or its rest, if they had to be found
+	Ignored      Ignored         // set before the first Reset
+	ChunkBytes   int             // if set, chunks have about this size in place of the usual one
+	ChunkRecords int             // if set, chunks have at most about so many records
+	Memory       *budget.Buffers // is charged for long records; may be nil
+
+	framing   Framing
+	maxLine   int
+	src       io.Reader
+	rng       Range
+	buf       []byte // own, or rng.First until that is used up
+	own       []byte
+	start     int // of the unread bytes in buf
+	end       int
+	pos       int64 // of start in the file
+	srcErr    error // why src has no more bytes; io.EOF is the good end
+	synced    bool  // at the start of a record
+	header    int
+	names     []byte // the last record of the header
+	footer    footer
+	withheld  withheld
+	emptyRows int64 // ignored records that have separators
+	blankAt   int64 // offset of the last ignored blank record
+	rest      Chunk // the part of a chunk with ignored records that Next has not returned yet
+	quoted    QuotedCutter
+	sizes     []int // of the records of the last chunk or its rest, if they had to be found
 }
 
 // NewReader returns a Reader that splits records with the given framing. maxLine is the maximum length of a record in bytes.
@@ -132,12 +140,26 @@ func (r *Reader) next() (Chunk, error) {
 func (r *Reader) whole() (avail []byte, n int) {
 	avail = r.buf[r.start:r.end]
 	window := avail[:min(len(avail), r.window())]
+	for r.ChunkRecords > 0 && r.countEnds(window) > r.ChunkRecords {
+		window = window[:len(window)/2]
+	}
 	if f, ok := r.framing.(Quoted); ok && bytes.IndexByte(window, f.Quoting().Quote) >= 0 {
 		n, r.sizes = r.quoted.Cut(f, window)
 		return avail, n
 	}
 	r.sizes = nil
 	return avail, r.framing.Last(window)
+}
+
+// countEnds estimates the number of records in b, at a fraction of the cost of finding them.
+func (r *Reader) countEnds(b []byte) int {
+	if exact, ok := r.framing.(ExactEnd); ok {
+		return bytes.Count(b, exact.end)
+	}
+	if n := bytes.Count(b, []byte("\n")); n > 0 {
+		return n
+	}
+	return bytes.Count(b, []byte("\r"))
 }
 
 // window returns the number of bytes to search for whole records. It is small enough that no record within it can exceed r.maxLine.
@@ -226,6 +248,9 @@ func (r *Reader) fill(n int) {
 	}
 	if len(r.buf)-r.end < minRead {
 		if size := max(bodySize, n+minRead+1); len(r.own) < size {
+			if r.srcErr = r.Memory.Need("record", recordCopies*int64(size)); r.srcErr != nil {
+				return
+			}
 			r.own = make([]byte, size)
 		}
 		r.end = copy(r.own, r.buf[r.start:r.end])
@@ -298,7 +323,7 @@ func (r *Reader) one() (Chunk, error) {
 			return c, nil
 		}
 		seen = len(avail)
-		_ = r.want(max(len(avail)*2, chunkSize/2)) // an error is met above
+		_ = r.want(max(min(len(avail)*2, r.maxLine+maxEnd+1), chunkSize/2)) // an error is met above
 	}
 }
 

@@ -45,6 +45,8 @@ type Process struct {
 }
 
 type statement struct {
+	allowances [purposes]allowance
+
 	process   *Process
 	budget    *Budget
 	cancel    context.CancelCauseFunc

@@ -18,8 +18,8 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// pageRows is the number of rows that are fetched per request.
-const pageRows = 5000
+// A request fetches at most pageRows rows and pageCells cells.
+const pageRows, pageCells = 5000, 500_000
 
 // These options select how the service returns dates, times and durations: as plain numbers, or as the strings that the cells display.
 const (
@@ -168,7 +168,8 @@ func (r *reader) Next() bool {
 		if r.err != nil || r.row > last {
 			return false
 		}
-		end := min(r.row+pageRows-1, last)
+		width := max(1, r.t.props.GridProperties.ColumnCount)
+		end := min(r.row+min(pageRows, max(1, pageCells/width))-1, last)
 		rows, err := r.page(fmt.Sprintf("%s!%d:%d", quote(r.t.props.Title), r.row, end))
 		if err != nil {
 			r.err = err

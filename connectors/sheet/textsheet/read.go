@@ -3,8 +3,10 @@ package textsheet
 import (
 	"context"
 	"io"
+	"iter"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -12,12 +14,10 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sheet"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
-
-// batchRows is the maximum number of rows in one Arrow record.
-const batchRows = 4096
 
 // rowFunc receives the cells of a row, and returns whether to go on. An empty cell is NULL, unless its position is in
 // emptyStrings.
@@ -25,20 +25,26 @@ type rowFunc = func(texts []string, emptyStrings []int) bool
 
 // reader returns the rows of a file as records.
 type reader struct {
-	array.RecordReader
-	path     string
-	bad      []connectors.Misfit // by the column of the table
-	warnings warning.List
+	refs   atomic.Int64
+	file   io.ReadCloser
+	head   *sheet.Head
+	schema *arrow.Schema
+	path   string
+	bad    []connectors.Misfit // by the column of the table
+
+	next   func() (arrow.Record, bool)
+	stop   func()
+	record arrow.Record
+	err    error
 }
 
 // Misfits implements connectors.Misfits.
 func (r *reader) Misfits() (string, []connectors.Misfit) { return r.path, r.bad }
 
 // Warnings implements connectors.Warner.
-func (r *reader) Warnings() warning.List { return r.warnings }
+func (r *reader) Warnings() warning.List { return r.head.Warnings }
 
-// Read returns the rows of the file. It reads the whole file into memory, because such files are meant for people and therefore small. The caller
-// releases the reader.
+// Read returns the rows of the file. The caller releases the reader, and checks its Err at the end.
 func (h *Handler) Read(ctx context.Context, props map[string]string) (array.RecordReader, error) {
 	t, err := h.target(props)
 	if err != nil {
@@ -59,56 +65,108 @@ func (h *Handler) Read(ctx context.Context, props map[string]string) (array.Reco
 	if err != nil {
 		return nil, err
 	}
-	defer file.Close()
-	return t.readAll(ctx, file, head)
+	return t.newReader(ctx, file, head), nil
 }
 
-func (t *target) readAll(ctx context.Context, file io.Reader, head *sheet.Head) (*reader, error) {
+// newReader takes over file. head is nil if the file is empty.
+func (t *target) newReader(ctx context.Context, file io.ReadCloser, head *sheet.Head) *reader {
 	if head == nil {
 		head = &sheet.Head{Columns: t.columns, Positions: slices.Repeat([]int{sheet.Lacking}, len(t.columns))}
 	}
-	r := &reader{path: t.path, bad: make([]connectors.Misfit, len(head.Columns)), warnings: head.Warnings}
-	schema := sheet.Schema(head.Columns)
-	b := array.NewRecordBuilder(memory.DefaultAllocator, schema)
+	r := &reader{path: t.path, file: file, head: head, bad: make([]connectors.Misfit, len(head.Columns))}
+	r.refs.Store(1)
+	r.schema = sheet.Schema(head.Columns)
+	r.next, r.stop = iter.Pull(func(yield func(arrow.Record) bool) { r.err = r.records(ctx, t, yield) })
+	return r
+}
+
+// records calls yield with each batch of rows, which is valid during the call.
+func (r *reader) records(ctx context.Context, t *target, yield func(arrow.Record) bool) error {
+	b := array.NewRecordBuilder(memory.DefaultAllocator, r.schema)
 	defer b.Release()
-	var records []arrow.Record
-	defer func() {
-		for _, rec := range records {
-			rec.Release()
+	var batch sheet.Batch
+	flush := func() bool {
+		rec := b.NewRecord()
+		defer rec.Release()
+		batch = sheet.Batch{}
+		return yield(rec)
+	}
+	row := 0
+	err := t.rows(ctx, r.file, func(texts []string, emptyStrings []int) bool {
+		if row++; row > r.head.Rows {
+			r.append(b, &batch, texts, emptyStrings)
 		}
-	}()
-	row, n := 0, 0
-	err := t.format.rows(file, func(texts []string, emptyStrings []int) bool {
-		// Blank rows separate the parts of a sheet. With one column, an empty cell is the only way to write NULL.
-		single := len(head.Texts) == 1 && len(texts) == 1
-		if row++; row <= head.Rows || !single && !slices.ContainsFunc(texts, func(s string) bool { return !isBlank(s) }) {
-			return true
-		}
-		for i, p := range head.Positions {
-			cell := sheet.Cell{}
-			filled := p >= 0 && p < len(texts) && texts[p] != ""
-			emptyString := !single && slices.Contains(emptyStrings, p)
-			if filled || emptyString {
-				cell = sheet.Cell{Kind: sheet.Text, Text: strings.Clone(texts[p])}
-			}
-			if !sheet.Append(b.Field(i), cell) {
-				r.bad[i].Add(cell)
-			}
-		}
-		if n++; n%batchRows == 0 {
-			records = append(records, b.NewRecord())
-		}
-		return ctx.Err() == nil
+		return !batch.Full() || flush()
 	})
-	if err != nil {
-		return nil, diag.Errorf(diag.BadFile, "%s: %w", t.path, err)
+	if err == nil && batch.Rows > 0 {
+		flush()
 	}
-	if ctx.Err() != nil {
-		return nil, context.Cause(ctx)
+	return err
+}
+
+// rows calls yield with each row of file.
+func (t *target) rows(ctx context.Context, file io.Reader, yield rowFunc) error {
+	memory := budget.NewBuffers(ctx, budget.Workbooks)
+	defer memory.Release()
+	text := sheet.NewMeter(file, memory)
+	err := t.format.rows(text, func(texts []string, emptyStrings []int) bool {
+		text.EndItem()
+		return ctx.Err() == nil && yield(texts, emptyStrings)
+	})
+	switch {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case err == nil || diag.KindOf(err) == diag.Limit:
+		return err
 	}
-	records = append(records, b.NewRecord())
-	r.RecordReader, err = array.NewRecordReader(schema, records)
-	return r, err
+	return diag.Errorf(diag.BadFile, "%s: %w", t.path, err)
+}
+
+func (r *reader) append(b *array.RecordBuilder, batch *sheet.Batch, texts []string, emptyStrings []int) {
+	// Blank rows separate the parts of a sheet. With one column, an empty cell is the only way to write NULL.
+	single := len(r.head.Texts) == 1 && len(texts) == 1
+	if !single && !slices.ContainsFunc(texts, func(s string) bool { return !isBlank(s) }) {
+		return
+	}
+	for i, p := range r.head.Positions {
+		cell := sheet.Cell{}
+		filled := p >= 0 && p < len(texts) && texts[p] != ""
+		emptyString := !single && slices.Contains(emptyStrings, p)
+		if filled || emptyString {
+			cell = sheet.Cell{Kind: sheet.Text, Text: strings.Clone(texts[p])}
+		}
+		if !sheet.Append(b.Field(i), cell) {
+			r.bad[i].Add(cell)
+		}
+		batch.Add(cell)
+	}
+	batch.Rows++
+}
+
+// Schema implements array.RecordReader.
+func (r *reader) Schema() *arrow.Schema { return r.schema }
+
+// Next implements array.RecordReader.
+func (r *reader) Next() (more bool) {
+	r.record, more = r.next()
+	return more
+}
+
+// Record implements array.RecordReader.
+func (r *reader) Record() arrow.Record { return r.record }
+
+// Err implements array.RecordReader.
+func (r *reader) Err() error { return r.err }
+
+// Retain implements array.RecordReader.
+func (r *reader) Retain() { r.refs.Add(1) }
+
+// Release drops a reference. The last one closes the file.
+func (r *reader) Release() {
+	if r.refs.Add(-1) == 0 {
+		r.stop()
+		r.file.Close() // nothing was written
+	}
 }
 
 func isBlank(text string) bool { return strings.TrimSpace(text) == "" }

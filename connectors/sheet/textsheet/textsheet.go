@@ -98,9 +98,9 @@ func (t *target) head(ctx context.Context, o connectors.Object, reading bool) (*
 		return nil, err
 	}
 	defer r.Close()
-	rows, err := headRows(func(yield rowFunc) error { return t.format.rows(r, yield) })
+	rows, err := headRows(func(yield rowFunc) error { return t.rows(ctx, r, yield) })
 	if err != nil {
-		return nil, diag.Errorf(diag.BadFile, "%s: %w", t.path, err)
+		return nil, err
 	}
 	return sheet.FindHead(t.columns, rows, t.path, reading)
 }

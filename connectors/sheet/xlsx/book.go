@@ -13,7 +13,9 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -27,6 +29,7 @@ const (
 type book struct {
 	path     string
 	file     sys.File
+	memory   *budget.Buffers // nil for a new workbook
 	zip      *zip.Reader
 	workbook string // the name of its part
 	sheets   []sheetRef
@@ -63,20 +66,28 @@ func (h *Handler) openBook(ctx context.Context, store connectors.Store, o connec
 		file.Close()
 		return nil, err
 	}
-	return openFile(file, o.Size, o.Path)
+	return openFile(file, o.Size, o.Path, budget.NewBuffers(ctx, budget.Workbooks))
 }
 
 // openFile reads the structure of the workbook in file. It closes file if there is an error.
-func openFile(file sys.File, size int64, path string) (*book, error) {
-	b := &book{path: path, file: file, changed: map[string][]byte{}}
+func openFile(file sys.File, size int64, path string, memory *budget.Buffers) (*book, error) {
+	b := &book{path: path, file: file, memory: memory, changed: map[string][]byte{}}
 	if err := b.read(size); err != nil {
-		file.Close()
+		b.close()
 		return nil, err
 	}
 	return b, nil
 }
 
-func (b *book) close() { b.file.Close() }
+func (b *book) close() {
+	b.file.Close()
+	b.memory.Release()
+}
+
+// hold charges the given number of copies of a part. The zip reader returns no more than the declared size.
+func (b *book) hold(f *zip.File, copies int64) error {
+	return b.memory.Need(f.Name, copies*int64(min(f.UncompressedSize64, maxStrings)))
+}
 
 func (b *book) read(size int64) error {
 	magic := make([]byte, 4)
@@ -220,6 +231,9 @@ func (b *book) bytes(f *zip.File) ([]byte, error) {
 	if f == nil {
 		return nil, nil
 	}
+	if err := b.hold(f, sheet.ParsedCopies); err != nil {
+		return nil, err
+	}
 	r, err := f.Open()
 	if err != nil {
 		return nil, b.damaged(f.Name, err)
@@ -279,6 +293,9 @@ func (b *book) unmarshal(name string, v any) error {
 func (b *book) damaged(part string, err error) error {
 	if errors.Is(err, errTooLong) {
 		return diag.Errorf(diag.Limit, "%s: %s: %w", b.path, part, err)
+	}
+	if diag.KindOf(err) == diag.Limit || errors.Is(err, context.Canceled) {
+		return err
 	}
 	if errors.Is(err, zip.ErrAlgorithm) {
 		return b.unsupported("the compression of " + part)

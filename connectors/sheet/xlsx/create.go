@@ -88,7 +88,7 @@ func (h *Handler) newBook(t *target) (*book, error) {
 		file.Close()
 		return nil, err
 	}
-	b, err := openFile(file, size, t.path)
+	b, err := openFile(file, size, t.path, nil)
 	if err == nil {
 		b.isNew = true
 	}

@@ -21,9 +21,6 @@ import (
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// batchRows is the maximum number of rows in one Arrow record.
-const batchRows = 4096
-
 // days1904 is the spreadsheet serial date of 1904-01-01, which some workbooks use as their epoch.
 const days1904 = 1462
 
@@ -102,7 +99,7 @@ func (b *book) openSheet(ref *sheetRef) (*scanner, io.ReadCloser, error) {
 	if err != nil {
 		return nil, nil, b.damaged(f.Name, err)
 	}
-	s := newScanner(part)
+	s := newScanner(part, b.memory)
 	s.strings, s.dates, s.date1904 = b.strings, b.styles.kinds, b.date1904
 	return s, part, nil
 }
@@ -323,8 +320,8 @@ func (r *reader) Next() bool {
 		r.record.Release()
 		r.record = nil
 	}
-	n := 0
-	for n < batchRows && r.err == nil {
+	var batch sheet.Batch
+	for !batch.Full() && r.err == nil {
 		if r.err = r.ctx.Err(); r.err != nil {
 			break
 		}
@@ -336,11 +333,10 @@ func (r *reader) Next() bool {
 			break
 		}
 		if r.start != nil || filled(cells, r.head.Texts, r.head.computed) { // an empty row is layout, not a row of the table
-			r.append(cells)
-			n++
+			r.append(cells, &batch)
 		}
 	}
-	if n == 0 || r.err != nil {
+	if batch.Rows == 0 || r.err != nil {
 		return false
 	}
 	r.record = r.build.NewRecord()
@@ -390,7 +386,8 @@ func (r *reader) nextRow() ([]cell, error) {
 }
 
 // append adds a row to the record that is being built.
-func (r *reader) append(cells []cell) {
+func (r *reader) append(cells []cell, batch *sheet.Batch) {
+	batch.Rows++
 	clear(r.row)
 	for _, c := range cells {
 		for _, i := range r.of[c.column] {
@@ -401,6 +398,7 @@ func (r *reader) append(cells []cell) {
 		if r.days[i] && c.Kind == sheet.Number {
 			c.Number = r.scan.day(c.Number)
 		}
+		batch.Add(c)
 		if !sheet.Append(r.build.Field(i), c) {
 			r.bad[i].Add(c)
 		}

@@ -9,12 +9,14 @@ import (
 	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/connectors/sheet"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // scanner reads the XML of a worksheet row by row, and tracks the byte offsets of the elements.
 type scanner struct {
 	dec      *xml.Decoder
+	rows     *sheet.Meter // below dec
 	strings  []string     // shared
 	dates    []sheet.Kind // by style: Date, DateTime or Number
 	date1904 bool         // whether the book counts its days from 1904
@@ -51,8 +53,9 @@ type formula struct {
 	at                 [2]int64 // of its element in the text
 }
 
-func newScanner(r io.Reader) *scanner {
-	return &scanner{dec: xml.NewDecoder(bufio.NewReaderSize(&limited{r: r, left: maxPart}, 1<<16))}
+func newScanner(r io.Reader, memory *budget.Buffers) *scanner {
+	rows := sheet.NewMeter(&limited{r: r, left: maxPart}, memory)
+	return &scanner{rows: rows, dec: xml.NewDecoder(bufio.NewReaderSize(rows, 1<<16))}
 }
 
 // filled reports whether cells form a data row of the table. A data row needs a value in at least one column that has a header. Formula results do not
@@ -71,6 +74,7 @@ func filled(cells []cell, headers []string, computed bool) bool {
 // next reads the next row into cells, and returns false after the last one. Rows may be empty.
 func (s *scanner) next() (bool, error) {
 	for !s.ended {
+		s.rows.EndItem()
 		start := s.dec.InputOffset()
 		tok, err := s.dec.RawToken()
 		if err == io.EOF {
@@ -288,6 +292,9 @@ func (b *book) readStrings() ([]string, error) {
 	if err != nil || f == nil {
 		return nil, err
 	}
+	if err := b.hold(f, 1); err != nil {
+		return nil, err
+	}
 	r, err := f.Open()
 	if err != nil {
 		return nil, b.damaged(f.Name, err)
@@ -296,7 +303,8 @@ func (b *book) readStrings() ([]string, error) {
 	var all []string
 	var text strings.Builder
 	in, phonetic := false, 0
-	d := xml.NewDecoder(bufio.NewReaderSize(&limited{r: r, left: maxStrings}, 1<<16))
+	items := sheet.NewMeter(&limited{r: r, left: maxStrings}, b.memory)
+	d := xml.NewDecoder(bufio.NewReaderSize(items, 1<<16))
 	for {
 		tok, err := d.RawToken()
 		if err == io.EOF {
@@ -310,6 +318,7 @@ func (b *book) readStrings() ([]string, error) {
 			switch t.Name.Local {
 			case "si":
 				text.Reset()
+				items.EndItem()
 			case "t":
 				in = true
 			case "rPh":

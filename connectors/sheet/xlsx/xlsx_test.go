@@ -586,7 +586,7 @@ func FuzzScan(f *testing.F) {
 	f.Add([]byte(`<worksheet><dimension ref="A1"/><sheetData>` + header + `</sheetData></worksheet>`))
 	f.Add([]byte(`<x:worksheet><x:sheetData/>`))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		s := newScanner(bytes.NewReader(data))
+		s := newScanner(bytes.NewReader(data), nil)
 		for n := 0; n < 1000; n++ {
 			more, err := s.next()
 			if err != nil || !more {

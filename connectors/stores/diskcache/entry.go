@@ -27,6 +27,9 @@ const (
 	readAhead = 64 << 10
 )
 
+// EntryMemory is the usual memory of an entry that is open for both reading and writing.
+const EntryMemory = 2 * bufferBytes
+
 // ErrDamaged is returned for a block that is corrupt. The entry has been removed.
 var ErrDamaged = errors.New("an entry of the cache is damaged")
 

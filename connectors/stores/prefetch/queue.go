@@ -3,7 +3,7 @@
 // A store tells a Queue which ranges will be read soon, and opens objects through the Queue. The Queue reads those ranges in parts of up to PartSize
 // bytes. It reads ahead across file and task boundaries, as fast as the server's Limit and the Queue's memory budget allow. A reader returns the bytes
 // as they arrive. If a reader waits for a part that has not been requested yet, the part is requested immediately, even if the memory budget is used up.
-// Otherwise readers that each hold some memory could deadlock.
+// Otherwise readers that each hold some memory could deadlock. If its statement is short of memory, it reads the part without a buffer.
 //
 // Read Queue first.
 package prefetch
@@ -16,6 +16,7 @@ import (
 	"sync"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/budget"
 )
 
 const (
@@ -40,6 +41,7 @@ type Queue struct {
 	active []*readPlan        // plans of which a reader has opened a part
 	later  []*readPlan
 	held   int64        // bytes of the parts that were begun and not released
+	spare  int          // bytes in free
 	free   [32][][]byte // buffers, indexed by the base-2 logarithm of their size
 }
 
@@ -69,6 +71,7 @@ type part struct {
 
 	begun, ended, opened, released bool // guarded by the queue's mu
 
+	memory *budget.Buffers // for buf
 	buf    []byte
 	mu     sync.Mutex
 	filled int
@@ -155,10 +158,23 @@ func (q *Queue) next() *part {
 		return nil
 	}
 	p := s.parts[s.next]
-	if q.held > 0 && q.held+p.n > memory || !s.limit.begin(false) {
+	if q.held > 0 && q.held+p.n > memory || !q.admit(p, false) {
 		return nil
 	}
 	return p
+}
+
+// admit reports whether p can have a request and a buffer, and if so counts them. must is as for Limit.begin.
+func (q *Queue) admit(p *part, must bool) bool {
+	if !p.of.limit.begin(must) {
+		return false
+	}
+	p.memory = budget.NewBuffers(p.ctx, budget.Prefetching)
+	if p.memory.Want("part", 1<<sizeClass(p.n)) {
+		return true
+	}
+	p.of.limit.end()
+	return false
 }
 
 // turn returns the read plan from which the next part is fetched, or nil if no plan needs more. Plans that are already being read come first, starting
@@ -185,7 +201,7 @@ func (q *Queue) turn() *readPlan {
 
 // done reports whether every part of the plan has been requested or cancelled.
 func (s *readPlan) done() bool {
-	for s.next < len(s.parts) && (s.parts[s.next].begun || s.parts[s.next].released) {
+	for s.next < len(s.parts) && (s.parts[s.next].begun || s.parts[s.next].opened || s.parts[s.next].released) {
 		s.next++
 	}
 	return s.next == len(s.parts)
@@ -285,7 +301,8 @@ func (q *Queue) buffer(n int64) []byte {
 	c := sizeClass(n)
 	if k := len(q.free[c]); k > 0 {
 		b := q.free[c][k-1]
-		q.free[c] = q.free[c][:k-1]
+		q.free[c] = slices.Delete(q.free[c], k-1, k)
+		q.spare -= cap(b)
 		return b[:n]
 	}
 	return make([]byte, n, 1<<c)
@@ -294,9 +311,14 @@ func (q *Queue) buffer(n int64) []byte {
 // recycle returns the buffer of p, which is no longer in use, to the free list. If no parts remain, the free list is cleared to release its memory.
 func (q *Queue) recycle(p *part) {
 	c := sizeClass(p.n)
+	if q.spare+cap(p.buf) > memory/2 { // the list may be full of sizes that nobody needs
+		q.free, q.spare = [32][][]byte{}, 0
+	}
 	q.free[c] = append(q.free[c], p.buf)
+	q.spare += cap(p.buf)
+	p.memory.Release()
 	p.buf = nil
 	if q.held -= p.n; q.held == 0 && len(q.known) == 0 {
-		q.free = [32][][]byte{}
+		q.free, q.spare = [32][][]byte{}, 0
 	}
 }

@@ -22,7 +22,8 @@ type reader struct {
 	pos, end int64 // pos is the offset of the next part to request
 	left     int64 // bytes still to return
 	parts    []*part
-	used     int // consumed bytes of the first part
+	used     int           // consumed bytes of the first part
+	direct   io.ReadCloser // of the first part, if that has no buffer
 }
 
 // Open returns a reader for n bytes of o, starting at offset off. It returns false and opens nothing if the range is short and was not announced with
@@ -62,8 +63,7 @@ func (q *Queue) opened(p *part) {
 		q.drop(s.parts[s.reached:p.index])
 		s.reached = p.index
 	}
-	if !p.begun {
-		s.limit.begin(true)
+	if !p.begun && q.admit(p, true) {
 		q.begin(p)
 	}
 }
@@ -78,13 +78,18 @@ func (r *reader) request() {
 	for r.pos < r.end && len(r.parts) < ahead {
 		n := min(PartSize, r.end-r.pos)
 		must := len(r.parts) == 0
-		if !must && r.q.held+n > memory || !r.of.limit.begin(must) {
+		if !must && r.q.held+n > memory {
 			return
 		}
 		p := newPart(r.ctx, r.of, r.o, r.pos, n)
+		if r.q.admit(p, must) {
+			r.q.begin(p)
+		} else if !must {
+			p.cancel()
+			return
+		}
 		r.parts = append(r.parts, p)
 		r.pos += n
-		r.q.begin(p)
 	}
 }
 
@@ -100,6 +105,9 @@ func (r *reader) Read(b []byte) (int, error) {
 		return 0, nil
 	}
 	p := r.parts[0]
+	if p.buf == nil {
+		return r.readDirect(p, b)
+	}
 	ready, err := p.ready(r.used)
 	if len(ready) == 0 && err == nil {
 		r.of.limit.Want(1)
@@ -117,12 +125,50 @@ func (r *reader) Read(b []byte) (int, error) {
 		ready, err = p.ready(r.used)
 	}
 	n := copy(b, ready)
+	r.consume(n)
+	return n, nil
+}
+
+// readDirect is Read for a part without a buffer. It requests the whole part, because the disk cache knows it by that.
+func (r *reader) readDirect(p *part, b []byte) (int, error) {
+	if r.direct == nil {
+		src, err := r.q.open(r.ctx, p.object, p.off, p.n)
+		if err != nil {
+			return 0, err
+		}
+		if _, err := io.CopyN(io.Discard, src, int64(r.used)); err != nil {
+			src.Close()
+			return 0, unexpected(err)
+		}
+		r.direct = src
+	}
+	n, err := io.ReadAtLeast(r.direct, b, 1)
+	r.consume(n)
+	return n, unexpected(err)
+}
+
+func unexpected(err error) error {
+	if err == io.EOF {
+		return io.ErrUnexpectedEOF
+	}
+	return err
+}
+
+func (r *reader) closeDirect() {
+	if r.direct != nil {
+		r.direct.Close() // nothing was written
+		r.direct = nil
+	}
+}
+
+// consume moves on by n bytes of the first part.
+func (r *reader) consume(n int) {
 	r.used += n
 	r.left -= int64(n)
-	if r.used == int(p.n) {
+	if r.used == int(r.parts[0].n) {
+		r.closeDirect()
 		r.next()
 	}
-	return n, nil
 }
 
 // ready returns the bytes of p that have arrived but have not been consumed. The parameter used is the number of bytes already consumed. If no more
@@ -146,6 +192,7 @@ func (r *reader) next() {
 // Close drops the parts that were not read.
 func (r *reader) Close() error {
 	r.cancel()
+	r.closeDirect()
 	r.q.mu.Lock()
 	defer r.q.mu.Unlock()
 	for _, p := range r.parts {

@@ -65,7 +65,7 @@ func (s *Store) create(ctx context.Context, path string, only condition) (io.Wri
 		w.err = u.upload(w.ctx, in)
 		body.CloseWithError(fs.ErrClosed)
 	}()
-	return w, nil
+	return newSpool(ctx, s.machine, w), nil
 }
 
 // writer writes an object whose upload is in progress. The context is stored because Write and Close have no parameter for it.

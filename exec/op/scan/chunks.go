@@ -34,6 +34,7 @@ func (s *scan) readAheadOf(f *openFile) *readAhead {
 		return nil
 	}
 	r := newReadAhead(s.reader.Next, f.raw)
+	r.memory = s.memory
 	if !decodesAll {
 		return r
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -41,8 +42,12 @@ type cacheUse struct {
 type usedKey struct{}
 
 // newColumnCache returns the column cache for a scan. If the scan cannot use the cache, the store field of the result is nil.
-func newColumnCache(store *diskcache.Cache, spec *winnowpb.Scan, need serde.Need) columnCache {
+func newColumnCache(store *diskcache.Cache, spec *winnowpb.Scan, need serde.Need, memory *budget.Buffers) columnCache {
 	if store == nil || serde.IsParquet(spec.Format) || slices.ContainsFunc(spec.Columns, isRecordColumn) {
+		return columnCache{}
+	}
+	// With few columns, the cache needs less memory than reading the files.
+	if n := len(need.Columns); n >= wideColumns && !memory.Want("cache", int64(n)*diskcache.EntryMemory) {
 		return columnCache{}
 	}
 	c := columnCache{store: store, table: CacheName(spec), onlyCounts: serde.CountsOnly(spec.Format, spec.Properties, need)}

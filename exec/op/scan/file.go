@@ -151,6 +151,7 @@ func (s *scan) openWhole(f *openFile) (err error) {
 	}
 	// Read to the end first, so that no record of a damaged file is returned.
 	for f.twice = true; err == nil; s.reportProgress(f) {
+		s.memory.Advance()
 		_, err = io.CopyN(io.Discard, f.input, checkedAtOnce)
 	}
 	if err == io.EOF {
@@ -169,6 +170,7 @@ func (s *scan) begin(f *openFile, src io.Reader, rng textfile.Range) error {
 	if s.table.MayEndWithTotals() && f.rng.Excerpt == nil {
 		rng.Withholds = s.table.MayBeTotals
 	}
+	s.reader.Memory, s.reader.ChunkRecords = s.memory, chunkRecords(s.cols.Cols)
 	s.reader.Reset(src, rng)
 	if err := s.beginShortlist(); err != nil || f.shortlisted {
 		return err

@@ -7,6 +7,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -86,9 +87,11 @@ func Expect(ctx context.Context, set *connectors.Set, store *diskcache.Cache, n 
 	if err != nil {
 		return // the scan returns this error
 	}
+	memory := budget.NewBuffers(ctx, budget.Reading)
+	defer memory.Release()
 	var cached columnCache
 	if columns, err := newColumnMap(n.GetScan(), schema); err == nil && split.Caching != nil {
-		cached = newColumnCache(store, n.GetScan(), columns.need)
+		cached = newColumnCache(store, n.GetScan(), columns.need, memory)
 	}
 	expect(ctx, set, &cached, split.Files, false)
 }

@@ -23,6 +23,9 @@ func (s *scan) beginVerbatim(f *openFile, src io.Reader, rng textfile.Range) err
 		return s.begin(f, src, rng)
 	}
 	end := min(rng.End, f.rng.Size)
+	if !s.memory.Want("mapped", min(end-rng.Offset, mappedResident)) {
+		return s.begin(f, src, rng)
+	}
 	var m connectors.Mapping
 	var err error
 	s.env.Slot.Without(func() { m, err = store.Map(f.raw.ctx, f.raw.object, rng.Offset, end-rng.Offset) })
@@ -54,7 +57,8 @@ const mappedChunks = 16
 // decodeSeveral calls decodeNext up to mappedChunks times. It stops early if the batch is full, the file ends or an error occurs.
 func (s *scan) decodeSeveral() (ended, err error) {
 	for range mappedChunks {
-		if ended, err = s.decodeNext(); ended != nil || err != nil || s.cols.Rows() >= s.full() {
+		ended, err = s.decodeNext()
+		if full := s.cols.Rows() >= s.full() || s.cols.Bytes() >= largeBatch; full || ended != nil || err != nil {
 			break
 		}
 	}

@@ -101,12 +101,18 @@ func (p *parquetScan) Close() error {
 	err := p.closeRange()
 	vec.ReleaseAll(p.owned)
 	p.done, p.owned = true, nil
+	p.memory.Release()
 	return err
 }
 
 // Next implements Operator.
 func (p *parquetScan) Next(ctx context.Context) (arrow.Record, error) {
+	if !p.started {
+		p.started = true
+		p.openMemory(ctx)
+	}
 	for !p.done {
+		p.memory.Advance()
 		if p.env.Slot.Yield(); ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
@@ -301,9 +307,6 @@ func located(rng *winnowpb.FileRange, err error) error {
 	return (&openFile{rng: rng}).located(err)
 }
 
-// parquetKey is the key of a file's footer in Env.Shared: all ranges of the file share the footer.
-type parquetKey struct{ path, etag string }
-
 // These constants are the number of bytes of a column to fetch per request. Requests to a remote store are larger, because each has a high latency.
 const (
 	nearPiece = 1 << 20
@@ -343,7 +346,10 @@ func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) er
 	} else if len(p.written) > 0 {
 		batch = p.batchRows()
 	}
-	rows, err := f.NewReader(src, p.want, parquet.Options{Rows: batch, Piece: piece, Mem: p.env.Mem, Unfit: p.unfit})
+	rows, err := f.NewReader(src, p.want, parquet.Options{
+		Rows: batch, Bytes: int(max(op.BatchBytes(p.env.Budget), largeBatch)), Piece: piece,
+		Mem: p.env.Mem, Memory: p.memory, Unfit: p.unfit,
+	})
 	if err != nil {
 		stop()
 		p.env.Counters.Add(stats)
@@ -404,20 +410,6 @@ func (p *parquetScan) unfit(w warning.Warning) error {
 	return nil
 }
 
-// footer reads the footer of a file once for all its ranges.
-func (p *parquetScan) footer(src parquet.Source, rng *winnowpb.FileRange) (*parquet.File, error) {
-	open := func() (any, error) { return parquet.Open(rng.Path, src, rng.Size) }
-	if p.env.Shared == nil || rng.Length == rng.Size {
-		f, err := parquet.Open(rng.Path, src, rng.Size)
-		return f, err
-	}
-	f, err := p.env.Shared.Do(p.env.Slot, parquetKey{rng.Path, rng.Etag}, open)
-	if err != nil {
-		return nil, err
-	}
-	return f.(*parquet.File), nil
-}
-
 func (p *parquetScan) closeRange() error {
 	r := p.open
 	if r == nil {
@@ -428,6 +420,7 @@ func (p *parquetScan) closeRange() error {
 		p.warn(w)
 	}
 	err := r.rows.Close()
+	p.memory.Release()
 	r.stop()
 	r.stats.BytesRead = r.rows.BytesRead()
 	p.times.count(r.rng, r.stats)

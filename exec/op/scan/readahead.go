@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/budget"
 )
 
 const (
@@ -22,10 +23,11 @@ const (
 // newest chunk. The task takes the oldest chunk, and decodes it unless a helper has. The work thus balances itself,
 // whichever step is the slowest. Without an idle core, the task reads for itself and nothing is copied.
 type readAhead struct {
-	read func() (textfile.Chunk, error)
-	raw  *rangeReader // below read
-	pool *slots.Pool
-	slot *slots.Slot
+	read   func() (textfile.Chunk, error)
+	raw    *rangeReader // below read
+	pool   *slots.Pool
+	slot   *slots.Slot
+	memory *budget.Buffers
 	// These are called in the task's goroutine. If newDecoder is nil, helpers only read.
 	newDecoder func() (serde.ChunkDecoder, error)
 	newColumns func() *colbuf.Columns
@@ -143,6 +145,10 @@ func (r *readAhead) hire() error {
 	backlog := r.idle == 0 && len(r.queue) > 1 && r.undecoded() != nil
 	wanted := r.helpers == 0 || backlog && r.helpers < mostHelpers
 	if r.ended || !wanted || !r.pool.Borrow() {
+		return nil
+	}
+	if text := max(r.helpers+1, 4) * aheadBytes; !r.memory.Want("ahead", 2*int64(text)) { // and as much for its rows
+		r.pool.Return()
 		return nil
 	}
 	if r.newDecoder != nil && len(r.decoders) == 0 {

@@ -24,6 +24,7 @@ import (
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -43,6 +44,7 @@ type scan struct {
 	times   timeCheck
 	exact   bool // the table has winnow.exact
 	done    bool
+	memory  *budget.Buffers // from the first call of Next to the last
 
 	format    *serde.Format
 	table     *serde.Table
@@ -216,20 +218,23 @@ func (s *scan) Schema() *arrow.Schema { return s.schema }
 
 // Close implements Operator.
 func (s *scan) Close() error {
-	if s.done {
+	if s.done && !s.memory.Exceeded() {
 		s.releaseBuffers()
 	}
 	s.closeFile()
 	s.files.close()
 	s.cache.close()
 	s.done = true
+	s.closeMemory()
 	return nil
 }
 
 // Next implements Operator.
 func (s *scan) Next(ctx context.Context) (arrow.Record, error) {
-	if !s.started {
+	if !s.started && !s.done {
 		s.started = true
+		s.openMemory(ctx)
+		s.table.ChargeTo(s.memory)
 		if err := s.openCaches(); err != nil {
 			return nil, err
 		}
@@ -249,6 +254,9 @@ func (s *scan) Next(ctx context.Context) (arrow.Record, error) {
 		if rec, err = s.filterAndLimit(rec); err != nil || rec != nil {
 			return rec, err
 		}
+	}
+	if s.memory.Exceeded() { // other tasks wait for their turn, and the operators above may take long
+		return nil, cmp.Or(s.refused, s.Close(), io.EOF)
 	}
 	return nil, cmp.Or(s.refused, io.EOF)
 }
@@ -290,6 +298,10 @@ func (s *scan) fill(ctx context.Context) error {
 			if s.cols.Rows() >= max(1, full/minRun) && !s.sameValues() {
 				return nil
 			}
+		}
+		s.memory.Advance()
+		if err := s.memory.Need("summaries", s.summaries.memory()); err != nil {
+			return err
 		}
 		if err := s.step(ctx); err != nil {
 			return err

@@ -71,6 +71,14 @@ func (m *summaries) finish(scanID uint32, f *winnowpb.FileRange) (out []*winnowp
 	return out
 }
 
+// memory returns the bytes that the builders take.
+func (m *summaries) memory() (n int64) {
+	for _, b := range m.builders {
+		n += b.Memory()
+	}
+	return n
+}
+
 // reset discards the rows that were added.
 func (m *summaries) reset() {
 	for _, b := range m.builders {

@@ -21,6 +21,8 @@ type run struct{ batch, from, to int32 }
 
 const (
 	runBytes = 12
+	// arrayBytes is the memory of an array without its values. In a wide table, that is much of a batch.
+	arrayBytes = 256
 	// pieceBytes is the size of the batches that the writers of files get. One is the unit of work of a core.
 	pieceBytes = 512 << 10
 	// leastPiece is the number of rows below which a piece is rather filled from several batches.
@@ -47,7 +49,7 @@ func (b *buffer) add(rec arrow.Record, ids []uint32, of []*partition) {
 	}
 	b.recs = append(b.recs, rec)
 	b.rows += rec.NumRows()
-	b.memory.Add(vec.Size(rec) + runBytes*runs)
+	b.memory.Add(vec.Size(rec) + runBytes*runs + arrayBytes*rec.NumCols())
 }
 
 // rowsIn returns how many rows have about the given size, and at least 1.

@@ -53,7 +53,7 @@ func (w *write) drain(ctx context.Context, p *partition) error {
 		f.rows += int64(before - p.rows)
 		err = f.writer.Write(pieces...)
 		vec.ReleaseRecords(pieces)
-		if err == nil && f.writer.Size() >= w.fileBytes {
+		if err == nil && w.isComplete(f) {
 			if err = w.endFile(p); err == nil {
 				err = w.closeFiles(p)
 			}
@@ -63,6 +63,12 @@ func (w *write) drain(ctx context.Context, p *partition) error {
 		}
 	}
 	return nil
+}
+
+// isComplete reports whether f has the target size, or a footer that should not grow any more.
+func (w *write) isComplete(f *outFile) bool {
+	longFooter := f.writer.Kept() >= max(w.mostHeld, leastKept)
+	return f.writer.Size() >= w.fileBytes || longFooter && !w.oneFile
 }
 
 // complete writes the buffered rows of the partitions and closes their files. Those that have a file come first.

@@ -25,6 +25,8 @@ type fileWriter interface {
 	// Held returns the bytes of memory that Flush would free.
 	Held() int64
 	Flush() error
+	// Kept returns the bytes of memory that only Close frees.
+	Kept() int64
 	// Close writes the end of the file.
 	Close() error
 	// Warnings returns warnings about the rows.
@@ -64,7 +66,10 @@ func newFormat(spec *winnowpb.Write, slot *slots.Slot) (format, error) {
 		return format{}, err
 	}
 	output, err := table.NewOutput(compression, slot)
-	return format{extension, func(w io.Writer) (fileWriter, error) { return output.NewWriter(w) }}, err
+	return format{extension, func(w io.Writer) (fileWriter, error) {
+		out, err := output.NewWriter(w)
+		return textFile{out}, err
+	}}, err
 }
 
 func parquetFormat(spec *winnowpb.Write, columns []serde.Column, slot *slots.Slot) (format, error) {
@@ -85,6 +90,12 @@ func parquetFormat(spec *winnowpb.Write, columns []serde.Column, slot *slots.Slo
 		return parquetFile{out}, err
 	}}, nil
 }
+
+// textFile is the fileWriter of text.
+type textFile struct{ *serde.Writer }
+
+// Kept implements fileWriter.
+func (textFile) Kept() int64 { return 0 }
 
 // parquetFile is the fileWriter of Parquet, which keeps all values.
 type parquetFile struct{ *parquet.Writer }

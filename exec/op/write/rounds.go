@@ -21,6 +21,11 @@ const (
 	MaxOpenFiles = 64
 	// openFileBytes is the memory that a query needs for each open file. An upload holds a part of 8 MiB or more.
 	openFileBytes = 16 << 20
+	// columnBytes is the memory that each column of a row group may use in any case. With less, the row groups of a wide
+	// table would be smaller than their entries in the footer.
+	columnBytes = 4 << 10
+	// leastKept is the memory that the footer of a file may use in any case.
+	leastKept = 32 << 20
 	// The buffer and the unfinished row groups may each use mostHeld bytes, and 1/heldPart of the query's memory.
 	mostHeld = 512 << 20
 	heldPart = 4
@@ -95,19 +100,21 @@ func (w *write) choose() (direct, later, evicted []*partition) {
 func (w *write) makeRoom() error {
 	for {
 		var largest fileWriter
-		var held, most int64
+		var held, kept, most int64
 		for _, p := range w.open {
 			if p.file == nil {
 				continue
 			}
+			kept += p.file.writer.Kept()
 			n := p.file.writer.Held()
 			if held += n; n > most {
 				largest, most = p.file.writer, n
 			}
 		}
-		w.held.Set(held)
+		w.held.Set(held + kept)
 		scarce := w.held.ShouldSpill() && held > w.mostHeld/heldPart // other tasks are writing too
-		if held <= w.mostHeld && !scarce {
+		small := held <= columnBytes*int64(w.data.NumFields())
+		if small || held <= w.mostHeld && !scarce {
 			return nil
 		}
 		if err := largest.Flush(); err != nil {

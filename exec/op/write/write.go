@@ -94,7 +94,8 @@ func (w *write) setLimits() {
 	}
 	w.mostOpen, w.mostHeld = MaxOpenFiles, mostHeld
 	if b := w.Env.Budget; b != nil && b.Limit() > 0 {
-		w.mostOpen = int(min(MaxOpenFiles, max(2, b.Limit()/openFileBytes)))
+		perFile := max(openFileBytes, heldPart*columnBytes*int64(w.data.NumFields()))
+		w.mostOpen = int(min(MaxOpenFiles, max(2, b.Limit()/perFile)))
 		w.mostHeld = min(mostHeld, b.Limit()/heldPart)
 	}
 }

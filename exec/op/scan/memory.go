@@ -1,0 +1,62 @@
+package scan
+
+import (
+	"context"
+
+	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/proto/budget"
+)
+
+const (
+	// chunkValues limits the values that one chunk is decoded to. A short record of a wide table becomes many NULLs.
+	chunkValues = 512 << 10
+	// wideColumns is the number of columns from which it is worth counting the records of a chunk for that.
+	wideColumns = 32
+	// largeBatch is a size in bytes that batches may reach whatever the memory.
+	largeBatch = 4 << 20
+	// mappedResident is how much of a mapped file is in the process at a time.
+	mappedResident = 10 << 20
+)
+
+// openMemory begins to charge the buffers of the scan.
+func (s *scan) openMemory(ctx context.Context) {
+	s.memory = budget.NewBuffers(ctx, budget.Reading)
+	if s.memory != nil {
+		s.memory.Idle = s.idle
+	}
+}
+
+// closeMemory ends that. The scan may stay reachable, so it drops buffers that another task is waiting to replace.
+func (s *scan) closeMemory() {
+	if s.memory.Exceeded() {
+		s.table, s.reader, s.cols, s.records, s.summaries = nil, nil, nil, nil, summaries{}
+		s.filtering, s.decoder, s.chunks, s.learning = nil, nil, nil, learning{}
+	}
+	s.memory.Release()
+}
+
+// idle lets other tasks have the slot while the scan waits for memory. While there are helpers, the caller may be one
+// of them, which has no slot.
+func (s *scan) idle(wait func()) {
+	if f := s.file; f != nil && f.raw != nil {
+		f.raw.slot.Without(wait)
+	} else {
+		s.env.Slot.Without(wait)
+	}
+}
+
+// chunkRecords returns textfile.Reader.ChunkRecords for the decoded columns.
+func chunkRecords(cols []*colbuf.Column) int {
+	if n := countColumns(cols); n >= wideColumns {
+		return max(1, chunkValues/n)
+	}
+	return 0
+}
+
+func countColumns(cols []*colbuf.Column) int {
+	n := len(cols)
+	for _, c := range cols {
+		n += countColumns(c.Children)
+	}
+	return n
+}
