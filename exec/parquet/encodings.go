@@ -61,7 +61,7 @@ func (l *leaf) decoded(encoding parquet.Encoding, data []byte) ([]byte, error) {
 		numbers, _, err := sumDeltas[int64](data, n)
 		return bytesOf(numbers), err
 	case encoding == parquet.Encodings.DeltaLengthByteArray && physical == parquet.Types.ByteArray:
-		return joinTexts(make([]int32, n), data, 0)
+		return l.joinTexts(make([]int32, n), data, 0)
 	case encoding == parquet.Encodings.DeltaByteArray && (physical == parquet.Types.ByteArray || physical == parquet.Types.FixedLenByteArray):
 		prefixes, rest, err := sumDeltas[int32](data, n)
 		if err != nil {
@@ -70,7 +70,7 @@ func (l *leaf) decoded(encoding parquet.Encoding, data []byte) ([]byte, error) {
 		if err := l.holdDecoded(n*entryBytes + plainBytes(prefixes, rest)); err != nil {
 			return nil, err
 		}
-		return joinTexts(prefixes, rest, w)
+		return l.joinTexts(prefixes, rest, w)
 	}
 	return nil, unknownEncoding(encoding)
 }
@@ -142,12 +142,15 @@ func plainBytes(prefixes []int32, data []byte) int {
 // joinTexts decodes delta-encoded strings to the PLAIN encoding. data holds the delta-encoded lengths of the suffixes, followed by the suffixes. String
 // i consists of the first prefixes[i] bytes of the previous string, followed by its own suffix. w is the fixed length of the values, or 0 if their
 // length varies.
-func joinTexts(prefixes []int32, data []byte, w int) ([]byte, error) {
+func (l *leaf) joinTexts(prefixes []int32, data []byte, w int) ([]byte, error) {
 	lengths, data, err := sumDeltas[int32](data, len(prefixes))
 	if err != nil {
 		return nil, err
 	}
-	out, before := make([]byte, 0, plainBytes(prefixes, data)), 0
+	if size := plainBytes(prefixes, data); cap(l.joined) < size {
+		l.joined = make([]byte, 0, size)
+	}
+	out, before := l.joined, 0
 	for i, length := range lengths {
 		prefix, suffix := int(prefixes[i]), int(length)
 		if prefix < 0 || prefix > before || suffix < 0 || suffix > len(data) || w > 0 && prefix+suffix != w {

@@ -38,6 +38,7 @@ type leaf struct {
 
 	codes    []uint32   // memory for places in the dictionary
 	levels   [2][]int16 // memory of defs and reps
+	joined   []byte     // memory of data, for delta-encoded strings
 	pageBits bitmap     // memory of valid
 }
 

@@ -54,6 +54,9 @@ const (
 	leastAllowance = 64 << 20
 	// An allowance has 1/assuredPart of the process's memory even if that is short.
 	assuredPart = 64
+	// A buffer of more than 1/hugePart of that memory is preceded by a garbage collection. The runtime would begin one
+	// only afterwards, and the buffer of the previous turn would still be there.
+	hugePart = 8
 	// smallUse is the size up to which nobody waits.
 	smallUse = 4 << 20
 	// A turn passes on if its holder has not advanced for longestStall. It may be waiting for the one that is next.
@@ -93,6 +96,9 @@ func (b *Buffers) Need(name string, n int64) error {
 		b.allowance.used.Add(more)
 	} else if err := b.await(more); err != nil {
 		return err
+	}
+	if p := b.statement.process; p.levels.Total > 0 && more > p.levels.Total/hugePart {
+		p.collect()
 	}
 	if err := b.statement.budget.Take(more); err != nil {
 		b.allowance.used.Add(-more)

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -114,4 +115,26 @@ func read(t *testing.T, h *Handler, props map[string]string) string {
 		}
 	}
 	return strings.Join(out, " ")
+}
+
+// A file can be larger than the memory, but a row cannot.
+func TestLargeFile(t *testing.T) {
+	m, file := sys.Host(t.TempDir()), t.TempDir()+"/x.csv"
+	h := CSV(&connectors.Set{Stores: map[string]connectors.Store{"": local.New(m)}}, m)
+	rows := strings.Repeat(strings.Repeat("x", 10_000)+"\n", 500)
+	if err := os.WriteFile(file, []byte("a\n"+rows+`"`+rows), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	statement := budget.NewProcess(budget.LevelsOf(4<<20), nil).Statement(func(error) {})
+	r, err := h.Read(budget.NewContext(t.Context(), statement), map[string]string{"location": file})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Release()
+	if !r.Next() || r.Record().NumRows() >= 500 {
+		t.Fatalf("the first batch should have some of the rows: %v", r.Err())
+	}
+	if r.Next() || diag.KindOf(r.Err()) != diag.Limit || statement.Used() != 0 {
+		t.Errorf("after the open quote: %v, with %d bytes charged", r.Err(), statement.Used())
+	}
 }

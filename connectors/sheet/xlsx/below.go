@@ -6,6 +6,8 @@ import (
 	"encoding/xml"
 	"fmt"
 	"io"
+
+	"github.com/winnowdb/winnow/connectors/sheet"
 )
 
 // below reads the worksheet rows that follow the last data row. Such rows hold formats and formulas that people have prefilled.
@@ -35,8 +37,9 @@ func (b *book) openBelow(p *section) (*below, error) {
 		part.Close()
 		return nil, b.damaged(f.Name, err)
 	}
-	r.tape = &tape{r: bufio.NewReaderSize(part, 1<<16)}
-	r.scan = &scanner{dec: xml.NewDecoder(r.tape), started: true, formulas: true, row: p.row}
+	rows := sheet.NewMeter(part, b.memory)
+	r.tape = &tape{r: bufio.NewReaderSize(rows, 1<<16)}
+	r.scan = &scanner{dec: xml.NewDecoder(r.tape), rows: rows, started: true, formulas: true, row: p.row}
 	p.join = p.cut // nothing is replaced until it is taken
 	if err := r.next(); err != nil {
 		part.Close()

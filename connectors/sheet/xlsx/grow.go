@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/winnowdb/winnow/connectors/sheet"
+
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
@@ -124,7 +126,7 @@ type growing struct {
 // Read implements io.Reader.
 func (g *growing) Read(b []byte) (int, error) {
 	if g.text == nil {
-		tail, err := io.ReadAll(&limited{r: g.in, left: maxStrings})
+		tail, err := io.ReadAll(sheet.NewMeter(&limited{r: g.in, left: maxStrings}, g.book.memory))
 		if err == nil {
 			tail, err = g.section.settleTail(tail)
 		}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/budget"
 )
 
 // text is what an object holds from off to end.
@@ -211,5 +212,27 @@ func TestLimit(t *testing.T) {
 	l.Leave(true)
 	if err := l.Enter(t.Context()); err != nil {
 		t.Error(err)
+	}
+}
+
+// With room for no part or for one, a reader still gets all bytes.
+func TestShortMemory(t *testing.T) {
+	o := connectors.Object{Path: "s3://b/x", Size: 2*PartSize + 100}
+	want := text(o, 5, o.Size)
+	for room, peak := range map[int64]int64{1: 0, PartSize: PartSize} {
+		statement := budget.NewProcess(budget.Levels{Queue: room}, nil).Statement(nil)
+		ctx := budget.NewContext(t.Context(), statement)
+		q, limit := New(open), NewLimit(time.Now)
+		q.Expect(ctx, limit, []connectors.Range{{Object: o, Len: o.Size}}, false)
+		src, _ := q.Open(ctx, limit, o, 5, o.Size-5)
+		got, err := io.ReadAll(src)
+		if err != nil || !bytes.Equal(got, want) {
+			t.Errorf("%d bytes, %v", len(got), err)
+		}
+		src.Close()
+		drained(t, q)
+		if statement.Peak() != peak || statement.Used() != 0 {
+			t.Errorf("room for %d bytes: %d were used, and %d are left", room, statement.Peak(), statement.Used())
+		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/exec/textscan"
 	"github.com/winnowdb/winnow/proto/budget"
 )
 
@@ -43,6 +45,31 @@ func (s *scan) idle(wait func()) {
 	} else {
 		s.env.Slot.Without(wait)
 	}
+}
+
+// need is Buffers.Need for the goroutine of the task, which has a slot to give up even if there are helpers.
+func (s *scan) need(name string, n int64) (err error) {
+	switch f := s.file; {
+	case s.memory.Want(name, n):
+	case f != nil && f.raw != nil && f.raw.slot == nil:
+		s.env.Slot.Without(func() { err = s.memory.Need(name, n) })
+	default:
+		err = s.memory.Need(name, n)
+	}
+	return err
+}
+
+// chargeValues charges the values of a long record, before it is decoded. Short ones need many times their text.
+func (s *scan) chargeValues(c textfile.Chunk) error {
+	const longRecord, valueBytes, separators = 1 << 20, 24, ",;|\t\x01\x02"
+	if len(c.Data) <= max(longRecord, s.reader.ChunkBytes) || len(s.cols.Cols) == 0 {
+		return nil
+	}
+	values := 0
+	for i := range len(separators) {
+		values += textscan.Count(c.Data, separators[i])
+	}
+	return s.need("values", valueBytes*int64(values))
 }
 
 // chunkRecords returns textfile.Reader.ChunkRecords for the decoded columns.

@@ -300,7 +300,7 @@ func (s *scan) fill(ctx context.Context) error {
 			}
 		}
 		s.memory.Advance()
-		if err := s.memory.Need("summaries", s.summaries.memory()); err != nil {
+		if err := s.need("summaries", s.summaries.memory()); err != nil {
 			return err
 		}
 		if err := s.step(ctx); err != nil {
@@ -359,6 +359,9 @@ func (s *scan) decodeNext() (ended, err error) {
 
 // addChunk decodes a chunk and counts its rows.
 func (s *scan) addChunk(chunk textfile.Chunk) error {
+	if err := s.chargeValues(chunk); err != nil {
+		return err
+	}
 	s.findCandidates(chunk)
 	f, before, counts := s.file, s.cols.Rows(), s.cols.Counts
 	s.beforeChunk()
