@@ -306,3 +306,12 @@ func TestHandler(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 }
+
+func TestWriteWithDroppedConnection(t *testing.T) {
+	w := newScanWorld(t)
+	w.env.Machine.Fault = func(string) error { return fmt.Errorf("no response: %w", io.EOF) }
+	_, err := w.rows(writeOf("", comma, "", w.dir, []string{"a"}, nil), given([]string{"a"}, []string{"1"}))
+	if diag.KindOf(err) != diag.Unavailable {
+		t.Errorf("the write ended with %v", err)
+	}
+}

@@ -48,7 +48,7 @@ func (h *handlerWrite) Next(ctx context.Context) (arrow.Record, error) {
 		added, err = handler.Append(ctx, h.spec.HandlerProperties, runOf(h.spec.Run), checked)
 	}
 	if err = cmp.Or(rows.err, err); err != nil {
-		return nil, err
+		return nil, failure(err)
 	}
 	h.Env.Counters.Warn(added.Warnings...)
 	b := array.NewRecordBuilder(h.Env.Mem, h.OutSchema)

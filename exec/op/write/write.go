@@ -119,10 +119,19 @@ func (w *write) Next(ctx context.Context) (arrow.Record, error) {
 		err = w.finish(ctx)
 	}
 	if err != nil {
-		return nil, errors.Join(err, w.abort())
+		return nil, failure(errors.Join(err, w.abort()))
 	}
 	w.reported = true
 	return w.manifest(), nil
+}
+
+// failure returns the error of a write in a form that nobody takes for the end of its output, which would commit the
+// statement without the rows. The error of a dropped connection can wrap io.EOF.
+func failure(err error) error {
+	if errors.Is(err, io.EOF) {
+		return diag.Errorf(diag.Unavailable, "%v", err)
+	}
+	return err
 }
 
 // Close implements Operator.
