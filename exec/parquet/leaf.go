@@ -38,6 +38,7 @@ type leaf struct {
 
 	codes    []uint32   // memory for places in the dictionary
 	levels   [2][]int16 // memory of defs and reps
+	joined   []byte     // memory of data, for delta-encoded strings
 	pageBits bitmap     // memory of valid
 }
 
@@ -76,6 +77,9 @@ func (l *leaf) openPage(p *page) error {
 		return err
 	}
 	l.left = int(p.entries)
+	if err := l.holdLevels(); err != nil {
+		return err
+	}
 	if p.kind == dataPage {
 		return l.openV1(p)
 	}

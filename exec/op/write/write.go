@@ -94,7 +94,8 @@ func (w *write) setLimits() {
 	}
 	w.mostOpen, w.mostHeld = MaxOpenFiles, mostHeld
 	if b := w.Env.Budget; b != nil && b.Limit() > 0 {
-		w.mostOpen = int(min(MaxOpenFiles, max(2, b.Limit()/openFileBytes)))
+		perFile := max(openFileBytes, heldPart*columnBytes*int64(w.data.NumFields()))
+		w.mostOpen = int(min(MaxOpenFiles, max(2, b.Limit()/perFile)))
 		w.mostHeld = min(mostHeld, b.Limit()/heldPart)
 	}
 }
@@ -118,10 +119,19 @@ func (w *write) Next(ctx context.Context) (arrow.Record, error) {
 		err = w.finish(ctx)
 	}
 	if err != nil {
-		return nil, errors.Join(err, w.abort())
+		return nil, failure(errors.Join(err, w.abort()))
 	}
 	w.reported = true
 	return w.manifest(), nil
+}
+
+// failure returns the error of a write in a form that nobody takes for the end of its output, which would commit the
+// statement without the rows. The error of a dropped connection can wrap io.EOF.
+func failure(err error) error {
+	if errors.Is(err, io.EOF) {
+		return diag.Errorf(diag.Unavailable, "%v", err)
+	}
+	return err
 }
 
 // Close implements Operator.
