@@ -17,6 +17,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
@@ -80,6 +81,8 @@ func asNumbers(a, b catalog.Value) int {
 // all lists the whole tree, level by level.
 func (tr *Tree) all(ctx context.Context) (*Found, error) {
 	found := &Found{}
+	memory := budget.FromContext(ctx).Part(0)
+	defer memory.Close()
 	for level, depth := tr.Roots, 0; len(level) > 0; depth++ {
 		if tr.choose != nil && !level[0].Partition {
 			level = tr.choose(level)
@@ -94,8 +97,10 @@ func (tr *Tree) all(ctx context.Context) (*Found, error) {
 				continue
 			}
 			g.Go(func() (err error) {
-				below[i], err = tr.Children(listing, n)
-				return err
+				if below[i], err = tr.Children(listing, n); err != nil {
+					return err
+				}
+				return memory.Take(nodeBytes(tr.t) * int64(len(below[i])))
 			})
 		}
 		err := g.Wait()
@@ -138,7 +143,9 @@ func (s Source) Partitions(ctx context.Context, t *catalog.Table, prune catalog.
 	if !t.PathPartitioned() {
 		return s.Warehouse.Partitions(ctx, t, prune)
 	}
-	tree, err := s.Tree(ctx, t, prune)
+	memory := budget.FromContext(ctx).Part(0) // of the tree
+	defer memory.Close()
+	tree, err := s.Tree(budget.NewContext(ctx, memory), t, prune)
 	if err != nil {
 		return nil, 0, err
 	}

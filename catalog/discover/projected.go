@@ -8,12 +8,21 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/projection"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // mostProjected is the maximum number of projected partitions that may remain after pruning, before folders are listed.
 const mostProjected = 2_000_000
+
+// specBytes estimates the memory of a partition with that many values while it is pruned, which copies it.
+func specBytes(values int) int64 { return 128 + 48*int64(values) }
+
+// nodeBytes estimates the memory of a partition of t in a Tree.
+func nodeBytes(t *catalog.Table) int64 {
+	return specBytes(len(t.Partition)) + 192 + int64(len(t.Location))
+}
 
 // projected returns the Tree of the partitions that the projection p describes and prune keeps.
 func (s Source) projected(ctx context.Context, t *catalog.Table, p *projection.Projection, prune catalog.Pruner) (*Tree, error) {
@@ -28,11 +37,17 @@ func (s Source) projected(ctx context.Context, t *catalog.Table, p *projection.P
 			return nil, err
 		}
 	}
+	memory := budget.FromContext(ctx)
+	candidates := memory.Part(0)
+	defer candidates.Close()
 	parts := []catalog.PartitionSpec{{}}
 	for i := range t.Partition {
 		if len(parts)*len(values[i]) > mostProjected {
 			return nil, diag.Errorf(diag.Limit, "the query matches more than %d projected partitions of %s", mostProjected, t.FullName()).
 				WithHint("add a filter on %s", t.Partition[i].Name)
+		}
+		if err := candidates.Take(specBytes(i+1)*int64(len(parts)*len(values[i])) - candidates.Used()); err != nil {
+			return nil, err
 		}
 		next := make([]catalog.PartitionSpec, 0, len(parts)*len(values[i]))
 		for _, above := range parts {
@@ -45,7 +60,14 @@ func (s Source) projected(ctx context.Context, t *catalog.Table, p *projection.P
 			return nil, err
 		}
 	}
+	candidates.Close()
+	if err := memory.Take(nodeBytes(t) * int64(len(parts))); err != nil {
+		return nil, err
+	}
 	for i := range parts {
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
 		var err error
 		if parts[i].Location, err = p.Location(parts[i].Values); err != nil {
 			return nil, err

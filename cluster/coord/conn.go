@@ -26,6 +26,7 @@ func (c *Coordinator) Connect(user string) *Conn {
 	n := &Conn{coord: c, source: catalog.NewLayered(c.cfg.VisibleCatalog(c.source, user))}
 	n.Session = sessions.New(sessions.Config{
 		User: user, Catalog: c.cfg.Catalog, Zone: c.cfg.Zone, Dialect: c.cfg.Dialect, Engine: c.cfg.Engine, Now: c.cfg.Machine.Now, Admin: n.Admin,
+		Memory: c.sessions.Part(0),
 	})
 	n.origin.Session = n.Session
 	c.mu.Lock()
@@ -108,6 +109,7 @@ func (n *Conn) Close(ctx context.Context) error {
 	n.coord.mu.Lock()
 	delete(n.coord.open, n)
 	n.coord.mu.Unlock()
+	n.Session.Close()
 	return n.dropTemporary(ctx)
 }
 

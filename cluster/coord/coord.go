@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/cluster/trash"
+	"github.com/winnowdb/winnow/proto/budget"
 )
 
 // Config holds the components and limits of a coordinator.
@@ -53,6 +54,7 @@ type Coordinator struct {
 	trash     *trash.Trash
 	executor  *execution.Executor
 	sizes     inspect.SizeCache
+	sessions  *budget.Budget // what all sessions store
 
 	mu   sync.Mutex
 	open map[*Conn]bool
@@ -65,9 +67,10 @@ func New(cfg Config) *Coordinator {
 	}
 	c := &Coordinator{cfg: cfg, source: discover.Source{Warehouse: cfg.Source, Set: cfg.Set, Now: cfg.Machine.Now}, open: map[*Conn]bool{}}
 	c.Requests = requests.NewGate()
+	c.shareMemory()
 	c.metastore, _ = cfg.Source.(execution.CachedCatalog)
 	c.trash = &trash.Trash{Set: cfg.Set, Warehouse: cfg.Warehouse, Source: c.source}
-	c.executor = execution.New(cfg.Cluster, c.trash, c.metastore)
+	c.executor = execution.New(c.cfg.Cluster, c.trash, c.metastore)
 	c.Tracker = tracker.New(cfg.Options, cfg.Machine, func() {
 		// Files that only the ended statement could still read can be removed. If that fails, the next statement that writes reports it.
 		c.source.Tidy(context.Background(), c.trash)

@@ -115,6 +115,9 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 			res.summary.PrunedByTime = res.out.Plan != nil && res.out.Plan.PrunesByTime() // it reveals no rows
 			res.out.HideStatistics()
 		}
+		if err == nil && res.out.Running {
+			res.freeIfOutOfMemory(ctx, s.Statement)
+		}
 	}()
 	if err := tracked.Audit(); err != nil {
 		return nil, err

@@ -21,6 +21,9 @@ type Result struct {
 	// ID is the ID of the statement while it runs; "" if it has ended.
 	ID string
 
+	reading   sync.Mutex // held by Next and Close
+	replacing sync.Mutex // out changes while both are held
+
 	out     *execution.Output
 	redact  func(error) error // takes the secrets out of an error; nil: there are none
 	summary Summary
@@ -67,6 +70,8 @@ func (s *statement) noRows(err error) (*Result, error) {
 
 // Next returns the next batch, which has at least one row; the caller releases it. It returns io.EOF after the last batch.
 func (r *Result) Next(ctx context.Context) (arrow.Record, error) {
+	r.reading.Lock()
+	defer r.reading.Unlock()
 	for {
 		rec, err := r.out.Next(ctx)
 		if err == nil && r.lossesOf != nil {
@@ -107,6 +112,8 @@ func (r *Result) stop() {
 func (r *Result) Close() error {
 	var err error
 	r.once.Do(func() {
+		r.reading.Lock()
+		defer r.reading.Unlock()
 		r.stop()
 		err = r.clean(r.out.Close())
 	})
@@ -120,27 +127,33 @@ func (r *Result) clean(err error) error {
 	return r.redact(err)
 }
 
+func (r *Result) output() *execution.Output {
+	r.replacing.Lock()
+	defer r.replacing.Unlock()
+	return r.out
+}
+
 // Progress returns the progress of the statement.
-func (r *Result) Progress() dispatch.Progress { return r.out.Progress() }
+func (r *Result) Progress() dispatch.Progress { return r.output().Progress() }
 
 // Summary returns the metrics so far.
 func (r *Result) Summary() Summary {
-	s := r.summary
+	s, out := r.summary, r.output()
 	end := s.stopped
 	if end.IsZero() {
 		end = r.now()
 	}
 	s.Elapsed = end.Sub(s.started)
-	s.Stats = r.out.Progress().Stats
+	s.Stats = out.Progress().Stats
 	if len(s.Stats.GetCodedWarnings())+len(r.losses) > 0 {
 		s.Stats = proto.CloneOf(s.Stats) // those of a result in memory are shared
 		s.Stats.Warn(r.losses...)
 		s.Stats.AddWarningTexts()
 	}
-	s.Engine, s.EngineID = r.out.Remote.Identity()
-	if s.Cached = r.out.Cached; r.out.Plan != nil {
-		s.Scans, s.PartitionsKept, s.PartitionsTotal = r.out.Plan.Count()
-		s.PrunedByTime = r.out.Plan.PrunesByTime()
+	s.Engine, s.EngineID = out.Remote.Identity()
+	if s.Cached = out.Cached; out.Plan != nil {
+		s.Scans, s.PartitionsKept, s.PartitionsTotal = out.Plan.Count()
+		s.PrunedByTime = out.Plan.PrunesByTime()
 	}
 	return s
 }

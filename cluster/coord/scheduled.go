@@ -46,7 +46,7 @@ func (e Evidence) Warnings() warning.List {
 
 // Evidence describes the rows that were read from r.
 func (r *Result) Evidence() Evidence {
-	stats, hidden := r.out.AllStats()
+	stats, hidden := r.output().AllStats()
 	return Evidence{Rows: r.summary.Rows, Stats: stats, Hidden: hidden}
 }
 

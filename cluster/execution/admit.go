@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -33,6 +34,9 @@ func (s *Statement) Arrive(ctx context.Context) error {
 	return s.Tracked.WaitForSlot(ctx)
 }
 
+// partitionBytes is about what a partition takes in the logical plan and in its stage.
+const partitionBytes = 400
+
 // admit performs all checks that do not require reading data, and then waits for an admission slot.
 func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 	if !s.executor.AllowTransform && hasTransform(p.Logical) {
@@ -49,6 +53,11 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 			}
 			return diag.Errorf(diag.Limit, "the query would read %d partitions of %s; the limit is %d", len(scan.Pruned.Partitions), scan.Table.FullName(), limit).
 				WithHint("add a filter on %s, or raise %s", scan.Table.Partition[0].Name, settings.MaxPartitions.Key)
+		}
+		if scan.Pruned != nil {
+			if err := budget.FromContext(ctx).Take(partitionBytes * int64(len(scan.Pruned.Partitions))); err != nil {
+				return err
+			}
 		}
 		s.OnScan(scan)
 		s.warnTwice(scan)

@@ -23,12 +23,12 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/connectors/sys"
-	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -122,6 +122,10 @@ type Statement struct {
 	times    map[string]*timecolumn.Column // those that were inferred, by tableKey
 	archives map[string]archive            // the tables of a TAIL, by archiveKey
 
+	spooled    *budget.Budget // of its spools; nil before the first
+	stepTables *stepTables
+	aborted    error // see Abort
+
 	remoteOnly error                // why only another engine can read one of its tables; nil: winnow reads all
 	remote     *offload.RemoteQuery // the remote query whose rows the plan reads, or nil
 
@@ -137,7 +141,9 @@ type Statement struct {
 
 // NewStatement returns a Statement that plans and runs the queries of the request r.
 func (e *Executor) NewStatement(r Request) *Statement {
-	return &Statement{Request: r, Stats: &winnowpb.Stats{}, executor: e, times: map[string]*timecolumn.Column{}}
+	return &Statement{
+		Request: r, Stats: &winnowpb.Stats{}, executor: e, times: map[string]*timecolumn.Column{}, stepTables: &stepTables{},
+	}
 }
 
 // BindEnv returns a binder environment with the snapshot and the privileges of the statement. The binder reports warnings and other findings to s
@@ -153,7 +159,7 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 	}
 	env := &bind.Env{
 		Snapshot: snap, Session: s.Session, Rights: r, Closed: s.HideStatistics, Warn: s.Warn,
-		Rows:         func(n logical.Node) (*expr.Literal, error) { return s.rowsFirst(ctx, n) },
+		Steps:        func(distinct bool) (bind.Steps, error) { return s.newSteps(ctx, distinct) },
 		Incomparable: s.Guesses.Compared, Expanded: s.Guesses.Starred, Outer: s.Guesses.Passed,
 	}
 	if s.MayOffload() {
@@ -166,6 +172,7 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 // refuse backups, unless the user is an administrator.
 func (s *Statement) Context(ctx context.Context) context.Context {
 	ctx = settings.NewContext(ctx, s.Session.Settings)
+	ctx = context.WithValue(ctx, stepTablesKey{}, s.stepTables)
 	if s.Policy == nil {
 		return ctx
 	}

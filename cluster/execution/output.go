@@ -112,3 +112,24 @@ func (h *memoryRows) Close() error {
 
 // Progress implements Rows.
 func (h *memoryRows) Progress() dispatch.Progress { return dispatch.Progress{Stats: h.stats} }
+
+// Abort closes out, the running output of s, and ends s with the error cause. The output that it returns has only that
+// error and the metrics. Nobody may be reading out.
+func (s *Statement) Abort(out *Output, cause error) *Output {
+	s.aborted = cause
+	out.Close() // the client gets cause instead of its error
+	failed := &Output{Rows: failedRows{cause, out.Progress()}, Schema: out.Schema}
+	if s.hidden {
+		failed.HideStatistics()
+	}
+	return failed
+}
+
+type failedRows struct {
+	err      error
+	progress dispatch.Progress
+}
+
+func (f failedRows) Next(context.Context) (arrow.Record, error) { return nil, f.err }
+func (f failedRows) Close() error                               { return f.err }
+func (f failedRows) Progress() dispatch.Progress                { return f.progress }

@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
@@ -47,6 +48,8 @@ func (s *Statement) Query(ctx context.Context, n logical.Node, p *planner.Planne
 // Execute runs n to completion and passes every batch to the callback. It adds the metrics of the run to the statement's metrics.
 func (s *Statement) Execute(ctx context.Context, n logical.Node, each func(arrow.Record)) error {
 	s.continues = true
+	ctx, release := forOnePlan(ctx)
+	defer release()
 	out, err := s.execute(ctx, n)
 	if err != nil {
 		return err
@@ -57,6 +60,12 @@ func (s *Statement) Execute(ctx context.Context, n logical.Node, each func(arrow
 	}
 	op.MergeStats(s.Stats, out.Progress().Stats)
 	return nil
+}
+
+// forOnePlan is for statements that have many plans. release frees what planning and listing have charged to the context.
+func forOnePlan(ctx context.Context) (_ context.Context, release func()) {
+	part := budget.FromContext(ctx).Part(0)
+	return budget.NewContext(ctx, part), part.Close
 }
 
 // Measure runs p, which has already been admitted, and discards its rows. It returns the closed Output, which still provides the metrics, and the number
@@ -107,7 +116,7 @@ func (s *Statement) execute(ctx context.Context, n logical.Node) (*Output, error
 
 // start runs p. listed contains the scans whose files are already listed.
 func (s *Statement) start(ctx context.Context, p *planner.Planned, listed map[uint32]*splits.Listing) *Output {
-	r := &runningRows{s: s, plan: p, schema: Schema(p.Logical), rows: make(chan arrow.Record, buffered), ended: make(chan error, 1)}
+	r := &runningRows{s: s, plan: p, schema: Schema(p.Logical), rows: make(chan batch, buffered), ended: make(chan error, 1)}
 	r.proposals, r.before = s.timeProposals(p), s.warningsWith(nil)
 	s.Tracked.SetWarnings(r.before)
 	r.query.Store(s.newQuery(p, s.stores, listed))

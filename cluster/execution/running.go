@@ -1,6 +1,7 @@
 package execution
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/connectors/stores/listing"
@@ -36,11 +38,12 @@ type runningRows struct {
 	schema *arrow.Schema
 	query  atomic.Pointer[dispatch.Query] // replaced if the files have to be listed again
 	cancel context.CancelCauseFunc
-	rows   chan arrow.Record // closed at the end of the plan
-	begun  bool              // a batch has been sent
-	ended  chan error        // has the error of the plan once rows is closed
-	held   []arrow.Record    // batches that holdBack has taken from rows
-	waited bool              // err is set
+	rows   chan batch // closed at the end of the plan
+	begun  bool       // a batch has been sent
+	ended  chan error // has the error of the plan once rows is closed
+	held   *spool     // batches that holdBack has taken from rows; nil: none
+	lent   int64      // bytes of the batch that the reader is working on
+	waited bool       // err is set
 	err    error
 	before warning.List // the warnings of the statement when the plan began
 	// proposals are candidate time columns. The user gets a hint about each one that would have reduced the data read.
@@ -97,11 +100,65 @@ func (r *runningRows) warningsWith(stats *winnowpb.Stats) warning.List {
 	return all
 }
 
-// send passes a batch to the reader of the rows.
+// batch is a batch on its way to the reader, with the bytes that are charged for it.
+type batch struct {
+	arrow.Record
+	bytes int64
+}
+
+// pieceBytes is the size of the batches that clients get while memory is short.
+const pieceBytes = 256 << 10
+
+// send passes a batch to the reader of the rows. If memory is short, a client gets copies of small pieces: whatever a
+// blocked write refers to stays in memory, even after the statement has been cancelled.
 func (r *runningRows) send(ctx context.Context, rec arrow.Record) error {
 	r.begun = true
+	held, size, n := r.s.Tracked.Memory, vec.Size(rec), rec.NumRows()
+	hasRoom := held.TakeSpare(size)
+	if !hasRoom {
+		if err := held.Take(size); err != nil {
+			return err
+		}
+	}
+	if hasRoom || size <= pieceBytes || r.s.continues {
+		rec.Retain()
+		return r.enqueue(ctx, batch{rec, size})
+	}
+	defer held.Grow(-size)
+	for at, step := int64(0), max(1, n*pieceBytes/size); at < n; at += step {
+		piece := copyRows(rec, at, min(n, at+step))
+		b := batch{piece, vec.Size(piece)}
+		held.Grow(b.bytes)
+		if err := r.enqueue(ctx, b); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// copyRows is like NewSlice, but the result shares no memory with rec.
+func copyRows(rec arrow.Record, from, to int64) arrow.Record {
+	refs := make([]vec.Ref, to-from)
+	for i := range refs {
+		refs[i].Row = int32(from) + int32(i)
+	}
+	return vec.InterleaveRecords(memory.DefaultAllocator, rec.Schema(), []arrow.Record{rec}, refs)
+}
+
+func (r *runningRows) drop(b batch) {
+	b.Release()
+	r.s.Tracked.Memory.Grow(-b.bytes)
+}
+
+// lend notes that the reader is done with its last batch, and now has one with the given bytes.
+func (r *runningRows) lend(bytes int64) {
+	r.s.Tracked.Memory.Grow(-r.lent)
+	r.lent = bytes
+}
+
+// enqueue waits until the reader has room for rec, and takes ownership of it.
+func (r *runningRows) enqueue(ctx context.Context, rec batch) error {
 	n := rec.NumRows()
-	rec.Retain()
 	var slow <-chan time.Time
 	if !r.s.continues {
 		slow = time.After(slowClient)
@@ -121,7 +178,7 @@ func (r *runningRows) send(ctx context.Context, rec arrow.Record) error {
 			err = context.Cause(ctx)
 		}
 		if err != nil {
-			rec.Release()
+			r.drop(rec)
 			return err
 		}
 	}
@@ -138,14 +195,22 @@ const (
 // files, holdBack drops the rows and returns that error, so that the statement can be retried.
 func (r *runningRows) holdBack(ctx context.Context) error {
 	var late <-chan time.Time
+	r.held = r.s.newSpool(r.schema)
 	for size := int64(0); size < heldBytes; {
 		select {
 		case rec, ok := <-r.rows:
 			if !ok {
 				return r.takeMisfit()
 			}
-			if r.held, size = append(r.held, rec), size+vec.Size(rec); late == nil && rec.NumRows() > 0 {
+			if late == nil && rec.NumRows() > 0 {
 				late = time.After(heldTime)
+			}
+			size += rec.bytes
+			err := r.held.add(0, rec.Record)
+			r.drop(rec)
+			if err != nil {
+				r.s.aborted = err
+				return cmp.Or(err, r.Close())
 			}
 		case <-late:
 			return nil
@@ -178,25 +243,26 @@ func isMisfit(err error) bool {
 }
 
 func (r *runningRows) dropHeld() {
-	for _, rec := range r.held {
-		rec.Release()
+	if r.held != nil {
+		r.held.close()
 	}
 	r.held = nil
 }
 
 // Next implements Rows.
 func (r *runningRows) Next(ctx context.Context) (arrow.Record, error) {
-	if len(r.held) > 0 {
-		rec := r.held[0]
-		r.held = r.held[1:]
-		defer rec.Release()
-		return datatype.RelabelRecord(rec, r.schema), nil
+	if r.held != nil {
+		if rec, err := r.held.pop(0); rec != nil || err != nil {
+			return rec, err
+		}
+		r.dropHeld()
 	}
 	select {
 	case rec, ok := <-r.rows:
+		r.lend(rec.bytes)
 		if ok {
 			defer rec.Release()
-			return datatype.RelabelRecord(rec, r.schema), nil
+			return datatype.RelabelRecord(rec.Record, r.schema), nil
 		}
 		if err := r.wait(); err != nil {
 			return nil, err
@@ -212,8 +278,9 @@ func (r *runningRows) Next(ctx context.Context) (arrow.Record, error) {
 func (r *runningRows) Close() error {
 	r.cancel(errClosed)
 	r.dropHeld()
+	r.lend(0)
 	for rec := range r.rows {
-		rec.Release()
+		r.drop(rec)
 	}
 	if err := r.wait(); err != nil && !errors.Is(err, errClosed) && !errors.Is(err, context.Canceled) {
 		return err
@@ -226,7 +293,7 @@ func (r *runningRows) wait() error {
 	if !r.waited {
 		r.err, r.waited = <-r.ended, true
 		if !r.s.continues {
-			r.s.Tracked.End(outcome(r.err))
+			r.s.Tracked.End(cmp.Or(r.s.aborted, outcome(r.err)))
 		}
 	}
 	return r.err

@@ -72,7 +72,7 @@ func (s *Statement) Tail(ctx context.Context, spec Tail) (*Output, error) {
 	if err := checkTail(n); err != nil {
 		return nil, err
 	}
-	r := &runningRows{s: s, schema: Schema(n), rows: make(chan arrow.Record, buffered), ended: make(chan error, 1)}
+	r := &runningRows{s: s, schema: Schema(n), rows: make(chan batch, buffered), ended: make(chan error, 1)}
 	t := &tail{runningRows: r, Tail: spec, tables: map[string]*tailScan{}}
 	if err := t.findArchives(ctx, n); err != nil {
 		return nil, err
@@ -228,6 +228,8 @@ func (t *tail) run(ctx context.Context) error {
 func (t *tail) nextRound(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx) // ends the listings of the planner
 	defer cancel()
+	ctx, release := forOnePlan(ctx) // the charges of the first round stand for what remains of this one
+	defer release()
 	t.s.Reset(nil)
 	n, err := t.Bind(ctx)
 	if d, ok := errors.AsType[*diag.Error](err); ok && !mayPass(err) {
@@ -296,18 +298,15 @@ func (t *tail) last(ctx context.Context, scan *tailScan) error {
 	if t.Rows <= 0 {
 		return nil
 	}
-	kept := lastRows{most: t.Rows}
+	kept := lastRows{most: t.Rows, parts: t.s.newSpool(t.schema)}
 	defer kept.release()
 	emit := func(r *winnowpb.FileRange) error { return t.scan(ctx, scan, []*winnowpb.FileRange{r}, kept.add) }
 	done, err := scan.Old(ctx, emit, kept.endPart)
 	if !done && err == nil && !scan.horizon.IsZero() {
 		err = t.older(ctx, scan, emit, kept.endPart)
 	}
-	err = cmp.Or(err, t.s.RefusalWith(t.metrics.copy()))
-	for _, rec := range kept.batches {
-		if err == nil {
-			err = t.send(ctx, rec)
-		}
+	if err = cmp.Or(err, t.s.RefusalWith(t.metrics.copy())); err != nil {
+		return err
 	}
-	return err
+	return kept.drain(func(rec arrow.Record) error { return t.send(ctx, rec) })
 }

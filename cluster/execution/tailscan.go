@@ -96,38 +96,63 @@ func (m *tailMetrics) copy() *winnowpb.Stats {
 
 // lastRows collects the last N rows of its input. The input arrives in parts, from the newest part to the oldest.
 type lastRows struct {
-	most    int64
-	batches []arrow.Record // in the order of the rows
-	part    int            // the number of leading batches that belong to the current part
-	rows    int64
+	most  int64
+	parts *spool       // a list for each part
+	part  int          // the current one
+	first arrow.Record // precedes the spool once there have been too many rows
+	rows  int64
 }
 
 // add adds the next rows of the current part.
-func (l *lastRows) add(rec arrow.Record) error {
-	rec.Retain()
-	l.batches = slices.Insert(l.batches, l.part, rec)
-	l.part, l.rows = l.part+1, l.rows+rec.NumRows()
+func (l *lastRows) add(rec arrow.Record) (err error) {
+	if err := l.parts.add(l.part, rec); err != nil {
+		return err
+	}
+	l.rows += rec.NumRows()
 	for l.rows > l.most {
-		first := l.batches[0]
-		n := min(first.NumRows(), l.rows-l.most)
-		if l.rows -= n; n < first.NumRows() {
-			l.batches[0] = first.NewSlice(n, first.NumRows())
-		} else {
-			l.batches, l.part = l.batches[1:], l.part-1
+		first := l.first
+		if first == nil {
+			if first, err = l.parts.pop(l.part); err != nil {
+				return err
+			}
+		}
+		surplus := min(first.NumRows(), l.rows-l.most)
+		l.rows -= surplus
+		l.first = nil
+		if surplus < first.NumRows() {
+			l.first = first.NewSlice(surplus, first.NumRows())
 		}
 		first.Release()
 	}
 	return nil
 }
 
-// endPart ends a part, and reports whether there are enough rows.
+// endPart ends a part, and reports whether there are enough rows. No part may follow then.
 func (l *lastRows) endPart() bool {
-	l.part = 0
+	l.part++
 	return l.rows == l.most
 }
 
-func (l *lastRows) release() {
-	for _, rec := range l.batches {
+// drain passes the batches to the callback in the order of their rows.
+func (l *lastRows) drain(each func(arrow.Record) error) (err error) {
+	if l.first != nil {
+		err = each(l.first)
+	}
+	for l.part >= 0 && err == nil {
+		var rec arrow.Record
+		if rec, err = l.parts.pop(l.part); rec == nil {
+			l.part--
+			continue
+		}
+		err = each(rec)
 		rec.Release()
 	}
+	return err
+}
+
+func (l *lastRows) release() {
+	if l.first != nil {
+		l.first.Release()
+	}
+	l.parts.close()
 }

@@ -109,6 +109,7 @@ type Log struct {
 
 	mu     sync.Mutex
 	recent []*Statement // of a log without a folder
+	room   int64        // for recent, in bytes; 0: any
 	untold []func() *Statement
 	timer  *time.Timer // takes them in; nil if there are none
 	buf    bytes.Buffer
@@ -161,7 +162,7 @@ func (l *Log) Flush() {
 	}
 	l.timer.Stop()
 	l.timer = nil
-	l.buf.Reset()
+	defer func() { l.buf = bytes.Buffer{} }() // it can be large
 	for _, tell := range l.untold {
 		s := tell()
 		if l.dir == "" {
@@ -173,12 +174,33 @@ func (l *Log) Flush() {
 	clear(l.untold)
 	l.untold = l.untold[:0]
 	if l.dir == "" {
-		l.recent = slices.Delete(l.recent, 0, max(0, len(l.recent)-maxKept))
+		l.recent = slices.Delete(l.recent, 0, l.surplus())
 		return
 	}
 	if err := l.write(); err != nil {
 		l.log.Error("cannot write the query history", "err", err)
 	}
+}
+
+// LimitMemory bounds a log without a folder in proportion to the given memory of the process; 0 means any amount.
+func (l *Log) LimitMemory(process int64) {
+	const part = 64
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.room = process / part
+}
+
+// surplus returns how many of the oldest statements in memory must go.
+func (l *Log) surplus() int {
+	const taskBytes = 128
+	size := 0
+	for i, s := range slices.Backward(l.recent) {
+		size += len(s.SQL) + len(s.Plan) + len(s.Error) + taskBytes*len(s.Tasks)
+		if full := l.room > 0 && int64(size) > l.room; full || len(l.recent)-i > maxKept {
+			return i + 1
+		}
+	}
+	return 0
 }
 
 func (l *Log) write() error {

@@ -22,7 +22,7 @@ func open(t *testing.T, dir string) *Log {
 
 func ids(t *testing.T, l *Log) (out []string) {
 	t.Helper()
-	all, err := l.All(0)
+	all, err := l.All(0, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +96,7 @@ func TestParts(t *testing.T) {
 		if parts&Tasks == 0 {
 			want.Tasks = nil
 		}
-		if all, err := l.All(parts); err != nil || !reflect.DeepEqual(all, []*Statement{&want}) {
+		if all, err := l.All(parts, nil); err != nil || !reflect.DeepEqual(all, []*Statement{&want}) {
 			t.Errorf("parts %03b: %v, %v", parts, all, err)
 		}
 	}
@@ -113,7 +113,7 @@ func TestKilled(t *testing.T) {
 		dir := t.TempDir()
 		killed, other := open(t, dir), open(t, dir)
 		states := func(l *Log) (out []string) {
-			all, err := l.All(SQL)
+			all, err := l.All(SQL, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/winnowdb/winnow/proto/budget"
 )
 
 // Parts is a bit set that selects among the large fields of a Statement. These fields make up most of the query history, so a reader requests only the
@@ -28,20 +30,28 @@ const (
 // maxListed is the maximum number of statements that All returns.
 const maxListed = 10_000
 
+// readFactor estimates the memory of a statement in a system table from the length of its line.
+const readFactor = 4
+
 // All returns the latest statements, newest first. Large fields that are not in parts may be empty.
-func (l *Log) All(parts Parts) ([]*Statement, error) {
+// What it reads from files is charged to held.
+func (l *Log) All(parts Parts, held *budget.Budget) ([]*Statement, error) {
 	if l.dir == "" {
 		return l.inMemory(), nil
 	}
 	var out []*Statement
 	var short []byte
-	err := l.eachLine(func() bool { return len(out) >= maxListed }, func(line []byte) {
+	var tooLarge error
+	err := l.eachLine(func() bool { return len(out) >= maxListed || tooLarge != nil }, func(line []byte) {
 		short = keepParts(short[:0], line, parts)
+		if tooLarge = cmp.Or(tooLarge, held.Take(readFactor*int64(len(short)))); tooLarge != nil {
+			return
+		}
 		if s := l.decode(short); s != nil {
 			out = append(out, s)
 		}
 	})
-	if err != nil {
+	if err = cmp.Or(err, tooLarge); err != nil {
 		return nil, err
 	}
 	slices.SortStableFunc(out, func(a, b *Statement) int { return cmp.Or(b.Started.Compare(a.Started), cmp.Compare(b.ID, a.ID)) })

@@ -62,7 +62,7 @@ func connectorSet(m *sys.Machine, copies *diskcache.Cache, guard *egress.Guard, 
 	}}
 	set.Handlers = map[string]connectors.Handler{
 		"xlsx": xlsx.New(set, m), "csv": textsheet.CSV(set, m), "html": textsheet.HTML(set, m), "gsheet": sheets, "sheets": sheets,
-		"saved": saved.Handler{Fault: m.Fault}, inspect.ErrorsHandler: &inspect.ErrorTables{},
+		"saved": saved.Handler{Fault: m.Fault}, inspect.ErrorsHandler: &inspect.ErrorTables{}, execution.StepsHandler: execution.StepRows{},
 		"com.bizo.hive.gdata.gdatastoragehandler": sheets,
 	}
 	return set

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -49,11 +50,17 @@ func listFiles(ctx context.Context, set *connectors.Set, location string, text b
 		case len(v.Rows) == maxFiles:
 			return diag.Errorf(diag.Limit, "%s contains too many files to list (more than %d)", location, maxFiles).WithHint("specify a subfolder")
 		}
+		if err := Reserve(ctx, len(v.Out), 0); err != nil {
+			return err
+		}
 		row := []expr.Expr{expr.String(o.Path)}
 		if text {
 			if read += o.Size; read > maxText {
 				return diag.Errorf(diag.Limit, "read_text: the files at %s exceed the limit of %d bytes", location, maxText).
 					WithHint("select from the path itself to read them as rows")
+			}
+			if err := Reserve(ctx, 0, o.Size); err != nil {
+				return err
 			}
 			content, err := readText(ctx, store, o)
 			if err != nil {
@@ -77,6 +84,13 @@ func listFiles(ctx context.Context, set *connectors.Set, location string, text b
 		return nil, diag.Errorf(diag.NotFound, "there is no file at %s", location)
 	}
 	return v, nil
+}
+
+// Reserve charges the statement for literals that it is about to put into its plan: for their number, and for the bytes
+// of their texts. Each exists several times on its way to a task.
+func Reserve(ctx context.Context, literals int, bytes int64) error {
+	const literalBytes, copies = 1 << 10, 5
+	return budget.FromContext(ctx).Take(literalBytes*int64(literals) + copies*bytes)
 }
 
 func readText(ctx context.Context, store connectors.Store, o connectors.Object) (string, error) {

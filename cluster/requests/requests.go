@@ -36,6 +36,9 @@ type Gate struct {
 	// SilenceTimeout, unless it is 0, replaces ClientTimeout for a client that does not respond to pings.
 	SilenceTimeout time.Duration
 
+	// Awaited holds what clients still need, so they get ErrEvicted if it is dropped. Cached holds what they can do without.
+	Awaited, Cached Pool
+
 	mu       sync.Mutex
 	open     map[*Request]struct{}
 	draining bool

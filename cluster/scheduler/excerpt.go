@@ -14,7 +14,9 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/chart"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 const (
@@ -22,6 +24,8 @@ const (
 	maxCharted = 20_000 // rows in its chart
 	// chartedBytes is the length to which strings are truncated if they appear only in a chart.
 	chartedBytes = 200
+	// excerptPart is the divisor of the process's memory for an excerpt. Each notice has a copy of it.
+	excerptPart = 32
 )
 
 // excerpt keeps the first rows of a result as exact strings, and counts all rows.
@@ -29,6 +33,8 @@ type excerpt struct {
 	fields []arrow.Field
 	keep   int // the most rows
 	rows   [][]chart.Cell
+	memory *budget.Budget // for rows
+	err    error          // why rows is incomplete
 	count  int64
 	sum    *[2]uint64 // of the hashes of all rows, so it does not depend on their order; nil if it is not needed
 }
@@ -36,7 +42,10 @@ type excerpt struct {
 // read adds all rows of res.
 func (x *excerpt) read(ctx context.Context, res *coord.Result) error {
 	x.fields = res.Schema.Fields()
-	return eachRecord(ctx, res, x.add)
+	if err := eachRecord(ctx, res, x.add); err != nil {
+		return err
+	}
+	return x.err
 }
 
 func eachRecord(ctx context.Context, res *coord.Result, each func(arrow.Record)) error {
@@ -56,12 +65,26 @@ func eachRecord(ctx context.Context, res *coord.Result, each func(arrow.Record))
 func (x *excerpt) add(rec arrow.Record) {
 	n := int(rec.NumRows())
 	x.count += int64(n)
-	for i := range min(n, x.keep-len(x.rows)) {
-		x.rows = append(x.rows, cellsOf(rec, i, len(x.rows) >= maxShown))
+	for i := 0; i < n && len(x.rows) < x.keep && x.err == nil; i++ {
+		x.err = x.addRow(cellsOf(rec, i, len(x.rows) >= maxShown))
 	}
 	if x.sum != nil {
 		x.hash(rec)
 	}
+}
+
+func (x *excerpt) addRow(row []chart.Cell) error {
+	const cellBytes = 24
+	size := 0
+	for _, c := range row {
+		size += cellBytes + len(c.Text)
+	}
+	if !x.memory.Grow(int64(size)) {
+		return diag.Errorf(diag.Limit, "the rows that the report shows take more than %d MiB", x.memory.Limit()>>20).
+			WithReason(diag.TooLarge).WithHint("select fewer or shorter values, or raise --max-memory")
+	}
+	x.rows = append(x.rows, row)
+	return nil
 }
 
 // cellsOf returns row i of rec as cells. If onlyCharted is true, the row appears only in a chart, and long strings are truncated.

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/numformat"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -52,7 +53,8 @@ func (p *part) props() map[string]string {
 }
 
 func (r *report) newPart(saved string) *part {
-	p := &part{excerpt: &excerpt{keep: maxShown}, saved: saved}
+	memory := budget.New(r.Coord.Config().Memory.Levels().Total / excerptPart)
+	p := &part{excerpt: &excerpt{keep: maxShown, memory: memory}, saved: saved}
 	if r.q.Sets(property.MailChart.Declaration) {
 		p.keep = maxCharted
 	}
@@ -99,6 +101,9 @@ func (r *report) addSheets(ctx context.Context, sheets []commands.Sheet) error {
 		p.sheet, p.formats = &s, scheduleddl.FormatsOf(r.q, s.Table)
 		p.shown = p.readable(p.formats)
 		p.shown.Target = s.Table.Name
+		if p.err != nil { // the rows have been delivered
+			r.note(p, "The rows are too large, so the table and the chart show only the first ones.", p.err)
+		}
 		if _, err := property.Formats.Read(s.Table.Properties()); err != nil {
 			r.note(p, "The table property formats is not valid, and was ignored.", err)
 		}

@@ -58,7 +58,8 @@ func (n *Node) startHTTP(l net.Listener) error {
 	mux.HandleFunc("/debug/pprof/", loopbackOnly(pprof.Index))
 	mux.HandleFunc("/debug/pprof/profile", loopbackOnly(pprof.Profile))
 	mux.HandleFunc("/debug/pprof/trace", loopbackOnly(pprof.Trace))
-	handler := withWriteTimeout(n.engine.Coord.Requests.ClientTimeout+requests.KeepError, web.GuardPrograms(n.cfg.HTTPNames, auth.Handler(n.users, mux)))
+	limited := withBodyLimit(n.engine.Base.Memory, mux)
+	handler := withWriteTimeout(n.engine.Coord.Requests.ClientTimeout+requests.KeepError, web.GuardPrograms(n.cfg.HTTPNames, auth.Handler(n.users, limited)))
 	n.http = &http.Server{Handler: handler, ConnContext: httpapi.ConnContext, ReadHeaderTimeout: readHeaderTimeout, TLSConfig: n.tls}
 	go n.serve("http", func() error {
 		if n.tls != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -28,6 +29,7 @@ type Config struct {
 	Dialect string         // default dialect; "" is hive
 	Engine  string         // default engine for queries; "" is local
 	Now     func() time.Time
+	Memory  *budget.Budget // for what the session stores; nil: no limit
 	// Admin reports whether the user is an administrator.
 	Admin func(context.Context) (bool, error)
 }

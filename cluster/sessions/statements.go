@@ -30,6 +30,10 @@ const SetColumn = "set"
 
 // Run runs a statement for which Handles is true. The function checkDatabase must return an error if USE may not switch to the given database.
 func (s *Session) Run(st ast.Statement, checkDatabase func(ast.Ident) error) (Outcome, error) {
+	defer s.charge(0)
+	if err := s.reserveFor(st); err != nil {
+		return Outcome{}, err
+	}
 	switch st := st.(type) {
 	case *ast.Use:
 		return s.use(st, checkDatabase)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -123,10 +124,16 @@ func receive[T any](ctx context.Context, from <-chan T) (v T, err error) {
 	return v, ctx.Err()
 }
 
+// fileBytes is about what a listed file takes in its split, which is kept until the plan ends.
+const fileBytes = 256
+
 // partition lists the data files of dir.
 func (l *lister) partition(ctx context.Context, dir *winnowpb.PartitionDir, each eachPart) error {
 	next := part{dir: dir, first: true}
 	err := l.files.List(ctx, dir.Location, func(objects []connectors.Object) (err error) {
+		if err := budget.FromContext(ctx).Take(fileBytes * int64(len(objects))); err != nil {
+			return err
+		}
 		if len(next.objects) >= manyFiles {
 			err, next = each(next), part{dir: dir}
 		}

@@ -22,6 +22,9 @@ func (r Reader) partitionsTable(ctx context.Context, t *catalog.Table) (*logical
 		return nil, err
 	}
 	defer rec.Release()
+	if err := pathtables.Reserve(ctx, int(rec.NumRows())*len(t.Partition), 0); err != nil {
+		return nil, err
+	}
 	v := &logical.Values{}
 	for _, c := range t.Partition {
 		v.Out = append(v.Out, logical.Field{Name: c.Name, T: c.Type})
@@ -50,6 +53,9 @@ func (r Reader) filesTable(ctx context.Context, t *catalog.Table) (*logical.Valu
 	}
 	v := &logical.Values{Out: []logical.Field{{Name: "path", T: datatype.String}, {Name: "partition_name", T: datatype.String},
 		{Name: "size", T: datatype.BigInt}, {Name: "modified", T: datatype.Timestamp}}}
+	if err := pathtables.Reserve(ctx, len(files)*len(v.Out), 0); err != nil {
+		return nil, err
+	}
 	for _, f := range files {
 		at, err := pathtables.Timestamp(f.ModTime)
 		if err != nil {

@@ -42,7 +42,7 @@ func (r Reader) liveSys(ctx context.Context, who *privileges.Set, table string) 
 
 func (r Reader) queriesTable(who *privileges.Set) (*logical.Values, error) {
 	read := columnsRead(r.Statement, Sys, "queries")
-	all, err := r.Tracker.View(who).All(read.parts())
+	all, err := r.Tracker.View(who).All(read.parts(), r.held)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func (r Reader) queriesTable(who *privileges.Set) (*logical.Values, error) {
 }
 
 func (r Reader) tasksTable() (*logical.Values, error) {
-	all, err := r.Tracker.View(nil).All(history.Tasks)
+	all, err := r.Tracker.View(nil).All(history.Tasks, r.held)
 	if err != nil {
 		return nil, err
 	}

@@ -57,10 +57,13 @@ type Reader struct {
 	Members   member.Members
 	Remote    *dispatch.Remote // nil: there are no other nodes
 	Memory    *budget.Process  // of the queries in this process; nil: no limit
+
+	held *budget.Budget // of the statement, while Table runs
 }
 
 // Table returns the rows of a system table, or nil if there is no such table. env is the environment of the calling binder.
 func (r Reader) Table(ctx context.Context, env *bind.Env, db, table string) (logical.Node, error) {
+	r.held = budget.FromContext(ctx)
 	snap, who := env.Snapshot, env.Rights
 	if err := checkVisible(who, snap, db, table); err != nil {
 		return nil, err

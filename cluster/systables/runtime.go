@@ -49,7 +49,7 @@ func (r Reader) end(state string, started time.Time, wall time.Duration) time.Ti
 
 func (r Reader) runtimeQueries(who *privileges.Set) (*logical.Values, error) {
 	// The user's view can lack the text of an error, from which its code is derived. No column has the text itself.
-	all, err := r.Tracker.View(nil).All(history.SQL)
+	all, err := r.Tracker.View(nil).All(history.SQL, r.held)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +71,7 @@ func (r Reader) runtimeQueries(who *privileges.Set) (*logical.Values, error) {
 }
 
 func (r Reader) runtimeTasks() (*logical.Values, error) {
-	all, err := r.Tracker.View(nil).All(history.Tasks)
+	all, err := r.Tracker.View(nil).All(history.Tasks, r.held)
 	if err != nil {
 		return nil, err
 	}

@@ -145,7 +145,7 @@ func (t *Tracker) BytesToday() map[string]int64 {
 // only on the first call.
 func (t *Tracker) countPast() {
 	t.past.Do(func() {
-		past, err := t.opts.History.All(0)
+		past, err := t.opts.History.All(0, nil)
 		if err != nil {
 			return // queries of the history report this error
 		}

@@ -68,6 +68,7 @@ func New(opts Options, m *sys.Machine, cleanUp func()) *Tracker {
 	if opts.History == nil {
 		opts.History = history.New()
 	}
+	opts.History.LimitMemory(opts.Memory.Levels().Total)
 	return &Tracker{
 		opts: opts, machine: m, cleanUp: cleanUp, tag: fmt.Sprintf("%08x", uint32(m.Rand())), start: m.Now(),
 		slots: admission.New(opts.Running, opts.Queued), running: map[string]*Statement{}, arrived: map[string]int{},

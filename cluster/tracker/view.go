@@ -6,6 +6,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
@@ -47,8 +48,9 @@ func (v View) Running() []*history.Statement {
 }
 
 // All describes the running statements and those in the history, the latest first. Large fields that are not in parts may be empty.
-func (v View) All(parts history.Parts) ([]*history.Statement, error) {
-	past, err := v.tracker.opts.History.All(parts)
+// They are charged to held.
+func (v View) All(parts history.Parts, held *budget.Budget) ([]*history.Statement, error) {
+	past, err := v.tracker.opts.History.All(parts, held)
 	if err != nil {
 		return nil, err
 	}

@@ -15,12 +15,16 @@ import (
 // tableSample is the number of rows that determine the column widths. Later rows are streamed.
 const tableSample = 1000
 
+// sampleBytes ends the sample early if the rows are long.
+const sampleBytes = 16 << 20
+
 // tableWriter draws aligned columns, truncated to the terminal's width.
 type tableWriter struct {
 	w      *bufio.Writer
 	schema *arrow.Schema
 	opts   Options
 	sample [][]string
+	bytes  int // of sample
 	layout
 	streamed rowWriter // of the rows after the sample
 	drawn    bool
@@ -63,10 +67,14 @@ func (t *tableWriter) Write(rec arrow.Record) error {
 	}
 	t.n += int(rec.NumRows())
 	if !t.drawn {
-		for ; at < shown && len(t.sample) < tableSample; at++ {
-			t.sample = append(t.sample, t.appendCells(nil, rec, at))
+		for ; at < shown && !t.sampled(); at++ {
+			row := t.appendCells(nil, rec, at)
+			t.sample = append(t.sample, row)
+			for _, text := range row {
+				t.bytes += len(text)
+			}
 		}
-		if len(t.sample) == tableSample || shown < int(rec.NumRows()) {
+		if t.sampled() || shown < int(rec.NumRows()) {
 			t.head()
 		}
 	}
@@ -77,6 +85,8 @@ func (t *tableWriter) Write(rec arrow.Record) error {
 	defer rest.Release()
 	return t.streamed.Write(rest)
 }
+
+func (t *tableWriter) sampled() bool { return len(t.sample) == tableSample || t.bytes >= sampleBytes }
 
 func (t *tableWriter) appendCells(row []string, rec arrow.Record, i int) []string {
 	for _, col := range rec.Columns() {

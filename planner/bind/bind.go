@@ -57,9 +57,9 @@ type Env struct {
 	// Fraction is called for literals such as 1.5 that may be doubles, with the offset of their end in the statement.
 	// The last call for a literal holds. It may be nil.
 	Fraction func(end int, isDouble bool)
-	// Rows runs a plan whose rows are needed to bind the rest: a step of WITH RECURSIVE, or the values of PIVOT. The rows are returned as
-	// one value, an array of structs. It may be nil.
-	Rows func(n logical.Node) (*expr.Literal, error)
+	// Steps is for plans whose rows are needed to bind the rest: the steps of WITH RECURSIVE, or the values of PIVOT. With
+	// distinct, a row that has occurred before is dropped. It may be nil.
+	Steps func(distinct bool) (Steps, error)
 	// Shown is set if the rows are shown to the user, not stored in a table or view, so columns get the names that the dialect shows.
 	Shown bool
 	// Foreign is called for a table that only other engines can read, with the reason. If it is nil, the reason is the error.

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -178,11 +177,10 @@ func (b *binder) pivotValues(t *ast.Pivot, c queryCtx) ([]ast.SelectItem, error)
 	if err != nil {
 		return nil, err
 	}
-	rows, err := b.rows(n, t.Span())
+	list, err := b.fewRows(n, t.Span())
 	if err != nil {
 		return nil, err
 	}
-	list := rows.Value.(*array.List).ListValues().(*array.Struct)
 	if list.Len() > maxPivoted {
 		return nil, diag.At(t.Span(), diag.Limit, "PIVOT would produce more than %d columns", maxPivoted).WithHint("list the values: PIVOT (… FOR c IN ('a', 'b'))")
 	}

@@ -10,10 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
-	"github.com/winnowdb/winnow/exec/hashtable"
-	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/planner/decorrelate"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
@@ -56,16 +53,14 @@ type recursion struct {
 	cte    *cte
 	union  *ast.SetOp
 	fields []logical.Field
-	seen   hashtable.Set // the rows so far, for UNION, which ends a cycle by not producing them again
-	steps  []arrow.Array // the rows of each step, as structs
-	total  int64         // their number
-	bytes  int64
+	steps  Steps
+	count  int   // of steps
+	total  int64 // of rows
 }
 
 const (
-	maxRecursiveBytes = 1 << 30 // of all rows, which become part of the plan
-	rowsPerLiteral    = 1 << 16 // steps are merged until they have this many rows
-	maxWidenings      = 8       // a type such as that of array(x) could grow for ever
+	rowsPerLiteral = 1 << 16
+	maxWidenings   = 8 // a type such as that of array(x) could grow for ever
 )
 
 // stepwise returns a plan with the rows of the recursive CTE c.
@@ -93,16 +88,24 @@ func (b *binder) stepwise(c *cte, union *ast.SetOp) (logical.Node, error) {
 	}
 	limit, limited := out.(*logical.Limit)
 	limited = limited && limit.Input == all && limit.Count >= 0
+	if r.steps, err = b.newSteps(step, !union.All, c.def.Span()); err != nil {
+		return nil, err
+	}
+	defer r.steps.End()
 	for {
-		rows, err := r.run(step)
+		added, err := r.run(step)
 		if err != nil {
 			return nil, err
 		}
-		if rows.Len() == 0 || limited && r.total-limit.Offset >= limit.Count {
-			all.In = r.result()
-			return out, nil
+		if added == 0 || limited && r.total-limit.Offset >= limit.Count {
+			all.In, err = r.since(0, rowsPerLiteral)
+			return out, err
 		}
-		if step, err = r.next(r.given(rows)); err != nil {
+		last, err := r.since(r.count-1, int(added))
+		if err != nil {
+			return nil, err
+		}
+		if step, err = r.next(last[0]); err != nil {
 			return nil, err
 		}
 	}
@@ -159,11 +162,11 @@ func (r *recursion) widened(column logical.Field, next arrow.DataType) (arrow.Da
 	return t, nil
 }
 
-// run computes a step, and records and returns its new rows.
-func (r *recursion) run(step logical.Node) (arrow.Array, error) {
+// run computes a step, and returns the number of its new rows. UNION ends a cycle by not producing rows again.
+func (r *recursion) run(step logical.Node) (int64, error) {
 	name := r.cte.def.Name
-	if most := settings.MaxRecursion.Get(r.env.Session.Settings); int64(len(r.steps)) > most {
-		return nil, diag.At(name.Span(), diag.Limit, "recursive query %s did not finish within %d iterations", name.Name, most).
+	if most := settings.MaxRecursion.Get(r.env.Session.Settings); int64(r.count) > most {
+		return 0, diag.At(name.Span(), diag.Limit, "recursive query %s did not finish within %d iterations", name.Name, most).
 			WithHint("the recursive part must eventually return no rows; winnow.max.recursion sets the limit")
 	}
 	types := make([]arrow.DataType, len(r.fields))
@@ -172,47 +175,34 @@ func (r *recursion) run(step logical.Node) (arrow.Array, error) {
 	}
 	step, err := r.castTo(step, types, r.union.Right.Span())
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
 	if !r.union.All {
 		step = r.distinct(step)
 	}
-	list, err := r.rows(step, r.cte.def.Span())
+	added, err := r.runStep(r.steps, step, r.cte.def.Span())
+	r.count++
+	r.total += added
+	return added, err
+}
+
+// since returns at least one plan. Together they have the rows of the steps from first on.
+func (r *recursion) since(first, perLiteral int) (parts []logical.Node, err error) {
+	rows, err := r.steps.Inline(first)
 	if err != nil {
 		return nil, err
 	}
-	rows := list.Value.(*array.List).ListValues()
-	if !r.union.All && rows.Len() > 0 {
-		rows = r.unseen(rows.(*array.Struct))
-	}
-	r.steps = append(r.steps, rows)
-	r.total += int64(rows.Len())
-	if r.bytes += vec.ArraySize(rows); r.bytes > maxRecursiveBytes {
-		return nil, diag.At(name.Span(), diag.Limit, "the rows of recursive query %s take more than 1 GiB", name.Name).
-			WithHint("select fewer columns in it, and join the others afterwards")
-	}
-	return rows, nil
-}
-
-// unseen returns the rows that no earlier step has produced.
-func (r *recursion) unseen(rows *array.Struct) arrow.Array {
-	columns := make([]arrow.Array, rows.NumField())
-	for i := range columns {
-		columns[i] = rows.Field(i)
-	}
-	return vec.Take(memory.DefaultAllocator, rows, r.seen.Add(columns, make([]uint32, rows.Len())))
-}
-
-// result returns plans that together have the rows of all steps.
-func (r *recursion) result() (parts []logical.Node) {
-	first, count := 0, 0
-	for i, rows := range r.steps {
-		if count += rows.Len(); count >= rowsPerLiteral || i == len(r.steps)-1 {
-			parts = append(parts, r.given(vec.Concat(memory.DefaultAllocator, r.steps[first:i+1])))
-			first, count = i+1, 0
+	if rows == nil {
+		scan := &logical.Scan{Table: r.steps.Table(first), ID: r.id(), At: r.cte.def.Span()}
+		for i, f := range r.renewed(r.fields) {
+			scan.Columns = append(scan.Columns, logical.ScanColumn{Field: f, Source: logical.Data, Index: i})
 		}
+		return []logical.Node{scan}, nil
 	}
-	return parts
+	for at := 0; at == 0 || at < rows.Len(); at += perLiteral {
+		parts = append(parts, r.given(array.NewSlice(rows, int64(at), int64(min(rows.Len(), at+perLiteral)))))
+	}
+	return parts, nil
 }
 
 // renewed returns fields with new IDs.
@@ -224,22 +214,6 @@ func (b *binder) renewed(fields []logical.Field) []logical.Field {
 		out[i] = f
 	}
 	return out
-}
-
-// rows executes the plan n during binding and returns its rows as a single literal, an array of structs.
-func (b *binder) rows(n logical.Node, at diag.Span) (*expr.Literal, error) {
-	if b.env.Rows == nil {
-		return nil, diag.At(at, diag.Unsupported, "a query whose plan depends on the data, such as WITH RECURSIVE or a PIVOT without a list of values, is not allowed here")
-	}
-	if outer := decorrelate.OuterColumns(n); len(outer) > 0 {
-		return nil, diag.At(at, diag.Unsupported,
-			"WITH RECURSIVE and PIVOT without a list of values cannot read %s of the enclosing query", outer[0].Name)
-	}
-	n, err := b.finish(n)
-	if err != nil {
-		return nil, err
-	}
-	return b.env.Rows(n)
 }
 
 // given returns a plan that produces rows, which are structs.

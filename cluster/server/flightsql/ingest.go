@@ -19,12 +19,17 @@ import (
 	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/flightpb"
 )
 
-// ingestBytes is how many bytes of rows are written by one statement. Larger uploads are first put into a temporary table.
-const ingestBytes = 64 << 20
+// One statement writes ingestBytes of rows, or 1/ingestPart of --memory if that is less. Larger uploads are first put
+// into a temporary table.
+const (
+	ingestBytes = 64 << 20
+	ingestPart  = 32
+)
 
 type (
 	ingestion struct {
@@ -64,7 +69,11 @@ func (s *server) ingestRows(ctx context.Context, cmd *flightpb.CommandStatementI
 	if err != nil {
 		return 0, err
 	}
-	first, more, err := readBatches(r)
+	most := budget.Lower(ingestBytes, s.coord.Config().MemoryBytes/ingestPart)
+	ctx, done := s.coord.WithBudget(ctx)
+	defer done()
+	held := budget.FromContext(ctx)
+	first, more, err := readBatches(r, most, held)
 	if err != nil {
 		return 0, err
 	}
@@ -91,7 +100,7 @@ func (s *server) ingestRows(ctx context.Context, cmd *flightpb.CommandStatementI
 		return 0, err
 	}
 	for more {
-		if first, more, err = readBatches(r); err != nil {
+		if first, more, err = readBatches(r, most, held); err != nil {
 			return 0, err
 		}
 		if first == nil {
@@ -175,23 +184,23 @@ func (w *ingestion) insert(ctx context.Context, rows string, params arrow.Record
 func (w *ingestion) run(ctx context.Context, sql string, params arrow.Record) (int64, error) {
 	out, err := &outcome{}, error(nil)
 	if params == nil {
-		out, err = w.execStatement(ctx, sql, nil)
+		out, err = w.execStatement(ctx, sql, nil, nil)
 	} else {
 		_, err = w.execBatch(ctx, sql, params, out)
 	}
 	if err != nil {
 		return 0, err
 	}
-	out.release()
 	return out.changed, nil
 }
 
 // readBatches reads batches until there are enough rows for one statement, and concatenates them. It returns nil if no rows are left. The result more
-// reports whether further batches may follow.
-func readBatches(r flight.MessageReader) (rows arrow.Record, more bool, err error) {
+// reports whether further batches may follow. The rows replace the earlier ones in held.
+func readBatches(r flight.MessageReader, most int64, held *budget.Budget) (rows arrow.Record, more bool, err error) {
+	held.Grow(-held.Used())
 	var all []arrow.Record
-	for size := int64(0); size < ingestBytes; {
-		rec, err := nextRows(r)
+	for size := int64(0); size < most; {
+		rec, err := nextRows(r, held)
 		if errors.Is(err, io.EOF) {
 			if len(all) == 0 {
 				return nil, false, nil

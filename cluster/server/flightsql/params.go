@@ -1,6 +1,7 @@
 package flightsql
 
 import (
+	"context"
 	"errors"
 	"io"
 	"strconv"
@@ -15,18 +16,22 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // maxParams is how many parameters a statement may have.
 const maxParams = 10_000
 
+// rowCopies is how often rows exist at a time if they become part of a plan, a handle or a ticket.
+const rowCopies = 6
+
 // readParams reads all parameter rows that a client sends, and converts them to the types of exec/datatype. The argument want is the required number of
 // values per row. The result is nil if there are no rows.
-func readParams(r flight.MessageReader, want int) (arrow.Record, error) {
+func readParams(ctx context.Context, r flight.MessageReader, want int) (arrow.Record, error) {
 	var all []arrow.Record
 	for {
-		rec, err := nextRows(r)
+		rec, err := nextRows(r, budget.FromContext(ctx))
 		if errors.Is(err, io.EOF) {
 			break
 		}
@@ -51,7 +56,8 @@ func readParams(r flight.MessageReader, want int) (arrow.Record, error) {
 }
 
 // nextRows reads the next batch that a client sends, in the types of exec/datatype. It returns io.EOF after the last batch.
-func nextRows(r flight.MessageReader) (rec arrow.Record, err error) {
+// It charges the batch to held.
+func nextRows(r flight.MessageReader, held *budget.Budget) (rec arrow.Record, err error) {
 	defer func() {
 		if p := recover(); p != nil { // Arrow's reader panics on what the length check cannot see
 			err = diag.Errorf(diag.Protocol, "the rows that were sent cannot be read: %v", p)
@@ -67,7 +73,10 @@ func nextRows(r flight.MessageReader) (rec arrow.Record, err error) {
 	if err := arrowipc.CheckRecord(in); err != nil {
 		return nil, diag.Errorf(diag.Protocol, "the rows that were sent cannot be read: %w", err)
 	}
-	return stdarrow.Import(in)
+	if rec, err = stdarrow.Import(in); err != nil {
+		return nil, err
+	}
+	return rec, held.Take(rowCopies * vec.Size(rec))
 }
 
 // arrayOfRows converts all rows of rec to a single SQL literal: an array with one struct per row.

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/stdarrow"
@@ -25,6 +26,8 @@ type prepared struct {
 	statement
 	described coord.Prepared // with the parameters bound last
 	params    arrow.Record   // those parameters, or nil
+	held      *requests.Holding
+	evicted   bool // only this field is set: its parameters were dropped
 }
 
 // statement is the data encoded in the handle of a prepared statement. It lets any server prepare the statement again. After parameters are bound, the
@@ -64,8 +67,36 @@ func (ss *session) prepare(ctx context.Context, st statement, params arrow.Recor
 	if len(ss.prepared) >= maxPrepared && ss.prepared[st.ID] == nil {
 		return nil, errTooManyPrepared
 	}
+	ss.forget(st.ID)
 	ss.prepared[st.ID] = p
+	pool := &ss.coord.Requests.Cached // the handle is enough to prepare it again
+	if params != nil {
+		pool = &ss.coord.Requests.Awaited
+	}
+	p.held = pool.Hold(func() { ss.evict(p) })
+	const fieldBytes = 200
+	p.held.Set(int64(len(st.SQL) + 2*len(st.Params) + fieldBytes*p.described.Schema.NumFields()))
 	return p, nil
+}
+
+// forget removes the prepared statement with this ID, if there is one. The caller holds ss.mu.
+func (ss *session) forget(id string) {
+	if p := ss.prepared[id]; p != nil {
+		p.held.Close()
+		delete(ss.prepared, id)
+	}
+}
+
+func (ss *session) evict(p *prepared) {
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	if ss.prepared[p.ID] != p {
+		return
+	}
+	ss.forget(p.ID)
+	if p.params != nil {
+		ss.prepared[p.ID] = &prepared{evicted: true}
+	}
 }
 
 // statement returns the prepared statement of handle h.
@@ -76,7 +107,14 @@ func (ss *session) statement(ctx context.Context, h []byte) (*prepared, error) {
 	}
 	ss.mu.Lock()
 	p := ss.prepared[st.ID]
+	lostParams := p != nil && p.evicted && st.Params == nil
+	if lostParams {
+		ss.forget(st.ID) // so that the client can bind them again
+	}
 	ss.mu.Unlock()
+	if lostParams {
+		return nil, wire.Status(requests.ErrEvicted)
+	}
 	if p != nil && (st.Params == nil || string(st.Params) == string(p.Params)) {
 		return p, nil
 	}
@@ -123,7 +161,7 @@ func (s *server) ClosePreparedStatement(ctx context.Context, req flightsql.Actio
 	ss := s.session(ctx)
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
-	delete(ss.prepared, st.ID)
+	ss.forget(st.ID)
 	return nil
 }
 
@@ -169,7 +207,9 @@ func (s *server) DoPutPreparedStatementQuery(ctx context.Context, q flightsql.Pr
 	if err != nil {
 		return err
 	}
-	params, err := readParams(r, len(p.described.Params))
+	ctx, done := s.coord.WithBudget(ctx)
+	defer done()
+	params, err := readParams(ctx, r, len(p.described.Params))
 	if err != nil {
 		return wire.Status(err)
 	}
@@ -201,7 +241,9 @@ func (s *server) DoPutPreparedStatementUpdate(ctx context.Context, q flightsql.P
 	if err != nil {
 		return 0, err
 	}
-	params, err := readParams(r, len(p.described.Params))
+	ctx, done := s.coord.WithBudget(ctx)
+	defer done()
+	params, err := readParams(ctx, r, len(p.described.Params))
 	if err != nil {
 		return 0, wire.Status(err)
 	}

@@ -34,9 +34,10 @@ const (
 // session is the state of one client. It is identified by the token that the client sends, on whichever connection. A client that sends back neither
 // cookies nor tokens has one session per connection.
 type session struct {
-	id   string
-	conn *coord.Conn
-	end  *time.Timer // nil if it ends with its connection
+	id    string
+	coord *coord.Coordinator
+	conn  *coord.Conn
+	end   *time.Timer // nil if it ends with its connection
 
 	mu          sync.Mutex
 	token       token // as last sent to the client
@@ -50,7 +51,7 @@ type session struct {
 // options that they do not recognise as headers.
 func (s *server) newSession(t token, md metadata.MD) *session {
 	t.id = cmp.Or(t.id, handle())
-	ss := &session{id: t.id, conn: s.coord.Connect(t.user), token: t, prepared: map[string]*prepared{}}
+	ss := &session{id: t.id, coord: s.coord, conn: s.coord.Connect(t.user), token: t, prepared: map[string]*prepared{}}
 	ss.conn.SetClient(strings.Join(md["user-agent"], " "))
 	for key, values := range md {
 		if _, set := t.State.Settings[key]; !set && sessions.IsSetting(key) {
@@ -116,6 +117,11 @@ func (s *server) close(ss *session) {
 		delete(s.sessions, key)
 	}
 	s.mu.Unlock()
+	ss.mu.Lock()
+	for id := range ss.prepared {
+		ss.forget(id)
+	}
+	ss.mu.Unlock()
 	ss.conn.Close(context.Background()) // there is no client to report an error to
 }
 

@@ -17,6 +17,8 @@ import (
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/stdarrow"
+	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -51,7 +53,9 @@ func (s *server) execute(ctx context.Context, desc *flight.FlightDescriptor, sql
 		b, err := t.bytes()
 		return info(desc, schema, -1, b), wire.Status(err)
 	}
-	res, err := ss.execStatement(ctx, sql, params)
+	ctx, done := s.coord.WithBudget(ctx)
+	defer done()
+	res, err := ss.execStatement(ctx, sql, params, budget.FromContext(ctx))
 	if err != nil {
 		return nil, statusError(err, sql)
 	}
@@ -265,7 +269,8 @@ func sendBatches(ctx context.Context, rows *queryRows, schema *arrow.Schema, raw
 // outcome is the result of a statement with side effects.
 type outcome struct {
 	changed int64          // rows written
-	rows    []arrow.Record // that it returned, which are few
+	rows    []arrow.Record // that it returned, which are usually few
+	held    *budget.Budget // for rows; nil: they are dropped
 }
 
 func (o *outcome) release() {
@@ -275,9 +280,9 @@ func (o *outcome) release() {
 }
 
 // execStatement runs a statement to completion, once for each row of params, or just once if params is nil. An INSERT with a single row of values is
-// instead run as one batch that writes all parameter rows.
-func (ss *session) execStatement(ctx context.Context, sql string, params arrow.Record) (*outcome, error) {
-	out, runs := &outcome{}, int64(1)
+// instead run as one batch that writes all parameter rows. held is as in outcome.
+func (ss *session) execStatement(ctx context.Context, sql string, params arrow.Record, held *budget.Budget) (*outcome, error) {
+	out, runs := &outcome{held: held}, int64(1)
 	if params != nil {
 		runs = params.NumRows()
 	}
@@ -326,12 +331,23 @@ func (o *outcome) take(ctx context.Context, a *queryRows) error {
 			o.changed += a.res.Summary().Changed
 			return a.close(ctx)
 		}
+		if err == nil {
+			err = o.add(rec)
+		}
 		if err != nil {
 			a.close(ctx) // the error of the rows is the one to report
 			return err
 		}
-		o.rows = append(o.rows, rec)
 	}
+}
+
+func (o *outcome) add(rec arrow.Record) error {
+	if o.held == nil {
+		rec.Release()
+		return nil
+	}
+	o.rows = append(o.rows, rec)
+	return o.held.Take(rowCopies * vec.Size(rec))
 }
 
 // DoPutCommandStatementUpdate runs a statement that returns no rows.
@@ -341,11 +357,10 @@ func (s *server) DoPutCommandStatementUpdate(ctx context.Context, u flightsql.St
 
 // update runs a statement to its end and returns how many rows it has written.
 func (ss *session) update(ctx context.Context, sql string, params arrow.Record) (int64, error) {
-	done, err := ss.execStatement(ctx, sql, params)
+	done, err := ss.execStatement(ctx, sql, params, nil)
 	if err != nil {
 		return 0, statusError(err, sql)
 	}
-	done.release()
 	return done.changed, nil
 }
 

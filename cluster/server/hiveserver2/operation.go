@@ -45,6 +45,7 @@ type operation struct {
 	ctx      context.Context
 	cancel   context.CancelCauseFunc
 	request  *requests.Request // ends when the client has the end of the statement
+	held     *requests.Holding // rows
 	complete atomic.Bool       // the statement has ended, and holds nothing but its first or last rows
 	ready    chan struct{}     // closed when rows can be fetched or the statement has ended
 
@@ -62,6 +63,7 @@ type operation struct {
 	err     error      // of the statement, or of reading its rows
 	result  *coord.Result
 	rows    []arrow.Record // that are to be fetched first
+	sliced  int64          // bytes that were fetched from rows[0], which still refers to them
 	fetched int64          // rows fetched
 	last    bool           // rows has all remaining rows
 	log     []string       // the warnings that have not been fetched yet
@@ -78,6 +80,7 @@ func (s *Server) begin(ss *session, kind hiveserver2pb.TOperationType, sql strin
 		o.request.End()
 		return nil, err
 	}
+	o.held = s.cfg.Coordinator.Requests.Awaited.Hold(func() { o.close(requests.ErrEvicted) })
 	ss.mu.Lock()
 	ss.operations[keyOf(o.id)] = o
 	ss.mu.Unlock()
@@ -87,9 +90,19 @@ func (s *Server) begin(ss *session, kind hiveserver2pb.TOperationType, sql strin
 		defer o.mu.Unlock()
 		o.err = o.cause(guard(func() error { return run(o) }))
 		o.ended = time.Now()
+		o.hold()
 		o.complete.Store(o.last || o.err != nil)
 	}()
 	return o, nil
+}
+
+// hold records the size of the rows that wait for the client. The caller holds o.mu.
+func (o *operation) hold() {
+	bytes := o.sliced
+	for _, rec := range o.rows {
+		bytes += vec.Size(rec)
+	}
+	o.held.Set(bytes)
 }
 
 // guard calls f and converts a panic to an error. It is for background goroutines, in which nothing else would recover the panic.
@@ -184,6 +197,7 @@ func (o *operation) isReady() bool {
 // close ends the statement, and returns when its work has stopped.
 func (o *operation) close(why error) {
 	defer o.request.End()
+	defer o.held.Close()
 	o.cancel(why)
 	<-o.ready
 	o.mu.Lock()
@@ -218,6 +232,7 @@ func (o *operation) fetch(ctx context.Context, limit int64, fromFirst bool) (set
 	defer context.AfterFunc(ctx, func() { o.cancel(errGone) })()
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	defer o.hold()
 	var rows, bytes int64
 	defer func() {
 		if o.err != nil || err == nil && rows == 0 { // most clients fetch until they get no rows
@@ -260,9 +275,10 @@ func (o *operation) fetch(ctx context.Context, limit int64, fromFirst bool) (set
 		page = append(page, rec.NewSlice(0, take))
 		rows, bytes = rows+take, bytes+size*take/rec.NumRows()
 		if take == rec.NumRows() {
-			o.rows = o.rows[1:]
+			o.rows, o.sliced = slices.Delete(o.rows, 0, 1), 0
 		} else {
 			o.rows[0] = rec.NewSlice(take, rec.NumRows())
+			o.sliced += size - vec.Size(o.rows[0])
 		}
 		rec.Release()
 	}

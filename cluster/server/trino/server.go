@@ -108,6 +108,8 @@ func (s *Server) sweep() {
 	s.mu.Unlock()
 	for _, q := range gone {
 		q.end(s.coord.Requests.Abandoned())
+		q.awaited.Close()
+		q.repeatable.Close()
 		q.lastResponse.Store(nil)
 	}
 }
@@ -126,6 +128,10 @@ type query struct {
 	delivered   atomic.Bool          // the last page has been sent
 	dropped     atomic.Bool          // end has been called, so pages may be missing
 	committed   atomic.Pointer[page] // the only page of a statement without rows that has taken effect, which no cancel undoes
+
+	awaited    *requests.Holding // its pages, until the client has the last one
+	repeatable *requests.Holding // the last page from then on
+	queued     atomic.Int64      // bytes of the pages that have not been sent
 
 	mu           sync.Mutex // one request at a time
 	pages        chan page
@@ -226,6 +232,8 @@ func (s *Server) post(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
+	q.repeatable = s.coord.Requests.Cached.Hold(q.evict)
+	q.awaited = s.coord.Requests.Awaited.Hold(q.evict)
 	s.mu.Lock()
 	s.running[q.id] = q
 	s.mu.Unlock()
@@ -297,11 +305,29 @@ func (s *Server) reply(w http.ResponseWriter, r *http.Request, q *query, number 
 	a := q.response(r, p, number)
 	q.sent = number
 	q.lastResponse.Store(a)
+	q.hold(-cap(p.rows))
 	a.send(w)
 	if p.done {
+		q.awaited.Close()
+		q.repeatable.Set(int64(cap(a.rows)))
 		q.delivered.Store(true)
 		q.request.End()
 	}
+}
+
+// hold adds to the bytes of the pages that wait for the client.
+func (q *query) hold(bytes int) {
+	held := q.queued.Add(int64(bytes))
+	if last := q.lastResponse.Load(); last != nil {
+		held += int64(cap(last.rows))
+	}
+	q.awaited.Set(held)
+}
+
+// evict drops all pages. The client gets an error for any that it requests.
+func (q *query) evict() {
+	q.end(requests.ErrEvicted)
+	q.lastResponse.Store(nil)
 }
 
 // end stops the statement and releases its resources.
@@ -310,6 +336,8 @@ func (q *query) end(cause error) {
 	q.dropped.Store(true)
 	for range q.pages { // until run has ended
 	}
+	q.queued.Store(0)
+	q.hold(0)
 	q.request.End()
 }
 
@@ -320,6 +348,7 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 	defer conn.Close(context.Background())
 	q.conn.Store(conn)
 	send := func(p page) bool {
+		q.hold(cap(p.rows))
 		select {
 		case q.pages <- p:
 			return true

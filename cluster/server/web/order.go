@@ -10,8 +10,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -27,6 +29,7 @@ type order struct {
 	selection
 	of   int64 // the number of rows of the result when it was made
 	rows []uint32
+	held *requests.Holding
 }
 
 // cachedOrders is the number of sorted or filtered row orders that are cached for each result. maxKeyBytes limits the total size in bytes of the sort
@@ -53,6 +56,8 @@ func (r *result) order(ctx context.Context, v selection) (*order, error) {
 	var keys keyList
 	want := lower(nil, []byte(v.find))
 	var buf, low []byte
+	memory := budget.FromContext(ctx).Part(0)
+	defer memory.Close()
 	err := r.each(ctx, func(first int64, rec arrow.Record) error {
 		for i := range int(rec.NumRows()) {
 			if v.find != "" && !slices.ContainsFunc(rec.Columns(), func(a arrow.Array) bool {
@@ -75,7 +80,8 @@ func (r *result) order(ctx context.Context, v selection) (*order, error) {
 		if len(keys.bytes) > maxKeyBytes {
 			return diag.Errorf(diag.Limit, "the values of this column are too large to sort this many rows in the web UI").WithHint("add ORDER BY to the statement")
 		}
-		return nil
+		size := int64(cap(keys.bytes) + 8*cap(keys.ends) + 4*cap(o.rows))
+		return memory.Take(2*size - memory.Used()) // a slice exists twice while it grows
 	})
 	if err != nil {
 		return nil, err
@@ -85,10 +91,19 @@ func (r *result) order(ctx context.Context, v selection) (*order, error) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	o.held = r.cache.Hold(func() { r.forget(o) })
+	o.held.Set(4 * int64(cap(o.rows)))
 	if r.orders = append(r.orders, o); len(r.orders) > cachedOrders {
+		r.orders[0].held.Close()
 		r.orders = slices.Delete(r.orders, 0, 1)
 	}
 	return o, nil
+}
+
+func (r *result) forget(o *order) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.orders = slices.DeleteFunc(r.orders, func(other *order) bool { return other == o })
 }
 
 // keyList is a list of sort keys stored in one contiguous buffer.

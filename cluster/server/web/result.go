@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/ipc"
 
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/op"
@@ -28,7 +29,8 @@ type result struct {
 	columns []column
 	zone    *time.Location // in which points in time are shown
 	file    sys.File
-	head    []byte // the beginning of the stream, which has the schema
+	cache   *requests.Pool // for orders
+	head    []byte         // the beginning of the stream, which has the schema
 	w       *ipc.Writer
 
 	mu      sync.RWMutex // held for reading while the file is read
@@ -48,7 +50,7 @@ const (
 	batchBytes = 1 << 20
 )
 
-func newResult(m *sys.Machine, schema *arrow.Schema, zone *time.Location) (*result, error) {
+func newResult(m *sys.Machine, cache *requests.Pool, schema *arrow.Schema, zone *time.Location) (*result, error) {
 	plain := datatype.PlainSchema(schema)
 	var head bytes.Buffer
 	if err := ipc.NewWriter(&head, ipc.WithSchema(plain)).Close(); err != nil {
@@ -59,7 +61,7 @@ func newResult(m *sys.Machine, schema *arrow.Schema, zone *time.Location) (*resu
 		return nil, op.SpillError(err)
 	}
 	const endMark = 8
-	r := &result{schema: schema, zone: zone, file: file, head: head.Bytes()[:head.Len()-endMark]}
+	r := &result{schema: schema, zone: zone, file: file, cache: cache, head: head.Bytes()[:head.Len()-endMark]}
 	r.columns = columnsOf(schema)
 	r.w = ipc.NewWriter(countingWriter{r}, ipc.WithSchema(plain))
 	return r, nil
@@ -152,7 +154,7 @@ func (r *result) each(ctx context.Context, f func(first int64, rec arrow.Record)
 	places := r.batches
 	r.mu.RUnlock()
 	for i, p := range places {
-		if err := ctx.Err(); err != nil {
+		if err := context.Cause(ctx); err != nil {
 			return err
 		}
 		rec, err := r.batch(i)
@@ -174,6 +176,9 @@ func (r *result) close() {
 	defer r.mu.Unlock()
 	if !r.closed {
 		r.closed = true
+		for _, o := range r.orders {
+			o.held.Close()
+		}
 		r.file.Close() // the file has no name, and its content is no longer needed
 	}
 }

@@ -138,7 +138,7 @@ func (r *result) pick(ctx context.Context, rows []uint32, f func(rec arrow.Recor
 	}()
 	for _, row := range rows {
 		if n := int64(row); rec == nil || n < first || n >= end {
-			if err := ctx.Err(); err != nil {
+			if err := context.Cause(ctx); err != nil {
 				return err
 			}
 			if rec != nil {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/history"
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -47,8 +48,9 @@ type run struct {
 	sql     string
 	session *session
 	cancel  context.CancelCauseFunc
-	done    chan struct{} // closed when it has ended
-	last    *time.Timer   // drops it when it is no longer requested
+	done    chan struct{}     // closed when it has ended
+	held    *requests.Holding // sql, once it has ended
+	last    *time.Timer       // drops it when it is no longer requested
 
 	mu       sync.Mutex
 	used     time.Time
@@ -117,6 +119,7 @@ func (s *Server) startRun(w http.ResponseWriter, r *http.Request) {
 	user := s.user(r)
 	u := &run{id: rand.Text(), user: user, sql: in.SQL, session: s.session(user, in.Session, in.State), cancel: cancel, done: make(chan struct{}), begun: now, used: now}
 	u.last = time.AfterFunc(idleTimeout, func() { s.forget(u) })
+	u.held = s.cfg.Coordinator.Requests.Awaited.Hold(func() { s.forget(u) })
 	s.mu.Lock()
 	s.runs[u.id] = u
 	s.mu.Unlock()
@@ -130,6 +133,7 @@ func (s *Server) startRun(w http.ResponseWriter, r *http.Request) {
 			u.execute(ctx, s)
 		}
 		cancel(nil)
+		u.held.Set(int64(len(u.sql)))
 		s.trim()
 	}()
 	u.wait(r.Context(), startWait)
@@ -178,7 +182,7 @@ func (u *run) execute(ctx context.Context, s *Server) {
 		u.fail(ctx, err)
 		return
 	}
-	rows, err := newResult(s.cfg.Machine, res.Schema, conn.Session.Zone())
+	rows, err := newResult(s.cfg.Machine, &s.cfg.Coordinator.Requests.Cached, res.Schema, conn.Session.Zone())
 	if err != nil {
 		u.fail(ctx, errors.Join(err, res.Close()))
 		return
@@ -374,6 +378,7 @@ func (s *Server) forget(u *run) {
 // drop ends the run and deletes its rows.
 func (u *run) drop() {
 	u.last.Stop()
+	u.held.Close()
 	u.cancel(diag.Errorf(diag.Cancelled, "cancelled: no client is waiting for the result"))
 	<-u.done
 	u.mu.Lock()

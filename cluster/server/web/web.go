@@ -94,11 +94,11 @@ func (s *Server) Register(mux *http.ServeMux) {
 		"POST /ui/price":                  s.estimateScan,
 		"POST /ui/cancel":                 s.cancel,
 		"GET /ui/result/{id}":             s.status,
-		"GET /ui/result/{id}/rows":        s.rows,
+		"GET /ui/result/{id}/rows":        s.withBudget(s.rows),
 		"GET /ui/result/{id}/value":       s.value,
-		"GET /ui/result/{id}/save/{name}": s.save,
-		"GET /ui/view/{name}":             s.view,
-		"POST /ui/result/{id}/chart":      s.chart,
+		"GET /ui/result/{id}/save/{name}": s.withBudget(s.save),
+		"GET /ui/view/{name}":             s.withBudget(s.view),
+		"POST /ui/result/{id}/chart":      s.withBudget(s.chart),
 		"POST /ui/logs":                   s.planLogs,
 		"POST /ui/logs/latest":            s.latestLogs,
 		"POST /ui/logs/around":            s.linesAround,
@@ -117,6 +117,15 @@ func (s *Server) asRequest(h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		defer s.cfg.Coordinator.Requests.Open(func(error) {}).End()
 		h(w, r)
+	}
+}
+
+// withBudget is for handlers whose memory grows with the data, although they run no statement.
+func (s *Server) withBudget(h http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		ctx, done := s.cfg.Coordinator.WithBudget(r.Context())
+		defer done()
+		h(w, r.WithContext(ctx))
 	}
 }
 

@@ -77,6 +77,7 @@ func (s *Store) gather(r run) {
 	page, err := s.first(s.ctx, r.parent, r.folders[0])
 	done := 0
 	if err == nil {
+		charge(s.ctx, page.Objects)
 		done = r.fill(page, nil)
 	}
 	size := max(1, done)
@@ -129,6 +130,7 @@ func (s *Store) listEach(r run) {
 	for i, t := range r.trees {
 		g.Go(func() error {
 			t.objects, t.err = sorted(s.Pager.List(s.ctx, r.folders[i]))
+			charge(s.ctx, t.objects)
 			close(t.ready)
 			return nil
 		})
@@ -148,6 +150,7 @@ func (s *Store) listRunStart(r run) (run, error) {
 		if err != nil {
 			return r, err
 		}
+		charge(s.ctx, page.Objects)
 		n := r.fill(page, rest)
 		if r = r.cut(n, len(r.folders)); len(r.folders) == 0 {
 			break

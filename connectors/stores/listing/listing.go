@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/budget"
 )
 
 // Once returns a copy of set for use by one statement. In the copy, each store that is a Pager caches its listings, and serves List and ListDir from
@@ -92,6 +93,16 @@ func (s *Store) Expect(ctx context.Context, ranges []connectors.Range, few bool)
 	if e, ok := s.Pager.(connectors.Expecter); ok {
 		e.Expect(ctx, ranges, few)
 	}
+}
+
+// charge counts objects that are cached until ctx ends. If they do not fit, the statement is cancelled.
+func charge(ctx context.Context, objects []connectors.Object) {
+	const objectBytes = 80
+	size := 0
+	for _, o := range objects {
+		size += objectBytes + len(o.Path) + len(o.ETag)
+	}
+	budget.FromContext(ctx).Grow(int64(size))
 }
 
 func withSlash(path string) string { return strings.TrimSuffix(path, "/") + "/" }
@@ -214,6 +225,7 @@ func (s *Store) level(ctx context.Context, dir string) ([]connectors.Object, err
 	}
 	if fits || !sampled {
 		if page, err := s.first(ctx, dir, ""); err == nil && page.Last {
+			charge(s.ctx, page.Objects)
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			t := &tree{ready: make(chan struct{}), objects: page.Objects}

@@ -47,6 +47,9 @@ func (s *sequence) run(ctx context.Context, all iter.Seq2[connectors.Object, err
 			s.changed.Wait()
 		}
 		s.mu.Unlock()
+		if n := len(s.objects); n%runAhead == 0 {
+			charge(ctx, s.objects[n-runAhead:])
+		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

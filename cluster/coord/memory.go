@@ -1,0 +1,60 @@
+package coord
+
+import (
+	"context"
+
+	"github.com/winnowdb/winnow/cluster/execution"
+	"github.com/winnowdb/winnow/cluster/resultcache"
+	"github.com/winnowdb/winnow/proto/budget"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Divisors of the process's memory, for data that outlives statements.
+const (
+	awaitedPart  = 5
+	cachedPart   = 32
+	resultsPart  = 16
+	sessionsPart = 16
+)
+
+// shareMemory sets the limits of the data that outlives statements.
+func (c *Coordinator) shareMemory() {
+	total := c.cfg.Memory.Levels().Total
+	c.Requests.Awaited.Limit = total / awaitedPart
+	c.Requests.Cached.Limit = total / cachedPart
+	c.sessions = budget.New(total / sessionsPart)
+	if c.cfg.ResultCacheBytes == 0 {
+		c.cfg.ResultCacheBytes = budget.Lower(resultcache.DefaultSize, total/resultsPart)
+	}
+}
+
+// WithBudget is for work outside statements, such as receiving an upload. The context that it returns has a budget like
+// that of a statement, and is cancelled if the work must give up its memory. The caller calls done.
+func (c *Coordinator) WithBudget(ctx context.Context) (_ context.Context, done func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	memory := c.cfg.Memory.Statement(cancel)
+	return budget.NewContext(ctx, memory), func() {
+		memory.Close()
+		cancel(nil)
+	}
+}
+
+// freeIfOutOfMemory ends s as soon as its context is cancelled for lack of memory, because its client may not be
+// reading. From then on r refers to neither the rows nor the plan.
+func (r *Result) freeIfOutOfMemory(ctx context.Context, s *execution.Statement) {
+	context.AfterFunc(ctx, func() {
+		cause := context.Cause(ctx)
+		if diag.ReasonOf(cause) != diag.TooLarge {
+			return
+		}
+		r.reading.Lock()
+		defer r.reading.Unlock()
+		if !r.summary.stopped.IsZero() { // the client has the outcome
+			return
+		}
+		failed := s.Abort(r.out, cause)
+		r.replacing.Lock()
+		defer r.replacing.Unlock()
+		r.out, r.redact = failed, nil
+	})
+}
