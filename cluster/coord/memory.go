@@ -52,9 +52,7 @@ func (r *Result) freeIfOutOfMemory(ctx context.Context, s *execution.Statement) 
 		if !r.summary.stopped.IsZero() { // the client has the outcome
 			return
 		}
-		failed := s.Abort(r.out, cause)
-		r.replacing.Lock()
-		defer r.replacing.Unlock()
-		r.out, r.redact = failed, nil
+		r.out.Store(s.Abort(r.out.Load(), cause))
+		r.redact, r.restart = nil, nil
 	})
 }

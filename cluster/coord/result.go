@@ -3,6 +3,7 @@ package coord
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -21,14 +22,13 @@ type Result struct {
 	// ID is the ID of the statement while it runs; "" if it has ended.
 	ID string
 
-	reading   sync.Mutex // held by Next and Close
-	replacing sync.Mutex // out changes while both are held
-
-	out     *execution.Output
-	redact  func(error) error // takes the secrets out of an error; nil: there are none
+	out     atomic.Pointer[execution.Output] // replaced by restart
+	restart restart                          // nil unless the statement is a query
+	redact  func(error) error                // takes the secrets out of an error; nil: there are none
 	summary Summary
 	now     func() time.Time
 	once    sync.Once
+	reading sync.Mutex // held by Next and Close
 
 	strict   bool
 	lossesOf func(arrow.Record, *arrow.Schema) warning.List // see ReportLosses
@@ -37,7 +37,8 @@ type Result struct {
 
 // newResult returns a Result that contains the rows of out. tracked may be nil if the rows were not computed by a plan.
 func (c *Coordinator) newResult(out *execution.Output, tracked *tracker.Statement) *Result {
-	r := &Result{Schema: out.Schema, out: out, now: c.cfg.Machine.Now}
+	r := &Result{Schema: out.Schema, now: c.cfg.Machine.Now}
+	r.out.Store(out)
 	if out.Plan != nil {
 		r.summary.started = tracked.Started
 	} else {
@@ -73,7 +74,12 @@ func (r *Result) Next(ctx context.Context) (arrow.Record, error) {
 	r.reading.Lock()
 	defer r.reading.Unlock()
 	for {
-		rec, err := r.out.Next(ctx)
+		rec, err := r.out.Load().Next(ctx)
+		if err != nil && r.restart != nil {
+			if err = r.restart(ctx, r, err); err == nil {
+				continue
+			}
+		}
 		if err == nil && r.lossesOf != nil {
 			err = r.noteLosses(rec)
 		}
@@ -115,7 +121,7 @@ func (r *Result) Close() error {
 		r.reading.Lock()
 		defer r.reading.Unlock()
 		r.stop()
-		err = r.clean(r.out.Close())
+		err = r.clean(r.out.Load().Close())
 	})
 	return err
 }
@@ -127,23 +133,18 @@ func (r *Result) clean(err error) error {
 	return r.redact(err)
 }
 
-func (r *Result) output() *execution.Output {
-	r.replacing.Lock()
-	defer r.replacing.Unlock()
-	return r.out
-}
-
 // Progress returns the progress of the statement.
-func (r *Result) Progress() dispatch.Progress { return r.output().Progress() }
+func (r *Result) Progress() dispatch.Progress { return r.out.Load().Progress() }
 
 // Summary returns the metrics so far.
 func (r *Result) Summary() Summary {
-	s, out := r.summary, r.output()
+	s := r.summary
 	end := s.stopped
 	if end.IsZero() {
 		end = r.now()
 	}
 	s.Elapsed = end.Sub(s.started)
+	out := r.out.Load()
 	s.Stats = out.Progress().Stats
 	if len(s.Stats.GetCodedWarnings())+len(r.losses) > 0 {
 		s.Stats = proto.CloneOf(s.Stats) // those of a result in memory are shared
