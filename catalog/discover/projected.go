@@ -36,6 +36,9 @@ func (s Source) projected(ctx context.Context, t *catalog.Table, p *projection.P
 		if values[i], err = catalog.PruneColumn(ctx, prune, t, i, all); err != nil {
 			return nil, err
 		}
+		if i == 1 && len(values[0])*len(values[1]) > mostProjected { // known without combining them
+			return nil, tooManyProjected(t, i)
+		}
 	}
 	memory := budget.FromContext(ctx)
 	candidates := memory.Part(0)
@@ -43,8 +46,7 @@ func (s Source) projected(ctx context.Context, t *catalog.Table, p *projection.P
 	parts := []catalog.PartitionSpec{{}}
 	for i := range t.Partition {
 		if len(parts)*len(values[i]) > mostProjected {
-			return nil, diag.Errorf(diag.Limit, "the query matches more than %d projected partitions of %s", mostProjected, t.FullName()).
-				WithHint("add a filter on %s", t.Partition[i].Name)
+			return nil, tooManyProjected(t, i)
 		}
 		if err := candidates.Take(specBytes(i+1)*int64(len(parts)*len(values[i])) - candidates.Used()); err != nil {
 			return nil, err
@@ -74,6 +76,11 @@ func (s Source) projected(ctx context.Context, t *catalog.Table, p *projection.P
 		}
 	}
 	return &Tree{Roots: byNextName(parts, 0), t: t, set: s.Set, warn: s.Warn}, nil
+}
+
+func tooManyProjected(t *catalog.Table, column int) error {
+	return diag.Errorf(diag.Limit, "the query matches more than %d projected partitions of %s", mostProjected, t.FullName()).
+		WithHint("add a filter on %s", t.Partition[column].Name)
 }
 
 // byNextName groups partitions by the name that begins at offset from of their locations.

@@ -18,6 +18,9 @@ func SchemaOf(fields []*winnowpb.Field) (*arrow.Schema, error) {
 	out := make([]arrow.Field, len(fields))
 	for i, f := range fields {
 		t, err := datatype.Parse(f.Type)
+		if err != nil && diag.KindOf(err) == diag.Limit { // expressions can nest types without naming them
+			return nil, err
+		}
 		if err != nil {
 			return nil, diag.Errorf(diag.Internal, "plan: column %s: %w", f.Name, err)
 		}

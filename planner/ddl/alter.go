@@ -205,6 +205,9 @@ func clustered(b catalog.Bucketing, a *ast.ClusterTable) catalog.Bucketing {
 
 // rename sets the new name of t. A managed table in its default folder also gets a new location; the coordinator moves the folder.
 func (e *Env) rename(t *catalog.Table, a *ast.RenameTable) error {
+	if err := e.checkLongName(a.To); err != nil {
+		return err
+	}
 	old := *t
 	t.Database, t.Name = e.database(a.To), strings.ToLower(a.To.Name())
 	if a.To.Database() == "" {

@@ -113,6 +113,19 @@ const (
 	maxName    = 128
 )
 
+// checkLongName is for CREATE VIEW and RENAME TO. They have always taken any name that the catalog can store, so such a
+// name only causes a warning.
+func (e *Env) checkLongName(name ast.QName) error {
+	const storable = 32_000
+	switch n := len(name.Name()); {
+	case n > storable:
+		return diag.At(name.Span(), diag.Limit, "a table name can be at most %d bytes long", maxName)
+	case n > maxName:
+		e.Warn(warning.Definition.Newf("the name has %d bytes, but CREATE TABLE accepts at most %d", n, maxName))
+	}
+	return nil
+}
+
 func columns(defs []ast.ColumnDef) ([]catalog.Column, error) {
 	out := make([]catalog.Column, 0, len(defs))
 	for _, d := range defs {

@@ -43,6 +43,9 @@ func (e *Env) CreateView(st *ast.CreateView) (catalog.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := e.checkLongName(st.Name); err != nil {
+		return nil, err
+	}
 	def.Invoker = st.Invoker
 	t := &catalog.Table{
 		Database: e.database(st.Name), Name: strings.ToLower(st.Name.Name()), Kind: catalog.View, Comment: st.Comment,

@@ -123,17 +123,27 @@ func (t *delimitedTable) unite(f delimitedFile) {
 	if _, known := t.detector.Match(form.Header); form.Empty && known == 0 && len(t.detector.Columns) > 0 { // such as: No data
 		return
 	}
-	for _, name := range form.Names {
-		if !slices.Contains(t.detector.Columns, name) {
-			t.detector.Columns = append(t.detector.Columns, name)
-		}
-	}
+	t.addColumns(form.Names)
 	have := len(form.Names)
 	if form.Names == nil {
 		have = len(t.detector.Columns)
 	}
 	for _, rows := range t.rowsOf(f, form.Dialect, form.Skip()) {
 		have = t.extend(have, rows)
+	}
+}
+
+// addColumns adds the names that are not columns yet.
+func (t *delimitedTable) addColumns(names []string) {
+	known := make(map[string]bool, len(t.detector.Columns))
+	for _, name := range t.detector.Columns {
+		known[name] = true
+	}
+	for _, name := range names {
+		if !known[name] {
+			known[name] = true
+			t.detector.Columns = append(t.detector.Columns, name)
+		}
 	}
 }
 
@@ -159,11 +169,11 @@ func (t *delimitedTable) extend(have int, rows []csvform.Row) int {
 
 // addUnnamed adds columns with generated names for the field indexes in the range [from, to). It returns to.
 func (t *delimitedTable) addUnnamed(from, to int) int {
+	var names []string
 	for i := from; i < to; i++ {
-		if !slices.Contains(t.detector.Columns, csvform.Unnamed(i)) {
-			t.detector.Columns = append(t.detector.Columns, csvform.Unnamed(i))
-		}
+		names = append(names, csvform.Unnamed(i))
 	}
+	t.addColumns(names)
 	return to
 }
 

@@ -306,6 +306,9 @@ func (p *parser) groupBy() *ast.GroupBy {
 	if p.at(",") && g.Mode != ast.GroupAll {
 		p.combined(g)
 	}
+	if g.Mode != ast.GroupPlain {
+		p.checkKeys(g.Exprs)
+	}
 	g.Distinct = distinct && g.Mode != ast.GroupPlain
 	g.Pos = p.from(start)
 	return g
@@ -332,10 +335,28 @@ func (p *parser) grouping(g *ast.GroupBy) {
 // maxCombined is the maximum number of grouping sets that the parts of a GROUP BY may produce in combination.
 const maxCombined = 4096
 
+// maxWrittenKeys bounds the keys of grouping sets before the sets are written out. The binder's limit is lower, but
+// counts a key once however often and however it is written.
+const maxWrittenKeys = 256
+
+// checkKeys reports an error and returns false if there are too many keys, alone or in tuples.
+func (p *parser) checkKeys(keys []ast.Expr) bool {
+	n := len(keys)
+	for _, e := range keys {
+		if t, ok := e.(*ast.Tuple); ok {
+			n += len(t.Items) - 1
+		}
+	}
+	if n > maxWrittenKeys {
+		p.failAt(p.peek().span(), diag.Limit, "the grouping sets have too many keys: more than %d are written", maxWrittenKeys)
+	}
+	return n <= maxWrittenKeys
+}
+
 // combined parses the parts of GROUP BY after the first one, as in a, ROLLUP (b), CUBE (c, d). The result has every combination of grouping sets of
 // the parts.
 func (p *parser) combined(g *ast.GroupBy) {
-	sets := p.setsOf(g)
+	parts, keys := []*ast.GroupBy{g}, slices.Clone(g.Exprs)
 	for p.accept(",") {
 		part := &ast.GroupBy{}
 		if p.groupingAhead(0) {
@@ -343,13 +364,28 @@ func (p *parser) combined(g *ast.GroupBy) {
 		} else {
 			part.Exprs = p.groupingSet()
 		}
+		if changesSets := len(part.Exprs) > 0 || len(part.Sets) > 1; changesSets {
+			parts, keys = append(parts, part), append(keys, part.Exprs...)
+		}
+	}
+	if !p.checkKeys(keys) {
+		return
+	}
+	sets := [][]ast.Expr{{}}
+	for _, part := range parts {
+		more := p.setsOf(part)
+		if len(sets)*len(more) > maxCombined {
+			p.failAt(p.peek().span(), diag.Limit, "GROUP BY makes more than %d grouping sets", maxCombined)
+			return
+		}
+		for _, b := range more {
+			if !p.checkKeys(b) {
+				return
+			}
+		}
 		var all [][]ast.Expr
 		for _, a := range sets {
-			for _, b := range p.setsOf(part) {
-				if len(all) == maxCombined {
-					p.failAt(p.peek().span(), diag.Limit, "GROUP BY makes more than %d grouping sets", maxCombined)
-					return
-				}
+			for _, b := range more {
 				all = append(all, slices.Concat([]ast.Expr{}, a, b))
 			}
 		}
