@@ -18,9 +18,9 @@ import (
 	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
+	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/cluster/trash"
-	"github.com/winnowdb/winnow/proto/budget"
 )
 
 // Config holds the components and limits of a coordinator.
@@ -54,7 +54,7 @@ type Coordinator struct {
 	trash     *trash.Trash
 	executor  *execution.Executor
 	sizes     inspect.SizeCache
-	sessions  *budget.Budget // what all sessions store
+	sessions  sessions.Shared
 
 	mu   sync.Mutex
 	open map[*Conn]bool

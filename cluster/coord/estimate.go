@@ -18,6 +18,8 @@ func (n *Conn) EstimateScans(ctx context.Context, sql string) ([]scans.Estimate,
 	if err != nil {
 		return nil, err
 	}
+	ctx, done := n.coord.WithBudget(ctx)
+	defer done()
 	estimates, err := n.estimateScans(ctx, st, nil, nil)
 	if errors.Is(err, execution.ErrMustRun) {
 		return nil, nil

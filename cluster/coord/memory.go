@@ -5,16 +5,16 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/resultcache"
+	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // Divisors of the process's memory, for data that outlives statements.
 const (
-	awaitedPart  = 5
-	cachedPart   = 32
-	resultsPart  = 16
-	sessionsPart = 16
+	awaitedPart = 5
+	cachedPart  = 32
+	resultsPart = 16
 )
 
 // shareMemory sets the limits of the data that outlives statements.
@@ -22,7 +22,7 @@ func (c *Coordinator) shareMemory() {
 	total := c.cfg.Memory.Levels().Total
 	c.Requests.Awaited.Limit = total / awaitedPart
 	c.Requests.Cached.Limit = total / cachedPart
-	c.sessions = budget.New(total / sessionsPart)
+	c.sessions = sessions.NewShared(total)
 	if c.cfg.ResultCacheBytes == 0 {
 		c.cfg.ResultCacheBytes = budget.Lower(resultcache.DefaultSize, total/resultsPart)
 	}

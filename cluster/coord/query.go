@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 
 	"github.com/winnowdb/winnow/cluster/execution"
+	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -86,6 +87,9 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 	s.Warnings = pending
 	res, err = s.conclude(ctx, func() (*Result, error) {
 		if err := tracked.Audit(); err != nil {
+			return nil, err
+		}
+		if err := tracked.Memory.Take(sessions.TreeFactor * int64(len(text))); err != nil {
 			return nil, err
 		}
 		if err := s.applyLimits(ctx, st); err != nil {

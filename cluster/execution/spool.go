@@ -17,7 +17,8 @@ type spool struct {
 
 	mu    sync.Mutex
 	store *exchange.Store
-	lists *exchange.Output // nil after close
+	lists *exchange.Output
+	ended error // why it was closed; nil before
 }
 
 // spoolPart is the divisor of --memory for spools. The plans that run beside them need the rest.
@@ -38,8 +39,8 @@ func (s *Statement) newSpool(schema *arrow.Schema) *spool {
 func (p *spool) add(list int, rec arrow.Record) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.lists == nil {
-		return errEnded
+	if p.ended != nil {
+		return p.ended
 	}
 	return p.lists.Add(uint32(list), rec)
 }
@@ -57,8 +58,8 @@ func (p *spool) pop(list int) (arrow.Record, error) {
 func (p *spool) read(batch func() (arrow.Record, error)) (arrow.Record, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.lists == nil {
-		return nil, errEnded
+	if p.ended != nil {
+		return nil, p.ended
 	}
 	rec, err := batch()
 	if rec == nil {
@@ -69,12 +70,15 @@ func (p *spool) read(batch func() (arrow.Record, error)) (arrow.Record, error) {
 }
 
 // close drops all batches. It may be called twice.
-func (p *spool) close() {
+func (p *spool) close() { p.closeWith(errEnded) }
+
+// closeWith is like close. Those who still use the spool get cause.
+func (p *spool) closeWith(cause error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.lists != nil {
+	if p.ended == nil {
 		p.lists.Release()
-		p.lists = nil
+		p.ended = cause
 		p.store.Close() // its files have no names, and their content is no longer needed
 	}
 }

@@ -72,7 +72,7 @@ func (t *steps) Run(n logical.Node) (kept int64, err error) {
 	defer out.Close()
 	if t.rows == nil {
 		t.rows = s.newSpool(numbered(out.Schema))
-		context.AfterFunc(t.ctx, t.rows.close)
+		context.AfterFunc(t.ctx, func() { t.rows.closeWith(context.Cause(t.ctx)) })
 	}
 	step, produced := len(t.bytes), int64(0)
 	t.bytes = append(t.bytes, 0)

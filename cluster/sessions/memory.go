@@ -1,16 +1,44 @@
 package sessions
 
 import (
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
 const (
 	// freeBytes of each session do not count, so that one client cannot keep the others from using SET.
 	freeBytes = 256 << 10
-	// treeFactor estimates the size of a syntax tree from the length of its text.
-	treeFactor = 24
+	// TreeFactor estimates the size of a syntax tree from the length of its text.
+	TreeFactor = 24
 )
+
+// Shared is the memory of all sessions of a coordinator.
+type Shared struct {
+	stored  *budget.Budget
+	parsing chan struct{} // has a token for each long text that is being parsed
+}
+
+// NewShared returns the memory for the sessions of a process that may use total bytes; 0 means any amount.
+func NewShared(total int64) Shared {
+	const storedPart, bytesPerParser = 16, 512 << 20
+	if total == 0 {
+		return Shared{}
+	}
+	return Shared{stored: budget.New(total / storedPart), parsing: make(chan struct{}, max(1, total/bytesPerParser))}
+}
+
+// parse lets long texts take turns. Parsing takes a hundred times their size, before their statements have a budget.
+func (m Shared) parse(d dialect.Dialect, text string) ([]ast.Statement, error) {
+	const longText = 32 << 10
+	if m.parsing != nil && len(text) > longText {
+		m.parsing <- struct{}{}
+		defer func() { <-m.parsing }()
+	}
+	return parse.Parse(d, text)
+}
 
 // reserveFor returns an error if there is no room for what st would store in the session.
 func (s *Session) reserveFor(st ast.Statement) error {
@@ -21,7 +49,7 @@ func (s *Session) reserveFor(st ast.Statement) error {
 			more = len(st.Key) + len(*st.Value)
 		}
 	case *ast.Prepare:
-		more = treeFactor * len(st.Text)
+		more = TreeFactor * len(st.Text)
 	}
 	if more == 0 || s.charge(more) {
 		return nil
@@ -41,11 +69,11 @@ func (s *Session) charge(more int) bool {
 		}
 	}
 	for _, p := range s.prepared {
-		size += treeFactor * len(p.text)
+		size += TreeFactor * len(p.text)
 	}
 	counted := int64(max(0, size-freeBytes))
-	return s.cfg.Memory.Grow(counted-s.cfg.Memory.Used()) || counted == 0
+	return s.memory.Grow(counted-s.memory.Used()) || counted == 0
 }
 
 // Close releases the memory of the session.
-func (s *Session) Close() { s.cfg.Memory.Close() }
+func (s *Session) Close() { s.memory.Close() }

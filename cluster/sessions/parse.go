@@ -22,7 +22,7 @@ func (s *Session) Parse(sql string) (string, ast.Statement, error) {
 	if err != nil {
 		return sql, nil, err
 	}
-	list, err := parse.Parse(s.Dialect(), text)
+	list, err := s.cfg.Memory.parse(s.Dialect(), text)
 	switch {
 	case err != nil || len(list) == 0:
 		return text, nil, err

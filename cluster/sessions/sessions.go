@@ -29,14 +29,15 @@ type Config struct {
 	Dialect string         // default dialect; "" is hive
 	Engine  string         // default engine for queries; "" is local
 	Now     func() time.Time
-	Memory  *budget.Budget // for what the session stores; nil: no limit
+	Memory  Shared // the zero value has no limit
 	// Admin reports whether the user is an administrator.
 	Admin func(context.Context) (bool, error)
 }
 
 // Session is the state of one connection. Its methods may be called from several goroutines.
 type Session struct {
-	cfg Config
+	cfg    Config
+	memory *budget.Budget // for what it stores
 
 	mu       sync.Mutex
 	database string
@@ -57,7 +58,7 @@ type Session struct {
 // New returns a session in the default database.
 func New(cfg Config) *Session {
 	s := &Session{
-		cfg: cfg, database: catalog.DefaultDatabase, zone: cfg.Zone,
+		cfg: cfg, memory: cfg.Memory.stored.Part(0), database: catalog.DefaultDatabase, zone: cfg.Zone,
 		settings: map[string]string{}, vars: map[string]string{}, options: map[string]string{},
 		prepared: map[string]prepared{}, added: map[string][]string{},
 	}

@@ -34,10 +34,11 @@ func (s *Statement) WaitForSlot(ctx context.Context) error {
 	t := s.tracker
 	t.mu.Lock()
 	s.queued = true
+	isNew := s.plans == 0 // TAIL comes back for each piece of a file
 	t.mu.Unlock()
 	err := t.slots.Enter(ctx, s.User)
 	hasSlot := err == nil
-	if hasSlot {
+	if hasSlot && isNew {
 		err = t.opts.Memory.Admit(ctx)
 	}
 	t.mu.Lock()

@@ -30,6 +30,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/coord/coordtest"
 	"github.com/winnowdb/winnow/cluster/server/auth"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -512,5 +513,45 @@ func TestExpiredQueryDoesNotEndWell(t *testing.T) {
 		if _, err := fetch(t.Context(), c, info, err); status.Code(err) != codes.Canceled {
 			t.Fatalf("the result ends with %v", err)
 		}
+	}
+}
+
+func TestMemoryOfCalls(t *testing.T) {
+	process := budget.NewProcess(budget.LevelsOf(16<<20), nil)
+	coordinator, _ := coordtest.New(t, func(cfg *coord.Config) { cfg.Memory = process })
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	g := NewServer(coordinator, "test", nil)
+	go g.Serve(l)
+	defer g.Stop()
+	c, err := flightsql.NewClient(l.Addr().String(), nil, nil, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	ctx := t.Context()
+	var all []*flightsql.PreparedStatement
+	for i := range 12 { // more than the server keeps
+		p, err := c.Prepare(ctx, fmt.Sprintf("select %d + length(?) -- %s", i, strings.Repeat("x", 100<<10)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, p)
+	}
+	for i, p := range all {
+		p.SetParameters(params(t, `[{"1":""}]`, textField))
+		info, err := p.Execute(ctx)
+		if got, err := fetch(ctx, c, info, err); got != fmt.Sprintln(i) || err != nil {
+			t.Errorf("prepared statement %d: %q, %v", i, got, err)
+		}
+	}
+	all[0].SetParameters(params(t, `[{"1":"`+strings.Repeat("x", 3<<20)+`"}]`, textField))
+	if _, err := all[0].ExecuteUpdate(ctx); err == nil || !strings.Contains(err.Error(), "LIMIT: out of memory") {
+		t.Errorf("large parameters: %v", err)
+	}
+	if n := process.Used(); n != 0 {
+		t.Errorf("%d bytes are still charged", n)
 	}
 }

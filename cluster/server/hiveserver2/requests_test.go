@@ -60,3 +60,24 @@ func TestAbandoned(t *testing.T) {
 		t.Errorf("the write: %v", st)
 	}
 }
+
+func TestRowsOfIdleClientsAreDropped(t *testing.T) {
+	w := serve(t, nil)
+	w.coord.Requests.Awaited.Limit = 1 << 20
+	to, _, err := sasl(t, w.address, "me", "x")
+	if err != nil {
+		t.Fatal(err)
+	}
+	session, _ := openSession(t, to, nil)
+	const sql = "select rpad(n, 1000, 'x') from generate_series(1, 1000000) t (n)"
+	idle, active := execute(t, to, session, sql, false).OperationHandle, execute(t, to, session, sql, false).OperationHandle
+	for len(w.coord.Tracker.Running()) > 1 {
+		time.Sleep(time.Millisecond)
+	}
+	if page := fetch(t, to, idle, 10); !strings.Contains(page.Status.GetErrorMessage(), "LIMIT: out of memory") {
+		t.Errorf("the idle query: %v", page.Status.GetErrorMessage())
+	}
+	if n := len(firstTexts(fetch(t, to, active, 1<<60))); n == 0 || n*1000 > 2*pageBytes {
+		t.Errorf("a huge fetch size returns %d rows", n)
+	}
+}

@@ -219,3 +219,25 @@ func TestAbandoned(t *testing.T) {
 		t.Errorf("the statement is not forgotten: %d", status)
 	}
 }
+
+func TestPagesOfIdleClientsAreDropped(t *testing.T) {
+	c, _ := coordtest.New(t)
+	c.Requests.Awaited.Limit = 1 << 20
+	s := New(c, "test", time.Now)
+	defer s.Close()
+	mux := http.NewServeMux()
+	s.Register(mux)
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	a, _, _ := call(t, "POST", server.URL+statement, "select rpad(n, 1000, 'x') from generate_series(1, 1000000) t (n)", nil)
+	for len(c.Tracker.Running()) > 0 {
+		c.Requests.Awaited.Hold(func() {}).Set(1 << 20) // another client
+		time.Sleep(time.Millisecond)
+	}
+	for a.NextURI != "" {
+		a, _, _ = call(t, "GET", a.NextURI, "", nil)
+	}
+	if a.Error == nil || a.Error.Failure["type"] != "winnow.LIMIT" {
+		t.Errorf("got the error %+v", a.Error)
+	}
+}
