@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/cluster/offload"
 	"github.com/winnowdb/winnow/connectors"
@@ -20,8 +19,8 @@ func NewEnv(b *bind.Env, set *connectors.Set, source catalog.Warehouse, warehous
 	return &ddl.Env{
 		Bind: b, Source: source, Warehouse: warehouse, Now: b.Session.Now, Check: inspect.Check, Allow: allow,
 		Handler: func(name string) error {
-			internal := []string{SavedHandler, offload.Handler, inspect.ErrorsHandler, execution.StepsHandler}
-			if slices.Contains(internal, strings.ToLower(name)) {
+			internal := []string{SavedHandler, offload.Handler}
+			if slices.Contains(internal, strings.ToLower(name)) || strings.HasPrefix(name, "$") { // such as $errors
 				name = ""
 			}
 			_, err := set.Handler(name)

@@ -18,7 +18,7 @@ func (n *Conn) EstimateScans(ctx context.Context, sql string) ([]scans.Estimate,
 	if err != nil {
 		return nil, err
 	}
-	ctx, done := n.coord.WithBudget(ctx)
+	ctx, done := n.coord.Tracker.WithBudget(ctx)
 	defer done()
 	estimates, err := n.estimateScans(ctx, st, nil, nil)
 	if errors.Is(err, execution.ErrMustRun) {

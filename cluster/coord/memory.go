@@ -4,9 +4,7 @@ import (
 	"context"
 
 	"github.com/winnowdb/winnow/cluster/execution"
-	"github.com/winnowdb/winnow/cluster/resultcache"
 	"github.com/winnowdb/winnow/cluster/sessions"
-	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -14,7 +12,6 @@ import (
 const (
 	awaitedPart = 5
 	cachedPart  = 32
-	resultsPart = 16
 )
 
 // shareMemory sets the limits of the data that outlives statements.
@@ -23,20 +20,7 @@ func (c *Coordinator) shareMemory() {
 	c.Requests.Awaited.Limit = total / awaitedPart
 	c.Requests.Cached.Limit = total / cachedPart
 	c.sessions = sessions.NewShared(total)
-	if c.cfg.ResultCacheBytes == 0 {
-		c.cfg.ResultCacheBytes = budget.Lower(resultcache.DefaultSize, total/resultsPart)
-	}
-}
-
-// WithBudget is for work outside statements, such as receiving an upload. The context that it returns has a budget like
-// that of a statement, and is cancelled if the work must give up its memory. The caller calls done.
-func (c *Coordinator) WithBudget(ctx context.Context) (_ context.Context, done func()) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	memory := c.cfg.Memory.Statement(cancel)
-	return budget.NewContext(ctx, memory), func() {
-		memory.Close()
-		cancel(nil)
-	}
+	c.cfg.ProcessBytes = total
 }
 
 // freeIfOutOfMemory ends s as soon as its context is cancelled for lack of memory, because its client may not be

@@ -34,7 +34,7 @@ func (n *Conn) Prepare(ctx context.Context, sql string, values ...expr.Expr) (Pr
 	if err != nil || st == nil {
 		return Prepared{Schema: arrow.NewSchema(nil, nil)}, err
 	}
-	ctx, done := n.coord.WithBudget(ctx)
+	ctx, done := n.coord.Tracker.WithBudget(ctx)
 	defer done()
 	p, err := n.prepare(ctx, text, st, values)
 	if err != nil { // the statement will not run, but the history shows the error

@@ -42,13 +42,14 @@ type Cluster struct {
 	Runner           dispatch.Runner
 	Remote           *dispatch.Remote // reaches the workers in other processes; nil: there are none
 	MemoryBytes      int64            // of one query in one process; 0: no limit
+	ProcessBytes     int64            // the memory of this process; 0: no limit
 	AllowTransform   bool             // whether TRANSFORM may be planned; workers hold the list of commands
 	NoWorkers        time.Duration    // how long a query waits for a worker; 0: 10 seconds
 	Splits           splits.Config
 	BroadcastBytes   int64            // the largest table that a join sends to all workers; 0: by MemoryBytes
 	BatchRows        int64            // 0: default
 	Engines          *offload.Engines // other engines for queries; nil: none. Set has them as a handler too
-	ResultCacheBytes int64            // 0: 64 MiB, negative: no result is cached
+	ResultCacheBytes int64            // 0: by ProcessBytes, negative: no result is cached
 	Cache            *diskcache.Cache // for statistics of files and outputs of tasks; nil: none, and workers do not use theirs
 }
 
@@ -72,6 +73,9 @@ type CachedCatalog interface {
 // broadcastPart is a divisor: a table is broadcast if its estimated size is at most 1/broadcastPart of a query's memory.
 const broadcastPart = 8
 
+// resultsPart is the divisor of the process's memory for the result cache.
+const resultsPart = 16
+
 // New returns an Executor for a warehouse, given that warehouse's trash. metastore may be nil.
 func New(c Cluster, trash *trash.Trash, metastore CachedCatalog) *Executor {
 	if c.Splits.TargetBytes == 0 {
@@ -87,7 +91,7 @@ func New(c Cluster, trash *trash.Trash, metastore CachedCatalog) *Executor {
 		c.NoWorkers = 10 * time.Second
 	}
 	if c.ResultCacheBytes == 0 {
-		c.ResultCacheBytes = resultcache.DefaultSize
+		c.ResultCacheBytes = budget.Lower(resultcache.DefaultSize, c.ProcessBytes/resultsPart)
 	}
 	return &Executor{Cluster: c, results: resultcache.New(c.ResultCacheBytes), trash: trash, metastore: metastore}
 }

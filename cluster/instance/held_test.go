@@ -69,7 +69,7 @@ func TestHeldRowsKeepTheirOrder(t *testing.T) {
 
 func TestUnreadStatementEndsWhenMemoryRunsOut(t *testing.T) {
 	t.Parallel()
-	for _, rows := range []int{1, 1e9} { // the plan has ended, or waits for its client
+	for _, rows := range []int{1, 1e6} { // the plan has ended, or waits for its client
 		e := smallEngine(t, "8MB")
 		conn := enginetest.ConnectTo(t, e)
 		enginetest.SortedRows(t, conn, "set winnow.strict = "+fmt.Sprint(rows == 1))

@@ -5,6 +5,7 @@
 package tracker
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -149,4 +150,15 @@ func (t *Tracker) Load() (l Load) {
 		l.Tasks += p.SplitsTotal - p.SplitsDone
 	}
 	return l
+}
+
+// WithBudget is for work outside statements, such as receiving an upload. The context that it returns has a budget like
+// that of a statement, and is cancelled if the work must give up its memory. The caller calls done.
+func (t *Tracker) WithBudget(ctx context.Context) (_ context.Context, done func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	memory := t.opts.Memory.Statement(cancel)
+	return budget.NewContext(ctx, memory), func() {
+		memory.Close()
+		cancel(nil)
+	}
 }

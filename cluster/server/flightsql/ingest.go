@@ -70,7 +70,7 @@ func (s *server) ingestRows(ctx context.Context, cmd *flightpb.CommandStatementI
 		return 0, err
 	}
 	most := budget.Lower(ingestBytes, s.coord.Config().MemoryBytes/ingestPart)
-	ctx, done := s.coord.WithBudget(ctx)
+	ctx, done := s.coord.Tracker.WithBudget(ctx)
 	defer done()
 	held := budget.FromContext(ctx)
 	first, more, err := readBatches(r, most, held)

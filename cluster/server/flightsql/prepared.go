@@ -207,7 +207,7 @@ func (s *server) DoPutPreparedStatementQuery(ctx context.Context, q flightsql.Pr
 	if err != nil {
 		return err
 	}
-	ctx, done := s.coord.WithBudget(ctx)
+	ctx, done := s.coord.Tracker.WithBudget(ctx)
 	defer done()
 	params, err := readParams(ctx, r, len(p.described.Params))
 	if err != nil {
@@ -241,7 +241,7 @@ func (s *server) DoPutPreparedStatementUpdate(ctx context.Context, q flightsql.P
 	if err != nil {
 		return 0, err
 	}
-	ctx, done := s.coord.WithBudget(ctx)
+	ctx, done := s.coord.Tracker.WithBudget(ctx)
 	defer done()
 	params, err := readParams(ctx, r, len(p.described.Params))
 	if err != nil {

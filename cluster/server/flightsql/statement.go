@@ -53,7 +53,7 @@ func (s *server) execute(ctx context.Context, desc *flight.FlightDescriptor, sql
 		b, err := t.bytes()
 		return info(desc, schema, -1, b), wire.Status(err)
 	}
-	ctx, done := s.coord.WithBudget(ctx)
+	ctx, done := s.coord.Tracker.WithBudget(ctx)
 	defer done()
 	res, err := ss.execStatement(ctx, sql, params, budget.FromContext(ctx))
 	if err != nil {

@@ -123,7 +123,7 @@ func (s *Server) asRequest(h http.HandlerFunc) http.HandlerFunc {
 // withBudget is for handlers whose memory grows with the data, although they run no statement.
 func (s *Server) withBudget(h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		ctx, done := s.cfg.Coordinator.WithBudget(r.Context())
+		ctx, done := s.cfg.Coordinator.Tracker.WithBudget(r.Context())
 		defer done()
 		h(w, r.WithContext(ctx))
 	}
