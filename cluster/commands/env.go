@@ -19,8 +19,8 @@ func NewEnv(b *bind.Env, set *connectors.Set, source catalog.Warehouse, warehous
 	return &ddl.Env{
 		Bind: b, Source: source, Warehouse: warehouse, Now: b.Session.Now, Check: inspect.Check, Allow: allow,
 		Handler: func(name string) error {
-			internal := []string{SavedHandler, offload.Handler, inspect.ErrorsHandler}
-			if slices.Contains(internal, strings.ToLower(name)) {
+			internal := []string{SavedHandler, offload.Handler}
+			if slices.Contains(internal, strings.ToLower(name)) || strings.HasPrefix(name, "$") { // such as $errors
 				name = ""
 			}
 			_, err := set.Handler(name)

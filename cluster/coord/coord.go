@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
+	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/cluster/trash"
 )
@@ -55,6 +56,7 @@ type Coordinator struct {
 	trash     *trash.Trash
 	executor  *execution.Executor
 	sizes     inspect.SizeCache
+	sessions  sessions.Shared
 
 	mu   sync.Mutex
 	open map[*Conn]bool
@@ -67,9 +69,10 @@ func New(cfg Config) *Coordinator {
 	}
 	c := &Coordinator{cfg: cfg, source: discover.Source{Warehouse: cfg.Source, Set: cfg.Set, Now: cfg.Machine.Now}, open: map[*Conn]bool{}}
 	c.Requests = requests.NewGate()
+	c.shareMemory()
 	c.metastore, _ = cfg.Source.(execution.CachedCatalog)
 	c.trash = &trash.Trash{Set: cfg.Set, Warehouse: cfg.Warehouse, Source: c.source}
-	c.executor = execution.New(cfg.Cluster, c.trash, c.metastore)
+	c.executor = execution.New(c.cfg.Cluster, c.trash, c.metastore)
 	c.Tracker = tracker.New(cfg.Options, cfg.Machine, func() {
 		// Files that only the ended statement could still read can be removed. If that fails, the next statement that writes reports it.
 		c.source.Tidy(context.Background(), c.trash)

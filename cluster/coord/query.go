@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 
 	"github.com/winnowdb/winnow/cluster/execution"
+	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -90,6 +91,9 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 		if err := tracked.Audit(); err != nil {
 			return nil, err
 		}
+		if err := tracked.Memory.Take(sessions.TreeFactor * int64(len(text))); err != nil {
+			return nil, err
+		}
 		if err := s.applyLimits(ctx, st); err != nil {
 			return nil, err
 		}
@@ -100,6 +104,9 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 	})
 	if _, reported := warning.Refused(err); err != nil && !reported {
 		n.Session.Warn(pending...)
+	}
+	if err == nil && res.out.Load().Running {
+		res.freeIfOutOfMemory(ctx, s.Statement)
 	}
 	return res, err
 }

@@ -33,6 +33,7 @@ type Result struct {
 	summary Summary
 	now     func() time.Time
 	once    sync.Once
+	reading sync.Mutex // held by Next and Close
 
 	strict   bool
 	lossesOf func(arrow.Record, *arrow.Schema) warning.List // see ReportLosses
@@ -78,6 +79,8 @@ func (s *statement) noRows(err error) (*Result, error) {
 
 // Next returns the next batch, which has at least one row; the caller releases it. It returns io.EOF after the last batch.
 func (r *Result) Next(ctx context.Context) (arrow.Record, error) {
+	r.reading.Lock()
+	defer r.reading.Unlock()
 	if err := r.Permit.Revoked(); err != nil {
 		r.stop()
 		return nil, err
@@ -127,6 +130,8 @@ func (r *Result) stop() {
 func (r *Result) Close() error {
 	var err error
 	r.once.Do(func() {
+		r.reading.Lock()
+		defer r.reading.Unlock()
 		r.stop()
 		err = r.clean(r.out.Load().Close())
 	})

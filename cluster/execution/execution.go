@@ -23,7 +23,6 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/connectors/sys"
-	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -43,13 +42,14 @@ type Cluster struct {
 	Runner           dispatch.Runner
 	Remote           *dispatch.Remote // reaches the workers in other processes; nil: there are none
 	MemoryBytes      int64            // of one query in one process; 0: no limit
+	ProcessBytes     int64            // the memory of this process; 0: no limit
 	AllowTransform   bool             // whether TRANSFORM may be planned; workers hold the list of commands
 	NoWorkers        time.Duration    // how long a query waits for a worker; 0: 10 seconds
 	Splits           splits.Config
 	BroadcastBytes   int64            // the largest table that a join sends to all workers; 0: by MemoryBytes
 	BatchRows        int64            // 0: default
 	Engines          *offload.Engines // other engines for queries; nil: none. Set has them as a handler too
-	ResultCacheBytes int64            // 0: 64 MiB, negative: no result is cached
+	ResultCacheBytes int64            // 0: by ProcessBytes, negative: no result is cached
 	Cache            *diskcache.Cache // for statistics of files and outputs of tasks; nil: none, and workers do not use theirs
 }
 
@@ -73,6 +73,9 @@ type CachedCatalog interface {
 // broadcastPart is a divisor: a table is broadcast if its estimated size is at most 1/broadcastPart of a query's memory.
 const broadcastPart = 8
 
+// resultsPart is the divisor of the process's memory for the result cache.
+const resultsPart = 16
+
 // New returns an Executor for a warehouse, given that warehouse's trash. metastore may be nil.
 func New(c Cluster, trash *trash.Trash, metastore CachedCatalog) *Executor {
 	if c.Splits.TargetBytes == 0 {
@@ -88,7 +91,7 @@ func New(c Cluster, trash *trash.Trash, metastore CachedCatalog) *Executor {
 		c.NoWorkers = 10 * time.Second
 	}
 	if c.ResultCacheBytes == 0 {
-		c.ResultCacheBytes = resultcache.DefaultSize
+		c.ResultCacheBytes = budget.Lower(resultcache.DefaultSize, c.ProcessBytes/resultsPart)
 	}
 	return &Executor{Cluster: c, results: resultcache.New(c.ResultCacheBytes), trash: trash, metastore: metastore}
 }
@@ -123,6 +126,10 @@ type Statement struct {
 	times    map[string]*timecolumn.Column // those that were inferred, by tableKey
 	archives map[string]archive            // the tables of a TAIL, by archiveKey
 
+	spooled    *budget.Budget // of its spools; nil before the first
+	stepTables *stepTables
+	aborted    error // see Abort
+
 	remoteOnly error                // why only another engine can read one of its tables; nil: winnow reads all
 	remote     *offload.RemoteQuery // the remote query whose rows the plan reads, or nil
 
@@ -145,7 +152,9 @@ type Statement struct {
 
 // NewStatement returns a Statement that plans and runs the queries of the request r.
 func (e *Executor) NewStatement(r Request) *Statement {
-	return &Statement{Request: r, Stats: &winnowpb.Stats{}, executor: e, times: map[string]*timecolumn.Column{}}
+	return &Statement{
+		Request: r, Stats: &winnowpb.Stats{}, executor: e, times: map[string]*timecolumn.Column{}, stepTables: &stepTables{},
+	}
 }
 
 // BindEnv returns a binder environment with the snapshot and the privileges of the statement. The binder reports warnings and other findings to s
@@ -161,7 +170,7 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 	}
 	env := &bind.Env{
 		Context: ctx, Snapshot: snap, Session: s.Session, Rights: r, Closed: s.HideStatistics, Warn: s.Warn,
-		Rows:         func(n logical.Node) (*expr.Literal, error) { return s.rowsFirst(ctx, n) },
+		Steps:        func(distinct bool) (bind.Steps, error) { return s.newSteps(ctx, distinct) },
 		Incomparable: s.Guesses.Compared, Expanded: s.Guesses.Starred, Outer: s.Guesses.Passed,
 	}
 	if s.MayOffload() {
@@ -174,6 +183,7 @@ func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 // refuse backups, unless the user is an administrator.
 func (s *Statement) Context(ctx context.Context) context.Context {
 	ctx = settings.NewContext(ctx, s.Session.Settings)
+	ctx = context.WithValue(ctx, stepTablesKey{}, s.stepTables)
 	if s.Policy == nil {
 		return ctx
 	}

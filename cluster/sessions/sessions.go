@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/warning"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -28,13 +29,15 @@ type Config struct {
 	Dialect string         // default dialect; "" is hive
 	Engine  string         // default engine for queries; "" is local
 	Now     func() time.Time
+	Memory  Shared // the zero value has no limit
 	// Admin reports whether the user is an administrator.
 	Admin func(context.Context) (bool, error)
 }
 
 // Session is the state of one connection. Its methods may be called from several goroutines.
 type Session struct {
-	cfg Config
+	cfg    Config
+	memory *budget.Budget // for what it stores
 
 	mu       sync.Mutex
 	database string
@@ -55,7 +58,7 @@ type Session struct {
 // New returns a session in the default database.
 func New(cfg Config) *Session {
 	s := &Session{
-		cfg: cfg, database: catalog.DefaultDatabase, zone: cfg.Zone,
+		cfg: cfg, memory: cfg.Memory.stored.Part(0), database: catalog.DefaultDatabase, zone: cfg.Zone,
 		settings: map[string]string{}, vars: map[string]string{}, options: map[string]string{},
 		prepared: map[string]prepared{}, added: map[string][]string{},
 	}

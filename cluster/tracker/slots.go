@@ -34,10 +34,11 @@ func (s *Statement) WaitForSlot(ctx context.Context) error {
 	t := s.tracker
 	t.mu.Lock()
 	s.queued = true
+	isNew := s.plans == 0 // TAIL comes back for each piece of a file
 	t.mu.Unlock()
 	err := t.slots.Enter(ctx, s.User)
 	hasSlot := err == nil
-	if hasSlot {
+	if hasSlot && isNew {
 		err = t.opts.Memory.Admit(ctx)
 	}
 	t.mu.Lock()
@@ -145,7 +146,7 @@ func (t *Tracker) BytesToday() map[string]int64 {
 // only on the first call.
 func (t *Tracker) countPast() {
 	t.past.Do(func() {
-		past, err := t.opts.History.All(0)
+		past, err := t.opts.History.All(0, nil)
 		if err != nil {
 			return // queries of the history report this error
 		}
