@@ -265,10 +265,10 @@ func writeLambda(b *strings.Builder, l Lambda, captures []Expr) {
 	}), false)
 }
 
-func lambdasToProto(e *Call, out *winnowpb.Call) {
+func lambdasToProto(e *Call, out *winnowpb.Call, levels int) {
 	out.Captured = uint32(e.Captured)
 	for _, l := range e.Lambdas {
-		p := &winnowpb.Lambda{Body: ToProto(l.Body)}
+		p := &winnowpb.Lambda{Body: toProto(l.Body, levels)}
 		for _, x := range l.Params {
 			p.Params = append(p.Params, &winnowpb.Field{Name: x.Name, Type: datatype.Name(x.T)})
 		}

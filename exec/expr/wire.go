@@ -2,6 +2,7 @@ package expr
 
 import (
 	"encoding/binary"
+	"math"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -17,8 +18,17 @@ import (
 const maxNesting = 2000
 
 // ToProto returns the form of e that is sent to workers. Columns are represented by Index, without IDs and spans.
-func ToProto(e Expr) *winnowpb.Expr {
+func ToProto(e Expr) *winnowpb.Expr { return toProto(e, math.MaxInt) }
+
+// ToPlan is ToProto for a plan. It stops at the level that FromProto refuses: a much deeper message could not even be
+// decoded, and the user would not learn why.
+func ToPlan(e Expr) *winnowpb.Expr { return toProto(e, maxNesting) }
+
+func toProto(e Expr, levels int) *winnowpb.Expr {
 	out := &winnowpb.Expr{Type: datatype.Name(e.Type())}
+	if levels < 0 {
+		return out
+	}
 	switch e := e.(type) {
 	case *Column:
 		out.Kind = &winnowpb.Expr_Column{Column: uint32(e.Index)}
@@ -28,14 +38,14 @@ func ToProto(e Expr) *winnowpb.Expr {
 	case *Call:
 		call := &winnowpb.Call{Name: e.Name, Args: make([]*winnowpb.Expr, len(e.Args)), Tentative: e.tentative}
 		for i, a := range e.Args {
-			call.Args[i] = ToProto(a)
+			call.Args[i] = toProto(a, levels-1)
 		}
-		lambdasToProto(e, call)
+		lambdasToProto(e, call, levels-1)
 		out.Kind = &winnowpb.Expr_Call{Call: call}
 	case *Case:
-		c := &winnowpb.Case{Whens: make([]*winnowpb.When, len(e.Whens)), Else: ToProto(e.Else)}
+		c := &winnowpb.Case{Whens: make([]*winnowpb.When, len(e.Whens)), Else: toProto(e.Else, levels-1)}
 		for i, w := range e.Whens {
-			c.Whens[i] = &winnowpb.When{Cond: ToProto(w.Cond), Then: ToProto(w.Then)}
+			c.Whens[i] = &winnowpb.When{Cond: toProto(w.Cond, levels-1), Then: toProto(w.Then, levels-1)}
 		}
 		out.Kind = &winnowpb.Expr_Case{Case: c}
 	}

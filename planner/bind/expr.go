@@ -38,6 +38,10 @@ type exprContext struct {
 
 // expr binds e.
 func (p *exprContext) expr(e ast.Expr) (expr.Expr, error) {
+	defer p.b.ascend()
+	if err := p.b.descend(); err != nil {
+		return nil, err
+	}
 	x, err := p.exprByKind(e)
 	if err != nil {
 		return nil, err

@@ -31,6 +31,8 @@ type growth struct {
 	lambdas      map[*ast.Lambda]bool // those that have been bound
 	inLambdas    int                  // the depth of the lambda that is being bound
 	rebound      int
+	exprDepth    int
+	deepest      int // the highest exprDepth so far
 	uncorrelated decorrelate.Closed
 }
 
@@ -50,6 +52,19 @@ func (b *binder) grow(terms int) error {
 	b.metered = perColumn*int(b.last) + b.folder.Bytes/effort.TermBytes
 	return b.meter.Add(terms + b.metered - before)
 }
+
+// descend counts the stack that binding an operand takes. The caller calls ascend in any case.
+func (b *binder) descend() error {
+	const levelBytes = 4000
+	b.exprDepth++
+	if b.exprDepth <= b.deepest {
+		return nil
+	}
+	b.deepest = b.exprDepth
+	return b.grow(levelBytes / effort.TermBytes)
+}
+
+func (b *binder) ascend() { b.exprDepth-- }
 
 // growItems counts the columns that a select list has got since it had the given number.
 func (s *block) growItems(before int) error {

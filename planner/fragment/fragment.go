@@ -241,7 +241,7 @@ func (c *cutter) toProto(e expr.Expr, fields logical.Schema) (*winnowpb.Expr, er
 	if missing != nil {
 		return nil, diag.At(missing.At, diag.Internal, "column %q (%d) does not reach the operator that needs it", missing.Name, missing.ID)
 	}
-	return expr.ToProto(placed), nil
+	return expr.ToPlan(placed), nil
 }
 
 func (c *cutter) toProtos(es []expr.Expr, fields logical.Schema) ([]*winnowpb.Expr, error) {

@@ -64,8 +64,9 @@ func (p *parser) prefixed(op func() ast.Op, operand func() ast.Expr) ast.Expr {
 // NULL.
 func (p *parser) equality() ast.Expr {
 	start := p.here()
+	defer p.endChain(p.beginChain())
 	l := p.similar()
-	for {
+	for ; ; p.extendChain() {
 		switch {
 		case p.at("is"):
 			l = p.is(start, l)
@@ -270,8 +271,9 @@ func (p *parser) binary(level int) ast.Expr {
 		return p.unary()
 	}
 	start := p.here()
+	defer p.endChain(p.beginChain())
 	l := p.binary(level - 1)
-	for {
+	for ; ; p.extendChain() {
 		op := p.operator(level)
 		if op == "" {
 			return l
@@ -289,8 +291,9 @@ func (p *parser) unary() ast.Expr {
 // postfix parses a primary expression with [i], .field and ::type after it.
 func (p *parser) postfix() ast.Expr {
 	start := p.here()
+	defer p.endChain(p.beginChain())
 	e := p.primary()
-	for {
+	for ; ; p.extendChain() {
 		switch {
 		case p.accept("["):
 			if !p.enter() {

@@ -11,6 +11,10 @@ import (
 // maxDepth is the maximum nesting depth of parentheses, subqueries, prefix operators and types.
 const maxDepth = 500
 
+// maxChain is the maximum number of operators that apply to each other's results, as in a + b + c. The parser reads
+// them in a loop, but everything after it recurses.
+const maxChain = 50_000
+
 // Parse parses statements that are separated by semicolons. It skips comments and empty statements. The spans of the trees and of the error are
 // byte offsets in sql. d is the session's dialect.
 func Parse(d dialect.Dialect, sql string) ([]ast.Statement, error) {
@@ -81,6 +85,7 @@ type parser struct {
 	err    *diag.Error
 	lexErr *diag.Error // why the last token is kBad
 	depth  int
+	chain  int // the longest chain of operators since beginChain
 	params int // ? seen in this statement
 	// item is the index of the first token of the innermost select item that is being parsed, or 0.
 	item      int
@@ -186,6 +191,23 @@ func (p *parser) enter() bool {
 }
 
 func (p *parser) leave() { p.depth-- }
+
+// beginChain is called before the first operand of operators that group to the left. Its result is for endChain.
+func (p *parser) beginChain() (outer int) {
+	outer = p.chain
+	p.chain = 0
+	return outer
+}
+
+func (p *parser) endChain(outer int) { p.chain = max(p.chain, outer) }
+
+// extendChain counts an operator whose operands have been read.
+func (p *parser) extendChain() {
+	p.chain++
+	if p.chain > maxChain {
+		p.failAt(p.peek().span(), diag.Limit, "the expression has a chain of more than %d operators", maxChain)
+	}
+}
 
 // failAt records an error at span s, unless there is an earlier one, and moves the parser to the end of the input.
 func (p *parser) failAt(s diag.Span, k diag.Kind, format string, args ...any) *diag.Error {
