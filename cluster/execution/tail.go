@@ -206,8 +206,10 @@ func (t *tail) run(ctx context.Context) error {
 			}
 		}
 		t.s.Release()
+		resume := t.s.Tracked.Memory.Rest()
 		select {
 		case <-time.After(pause):
+			resume()
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

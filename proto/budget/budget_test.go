@@ -114,6 +114,30 @@ func TestUnchargedMemory(t *testing.T) {
 	})
 }
 
+func TestRestingStatementIsNotBlamed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		heap := &fakeHeap{}
+		hold := func(bytes int64) {
+			heap.reachable.Store(bytes)
+			heap.Collect()
+			time.Sleep(time.Second + watchEvery/3)
+		}
+		p := NewProcess(levels, heap)
+		following, b := begin(t, p)
+		hold(30 * mb) // caches
+		b.Rest()
+		growing, other := begin(t, p)
+		context.AfterFunc(growing, func() { heap.reachable.Store(30 * mb) })
+		hold(110 * mb)
+		if !hitLimit(growing) || following.Err() != nil {
+			t.Errorf("the growing statement has %v, and the resting one %v", growing.Err(), following.Err())
+		}
+		b.Close()
+		other.Close()
+		time.Sleep(time.Second) // for the watcher to end
+	})
+}
+
 func TestQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewProcess(levels, nil)

@@ -44,11 +44,44 @@ func (p *Process) collect() {
 	}
 }
 
+// Rest declares that b's statement holds only what it has charged, until resume is called. A statement that runs for
+// days would otherwise be blamed for all that the heap has gained meanwhile, and fail in place of the one that fills it.
+func (b *Budget) Rest() (resume func()) {
+	if b == nil || b.statement == nil {
+		return func() {}
+	}
+	b.statement.setResting(true)
+	return func() { b.statement.setResting(false) }
+}
+
+func (s *statement) setResting(resting bool) {
+	p := s.process
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s.resting = resting
+	s.dropShare()
+}
+
+// dropShare assumes, until the next measurement, that the uncharged memory of s is free. The caller holds Process.mu.
+func (s *statement) dropShare() {
+	s.process.uncharged.Add(-s.share)
+	s.share = 0
+}
+
 // measure updates the uncharged bytes if there has been a collection. The runtime cannot tell whose they are, so the
-// running statements share their growth equally. A short statement thus gets little of it.
+// working statements share their growth equally. A short statement thus gets little of it.
 func (p *Process) measure() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	working := int64(0)
+	for s := range p.statements {
+		if !s.resting {
+			working++
+		}
+	}
+	if working == 0 {
+		return
+	}
 	live, collection := p.heap.Live()
 	last := p.measured
 	p.measured = measurement{collection: collection, charged: p.all.Used()}
@@ -58,8 +91,11 @@ func (p *Process) measure() {
 	now := max(0, live-max(last.charged, p.measured.charged))
 	before := p.uncharged.Swap(now)
 	for s := range p.statements {
+		if s.resting {
+			continue
+		}
 		if now >= before {
-			s.share += (now - before) / int64(len(p.statements))
+			s.share += (now - before) / working
 		} else {
 			s.share = int64(float64(s.share) * float64(now) / float64(before))
 		}

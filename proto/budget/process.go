@@ -55,8 +55,9 @@ type statement struct {
 	firstTask sync.Once
 
 	// Process.mu guards these.
-	tasks int
-	share int64 // its estimated part of Process.uncharged
+	tasks   int
+	resting bool
+	share   int64 // its estimated part of Process.uncharged
 }
 
 func (s *statement) size() int64 { return s.budget.Used() + s.share }
@@ -103,7 +104,7 @@ func (p *Process) remove(s *statement) {
 	defer p.mu.Unlock()
 	if _, running := p.statements[s]; running {
 		delete(p.statements, s)
-		p.uncharged.Add(-s.share)
+		s.dropShare()
 		close(s.ended)
 	}
 }
