@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -52,5 +53,25 @@ func TestGenerateOverSelections(t *testing.T) {
 		size := call("coalesce", call("octet_length", col(3, "string")), expr.Int(int32(len("NULL"))))
 		r.want(over("id int, size int, k string, v boolean", &winnowpb.Node{Op: &winnowpb.Node_Project{Project: &winnowpb.Project{
 			Exprs: pbs(col(0, "int"), size, col(4, "string"), col(5, "boolean"))}}}, n), true, want...)
+	}
+}
+
+func TestGeneratedRowsAreCharged(t *testing.T) {
+	const rows = 500_000
+	r := newRig(t, table{"n int", []string{fmt.Sprint(rows)}})
+	explode := &winnowpb.Generate{Function: "explode", Args: pbs(call("sequence", expr.Int(1), col(0, "int")))}
+	o, err := Build(r.open(), over("n int, x int", &winnowpb.Node{Op: &winnowpb.Node_Generate{Generate: explode}}, r.read(0)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	statement := budget.New(0)
+	rec, err := o.Next(budget.NewContext(t.Context(), statement))
+	if err != nil {
+		t.Fatal(err)
+	}
+	rec.Release()
+	held := statement.Used()
+	if err := o.Close(); err != nil || held < 4*rows || statement.Used() != 0 {
+		t.Errorf("%d bytes were charged and %d are left; error %v", held, statement.Used(), err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -26,6 +27,9 @@ type generate struct {
 	made arrow.Record // the rows of which Next has returned those before at; nil if there are none
 	at   int64
 	step int64 // how many of them it returns at a time
+
+	madeBytes int64          // of the last result of fn, which stays in memory until all its rows are consumed
+	memory    *budget.Budget // for madeBytes; nil if they are few
 }
 
 // NewGenerate returns the operator of a Generate node: LATERAL VIEW.
@@ -58,7 +62,11 @@ func NewGenerate(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, er
 // they are read.
 func (g *generate) Next(ctx context.Context) (arrow.Record, error) {
 	if g.made == nil {
+		g.charge(ctx, 0)
 		rec, err := g.Map(ctx, g.expand)
+		if err == nil {
+			g.charge(ctx, g.madeBytes)
+		}
 		if err != nil || rec.NumRows() <= g.step {
 			return rec, err
 		}
@@ -75,6 +83,17 @@ func (g *generate) Next(ctx context.Context) (arrow.Record, error) {
 	return some, nil
 }
 
+// charge sets the bytes that g holds. They cannot spill, so they count for the statement and not against --memory.
+func (g *generate) charge(ctx context.Context, bytes int64) {
+	const few = 2 << 20
+	g.memory.Close()
+	g.memory = nil
+	if bytes > few {
+		g.memory = budget.FromContext(ctx).Part(0)
+		g.memory.Grow(bytes)
+	}
+}
+
 func (g *generate) drop() {
 	if g.made != nil {
 		g.made.Release()
@@ -84,6 +103,7 @@ func (g *generate) drop() {
 
 func (g *generate) Close() error {
 	g.drop()
+	g.memory.Close()
 	return g.BatchMapper.Close()
 }
 
@@ -125,7 +145,9 @@ func (g *generate) expand(rec arrow.Record) (arrow.Record, error) {
 	if most := op.BatchBytes(g.Env.Budget); mostRepeats(rows)*vec.Size(rec) > most {
 		g.step = max(1, most/vec.LongestRow(rec))
 	}
+	g.madeBytes = int64(arrow.Int32SizeBytes * len(rows))
 	for _, a := range made {
+		g.madeBytes += vec.ArraySize(a)
 		if a.Len() < len(rows) {
 			g.step = min(g.step, max(1, op.BatchBytes(g.Env.Budget)/max(1, vec.Longest(a))))
 		}
