@@ -6,6 +6,7 @@ package exec
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/op"
@@ -34,7 +35,8 @@ func build(env *op.Env, n *winnowpb.Node, m *selfTimer, depth int, selections bo
 	if depth > maxDepth {
 		return nil, diag.Errorf(diag.Limit, "the plan nests deeper than %d operators", maxDepth)
 	}
-	in := make([]op.Operator, len(n.Inputs))
+	inputs := neededInputs(env.Task, n)
+	in := make([]op.Operator, len(inputs))
 	closeAll := func() {
 		for _, o := range in {
 			if o != nil {
@@ -46,7 +48,7 @@ func build(env *op.Env, n *winnowpb.Node, m *selfTimer, depth int, selections bo
 	if _, ok := n.Op.(*winnowpb.Node_Transform); ok {
 		below, belowEnv = &selfTimer{}, env.WithOwnQuota() // another goroutine pulls its input
 	}
-	for i, c := range n.Inputs {
+	for i, c := range inputs {
 		o, err := build(belowEnv, c, below, depth+1, !env.Plain && takesSelections(n, i))
 		if err != nil {
 			closeAll()
@@ -63,6 +65,27 @@ func build(env *op.Env, n *winnowpb.Node, m *selfTimer, depth int, selections bo
 	}
 	name := strings.TrimPrefix(fmt.Sprintf("%T", n.Op), "*winnowpb.Node_")
 	return &profiled{Operator: o, env: &own, timer: m, gather: !selections, stats: winnowpb.NodeStats{Node: n.Id, Name: name}}, nil
+}
+
+// fewBranches is the size up to which a union is built whole, so that branches without files have statistics too.
+const fewBranches = 16
+
+// neededInputs returns the inputs of n, without the branches of a large union that have no rows in this task. Each
+// branch has tasks of its own, so building all of them in every task would take quadratic time.
+func neededInputs(task *winnowpb.Task, n *winnowpb.Node) []*winnowpb.Node {
+	if n.GetUnion() == nil || len(n.Inputs) <= fewBranches {
+		return n.Inputs
+	}
+	hasSplits := map[uint32]bool{}
+	for _, split := range task.GetSplits() {
+		hasSplits[split.ScanId] = true
+	}
+	return slices.DeleteFunc(slices.Clone(n.Inputs), func(n *winnowpb.Node) bool {
+		for len(n.Inputs) == 1 && (n.GetProject() != nil || n.GetFilter() != nil) {
+			n = n.Inputs[0]
+		}
+		return n.GetScan() != nil && !hasSplits[n.GetScan().ScanId]
+	})
 }
 
 // takesSelections reports whether the given input of n may return vec.Selection batches, whose selected rows have not been copied yet. The operator must

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -59,8 +60,9 @@ type rig struct {
 	shared *op.Shared
 	env    *op.Env
 	fault  func(string) error
-	files  int // spill files that are open
-	spills int // spill files that were created
+	files  int          // spill files that are open
+	spills int          // spill files that were created
+	writes atomic.Int64 // to them
 	allow  []string
 	// outgrown: values exceed the quota of a batch. That stops kernels, whose memory is left to the garbage collector.
 	outgrown bool
@@ -118,6 +120,11 @@ func (s scribbler) Free(b []byte) {
 type spillFile struct {
 	sys.File
 	r *rig
+}
+
+func (f *spillFile) Write(b []byte) (int, error) {
+	f.r.writes.Add(1)
+	return f.File.Write(b)
 }
 
 func (f *spillFile) Close() error {

@@ -1,9 +1,11 @@
 package op
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"io"
+	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/ipc"
@@ -20,6 +22,7 @@ type SpillFile struct {
 	schema *arrow.Schema
 	file   sys.File
 	writer *ipc.Writer
+	out    counting // what writer writes to
 	size   int64
 	rows   int64
 	reader *ipc.Reader
@@ -34,7 +37,8 @@ func NewSpillFile(env *Env, schema *arrow.Schema) (*SpillFile, error) {
 		return nil, SpillError(err)
 	}
 	r := &SpillFile{env: env, schema: schema, file: f}
-	r.writer = ipc.NewWriter(&counting{f, &r.size}, ipc.WithSchema(datatype.PlainSchema(schema)))
+	r.out = counting{f, &r.size}
+	r.writer = ipc.NewWriter(&r.out, ipc.WithSchema(datatype.PlainSchema(schema)))
 	return r, nil
 }
 
@@ -72,12 +76,31 @@ func (r *SpillFile) Write(rec arrow.Record) error {
 	plain := datatype.RelabelRecord(rec, datatype.PlainSchema(r.schema))
 	defer plain.Release()
 	before := r.size
-	if err := r.writer.Write(plain); err != nil {
+	if err := r.writeBuffered(plain); err != nil {
 		return SpillError(err)
 	}
 	r.rows += rec.NumRows()
 	r.env.Counters.Add(&winnowpb.Stats{SpilledBytes: r.size - before})
 	return nil
+}
+
+// spillBuffers are lent for one batch, since a query can have thousands of spill files.
+var spillBuffers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, 32<<10) }}
+
+// writeBuffered saves the system calls that Arrow would make for each column and its padding.
+func (r *SpillFile) writeBuffered(rec arrow.Record) error {
+	buffer := spillBuffers.Get().(*bufio.Writer)
+	buffer.Reset(r.file)
+	r.out.Writer = buffer
+	defer func() {
+		r.out.Writer = r.file
+		buffer.Reset(nil)
+		spillBuffers.Put(buffer)
+	}()
+	if err := r.writer.Write(rec); err != nil {
+		return err
+	}
+	return buffer.Flush()
 }
 
 // Rows returns the number of rows written.

@@ -39,6 +39,9 @@ func (a *aggregate) spillTable(table *groupTable) error {
 		return err
 	}
 	defer out.release()
+	if a.partial.NumFields() > out.batch { // each part would get a row or two, and pay for every column
+		out.batch *= min(op.SkewFactor, a.partial.NumFields()/out.batch)
+	}
 	if a.spilled == nil {
 		a.spilled = op.NewSpilledParts(a.Env, a.depth, a.openPart, a.partial)
 	}
