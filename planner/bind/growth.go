@@ -55,7 +55,7 @@ func (b *binder) grow(terms int) error {
 
 // descend counts the stack that binding an operand takes. The caller calls ascend in any case.
 func (b *binder) descend() error {
-	const levelBytes = 4000
+	const levelBytes = 6000 // a stack exists three times over while it doubles
 	b.exprDepth++
 	if b.exprDepth <= b.deepest {
 		return nil

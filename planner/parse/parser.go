@@ -13,7 +13,7 @@ const maxDepth = 500
 
 // maxChain is the maximum number of operators that apply to each other's results, as in a + b + c. The parser reads
 // them in a loop, but everything after it recurses.
-const maxChain = 50_000
+const maxChain = 30_000
 
 // Parse parses statements that are separated by semicolons. It skips comments and empty statements. The spans of the trees and of the error are
 // byte offsets in sql. d is the session's dialect.
