@@ -22,6 +22,7 @@ type SpillFile struct {
 	writer *ipc.Writer
 	size   int64
 	rows   int64
+	read   int64 // rows that Next has returned
 	reader *ipc.Reader
 	// borrowed is true if this SpillFile only reads the file of another SpillFile.
 	borrowed bool
@@ -125,8 +126,12 @@ func (r *SpillFile) Next(ctx context.Context) (arrow.Record, error) {
 		if err := r.reader.Err(); err != nil && !errors.Is(err, io.EOF) {
 			return nil, SpillError(err)
 		}
+		if r.read < r.rows { // Arrow takes a file that ends early for a complete one
+			return nil, SpillError(io.ErrUnexpectedEOF)
+		}
 		return nil, io.EOF
 	}
+	r.read += r.reader.Record().NumRows()
 	return datatype.RelabelRecord(r.reader.Record(), r.schema), nil
 }
 

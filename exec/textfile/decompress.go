@@ -322,6 +322,9 @@ func (l *external) fault(err error) error {
 	if feature := lackingFeature(err); feature != "" {
 		return diag.Errorf(diag.Unsupported, "%s: %s with %s is not supported", l.path, l.name, feature).WithHint("compress it with the default options")
 	}
+	if errors.Is(err, io.EOF) { // or the damage would pass for the end of the text
+		err = io.ErrUnexpectedEOF
+	}
 	what := l.name + " is damaged"
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF):

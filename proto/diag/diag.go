@@ -7,6 +7,7 @@ package diag
 import (
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"unicode/utf8"
 
@@ -77,11 +78,22 @@ type Misfit struct {
 	Records  []byte // empty: the header of the file differs
 }
 
-// Errorf returns an Error of kind k without a span. A %w verb sets Err.
+// Errorf returns an Error of kind k without a span. A %w verb sets Err. The result never matches io.EOF.
 func Errorf(k Kind, format string, args ...any) *Error {
 	err := fmt.Errorf(format, args...)
-	return &Error{Kind: k, Msg: err.Error(), Err: errors.Unwrap(err)}
+	cause := errors.Unwrap(err)
+	if errors.Is(cause, io.EOF) {
+		cause = notEOF{cause}
+	}
+	return &Error{Kind: k, Msg: err.Error(), Err: cause}
 }
+
+// notEOF matches all that its error matches except io.EOF. A dropped connection or a truncated file reports io.EOF,
+// and readers would take that failure for the end of their rows.
+type notEOF struct{ error }
+
+func (e notEOF) Is(target error) bool { return target != io.EOF && errors.Is(e.error, target) }
+func (e notEOF) As(target any) bool   { return errors.As(e.error, target) }
 
 // At returns an Error of kind k at span s. It and WithHint are not inlined, because they have hundreds of callers and need not be fast.
 //

@@ -126,7 +126,7 @@ func (c *Call) end(err error, hangs bool) {
 // connection, which callers would take for the end of their rows, a truncated file or the end of their own context.
 func Unavailable(format string, args ...any) *diag.Error {
 	d := diag.Errorf(diag.Unavailable, format, args...)
-	for _, misleading := range []error{io.EOF, io.ErrUnexpectedEOF, context.Canceled, context.DeadlineExceeded} {
+	for _, misleading := range []error{io.ErrUnexpectedEOF, context.Canceled, context.DeadlineExceeded} {
 		if errors.Is(d.Err, misleading) {
 			d.Err = nil
 		}
