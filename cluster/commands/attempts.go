@@ -3,13 +3,16 @@ package commands
 import (
 	"context"
 	"path"
+	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
 // removeLostAttempts removes the files of node that no successful task has reported. Without a staging folder they
 // are already in the table, and the commit would make them visible beside those of the attempts that replaced them.
+// It leaves tombstones for those that arrive later.
 func (s *Statement) removeLostAttempts(ctx context.Context, node *logical.Write, files []written) error {
 	if node.Staging != "" || !s.RepeatedTasks() {
 		return nil
@@ -19,8 +22,14 @@ func (s *Statement) removeLostAttempts(ctx context.Context, node *logical.Write,
 		return err
 	}
 	reported := map[string]bool{} // by name, which identifies the attempt
+	var tombstones []string
 	for _, f := range files {
 		reported[path.Base(f.path)] = true
+		tombstones = append(tombstones, visibility.EarlierAttempts(f.path)...)
+	}
+	slices.Sort(tombstones)
+	if err := visibility.Mark(ctx, s.Set, slices.Compact(tombstones)...); err != nil {
+		return err
 	}
 	var lost []string
 	for o, err := range store.List(ctx, strings.TrimSuffix(node.Location, "/")+"/") {

@@ -200,6 +200,11 @@ func (l *listing) filter(ctx context.Context, files, tombstones []connectors.Obj
 		if len(l.replaced) > 0 && l.replaced[AsTarget(o)] {
 			continue
 		}
+		if len(l.replaced) > 0 && l.replaced[asAttempt(o.Path)] {
+			l.tell(o.Path, warning.OldFiles.Newf("%s is skipped, because a lost worker wrote it after its task was "+
+				"repeated: delete it, or other programs read its rows twice", o.Path).InFile(o.Path))
+			continue
+		}
 		counts, err := l.counts(ctx, catalog.WriteOf(o.Path), o.Path)
 		if known := l.files(); counts && known != nil && len(known.Replaced) > 0 {
 			if was, ok := known.Replaced[catalog.Canonical(o.Path)]; ok {
