@@ -75,17 +75,38 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 	if err != nil || n == 0 {
 		return connectors.Added{}, err
 	}
-	if err := a.chooseFormats(ctx, props, records); err != nil {
+	err = a.write(ctx, props, records)
+	for tries := 1; errors.Is(err, errHeaderClaimed) && tries < maxProbes; tries++ {
+		columns := t.columns
+		if t, err = h.open(ctx, props, at, false); err != nil {
+			break
+		}
+		if len(t.columns) == 0 {
+			t.columns = columns
+		}
+		a = &appender{tab: t, run: a.run, once: a.once, began: a.began, claim: a.claim}
+		a.layOut()
+		err = a.write(ctx, props, records)
+	}
+	if err != nil {
 		return connectors.Added{}, err
 	}
-	if err := a.readMarks(ctx, h.machine.Now()); err != nil || a.complete {
-		return connectors.Added{}, err
+	return connectors.Added{Rows: a.added}, nil
+}
+
+// write adds the records to the worksheet. After errHeaderClaimed it has added nothing.
+func (a *appender) write(ctx context.Context, props map[string]string, records []arrow.Record) error {
+	if err := a.chooseFormats(ctx, props, records); err != nil {
+		return err
+	}
+	if err := a.readMarks(ctx, a.c.machine.Now()); err != nil || a.complete {
+		return err
 	}
 	if err := a.sendAll(ctx, records); err != nil {
-		return connectors.Added{}, err
+		return err
 	}
 	a.forget(ctx)
-	return connectors.Added{Rows: a.added}, nil
+	return nil
 }
 
 // appender holds the state of one Append call.
@@ -103,6 +124,7 @@ type appender struct {
 	positions []int
 	width     int // columns of the rows that are sent
 	newHeader bool
+	claim     int              // the number of the claim that goes with a new header
 	formats   []sheet.Format   // by the column of the table
 	numbers   []*cellFormat    // the same, for cells with numbers; nil: none
 	done      map[int64]string // the names of the chunks that this run has added before, by id
@@ -153,6 +175,9 @@ func (a *appender) readMarks(ctx context.Context, now time.Time) error {
 	spans := spansIn(entries)
 	if a.complete, err = a.run.Among(spans); a.complete || err != nil {
 		return err
+	}
+	if a.newHeader && a.skipClaims(entries) {
+		return errHeaderClaimed
 	}
 	a.merged = a.run.Merged(spans)
 	a.done = map[int64]string{}
@@ -220,6 +245,12 @@ func (a *appender) forget(ctx context.Context) {
 		return
 	}
 	a.c.update(ctx, a.spreadsheet, batchUpdate{[]update{deleteMark(a.own)}})
+}
+
+func (a *appender) createMark(id int64, name string) update {
+	return update{CreateMetadata: &createMetadata{developerMetadata{
+		ID: id, Key: markKey, Value: name + " " + a.began, Visibility: "DOCUMENT", Location: &metadataLocation{Spreadsheet: true},
+	}}}
 }
 
 func deleteMark(id int64) update {
@@ -348,6 +379,9 @@ func (a *appender) sendAs(ctx context.Context, id int64) (free bool, attempts in
 			if settled, lookErr := a.settled(ctx, id, &free); settled || lookErr != nil {
 				return lookErr
 			}
+			if err := a.checkClaim(ctx); err != nil {
+				return err
+			}
 			if len(a.stale) > 0 || a.own != 0 {
 				// Another process has deleted the old entries meanwhile.
 				a.stale, a.own = nil, 0
@@ -375,9 +409,7 @@ func (a *appender) settled(ctx context.Context, id int64, free *bool) (bool, err
 
 // request returns the atomic batch update that appends the current chunk of rows and creates its metadata entry with the given ID.
 func (a *appender) request(id int64) batchUpdate {
-	requests := []update{{CreateMetadata: &createMetadata{developerMetadata{
-		ID: id, Key: markKey, Value: a.name + " " + a.began, Visibility: "DOCUMENT", Location: &metadataLocation{Spreadsheet: true},
-	}}}}
+	requests := []update{a.createMark(id, a.name)}
 	for _, old := range a.stale {
 		requests = append(requests, deleteMark(old))
 	}
@@ -385,6 +417,7 @@ func (a *appender) request(id int64) batchUpdate {
 		requests = append(requests, deleteMark(a.own))
 	}
 	if a.chunk == 0 && a.newHeader {
+		requests = append(requests, a.createClaim())
 		if a.fresh {
 			requests = append(requests, update{AddSheet: &addSheet{sheetProperties{
 				SheetID: a.props.SheetID, Title: a.props.Title, GridProperties: &gridProperties{RowCount: 1, ColumnCount: int64(a.width)},

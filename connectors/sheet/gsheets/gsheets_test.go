@@ -284,8 +284,8 @@ func TestMarks(t *testing.T) {
 	if _, ok := f.Marks[1]; ok {
 		t.Error("the old entry is there")
 	}
-	if len(f.Marks) != 4 {
-		t.Errorf("%d entries, want 4", len(f.Marks))
+	if len(f.Marks) != 5 { // with the claim of the header
+		t.Errorf("%d entries, want 5", len(f.Marks))
 	}
 	run = connectors.Run{}
 	for range 2 {
@@ -497,5 +497,30 @@ func TestWarningsGetTheirOwnTab(t *testing.T) {
 	props[property.Worksheet.Key], props["columns"] = sheet.WarningsSheet, "code,warning"
 	if rows, err := read(t, h, props); err != nil || strings.Join(rows, " ") != "BAD_VALUES|=1+1 BAD_VALUES|=1+1" {
 		t.Errorf("%q, %v", rows, err)
+	}
+}
+
+// TestOneHeader lets a second writer overtake the first before each of its requests, in a new and a cleared worksheet.
+func TestOneHeader(t *testing.T) {
+	props := map[string]string{property.SpreadsheetID.Key: "id", "columns": "s", "columns.types": "string"}
+	insert := func(h *Handler, row string) error {
+		_, err := h.Append(t.Context(), props, connectors.Run{}, rowsOf(t, props, row))
+		return err
+	}
+	for before := range 4 {
+		f := newFake(t, "S")
+		for range 3 {
+			h, requests := handler(f), 0
+			h.machine.Fault = func(string) error {
+				if requests++; requests == before+1 {
+					return insert(handler(f), "a")
+				}
+				return nil
+			}
+			if err := insert(h, "b"); err != nil || !slices.Equal(f.Lines(0), []string{"s", "a", "b"}) {
+				t.Errorf("overtaken after %d requests: %q, %v", before, f.Lines(0), err)
+			}
+			f.Tabs[0].Cells = nil
+		}
 	}
 }
