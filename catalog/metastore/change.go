@@ -223,12 +223,12 @@ func (s *Source) addPartitions(ctx context.Context, c catalog.AddPartitions) (fu
 		s.Refresh(d.Table) // the statement may have used stale metadata
 		return nil, err
 	}
-	defer s.table(d.Database, d.Name).partitions.change()
 	parts := make([]*hmspb.Partition, len(put))
 	for i, p := range put {
 		parts[i] = toPartition(d.there, p)
 	}
 	added, err := s.service.AddPartitions(ctx, d.there, parts, c.IfNotExists) // without those that somebody else has added meanwhile
+	s.changedPartitions(d, added, nil)
 	undo := func(ctx context.Context) error {
 		drop := catalog.DropPartitions{Database: c.Database, Name: c.Name}
 		for _, p := range added {
@@ -272,12 +272,16 @@ func (s *Source) dropPartitions(ctx context.Context, c catalog.DropPartitions) e
 	if err != nil {
 		return err
 	}
-	defer s.table(d.Database, d.Name).partitions.change()
 	names := make([]string, len(c.Values))
 	for i, values := range c.Values {
 		names[i] = d.PartitionName(values)
 	}
-	return s.service.DropPartitions(ctx, d.there, names)
+	if err := s.service.DropPartitions(ctx, d.there, names); err != nil {
+		s.changedPartitions(d, nil, nil) // some may be gone
+		return err
+	}
+	s.changedPartitions(d, nil, names)
+	return nil
 }
 
 func textsOf(values []catalog.Value) []string {

@@ -1,6 +1,7 @@
 package metastore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -327,5 +328,30 @@ func TestClosedDatabase(t *testing.T) {
 	}
 	if err := snap.Database("hive.hr").Tables.List(); diag.KindOf(err) != diag.Denied {
 		t.Errorf("the tables of the closed one: %v", err)
+	}
+}
+
+func TestOwnChangesOutlastAnOutage(t *testing.T) {
+	server := metastoretest.Start(t, false)
+	logs(server, 3)
+	s, _ := newSource(t, server.URI())
+	partitionsIn(t, s, "t", nil)
+	day := func(text string) []catalog.Value { return []catalog.Value{{Text: text}} }
+	_, added := s.addPartitions(t.Context(), catalog.AddPartitions{
+		Database: "hive.d", Name: "t", Partitions: []catalog.PartitionSpec{{Values: day("a/b"), Location: "/new"}},
+	})
+	dropped := s.dropPartitions(t.Context(), catalog.DropPartitions{
+		Database: "hive.d", Name: "t", Values: [][]catalog.Value{day("10001")},
+	})
+	table, err := s.definition("hive.d", "t")
+	if err := errors.Join(added, dropped, err); err != nil {
+		t.Fatal(err)
+	}
+	server.Down()
+	for value, want := range map[string]string{"a/b": "/new", "10001": "", "10002": "/d/t/day=10002"} {
+		got, err := s.Partition(t.Context(), table, day(value))
+		if err != nil || cmp.Or(got, &catalog.PartitionSpec{}).Location != want {
+			t.Errorf("%s: got %+v, %v; want the location %q", value, got, err, want)
+		}
 	}
 }

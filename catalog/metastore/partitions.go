@@ -42,6 +42,10 @@ type partitions struct {
 	places []string        // "": not read yet; inFolder, else a location
 	read   []time.Time     // when places were read
 	own    map[int]foreign // definitions that differ from the table's, by row
+
+	editing sync.Mutex
+	edits   map[string]*hmspb.Partition // what this process has added since, by name; nil: it was dropped
+	edited  *partitions                 // the list with the edits; nil: not built yet
 }
 
 // foreign is the format and column list of a partition that does not use those of its table.
@@ -164,7 +168,7 @@ func (s *Source) partitions(ctx context.Context, t *catalog.Table) (*partitions,
 		return nil, catalog.ErrStale
 	}
 	p.filling.Do(func() { go s.fill(context.WithoutCancel(ctx), kept, p) }) // it ends when all places are known, or the metastore is unavailable
-	return p, nil
+	return p.withEdits(s.cfg)
 }
 
 // readNames fetches the values of all partitions of a table. It reuses the partition locations and formats cached in old, which may be nil.
@@ -173,6 +177,10 @@ func (s *Source) readNames(ctx context.Context, d *definition, old *partitions) 
 	if err != nil {
 		return nil, err
 	}
+	return newPartitions(d, names, old)
+}
+
+func newPartitions(d *definition, names []string, old *partitions) (*partitions, error) {
 	specs := make([]catalog.PartitionSpec, len(names))
 	for i, name := range names {
 		specs[i].Values = make([]catalog.Value, 0, len(d.Partition))
@@ -235,6 +243,14 @@ func (p *partitions) values(row int) []catalog.Value {
 		}
 	}
 	return out
+}
+
+// name returns the metastore's name for the partition in the given row.
+func (p *partitions) name(row int) string {
+	if name := p.odd[row]; name != "" {
+		return name
+	}
+	return p.of.PartitionName(p.values(row))
 }
 
 // find returns the row of the partition with these values.
@@ -328,9 +344,7 @@ func (s *Source) readPlaces(ctx context.Context, p *partitions, rows []int) erro
 func (s *Source) readPage(ctx context.Context, p *partitions, rows []int) error {
 	names := make([]string, len(rows))
 	for i, row := range rows {
-		if names[i] = p.odd[row]; names[i] == "" {
-			names[i] = p.of.PartitionName(p.values(row))
-		}
+		names[i] = p.name(row)
 	}
 	begun := s.cfg.Machine.Now()
 	found, err := s.service.Partitions(ctx, p.of.there, names)
