@@ -102,7 +102,7 @@ func (r *Set) StillReads(before *Set, t *catalog.Table) bool {
 	if err != nil || r.whole.Database(t.Database) == nil { // nothing was shown, or there are no grants left to judge by
 		return true
 	}
-	now, err := r.Read(old.Table)
+	now, err := r.Read(r.despiteRename(old.Table))
 	if err != nil {
 		return false
 	}
@@ -111,12 +111,39 @@ func (r *Set) StillReads(before *Set, t *catalog.Table) bool {
 			return false
 		}
 	}
-	for _, c := range old.Table.AllColumns() {
+	columns := now.Table.AllColumns()
+	for i, c := range old.Table.AllColumns() {
+		shown := now.Shows(c.Name)
+		if !shown && !slices.ContainsFunc(columns, func(d catalog.Column) bool { return d.Name == c.Name }) {
+			shown = i < len(columns) && now.Shows(columns[i].Name) // its grants have followed its new name
+		}
 		masks := now.Masks(c.Name)
 		newMask := len(masks) > 0 && !slices.Equal(masks, old.Masks(c.Name))
-		if old.Shows(c.Name) && (newMask || !now.Shows(c.Name)) {
+		if old.Shows(c.Name) && (newMask || !shown) {
 			return false
 		}
 	}
 	return now.All || !old.All
+}
+
+// despiteRename returns t with its current owner and grants, even if it has been renamed. It keeps the name by which
+// the statement has read it, because rules go by names.
+func (r *Set) despiteRename(t *catalog.Table) *catalog.Table {
+	same := func(other *catalog.Table) bool { return other != nil && other.ID == t.ID }
+	if t.ID == 0 || t.Temporary || same(r.whole.Table(t.Database, t.Name)) {
+		return t
+	}
+	for _, db := range r.whole.Databases {
+		if db.Catalog != "" {
+			continue
+		}
+		for other := range db.Tables.All() {
+			if same(other) {
+				renamed := *other
+				renamed.Database, renamed.Name = t.Database, t.Name
+				return &renamed
+			}
+		}
+	}
+	return t
 }

@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"os"
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/access"
@@ -48,9 +49,24 @@ func expiry(what string, end time.Time) error {
 // fileLogin returns the login of a user whose password has this hash in the users file.
 func (u *Users) fileLogin(name, hash string) Login {
 	return Login{User: name, Password: true, recheck: func() error {
-		if u.hashOf(name) != hash {
+		if !u.onceSaved(func() bool { return u.hashOf(name) == hash }) {
 			return passwordRevoked()
 		}
 		return nil
 	}}
+}
+
+// savingTime is how long after its last change the users file can still be incomplete.
+const savingTime = time.Second
+
+// onceSaved returns the result of valid, which consults the users file. A refusal ends statements for good, so it
+// must not come from a file that a script is still writing line by line.
+func (u *Users) onceSaved(valid func() bool) bool {
+	if valid() {
+		return true
+	}
+	if info, err := os.Stat(u.path); err == nil {
+		time.Sleep(savingTime - time.Since(info.ModTime()).Abs())
+	}
+	return valid()
 }

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
@@ -150,4 +151,27 @@ func TestProviderNames(t *testing.T) {
 			t.Errorf("%s: %s", name, w.Body)
 		}
 	}
+}
+
+func TestHalfSavedFileEndsNoLogin(t *testing.T) {
+	path := file(t)
+	u := open(t, path)
+	whole, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	first, last := u.names[0], u.names[len(u.names)-1]
+	half, as := []byte(first+":"+u.hashOf(first)), u.fileLogin(last, u.hashOf(last))
+	synctest.Test(t, func(t *testing.T) {
+		save := func(text []byte) {
+			if err := errors.Join(os.WriteFile(path, text, 0o600), os.Chtimes(path, time.Now(), time.Now())); err != nil {
+				t.Error(err)
+			}
+		}
+		save(half)
+		time.AfterFunc(savingTime/2, func() { save(whole) })
+		wantState(t, as, "valid")
+		save(half)
+		wantState(t, as, "revoked")
+	})
 }

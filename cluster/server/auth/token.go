@@ -56,7 +56,7 @@ func (u *Users) Session(name, text, proof, bind string, at time.Time) (Login, bo
 	u.mu.Unlock()
 	recheck := func() error {
 		switch {
-		case !u.signed(name, text, proof):
+		case !u.onceSaved(func() bool { return u.signed(name, text, proof) }):
 			return passwordRevoked()
 		case ldap != nil:
 			return ldap.recheck()
@@ -110,7 +110,7 @@ func (u *Users) access(token string) (identity, error) {
 	name, last, _ := strings.Cut(string(b), ":")
 	end, err := strconv.ParseInt(last, 10, 64)
 	recheck := func() error {
-		if !u.signed(name, accessDomain+text, proof) {
+		if !u.onceSaved(func() bool { return u.signed(name, accessDomain+text, proof) }) {
 			return passwordRevoked()
 		}
 		return expiry("the token", time.Unix(end, 0))

@@ -83,7 +83,7 @@ rules.write_text(json.dumps({"tables": [{"user": "masked", "table": "logs", "col
 
 for name in ["changed", "token", *READERS]:
     reason = "privileges" if name in READERS else "login has ended"
-    for client, path in ("the web UI", stored[name] + "/rows"), ("Trino", pages[name]):
+    for client, path in ("the web UI", stored[name] + "/rows?count=1"), ("Trino", pages[name]):
         text = http(name, path).read().decode()
         t(reason in text and "first" not in text, f"{client} gives {name} no stored rows", text)
 for name, process in tails.items():
@@ -91,4 +91,13 @@ for name, process in tails.items():
     t(a.code == 3 and ("expired" if name == "expires" else "login has ended") in a.error, f"the tail of {name} ends", a)
 t(wait_until(lambda: running() == ["expires", "expires", "stays", "stays"]), "only the permitted statements go on", running())
 t(json.load(http("stays", stored["stays"]))["rows"] == 1, "other users keep their results")
+admin("create table old as select 'first' s, 1 n; grant select (s) on old to stays")
+rows = in_browser("stays", "select s from old") + "/rows?count=1"
+t(wait_until(lambda: b"first" in http("stays", rows).read()), "a grant on a column gives a result")
+admin("alter table old change s line string")
+t(b"first" in http("stays", rows).read(), "renaming a column ends nothing")
+admin("alter table old rename to renamed")
+t(b"first" in http("stays", rows).read(), "renaming a table ends nothing")
+admin("revoke select (line) on renamed from stays")
+t(b"privileges" in http("stays", rows).read(), "REVOKE works under the new name")
 t.end("checks of revoked access hold")
