@@ -2,7 +2,6 @@ package monitor
 
 import (
 	"context"
-	"fmt"
 	"net/url"
 	"strings"
 	"time"
@@ -18,6 +17,10 @@ func (e otelEnv) exporter(ctx context.Context) (sdk.SpanExporter, error) {
 	timeout := e.milliseconds(10_000, 0, exporterNames("TIMEOUT")...)
 	switch name, protocol := lookup(exporterNames("PROTOCOL")...); strings.ToLower(protocol) {
 	case "http/protobuf", "http/json":
+		if _, endpoint := lookup(exporterNames("ENDPOINT")...); !isHTTP(endpoint) {
+			e.invalid(name, "grpc, because the endpoint has no http:// or https://")
+			break
+		}
 		address, err := httpEndpoint()
 		if err != nil {
 			return nil, err
@@ -47,9 +50,6 @@ func grpcEndpoint() otlptracegrpc.Option {
 func httpEndpoint() (string, error) {
 	names := exporterNames("ENDPOINT")
 	name, endpoint := lookup(names...)
-	if !isHTTP(endpoint) {
-		return "", fmt.Errorf("%s must be a URL with http:// or https://, unless the protocol is grpc", name)
-	}
 	if name == names[0] { // the variable for traces has the whole URL
 		return endpoint, nil
 	}

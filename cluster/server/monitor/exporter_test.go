@@ -118,6 +118,7 @@ func TestVariables(t *testing.T) {
 		"_ENDPOINT=http://HOST":                                     overGRPC,
 		"_ENDPOINT=http://HOST _INSECURE=false":                     overGRPC,
 		"_ENDPOINT=HOST _INSECURE=true":                             overGRPC,
+		"_ENDPOINT=HOST _INSECURE=true _PROTOCOL=http/protobuf":     overGRPC,
 		"_ENDPOINT=http://HOST _PROTOCOL=pigeon":                    overGRPC,
 		"_ENDPOINT=http://HOST/a/ _PROTOCOL=http/protobuf":          "/a/v1/traces application/x-protobuf",
 		"_TRACES_ENDPOINT=http://HOST/a _TRACES_PROTOCOL=http/json": "/a application/json",
