@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/settings"
 )
 
 // Embedded is a Client that runs statements on a coordinator in the same process.
@@ -64,6 +65,15 @@ func StateOf(c *coord.Conn) State {
 	return State{
 		Database: c.Session.Database(), Zone: c.Session.Zone().String(), Dialect: c.Session.Dialect(), EventTime: true,
 	}
+}
+
+// WithSettings returns the context in which to use the stores of an embedded client outside its statements. They need
+// the settings of the session, such as the one for public buckets.
+func WithSettings(ctx context.Context, c Client) context.Context {
+	if e, ok := c.(Embedded); ok {
+		return settings.NewContext(ctx, e.Conn.Session.Settings())
+	}
+	return ctx
 }
 
 // SetVar sets a variable.

@@ -345,7 +345,7 @@ func (f *sqlFlags) prepare(ctx context.Context, cl client.Client, sh *shell.Shel
 		tell = io.Discard
 	}
 	create := func(t sample.Named) error { return told(sh.Run(ctx, t.Statement())) }
-	if err := makeTables(ctx, f.set, sh, f.files, tell, create); err != nil {
+	if err := makeTables(client.WithSettings(ctx, cl), f.set, sh, f.files, tell, create); err != nil {
 		return err
 	}
 	if f.init == "" {

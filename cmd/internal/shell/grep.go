@@ -15,6 +15,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/spf13/pflag"
 
+	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/exec/render"
@@ -28,7 +29,7 @@ import (
 // Grep prints the records that match. args contains the pattern, unless a flag supplies it, followed by the tables and
 // paths. A returned error has already been shown.
 func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, err error) {
-	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
+	ctx, stop := signal.NotifyContext(client.WithSettings(ctx, s.opts.Client), os.Interrupt)
 	defer stop()
 	r, err := s.newGrepRun(g, args)
 	if err != nil {

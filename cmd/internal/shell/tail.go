@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/proto/warning"
@@ -97,7 +98,7 @@ func (t *Tail) parseAmount(text string) error {
 // Tail prints the last records of the tables and paths in args. With -f it then prints new records as they arrive. A returned error has already been
 // shown to the user.
 func (s *Shell) Tail(ctx context.Context, t Tail, args []string) error {
-	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
+	ctx, stop := signal.NotifyContext(client.WithSettings(ctx, s.opts.Client), os.Interrupt)
 	defer stop()
 	if t.bytes != "" {
 		return s.tailBytes(ctx, t, args)
