@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/cluster/ownership"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 )
 
@@ -361,13 +360,8 @@ func (w *writing) leftOver() error {
 	if err := w.world.vacuum(ctx); err != nil {
 		return err
 	}
-	snap, err := w.world.store.Load(ctx)
-	if err != nil {
-		return err
-	}
 	used := map[string]bool{}
 	for _, t := range w.rows("show tables in d") {
-		used[filepath.Base(snap.Table("d", t).Location)] = true
 		for _, f := range w.rows("select distinct input__file__name from d." + t) {
 			used[f[strings.LastIndexByte(f, '/')+1:]] = true // the names are unique
 		}
@@ -395,8 +389,7 @@ func (w *writing) leftOver() error {
 		}
 	}
 	for _, f := range files {
-		folder, _ := ownership.Of(filepath.ToSlash(f)) // a record stays as long as its table
-		if !used[filepath.Base(folder)] {
+		if !used[filepath.Base(f)] {
 			w.say("%s is left over", f)
 		}
 	}

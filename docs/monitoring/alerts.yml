@@ -65,3 +65,9 @@ groups:
         annotations:
           summary: "{{ $value }} reports are late"
           description: "The reports are waiting for files, for other reports or for a server to run them: select * from information_schema.scheduled_executions"
+      - alert: WinnowCatalogCopyBehind
+        expr: winnow_catalog_copy_behind_seconds > 300
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not updated its catalog copy for {{ $value | humanizeDuration }}"
+          description: "A recovery would miss the latest definitions and grants. The node's log has the cause."

@@ -43,6 +43,8 @@ tests:
       - {series: 'winnow_memory_limit_bytes{instance="e"}', values: "100x40"}
       - {series: 'winnow_service_refused{instance="e", kind="s3", name="logs"}', values: "1x40"}
       - {series: 'winnow_service_refused{instance="e", kind="s3", name="other"}', values: "0x40"}
+      - {series: 'winnow_catalog_copy_behind_seconds{instance="e"}', values: "0+60x40"}
+      - {series: 'winnow_catalog_copy_behind_seconds{instance="f"}', values: "0x29 20x10"}
       - {series: 'winnow_reports{instance="e", state="failed"}', values: "2x40"}
       - {series: 'winnow_reports{instance="e", state="late"}', values: "1x40"}
       - {series: 'winnow_reports{instance="f", state="late"}', values: "0x40"}
@@ -83,3 +85,10 @@ tests:
             exp_annotations:
               summary: 1 reports are late
               description: "The reports are waiting for files, for other reports or for a server to run them: select * from information_schema.scheduled_executions"
+      - eval_time: 30m
+        alertname: WinnowCatalogCopyBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: e}
+            exp_annotations:
+              summary: e has not updated its catalog copy for 30m 0s
+              description: "A recovery would miss the latest definitions and grants. The node's log has the cause."
