@@ -2,9 +2,11 @@
 
 import atexit
 import os
+import shutil
 import subprocess
 
 from harness import (
+    BINARY,
     DIR,
     ENV,
     SERVERS,
@@ -68,6 +70,14 @@ appenders = [begin(shell(w, "-e", f"insert into w values ({n}); insert into w va
 for answer in map(end, appenders):
     tally(answer.code == 0, "concurrent appends to a workbook", answer)
 expect(warehouses[0], "select n from w order by n", *"012345")
+
+must(local, "create table owned location 's3://private/owned' as select 1 as n")
+heir = shutil.copytree(local, DIR + "/heir")
+answer = end(begin([BINARY, "restore", "--take-over", "--warehouse", heir]))
+tally(answer.code == 0, "a take-over", answer)
+expect(heir, "alter table owned change n m int; insert overwrite table owned values (2); select m from owned", "2")
+answer = ask(local, "insert into owned values (3)")
+tally("has taken over" in answer.error, "the former owner is fenced off", answer)
 
 must(local, "copy (select 'Oslo' as city, 3 as n) to 's3://open/cities/a.csv'")
 del ENV["AWS_ACCESS_KEY_ID"], ENV["AWS_SECRET_ACCESS_KEY"]

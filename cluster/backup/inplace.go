@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/store"
+	"github.com/winnowdb/winnow/cluster/ownership"
 )
 
 // origins undoes relocate for a warehouse that takes over. It maps the folders that a backup has brought into the
@@ -43,7 +44,7 @@ func (r *recovery) leaveInPlace(ctx context.Context) error {
 			continue
 		}
 		from, _ := folderOf(m.From)
-		survived, err := hasFiles(ctx, r.set, from)
+		survived, err := r.survived(ctx, from)
 		if err != nil {
 			return err
 		}
@@ -58,6 +59,15 @@ func (r *recovery) leaveInPlace(ctx context.Context) error {
 	r.Entries = slices.DeleteFunc(r.Entries, func(e entry) bool { return stays(string(e.Path)) })
 	r.Folders = slices.DeleteFunc(r.Folders, func(e entry) bool { return stays(string(e.Path)) })
 	return nil
+}
+
+// survived reports whether a folder is still in use. One that has only its record was emptied by a statement.
+func (r *recovery) survived(ctx context.Context, folder string) (bool, error) {
+	if filled, err := hasFiles(ctx, r.set, folder); filled || err != nil {
+		return filled, err
+	}
+	record, err := ownership.Read(ctx, r.set, folder)
+	return err == nil && !record.Empty(), err
 }
 
 // moveBack returns the changes that give the catalog of a backup its original locations.

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/takeover"
@@ -76,6 +77,9 @@ func (r *recovery) succeed(ctx context.Context, copied *store.Copy) error {
 	}
 	if err := r.prepare(ctx, copied); err != nil {
 		return err
+	}
+	for _, lost := range r.result.Lost {
+		options.Lost = append(options.Lost, catalog.Canonical(lost.Where))
 	}
 	taken, err := takeover.Run(ctx, r.set, r.machine, s, options)
 	if err != nil {

@@ -63,11 +63,8 @@ func (t *transaction) removeMerged(ctx context.Context, markers map[string]strin
 // markRuns creates the run markers.
 func (t *transaction) markRuns(ctx context.Context) error {
 	for _, marker := range t.runs {
-		if err := t.enter(parent(marker)); err != nil {
-			return err
-		}
 		t.placed = append(t.placed, marker)
-		if err := t.unlessDenied(visibility.Mark(ctx, t.s.Set, marker), parent(marker)); err != nil {
+		if err := t.unlessDenied(visibility.PutEntry(ctx, t.s.Set, marker), parent(marker)); err != nil {
 			return err
 		}
 	}

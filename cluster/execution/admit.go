@@ -147,13 +147,17 @@ func (s *Statement) warnStale(t *catalog.Table) {
 // checkFolder returns an error if the location of an external table does not exist.
 //
 // For a managed table outside the warehouse, a missing folder only causes a warning. The folder is created with the table, even if the table has no
-// rows, so it must have been moved or its disk is not mounted.
+// rows, so it must have been moved or its disk is not mounted. After a take-over, one inside the warehouse was lost with its disk.
 func (s *Statement) checkFolder(ctx context.Context, t *catalog.Table) error {
 	if t.Kind == catalog.External {
 		return splits.Missing(ctx, s.stores, t.FullName(), t.Location)
 	}
 	folder := catalog.Canonical(t.Location)
-	if t.Kind != catalog.Managed || t.Catalog != "" || s.hidden || connectors.Scheme(folder) != "" || s.executor.trash.InWarehouse(folder) {
+	if t.Kind != catalog.Managed || t.Catalog != "" || s.hidden || connectors.Scheme(folder) != "" {
+		return nil
+	}
+	tookOver := s.snap != nil && s.snap.Files != nil && len(s.snap.Files.Predecessors) > 0
+	if s.executor.trash.InWarehouse(folder) && !tookOver {
 		return nil
 	}
 	err := splits.Missing(ctx, s.stores, t.FullName(), t.Location)

@@ -277,9 +277,6 @@ func (p process) visibleFiles(folder string) (n int) {
 		if err != nil {
 			p.t.Fatal(err)
 		}
-		if strings.Contains(o.Path, "/.winnow-owner/") && o.Size == 0 {
-			continue
-		}
 		if !strings.Contains(strings.TrimPrefix(o.Path, folder), "/.trash/") && !strings.HasSuffix(o.Path, "/.winnow-folder") {
 			n++
 		}

@@ -94,6 +94,27 @@ func TestRecoverFromCopy(t *testing.T) {
 	}
 }
 
+func TestLostTableWarns(t *testing.T) {
+	o := newOriginal(t, "create table lost as select 1 n", "create table far location '$DIR/far' as select 1 n")
+	place := t.TempDir()
+	o.keepCopy(place)
+	if err := os.RemoveAll(o.dir + "/far"); err != nil {
+		t.Fatal(err)
+	}
+	next, _ := successor(t, place)
+	p := processIn(t, next.dir)
+	for _, table := range []string{"lost", "far"} {
+		if w := p.warns("select * from " + table); !strings.Contains(w, "does not exist") {
+			t.Errorf("the warnings for %s are %q", table, w)
+		}
+	}
+	p.do("insert into far values (2); truncate table far")
+	p.do("insert into lost values (2); truncate table lost; create table fresh (n int)")
+	if w := p.warns("select * from lost union all select * from fresh"); w != "" {
+		t.Errorf("empty tables warn: %q", w)
+	}
+}
+
 func TestRecoverFromBackupInPlace(t *testing.T) {
 	enginetest.StartBucket(t)
 	o := newOriginal(t, "create table near as select 1 n", "create table far location '$DIR/far' as select 2 n",
@@ -114,6 +135,17 @@ func TestRecoverFromBackupInPlace(t *testing.T) {
 	if len(r.Outdated) != 3 || len(r.Moved) != 2 {
 		t.Errorf("outdated: %v; moved: %v", r.Outdated, r.Moved)
 	}
+}
+
+func TestRecoverKeepsAnEmptiedTableEmpty(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		o := newOriginal(t, "create table t location '"+shared+"/t' as select 1 n")
+		source := o.backUp()
+		o.run("truncate table t")
+		processIn(t, o.dir).vacuum()
+		next, _ := successor(t, source)
+		next.want("select * from t", "")
+	})
 }
 
 func TestRecoverFromOutdatedSource(t *testing.T) {

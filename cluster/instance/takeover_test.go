@@ -10,10 +10,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/cluster/ownership"
 	"github.com/winnowdb/winnow/cluster/takeover"
+	"github.com/winnowdb/winnow/cluster/visibility"
 )
 
 const takenOver = "has taken over"
@@ -298,4 +301,51 @@ func TestRenamedWarehouseStaysTheOwner(t *testing.T) {
 	if w := processIn(t, dir).warns("truncate table d.m"); w != "" {
 		t.Errorf("the warnings are %q", w)
 	}
+}
+
+// TestRecordsAreNoFiles: DuckDB reads every file that matches table/*/*, hidden or not.
+func TestRecordsAreNoFiles(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		p := sharingWarehouse(t, shared).copied()
+		p.takeOver()
+		p.do("create scheduled query q cron '0 0 * * *' disabled as insert into d.m values (2)")
+		day := time.Date(2024, 3, 1, 0, 0, 0, 0, time.UTC)
+		if _, err := p.Reports.Backfill(t.Context(), "q", day, day, false); err != nil {
+			t.Fatal(err)
+		}
+		if _, _, err := p.Reports.RunDue(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if files := p.paths(shared + "/m"); len(files) != 2 {
+			t.Errorf("two inserts have left %q", files)
+		}
+	})
+}
+
+func TestInterruptedWriteRecordsNoRun(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		p, ctx := processIn(t, t.TempDir()), t.Context()
+		killed := &catalog.Write{Name: "aaaaaa-w0000002vr3oipf8"}
+		kept := visibility.RunMarker(shared, "aaaaaa-w0000001vr3oipf8", "monday")
+		err := errors.Join(
+			visibility.PutEntry(ctx, p.Set, kept),
+			visibility.PutEntry(ctx, p.Set, visibility.RunMarker(shared, killed.Name, "tuesday")),
+			p.Coord.Trash().Abandon(ctx, killed, []string{visibility.Pending(shared, killed.Name)}, nil))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if left, err := visibility.Entries(ctx, p.Set, shared+"/"+visibility.RunsFolder); !slices.Equal(left, []string{kept}) {
+			t.Errorf("the runs are %q: %v", left, err)
+		}
+	})
+}
+
+func TestVacuumKeepsANestedTableOfAnotherWarehouse(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		outer, inner := sharingWarehouse(t, shared), processIn(t, t.TempDir())
+		inner.do("create table n location '" + shared + "/p/x/n' as select 5 a")
+		outer.do("drop table d.p")
+		outer.vacuum()
+		inner.has("n", "5")
+	})
 }

@@ -1,5 +1,5 @@
 // Package ownership records in a folder outside the warehouse which warehouse owns it, and which warehouses have been
-// fenced off by a take-over. The entries are empty hidden files, so that one listing reads them, other engines skip
+// fenced off by a take-over. The entries are empty folders, so that one listing reads them, other engines skip
 // them, and no store needs conditional writes.
 //
 // Read Record first.
@@ -43,28 +43,19 @@ type Record struct {
 	Defined map[string][]uint64 // versions, by family
 }
 
-// Of returns the folder whose record has an entry at p.
-func Of(p string) (folder string, isEntry bool) {
-	folder, _, isEntry = strings.Cut(p, "/"+Folder+"/")
-	return folder, isEntry
-}
-
 // Read returns the record of a folder. It is empty if the folder has none, or if the credentials are limited to
 // subfolders.
 func Read(ctx context.Context, set *connectors.Set, folder string) (*Record, error) {
 	r := &Record{Folder: catalog.Canonical(folder), Heirs: map[string][]string{}, Defined: map[string][]uint64{}}
-	store, err := set.Store(r.Folder)
-	if err != nil {
+	if _, err := set.Store(r.Folder); err != nil {
 		return nil, err
 	}
-	for o, err := range store.List(ctx, r.entry()) {
-		if kind := diag.KindOf(err); kind == diag.Denied || kind == diag.NotFound {
-			break
-		}
-		if err != nil {
-			return nil, err
-		}
-		r.add(strings.Split(path.Base(o.Path), "-"))
+	entries, err := visibility.Entries(ctx, set, r.Folder+"/"+Folder)
+	if kind := diag.KindOf(err); err != nil && kind != diag.Denied && kind != diag.NotFound {
+		return nil, err
+	}
+	for _, entry := range entries {
+		r.add(strings.Split(path.Base(entry), "-"))
 	}
 	return r, nil
 }
@@ -88,12 +79,15 @@ func (r *Record) entry(fields ...string) string {
 }
 
 func (r *Record) put(ctx context.Context, set *connectors.Set, fields ...string) error {
-	if err := visibility.Mark(ctx, set, r.entry(fields...)); err != nil {
+	if err := visibility.PutEntry(ctx, set, r.entry(fields...)); err != nil {
 		return err
 	}
 	r.add(fields)
 	return nil
 }
+
+// Empty reports whether the folder has no record.
+func (r *Record) Empty() bool { return len(r.Owners)+len(r.Heirs)+len(r.Defined) == 0 }
 
 // Owner returns the recorded owner. Of two that have claimed the folder at once, it is the first in the listing.
 func (r *Record) Owner() (owner catalog.Identity, recorded bool) {

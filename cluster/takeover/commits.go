@@ -161,7 +161,9 @@ func (t *takeover) abort(ctx context.Context, w *write) error {
 	if len(w.files) > 0 {
 		d := t.discard(w.files)
 		d.Stays = true
-		w.files[0].in.warn("the unfinished write %s is left out; other engines see its files until winnow vacuum", w.name)
+		w.files[0].in.warn("an unfinished write is left out, and other engines see its files %s%s-* until winnow vacuum "+
+			"deletes them: if its statement succeeded with a warning about its marker, repeat it first",
+			catalog.FilePrefix, w.name)
 	}
 	return nil
 }

@@ -138,7 +138,7 @@ func (t *takeover) findPlaces(ctx context.Context) error {
 		p.written, p.user = true, user
 	}
 	for _, folder := range slices.Sorted(maps.Keys(all)) {
-		if p := all[folder]; t.outside(folder) {
+		if p := all[folder]; t.outside(folder) && !slices.Contains(t.Lost, folder) {
 			p.managed = p.isManagedTable()
 			t.places = append(t.places, p)
 		}
@@ -194,6 +194,9 @@ func (t *takeover) probe(ctx context.Context, p *place) error {
 		return err
 	}
 	known := p.managed || p.written || len(p.dropped) > 0
+	if p.used = known && !p.record.Empty(); p.used {
+		return nil
+	}
 	searchAll := slices.ContainsFunc(p.tables, registers)
 	seen := 0
 	for o, err := range store.List(ctx, p.folder+"/") {

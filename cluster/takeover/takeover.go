@@ -28,6 +28,8 @@ type Options struct {
 	Accept bool
 	// Version is the version that the catalog had when it was copied, if it has been changed since; 0: it has not.
 	Version uint64
+	// Lost are folders that were on the lost disk. Their absence does not mean that a table was dropped.
+	Lost []string
 }
 
 // Result describes a take-over.

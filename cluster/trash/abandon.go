@@ -59,6 +59,11 @@ func (t *Trash) Abandon(ctx context.Context, w *catalog.Write, folders []string,
 			return err
 		}
 	}
+	for _, root := range markedRoots(w, folders) {
+		if err := visibility.RemoveRuns(ctx, t.Set, root, w.Name); err != nil {
+			return err
+		}
+	}
 	if err := t.RemoveMarkers(ctx, w, folders); err != nil {
 		return err
 	}

@@ -3,7 +3,9 @@ package trash
 import (
 	"context"
 	"errors"
+	"path"
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/ownership"
@@ -73,7 +75,8 @@ func discardedRoots(d *catalog.Discarded) (roots []string) {
 	return roots
 }
 
-// foreign reports whether a folder, or one inside it, belongs to another warehouse. files are all files below it.
+// foreign reports whether another warehouse owns a folder, or one inside it to which it has written. files are all files
+// below the folder.
 func (t *Trash) foreign(ctx context.Context, folder string, files map[string]connectors.Object) (bool, error) {
 	if t.InWarehouse(folder) {
 		return false, nil
@@ -87,9 +90,12 @@ func (t *Trash) foreign(ctx context.Context, folder string, files map[string]con
 		return false, err
 	}
 	roots := map[string]bool{folder: true}
-	for _, o := range files {
-		if root, isEntry := ownership.Of(o.Path); isEntry {
-			roots[root] = true
+	for name := range files {
+		if !me.Stranger(snap.Files, catalog.WriteOf(name)) {
+			continue
+		}
+		for dir := path.Dir(name); dir != "." && dir != "/"; dir = path.Dir(dir) {
+			roots[strings.TrimSuffix(folder, "/")+"/"+dir] = true
 		}
 	}
 	for root := range roots {

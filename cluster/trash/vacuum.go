@@ -11,6 +11,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/ownership"
+	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -145,9 +146,6 @@ func (t *Trash) measure(ctx context.Context, e *Entry, p string) error {
 		if err != nil {
 			return fmt.Errorf("list %s: %w", p, err)
 		}
-		if _, isEntry := ownership.Of(o.Path); isEntry {
-			continue
-		}
 		e.Files++
 		e.Bytes += o.Size
 	}
@@ -196,9 +194,6 @@ func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded)
 	}
 	whole := true
 	for _, o := range files {
-		if _, isEntry := ownership.Of(o.Path); isEntry {
-			continue
-		}
 		if had, err := d.Had(snap.Files, o); err != nil {
 			return err
 		} else if !had {
@@ -209,7 +204,7 @@ func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded)
 		e.Bytes += o.Size
 		e.paths = append(e.paths, o.Path)
 	}
-	e.paths = append(e.paths, folder+"/"+ownership.Folder)
+	e.paths = append(e.paths, folder+"/"+ownership.Folder, folder+"/"+visibility.RunsFolder)
 	if whole {
 		e.paths = []string{folder}
 	}

@@ -44,6 +44,23 @@ func (s *Store) create(ctx context.Context, path string, only condition) (io.Wri
 	if err != nil {
 		return nil, err
 	}
+	return s.startUpload(ctx, b, path, key, only)
+}
+
+// PutFolder creates the empty object whose key is that of path with a slash, which S3 clients show as an empty folder.
+func (s *Store) PutFolder(ctx context.Context, path string) error {
+	b, key, err := s.object(path)
+	if err != nil {
+		return err
+	}
+	w, err := s.startUpload(ctx, b, path+"/", key+"/", condition{})
+	if err != nil {
+		return err
+	}
+	return w.Close()
+}
+
+func (s *Store) startUpload(ctx context.Context, b *bucket, path, key string, only condition) (io.WriteCloser, error) {
 	if !utf8.ValidString(key) {
 		return nil, diag.Errorf(diag.BadValue, "%q is not valid UTF-8, which S3 requires for keys", path)
 	}

@@ -1,0 +1,55 @@
+package visibility
+
+import (
+	"context"
+	"path"
+	"strings"
+
+	"github.com/winnowdb/winnow/connectors"
+)
+
+// An entry is a marker that stays as long as its table. It is an empty folder, because patterns such as table/*/* match
+// hidden files in some engines, which then fail to read them.
+
+// folderKeyer is an object store that can represent an empty folder by a key.
+type folderKeyer interface {
+	PutFolder(ctx context.Context, path string) error
+}
+
+// PutEntry creates the entry p.
+func PutEntry(ctx context.Context, set *connectors.Set, p string) error {
+	store, err := set.Store(p)
+	if err != nil {
+		return err
+	}
+	switch s := store.(type) {
+	case folderKeyer:
+		return s.PutFolder(ctx, p)
+	case connectors.DirMaker:
+		err := s.MakeDir(ctx, p)
+		if flusher, ok := store.(connectors.Flusher); ok && err == nil {
+			return flusher.Flush(ctx, strings.TrimSuffix(p, "/"+path.Base(p)))
+		}
+		return err
+	}
+	return Mark(ctx, set, p)
+}
+
+// Entries returns the sorted paths of the entries in a folder.
+func Entries(ctx context.Context, set *connectors.Set, folder string) (paths []string, err error) {
+	store, err := set.Store(folder)
+	if err != nil {
+		return nil, err
+	}
+	list := store.List
+	if lister, ok := store.(connectors.DirLister); ok {
+		list = lister.ListDir
+	}
+	for o, err := range list(ctx, folder+"/") {
+		if err != nil {
+			return nil, err
+		}
+		paths = append(paths, strings.TrimSuffix(o.Path, "/"))
+	}
+	return paths, nil
+}
