@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -102,6 +103,8 @@ type writing struct {
 	next   int
 	killed int
 	wrong  []string
+
+	opened atomic.Int32 // files, by the reader
 }
 
 // newWriting sets up the test and creates its tables. scheme selects the store for the database: "s3", "hdfs", or "" for local files.
@@ -120,7 +123,11 @@ func newWriting(out *fence, dir, scheme string, seed uint64, off int) (*writing,
 	}
 	var err error
 	w.world, err = newWorld(out, dir, settings{warehouse: w.Warehouse, off: off, stores: w.stores(out.machine("")), memory: 64 << 20, fault: func(_ int, point string) error {
-		if point == "scan.open" && off == holdRule { // what has been listed is replaced meanwhile
+		if point != "scan.open" {
+			return nil
+		}
+		w.opened.Add(1)
+		if off == holdRule { // what has been listed is replaced meanwhile
 			time.Sleep(slowRead)
 		}
 		return nil
@@ -278,10 +285,15 @@ func (w *writing) readWhole() (inserts map[int]bool, generation int) {
 		inserts[i] = true
 	}
 	var low, high, n int
+	w.opened.Store(0)
 	for _, row := range w.rows("select min(g), max(g), count(*) from d.gen") {
 		if _, err := fmt.Sscanf(row, "%d|%d|%d", &low, &high, &n); err != nil || low != high || n != rowsPerWrite {
 			w.say("the overwritten table has generations, first and last, and rows: %s", row)
 		}
+	}
+	const files = 3                                // one for each partition
+	if opened := w.opened.Load(); opened > files { // the rows are right all the same, because the query restarts
+		w.say("files have moved under a reader, which opened %d", opened)
 	}
 	return inserts, high
 }
