@@ -11,10 +11,10 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/cluster/ownership"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 )
 
@@ -103,6 +103,8 @@ type writing struct {
 	next   int
 	killed int
 	wrong  []string
+
+	opened atomic.Int32 // files, by the reader
 }
 
 // newWriting sets up the test and creates its tables. scheme selects the store for the database: "s3", "hdfs", or "" for local files.
@@ -121,7 +123,11 @@ func newWriting(out *fence, dir, scheme string, seed uint64, off int) (*writing,
 	}
 	var err error
 	w.world, err = newWorld(out, dir, settings{warehouse: w.Warehouse, off: off, stores: w.stores(out.machine("")), memory: 64 << 20, fault: func(_ int, point string) error {
-		if point == "scan.open" && off == holdRule { // what has been listed is replaced meanwhile
+		if point != "scan.open" {
+			return nil
+		}
+		w.opened.Add(1)
+		if off == holdRule { // what has been listed is replaced meanwhile
 			time.Sleep(slowRead)
 		}
 		return nil
@@ -279,10 +285,15 @@ func (w *writing) readWhole() (inserts map[int]bool, generation int) {
 		inserts[i] = true
 	}
 	var low, high, n int
+	w.opened.Store(0)
 	for _, row := range w.rows("select min(g), max(g), count(*) from d.gen") {
 		if _, err := fmt.Sscanf(row, "%d|%d|%d", &low, &high, &n); err != nil || low != high || n != rowsPerWrite {
 			w.say("the overwritten table has generations, first and last, and rows: %s", row)
 		}
+	}
+	const files = 3                                // one for each partition
+	if opened := w.opened.Load(); opened > files { // the rows are right all the same, because the query restarts
+		w.say("files have moved under a reader, which opened %d", opened)
 	}
 	return inserts, high
 }
@@ -361,13 +372,8 @@ func (w *writing) leftOver() error {
 	if err := w.world.vacuum(ctx); err != nil {
 		return err
 	}
-	snap, err := w.world.store.Load(ctx)
-	if err != nil {
-		return err
-	}
 	used := map[string]bool{}
 	for _, t := range w.rows("show tables in d") {
-		used[filepath.Base(snap.Table("d", t).Location)] = true
 		for _, f := range w.rows("select distinct input__file__name from d." + t) {
 			used[f[strings.LastIndexByte(f, '/')+1:]] = true // the names are unique
 		}
@@ -395,8 +401,7 @@ func (w *writing) leftOver() error {
 		}
 	}
 	for _, f := range files {
-		folder, _ := ownership.Of(filepath.ToSlash(f)) // a record stays as long as its table
-		if !used[filepath.Base(folder)] {
+		if !used[filepath.Base(f)] {
 			w.say("%s is left over", f)
 		}
 	}
