@@ -94,9 +94,13 @@ func writeOversizedFiles(t *testing.T) (dir string) {
 		t.Fatal(err)
 	}
 	zstd := func(window string) string { return "\x28\xb5\x2f\xfd\x00" + window + "\x11\x00\x00x\n" }
+	xz, err := os.ReadFile("../../exec/textfile/testdata/window192.xz")
+	if err != nil {
+		t.Fatal(err)
+	}
 	dir = t.TempDir()
 	for name, data := range map[string]string{
-		"288MiB.zst": zstd("\x91"), "2TiB.zst": zstd("\xf8"),
+		"288MiB.zst": zstd("\x91"), "2TiB.zst": zstd("\xf8"), "192MiB.xz": string(xz),
 		"17MiB.gz": strings.Repeat(mebibyte.String(), 17), "512MiB.gz": strings.Repeat(mebibyte.String(), 512),
 		"wide.csv": writtenOut("«30000:c#,»c\n«30000:1,»1\n«30000:2,»2\n"),
 	} {

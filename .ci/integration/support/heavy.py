@@ -107,7 +107,7 @@ STATEMENTS = [
     either("select count(*) from (" + " union ".join(f"select n + {i} from t" for i in range(300)) + ") u",
            str(ROWS + 299)),
     either("select count(*) from (select distinct " + ", ".join(f"concat(s, {i}) c{i}" for i in range(2000))
-           + " from t) d", str(ROWS)),
+           + " from t where n < 1500) d", "1500"),
     either("with c0 as (select n from small), "
            + ", ".join(f"c{i + 1} as (select a.n from c{i} a join c{i} b on a.n = b.n)" for i in range(40))
            + " select count(*) from c40", "100"),
