@@ -349,3 +349,22 @@ func TestVacuumKeepsANestedTableOfAnotherWarehouse(t *testing.T) {
 		inner.has("n", "5")
 	})
 }
+
+func TestTakeOverNamesDroppedTablesWithoutARecord(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		first := sharingWarehouse(t, shared)
+		first.do("create external table e (a int) location '" + shared + "/m'") // keeps a local folder in place
+		first.do("drop table d.m; drop table d.p; drop table e")
+		heir := first.copied()
+		first.do("undrop table d.m")
+		if err := first.Set.Remove(t.Context(), shared+"/m/"+ownership.Folder); err != nil {
+			t.Fatal(err)
+		}
+		if w := heir.takeOver().Warnings; len(w) != 1 || !strings.Contains(w[0], "dropped table d.m") {
+			t.Errorf("the warnings are %q", w)
+		}
+		heir.do("undrop table d.m")
+		heir.vacuum()
+		heir.has("d.m", "1")
+	})
+}

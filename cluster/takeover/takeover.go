@@ -204,6 +204,9 @@ func (t *takeover) conclude(p *place) {
 	if t.redefined(p) {
 		p.warn("a table was created, altered, renamed or dropped after the catalog was copied: repeat that change")
 		t.next.Reused = append(t.next.Reused, p.dropped...)
+	} else if len(p.dropped) > 0 && len(p.record.Defined) == 0 { // earlier versions leave no trace of an UNDROP
+		p.warn("winnow vacuum will delete the dropped table %s: if an earlier version of winnow has used its files again "+
+			"since the catalog was copied, run UNDROP TABLE first", p.dropped[0].Name)
 	}
 	if !p.record.Foreign(t.next.Heir) {
 		t.Folders = append(t.Folders, p.folder)
