@@ -202,8 +202,8 @@ func (t *transaction) checkRemovals() error {
 			continue
 		}
 		certain := recorded || t.me.Original != ""
-		// A job in a container declares its table in a new warehouse each time, and then overwrites it.
-		isJob := unrelated && !inherited && t.targets > 0
+		// A job in a container declares its table in a new warehouse each time, and then replaces its rows.
+		isJob := unrelated && !inherited
 		if certain && !isJob && !t.s.force() {
 			return diag.Errorf(diag.Denied,
 				"the folder belongs to another warehouse, which would lose rows because it also uses the files in %s", c.Path).

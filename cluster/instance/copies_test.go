@@ -220,3 +220,18 @@ func TestJobWithANewWarehouseEachTime(t *testing.T) {
 		}
 	})
 }
+
+func TestJobWithANewWarehouseClearsItsPartition(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		sharingWarehouse(t, shared)
+		for _, sql := range []string{"truncate table p", "delete from p where k = 1", "alter table p drop partition (k = 1)"} {
+			job := processIn(t, t.TempDir())
+			job.do("create table p (a int) partitioned by (k int) location '" + shared + "/p'; msck repair table p")
+			if warnings := job.warns(sql); !strings.Contains(warnings, "belongs to another warehouse") {
+				t.Errorf("%s: the warnings are %q", sql, warnings)
+			}
+			job.do("insert into p values (3, 1)")
+			job.has("p", "3")
+		}
+	})
+}

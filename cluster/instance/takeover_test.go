@@ -268,7 +268,6 @@ func TestSameDefinitionsInAnotherWarehouse(t *testing.T) {
 	onEachStore(t, func(t *testing.T, shared string) {
 		first, second := sharingWarehouse(t, shared), processIn(t, t.TempDir())
 		second.do("create table m (a int) location '" + shared + "/m'")
-		second.fails("truncate table m", "--take-over")
 		if w := second.warns("drop table m"); !strings.Contains(w, "another warehouse") {
 			t.Errorf("the warnings are %q", w)
 		}
@@ -289,7 +288,9 @@ func TestFoldersWithoutARecord(t *testing.T) {
 		first.do("insert overwrite table d.m select a + 1 from d.m")
 		first.has("d.m", "2")
 		second.do("create table m (a int) location '" + shared + "/m'")
-		second.fails("truncate table m", "--take-over")
+		if w := second.warns("truncate table m"); !strings.Contains(w, "another warehouse") {
+			t.Errorf("the warnings are %q", w)
+		}
 	})
 }
 
