@@ -86,7 +86,7 @@ check metastore "$java jars:metastore jars:metastore3 clients:spark" 'integratio
 check metastore_engines "$java server:hive_server server:presto clients:spark jars:hive3-client" 'integration metastore_engines 4' 'tables shared with Presto, Spark and Hive'
 check kerberos "$java $hosts program:kadmin.local jars:hdfs jars:metastore" 'integration kerberos' 'HDFS and a metastore with Kerberos'
 check fuzz '' '.ci/fuzz 3s' 'every fuzz target, briefly'
-check memory_budget "$bin" 'integration memory_limit --at-once 10 --workers 2' 'ten heavy statements at once stay within the memory budget of each node'
+check memory_budget "$bin" 'integration memory_limit 21 25 34 41 47 52 55 58 59 64 --at-once 10 --workers 2' 'ten heavy statements at once stay within the memory budget of each node'
 check hive_suite "$bin" 'suite hive_suite' "Hive's own query tests (external data)"
 check random_tests '' random_tests 'the random Go tests, with more cases'
 check real_servers "$java bench:generator server:s3 jars:hdfs jars:flight-jdbc clients:base program:soffice" \

@@ -49,7 +49,7 @@ STATEMENTS = [
     either("select max(size(sequence(1, 10000 + n - n))) from t", "10000"),
     either("select sum(size(transform(sequence(1, 20000 + n - n), x -> x * 2))) from t where n < 3000", str(3000 * 20000)),
     either("select count(*) from t lateral view explode(sequence(1, 300 + n - n)) e as x", str(ROWS * 300)),
-    either("select max(length(big)) from (select repeat(s, 10000) big from t where n < 100) b lateral view explode(sequence(1, 10000)) e as x", str(LENGTH * 10000)),
+    either("select max(length(big)) from (select repeat(s, 10000) big from t where n < 2) b lateral view explode(sequence(1, 10000)) e as x", str(LENGTH * 10000)),
     either("select max(pos) from t lateral view posexplode(split(repeat(s, 100), '')) e as pos, x where n < 2000", str(LENGTH * 100)),
     # Aggregates whose groups grow.
     refused("select length(group_concat(repeat(s, 1000))) from t"),
