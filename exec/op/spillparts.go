@@ -8,6 +8,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/budget"
 )
 
 // SpilledParts runs an operator whose input does not fit in memory, one hash partition at a time. Add distributes the rows of each input over spill
@@ -40,6 +42,12 @@ func NewSpilledParts(env *Env, depth int, open func(inputs []Operator) Operator,
 
 // Add writes each row of rec, a batch of the given input, to the partition that the hash of its keys selects. The caller still owns rec.
 func (p *SpilledParts) Add(input int, keys []expr.Expr, rec arrow.Record) error {
+	// The rows are copied into their parts and then encoded. That must not make the query's operators spill more.
+	statement, copies := budget.FromContext(p.env.Funcs.Context), 2*vec.Size(rec)
+	if err := statement.Take(copies); err != nil {
+		return err
+	}
+	defer statement.Grow(-copies)
 	// The exchange and earlier splits have used the lower bits.
 	shift := 16 + 8*uint(p.depth)
 	cut, err := PartitionBy(p.env, keys, rec, fanOut, shift)

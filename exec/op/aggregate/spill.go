@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/budget"
 )
 
 // spill writes the group table to disk. Partial states are partitioned by the hash of their keys. DISTINCT calls have no partial state, so their
@@ -39,7 +40,10 @@ func (a *aggregate) spillTable(table *groupTable) error {
 		return err
 	}
 	defer out.release()
-	if a.partial.NumFields() > out.batch { // each part would get a row or two, and pay for every column
+	wide := a.partial.NumFields() > out.batch // each part would get a row or two, and pay for every column
+	statement, larger := budget.FromContext(a.Env.Funcs.Context), op.SkewFactor*op.BatchBytes(a.Env.Budget)
+	if wide && statement.TakeSpare(larger) {
+		defer statement.Grow(-larger)
 		out.batch *= min(op.SkewFactor, a.partial.NumFields()/out.batch)
 	}
 	if a.spilled == nil {
