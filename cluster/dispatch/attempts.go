@@ -85,7 +85,7 @@ func (q *Query) runHere(ctx context.Context, a *attempt) {
 		inputs.Service, inputs.Coordinator, inputs.Node = r.exchange, q.holder(), a.taker.Name
 	}
 	out, local := q.store.NewOutput(), &Local{Inputs: inputs, Shared: q.shared, Budget: q.budget, Counters: a.counters}
-	end, err := q.budget.StartTask(ctx)
+	end, err := q.budget.StartTask(ctx, worker.Width(a.task.stage.message.Root))
 	if err == nil {
 		err = q.cfg.Runner.Run(ctx, worker.NewTask(q.common, a.task.stage.message, a.Assignment), local, out.Add)
 		end()

@@ -228,7 +228,7 @@ func (q *query) run(ctx context.Context, task *winnowpb.Task, a *winnowpb.Assign
 			err = diag.Errorf(diag.Internal, "task %s: %v\n%s", Name(task), r, debug.Stack())
 		}
 	}()
-	end, err := q.budget.StartTask(ctx)
+	end, err := q.budget.StartTask(ctx, Width(task.Stage.Root))
 	if err != nil {
 		return err
 	}

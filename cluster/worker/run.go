@@ -177,3 +177,12 @@ func NewTask(common *winnowpb.Task, stage *winnowpb.Stage, a *winnowpb.Assignmen
 func Name(t *winnowpb.Task) string {
 	return fmt.Sprintf("%s.%d.%d.%d", t.QueryId, t.Stage.Id, t.Index, t.Attempt)
 }
+
+// Width returns the most columns that n or an operator below it returns.
+func Width(n *winnowpb.Node) int {
+	most := len(n.GetSchema())
+	for _, in := range n.GetInputs() {
+		most = max(most, Width(in))
+	}
+	return most
+}

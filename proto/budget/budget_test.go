@@ -145,7 +145,7 @@ func TestQueue(t *testing.T) {
 		_, second := begin(t, p)
 		start := func(what string, b *Budget, delay time.Duration) func() {
 			began := time.Now()
-			end, err := b.StartTask(ctx)
+			end, err := b.StartTask(ctx, 1)
 			if took := time.Since(began); err != nil || took != delay {
 				t.Fatalf("%s: waited %s with error %v, want %s", what, took, err, delay)
 			}
@@ -162,6 +162,19 @@ func TestQueue(t *testing.T) {
 		first.Grow(levels.Queue + 1)
 		if p.Admit(impatient) == nil || p.Admit(ctx) != nil {
 			t.Error("a new statement must wait for its turn, and then start")
+		}
+	})
+}
+
+func TestWideTasksRunFewAtATime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, b := begin(t, NewProcess(LevelsOf(512*mb), nil))
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		for i := range 3 {
+			if _, err := b.StartTask(ctx, 5000); (err == nil) != (i < 2) {
+				t.Errorf("task %d: %v", i, err)
+			}
 		}
 	})
 }

@@ -5,9 +5,12 @@ import (
 	"time"
 )
 
-// taskBytes is a guess at the buffers of a task. Without it, any number of tasks could start before the first has
-// allocated anything.
-const taskBytes = 16 << 20
+// These are a guess at the buffers of a task, and at what each column adds to them. Without it, any number of tasks
+// could start before the first has allocated anything.
+const taskBytes, columnBytes = 16 << 20, 32 << 10
+
+// The columns of a task are charged at most 1/widestPart of the memory, since there may be few rows.
+const widestPart = 4
 
 // A statement that is first in the queue starts after longestTurn even if memory is still short. It may well be small,
 // and those that hold the memory may spill for hours, or wait for the same client.
@@ -23,38 +26,46 @@ func (p *Process) Admit(ctx context.Context) error {
 
 // StartTask waits until there is memory for another task of b's statement. While memory is short, the first task
 // queues like a new statement, and the others run one at a time. A task must therefore not wait for one that has not
-// started. Unless there is an error, the caller calls end when the task is over.
-func (b *Budget) StartTask(ctx context.Context) (end func(), err error) {
+// started. columns is the width of its widest rows. Unless there is an error, the caller calls end after the task.
+func (b *Budget) StartTask(ctx context.Context, columns int) (end func(), err error) {
 	if b == nil || b.statement == nil {
 		return func() {}, nil
 	}
 	s, p := b.statement, b.statement.process
+	bytes := min(int64(columns)*columnBytes, p.levels.Fail/widestPart)
+	isFirst := false
 	s.firstTask.Do(func() {
-		err = p.takeTurn(ctx, s.tryTask)
-		end = s.endTask
+		isFirst = true
+		err = p.takeTurn(ctx, func(overdue bool) bool { return s.tryTask(bytes, overdue) })
 	})
-	if end == nil {
-		err = p.await(ctx, func() bool { return s.tryTask(true) })
+	if !isFirst {
+		err = p.await(ctx, func() bool { return s.tryTask(bytes, true) })
 	}
-	return s.endTask, err
+	if err != nil {
+		return nil, err
+	}
+	p.relieve(s)
+	return func() { s.endTask(bytes) }, nil
 }
 
 // tryTask counts a new task if there is room for it, or if the statement is entitled to one and has none.
-func (s *statement) tryTask(entitled bool) bool {
+func (s *statement) tryTask(bytes int64, entitled bool) bool {
 	p := s.process
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	crowded := p.levels.Queue > 0 && (p.tasks*taskBytes >= p.levels.Queue || p.above(p.levels.Spill))
+	crowded := p.levels.Queue > 0 && (p.tasks*taskBytes >= p.levels.Queue || p.load()+bytes > p.levels.Spill)
 	mustRun := entitled && s.tasks == 0
 	if crowded && !mustRun {
 		return false
 	}
 	s.tasks++
 	p.tasks++
+	s.budget.add(bytes)
 	return true
 }
 
-func (s *statement) endTask() {
+func (s *statement) endTask(bytes int64) {
+	s.budget.add(-bytes)
 	p := s.process
 	p.mu.Lock()
 	defer p.mu.Unlock()
