@@ -101,17 +101,18 @@ class Cluster(Hosts):
         super().stop()
 
 
-def whole(cluster: Cluster, start: float, *, after_partition: bool = False) -> tuple[float, list[str]]:
+def whole(cluster: Cluster, start: float, *, may_lag: bool = False) -> tuple[float, list[str]]:
     """Waits until the coordinator has its workers, then runs a query. Returns the seconds since start and the nodes that the query used.
 
     After a network partition, an open TCP connection can be in its retransmission backoff for a few seconds, and meanwhile the other worker takes
-    all tasks. Only in that case is the query repeated: if it used one worker, but not if it failed.
+    all tasks. The same happens if a killed worker is still listed before its successor listens. Only in these cases is the query repeated: if it
+    used one worker, but not if it failed.
     """
     while cluster.workers() != {"w1", "w2"} and time.time() < start + 3 * WITHIN:
         cluster.supervise()
         time.sleep(0.1)
     used = cluster.ask(SAY_NODE)
-    while after_partition and used in (["w1"], ["w2"]) and time.time() < start + WITHIN:
+    while may_lag and used in (["w1"], ["w2"]) and time.time() < start + WITHIN:
         used = cluster.ask(SAY_NODE)
     return time.time() - start, used
 
@@ -158,7 +159,7 @@ def main() -> int:
                 took = []
                 for _ in range(times):
                     break_it(cluster, fault, seconds)
-                    after, used = whole(cluster, time.time(), after_partition=fault == "the network cut")
+                    after, used = whole(cluster, time.time(), may_lag=fault in ("the network cut", "a worker killed"))
                     took.append(round(after, 1))
                     if after > WITHIN or used != ["w1", "w2"]:
                         failed += 1
