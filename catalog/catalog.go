@@ -307,6 +307,8 @@ type Warehouse interface {
 	// Hold returns the newest snapshot for a statement that reads files. The files of the snapshot are not removed before release is
 	// called.
 	Hold(ctx context.Context) (s *Snapshot, release func(), err error)
+	// HoldFolders keeps only the files of s at and below some locations. The caller then releases what Hold has returned.
+	HoldFolders(s *Snapshot, locations []string) (release func(), err error)
 	// Begin starts a Write for a statement that writes, replaces or moves files. The caller must call End. s is the snapshot that the statement uses.
 	Begin(ctx context.Context, s *Snapshot) (*Write, error)
 	// Owners returns the tables, partitions and databases whose folders are at, above or below the locations of q.
@@ -330,6 +332,9 @@ type Warehouse interface {
 	// Tidy calls k to move dropped tables and replaced files that no statement reads any more to the trash, and to remove the files of killed
 	// writes.
 	Tidy(ctx context.Context, k Keeper) error
+	// Discard is like Tidy for the sets of replaced files that match, and returns their new state. It postpones nothing,
+	// and waits for a process that is moving them.
+	Discard(ctx context.Context, k Keeper, match func(*Discarded) bool) ([]*Discarded, error)
 	// Discarded returns the dropped tables and replaced files that have not been deleted yet, oldest first.
 	Discarded(ctx context.Context) ([]*Discarded, error)
 	// Forget removes d from the list that Discarded returns. The caller has deleted its files.

@@ -112,8 +112,8 @@ type Folder struct {
 	Path  string
 	Files []File
 	Gone  bool `json:",omitempty"` // the folder is removed with its last file
-	// Copy is set for an export, and for winnow's files in an external table. Other programs read the folder, so the files are moved out of it even if
-	// the store can only move by copying.
+	// Copy is set for an export, and for winnow's files in an external table. From the same disk, they go to the trash of
+	// the warehouse.
 	Copy bool `json:",omitempty"`
 	// Root is the folder of the table, if that contains Path and is outside the warehouse.
 	Root string `json:",omitempty"`
@@ -150,7 +150,12 @@ type Discarded struct {
 	Folders  []Folder // the replaced files, with their original folders
 	Trash    []string // the trash folders that hold it now; empty: it is in its original place
 	Deleting bool     // vacuum has begun to delete the table, which cannot be restored any more
-	Stays    bool     // its store cannot move files, so they stay in their original place
+	Stays    bool     // files could not be moved, so they stay in their original place
+}
+
+// Waits reports whether d has yet to go to the trash.
+func (d *Discarded) Waits() bool {
+	return len(d.Trash) == 0 && !d.Stays && (d.Table != nil || len(d.Folders) > 0)
 }
 
 // Had reports whether the file o already existed when the table d was dropped. o is a file in the table's folder. For files written through this
@@ -167,6 +172,8 @@ func (d *Discarded) Had(files *Files, o connectors.Object) (bool, error) {
 type Keeper interface {
 	// Discard moves the files of d to the trash and sets d.Trash, or d.Stays.
 	Discard(ctx context.Context, d *Discarded) error
+	// Postpone reports whether moving the replaced files of d takes long. The Keeper then calls Warehouse.Discard itself.
+	Postpone(d *Discarded) bool
 	// Movable reports whether the folder of a table can be moved without taking files from another copy of the warehouse.
 	Movable(ctx context.Context, table *Table) (bool, error)
 	// Abandon removes the files of w, a killed write, from folders. It also removes a folder that w has created; owned reports whether a

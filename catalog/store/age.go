@@ -28,6 +28,11 @@ func (s *Store) older(tx *bbolt.Tx, now state) bool {
 	if meta := tx.Bucket(metaBucket); meta == nil || meta.Get(olderKey) != nil {
 		return meta != nil
 	}
+	return s.changedSince(now)
+}
+
+// changedSince reports whether the lock file records a later change than the given state.
+func (s *Store) changedSince(now state) bool {
 	mine := lastChange(now.tag, now.version)
 	last := s.locks.read(lastChangeAt, len(mine))
 	return len(last) == len(mine) && last[:8] == mine[:8] && last > mine

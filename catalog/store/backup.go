@@ -48,7 +48,7 @@ func (s *Store) HoldCopy(file string) (snap *catalog.Snapshot, release func(), e
 // protect them if the lock file is missing and the user may not create it.
 func (s *Store) Kept(ctx context.Context, snap *catalog.Snapshot) (bool, error) {
 	s.locks.mu.Lock()
-	held := s.locks.held[firstVersion+int64(snap.Version)] > 0
+	held := s.locks.held[wholeByte(snap.Version)] > 0
 	s.locks.mu.Unlock()
 	if held {
 		return true, nil

@@ -22,10 +22,10 @@ type change struct {
 	version  uint64 // the version that it makes
 	tag      string
 	resolver catalog.Resolver
-	defined  bool               // a database or table has changed
-	old      *catalog.Discarded // the files that the transaction replaces
-	wrote    bool               // it commits a write
-	idle     bool               // it changes nothing that a copy of the catalog needs
+	defined  bool                 // a database or table has changed
+	old      []*catalog.Discarded // the files that the transaction replaces, for each table
+	wrote    bool                 // it commits a write
+	idle     bool                 // it changes nothing that a copy of the catalog needs
 }
 
 // change starts a change in tx that will produce the next catalog version. The change always writes the newest file format.
@@ -100,9 +100,8 @@ func (c *change) next() (uint64, error) {
 
 // finish stores the new version number.
 func (c *change) finish() error {
-	if c.old != nil {
-		c.s.exported = c.s.exported || c.old.Export
-		if err := c.discard(replacedBucket, c.old); err != nil {
+	for _, d := range c.old {
+		if err := c.discard(replacedBucket, d); err != nil {
 			return err
 		}
 	}

@@ -89,11 +89,11 @@ func (c *change) validate(w *catalog.Write) error {
 			return err
 		}
 	}
-	oldest, _, err := c.s.locks.first(firstVersion, firstVersion+int64(c.version))
+	oldest, err := c.s.oldestHeld(c.version)
 	if err != nil {
 		return err
 	}
-	for k, _ := cur.First(); k != nil && number(k) <= uint64(oldest-firstVersion); k, _ = cur.First() {
+	for k, _ := cur.First(); k != nil && number(k) <= oldest; k, _ = cur.First() {
 		if err := cur.Delete(); err != nil {
 			return err
 		}
@@ -258,17 +258,19 @@ func (c *change) replace(w *catalog.Write, r catalog.Replace) error {
 	if len(r.Files) == 0 && !r.Gone {
 		return nil
 	}
-	if c.old == nil {
+	i := slices.IndexFunc(c.old, func(d *catalog.Discarded) bool { return d.Name == r.Table })
+	if i < 0 {
 		n, err := c.next()
 		if err != nil {
 			return err
 		}
-		c.old = &catalog.Discarded{Number: n, Name: r.Table, When: r.At, Version: c.version}
+		d := &catalog.Discarded{Number: n, Name: r.Table, When: r.At, Version: c.version}
 		if w != nil {
-			c.old.Write, c.old.Export = w.Name, w.Export
+			d.Write, d.Export = w.Name, w.Export
 		}
+		i, c.old = len(c.old), append(c.old, d)
 	}
-	c.old.Folders = append(c.old.Folders, r.Folder)
+	c.old[i].Folders = append(c.old[i].Folders, r.Folder)
 	return nil
 }
 

@@ -91,16 +91,24 @@ func (s *Store) decodeDiscarded(k, v []byte) (*catalog.Discarded, error) {
 	return d, nil
 }
 
-// stored returns the current record of d and the name of the bucket that contains it.
-func (c *change) stored(d *catalog.Discarded) (_ *catalog.Discarded, bucket []byte, err error) {
+// stored returns the current record of d, or nil, and the name of the bucket that contains it.
+func (s *Store) stored(tx *bbolt.Tx, d *catalog.Discarded) (_ *catalog.Discarded, bucket []byte, err error) {
 	key := numberKey(d.Number)
 	for _, bucket := range [][]byte{replacedBucket, trashBucket} {
-		if v := c.tx.Bucket(bucket).Get(key); v != nil {
-			now, err := c.s.decodeDiscarded(key, v)
+		if v := tx.Bucket(bucket).Get(key); v != nil {
+			now, err := s.decodeDiscarded(key, v)
 			return now, bucket, err
 		}
 	}
-	return nil, nil, diag.Errorf(diag.Conflict, "%s is no longer in the trash", d.Name)
+	return nil, nil, nil
+}
+
+// stored is like Store.stored, but fails if there is no record.
+func (c *change) stored(d *catalog.Discarded) (now *catalog.Discarded, bucket []byte, err error) {
+	if now, bucket, err = c.s.stored(c.tx, d); now == nil && err == nil {
+		err = diag.Errorf(diag.Conflict, "%s is no longer in the trash", d.Name)
+	}
+	return now, bucket, err
 }
 
 // undiscard deletes the record of d from its bucket. If d is a dropped table, its partitions remain in the catalog.

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -33,9 +34,15 @@ const alone = -1
 const (
 	changeByte   = 0       // exclusive: a process changes the catalog; shared: processes read it
 	tidyByte     = 1       // a process runs Tidy
-	firstVersion = 1 << 40 // plus a version: a statement uses it
+	firstVersion = 1 << 40 // plus a version: a statement uses it, and may read any file
 	firstWrite   = 1 << 41 // plus the number of a write: the write is running
 	firstOwner   = 1 << 42 // plus the number of a process: it runs scheduled queries
+	firstNarrow  = 1 << 60 // plus a version: a statement uses it, and holds its folders
+	firstEntry   = 1 << 61 // plus the number of replaced files: a process moves them
+	firstFolder  = 1 << 62 // see rangeOf
+
+	// earlierByte makes earlier versions of winnow, which do not know firstNarrow, keep all files.
+	earlierByte = firstVersion
 )
 
 // open opens the lock file and creates it if necessary. The error is fs.ErrNotExist if there is none and this process may not create one.
@@ -189,4 +196,36 @@ func (l *locks) wait(at int64, lock func(int64) (bool, error)) (ok bool, err err
 		}
 		time.Sleep(pause)
 	}
+}
+
+// claimPause is the time between two attempts to get a lock that is held while files move.
+const claimPause = 5 * time.Millisecond
+
+// await is like take, but waits as long as it takes.
+func (l *locks) await(ctx context.Context, at int64) error {
+	for {
+		if alone, err := l.take(at); alone || err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-time.After(claimPause):
+		}
+	}
+}
+
+// opened reports whether the lock file is open.
+func (l *locks) opened() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.file != nil
+}
+
+// unlessReadOnly drops the error of take for a user who may not change the warehouse.
+func unlessReadOnly(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
 }

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"go.etcd.io/bbolt"
 
@@ -255,24 +254,10 @@ func (c *change) eachDropped(location string, f func(d *catalog.Discarded, above
 	return err
 }
 
-// claimPause is the delay between Claim's attempts to acquire the lock that Tidy uses.
-const claimPause = 5 * time.Millisecond
-
 // Claim implements catalog.Warehouse.
 func (s *Store) Claim(ctx context.Context, location string) error {
-	for { // Tidy may be moving the folder just now
-		alone, err := s.locks.take(tidyByte)
-		if err != nil {
-			return err
-		}
-		if alone {
-			break
-		}
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-time.After(claimPause):
-		}
+	if err := s.locks.await(ctx, tidyByte); err != nil { // Tidy may be moving the folder just now
+		return err
 	}
 	defer s.locks.drop(tidyByte)
 	s.mu.Lock()

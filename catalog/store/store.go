@@ -55,8 +55,6 @@ type Store struct {
 	first first
 	// untidy reports whether snap, or a change of this process since, has something for Tidy to do.
 	untidy bool
-	// exported reports whether an export of this process has replaced files that Tidy has not moved yet.
-	exported bool
 }
 
 // cached is the cached partition list of one table.
@@ -257,9 +255,9 @@ func (s *Store) hold(also func(*bbolt.Tx) error) (snap *catalog.Snapshot, releas
 		if err := also(tx); err != nil {
 			return err
 		}
-		ok, err := s.locks.share(firstVersion + int64(s.snap.Version))
+		ok, err := s.locks.share(wholeByte(s.snap.Version))
 		if ok {
-			at = firstVersion + int64(s.snap.Version)
+			at = wholeByte(s.snap.Version)
 		}
 		if errors.Is(err, fs.ErrNotExist) { // without write permission there is no lock, and a file may be removed before it is read
 			return nil

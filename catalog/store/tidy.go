@@ -18,31 +18,35 @@ import (
 // Tidy uses k to clean up the warehouse. It moves dropped tables and replaced files to the trash once no statement reads them, and removes the files of
 // writes whose process was killed.
 func (s *Store) Tidy(ctx context.Context, k catalog.Keeper) error {
-	s.mu.Lock()
-	untidy := s.untidy || exists(filepath.Join(s.warehouse, connectors.WritingFolder))
-	exported := s.exported
-	s.exported = false
-	f := s.state.format
-	s.mu.Unlock()
-	if !untidy && !exported || s.heldBack(f) != nil {
-		return nil
-	}
-	alone, err := s.locks.take(tidyByte)  // one process is enough
-	if exported && !alone && err == nil { // but an export's folder must be correct when the statement ends
-		alone, err = s.locks.wait(tidyByte, s.locks.take)
-	}
-	if !alone || err != nil {
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
+	if needed, err := s.needsTidy(); !needed {
 		return err
 	}
-	defer s.locks.drop(tidyByte)
-	err = errors.Join(s.tidyWrites(ctx, k), s.tidyDiscarded(ctx, k), s.tidyMoves(ctx, k))
+	alone, err := s.locks.take(tidyByte) // one process is enough
+	if err != nil {
+		return unlessReadOnly(err)
+	}
+	if alone {
+		defer s.locks.drop(tidyByte)
+		err = errors.Join(s.tidyWrites(ctx, k), s.tidyReplaced(ctx, k), s.tidyDropped(ctx, k), s.tidyMoves(ctx, k))
+	} else { // the other one may have seen the statement that has just ended
+		err = s.tidyReplaced(ctx, k)
+	}
 	if errors.Is(err, fs.ErrPermission) { // another user does it
 		return nil
 	}
 	return err
+}
+
+// needsTidy reports whether Tidy may find work. It reads the catalog only if that has changed.
+func (s *Store) needsTidy() (_ bool, err error) {
+	s.mu.Lock()
+	if s.state.format == 0 || s.changedSince(s.state) {
+		err = s.refresh(nil)
+	}
+	untidy := s.untidy || exists(filepath.Join(s.warehouse, connectors.WritingFolder))
+	f := s.state.format
+	s.mu.Unlock()
+	return err == nil && untidy && s.heldBack(f) == nil, err
 }
 
 // tidyWrites removes the files of writes whose process has ended.
@@ -133,91 +137,6 @@ func (s *Store) abandon(ctx context.Context, k catalog.Keeper, w *catalog.Write)
 // files and its temporary folder are left in place. The existence of that folder keeps the files hidden.
 var errUnknown = errors.New("the write belongs to another catalog")
 
-// tidyDiscarded moves replaced files and dropped tables to the trash, unless a statement with an older snapshot is still running.
-func (s *Store) tidyDiscarded(ctx context.Context, k catalog.Keeper) error {
-	var old []*catalog.Discarded
-	s.mu.Lock()
-	err := s.view(func(tx *bbolt.Tx) error {
-		now, err := stateOf(tx)
-		if err != nil || now.format < secondFormat {
-			return err
-		}
-		all, err := s.discarded(tx, replacedBucket)
-		if err != nil {
-			return err
-		}
-		for _, d := range all {
-			if d.Stays {
-				continue
-			}
-			if s.unpublished(d) {
-				s.exported = s.exported || d.Export
-				continue
-			}
-			_, read, err := s.locks.first(firstVersion, firstVersion+int64(d.Version))
-			if err != nil {
-				return err
-			}
-			if !read || d.Export {
-				old = append(old, d)
-			}
-		}
-		return nil
-	})
-	s.mu.Unlock()
-	if err != nil || len(old) == 0 {
-		return err
-	}
-	var errs []error
-	var done []*catalog.Discarded
-	for _, d := range old {
-		errs = append(errs, s.machine.Fault("catalog.tidy"))
-		if err := k.Discard(ctx, d); err != nil { // it is tried again
-			errs = append(errs, err)
-		} else {
-			done = append(done, d)
-		}
-	}
-	if len(done) == 0 {
-		return errors.Join(errs...)
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return errors.Join(append(errs, s.update(func(c *change) error {
-		for _, d := range done {
-			b := c.tx.Bucket(replacedBucket)
-			if b.Get(numberKey(d.Number)) == nil {
-				continue // it was restored
-			}
-			if err := b.Delete(numberKey(d.Number)); err != nil {
-				return err
-			}
-			if len(d.Trash) == 0 && !d.Stays {
-				continue // it had no files
-			}
-			to := trashBucket
-			if d.Stays && !s.marked(d) {
-				to = replacedBucket
-			} else if d.Table != nil {
-				if err := c.unindexTable(d.Table); err != nil {
-					return err
-				}
-			}
-			if err := c.discard(to, d); err != nil {
-				return err
-			}
-		}
-		return nil
-	}))...)
-}
-
-// unpublished reports whether the write that has replaced the files of d may still have its pending markers. A
-// take-over would then need those files.
-func (s *Store) unpublished(d *catalog.Discarded) bool {
-	outside := slices.ContainsFunc(d.Folders, func(f catalog.Folder) bool { return !s.inside(f.Path) })
-	return outside && d.Write != "" && exists(s.folderOf(d.Write))
-}
-
 // tidyMoves moves the folders of renamed tables if no running statement can be reading them. The catalog stays locked until the new locations are
 // stored. If the process is killed between the move and the catalog update, the next reader detects this by checking which folders exist.
 func (s *Store) tidyMoves(ctx context.Context, k catalog.Keeper) error {
@@ -226,16 +145,12 @@ func (s *Store) tidyMoves(ctx context.Context, k catalog.Keeper) error {
 	err := s.view(func(tx *bbolt.Tx) error {
 		now, err := stateOf(tx)
 		if err == nil && now.format >= secondFormat {
-			waiting = s.moving(tx)
+			waiting, err = s.readyToMove(tx)
 		}
 		return err
 	})
 	s.mu.Unlock()
 	if len(waiting) == 0 || err != nil {
-		return err
-	}
-	_, read, err := s.locks.first(firstVersion, firstWrite)
-	if read || err != nil {
 		return err
 	}
 	movable := map[string]bool{} // by location
@@ -247,10 +162,11 @@ func (s *Store) tidyMoves(ctx context.Context, k catalog.Keeper) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	err = s.update(func(c *change) error {
-		if _, read, err := s.locks.first(firstVersion, firstWrite); read || err != nil {
+		ready, err := s.readyToMove(c.tx)
+		if len(ready) == 0 || err != nil {
 			return errors.Join(err, errRead)
 		}
-		for _, t := range s.moving(c.tx) {
+		for _, t := range ready {
 			may, asked := movable[t.Location]
 			if !asked { // it was renamed just now, and waits for the next call
 				continue
@@ -273,6 +189,31 @@ func (s *Store) tidyMoves(ctx context.Context, k catalog.Keeper) error {
 		return nil
 	}
 	return err
+}
+
+// readyToMove returns the moving tables whose old and new folders nobody needs.
+func (s *Store) readyToMove(tx *bbolt.Tx) ([]*catalog.Table, error) {
+	tables := s.moving(tx)
+	if len(tables) == 0 {
+		return nil, nil
+	}
+	old, err := s.discarded(tx, replacedBucket)
+	r := s.readersBefore(allVersions)
+	busy := map[string]bool{}
+	for _, d := range old {
+		if d.Table != nil && d.Waits() {
+			busy[catalog.Canonical(d.Table.Location)] = true
+		}
+	}
+	needed := func(folder string) bool { return busy[folder] || r.inFolder(folder) || awaited(old, folder) }
+	for before := 0; before != len(tables); { // a table that waits keeps its folder from the next one
+		before = len(tables)
+		tables = slices.DeleteFunc(tables, func(t *catalog.Table) bool {
+			busy[t.Location] = needed(t.Location) || needed(t.Wanted)
+			return busy[t.Location]
+		})
+	}
+	return tables, errors.Join(err, r.err)
 }
 
 // moving returns the tables whose folders are scheduled to be moved.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/projection"
+	"github.com/winnowdb/winnow/cluster/trash"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -188,6 +189,9 @@ func (c *Checker) checkNamedPath(ctx context.Context, r *privileges.Set, p named
 	}
 	if err := visibility.CheckBackup(ctx, c.Set, at); err != nil {
 		return diag.Place(err, p.at.Span())
+	}
+	if strings.Contains(strings.ToLower(at)+"/", "/"+trash.OutsideFolder+"/") { // no table's privileges cover it
+		return denied(p.at, "the path is in the trash, which only administrators may read")
 	}
 	partlyHidden := denied(p.at, "the path is refused, because it contains a table that you may not read in full")
 	if catalog.Overlaps(at, resolver.Folder(c.Warehouse)) {

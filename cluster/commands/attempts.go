@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/planner/logical"
 )
@@ -28,7 +30,12 @@ func (s *Statement) removeLostAttempts(ctx context.Context, node *logical.Write,
 		tombstones = append(tombstones, visibility.EarlierAttempts(f.path)...)
 	}
 	slices.Sort(tombstones)
-	if err := visibility.Mark(ctx, s.Set, slices.Compact(tombstones)...); err != nil {
+	var puts errgroup.Group
+	puts.SetLimit(probesAtOnce)
+	for _, p := range slices.Compact(tombstones) {
+		puts.Go(func() error { return visibility.PutEntry(ctx, s.Set, p) })
+	}
+	if err := puts.Wait(); err != nil {
 		return err
 	}
 	var lost []string

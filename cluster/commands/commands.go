@@ -32,6 +32,8 @@ type Host interface {
 	Release()
 	// Offload returns the plan for the rows of a query, which another engine may compute.
 	Offload(ctx context.Context, query logical.Node) (logical.Node, error)
+	// WillRun declares the remaining plans of the statement, which then keeps only their files from being removed.
+	WillRun(ctx context.Context, next logical.Node, later ...logical.Node) error
 	// Execute runs a plan and calls each with its batches.
 	Execute(ctx context.Context, plan logical.Node, each func(arrow.Record)) error
 	// BuildStatistics builds statistics from the result of query for the files of t that lack them, and returns a description of the work done.
@@ -69,6 +71,8 @@ type Statement struct {
 	env   *ddl.Env // set by Run
 	read  []string // folders that its queries read; see NoteRead
 	saved []saved  // rows of a scheduled run that the commit delivers
+
+	later []logical.Node // the queries of a multi-table INSERT after the present one
 
 	enriched *ast.CreateTable // set by likeFile, for catalog.Table.Enriched
 }

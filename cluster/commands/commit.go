@@ -81,7 +81,8 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 
 // finish cleans up after the commit.
 func (t *transaction) finish(ctx context.Context) {
-	if w := t.write; w != nil {
+	w := t.write
+	if w != nil {
 		t.sign(ctx)
 		t.write = nil
 		err := t.s.Trash.RemoveMarkers(ctx, w, t.folders)
@@ -91,7 +92,13 @@ func (t *transaction) finish(ctx context.Context) {
 		t.s.warnCleanUp(errors.Join(err, t.s.Source.End(ctx, w, true, err == nil)))
 	}
 	t.s.Release()
-	t.s.warnCleanUp(t.s.Source.Tidy(ctx, t.s.Trash))
+	if w != nil && len(t.replaced()) > 0 {
+		if err := t.s.Trash.Clear(ctx, w, t.s.Warn); err != nil {
+			t.s.warnCleanUp(fmt.Errorf("other programs may still see the old files: %w", err))
+			return
+		}
+	}
+	t.s.warnCleanUp(errors.Join(t.s.Trash.Background.Failure(), t.s.Trash.Tidy(ctx)))
 }
 
 // declare fills in the write's list of new files and the folders that it has read, added to and replaced. The catalog uses these to detect conflicts.

@@ -12,7 +12,6 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // foreignFilesHint is the error hint for an overwrite that would replace files written by other programs.
@@ -60,14 +59,6 @@ func (s *Statement) replaceable(ctx context.Context, t *catalog.Table, folder st
 		if err := s.checkWriter(folder, files, false); err != nil {
 			return catalog.Folder{}, err
 		}
-	}
-	store, err := s.Set.Store(folder)
-	if err != nil {
-		return catalog.Folder{}, err
-	}
-	if !moves(store) && !old.Copy && len(files) > 0 {
-		s.Warn(warning.OldFiles.Newf("the old files remain in %s until you run winnow vacuum: "+
-			"other programs still see them", folder).InFile(folder))
 	}
 	return old, nil
 }

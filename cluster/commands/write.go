@@ -36,7 +36,12 @@ func (s *Statement) insertAll(ctx context.Context, st ast.Statement) error {
 	}
 	tx := s.begin()
 	defer tx.end()
+	var plans []logical.Node
+	for _, t := range targets {
+		plans = append(plans, t.Plan)
+	}
 	for i, t := range targets {
+		s.later = plans[i+1:]
 		if t.Table != nil && t.Table.Handler != "" {
 			t.Table = withSketch(t, st, i)
 		}
@@ -261,6 +266,9 @@ func tooMany(files []written, limit int64) error {
 
 // runWrite runs the plan, counts the rows and returns the files that were written.
 func (s *Statement) runWrite(ctx context.Context, node *logical.Write) ([]written, error) {
+	if err := s.WillRun(ctx, node, s.later...); err != nil {
+		return nil, err
+	}
 	changedBefore := s.Changed
 	// Handlers and the single file of COPY are outside the transaction, so they can keep rows whatever happens next.
 	s.Changed = s.Changed || node.Table.Handler != "" || node.File

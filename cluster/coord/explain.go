@@ -27,6 +27,9 @@ func (s *statement) explain(ctx context.Context, st *ast.Explain) (*Result, erro
 	if s.Hidden() {
 		return nil, planHidden(st)
 	}
+	if err := s.WillRun(ctx, n); err != nil {
+		return nil, err
+	}
 	var steps []string
 	route, n, err := s.explainRoute(ctx, st, n)
 	if err != nil || route != nil && n == nil {

@@ -105,6 +105,9 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := s.WillRun(ctx, n); err != nil {
+		return nil, err
+	}
 	n, p, err := s.Offload(ctx, n)
 	if err != nil {
 		return nil, err
@@ -135,7 +138,11 @@ func (s *statement) tail(ctx context.Context, st *ast.Tail) (*Result, error) {
 			return nil, err
 		}
 		env.Shown = true
-		return bind.Query(env, st.Query)
+		n, err := bind.Query(env, st.Query)
+		if err != nil {
+			return nil, err
+		}
+		return n, s.WillRun(ctx, n)
 	}})
 	if err != nil {
 		return nil, err

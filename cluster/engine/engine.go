@@ -132,6 +132,7 @@ func (db *DB) Close() error {
 		errs = append(errs, c.Close())
 	}
 	if db.instance != nil {
+		db.instance.Coord.Trash().Background.Wait()
 		errs = append(errs, db.instance.Catalog.Close())
 	}
 	if db.temporary != "" {

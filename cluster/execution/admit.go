@@ -45,6 +45,9 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 	if s.strict() && s.hasEarlierWorkers() {
 		s.Warn(warning.NotUpgraded.New("some workers have not been upgraded, and check less than strict mode promises"))
 	}
+	if err := s.narrow(ctx, p.Logical); err != nil {
+		return err
+	}
 	limit := settings.MaxPartitions.Get(s.Session.Settings)
 	for _, scan := range optimize.Partitions(p.Logical) {
 		if scan.Pruned != nil && limit > 0 && int64(len(scan.Pruned.Partitions)) > limit {

@@ -119,6 +119,7 @@ type Statement struct {
 
 	executor *Executor
 	snap     *catalog.Snapshot // nil before the first use
+	reads    reads             // with snap
 	pinned   catalog.Warehouse // where plans find partitions, if the statement has several plans
 	stores   *connectors.Set   // caches the listings that were made for the last plan
 	files    *scans.Lister     // of the last plan

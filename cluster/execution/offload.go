@@ -32,6 +32,7 @@ func (s *Statement) Offload(ctx context.Context, n logical.Node) (logical.Node, 
 	if err != nil || r.Engine == nil {
 		return n, p, err
 	}
+	s.reads.note(n) // the other engine reads the same files
 	s.remote, n = s.executor.Engines.Prepare(ctx, r, n)
 	return n, nil, nil
 }

@@ -24,6 +24,9 @@ func (s *Statement) BuildStatistics(ctx context.Context, t *catalog.Table, query
 	if err != nil {
 		return "", err
 	}
+	if err := s.WillRun(ctx, p.Logical); err != nil { // later plans read the same partitions
+		return "", err
+	}
 	tooNew, err := s.unsettled(ctx, p)
 	if err != nil {
 		return "", err

@@ -254,6 +254,9 @@ func (t *tail) nextRound(ctx context.Context) error {
 			t.planned = p
 			err = t.list(ctx)
 		}
+		if err == nil {
+			err = t.s.narrow(ctx, p.Logical)
+		}
 	}
 	if err != nil && ctx.Err() == nil && (mayPass(err) || diag.KindOf(err) == diag.Denied) { // a new folder may get its permissions later
 		t.scans = nil

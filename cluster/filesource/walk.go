@@ -234,6 +234,9 @@ func (w *walk) markers(ctx context.Context, b branch, l level, whole bool) ([]co
 		}
 	}
 	for _, hidden := range l.branches {
+		if visibility.IsTombstoneEntry(hidden.prefix) {
+			markers = append(markers, connectors.Object{Path: hidden.prefix})
+		}
 		if hidden.prefix != b.prefix+connectors.WritingFolder+"/" {
 			continue
 		}

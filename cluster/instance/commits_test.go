@@ -273,13 +273,11 @@ func (p process) visibleFiles(folder string) (n int) {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	for o, err := range store.List(p.t.Context(), folder+"/") {
+	for _, err := range store.List(p.t.Context(), folder+"/") {
 		if err != nil {
 			p.t.Fatal(err)
 		}
-		if !strings.Contains(strings.TrimPrefix(o.Path, folder), "/.trash/") && !strings.HasSuffix(o.Path, "/.winnow-folder") {
-			n++
-		}
+		n++
 	}
 	return n
 }
@@ -466,7 +464,7 @@ func TestWritesAreEncrypted(t *testing.T) {
 	if got := enginetest.SortedRows(t, conn, "select n from book"); got != "2\n" {
 		t.Errorf("the rows are %q", got)
 	}
-	if keys := strings.Join(bucket.Keys(), " "); !strings.Contains(keys, "t/day=1/.trash/") && !strings.Contains(keys, "t/.trash/") {
+	if keys := strings.Join(bucket.Keys(), " "); !strings.Contains(keys, ".winnow-trash/t/") {
 		t.Errorf("nothing was moved to the trash: %s", keys)
 	}
 }

@@ -70,6 +70,7 @@ type Node struct {
 	traces        *monitor.Traces // also nil without a collector
 	stopScheduler func()
 	stopCopying   func()
+	stopTidying   func()
 }
 
 // servers is the number of servers that a node can have: RPC, local RPC, HTTP, Flight SQL and HiveServer2.
@@ -221,6 +222,9 @@ func (n *Node) close() {
 		if err := n.engine.Coord.Disconnect(context.Background()); err != nil {
 			n.log.Warn("cannot remove temporary tables", "err", err)
 		}
+	}
+	if n.stopTidying != nil {
+		n.stopTidying()
 	}
 	if n.stopCopying != nil {
 		n.stopCopying()

@@ -153,6 +153,8 @@ func Missing(ctx context.Context, set *connectors.Set, table, location string) e
 				return nil
 			}
 		}
+	} else if entries, err := visibility.Entries(ctx, set, base); len(entries) > 0 || err != nil { // see KeepFolder
+		return err
 	}
 	return diag.Errorf(diag.NotFound, "nothing exists at %s, the location of table %s", location, table).
 		WithHint("check the LOCATION; in an object store a folder exists only while it contains a file")

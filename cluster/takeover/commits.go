@@ -71,7 +71,8 @@ func (t *takeover) scan(ctx context.Context, p *place) error {
 			if err != nil {
 				return err
 			}
-			if !strings.Contains(o.Path[len(p.folder):], "/"+trash.Folder+"/") {
+			if !trash.Contains(o.Path[len(p.folder):]) {
+				o.Path = strings.TrimSuffix(o.Path, "/") // see visibility.IsTombstoneEntry
 				p.found = append(p.found, o)
 			}
 		}

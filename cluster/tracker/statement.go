@@ -126,6 +126,16 @@ func (s *Statement) HoldSnapshot(release func()) {
 	s.release = release
 }
 
+// NarrowSnapshot replaces the hold of s by one on fewer files.
+func (s *Statement) NarrowSnapshot(release func()) {
+	s.tracker.mu.Lock()
+	if s.release != nil { // otherwise s has ended
+		s.release, release = release, s.release
+	}
+	s.tracker.mu.Unlock()
+	release()
+}
+
 // ReleaseSnapshot drops the snapshot of s, if it has one.
 func (s *Statement) ReleaseSnapshot() (held bool) {
 	s.tracker.mu.Lock()

@@ -16,10 +16,10 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// Folder is the name of the hidden folders to which dropped tables and replaced files are moved. There is one in the warehouse, and one next to the
-// files if they are outside the warehouse. The catalog lists these folders.
+// Folder is the name of the warehouse's hidden folder for dropped tables and replaced files; see also OutsideFolder.
 const Folder = ".trash"
 
 const timeFormat = "20060102T150405" // in the names of entries
@@ -29,15 +29,15 @@ type Trash struct {
 	Set       *connectors.Set
 	Warehouse string // folder of managed tables
 	Source    catalog.Warehouse
+
+	Background *Background  // nil: Tidy waits for copies
+	Warn       warning.Func // for List; may be nil
 }
 
-// pathOf returns the trash folder to which the files of d in folder are moved.
+// pathOf returns the trash folder to which the files of d in a folder of the warehouse are moved.
 func (t *Trash) pathOf(d *catalog.Discarded, folder string) string {
-	name := EntryPath(d)
-	if warehouse := strings.TrimSuffix(t.Warehouse, "/"); t.InWarehouse(folder) {
-		return warehouse + name + strings.TrimPrefix(folder, warehouse)
-	}
-	return folder + name
+	warehouse := strings.TrimSuffix(t.Warehouse, "/")
+	return warehouse + EntryPath(d) + strings.TrimPrefix(folder, warehouse)
 }
 
 // InWarehouse reports whether a location is in the warehouse.
@@ -60,16 +60,7 @@ func (t *Trash) Discard(ctx context.Context, d *catalog.Discarded) error {
 		d.Stays = fenced
 		return err
 	}
-	visible, err := t.visible(ctx)
-	if err != nil {
-		return err
-	}
-	for _, f := range d.Folders {
-		if err := t.discardFiles(ctx, visible, d, f); err != nil {
-			return err
-		}
-	}
-	return nil
+	return t.discardFiles(ctx, d)
 }
 
 // discardTable moves the folder of a dropped table to the trash. It leaves the folder in place if it is on another machine or disk, or if another table

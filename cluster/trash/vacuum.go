@@ -18,14 +18,16 @@ import (
 
 // Entry is an item in the trash that no statement reads any more: either a dropped table or a set of replaced files.
 type Entry struct {
-	Name  string // db.table
+	Name  string // db.table, or its folder
 	When  time.Time
 	Files int
 	Bytes int64
 	Left  string // a folder that is not deleted, because it belongs to another warehouse
 
-	paths []string // files and folders to delete
-	known *catalog.Discarded
+	paths  []string // files and folders to delete
+	known  *catalog.Discarded
+	root   string // of an entry outside the warehouse that is not known
+	buried bool   // its paths are files in the folder of a table, and their tombstones
 }
 
 // List returns the entries that Vacuum can delete, oldest first.
@@ -35,7 +37,7 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 	} else if snap.Files != nil && snap.Files.Older { // the trash may have the only copy of rows that it expects in tables
 		return nil, catalog.OlderError("nothing was deleted, because the catalog is older than the files of the warehouse")
 	}
-	if err := t.Source.Tidy(ctx, t); err != nil {
+	if err := t.tidyAll(ctx); err != nil {
 		return nil, err
 	}
 	all, err := t.Source.Discarded(ctx)
@@ -81,8 +83,12 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 	if err != nil {
 		return nil, err
 	}
+	outside, err := t.unlisted(ctx)
+	if err != nil {
+		return nil, err
+	}
 	var free []Entry
-	for _, e := range append(out, more...) { // a table that UNDROP has restored is read from the trash until no statement runs
+	for _, e := range slices.Concat(out, more, outside) { // a table that UNDROP has restored is read from the trash until no statement runs
 		used, err := t.used(ctx, e.folders())
 		if err != nil {
 			return nil, err
@@ -98,7 +104,7 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 // used reports whether any of the folders contains files that a table reads, or contains the warehouse.
 func (t *Trash) used(ctx context.Context, folders []string) (bool, error) {
 	for _, folder := range folders {
-		hidden := strings.Contains(folder, "/"+Folder+"/") // tables above do not read it, and no other catalog knows it
+		hidden := Contains(folder) // tables above do not read it, and no other catalog knows it
 		depth := catalog.Exhaustive
 		if hidden {
 			depth = catalog.Indexed
@@ -118,6 +124,8 @@ func (t *Trash) used(ctx context.Context, folders []string) (bool, error) {
 // place need no such check, since no table reads them.
 func (e Entry) folders() []string {
 	switch {
+	case e.buried:
+		return nil
 	case e.known == nil || len(e.paths) == 0:
 		return e.paths
 	case e.known.Stays && e.known.Table != nil:
@@ -249,7 +257,11 @@ func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 	if e.Left != "" {
 		return nil
 	}
-	if err := t.Fence(ctx, discardedRoots(e.known)...); err != nil {
+	roots := discardedRoots(e.known)
+	if e.root != "" {
+		roots = []string{e.root}
+	}
+	if err := t.Fence(ctx, roots...); err != nil {
 		return err
 	}
 	if used, err := t.used(ctx, e.folders()); used {
@@ -262,6 +274,10 @@ func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 	}
 	for _, p := range e.paths {
 		if err := t.Set.Remove(ctx, p); err != nil {
+			return err
+		}
+		above, _ := parent(p)
+		if err := t.removeEmptyBin(ctx, above); err != nil {
 			return err
 		}
 		if entry := t.entryOf(p); entry != "" { // with the folders above

@@ -9,7 +9,8 @@ import (
 )
 
 // EarlierAttempts returns the tombstones that hide what earlier attempts of the task that wrote the file at p put in
-// its folder. They are never removed, because a frozen worker can finish its upload at any time.
+// its folder. They are never removed, because a frozen worker can finish its upload at any time, so they are
+// created with PutEntry.
 func EarlierAttempts(p string) (tombstones []string) {
 	folder, _ := path.Split(p)
 	task, attempt := attemptOf(p)
@@ -17,6 +18,11 @@ func EarlierAttempts(p string) (tombstones []string) {
 		tombstones = append(tombstones, folder+tombstonePrefix+catalog.WriteOf(p)+"-"+attemptKey(task, earlier))
 	}
 	return tombstones
+}
+
+// IsTombstoneEntry reports whether a listed path is one of EarlierAttempts.
+func IsTombstoneEntry(p string) bool {
+	return strings.HasSuffix(p, "/") && strings.HasPrefix(path.Base(p), tombstonePrefix)
 }
 
 // asAttempt is like AsTarget, for the tombstones of EarlierAttempts.

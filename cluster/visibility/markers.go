@@ -32,7 +32,7 @@ const (
 	// tombstonePrefix begins the name of a tombstone. The rest of the name is a write and the key of files in the same folder, and records that the
 	// write has replaced those files.
 	tombstonePrefix = ".winnow-replaced-"
-	// folderMarker keeps a folder without files in existence in an object store.
+	// folderMarker is an entry that keeps a folder without files in existence in an object store.
 	folderMarker = ".winnow-folder"
 )
 
@@ -200,11 +200,7 @@ func KeepFolder(ctx context.Context, set *connectors.Set, folder string) error {
 	if _, hasFolders := store.(connectors.DirMaker); hasFolders || err != nil {
 		return err
 	}
-	marker := folder + "/" + folderMarker
-	if there, err := connectors.Find(ctx, store, marker); there != nil || err != nil {
-		return err
-	}
-	return Mark(ctx, set, marker)
+	return PutEntry(ctx, set, folder+"/"+folderMarker)
 }
 
 // Checksum returns the value of catalog.File.Sum for o. It identifies the file in a copy of the warehouse, where its modification time can differ. The

@@ -106,6 +106,9 @@ func listError(location string, err error) error {
 
 // add notes the next object of the listing.
 func (l *listing) add(o connectors.Object) {
+	if IsTombstoneEntry(o.Path) {
+		o.Path = strings.TrimSuffix(o.Path, "/")
+	}
 	rest := strings.TrimPrefix(strings.TrimPrefix(o.Path, l.folder), "/")
 	switch {
 	case !l.hides(rest):

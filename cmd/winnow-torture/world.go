@@ -269,6 +269,9 @@ func (w *world) base(s settings, m *sys.Machine, set *connectors.Set) op.Env {
 }
 
 func (w *world) close() {
+	if w.coord != nil {
+		w.coord.Trash().Background.Stop()
+	}
 	for _, p := range w.peers {
 		p.Close()
 	}

@@ -70,6 +70,14 @@ func (l lax) Hold(ctx context.Context) (*catalog.Snapshot, func(), error) {
 	return l.forget(s), release, err
 }
 
+// HoldFolders implements catalog.Warehouse.
+func (l lax) HoldFolders(s *catalog.Snapshot, locations []string) (func(), error) {
+	if l.off == holdRule {
+		return func() {}, nil
+	}
+	return l.Warehouse.HoldFolders(s, locations)
+}
+
 // Apply implements catalog.Warehouse.
 func (l lax) Apply(ctx context.Context, w *catalog.Write, changes ...catalog.Change) error {
 	if l.off != commitRule {

@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
+	"github.com/winnowdb/winnow/proto/warning"
 )
 
 func vacuumCommand() *cobra.Command {
@@ -48,6 +49,7 @@ func vacuumCommand() *cobra.Command {
 
 func vacuum(cmd *cobra.Command, e *instance.Engine, warehouse string, yes bool, older time.Duration) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	e.Coord.Trash().Warn = func(w warning.Warning) { fmt.Fprintln(cmd.ErrOrStderr(), "warning:", redact.Text(w.Text)) }
 	all, err := e.Coord.Trash().List(ctx)
 	if err != nil {
 		return err

@@ -38,6 +38,7 @@ func Open(t testing.TB, f instance.Config, cl instance.Cluster) *instance.Engine
 		t.Fatal(err)
 	}
 	e.Set.Stores[""].(*local.Store).Tick = 0
+	t.Cleanup(e.Coord.Trash().Background.Stop)
 	return e
 }
 

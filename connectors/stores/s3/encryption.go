@@ -10,6 +10,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/feature/s3/transfermanager"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	transfer "github.com/aws/aws-sdk-go-v2/feature/s3/transfermanager/types"
@@ -69,18 +70,11 @@ func (b *bucket) encrypt(ctx context.Context, in *transfermanager.UploadObjectIn
 	return err
 }
 
-// EncryptLike implements connectors.Encrypter. S3 does not return the encryption context of an object, so that is not copied.
-func (s *Store) EncryptLike(ctx context.Context, path string) (context.Context, error) {
-	b, key, err := s.object(path)
-	if err != nil {
-		return nil, err
-	}
+// encryptLike returns a context in which new objects are encrypted like the one with the given metadata, unless the
+// session has its own settings. S3 does not return the encryption context of an object, so that is not copied.
+func (b *bucket) encryptLike(ctx context.Context, out *s3.HeadObjectOutput) (context.Context, error) {
 	if e, err := b.encryptionOf(ctx); err != nil || e.method != "" {
 		return ctx, err
-	}
-	out, err := b.metadata(ctx, key)
-	if err != nil || out == nil {
-		return ctx, b.explain(err, path)
 	}
 	values := map[string]string{}
 	maps.Copy(values, settings.FromContext(ctx))

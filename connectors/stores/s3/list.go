@@ -19,6 +19,9 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
+// tombstone is in the names of the only folder markers that listings yield; see visibility.EarlierAttempts.
+const tombstone = ".winnow-replaced-"
+
 // List yields the objects under prefix, and also the object whose name is exactly prefix; see connectors.Store. It omits the empty "folder/" marker
 // objects that some tools create.
 func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
@@ -235,7 +238,8 @@ func (p *pager) entries(out *s3.ListObjectsV2Output) ([]connectors.Object, error
 		}
 		size := aws.ToInt64(c.Size)
 		marker := strings.HasSuffix(key, "/") && (size == 0 || p.delimiter != "")
-		if marker && !p.markers {
+		hidesFiles := marker && p.delimiter == "" && strings.Contains(key, tombstone)
+		if marker && !p.markers && !hidesFiles {
 			continue
 		}
 		page = append(page, connectors.Object{

@@ -43,13 +43,15 @@ const (
 	defaultRegion   = "us-east-1"
 )
 
-// Store reads and writes S3 objects. It is also a connectors.DirLister, Expecter, Swapper and Remover; it cannot move.
+// Store reads and writes S3 objects. It is also a connectors.DirLister, Expecter, Swapper and Remover; it cannot rename.
 // Its fault points are "s3.list", "s3.get", "s3.body" and "s3.put".
 type Store struct {
 	cfg     Config
 	machine *sys.Machine
 	connect func() (*connection, error)
 	queue   *prefetch.Queue
+
+	copyPart int64 // copyPartSize, except in tests
 
 	mu      sync.Mutex
 	buckets map[string]*bucket
@@ -63,7 +65,7 @@ func New(cfg Config, m *sys.Machine) *Store {
 	if cfg.Stall == 0 {
 		cfg.Stall = defaultStall
 	}
-	s := &Store{cfg: cfg, machine: m, buckets: map[string]*bucket{}}
+	s := &Store{cfg: cfg, machine: m, copyPart: copyPartSize, buckets: map[string]*bucket{}}
 	s.queue = prefetch.New(s.openPart)
 	s.connect = sync.OnceValues(func() (*connection, error) { return connect(cfg, m) })
 	return s

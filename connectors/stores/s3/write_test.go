@@ -124,24 +124,3 @@ func TestEncryption(t *testing.T) {
 		}
 	}
 }
-
-// TestEncryptLike: without a session, an object is written as another one is encrypted.
-func TestEncryptLike(t *testing.T) {
-	f := newFake(t)
-	s := f.store()
-	session := settings.NewContext(t.Context(), map[string]string{"fs.s3a.encryption.algorithm": "SSE-KMS", "fs.s3a.encryption.key": "Logs"})
-	w, err := s.Create(session, "s3://b/x")
-	if err := fill(nil, w, err); err != nil {
-		t.Fatal(err)
-	}
-	for like, want := range map[string]string{"s3://b/x": "Logs", "s3://b/none": ""} {
-		ctx, err := s.EncryptLike(t.Context(), like)
-		if err != nil {
-			t.Fatal(err)
-		}
-		w, err := s.Create(ctx, "s3://b/copy")
-		if err := fill(nil, w, err); err != nil || f.Header("copy", "X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id") != want {
-			t.Errorf("like %s: %v, want the key %q", like, err, want)
-		}
-	}
-}

@@ -164,12 +164,38 @@ func (f *Server) Answer(w http.ResponseWriter, r *http.Request) {
 		id := strconv.Itoa(len(f.meta) + 1)
 		f.uploads[id], f.meta[id] = map[int][]byte{}, storedHeaders(r.Header)
 		fmt.Fprintf(w, "<InitiateMultipartUploadResult><UploadId>%s</UploadId></InitiateMultipartUploadResult>", id)
+	case r.Header.Get("X-Amz-Copy-Source") != "":
+		f.copy(w, r, key)
 	case f.overtaken(r, key) && (r.Method == "PUT" || f.uploads[q.Get("uploadId")] != nil):
 		Fail(w, 412, "PreconditionFailed")
 	case r.Method == "PUT" && !q.Has("uploadId"):
 		w.Header().Set("ETag", f.put(key, body, storedHeaders(r.Header)))
 	default:
 		f.multipart(w, r.Method, key, q, body)
+	}
+}
+
+// copy handles CopyObject and UploadPartCopy.
+func (f *Server) copy(w http.ResponseWriter, r *http.Request, key string) {
+	source, err := url.QueryUnescape(r.Header.Get("X-Amz-Copy-Source"))
+	o, ok := f.objects[strings.TrimPrefix(source, "b/")]
+	q := r.URL.Query()
+	switch {
+	case !ok || err != nil:
+		Fail(w, 404, "NoSuchKey")
+	case o.class != "" && !o.restored:
+		Fail(w, 403, "InvalidObjectState")
+	case !q.Has("uploadId"):
+		fmt.Fprintf(w, "<CopyObjectResult><ETag>%s</ETag></CopyObjectResult>", f.put(key, o.data, storedHeaders(r.Header)))
+	default:
+		var first, last int
+		_, err := fmt.Sscanf(r.Header.Get("X-Amz-Copy-Source-Range"), "bytes=%d-%d", &first, &last)
+		if err != nil || last >= len(o.data) {
+			Fail(w, 400, "InvalidArgument")
+			return
+		}
+		f.multipart(w, r.Method, key, q, o.data[first:last+1])
+		fmt.Fprintf(w, "<CopyPartResult><ETag>%s</ETag></CopyPartResult>", w.Header().Get("ETag"))
 	}
 }
 
