@@ -101,6 +101,7 @@ check released_cases '' 'released_cases fc78a00 731670b be8371b' 'the SQL cases 
 check tpc "$bin bench:tpc" 'python3 .ci/bench/tpc_check.py "$winnow" "$scratch"' 'the results of TPC-H and TPC-DS'
 check dbt "$bin venv:dbt" 'integration dbt_project "$(venv dbt)/dbt"' 'a dbt project with the Trino adapter'
 check adbc_validation "$bin" 'integration adbc_validation' "Arrow's ADBC validation suite"
+check shared_folders "$bin venv:lake" 'use_venv lake; integration shared_folders' "pyarrow, DuckDB and Polars find winnow's rows after random writes"
 check sqlfuzz "$bin venv:peers" 'use_venv peers; integration sqlfuzz --seconds 60' 'random queries, compared with DuckDB and with their variants'
 check trino_clients "$java jars:trino-clients clients:trino" 'integration trino_clients' 'the clients of Trino and Presto'
 check workbooks "$bin clients:base program:soffice program:pdftoppm" 'use_clients; integration workbooks' 'workbooks stay intact in openpyxl and LibreOffice'
