@@ -87,6 +87,8 @@ type Table struct {
 	// AddedBy has the ordinary users who added a partition over the files of another table, by its canonical location.
 	// Copies of the table share the map.
 	AddedBy map[string]string
+	// OthersManage is set for a Managed table of an attached catalog that another engine has created.
+	OthersManage bool `json:"-"`
 	// LakeFormation is set if AWS Lake Formation manages the access to the table's location.
 	LakeFormation bool `json:"-"`
 

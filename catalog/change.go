@@ -78,6 +78,8 @@ type Replace struct {
 	Table string // db.table, or another name for their origin
 	Of    *Table // nil if the folder is named by its path
 	Folder
+
+	Dropped *DroppedTable // set if Of is dropped from an attached catalog
 }
 
 // CheckOwners is a check that runs at commit time. Check receives the owners (tables, partitions and databases) of Locations, and the commit fails if it

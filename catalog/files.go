@@ -151,6 +151,8 @@ type Discarded struct {
 	Trash    []string // the trash folders that hold it now; empty: it is in its original place
 	Deleting bool     // vacuum has begun to delete the table, which cannot be restored any more
 	Stays    bool     // its store cannot move files, so they stay in their original place
+
+	Dropped *DroppedTable // as in Replace
 }
 
 // Had reports whether the file o already existed when the table d was dropped. o is a file in the table's folder. For files written through this

@@ -229,6 +229,8 @@ func (c *change) apply(now *catalog.Snapshot, w *catalog.Write, ch catalog.Chang
 		if err := c.sweepTrash(now, of); err != nil {
 			return nil, err
 		}
+	case catalog.Restored:
+		return now, c.restored(of.Of)
 	case catalog.BeginDelete:
 		return now, c.beginDelete(of.Of)
 	case catalog.Undrop:

@@ -26,6 +26,8 @@ type storedDiscarded struct {
 	Deleting bool             `json:",omitempty"`
 	Write    string           `json:",omitempty"`
 	Export   bool             `json:",omitempty"`
+
+	Dropped *catalog.DroppedTable `json:",omitempty"`
 }
 
 // discard stores d in the bucket of replaced files or in the trash bucket.
@@ -49,6 +51,7 @@ func (c *change) discard(bucket []byte, d *catalog.Discarded) error {
 	for _, t := range d.Trash {
 		out.Trash = append(out.Trash, c.s.relative(t))
 	}
+	out.Dropped = d.Dropped
 	b, err := json.Marshal(&out)
 	if err != nil {
 		return diag.Errorf(diag.Internal, "%w", err)
@@ -82,6 +85,7 @@ func (s *Store) decodeDiscarded(k, v []byte) (*catalog.Discarded, error) {
 	if in.Table != nil {
 		d.Table = s.decode("", "", in.Table)
 	}
+	d.Dropped = in.Dropped
 	for i := range d.Folders {
 		d.Folders[i].Path = s.absolute(d.Folders[i].Path)
 	}

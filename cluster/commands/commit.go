@@ -41,10 +41,13 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 	if err := t.checkOwnership(ctx); err != nil {
 		return err
 	}
+	if err := t.dropStatistics(ctx); err != nil {
+		return err
+	}
 	if err := t.s.Refusal(); err != nil {
 		return err
 	}
-	if run := t.s.Scheduled; run != nil {
+	if run := t.s.Scheduled; run != nil && t.unpublished == nil {
 		if err := t.s.deliver(ctx); err != nil {
 			return err
 		}
@@ -61,6 +64,13 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 	}
 	if t.write != nil {
 		t.keepEmptied(ctx)
+	}
+	if t.unpublished != nil {
+		if err := t.keepUnpublished(ctx); err != nil {
+			return err
+		}
+	}
+	if t.write != nil {
 		if err := t.markReplaced(ctx); err != nil {
 			return err
 		}
@@ -89,6 +99,9 @@ func (t *transaction) finish(ctx context.Context) {
 			err = fmt.Errorf("other warehouses and a take-over can miss this commit until its marker is removed: %w", err)
 		}
 		t.s.warnCleanUp(errors.Join(err, t.s.Source.End(ctx, w, true, err == nil)))
+		if err == nil { // other warehouses now see the tombstones
+			t.s.warnCleanUp(t.clearOvertaken(ctx))
+		}
 	}
 	t.s.Release()
 	t.s.warnCleanUp(t.s.Source.Tidy(ctx, t.s.Trash))
@@ -120,6 +133,16 @@ func (t *transaction) replaced() (all []catalog.Replace) {
 		}
 	}
 	return all
+}
+
+func (t *transaction) replacedPaths() map[string]bool {
+	paths := map[string]bool{}
+	for _, r := range t.replaced() {
+		for _, f := range r.Files {
+			paths[r.Path+"/"+f.Name] = true
+		}
+	}
+	return paths
 }
 
 // keepEmptied keeps the folders that the transaction leaves without files, because a query of an external table fails
@@ -268,6 +291,7 @@ func (t *transaction) end() {
 		t.s.Changed = t.s.Changed || committed || err != nil
 		if err != nil {
 			t.s.warnCleanUp(errors.Join(err, t.s.Source.End(ctx, w, false, false)))
+			t.write = nil
 			return
 		}
 		if committed {

@@ -145,20 +145,11 @@ func (s *Statement) create(ctx context.Context, st *ast.CreateTable, t *catalog.
 			return err
 		}
 	}
-	tx := s.begin()
-	defer tx.end()
 	var err error
-	if old != nil {
-		err = tx.succeed(ctx, old, t, st)
+	if t.Catalog != "" {
+		err = s.createAttached(ctx, st, old, t, write)
 	} else {
-		err = tx.settle(ctx, t, st)
-	}
-	tx.change(create)
-	if err == nil {
-		err = write(tx)
-	}
-	if err == nil {
-		err = tx.commit(ctx)
+		err = s.createOwn(ctx, st, old, create, write)
 	}
 	if err == nil && old != nil {
 		s.warnEndedGrants(old)
@@ -168,6 +159,28 @@ func (s *Statement) create(ctx context.Context, st *ast.CreateTable, t *catalog.
 		if snap, lerr := s.Source.Load(ctx); lerr == nil && snap.Table(create.Table.Database, create.Table.Name) != nil {
 			return nil // another statement has created it in the meantime
 		}
+	}
+	return err
+}
+
+// createOwn is create for a table of the warehouse. old is the table that it replaces, or nil.
+func (s *Statement) createOwn(
+	ctx context.Context, st *ast.CreateTable, old *catalog.Table, create catalog.CreateTable, write func(*transaction) error,
+) error {
+	tx := s.begin()
+	defer tx.end()
+	var err error
+	if old != nil {
+		err = tx.succeed(ctx, old, create.Table, st)
+	} else {
+		err = tx.settle(ctx, create.Table, st)
+	}
+	tx.change(create)
+	if err == nil {
+		err = write(tx)
+	}
+	if err == nil {
+		err = tx.commit(ctx)
 	}
 	return err
 }

@@ -124,7 +124,7 @@ func (s *Statement) dropTable(ctx context.Context, name ast.QName, ifExists, vie
 		return diag.At(name.Span(), diag.Type, "cannot drop %s with this statement: it is %s", t.FullName(), what).WithHint("%s", hint)
 	}
 	s.warnReader(ctx, t, "")
-	if err := s.Apply(ctx, catalog.DropTable{At: s.Session.Now, Database: t.Database, Name: t.Name}); err != nil {
+	if err := s.drop(ctx, catalog.DropTable{At: s.Session.Now, Database: t.Database, Name: t.Name}, "", t); err != nil {
 		return err
 	}
 	return s.Trash.RemoveTemporary(ctx, t)
@@ -132,7 +132,7 @@ func (s *Statement) dropTable(ctx context.Context, name ast.QName, ifExists, vie
 
 func (s *Statement) dropDatabase(ctx context.Context, st *ast.DropDatabase) error {
 	tables, err := s.env.Bind.Snapshot.Tables(func(db *catalog.Database) bool {
-		return st.Cascade && db.Catalog == "" && strings.EqualFold(db.Name, st.Name.Name)
+		return st.Cascade && strings.EqualFold(db.Name, st.Name.Name)
 	})
 	if err != nil {
 		return err
@@ -140,7 +140,8 @@ func (s *Statement) dropDatabase(ctx context.Context, st *ast.DropDatabase) erro
 	for _, t := range tables {
 		s.warnReader(ctx, t, t.Database)
 	}
-	return s.Apply(ctx, catalog.DropDatabase{At: s.Session.Now, Name: st.Name.Name, IfExists: st.IfExists, Cascade: st.Cascade})
+	change := catalog.DropDatabase{At: s.Session.Now, Name: st.Name.Name, IfExists: st.IfExists, Cascade: st.Cascade}
+	return s.drop(ctx, change, strings.ToLower(st.Name.Name), tables...)
 }
 
 // alterTable runs ALTER TABLE.
@@ -213,6 +214,9 @@ func (s *Statement) undrop(ctx context.Context, st *ast.UndropTable) error {
 	if r := s.env.Bind.Rights; r != nil && !r.Owns(last.Table) {
 		return diag.At(st.Name.Span(), diag.Unknown, "cannot undrop %s: the trash contains no such table", full)
 	}
+	if last.Dropped != nil {
+		return s.undropAttached(ctx, last)
+	}
 	if len(last.Trash) == 0 && !last.Stays { // a killed process may have moved its folder, and a running one may be about to
 		if err := errors.Join(s.Source.Tidy(ctx, s.Trash), s.Source.Claim(ctx, last.Table.Location)); err != nil {
 			return err
@@ -262,6 +266,10 @@ func (s *Statement) lastDropped(ctx context.Context, st *ast.UndropTable, full s
 		return nil, err
 	}
 	for _, d := range slices.Backward(all) {
+		if d.Dropped != nil && strings.EqualFold(d.Name, full) {
+			d.Table, err = catalog.DecodeTable(d.Dropped.Definition)
+			return d, err
+		}
 		if d.Table != nil && !d.Deleting && strings.EqualFold(d.Name, full) {
 			return d, nil
 		}

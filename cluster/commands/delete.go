@@ -38,6 +38,7 @@ func (s *Statement) delete(ctx context.Context, st *ast.Delete) (Outcome, error)
 	tx := s.begin()
 	defer tx.end()
 	tx.change(catalog.Into{Table: t})
+	tx.outdate(t)
 	drop := catalog.DropPartitions{Database: t.Database, Name: t.Name}
 	for _, p := range parts {
 		if err := s.empty(ctx, tx, t, p); err != nil {
@@ -72,7 +73,7 @@ func (s *Statement) deleted(ctx context.Context, t *catalog.Table, st *ast.Delet
 // empty schedules the files in p for removal when tx commits. p is either a partition of t or stands for the whole of an unpartitioned table. A
 // partition's folder is removed too.
 func (s *Statement) empty(ctx context.Context, tx *transaction, t *catalog.Table, p catalog.PartitionSpec) error {
-	old, err := s.replaceable(ctx, t, folderOf(p))
+	old, err := s.replaceable(ctx, tx, t, folderOf(p))
 	if foreign := new(*diag.Error); errors.As(err, foreign) && (*foreign).Reason == diag.ForeignFiles {
 		(*foreign).Hint = "set winnow.force.overwrite=true to move them to the trash"
 		if t.IsPartitioned() && !t.PathPartitioned() { // otherwise it would turn discovery off

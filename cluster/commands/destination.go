@@ -14,7 +14,6 @@ import (
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
-	"github.com/winnowdb/winnow/proto/warning"
 )
 
 // placedByProjection is the message that explains why a table with projected partitions is read-only.
@@ -130,19 +129,18 @@ func (s *Statement) fill(ctx context.Context, tx *transaction, t *catalog.Table,
 	}
 	tx.change(catalog.Into{Table: t})
 	tx.register(t, destinations)
-	if t.Catalog != "" && t.Kind == catalog.Managed {
-		s.Warn(warning.Statistics.New("the metastore's statistics of " + t.FullName() +
-			" do not include the new rows: run ANALYZE TABLE in the engines that use them"))
+	var changed []catalog.PartitionSpec
+	for _, to := range destinations {
+		changed = append(append(changed, to.PartitionSpec), to.Existing...)
+		tx.begun[folderOf(to.PartitionSpec)] = len(to.Existing) == 0
 	}
+	tx.outdate(t, changed...)
 	if !overwrite {
 		return nil
 	}
 	var folders []string
-	for _, to := range destinations {
-		folders = append(folders, folderOf(to.PartitionSpec))
-		for _, p := range to.Existing {
-			folders = append(folders, folderOf(p))
-		}
+	for _, p := range changed {
+		folders = append(folders, folderOf(p))
 	}
 	slices.Sort(folders)
 	for _, folder := range slices.Compact(folders) {

@@ -42,20 +42,20 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 		return err
 	}
 	s.warnDisplaced(t.location)
-	objects, err := s.objectsIn(ctx, nil, t.location, true)
+	c, err := s.contentsOf(ctx, exportTo(t.location), t.location, true)
 	if err != nil {
 		return err
 	}
-	if all := len(objects); t.dynamic == 0 {
-		if objects = directlyIn(t.location, objects); len(objects) < all {
+	if all := len(c.visible); t.dynamic == 0 {
+		if c.visible = directlyIn(t.location, c.visible); len(c.visible) < all {
 			s.Warn(warning.OldFiles.New("files in the subfolders of " + t.location + " were not replaced"))
 		}
 	}
-	old, err := s.records(ctx, t.location, objects)
+	old, err := s.records(ctx, t.location, c.visible)
 	if err != nil {
 		return err
 	}
-	own, err := s.allOwn(t.location, old)
+	own, err := s.allOwn(c.of, t.location, old)
 	switch {
 	case err != nil:
 		return err
@@ -74,6 +74,13 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 	if err := s.checkWriter(t.location, old, true); err != nil {
 		return err
 	}
+	if !s.limited() { // the debris may be that of another user
+		debris, err := tx.sweep(ctx, c)
+		if err != nil {
+			return err
+		}
+		old = append(old, debris...)
+	}
 	if t.dynamic > 0 { // the folders below must still be empty at the commit
 		tx.write.Access.Moved = append(tx.write.Access.Moved, t.location)
 	}
@@ -88,9 +95,9 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 		tx.root(t.location).written = true
 	}
 	if fresh {
-		node.Staging, node.Name, err = tx.stage(t.location, parent(t.location))
+		node.Staging, node.Name, err = tx.stage(c.of, t.location, parent(t.location))
 	} else if err = tx.pend(ctx, nil, t.location); err == nil {
-		node.Staging, node.Name, err = tx.stage(t.location, t.location)
+		node.Staging, node.Name, err = tx.stage(c.of, t.location, t.location)
 	}
 	if err != nil {
 		return err

@@ -85,7 +85,7 @@ func (t *transaction) chooseFolder(ctx context.Context, table *catalog.Table, fi
 		}
 	}
 	for ; ; n++ {
-		free, err := s.free(ctx, table.Location)
+		free, err := t.free(ctx, table)
 		if err != nil {
 			return err
 		}
@@ -118,11 +118,15 @@ func managedAt(owners []catalog.Owner, location string) (catalog.Owner, bool) {
 	return catalog.Owner{}, false
 }
 
-// free reports whether a location is unused: it contains no files, and no table, partition or database is stored there.
-func (s *Statement) free(ctx context.Context, location string) (bool, error) {
+// free reports whether the location of a new table is unused: it contains no files, and no table, partition or database is stored there.
+func (t *transaction) free(ctx context.Context, table *catalog.Table) (bool, error) {
+	s, location := t.s, table.Location
 	owners, err := s.Source.Owners(ctx, catalog.At(location))
 	if err != nil || !catalog.Vacant(owners, new(catalog.Resolver).Folder(location)) {
 		return false, err
+	}
+	if table.Catalog != "" {
+		return t.takeFolder(ctx, table)
 	}
 	store, err := s.Set.Store(location)
 	if err != nil {
@@ -148,13 +152,8 @@ func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, fille
 	if o, taken := managedAt(owners, table.Location); taken {
 		return diag.Errorf(diag.Exists, "cannot create the table: %s is the folder of %s", table.Location, s.ownerName(o)).WithHint("choose another location, or omit LOCATION")
 	}
-	files, err := s.filesIn(ctx, nil, strings.TrimSuffix(table.Location, "/"), table.IsPartitioned() || bind.Recursive(s.env.Bind, table))
-	if err != nil {
+	if err := t.requireEmpty(ctx, table, inherited); err != nil {
 		return err
-	}
-	if slices.ContainsFunc(files, func(f catalog.File) bool { return !inherited[f.Name] }) {
-		return diag.Errorf(diag.Exists, "%s already contains files, whose rows would appear in the new table beside those of the query", table.Location).
-			WithHint("choose an empty location, or create the table without a query and use INSERT INTO or INSERT OVERWRITE")
 	}
 	if err := t.move(ctx, table, table.Location); err != nil { // it must still be empty at the commit
 		return err
@@ -168,6 +167,31 @@ func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, fille
 		}
 		return nil
 	})
+}
+
+// requireEmpty returns an error if a table that is created from a query would have other rows too. inherited are the
+// names of files that the transaction removes anyway.
+func (t *transaction) requireEmpty(ctx context.Context, table *catalog.Table, inherited map[string]bool) error {
+	s, folder := t.s, tableFolder(table)
+	deep := table.IsPartitioned() || bind.Recursive(s.env.Bind, table)
+	c, err := s.contentsOf(ctx, outputOf(table), folder, true)
+	if err != nil {
+		return err
+	}
+	c.visible = slices.DeleteFunc(c.visible, func(f connectors.Object) bool {
+		name := strings.TrimPrefix(f.Path, folder+"/")
+		unread := !deep && strings.Contains(name, "/")
+		return inherited[name] || unread && (table.Catalog == "" || !c.of.has(name))
+	})
+	if len(c.visible) > 0 {
+		if earlier, err := s.isEarlierOutput(table, c); err != nil {
+			return err
+		} else if !earlier {
+			return diag.Errorf(diag.Exists, "%s already contains files, whose rows would appear in the new table beside those of the query", table.Location).
+				WithHint("choose an empty location, or create the table without a query and use INSERT INTO or INSERT OVERWRITE")
+		}
+	}
+	return t.startAfresh(ctx, table, c)
 }
 
 // inherit handles a new table whose location is in the folder of a dropped table. It prevents that folder from being moved to the trash.

@@ -61,12 +61,12 @@ func (t *transaction) checkLeftovers(ctx context.Context) error {
 	return nil
 }
 
-// chosen returns the folders that the transaction assigns to managed tables of the warehouse and to their partitions. The result maps each folder to its
+// chosen returns the folders that the transaction assigns to winnow's managed tables and to their partitions. The result maps each folder to its
 // table.
 func (t *transaction) chosen() map[string]*catalog.Table {
 	folders := map[string]*catalog.Table{}
 	add := func(table *catalog.Table, location string) {
-		if table != nil && table.Kind == catalog.Managed && table.Catalog == "" && table.InFiles() {
+		if table != nil && table.OwnsFolder() && table.InFiles() {
 			folders[strings.TrimSuffix(location, "/")] = table
 		}
 	}
@@ -79,13 +79,17 @@ func (t *transaction) chosen() map[string]*catalog.Table {
 				add(c.New, c.New.Location)
 			}
 		case catalog.AddPartitions:
+			table := t.s.env.Bind.Snapshot.Table(c.Database, c.Name)
+			indexed := table != nil && table.Catalog == "" // else newFolders cannot tell which partitions exist
 			for i, p := range c.Partitions {
-				if !c.Found || i < probedFound {
-					add(t.s.env.Bind.Snapshot.Table(c.Database, c.Name), p.Location)
+				if indexed && (!c.Found || i < probedFound) || t.begun[folderOf(p)] {
+					add(table, p.Location)
 				}
 			}
 		case catalog.ReplacePartition:
-			add(t.s.env.Bind.Snapshot.Table(c.Database, c.Name), c.New.Location)
+			if table := t.s.env.Bind.Snapshot.Table(c.Database, c.Name); table != nil && table.Catalog == "" {
+				add(table, c.New.Location)
+			}
 		}
 	}
 	return folders
@@ -138,12 +142,7 @@ func (t *transaction) probe(ctx context.Context, folder string, matches func(wri
 // hasLeftovers reports whether folder will still contain files from earlier winnow writes after the transaction commits.
 func (t *transaction) hasLeftovers(ctx context.Context, folder string) (bool, error) {
 	objects, err := t.s.objectsIn(ctx, nil, folder, true)
-	replaced := map[string]bool{}
-	for _, r := range t.replaced() {
-		for _, f := range r.Files {
-			replaced[r.Path+"/"+f.Name] = true
-		}
-	}
+	replaced := t.replacedPaths()
 	for _, o := range objects {
 		if catalog.WriteOf(o.Path) != "" && !replaced[o.Path] {
 			return true, err

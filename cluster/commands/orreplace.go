@@ -25,8 +25,6 @@ func (s *Statement) checkSuccessor(st *ast.CreateTable, old, t *catalog.Table) e
 		return refuse(diag.Type, "it is a view").WithHint("run DROP VIEW first")
 	case old.Temporary && !t.Temporary:
 		return refuse(diag.Type, "it is temporary").WithHint("use CREATE OR REPLACE TEMPORARY TABLE, or drop it first")
-	case old.Catalog != "":
-		return refuse(diag.Unsupported, old.Catalog+" cannot replace a table atomically")
 	case t.Handler != "" && st.As != nil:
 		return refuse(diag.Unsupported, "rows that the handler "+t.Handler+" has written cannot be rolled back").WithHint("use INSERT OVERWRITE")
 	}
@@ -87,7 +85,7 @@ func (t *transaction) refill(ctx context.Context, old, table *catalog.Table) err
 	}
 	whole := old.Clone()
 	whole.Props = map[string]string{"recursive": "true"} // with the folders of its partitions
-	files, err := t.s.replaceable(ctx, whole, folderOf(catalog.PartitionSpec{Location: table.Location}))
+	files, err := t.s.replaceable(ctx, t, whole, folderOf(catalog.PartitionSpec{Location: table.Location}))
 	if err != nil {
 		return err
 	}

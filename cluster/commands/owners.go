@@ -280,6 +280,14 @@ func (t *transaction) renews(c catalog.Replace, o catalog.Owner) (bool, error) {
 	if o.Kind == catalog.OfTable && o.Pattern() != "" {
 		return true, nil
 	}
-	own, err := t.s.ownFiles(c.Path, c.Files) // by name, since the folder of a managed table can have moved
-	return len(own) == len(c.Files), err
+	to := exportTo(c.Path)
+	if c.Of != nil {
+		to = outputOf(c.Of)
+	}
+	files, err := t.s.withoutEarlierRuns(to, c.Path, c.Files)
+	if err != nil {
+		return false, err
+	}
+	own, err := t.s.ownFiles(c.Path, files) // by name, since the folder of a managed table can have moved
+	return len(own) == len(files), err
 }

@@ -211,6 +211,13 @@ func (s *Statement) discard(ctx context.Context, tx *transaction, t *catalog.Tab
 	if err := tx.move(ctx, t, folder); err != nil || !owns(t, folder) {
 		return err
 	}
+	if t.Catalog != "" {
+		files, debris, err := tx.stampedFiles(ctx, t, folder, bind.Recursive(s.env.Bind, t))
+		if err != nil {
+			return err
+		}
+		return tx.replace(ctx, t, catalog.Folder{Path: folder, Files: append(files, debris...), Gone: true, Copy: true})
+	}
 	files, err := s.filesIn(ctx, t, folder, bind.Recursive(s.env.Bind, t))
 	if err != nil {
 		return err

@@ -20,7 +20,7 @@ const foreignFilesHint = "use INSERT INTO, write to an empty partition, or set w
 
 // replace schedules the files in a folder of t for removal when tx commits. Only the files visible in the statement's snapshot are affected.
 func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Table, folder string) error {
-	old, err := s.replaceable(ctx, t, folder)
+	old, err := s.replaceable(ctx, tx, t, folder)
 	if err != nil {
 		return err
 	}
@@ -29,14 +29,18 @@ func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Tab
 
 // replaceable lists the files in a folder of t that is about to be emptied. If t is external, or the folder is outside the location of t, this warehouse
 // must have written all the files. Any other file is then an error.
-func (s *Statement) replaceable(ctx context.Context, t *catalog.Table, folder string) (catalog.Folder, error) {
-	files, err := s.filesIn(ctx, t, folder, bind.Recursive(s.env.Bind, t))
+func (s *Statement) replaceable(ctx context.Context, tx *transaction, t *catalog.Table, folder string) (catalog.Folder, error) {
+	c, err := s.contentsOf(ctx, outputOf(t), folder, bind.Recursive(s.env.Bind, t))
+	if err != nil {
+		return catalog.Folder{}, err
+	}
+	files, err := s.records(ctx, folder, c.visible)
 	if err != nil {
 		return catalog.Folder{}, err
 	}
 	old := catalog.Folder{Path: folder, Files: files}
-	if !owns(t, folder) {
-		if old.Copy, err = s.allOwn(folder, files); err != nil {
+	if !owns(t, folder) || t.Catalog != "" {
+		if old.Copy, err = s.allOwn(c.of, folder, files); err != nil {
 			return catalog.Folder{}, err
 		}
 		if !old.Copy && t.Kind == catalog.Managed && s.Trash.InWarehouse(folder) { // a restore may have brought the files there
@@ -50,11 +54,13 @@ func (s *Statement) replaceable(ctx context.Context, t *catalog.Table, folder st
 			if err := s.Trash.Fence(ctx, visibility.Root(t, folder)); err != nil { // the files may be those of an heir
 				return catalog.Folder{}, err
 			}
-			what := t.FullName()
-			if t.Kind == catalog.Managed {
-				what = "the partition of " + what + " in " + folder
+			what := t.FullName() + " is external"
+			if t.Kind == catalog.Managed && t.Catalog != "" {
+				what = t.FullName() + " is shared with other engines"
+			} else if t.Kind == catalog.Managed {
+				what = "the partition of " + t.FullName() + " in " + folder + " is external"
 			}
-			return catalog.Folder{}, diag.Errorf(diag.Denied, "cannot overwrite: %s is external and contains files that this warehouse did not write", what).
+			return catalog.Folder{}, diag.Errorf(diag.Denied, "cannot overwrite: %s and contains files that this warehouse did not write", what).
 				WithReason(diag.ForeignFiles).WithHint(foreignFilesHint)
 		}
 		if err := s.checkWriter(folder, files, false); err != nil {
@@ -69,11 +75,19 @@ func (s *Statement) replaceable(ctx context.Context, t *catalog.Table, folder st
 		s.Warn(warning.OldFiles.Newf("the old files remain in %s until you run winnow vacuum: "+
 			"other programs still see them", folder).InFile(folder))
 	}
-	return old, nil
+	debris, err := tx.sweep(ctx, c)
+	old.Files = append(old.Files, debris...)
+	return old, err
 }
 
 // replace adds a change to the transaction that removes the files listed in old from the table.
 func (t *transaction) replace(ctx context.Context, table *catalog.Table, old catalog.Folder) error {
+	return t.remove(ctx, catalog.Replace{Of: table, Folder: old})
+}
+
+// remove completes c and adds it to the transaction.
+func (t *transaction) remove(ctx context.Context, c catalog.Replace) error {
+	table, old := c.Of, &c.Folder
 	if err := t.open(ctx); err != nil {
 		return err
 	}
@@ -81,7 +95,8 @@ func (t *transaction) replace(ctx context.Context, table *catalog.Table, old cat
 		old.Root = visibility.Root(table, old.Path)
 		t.root(old.Root) // even without files, the statement must not succeed behind a fence
 	}
-	t.change(catalog.Replace{At: t.s.Session.Now, Table: table.FullName(), Of: table, Folder: old})
+	c.At, c.Table = t.s.Session.Now, table.FullName()
+	t.change(c)
 	if len(old.Files) == 0 {
 		return nil
 	}
@@ -91,10 +106,10 @@ func (t *transaction) replace(ctx context.Context, table *catalog.Table, old cat
 // force reports whether the user allows external data to be moved to the trash.
 func (s *Statement) force() bool { return settings.ForceOverwrite.Get(s.Session.Settings) }
 
-// owns reports whether winnow may move the files in a folder of t. That is the case if t is a managed table of the warehouse and the folder is inside
+// owns reports whether winnow may move the files in a folder of t. That is the case if t is a managed table of winnow and the folder is inside
 // its location.
 func owns(t *catalog.Table, folder string) bool {
-	return t.Catalog == "" && t.Kind == catalog.Managed && connectors.Below(catalog.Canonical(folder), catalog.Canonical(t.Location))
+	return t.OwnsFolder() && connectors.Below(catalog.Canonical(folder), catalog.Canonical(t.Location))
 }
 
 // ownFiles returns the files in folder that this warehouse has written.
@@ -110,7 +125,12 @@ func (s *Statement) ownFiles(folder string, files []catalog.File) (own []catalog
 }
 
 // allOwn reports whether this warehouse wrote all the given files in folder, and they are still at the paths where it wrote them.
-func (s *Statement) allOwn(folder string, files []catalog.File) (bool, error) {
+// The files of earlier runs for o count as its own.
+func (s *Statement) allOwn(o output, folder string, files []catalog.File) (bool, error) {
+	files, err := s.withoutEarlierRuns(o, folder, files)
+	if err != nil {
+		return false, err
+	}
 	own, err := s.ownFiles(folder, files)
 	if err != nil || len(own) < len(files) || len(files) == 0 {
 		return len(files) == 0, err
@@ -167,20 +187,20 @@ func (s *Statement) truncate(ctx context.Context, st *ast.Truncate) error {
 	if err != nil {
 		return err
 	}
-	if t.Kind == catalog.External || t.Catalog != "" {
+	if t.Kind == catalog.External {
 		return diag.At(st.Name.Span(), diag.Denied, "cannot truncate %s: it is external, so its data is never moved or deleted", t.FullName())
 	}
 	if st.Partition != nil && !t.IsPartitioned() {
 		return diag.At(st.Partition.Span(), diag.Type, "table %s is not partitioned", t.FullName()).
 			WithHint("to remove all of its rows, omit the PARTITION clause")
 	}
-	folders := []string{t.Location}
+	parts := []catalog.PartitionSpec{{Location: t.Location}}
 	if t.IsPartitioned() {
 		var specs []ast.PartSpec
 		if st.Partition != nil {
 			specs = append(specs, *st.Partition)
 		}
-		parts, err := s.env.Partitions(ctx, t, specs...)
+		parts, err = s.env.Partitions(ctx, t, specs...)
 		if err != nil {
 			return err
 		}
@@ -190,15 +210,18 @@ func (s *Statement) truncate(ctx context.Context, st *ast.Truncate) error {
 		if st.Partition == nil { // it would also empty a partition that another statement adds meanwhile
 			s.read = append(s.read, t.Location)
 		}
-		folders = nil
-		for _, p := range parts {
-			folders = append(folders, p.Location)
-		}
 	}
 	tx := s.begin()
 	defer tx.end()
-	for _, f := range folders {
-		if err := s.replace(ctx, tx, t, strings.TrimSuffix(f, "/")); err != nil {
+	if t.Catalog != "" {
+		if err := writable(t); err != nil {
+			return err
+		}
+		tx.change(catalog.Unchanged{Table: t})
+	}
+	tx.outdate(t, parts...)
+	for _, p := range parts {
+		if err := s.replace(ctx, tx, t, folderOf(p)); err != nil {
 			return err
 		}
 	}

@@ -34,6 +34,11 @@ type transaction struct {
 	changes []catalog.Change
 	runs    []string // the run markers that the commit creates
 
+	unpublished *catalog.Table  // a new table of an attached catalog, of which it commits only the files
+	begun       map[string]bool // folders of partitions that get their first rows
+	outdated    []catalog.DropStatistics
+	overtaken   []overtaken
+
 	roots     map[string]*root // by canonical folder
 	redefined []*catalog.Table
 	me        catalog.Identity // set by checkOwnership if there are roots
@@ -55,7 +60,9 @@ type freshFolder struct {
 
 // begin starts a transaction; end must be called.
 func (s *Statement) begin() *transaction {
-	return &transaction{s: s, roots: map[string]*root{}, overwritten: map[string]bool{}, exports: map[string]bool{}}
+	return &transaction{
+		s: s, roots: map[string]*root{}, overwritten: map[string]bool{}, exports: map[string]bool{}, begun: map[string]bool{},
+	}
 }
 
 // open starts the transaction's catalog.Write, for a transaction that changes the files or folders of a table.
@@ -106,19 +113,19 @@ func (t *transaction) into(ctx context.Context, table *catalog.Table, folder str
 	if err := t.pend(ctx, table, folder); err != nil {
 		return "", "", err
 	}
-	return t.stage(folder, folder)
+	return t.stage(outputOf(table), folder, folder)
 }
 
 // stage chooses the staging folder to which new files are written before they are moved to folder. It also returns the prefix for the file names. The
-// staging folder is "" if the store cannot move files. For a destination outside the warehouse, it is inside the folder given by the second argument.
-func (t *transaction) stage(folder, beside string) (staging, name string, err error) {
+// staging folder is "" if the store cannot move files. For a destination outside the warehouse, it is inside the folder given by the last argument.
+func (t *transaction) stage(o output, folder, beside string) (staging, name string, err error) {
 	store, err := t.s.Set.Store(folder)
 	if err != nil {
 		return "", "", err
 	}
 	at := strconv.Itoa(t.targets)
 	t.targets++
-	name = catalog.FilePrefix + t.write.Name + "-" + at
+	name = catalog.FilePrefix + t.write.Name + "-" + at + o.stamp()
 	switch {
 	case !moves(store):
 		return "", name, t.enter(folder)

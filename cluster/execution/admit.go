@@ -136,6 +136,10 @@ func (s *Statement) warnTwice(scan *logical.Scan) {
 
 // warnStale warns if the cached definition of t can be out of date.
 func (s *Statement) warnStale(t *catalog.Table) {
+	if t.Catalog != "" && t.Found {
+		s.Warn(warning.Partitions.Newf("the creation of %[1]s has not finished, so other engines may lack partitions: "+
+			"MSCK REPAIR TABLE %[1]s finishes it", t.FullName()).OnTable(t.FullName()))
+	}
 	if s.executor.metastore != nil && t.Catalog != "" {
 		if age := s.executor.metastore.Old(t); age > 0 {
 			s.Warn(warning.StaleCatalog.Newf("the metastore does not respond: %s is read as it was %s ago",

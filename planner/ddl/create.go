@@ -109,8 +109,9 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	if external(t.Props) {
 		t.Kind = catalog.External
 	}
-	if t.Catalog != "" && t.Kind == catalog.Managed {
-		return nil, diag.At(st.Name.Span(), diag.Unsupported, "winnow can create only external tables in %s", t.Catalog).WithHint("write CREATE EXTERNAL TABLE")
+	if t.Catalog != "" && st.Location == "" && db.Location == "" {
+		return nil, diag.At(st.Name.Span(), diag.Config, "%s needs a location, because its database has none", t.FullName()).
+			WithHint("add LOCATION, or run ALTER DATABASE %s SET LOCATION '…'", db.Name)
 	}
 	if st.Format == nil && st.Stored == nil && t.Format.SerDe == "" {
 		err = e.defaultFormat(t, st)

@@ -1,0 +1,262 @@
+package commands
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/ownership"
+	"github.com/winnowdb/winnow/cluster/trash"
+	"github.com/winnowdb/winnow/cluster/visibility"
+	"github.com/winnowdb/winnow/connectors"
+)
+
+// A job that begins with an empty warehouse has no record of its earlier output. So the name of a file has a stamp,
+// which is a hash of the table and the location for which it was written. A copy in another table does not match.
+
+// output is a table or an export folder that outlives the warehouses that write to it.
+type output struct {
+	table  *catalog.Table // nil for an export
+	stamps []string       // new files get the first; none: only its warehouse knows its files
+}
+
+func stampOf(name, location string) string {
+	sum := sha256.Sum256([]byte(name + "\x00" + new(catalog.Resolver).Folder(location)))
+	return fmt.Sprintf("t%x", sum[:4])
+}
+
+func exportTo(folder string) output { return output{stamps: []string{stampOf("export", folder)}} }
+
+func outputOf(t *catalog.Table) output {
+	if t.Catalog == "" && t.Kind == catalog.Managed {
+		return output{table: t}
+	}
+	named := stampOf(t.DatabaseThere()+"."+t.Name, t.Location)
+	if t.OwnsFolder() { // it keeps its files when it is renamed, and may have been external
+		return output{t, []string{stampOf("managed", t.Location), named}}
+	}
+	return output{t, []string{named}}
+}
+
+// stamp returns what follows the number of the target in the names of new files.
+func (o output) stamp() string {
+	if o.stamps == nil {
+		return ""
+	}
+	return o.stamps[0]
+}
+
+// has reports whether a file was written for o.
+func (o output) has(file string) bool {
+	target, _, _ := strings.Cut(catalog.Bare(file), "-")
+	return catalog.WriteOf(file) != "" && slices.Contains(o.stamps, strings.TrimLeft(target, "0123456789"))
+}
+
+// ofEarlierRun reports whether an unrelated warehouse wrote the file at p for o.
+func (s *Statement) ofEarlierRun(o output, p string) (bool, error) {
+	if !o.has(p) {
+		return false, nil
+	}
+	commit, err := s.env.Bind.Snapshot.Files.Commit(catalog.WriteOf(p), p)
+	return commit.State == catalog.Foreign, err
+}
+
+// withoutEarlierRuns returns the files in folder that are not ofEarlierRun.
+func (s *Statement) withoutEarlierRuns(o output, folder string, files []catalog.File) (rest []catalog.File, _ error) {
+	for _, f := range files {
+		earlier, err := s.ofEarlierRun(o, folder+"/"+f.Name)
+		if err != nil {
+			return nil, err
+		}
+		if !earlier {
+			rest = append(rest, f)
+		}
+	}
+	return rest, nil
+}
+
+// contents is what a statement finds in a folder that it is going to empty.
+type contents struct {
+	of     output
+	folder string
+	deep   bool // with its subfolders
+
+	visible []connectors.Object
+	// debris are the files that earlier runs have left uncommitted, or have replaced but not removed. Only winnow skips
+	// them, and the warehouse that would clean up may be gone.
+	debris []connectors.Object
+	staged []string // earlier writes with files in a staging folder
+	busy   bool     // it has invisible files that are not those of earlier runs
+}
+
+func (s *Statement) contentsOf(ctx context.Context, o output, folder string, deep bool) (contents, error) {
+	c := contents{of: o, folder: folder, deep: deep}
+	store, err := s.Set.Store(folder)
+	if err != nil {
+		return c, err
+	}
+	var written []connectors.Object
+	listing := func(yield func(connectors.Object, error) bool) {
+		for f, err := range store.List(ctx, folder+"/") {
+			if catalog.WriteOf(f.Path) != "" {
+				written = append(written, f)
+			}
+			if !yield(f, err) {
+				return
+			}
+		}
+	}
+	visible, filter := map[string]bool{}, &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
+	err = filter.Among(ctx, s.Set, o.table, folder+"/", nil, listing, s.Warn, func(files []connectors.Object) error {
+		for _, f := range files {
+			visible[f.Path] = true
+		}
+		c.visible = append(c.visible, files...)
+		return nil
+	})
+	if err != nil {
+		return c, err
+	}
+	for _, f := range written {
+		name := strings.TrimPrefix(f.Path, folder+"/")
+		staged := strings.HasPrefix(name, connectors.WritingFolder+"/")
+		if visible[f.Path] || !staged && visibility.Hidden(name) {
+			continue
+		}
+		switch earlier, err := s.ofEarlierRun(o, f.Path); {
+		case err != nil:
+			return c, err
+		case !earlier:
+			c.busy = true
+		case staged:
+			c.staged = append(c.staged, catalog.WriteOf(f.Path))
+		default:
+			c.debris = append(c.debris, f)
+		}
+	}
+	if !deep {
+		c.visible, c.debris = directlyIn(folder, c.visible), directlyIn(folder, c.debris)
+	}
+	return c, nil
+}
+
+// overtaken is an unfinished write of an earlier run, with the folder that has its markers.
+type overtaken struct{ root, write string }
+
+// sweep returns the debris of c, for the transaction to replace. A write that looks killed may be alive, so it is first
+// barred from committing. If that comes too late, it counts as a write before this one.
+func (t *transaction) sweep(ctx context.Context, c contents) ([]catalog.File, error) {
+	o, folder := c.of, c.folder
+	writes := slices.Clone(c.staged)
+	for _, f := range c.debris {
+		writes = append(writes, catalog.WriteOf(f.Path))
+	}
+	if len(writes) == 0 {
+		return nil, nil
+	}
+	root := visibility.Root(o.table, folder)
+	if err := t.s.Trash.Fence(ctx, root); err != nil { // the writes may be those of an heir
+		return nil, err
+	}
+	for _, write := range writes {
+		if slices.Contains(t.overtaken, overtaken{root, write}) {
+			continue
+		}
+		if err := ownership.Abort(ctx, t.s.Set, root, write); err != nil {
+			return nil, err
+		}
+		t.overtaken = append(t.overtaken, overtaken{root, write})
+	}
+	now, err := t.s.contentsOf(ctx, o, folder, c.deep) // they may have added files meanwhile
+	if err != nil {
+		return nil, err
+	}
+	seen := map[string]bool{}
+	for _, f := range c.visible {
+		seen[f.Path] = true
+	}
+	return t.s.records(ctx, folder, slices.DeleteFunc(append(now.debris, now.visible...), func(f connectors.Object) bool {
+		return seen[f.Path] || !slices.Contains(t.overtaken, overtaken{root, catalog.WriteOf(f.Path)})
+	}))
+}
+
+// startAfresh replaces the contents of the folder of a new table.
+func (t *transaction) startAfresh(ctx context.Context, table *catalog.Table, c contents) error {
+	files, err := t.s.records(ctx, c.folder, c.visible)
+	if err != nil {
+		return err
+	}
+	debris, err := t.sweep(ctx, c)
+	if err != nil || len(files)+len(debris) == 0 {
+		return err
+	}
+	t.overwritten[c.folder] = true
+	return t.replace(ctx, table, catalog.Folder{Path: c.folder, Files: append(files, debris...), Copy: true})
+}
+
+// isEarlierOutput reports whether all visible files of c were written for an earlier table with the name of t, by a job
+// that drops and creates it, and belong to no table now.
+func (s *Statement) isEarlierOutput(t *catalog.Table, c contents) (bool, error) {
+	for _, f := range c.visible {
+		earlier, err := s.ofEarlierRun(c.of, f.Path)
+		if t.Catalog != "" { // all warehouses are alike there
+			earlier = c.of.has(f.Path)
+		}
+		if !earlier || err != nil {
+			return false, err
+		}
+	}
+	others, err := s.neighbours(t, c.folder)
+	return len(others) == 0, err
+}
+
+// clearOvertaken removes the staged files of the overtaken writes after the commit, and their markers unless those
+// still hide something in a folder that the transaction has not emptied.
+func (t *transaction) clearOvertaken(ctx context.Context) (err error) {
+	for _, w := range t.overtaken {
+		err = errors.Join(err, t.clear(ctx, w))
+	}
+	return err
+}
+
+func (t *transaction) clear(ctx context.Context, w overtaken) error {
+	set, emptied := t.s.Set, map[string]bool{}
+	for _, r := range t.replaced() {
+		emptied[r.Path] = true
+		for _, f := range r.Files {
+			emptied[parent(r.Path+"/"+f.Name)] = true
+		}
+	}
+	store, err := set.Store(w.root)
+	if err != nil {
+		return err
+	}
+	if err := set.Remove(ctx, trash.Staging(w.root, &catalog.Write{Name: w.write})); err != nil {
+		return err
+	}
+	var tombstones []string
+	for f, err := range store.List(ctx, w.root+"/") {
+		if err != nil {
+			return err
+		}
+		if !visibility.Wrote(w.write, f.Path) {
+			continue
+		}
+		if !emptied[parent(f.Path)] {
+			return nil
+		}
+		if _, isTombstone := visibility.TargetOf(f.Path); isTombstone {
+			tombstones = append(tombstones, f.Path)
+		}
+	}
+	for _, p := range tombstones {
+		if err := set.Remove(ctx, p); err != nil {
+			return err
+		}
+	}
+	return visibility.Publish(ctx, set, w.root, w.write)
+}
