@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
@@ -32,7 +33,7 @@ func (s *Statement) keepColumns(ctx context.Context, c catalog.ReplaceTable) (de
 	for i, was := range old.Columns[:min(len(old.Columns), len(next.Columns))] {
 		is := next.Columns[i]
 		renamed = renamed || is.Name != was.Name
-		if !parquet.Holds(is.Type, was.Type) {
+		if !columnar.Holds(is.Type, was.Type) {
 			retyped = fmt.Sprintf("the Parquet values of column %s, which is %s, would be read as %s", was.Name, datatype.Name(was.Type), datatype.Name(is.Type))
 		}
 	}

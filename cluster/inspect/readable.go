@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
@@ -87,14 +88,14 @@ func (t Table) Misplaced(ctx context.Context, o connectors.Object) (string, erro
 	if err != nil || o.Size == 0 {
 		return "", err
 	}
-	f, err := parquet.OpenObject(ctx, store, o)
+	f, err := parquet.Columnar().OpenObject(ctx, store, o)
 	if err != nil {
 		return "", err
 	}
 	return t.misplaced(f), nil
 }
 
-func (t Table) misplaced(f *parquet.File) string {
+func (t Table) misplaced(f columnar.File) string {
 	have := f.Columns()
 	for i, c := range t.Columns[:min(len(t.Columns), len(have))] {
 		if have[i].Name != c.Name {
@@ -109,8 +110,8 @@ func (t Table) readableParquet(ctx context.Context, o connectors.Object, warn wa
 	if err != nil {
 		return err
 	}
-	src := parquet.Object(ctx, store, o)
-	f, err := parquet.OpenObject(ctx, store, o)
+	src := columnar.Object(ctx, store, o)
+	f, err := parquet.Columnar().OpenObject(ctx, store, o)
 	if err != nil {
 		return err
 	}
@@ -126,7 +127,7 @@ func (t Table) readableParquet(ctx context.Context, o connectors.Object, warn wa
 		f = f.Named(names)
 	}
 	wanted := func(have arrow.Field) bool {
-		return slices.ContainsFunc(columns, func(c parquet.Column) bool { return c.Name == have.Name })
+		return slices.ContainsFunc(columns, func(c columnar.Column) bool { return c.Name == have.Name })
 	}
 	if !slices.ContainsFunc(f.Columns(), wanted) {
 		return diag.Errorf(diag.BadFile, "%s has none of the table's columns, which are matched by name", o.Path)
@@ -141,7 +142,7 @@ func (t Table) readableParquet(ctx context.Context, o connectors.Object, warn wa
 		warn(warning.ExistingFiles.New(o.Path + " has no column " + strings.Join(missing, ", no ") + ": " + t.FullName() +
 			" reads NULL there").InFile(o.Path))
 	}
-	r, err := f.NewReader(src, columns, parquet.Options{})
+	r, err := f.NewReader(src, columns, columnar.Options{})
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/planner/infer"
@@ -19,7 +20,7 @@ func guessParquet(ctx context.Context, store connectors.Store, files []connector
 	var types []arrow.DataType // of the columns of g
 	var untyped []int          // how many of their parts have had only NULL
 	for _, o := range spread(files) {
-		f, err := parquet.OpenObject(ctx, store, o)
+		f, err := parquet.Columnar().OpenObject(ctx, store, o)
 		if err != nil {
 			return nil, err
 		}
@@ -33,7 +34,7 @@ func guessParquet(ctx context.Context, store connectors.Store, files []connector
 				types, untyped = append(types, c.Type), append(untyped, f.Untyped(i))
 			case g.Columns[at].Type == typ || f.Untyped(i) > untyped[at]:
 				untyped[at] = min(untyped[at], f.Untyped(i))
-			case f.Untyped(i) < untyped[at] || parquet.Holds(c.Type, types[at]):
+			case f.Untyped(i) < untyped[at] || columnar.Holds(c.Type, types[at]):
 				g.Columns[at].Type, types[at], untyped[at] = typ, c.Type, f.Untyped(i)
 			case g.Columns[at].Note == "":
 				g.Columns[at].Note = fmt.Sprintf("is %s in %s", typ, o.Path)

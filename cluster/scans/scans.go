@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/filesource"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/parquet"
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -24,12 +24,12 @@ type Lister struct {
 	found   map[uint32]*splits.Found      // by the ID of the scan
 	sizes   map[uint32]*scanSize          // by the ID of the scan; nil: it cannot be listed
 	planned map[uint32]filesource.Request // of the scans of the finished plan
-	footers map[string]*parquet.File      // by path; nil: the file has none
+	footers map[string]columnar.File      // by path; nil: the file has none
 }
 
 // New returns a lister for a new plan. config specifies which files are visible and how they are cut into splits.
 func New(stores *connectors.Set, config func() splits.Config) *Lister {
-	return &Lister{stores: stores, config: config, found: map[uint32]*splits.Found{}, sizes: map[uint32]*scanSize{}, footers: map[string]*parquet.File{}}
+	return &Lister{stores: stores, config: config, found: map[uint32]*splits.Found{}, sizes: map[uint32]*scanSize{}, footers: map[string]columnar.File{}}
 }
 
 // Reset discards the listings and size estimates. It is called before the same query is planned again.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -91,7 +92,10 @@ func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.S
 			if parquet.ByPosition(scan.Table.Properties()) { // the footer has other names
 				return nil, nil, 0
 			}
-			if least, largest, distinct = f.Summary(parquet.Column{Name: strings.ToLower(c.Name), Type: c.Type}); o.Size < size.bytes/2 {
+			column := columnar.Column{Name: strings.ToLower(c.Name), Type: c.Type}
+			least, largest = columnar.Extremes(f, column)
+			distinct = f.Distinct(column)
+			if o.Size < size.bytes/2 {
 				return nil, nil, distinct
 			}
 			return least, largest, distinct
@@ -100,14 +104,14 @@ func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.S
 }
 
 // footer reads the footer of a Parquet file. It returns nil if the file cannot be read; that error is reported when the query runs.
-func (l *Lister) footer(ctx context.Context, o connectors.Object) *parquet.File {
+func (l *Lister) footer(ctx context.Context, o connectors.Object) columnar.File {
 	f, ok := l.footers[o.Path]
 	if ok {
 		return f
 	}
 	store, err := l.stores.Store(o.Path)
 	if err == nil {
-		f, err = parquet.OpenObject(ctx, store, o)
+		f, err = parquet.Columnar().OpenObject(ctx, store, o)
 	}
 	if err != nil {
 		f = nil

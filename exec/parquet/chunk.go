@@ -6,6 +6,8 @@ import (
 	"io"
 	"math"
 	"path"
+
+	"github.com/winnowdb/winnow/exec/columnar"
 )
 
 // Sizes of reads from a column, in bytes.
@@ -17,7 +19,7 @@ const (
 
 // pieces reads a section of a file with a series of fixed-size range requests, so that no request stays open for long.
 type pieces struct {
-	src       Source
+	src       columnar.Source
 	off, left int64
 	piece     int64
 	cur       io.ReadCloser
@@ -99,7 +101,7 @@ func (p *pages) open(g int, n *node) error {
 		return encrypted(f.path)
 	}
 	if other := group.Columns[n.leaf].GetFilePath(); other != "" && path.Base(other) != path.Base(f.path) {
-		return unsupported(f.path, "its values are in another file, %s", other).WithHint("read the files that have the values")
+		return columnar.Unsupported(f.path, "its values are in another file, %s", other).WithHint("read the files that have the values")
 	}
 	m := group.Columns[n.leaf].MetaData
 	start, size := m.DataPageOffset, m.TotalCompressedSize
@@ -111,7 +113,7 @@ func (p *pages) open(g int, n *node) error {
 	}
 	codec := codecKind(m.Codec)
 	if !codec.known() {
-		return unsupported(f.path, "compression %s is not supported", m.Codec).WithHint("write it with snappy, gzip, zstd, brotli or lz4")
+		return columnar.Unsupported(f.path, "compression %s is not supported", m.Codec).WithHint("write it with snappy, gzip, zstd, brotli or lz4")
 	}
 	// Writers from before 2016 omit the header of the dictionary page from the size.
 	const oldSlack = 100

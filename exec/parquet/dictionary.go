@@ -10,9 +10,7 @@ import (
 // copy of the dictionary.
 const mostDictionary = 8 << 20
 
-// Selected returns the given rows of string column i in dictionary form: source is an Arrow array of the distinct strings, and positions holds each
-// row's index into it. The same array is returned for many batches, but is only guaranteed to be valid until Next is called. positions is valid until
-// the next call of Selected. Both results are nil if the column has no suitable dictionary, or if Values is cheaper.
+// Selected implements columnar.Reader.
 func (r *Reader) Selected(i int, rows []int32) (source arrow.Array, positions []int32, err error) {
 	c := r.cols[i]
 	if c == nil || c.values != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/parquet"
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -87,7 +88,7 @@ func TestHandmade(t *testing.T) {
 			continue
 		}
 		var got []string
-		batches, err := batchesOf(f, data, []Column{{Name: "v", Type: parse(t, c.typ)}}, 1)
+		batches, err := batchesOf(f, data, []columnar.Column{{Name: "v", Type: parse(t, c.typ)}}, 1)
 		for _, b := range batches {
 			got = append(got, datatype.Text(b[0], 0))
 		}

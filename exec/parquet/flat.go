@@ -7,31 +7,23 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// Coded holds rows of a dictionary-encoded column as codes, so that a condition can be tested once per dictionary value.
-type Coded struct {
-	// Codes holds the code of each requested row, at the row's position in the batch. A code is an index into the array that Dictionary returns, unless
-	// the file is damaged. Codes is nil if the rows have no codes.
-	Codes []uint32
-	Size  int // of the dictionary, which is the same for the whole row group
-}
-
-// Codes returns the codes of column i in the given rows. They are valid until Next.
-func (r *Reader) Codes(i int, rows []int32) (Coded, error) {
+// Codes implements columnar.Reader.
+func (r *Reader) Codes(i int, rows []int32) (columnar.Coded, error) {
 	c := r.cols[i]
 	if c == nil || !c.leaves[0].flat {
-		return Coded{}, nil
+		return columnar.Coded{}, nil
 	}
 	if err := r.reading(i, func() error { return r.read(c, rows) }); err != nil || !c.coded {
-		return Coded{}, err
+		return columnar.Coded{}, err
 	}
-	return Coded{Codes: c.codes, Size: c.leaves[0].known + 1}, nil
+	return columnar.Coded{Codes: c.codes, Size: c.leaves[0].known + 1}, nil
 }
 
-// Dictionary returns the dictionary of column i as an Arrow array indexed by code. Element 0 is NULL. The column must be dictionary-encoded in the
-// current batch. The caller releases the array. The result is nil if the array would be too large.
+// Dictionary implements columnar.Reader.
 func (r *Reader) Dictionary(i int) (out arrow.Array, err error) {
 	c := r.cols[i]
 	if t, ok := c.leaves[0].values.(*texts); ok && len(t.dict.data)+copied*c.leaves[0].known > mostText {
@@ -44,8 +36,7 @@ func (r *Reader) Dictionary(i int) (out arrow.Array, err error) {
 	return out, err
 }
 
-// SkipCoded makes Next skip the rows after the current batch for as long as column i encodes them with the same dictionary. Column i must be
-// dictionary-encoded in the current batch. Nothing more can be read from the current batch afterwards.
+// SkipCoded implements columnar.Reader.
 func (r *Reader) SkipCoded(i int) error {
 	c := r.cols[i]
 	l := c.leaves[0]

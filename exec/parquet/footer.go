@@ -9,18 +9,19 @@ import (
 	"github.com/apache/arrow/go/v15/parquet/schema"
 	"github.com/apache/thrift/lib/go/thrift"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/proto/budget"
 )
 
 // footerGrowth is about how much larger a footer is once it is parsed.
 const footerGrowth = 8
 
-func readFooter(path string, src Source, size int64, memory *budget.Buffers) ([]byte, error) {
+func readFooter(path string, src columnar.Source, size int64, memory *budget.Buffers) ([]byte, error) {
 	if size < int64(len(Magic)+lengthBytes) {
-		return nil, damaged(path, "it has %d bytes, too few for a Parquet file", size)
+		return nil, columnar.Damaged(path, "it has %d bytes, too few for a Parquet file", size)
 	}
 	tail := make([]byte, min(size, tailBytes))
-	if err := readAt(src, size-int64(len(tail)), tail); err != nil {
+	if err := columnar.ReadAt(src, size-int64(len(tail)), tail); err != nil {
 		return nil, err
 	}
 	end := tail[len(tail)-lengthBytes:]
@@ -29,11 +30,11 @@ func readFooter(path string, src Source, size int64, memory *budget.Buffers) ([]
 	case encryptedMagic:
 		return nil, encrypted(path)
 	default:
-		return nil, damaged(path, "it does not end like a Parquet file: its end is missing, or it has another format")
+		return nil, columnar.Damaged(path, "it does not end like a Parquet file: its end is missing, or it has another format")
 	}
 	n := int64(binary.LittleEndian.Uint32(end))
 	if n > size-int64(len(Magic)+lengthBytes) {
-		return nil, damaged(path, "its footer would be longer than the file")
+		return nil, columnar.Damaged(path, "its footer would be longer than the file")
 	}
 	if start := int64(len(tail)) - lengthBytes - n; start >= 0 {
 		return tail[start : start+n], nil
@@ -42,7 +43,7 @@ func readFooter(path string, src Source, size int64, memory *budget.Buffers) ([]
 		return nil, err
 	}
 	footer := make([]byte, n)
-	return footer, readAt(src, size-lengthBytes-n, footer)
+	return footer, columnar.ReadAt(src, size-lengthBytes-n, footer)
 }
 
 // parseFooter sets the metadata of f.

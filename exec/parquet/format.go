@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/parquet/compress"
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -22,7 +23,7 @@ func ByPosition(props map[string]string) bool { return property.ParquetByPositio
 type Format struct {
 	Slot *slots.Slot // lends the cores that encode columns and compress pages; nil: one core does
 
-	columns []Column
+	columns []columnar.Column
 	codec   compress.Compression
 	times   string
 
@@ -30,7 +31,7 @@ type Format struct {
 }
 
 // NewFormat validates the columns and properties of a table and returns the format for writing its files. The keys of props must be in lower case.
-func NewFormat(columns []Column, props map[string]string) (*Format, error) {
+func NewFormat(columns []columnar.Column, props map[string]string) (*Format, error) {
 	f := &Format{columns: columns}
 	f.scratch.New = func() any { return new(buffers) }
 	f.bodies.New = func() any { return new(rawPage) }

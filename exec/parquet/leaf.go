@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/parquet"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
@@ -13,8 +14,8 @@ import (
 type leaf struct {
 	node   *node
 	values values
-	change *conversion // nil: values has the type of the table
-	told   bool        // Options.Unfit knows of a value that change has lost
+	change *columnar.Conversion // nil: values has the type of the table
+	told   bool                 // Options.Unfit knows of a value that change has lost
 	pages  pages
 	flat   bool // a top-level column, whose levels only mark NULLs and are held as a bitmap
 	known  int  // the number of values in the dictionary

@@ -12,18 +12,19 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // sameColumns returns a reader of a file with n columns, which each have the values of a JSON list.
-func sameColumns(t *testing.T, n int, typ, values string, opts Options) (*Reader, arrow.Array) {
+func sameColumns(t *testing.T, n int, typ, values string, opts columnar.Options) (columnar.Reader, arrow.Array) {
 	a, _, err := array.FromJSON(memory.DefaultAllocator, parse(t, typ), strings.NewReader("["+values+"]"))
 	check(t, err)
-	cols, fields := make([]Column, n), make([]arrow.Field, n)
+	cols, fields := make([]columnar.Column, n), make([]arrow.Field, n)
 	for i := range n {
-		cols[i], fields[i] = Column{Name: fmt.Sprint("c", i), Type: a.DataType()}, arrow.Field{Type: a.DataType()}
+		cols[i], fields[i] = columnar.Column{Name: fmt.Sprint("c", i), Type: a.DataType()}, arrow.Field{Type: a.DataType()}
 	}
 	format, err := NewFormat(cols, nil)
 	check(t, err)
@@ -42,7 +43,7 @@ func sameColumns(t *testing.T, n int, typ, values string, opts Options) (*Reader
 
 // Values that take no room in a file must not make a batch large.
 func TestBatchBytes(t *testing.T) {
-	opts := Options{Rows: 10000, Bytes: 32 << 10}
+	opts := columnar.Options{Rows: 10000, Bytes: 32 << 10}
 	text := `"` + strings.Repeat("x", 50) + `",`
 	for _, c := range []struct {
 		columns     int
@@ -65,7 +66,7 @@ func TestBatchBytes(t *testing.T) {
 				} else if err == nil {
 					a, err = r.Values(i, firstRows(n))
 				}
-				if errors.Is(err, ErrTooLong) {
+				if errors.Is(err, columnar.ErrTooLong) {
 					continue batches
 				}
 				check(t, err)
@@ -91,7 +92,7 @@ func TestPagesAreCharged(t *testing.T) {
 		statement := budget.NewProcess(budget.LevelsOf(1<<20), nil).Statement(func(error) {})
 		buffers := budget.NewBuffers(budget.NewContext(t.Context(), statement), budget.Reading)
 		mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
-		r, _ := sameColumns(t, 1, typ, value, Options{Mem: mem, Memory: buffers})
+		r, _ := sameColumns(t, 1, typ, value, columnar.Options{Mem: mem, Memory: buffers})
 		if _, err := r.Values(0, firstRows(r.Next())); diag.KindOf(err) != diag.Limit || mem.CurrentAlloc() > 100_000 {
 			t.Errorf("%s: %v after allocating %d bytes", typ, err, mem.CurrentAlloc())
 		}

@@ -6,44 +6,24 @@
 package parquet
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/parquet/metadata"
 
-	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Source provides the bytes of one version of a file.
-type Source interface {
-	// OpenRange returns a reader of n bytes from offset off.
-	OpenRange(off, n int64) (io.ReadCloser, error)
+// Columnar returns the format.
+func Columnar() *columnar.Format {
+	return &columnar.Format{Title: "Parquet", Magic: Magic, Open: Open, ByPosition: ByPosition}
 }
 
-// Object returns an object of a store as a Source.
-func Object(ctx context.Context, store connectors.Store, o connectors.Object) Source {
-	return &object{ctx, store, o}
-}
-
-// object implements Source for an object in a store. It stores a context because the methods of Source have no context parameter.
-type object struct {
-	ctx     context.Context
-	store   connectors.Store
-	version connectors.Object
-}
-
-// OpenRange implements Source.
-func (o *object) OpenRange(off, n int64) (io.ReadCloser, error) {
-	return o.store.OpenRange(o.ctx, o.version, off, n)
-}
-
-// File is a Parquet file whose footer has been read. It may be used by several goroutines.
+// File implements columnar.File.
 type File struct {
 	path   string // for messages
 	meta   *metadata.FileMetaData
@@ -63,7 +43,7 @@ const (
 
 // Open reads the footer of a file of size bytes. It fails with code BadFile if the file is not a complete Parquet file. Open and later calls fail with
 // code Unsupported for a valid file that they cannot read, such as an encrypted one. memory may be nil.
-func Open(path string, src Source, size int64, memory *budget.Buffers) (*File, error) {
+func Open(path string, src columnar.Source, size int64, memory *budget.Buffers) (columnar.File, error) {
 	footer, err := readFooter(path, src, size, memory)
 	if err != nil {
 		return nil, err
@@ -78,33 +58,16 @@ func Open(path string, src Source, size int64, memory *budget.Buffers) (*File, e
 	return f, f.readSchema()
 }
 
-// OpenObject is Open for an object of a store. Its footer is charged to the statement of ctx while it is parsed.
-func OpenObject(ctx context.Context, store connectors.Store, o connectors.Object) (*File, error) {
-	memory := budget.NewBuffers(ctx, budget.Reading)
-	defer memory.Release()
-	return Open(o.Path, Object(ctx, store, o), o.Size, memory)
-}
-
-// Memory returns about how many bytes f takes.
+// Memory implements columnar.File.
 func (f *File) Memory() int64 { return f.memory }
 
-func readAt(src Source, off int64, b []byte) error {
-	r, err := src.OpenRange(off, int64(len(b)))
-	if err != nil {
-		return err
-	}
-	_, err = io.ReadFull(r, b)
-	return errors.Join(err, r.Close())
-}
-
-// Rows returns the number of rows of the file.
+// Rows implements columnar.File.
 func (f *File) Rows() int64 { return f.meta.NumRows }
 
-// GroupRows returns the number of rows in row group g.
+// GroupRows implements columnar.File.
 func (f *File) GroupRows(g int) int64 { return f.meta.RowGroups[g].NumRows }
 
-// Columns returns the file's columns as they would be declared in a table. The names are in lower case, and each type can represent all values of its
-// column.
+// Columns implements columnar.File.
 func (f *File) Columns() []arrow.Field {
 	out := make([]arrow.Field, len(f.fields))
 	for i, n := range f.fields {
@@ -113,11 +76,14 @@ func (f *File) Columns() []arrow.Field {
 	return out
 }
 
-// Untyped returns the number of untyped leaf columns within column i. Such leaves contain only NULL, and the Columns method reports them as strings.
+// Untyped implements columnar.File.
 func (f *File) Untyped(i int) int { return f.fields[i].untyped() }
 
-// Named returns a copy of f whose leading columns are renamed to names. The remaining columns are dropped.
-func (f *File) Named(names []string) *File {
+// Nameless implements columnar.File.
+func (f *File) Nameless() bool { return false }
+
+// Named implements columnar.File.
+func (f *File) Named(names []string) columnar.File {
 	named := *f
 	named.fields = make([]*node, min(len(names), len(f.fields)))
 	for i := range named.fields {
@@ -127,18 +93,8 @@ func (f *File) Named(names []string) *File {
 	return &named
 }
 
-func damaged(path, format string, args ...any) *diag.Error {
-	return diag.Errorf(diag.BadFile, "%s: %s", path, fmt.Sprintf(format, args...)).
-		WithHint("set the table property 'on_bad_file'='skip' to skip such files")
-}
-
-// unsupported returns the error for a file that cannot be read but is not damaged, and is therefore never skipped.
-func unsupported(path, format string, args ...any) *diag.Error {
-	return diag.Errorf(diag.Unsupported, "%s: %s", path, fmt.Sprintf(format, args...))
-}
-
 func encrypted(path string) *diag.Error {
-	return unsupported(path, "the Parquet file is encrypted, and winnow has no keys for such files").
+	return columnar.Unsupported(path, "the Parquet file is encrypted, and winnow has no keys for such files").
 		WithHint("rewrite it without encryption, using the engine that created it")
 }
 
@@ -147,7 +103,7 @@ func encrypted(path string) *diag.Error {
 func (f *File) guard(do func() error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = damaged(f.path, "%s", plainText(fmt.Sprint(r)))
+			err = columnar.Damaged(f.path, "%s", plainText(fmt.Sprint(r)))
 		}
 	}()
 	err = do()
@@ -159,9 +115,9 @@ func (f *File) guard(do func() error) (err error) {
 	case errors.As(err, &source):
 		return source.err
 	case errors.As(err, new(unknownEncoding)), errors.Is(err, errLong):
-		return unsupported(f.path, "%s", err).WithHint("write it with the default encodings and sizes of its writer")
+		return columnar.Unsupported(f.path, "%s", err).WithHint("write it with the default encodings and sizes of its writer")
 	}
-	return damaged(f.path, "%s", plainText(err.Error()))
+	return columnar.Damaged(f.path, "%s", plainText(err.Error()))
 }
 
 // plainText removes the "parquet: " prefix from a message of the Arrow Parquet library.

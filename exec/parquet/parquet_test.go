@@ -17,6 +17,7 @@ import (
 	"github.com/apache/arrow/go/v15/parquet/file"
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
@@ -101,8 +102,8 @@ func random(r *rand.Rand, b array.Builder, t arrow.DataType, required bool) {
 }
 
 // table returns the columns and a batch of random rows.
-func table(t testing.TB, r *rand.Rand, rows int) ([]Column, arrow.Record) {
-	var cols []Column
+func table(t testing.TB, r *rand.Rand, rows int) ([]columnar.Column, arrow.Record) {
+	var cols []columnar.Column
 	var fields []arrow.Field
 	var arrays []arrow.Array
 	for _, name := range types {
@@ -112,7 +113,7 @@ func table(t testing.TB, r *rand.Rand, rows int) ([]Column, arrow.Record) {
 			random(r, b, typ, false)
 		}
 		label := "c" + string(rune('a'+len(cols)))
-		cols = append(cols, Column{Name: label, Type: typ})
+		cols = append(cols, columnar.Column{Name: label, Type: typ})
 		fields = append(fields, arrow.Field{Name: label, Type: typ, Nullable: true})
 		arrays = append(arrays, datatype.Finish(b, typ))
 	}
@@ -183,7 +184,7 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 	}
 }
 
-func readAll(t testing.TB, f *File, data []byte, cols []Column, rows int) [][]arrow.Array {
+func readAll(t testing.TB, f columnar.File, data []byte, cols []columnar.Column, rows int) [][]arrow.Array {
 	out, err := batchesOf(f, data, cols, rows)
 	if err != nil {
 		t.Fatal(err)
@@ -192,8 +193,8 @@ func readAll(t testing.TB, f *File, data []byte, cols []Column, rows int) [][]ar
 }
 
 // batchesOf reads all rows of a file.
-func batchesOf(f *File, data []byte, cols []Column, rows int) (out [][]arrow.Array, err error) {
-	r, err := f.NewReader(memorySource(data), cols, Options{Rows: rows, Piece: 1000})
+func batchesOf(f columnar.File, data []byte, cols []columnar.Column, rows int) (out [][]arrow.Array, err error) {
+	r, err := f.NewReader(memorySource(data), cols, columnar.Options{Rows: rows, Piece: 1000})
 	if err != nil {
 		return nil, err
 	}
@@ -209,7 +210,7 @@ func batchesOf(f *File, data []byte, cols []Column, rows int) (out [][]arrow.Arr
 			}
 			if err == nil {
 				out = append(out, batch)
-			} else if !errors.Is(err, ErrTooLong) {
+			} else if !errors.Is(err, columnar.ErrTooLong) {
 				return nil, err
 			}
 			err = nil
@@ -227,7 +228,7 @@ func firstRows(n int) []int32 {
 }
 
 // written returns a file of random rows in small row groups.
-func written(t testing.TB, r *rand.Rand, rows int) ([]Column, arrow.Record, []byte) {
+func written(t testing.TB, r *rand.Rand, rows int) ([]columnar.Column, arrow.Record, []byte) {
 	cols, rec := table(t, r, rows)
 	format, err := NewFormat(cols, nil)
 	if err != nil {
@@ -352,9 +353,9 @@ func TestOldLists(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var cols []Column
+	var cols []columnar.Column
 	for _, c := range f.Columns() {
-		cols = append(cols, Column{Name: c.Name, Type: c.Type})
+		cols = append(cols, columnar.Column{Name: c.Name, Type: c.Type})
 	}
 	var got []string
 	for _, a := range readAll(t, f, out.Bytes(), cols, 100)[0] {

@@ -9,46 +9,19 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
-	"github.com/winnowdb/winnow/proto/budget"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/warning"
 )
 
-// Column is a column of a table: its name in lower case and its type.
-type Column struct {
-	Name string
-	Type arrow.DataType
-	// Fields are the needed fields of a struct, as paths of names in lower case joined by dots. The other fields are NULL. If Fields is nil, all are
-	// needed.
-	Fields []string
-}
-
-// Options configure how a file is read.
-type Options struct {
-	Rows  int   // most of a batch
-	Bytes int   // aimed at for a batch, which may have twice as many; 0 and larger numbers mean 32 MiB
-	Piece int64 // bytes of a column per request
-	// Mem allocates the arrays and the intermediate page buffers. Its memory need not be zeroed. If Mem is nil, the Go allocator is used.
-	Mem memory.Allocator
-	// Memory is charged for pages, dictionaries and batches. It may be nil.
-	Memory *budget.Buffers
-	// Unfit is called for the first value of a column that the table's type cannot hold. Such values are NULL, unless it returns an error. It may be
-	// nil.
-	Unfit func(warning.Warning) error
-}
-
-// Reader reads the row groups of a file in batches. It decodes only the columns and rows that the caller requests, and does not decompress pages that
-// contain no requested row. It is not safe for concurrent use.
-//
-// Methods that take rows expect a non-empty, ascending list of positions in the batch. If a column is requested again in the same batch, the rows must
-// be a subset of those in the first request, and the slice passed in the first request must be unchanged.
+// Reader implements columnar.Reader. It does not decompress pages that contain no requested row.
 type Reader struct {
 	file    *File
-	src     Source
-	opts    Options
-	want    []Column
+	src     columnar.Source
+	opts    columnar.Options
+	want    []columnar.Column
 	cols    []*column // nil for those that the file lacks
 	total   int64     // bytes that have been requested
 	decoded int64     // bytes of the pages that have been decompressed
@@ -64,9 +37,6 @@ type Reader struct {
 	held                  int64 // bytes that are charged
 	heldPacked, heldBatch int64 // those of them that belong to no leaf
 }
-
-// ErrTooLong is the error for a batch whose strings are too long. No data is lost: Next returns the same rows again in smaller batches.
-var ErrTooLong = errors.New("the strings of a batch are too long")
 
 // column holds the reading state of one requested column.
 type column struct {
@@ -86,9 +56,8 @@ type column struct {
 	rows   []int32
 }
 
-// NewReader returns a reader for the columns in want. A column that the file does not have is read as NULL. If a column's values cannot be read as the
-// table's type, the error names the column and both types.
-func (f *File) NewReader(src Source, want []Column, opts Options) (*Reader, error) {
+// NewReader implements columnar.File.
+func (f *File) NewReader(src columnar.Source, want []columnar.Column, opts columnar.Options) (columnar.Reader, error) {
 	if opts.Mem == nil {
 		opts.Mem = vec.UninitializedAllocator{}
 	}
@@ -125,10 +94,10 @@ func (r *Reader) leaves(yield func(*column, *leaf) bool) {
 	}
 }
 
-// BytesRead returns the number of bytes that the reader has requested from the file.
+// BytesRead implements columnar.Reader.
 func (r *Reader) BytesRead() int64 { return r.total }
 
-// BytesDecoded returns the number of bytes in the pages that the reader has opened, after decompression.
+// BytesDecoded implements columnar.Reader.
 func (r *Reader) BytesDecoded() int64 { return r.decoded }
 
 // find returns the column called name; nil if the file has none.
@@ -143,7 +112,7 @@ func (f *File) find(name string) *node {
 
 // bind returns the reading state for the file's column that matches c. It returns nil if the file has no such column, or if the column is untyped and
 // contains only NULL.
-func (f *File) bind(c Column) (*column, error) {
+func (f *File) bind(c columnar.Column) (*column, error) {
 	n := f.find(c.Name)
 	if n == nil || n.isVoid() {
 		return nil, nil
@@ -158,16 +127,15 @@ func (f *File) bind(c Column) (*column, error) {
 }
 
 // mismatch returns the error for a file column whose type is incompatible with the table's.
-func (f *File) mismatch(c Column, n *node) error {
-	return unsupported(f.path, "column %s is %s in the file and %s in the table", c.Name, n.typeName(), datatype.Name(c.Type)).
+func (f *File) mismatch(c columnar.Column, n *node) error {
+	return columnar.Unsupported(f.path, "column %s is %s in the file and %s in the table", c.Name, n.typeName(), datatype.Name(c.Type)).
 		WithHint("declare it as %s, or keep files of different types in different tables", n.typeName())
 }
 
-// CheckTexts returns an error if a column holds strings in the file but has a non-string type in the table. Such a column can be read, but the
-// conversion may turn all its values into NULL.
+// CheckTexts implements columnar.Reader.
 func (r *Reader) CheckTexts() error {
 	for c, l := range r.leaves {
-		if k := l.change; k != nil && datatype.IsText(k.from) {
+		if k := l.change; k != nil && datatype.IsText(k.From) {
 			return r.file.mismatch(r.want[slices.Index(r.cols, c)], c.bound.node)
 		}
 	}
@@ -177,7 +145,7 @@ func (r *Reader) CheckTexts() error {
 // mostBatch limits the size of a batch in bytes. It applies if the file's metadata allows the size of a row to be estimated.
 const mostBatch = 32 << 20
 
-// Begin goes to the start of row group g.
+// Begin implements columnar.Reader.
 func (r *Reader) Begin(g int) error {
 	r.group, r.groupRows, r.from, r.to = g, r.file.meta.RowGroups[g].NumRows, 0, 0
 	size := r.rowBytes()
@@ -187,7 +155,7 @@ func (r *Reader) Begin(g int) error {
 	return r.rewind()
 }
 
-// Width returns the average uncompressed size in bytes per row of column i in the current row group.
+// Width implements columnar.Reader.
 func (r *Reader) Width(i int) float64 {
 	if r.cols[i] == nil {
 		return 0
@@ -221,7 +189,7 @@ func (c *column) forget() {
 	c.read, c.coded, c.nulls, c.values = false, false, false, nil
 }
 
-// Next advances to the next batch of the row group and returns its number of rows, or 0 at the end.
+// Next implements columnar.Reader.
 func (r *Reader) Next() int {
 	for c := range r.leaves {
 		c.forget()
@@ -231,10 +199,10 @@ func (r *Reader) Next() int {
 	return int(r.to - r.from)
 }
 
-// Left returns the number of rows that remain in the row group after the current batch.
+// Left implements columnar.Reader.
 func (r *Reader) Left() int64 { return r.groupRows - r.to }
 
-// Values returns the values of column i in the given rows. The caller releases the array.
+// Values implements columnar.Reader.
 func (r *Reader) Values(i int, rows []int32) (out arrow.Array, err error) {
 	c := r.cols[i]
 	if c == nil {
@@ -335,18 +303,18 @@ func (r *Reader) reading(i int, do func() error) error {
 	if err := r.rewind(); err != nil {
 		return err
 	}
-	return ErrTooLong
+	return columnar.ErrTooLong
 }
 
 // tellUnfit reports to Options.Unfit the first value that was lost in the conversion of each leaf of column i.
 func (r *Reader) tellUnfit(i int) error {
 	for _, l := range r.cols[i].leaves {
-		if l.change == nil || l.change.lost == "" || l.told || r.opts.Unfit == nil {
+		if l.change == nil || l.change.Lost == "" || l.told || r.opts.Unfit == nil {
 			continue
 		}
 		l.told = true
 		w := warning.BadValues.Newf("%s: column %s is %s in the file, and its value %s is not a valid %s",
-			r.file.path, r.want[i].Name, r.cols[i].bound.typeName(), l.change.lost, datatype.Name(l.change.to))
+			r.file.path, r.want[i].Name, r.cols[i].bound.typeName(), l.change.Lost, datatype.Name(l.change.To))
 		err := r.opts.Unfit(w.InFile(r.file.path).OfColumn(r.want[i].Name))
 		if err != nil {
 			return err
@@ -355,16 +323,16 @@ func (r *Reader) tellUnfit(i int) error {
 	return nil
 }
 
-// Changed returns a warning for each column in which values that were read have been changed to fit the table's type.
+// Changed implements columnar.Reader.
 func (r *Reader) Changed() (all warning.List) {
 	for c, l := range r.leaves {
 		text, isText := l.values.(*texts)
-		cut, converted := isText && text.cut, l.change != nil && l.change.changed
+		cut, converted := isText && text.cut, l.change != nil && l.change.Changed
 		if !cut && !converted {
 			continue
 		}
 		code, want := warning.LossyCast, r.want[slices.Index(r.cols, c)]
-		if converted && datatype.IsInteger(l.change.to) {
+		if converted && datatype.IsInteger(l.change.To) {
 			code = warning.LostFractions
 		}
 		w := code.Newf("%s: column %s is %s in the file, and values are changed to fit in %s",
@@ -374,7 +342,7 @@ func (r *Reader) Changed() (all warning.List) {
 	return all
 }
 
-// Names returns the names of the columns of f, in lower case.
+// Names implements columnar.File.
 func (f *File) Names() (names []string) {
 	for _, n := range f.fields {
 		names = append(names, n.name)
@@ -382,7 +350,7 @@ func (f *File) Names() (names []string) {
 	return names
 }
 
-// Close closes the reader, which cannot be used afterwards.
+// Close implements columnar.Reader.
 func (r *Reader) Close() error {
 	err := r.rewind()
 	for c, l := range r.leaves {
@@ -396,7 +364,7 @@ func (r *Reader) Close() error {
 	return err
 }
 
-// Groups returns the row groups that begin between the file offsets from and to.
+// Groups implements columnar.File.
 func (f *File) Groups(from, to int64) (out []int) {
 	for g := range f.meta.RowGroups {
 		if at := min(f.groupStart(g), f.size-1); from <= at && at < to {

@@ -17,12 +17,13 @@ import (
 	"github.com/apache/arrow/go/v15/parquet/file"
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
 // paged returns a file by the library with small pages, whose dictionaries overflow in the middle. One of nulls values is NULL.
-func paged(t *testing.T, r *rand.Rand, rows, nulls int) ([]Column, []arrow.Array, []byte) {
+func paged(t *testing.T, r *rand.Rand, rows, nulls int) ([]columnar.Column, []arrow.Array, []byte) {
 	optional := parquet.Repetitions.Optional
 	root := schema.MustGroup(schema.NewGroupNode("t", parquet.Repetitions.Required,
 		schema.FieldList{schema.NewInt64Node("n", optional, -1), schema.NewByteArrayNode("s", optional, -1)}, -1))
@@ -56,7 +57,7 @@ func paged(t *testing.T, r *rand.Rand, rows, nulls int) ([]Column, []arrow.Array
 	if err := errors.Join(err1, err2, err3, err4, group.Close(), w.Close()); err != nil {
 		t.Fatal(err)
 	}
-	return []Column{{Name: "n", Type: datatype.BigInt}, {Name: "s", Type: datatype.String}}, []arrow.Array{numbers.NewArray(), texts.NewArray()}, out.Bytes()
+	return []columnar.Column{{Name: "n", Type: datatype.BigInt}, {Name: "s", Type: datatype.String}}, []arrow.Array{numbers.NewArray(), texts.NewArray()}, out.Bytes()
 }
 
 // TestSomeRows asks for random columns in ever fewer random rows, and compares values and codes with what was written.
@@ -72,7 +73,7 @@ func TestSomeRows(t *testing.T) {
 		}
 		f, err := Open("x", memorySource(data), int64(len(data)), nil)
 		check(t, err)
-		reader, err := f.NewReader(memorySource(data), cols, Options{Rows: 1 + r.IntN(want[0].Len()/8)})
+		reader, err := f.NewReader(memorySource(data), cols, columnar.Options{Rows: 1 + r.IntN(want[0].Len()/8)})
 		check(t, err)
 		at := 0
 		for _, g := range f.Groups(0, int64(len(data))) {
@@ -121,7 +122,7 @@ func TestSkipCoded(t *testing.T) {
 	cols, want, data := paged(t, rand.New(rand.NewPCG(1, 3)), 6000, 20)
 	f, err := Open("x", memorySource(data), int64(len(data)), nil)
 	check(t, err)
-	r, err := f.NewReader(memorySource(data), cols, Options{Rows: 10})
+	r, err := f.NewReader(memorySource(data), cols, columnar.Options{Rows: 10})
 	check(t, errors.Join(err, r.Begin(0)))
 	_, err = r.Codes(0, firstRows(r.Next()))
 	check(t, errors.Join(err, r.SkipCoded(0)))
@@ -141,7 +142,7 @@ func TestSkipCoded(t *testing.T) {
 // TestLongDictionaryValues: a small file whose values are too long for one batch is read in smaller ones.
 func TestLongDictionaryValues(t *testing.T) {
 	const rows, size = 1200, 64 << 10
-	cols := []Column{{Name: "s", Type: datatype.String}}
+	cols := []columnar.Column{{Name: "s", Type: datatype.String}}
 	b := array.NewStringBuilder(memory.DefaultAllocator)
 	b.AppendValues(slices.Repeat([]string{strings.Repeat("x", size)}, 100), nil)
 	rec := array.NewRecord(arrow.NewSchema([]arrow.Field{{Name: "s", Type: datatype.String}}, nil), []arrow.Array{b.NewArray()}, 100)
@@ -171,7 +172,7 @@ func TestLongDictionaryValues(t *testing.T) {
 func TestWrittenPages(t *testing.T) {
 	const rows, batch = 60000, 2000
 	r := rand.New(rand.NewPCG(9, 9))
-	var cols []Column
+	var cols []columnar.Column
 	var fields []arrow.Field
 	var want []arrow.Array
 	for _, value := range []func(i int) int{func(i int) int { return i / 100 }, func(i int) int { return r.IntN(1 + i) }, func(i int) int { return i }} {
@@ -184,7 +185,7 @@ func TestWrittenPages(t *testing.T) {
 		want = append(want, texts.NewArray(), numbers.NewArray())
 	}
 	for i, a := range want {
-		cols, fields = append(cols, Column{Name: fmt.Sprint("c", i), Type: a.DataType()}), append(fields, arrow.Field{Type: a.DataType()})
+		cols, fields = append(cols, columnar.Column{Name: fmt.Sprint("c", i), Type: a.DataType()}), append(fields, arrow.Field{Type: a.DataType()})
 	}
 	format, err := NewFormat(cols, nil)
 	check(t, err)

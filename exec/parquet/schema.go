@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/parquet"
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
@@ -44,7 +45,7 @@ func (f *File) readSchema() error {
 	for i := range root.NumFields() {
 		n := f.node(root.Field(i), 0, 0, 0, &leaves, 0)
 		if n == nil {
-			return unsupported(f.path, "its schema is nested more than %d levels deep, or has a group without fields", mostDepth)
+			return columnar.Unsupported(f.path, "its schema is nested more than %d levels deep, or has a group without fields", mostDepth)
 		}
 		f.fields = append(f.fields, n)
 	}

@@ -8,23 +8,14 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"github.com/apache/arrow/go/v15/parquet"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// Bounds holds the statistics of one column in a row group.
-type Bounds struct {
-	Rows  int64
-	Nulls int64 // -1 if unknown
-	// Min and Max have one value each. All values of the column are between them. They are nil if unknown. Max never covers NaN, which is the largest
-	// number.
-	Min, Max arrow.Array
-}
-
-// Bounds returns the statistics for column c in row group g. The minimum and maximum have the type of c.
-func (f *File) Bounds(g int, c Column) Bounds {
+// Bounds implements columnar.File.
+func (f *File) Bounds(g int, c columnar.Column) columnar.Bounds {
 	group := f.meta.RowGroups[g]
-	out := Bounds{Rows: group.NumRows, Nulls: -1}
+	out := columnar.Bounds{Rows: group.NumRows, Nulls: -1}
 	n := f.find(c.Name)
 	if n == nil || n.isVoid() {
 		out.Nulls = out.Rows
@@ -54,22 +45,14 @@ func (f *File) Bounds(g int, c Column) Bounds {
 	return out
 }
 
-// Summary returns the minimum and maximum of column c in the file, and an estimate of its number of distinct values. The minimum and maximum are nil if
-// unknown, and the number is 0 if unknown. The number is reported only if it is small compared with the row count of each row group, because the row
-// groups then probably contain the same values.
-func (f *File) Summary(c Column) (least, largest arrow.Array, distinct int64) {
+// Distinct implements columnar.File. The number is reported only if it is small compared with the rows of each row
+// group, because the row groups then probably contain the same values.
+func (f *File) Distinct(c columnar.Column) (distinct int64) {
 	n := f.find(c.Name)
 	if n == nil || n.kind != leafNode {
-		return nil, nil, 0
+		return 0
 	}
-	for g, group := range f.meta.RowGroups {
-		b := f.Bounds(g, c)
-		if b.Min != nil && (least == nil || vec.Compare(b.Min, 0, least, 0) < 0) {
-			least = b.Min
-		}
-		if b.Max != nil && (largest == nil || vec.Compare(b.Max, 0, largest, 0) > 0) {
-			largest = b.Max
-		}
+	for _, group := range f.meta.RowGroups {
 		if n.leaf >= len(group.Columns) || group.Columns[n.leaf].MetaData == nil {
 			continue
 		}
@@ -77,7 +60,7 @@ func (f *File) Summary(c Column) (least, largest arrow.Array, distinct int64) {
 			distinct = max(distinct, s.GetDistinctCount())
 		}
 	}
-	return least, largest, distinct
+	return distinct
 }
 
 // ordered reports whether t is a numeric physical type, whose minimum and maximum statistics follow the type's own numeric order.
@@ -93,7 +76,7 @@ func ordered(t parquet.Type) bool {
 func (f *File) bound(n *node, t arrow.DataType, value []byte) arrow.Array {
 	cal := f.calendar()
 	v, change := readAs(n.col, t, cal)
-	if v == nil || change != nil && !change.ordered || cal.checkZone(n.col) != nil {
+	if v == nil || change != nil && !change.Ordered || cal.checkZone(n.col) != nil {
 		return nil
 	}
 	v.use(memory.DefaultAllocator)

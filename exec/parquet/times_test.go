@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/parquet/file"
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
@@ -34,8 +35,8 @@ func TestJulianDays(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		column := Column{Name: "day", Type: datatype.Date}
-		days := readAll(t, f, out.Bytes(), []Column{column}, 100)[0][0]
+		column := columnar.Column{Name: "day", Type: datatype.Date}
+		days := readAll(t, f, out.Bytes(), []columnar.Column{column}, 100)[0][0]
 		got := [...]string{datatype.Text(days, 0), datatype.Text(f.Bounds(0, column).Min, 0), datatype.Text(days, 1)}
 		if got != [...]string{c.want, c.want, "2024-01-02"} {
 			t.Errorf("%s=%s: %s", c.key, c.value, got)

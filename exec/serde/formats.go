@@ -4,6 +4,9 @@ import (
 	"io"
 	"strings"
 
+	"github.com/winnowdb/winnow/exec/columnar"
+	"github.com/winnowdb/winnow/exec/parquet"
+
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -97,7 +100,7 @@ func Formats() []*Format {
 			Name:    ParquetName,
 			Classes: []string{"org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerDe", "parquet.hive.serde.ParquetHiveSerDe"},
 			keys:    []string{property.ParquetByPosition.Key},
-			check:   checkParquet, ByName: true,
+			check:   checkParquet, ByName: true, Columnar: parquet.Columnar(),
 		},
 	}
 }
@@ -132,6 +135,14 @@ func Lookup(name string) (*Format, error) {
 		return nil, err.WithHint("%s; supported: %s", hint, strings.Join(known, ", "))
 	}
 	return nil, err.WithHint("supported: %s", strings.Join(known, ", "))
+}
+
+// Columnar returns the columnar format with the given SerDe class name or short name, or nil if there is none.
+func Columnar(name string) *columnar.Format {
+	if f, err := Lookup(name); err == nil {
+		return f.Columnar
+	}
+	return nil
 }
 
 func writable() (names []string) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
@@ -21,10 +22,10 @@ func IsParquet(name string) bool {
 }
 
 // ParquetColumns returns the columns of a table in the form that package parquet expects.
-func ParquetColumns(columns []Column) []parquet.Column {
-	out := make([]parquet.Column, len(columns))
+func ParquetColumns(columns []Column) []columnar.Column {
+	out := make([]columnar.Column, len(columns))
 	for i, c := range columns {
-		out[i] = parquet.Column{Name: strings.ToLower(c.Name), Type: c.Type}
+		out[i] = columnar.Column{Name: strings.ToLower(c.Name), Type: c.Type}
 	}
 	return out
 }

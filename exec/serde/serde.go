@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/envelope"
@@ -100,6 +101,8 @@ type Format struct {
 	framing func(s *spec) (textfile.Framing, error) // nil: lines
 	// unwrap turns the text of a whole file into lines, one per record. path is for errors. unwrap is nil if the text already consists of lines.
 	unwrap func(p props, path string, text io.Reader) io.Reader
+	// Columnar reads the files of a format that has typed columns instead of text records. It is nil for text.
+	Columnar *columnar.Format
 	// JSON says that records are JSON values. Files may have them in another form than one per line.
 	JSON bool
 	// ByName says that the name of a column, and not its position, decides which values it has.

@@ -43,7 +43,7 @@ type usedKey struct{}
 
 // newColumnCache returns the column cache for a scan. If the scan cannot use the cache, the store field of the result is nil.
 func newColumnCache(store *diskcache.Cache, spec *winnowpb.Scan, need serde.Need, memory *budget.Buffers) columnCache {
-	if store == nil || serde.IsParquet(spec.Format) || slices.ContainsFunc(spec.Columns, isRecordColumn) {
+	if store == nil || serde.Columnar(spec.Format) != nil || slices.ContainsFunc(spec.Columns, isRecordColumn) {
 		return columnCache{}
 	}
 	// With few columns, the cache needs less memory than reading the files.

@@ -13,9 +13,9 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// OpenFormat returns the format that a scan uses to read its text files, for callers that create excerpts of them. It returns nil for Parquet files.
+// OpenFormat returns the format that a scan uses to read its text files, for callers that create excerpts of them. It returns nil for columnar files.
 func OpenFormat(scan *winnowpb.Scan) (*serde.Table, error) {
-	if serde.IsParquet(scan.Format) {
+	if serde.Columnar(scan.Format) != nil {
 		return nil, nil
 	}
 	format, err := serde.Lookup(scan.Format)

@@ -23,7 +23,7 @@ func (s *scan) reportProgress(f *openFile) {
 }
 
 // reportProgress reports how far the open range has been read. Progress is measured in rows, because most of its bytes may belong to other columns.
-func (p *parquetScan) reportProgress() {
+func (p *columnarScan) reportProgress() {
 	r := p.open
 	p.env.Counters.Reading(op.Progress{
 		BytesRead: r.rows.BytesRead(), RowsRead: r.stats.RowsRead,

@@ -115,8 +115,8 @@ func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 		}
 	}
 	env.Counters.Add(stats)
-	if serde.IsParquet(s.spec.Format) {
-		return newParquetScan(s)
+	if kind := serde.Columnar(s.spec.Format); kind != nil {
+		return newColumnarScan(s, kind)
 	}
 	s.caching = cachingOf(env.Task, s.spec.ScanId)
 	conditions := s.filters // before some go to the decoder

@@ -60,7 +60,7 @@ func (s *scan) checkTimes(decoded []arrow.Array) {
 
 // checkGroupTimes checks the time column of a row group by its minimum and maximum, even if the row group will be skipped. It returns true if those
 // statistics are inconclusive, so that the individual rows must be checked.
-func (p *parquetScan) checkGroupTimes(group int) (needsRows bool) {
+func (p *columnarScan) checkGroupTimes(group int) (needsRows bool) {
 	r := p.open
 	if p.times.column == nil || r.rng.Time == nil {
 		return false
@@ -76,7 +76,7 @@ func (p *parquetScan) checkGroupTimes(group int) (needsRows bool) {
 
 // checkBatchTimes checks the time column in all rows of the reader's batch, if the statistics of the row group were inconclusive. It must be called
 // before any filter is applied.
-func (p *parquetScan) checkBatchTimes() error {
+func (p *columnarScan) checkBatchTimes() error {
 	r := p.open
 	if !r.timed {
 		return nil

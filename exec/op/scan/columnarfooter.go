@@ -3,13 +3,13 @@ package scan
 import (
 	"sync"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/op"
-	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// parquetKey is the key of a file's footer in Env.Shared: all ranges of the file share the footer.
-type parquetKey struct{ path, etag string }
+// footerKey is the key of a file's footer in Env.Shared: all ranges of the file share the footer.
+type footerKey struct{ path, etag string }
 
 // footersKey is the key of the sharedFooters in Env.Shared.
 type footersKey struct{}
@@ -22,22 +22,22 @@ type sharedFooters struct {
 }
 
 type sharedFooter struct {
-	key   parquetKey
+	key   footerKey
 	bytes int64
 }
 
 // footer reads the footer of a file, usually once for all its ranges.
-func (p *parquetScan) footer(src parquet.Source, rng *winnowpb.FileRange) (*parquet.File, error) {
+func (p *columnarScan) footer(src columnar.Source, rng *winnowpb.FileRange) (columnar.File, error) {
 	if p.env.Shared == nil || rng.Length == rng.Size {
-		return parquet.Open(rng.Path, src, rng.Size, p.memory)
+		return p.kind.Open(rng.Path, src, rng.Size, p.memory)
 	}
 	footers, err := p.env.Shared.Do(p.env.Slot, footersKey{}, func() (any, error) { return new(sharedFooters), nil })
 	if err != nil {
 		return nil, err
 	}
-	key := parquetKey{rng.Path, rng.Etag}
+	key := footerKey{rng.Path, rng.Etag}
 	f, err := p.env.Shared.Do(p.env.Slot, key, func() (any, error) {
-		f, err := parquet.Open(rng.Path, src, rng.Size, p.memory)
+		f, err := p.kind.Open(rng.Path, src, rng.Size, p.memory)
 		if err == nil {
 			footers.(*sharedFooters).add(p.env, sharedFooter{key, f.Memory()})
 		}
@@ -46,7 +46,7 @@ func (p *parquetScan) footer(src parquet.Source, rng *winnowpb.FileRange) (*parq
 	if err != nil {
 		return nil, err
 	}
-	return f.(*parquet.File), nil
+	return f.(columnar.File), nil
 }
 
 // add notes a footer, and forgets older ones until they have the size of a few batches.

@@ -13,10 +13,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
-	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -25,28 +25,30 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// parquetScan reads the row groups that begin in the ranges of a task's splits. It uses the parts of the text scan that do not depend on the
+// columnarScan reads the row groups that begin in the ranges of a task's splits. It uses the parts of the text scan that do not depend on the
 // format.
-type parquetScan struct {
+type columnarScan struct {
 	*scan
-	want         []parquet.Column // the needed data columns
-	names        []string         // of all data columns, if they are matched by position
+	kind         *columnar.Format
+	byPosition   bool
+	want         []columnar.Column // the needed data columns
+	names        []string          // of all data columns
 	groupFilters []groupFilter
 	rowFilters   []*rowFilter
 	written      []expr.Expr // all conditions, in the order of the query
-	open         *parquetRange
+	open         *columnarRange
 	all          []int         // the output columns
 	sequence     []int32       // 0, 1, 2 and so on
 	data         []arrow.Array // memory for the needed data columns
 	owned        []arrow.Array
 }
 
-// parquetRange is a range of a file that is being read.
-type parquetRange struct {
+// columnarRange is a range of a file that is being read.
+type columnarRange struct {
 	rng    *winnowpb.FileRange
-	file   *parquet.File
+	file   columnar.File
 	groups []int // that have not been begun
-	rows   *parquet.Reader
+	rows   columnar.Reader
 	batch  int  // the rows of its batch
 	timed  bool // the times of the row group's rows are to be checked
 	stats  *winnowpb.Stats
@@ -55,31 +57,30 @@ type parquetRange struct {
 	total, skipped int64 // rows of all its row groups, and of those that were left out
 }
 
-func newParquetScan(s *scan) (op.Operator, error) {
-	p := &parquetScan{scan: s}
+func newColumnarScan(s *scan, kind *columnar.Format) (op.Operator, error) {
+	p := &columnarScan{scan: s, kind: kind}
 	props := map[string]string{}
 	for k, v := range s.spec.Properties {
 		props[strings.ToLower(k)] = v
 	}
 	s.bad = newBadData(s.spec, props)
 	if s.records != nil {
-		return nil, diag.Errorf(diag.Unsupported, "cannot return raw lines or row offsets for %s: its files are Parquet", s.spec.Table)
+		return nil, diag.Errorf(diag.Unsupported, "cannot return raw lines or row offsets for %s: its files are %s", s.spec.Table, kind.Title)
 	}
 	for i, c := range s.columns.need.Columns {
 		t, err := datatype.Parse(s.spec.DataColumns[c].Type)
 		if err != nil {
 			return nil, err
 		}
-		column := parquet.Column{Name: strings.ToLower(s.spec.DataColumns[c].Name), Type: t}
+		column := columnar.Column{Name: strings.ToLower(s.spec.DataColumns[c].Name), Type: t}
 		if fields := s.columns.need.Fields[i]; !s.columns.need.Entries[i] && len(fields) > 0 {
 			column.Fields = fields
 		}
 		p.want = append(p.want, column)
 	}
-	if parquet.ByPosition(props) {
-		for _, c := range s.spec.DataColumns {
-			p.names = append(p.names, strings.ToLower(c.Name))
-		}
+	p.byPosition = kind.ByPosition(props)
+	for _, c := range s.spec.DataColumns {
+		p.names = append(p.names, strings.ToLower(c.Name))
 	}
 	for i := range s.spec.Columns {
 		p.all = append(p.all, i)
@@ -96,7 +97,7 @@ func newParquetScan(s *scan) (op.Operator, error) {
 }
 
 // Close implements Operator.
-func (p *parquetScan) Close() error {
+func (p *columnarScan) Close() error {
 	p.files.close()
 	err := p.closeRange()
 	vec.ReleaseAll(p.owned)
@@ -106,7 +107,7 @@ func (p *parquetScan) Close() error {
 }
 
 // Next implements Operator.
-func (p *parquetScan) Next(ctx context.Context) (arrow.Record, error) {
+func (p *columnarScan) Next(ctx context.Context) (arrow.Record, error) {
 	if !p.started {
 		p.started = true
 		p.openMemory(ctx)
@@ -127,7 +128,7 @@ func (p *parquetScan) Next(ctx context.Context) (arrow.Record, error) {
 		rec, err := p.nextBatch()
 		p.reportProgress()
 		switch {
-		case errors.Is(err, parquet.ErrTooLong):
+		case errors.Is(err, columnar.ErrTooLong):
 			err = nil
 		case errors.Is(err, io.EOF):
 			err = p.closeRange()
@@ -147,7 +148,7 @@ func (p *parquetScan) Next(ctx context.Context) (arrow.Record, error) {
 }
 
 // nextBatch returns the rows of the reader's next batch that pass the row filters, or nil if no row passes. It returns io.EOF at the end of the range.
-func (p *parquetScan) nextBatch() (arrow.Record, error) {
+func (p *columnarScan) nextBatch() (arrow.Record, error) {
 	if err := p.env.Machine.Fault("scan.read"); err != nil {
 		return nil, err
 	}
@@ -177,7 +178,7 @@ func (p *parquetScan) nextBatch() (arrow.Record, error) {
 }
 
 // filtered returns the rows of the reader's current batch that pass the row filters, or nil if no row passes.
-func (p *parquetScan) filtered() (arrow.Record, error) {
+func (p *columnarScan) filtered() (arrow.Record, error) {
 	if err := p.checkBatchTimes(); err != nil {
 		return nil, err
 	}
@@ -196,7 +197,7 @@ func (p *parquetScan) filtered() (arrow.Record, error) {
 }
 
 // addColumn appends the given rows of output column i to out. Dictionary-encoded strings are referenced rather than copied.
-func (p *parquetScan) addColumn(out *vec.Selection, i int, rows []int32) error {
+func (p *columnarScan) addColumn(out *vec.Selection, i int, rows []int32) error {
 	if _, whole := p.columns.wholeColumn(i); whole && !p.env.Plain {
 		source, positions, err := p.open.rows.Selected(p.columns.from[i].decoded, rows)
 		if source != nil {
@@ -214,7 +215,7 @@ func (p *parquetScan) addColumn(out *vec.Selection, i int, rows []int32) error {
 }
 
 // nextGroup starts reading the next row group that may contain matching rows. It returns io.EOF if there is none.
-func (p *parquetScan) nextGroup() error {
+func (p *columnarScan) nextGroup() error {
 	r := p.open
 	for len(r.groups) > 0 {
 		g := r.groups[0]
@@ -232,7 +233,7 @@ func (p *parquetScan) nextGroup() error {
 }
 
 // arrays returns one Arrow array for each of the given output columns, restricted to the given rows. The caller releases the arrays.
-func (p *parquetScan) arrays(columns []int, rows []int32) ([]arrow.Array, error) {
+func (p *columnarScan) arrays(columns []int, rows []int32) ([]arrow.Array, error) {
 	out := make([]arrow.Array, 0, len(columns))
 	for _, i := range columns {
 		a, err := p.array(i, rows)
@@ -245,7 +246,7 @@ func (p *parquetScan) arrays(columns []int, rows []int32) ([]arrow.Array, error)
 	return out, nil
 }
 
-func (p *parquetScan) array(i int, rows []int32) (arrow.Array, error) {
+func (p *columnarScan) array(i int, rows []int32) (arrow.Array, error) {
 	c, from := p.spec.Columns[i], p.columns.from[i]
 	if from.decoded < 0 {
 		p.runs = append(p.runs[:0], fileRun{p.open.rng, len(rows)})
@@ -283,7 +284,7 @@ func mapEntry(env *op.Env, m *array.Map, key string) arrow.Array {
 }
 
 // nextRange opens the next range. It returns false if there is none.
-func (p *parquetScan) nextRange(ctx context.Context) (bool, error) {
+func (p *columnarScan) nextRange(ctx context.Context) (bool, error) {
 	for {
 		rng, err := p.files.next()
 		if rng == nil || err != nil {
@@ -314,7 +315,7 @@ const (
 	farAll    = 128 << 20 // of all columns
 )
 
-func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) error {
+func (p *columnarScan) openRange(ctx context.Context, rng *winnowpb.FileRange) error {
 	if err := p.env.Machine.Fault("scan.open"); err != nil {
 		return fmt.Errorf("%s: %w", rng.Path, err)
 	}
@@ -323,9 +324,9 @@ func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) er
 		return err
 	}
 	ctx, stop := context.WithCancel(ctx)
-	src := slowSource{parquet.Object(ctx, store, object(rng)), p.env.Slot}
+	src := slowSource{columnar.Object(ctx, store, object(rng)), p.env.Slot}
 	f, err := p.footer(src, rng)
-	if err == nil && p.names != nil {
+	if err == nil && (p.byPosition || f.Nameless()) {
 		f = f.Named(p.names)
 	}
 	if err != nil {
@@ -346,7 +347,7 @@ func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) er
 	} else if len(p.written) > 0 {
 		batch = p.batchRows()
 	}
-	rows, err := f.NewReader(src, p.want, parquet.Options{
+	rows, err := f.NewReader(src, p.want, columnar.Options{
 		Rows: batch, Bytes: int(max(op.BatchBytes(p.env.Budget), largeBatch)), Piece: piece,
 		Mem: p.env.Mem, Memory: p.memory, Unfit: p.unfit,
 	})
@@ -355,7 +356,7 @@ func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) er
 		p.env.Counters.Add(stats)
 		return err
 	}
-	p.open = &parquetRange{rng: rng, file: f, groups: f.Groups(rng.Offset, rng.Offset+rng.Length), rows: rows, stats: stats, stop: stop}
+	p.open = &columnarRange{rng: rng, file: f, groups: f.Groups(rng.Offset, rng.Offset+rng.Length), rows: rows, stats: stats, stop: stop}
 	for _, g := range p.open.groups {
 		p.open.total += f.GroupRows(g)
 	}
@@ -367,8 +368,8 @@ func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) er
 
 // warnOfNames warns if a file lacks a needed column and has one that the table lacks. If it has no such column, the
 // table got the needed one later.
-func (p *parquetScan) warnOfNames(names []string, path string) {
-	lacked := slices.IndexFunc(p.want, func(c parquet.Column) bool { return !slices.Contains(names, c.Name) })
+func (p *columnarScan) warnOfNames(names []string, path string) {
+	lacked := slices.IndexFunc(p.want, func(c columnar.Column) bool { return !slices.Contains(names, c.Name) })
 	if lacked < 0 {
 		return
 	}
@@ -386,21 +387,21 @@ func (p *parquetScan) warnOfNames(names []string, path string) {
 	}
 }
 
-func (p *parquetScan) warn(w warning.Warning) { p.env.Counters.Warn(w.OnTable(p.spec.Table)) }
+func (p *columnarScan) warn(w warning.Warning) { p.env.Counters.Warn(w.OnTable(p.spec.Table)) }
 
-// slowSource wraps a Parquet source so that the task releases its execution slot while it waits for I/O.
+// slowSource wraps a columnar source so that the task releases its execution slot while it waits for I/O.
 type slowSource struct {
-	parquet.Source
+	columnar.Source
 	slot *slots.Slot
 }
 
-// OpenRange implements parquet.Source.
+// OpenRange implements columnar.Source.
 func (s slowSource) OpenRange(off, n int64) (io.ReadCloser, error) {
 	return s.slot.Open(func() (io.ReadCloser, error) { return s.Source.OpenRange(off, n) })
 }
 
 // unfit reports a value in a file that the column's type cannot represent. It returns an error in strict mode, and adds a warning otherwise.
-func (p *parquetScan) unfit(w warning.Warning) error {
+func (p *columnarScan) unfit(w warning.Warning) error {
 	if p.bad.strict {
 		return diag.Errorf(diag.BadValue, "%s", w.Text).WithReason(diag.Reason(w.Code)).
 			WithHint("without %s such values are NULL", p.bad.cause())
@@ -410,7 +411,7 @@ func (p *parquetScan) unfit(w warning.Warning) error {
 	return nil
 }
 
-func (p *parquetScan) closeRange() error {
+func (p *columnarScan) closeRange() error {
 	r := p.open
 	if r == nil {
 		return nil

@@ -7,15 +7,15 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
+	"github.com/winnowdb/winnow/exec/columnar"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
-	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// rowFilter is a filter that a Parquet scan applies before it decodes the columns that the filter does not read.
+// rowFilter is a filter that a columnar scan applies before it decodes the columns that the filter does not read.
 type rowFilter struct {
 	columns []int // of the output, which it reads
 	// test returns the positions of the values that pass. It may use buf, which has room for all positions.
@@ -45,7 +45,7 @@ const (
 
 // addConditions turns the scan's conditions into row filters, one filter for each group of conditions that read the same columns. Volatile conditions
 // are not converted.
-func (p *parquetScan) addConditions() {
+func (p *columnarScan) addConditions() {
 	p.written, p.filters = p.filters, nil
 	var columns [][]int
 	var conditions [][]expr.Expr
@@ -74,7 +74,7 @@ func (p *parquetScan) addConditions() {
 }
 
 // conditionFilter returns the filter of a condition that reads these columns.
-func (p *parquetScan) conditionFilter(columns []int, condition expr.Expr) *rowFilter {
+func (p *columnarScan) conditionFilter(columns []int, condition expr.Expr) *rowFilter {
 	f := &rowFilter{columns: columns}
 	condition = expr.Rewrite(condition, func(x expr.Expr) expr.Expr {
 		switch x := x.(type) {
@@ -101,13 +101,13 @@ func (p *parquetScan) conditionFilter(columns []int, condition expr.Expr) *rowFi
 }
 
 // PushFilter implements op.FilterTarget. A filter on a partition column skips files, and a filter on a data column skips row groups and rows.
-func (p *parquetScan) PushFilter(key expr.Expr, f *op.DynamicFilter) error {
+func (p *columnarScan) PushFilter(key expr.Expr, f *op.DynamicFilter) error {
 	switch column, isData := dataColumn(p.spec, key); {
 	case p.spec.Limit > 0 || p.env.Plain:
 	case !isData:
 		return p.files.addFilter(p.env, p.spec, p.schema, key, f)
 	case f.Keys != nil && datatype.Equal(f.Keys.Type, p.schema.Field(column).Type):
-		p.addGroupFilter(column, func(b parquet.Bounds) bool { return b.Nulls < b.Rows && f.Keys.Overlaps(b.Min, b.Max) })
+		p.addGroupFilter(column, func(b columnar.Bounds) bool { return b.Nulls < b.Rows && f.Keys.Overlaps(b.Min, b.Max) })
 		p.rowFilters = append(p.rowFilters, &rowFilter{
 			columns: []int{column}, calls: 1, ready: func() bool { return true },
 			test: func(cols []arrow.Array, buf []int32) ([]int32, error) { return f.Keys.Keep(cols[0], buf), nil },
@@ -117,14 +117,14 @@ func (p *parquetScan) PushFilter(key expr.Expr, f *op.DynamicFilter) error {
 }
 
 // PushTopKey implements op.TopKeyTarget.
-func (p *parquetScan) PushTopKey(column int, f op.TopKeyFilter, _ bool) {
+func (p *columnarScan) PushTopKey(column int, f op.TopKeyFilter, _ bool) {
 	t := p.schema.Field(column).Type
 	if p.spec.Limit > 0 || p.env.Plain || datatype.IsNested(t) {
 		return
 	}
 	null := datatype.Nulls(p.env.Mem, t, 1)
 	p.owned = append(p.owned, null)
-	p.addGroupFilter(column, func(b parquet.Bounds) bool {
+	p.addGroupFilter(column, func(b columnar.Bounds) bool {
 		best := b.Min
 		if f.Descending() {
 			best = b.Max
@@ -139,7 +139,7 @@ func (p *parquetScan) PushTopKey(column int, f op.TopKeyFilter, _ bool) {
 
 // filterRows returns the subset of rows that passes the row filters. The elements of rows are indexes into the reader's batch. The filter with the
 // lowest cost per rejected row runs first.
-func (p *parquetScan) filterRows(rows []int32) ([]int32, error) {
+func (p *columnarScan) filterRows(rows []int32) ([]int32, error) {
 	for _, f := range p.rowFilters {
 		f.rank = p.cost(f) * (f.asked + 2) / (f.asked - f.kept + 1)
 	}
@@ -165,7 +165,7 @@ func (p *parquetScan) filterRows(rows []int32) ([]int32, error) {
 }
 
 // cost estimates the work of applying f to one row. The unit is the cost of decoding one byte.
-func (p *parquetScan) cost(f *rowFilter) float64 {
+func (p *columnarScan) cost(f *rowFilter) float64 {
 	width := 1.0
 	for _, c := range f.columns {
 		if at := p.columns.from[c].decoded; at >= 0 {
@@ -179,7 +179,7 @@ func (p *parquetScan) cost(f *rowFilter) float64 {
 }
 
 // apply returns the subset of rows that passes f.
-func (p *parquetScan) apply(f *rowFilter, rows []int32) ([]int32, error) {
+func (p *columnarScan) apply(f *rowFilter, rows []int32) ([]int32, error) {
 	f.rows = vec.Sized(f.rows, len(rows))
 	if kept, ok, err := p.applyToCodes(f, rows); ok || err != nil {
 		return kept, err
@@ -203,7 +203,7 @@ func (p *parquetScan) apply(f *rowFilter, rows []int32) ([]int32, error) {
 // test calls f.test and returns false if it fails with an error. Such an error may be spurious, because an earlier condition in the query might have
 // rejected the offending row, as in x <> 0 and 1 / x > y. After an error, the scan therefore tests the remaining rows with the conditions in their
 // original order, which raises only real errors.
-func (p *parquetScan) test(f *rowFilter, cols []arrow.Array, buf []int32) ([]int32, bool) {
+func (p *columnarScan) test(f *rowFilter, cols []arrow.Array, buf []int32) ([]int32, bool) {
 	passed, err := f.test(cols, buf)
 	if f.failed = err != nil; f.failed {
 		p.filters = p.written
@@ -213,7 +213,7 @@ func (p *parquetScan) test(f *rowFilter, cols []arrow.Array, buf []int32) ([]int
 
 // applyToCodes is like apply, but evaluates f on the dictionary of its column and then filters the rows by their dictionary codes. ok is false if the
 // column has no dictionary, or if testing the dictionary would be more work than testing the rows.
-func (p *parquetScan) applyToCodes(f *rowFilter, rows []int32) (kept []int32, ok bool, err error) {
+func (p *columnarScan) applyToCodes(f *rowFilter, rows []int32) (kept []int32, ok bool, err error) {
 	f.coded = false
 	if _, whole := p.columns.wholeColumn(f.columns[0]); !whole || len(f.columns) > 1 {
 		return nil, false, nil
@@ -249,7 +249,7 @@ func (p *parquetScan) applyToCodes(f *rowFilter, rows []int32) (kept []int32, ok
 
 // testDictionary evaluates f on each value in the dictionary of a column and stores the results in f.passes. It returns false if the dictionary is
 // unavailable or the evaluation fails.
-func (p *parquetScan) testDictionary(f *rowFilter, column int) (bool, error) {
+func (p *columnarScan) testDictionary(f *rowFilter, column int) (bool, error) {
 	values, err := p.open.rows.Dictionary(column)
 	if values == nil {
 		return false, err

@@ -1,0 +1,74 @@
+// Package columnar defines what winnow needs from a file format that stores typed columns in groups of rows, and has
+// the code that such formats share. Scans, inference and the optimizer use only these interfaces.
+//
+// Read Format first, then File and Reader.
+package columnar
+
+import (
+	"context"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/budget"
+)
+
+// Format is a columnar file format. The list of formats is in package serde.
+type Format struct {
+	Title string // its name in messages
+	Magic string // how its files begin
+	// Open reads the footer of a file of size bytes. It and later calls fail with code BadFile for a damaged file, and
+	// with code Unsupported for a valid file that they cannot read. memory may be nil.
+	Open func(path string, src Source, size int64, memory *budget.Buffers) (File, error)
+	// ByPosition reports whether a table with these properties matches its columns by position.
+	ByPosition func(props map[string]string) bool
+}
+
+// OpenObject is Open for an object of a store. Its footer is charged to the statement of ctx while it is parsed.
+func (f *Format) OpenObject(ctx context.Context, store connectors.Store, o connectors.Object) (File, error) {
+	memory := budget.NewBuffers(ctx, budget.Reading)
+	defer memory.Release()
+	return f.Open(o.Path, Object(ctx, store, o), o.Size, memory)
+}
+
+// File is a file whose footer has been read. It may be used by several goroutines.
+type File interface {
+	// Columns returns the columns as a table would declare them: with names in lower case, and with types that can
+	// represent all values.
+	Columns() []arrow.Field
+	// Names returns the names of Columns, and is cheaper.
+	Names() []string
+	// Untyped returns the number of leaves within column i that have no type and contain only NULL. Columns reports
+	// them as strings.
+	Untyped(i int) int
+	// Nameless reports whether the writer made up the names, so that columns can only be matched by position.
+	Nameless() bool
+	// Named returns a copy whose leading columns have the given names. The other columns are dropped.
+	Named(names []string) File
+
+	// Rows returns the number of rows.
+	Rows() int64
+	// Groups returns the row groups that begin between two offsets. Groups are numbered from 0 in the order of the rows.
+	Groups(from, to int64) []int
+	// GroupRows returns the number of rows in group g.
+	GroupRows(g int) int64
+	// Bounds returns the statistics of column c in group g, in the type of c.
+	Bounds(g int, c Column) Bounds
+	// Distinct estimates the number of distinct values of c in the file. It returns 0 if that is unknown.
+	Distinct(c Column) int64
+
+	// Memory returns about how many bytes the File takes.
+	Memory() int64
+	// NewReader returns a reader of the columns in want. A column that the file lacks is NULL. It fails if the values
+	// of a column cannot be read as the wanted type.
+	NewReader(src Source, want []Column, opts Options) (Reader, error)
+}
+
+// Column is a column of a table: its name in lower case and its type.
+type Column struct {
+	Name string
+	Type arrow.DataType
+	// Fields are the needed fields of a struct, as paths of names in lower case joined by dots. The other fields are NULL. If Fields is nil, all are
+	// needed.
+	Fields []string
+}
