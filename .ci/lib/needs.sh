@@ -66,7 +66,7 @@ need_venv() {
   local bin packages
   bin=$(venv "$1")
   [ ! -e "$bin/../.done" ] || return 0
-  read -ra packages <<<"${python_packages[$1]}"
+  read -ra packages <<<"${python_packages[$1]//$'\n'/ }"
   python3 -m venv --clear "${bin%/bin}"
   "$bin/pip" -q install "${packages[@]}"
   touch "$bin/../.done"
